@@ -2,6 +2,9 @@
 
 use crate::window::DAY_US;
 
+/// What the district's clocks are ahead of UTC.
+pub const LOCAL_OFFSET_US: i64 = 8 * 3_600_000_000;
+
 /// A day of the calendar in UTC. A birth that is known to the month only is on its first day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Day {

@@ -99,7 +99,15 @@ tables! {
     History entitlement [3] { resident_key Text, policy_id Text, log_index Int, was Text, match Text, ts Time }
     History policy_text [2] { policy_id Text, seq Int, digest Text, name Text, state Text, actor Text, reason Text, text Text, ts Time, log_index Int }
     History access_log [1] { seq Int, ts Time, who Text, role Text, purpose Text, came_from Text, action Text, object Text, detail Text, tables Texts, people Texts, region Text, rows Int, reason Text, previous_hash Text, hash Text, log_index Int }
+    History forgotten [1] { resident_key Text, actor Text, reason Text, ts Time, log_index Int }
+    History saved_query [1] { seq Int, name Text, version Int, step Text, kind Text, text Text, shared Bool, schedule Text, actor Text, ts Time, log_index Int }
+    History report_edition [2] { report Text, known_at Time, version Int, ts Time, log_index Int }
 }
+
+/// The columns that say who somebody is, by their tables. Of whoever is forgotten they are empty, in each row whose
+/// key has the person.
+pub const IDENTIFIERS: [(&str, &[&str]); 2] =
+    [("resident", &["id_mask", "name_mask", "hukou_code12"]), ("relation", &["phone_mask"])];
 
 #[cfg(test)]
 mod tests {

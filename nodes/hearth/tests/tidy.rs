@@ -24,7 +24,7 @@ const WIDE_TYPES: [(&str, &str, usize); 3] =
     [("cases", "Writer", 17), ("rules", "Conditions", 12), ("state", "State", 12)];
 
 /// The rooms that decide what an entry of the log does.
-const DECIDING: [&str; 13] = [
+const DECIDING: [&str; 14] = [
     "access",
     "cases",
     "claims",
@@ -36,6 +36,7 @@ const DECIDING: [&str; 13] = [
     "registers",
     "registry",
     "rules",
+    "saved",
     "scores",
     "state",
 ];

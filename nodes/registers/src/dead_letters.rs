@@ -60,6 +60,17 @@ impl DeadLetter {
             id: u128::from_le_bytes(id),
         }
     }
+
+    /// What may be a key, in whatever form it was sent.
+    fn words(&self) -> impl Iterator<Item = &str> {
+        let is_between = |sign: char| sign.is_whitespace() || "\"',;:=|\\[]{}".contains(sign);
+        self.payload.split(is_between).filter(|word| !word.is_empty())
+    }
+
+    fn blank(self) -> Self {
+        let reason = "it speaks of somebody who is forgotten".to_owned();
+        Self { payload: String::new(), reason, ..self }
+    }
 }
 
 fn first_bytes(text: &str, most: usize) -> String {
@@ -159,7 +170,22 @@ impl Writer<'_> {
         }
     }
 
-    pub(crate) fn keep_letter(&mut self, letter: DeadLetter) {
+    /// Of the letters that speak of somebody it stays only that they came.
+    pub(crate) fn blank_letters(&mut self, key: &str) {
+        let letters = &mut self.registers.dead_letters.kept;
+        let found = letters.iter().filter(|(_, kept)| kept.letter.words().any(|word| word == key));
+        for (number, kept) in found.map(|(at, kept)| (*at, Arc::clone(kept))).collect::<Vec<_>>() {
+            let kept =
+                KeptLetter { letter: kept.letter.clone().blank(), ..KeptLetter::clone(&kept) };
+            self.changes.upsert_current("dead_letter", row(number, &kept));
+            letters.insert(number, Arc::new(kept));
+        }
+    }
+
+    pub(crate) fn keep_letter(&mut self, mut letter: DeadLetter) {
+        if letter.words().any(|word| self.registers.forgotten.has(word)) {
+            letter = letter.blank();
+        }
         let (number, kept) =
             self.registers.dead_letters.keep(letter, self.at.time_us, self.at.index);
         self.changes.upsert_current("dead_letter", row(number, &kept));

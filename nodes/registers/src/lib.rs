@@ -14,6 +14,7 @@ mod by_slot;
 mod dead_letters;
 mod directory;
 pub mod feeds;
+mod forgotten;
 #[cfg(test)]
 mod garbage;
 mod history;
@@ -36,6 +37,7 @@ pub use by_slot::extend_to;
 pub use dead_letters::{DeadLetter, DeadLetters, KeptLetter, PAYLOAD_BYTES_KEPT};
 pub use directory::Directory;
 pub use feeds::{Fed, FeedRow, FeedSpec, Feeds, ToldRow, Tombstones};
+pub use forgotten::{FORGET_AT_ONCE_MAX, Forgotten};
 pub use history::keep_history;
 pub use homes::Homes;
 pub use people::{has_died, has_gone};
@@ -54,6 +56,7 @@ pub struct Registers {
     pub feeds: Feeds,
     pub tombstones: Tombstones,
     pub dead_letters: DeadLetters,
+    pub forgotten: Forgotten,
     /// All nodes write the history of rows that somebody has several of.
     pub keeps_chronicles: bool,
     /// The history has every register.

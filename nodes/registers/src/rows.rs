@@ -10,6 +10,7 @@ use super::shelf::Shelf;
 use super::stored::{FrozenRows, keys_of};
 use super::timeline::{Timeline, newest};
 use crate::feeds::{Merged, Stamp, Standing, Write, is_taken_back, merge, sign};
+use crate::forgotten::identifiers;
 use features::shorthand::has_plain_key;
 use features::table::{Cell, Mode, ROW_BYTES_MAX, ROW_VERSION, RowError, Table};
 use features::{Cells, Chronicle, Key, RowSource, Shorthand, civil, hash_of};
@@ -97,6 +98,19 @@ impl Rows {
             return Ok(Merged::Superseded);
         }
         Ok(Merged::Written { row: standing.row, columns: moved.columns })
+    }
+
+    /// Empties the identifiers of the row with this one's key, and of what other feeds said behind it; gives the row
+    /// as it stands then.
+    pub(crate) fn blank(&mut self, table: &Table, row: &[Cell]) -> Option<Vec<Cell>> {
+        let (key, shelf) = (table.key_of(row).ok()?, self.shelf(table.name)?);
+        let (row, behind) = shelf.stamped(shelf.get(&key)?).ok()?;
+        let has_stamps = !behind.is_empty();
+        let mut standing = Standing::read(row, behind).ok()?;
+        identifiers(table).for_each(|at| standing.blank(at));
+        let behind = if has_stamps { standing.behind().ok()? } else { Vec::new() };
+        self.put(table, &standing.row, &key, Some(&behind)).ok()?;
+        Some(standing.row)
     }
 
     /// The row with these stamps behind it, or with those that stand there.

@@ -24,7 +24,8 @@ impl Writer<'_> {
             .collect();
         let decoded = decoded.map_err(|error| Refusal::Invalid(error.to_string()))?;
         let mut changed = 0;
-        for row in decoded {
+        for mut row in decoded {
+            self.registers.forgotten.blank(table, &mut row);
             self.announce_row(table, &row);
             let was_taken_back = self.put_back(table, &row);
             if self.registers.rows.upsert(table, &row).unwrap_or(false) || was_taken_back {

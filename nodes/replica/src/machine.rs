@@ -6,6 +6,7 @@ use crate::error::{End, Fatal};
 use crate::freshness::{Freshness, Since};
 use bytes::Bytes;
 use features::Change;
+use features::table::{Cell, Mode, Table};
 use features::{At, EventRef, Quality, effective_time_us};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use raft::{Frozen, Position, StateMachine};
@@ -50,6 +51,8 @@ pub struct Machine {
     backlog: Arc<Backlog>,
     recorded: Arc<AtomicU64>,
     durable: Arc<AtomicU64>,
+    /// The last entry that changed a register; written under the state's lock.
+    registers_changed: AtomicU64,
     applied: watch::Sender<u64>,
     freshness: Arc<Freshness>,
     /// The rules in force, without the state's lock.
@@ -79,6 +82,7 @@ impl Machine {
             diverged: watch::Sender::default(),
             recorded,
             durable,
+            registers_changed: AtomicU64::new(0),
             applied: watch::Sender::new(0),
             freshness,
             started_us: clock::now_us(),
@@ -155,6 +159,16 @@ impl Machine {
         self.recorded.load(Ordering::Acquire)
     }
 
+    /// A register's row from memory, and the recorded index at which the warehouse has just the same. Nothing while a
+    /// change waits to be recorded, or the state is behind the warehouse, as after a start.
+    pub fn recorded_row(&self, table: &Table, key: &str) -> Option<(Option<Vec<Cell>>, u64)> {
+        let state = self.read();
+        let (changed, recorded) =
+            (self.registers_changed.load(Ordering::Relaxed), self.recorded_index());
+        let is_same = (changed..=state.applied()).contains(&recorded);
+        is_same.then(|| (state.rows().get(table.name, key.as_bytes()), recorded))
+    }
+
     /// A reader waits until this entry is recorded.
     pub fn want_recorded(&self, index: u64) {
         self.backlog.want(index);
@@ -202,7 +216,11 @@ impl StateMachine for Machine {
             {
                 Ok(replies) => {
                     self.follow_rules(&state);
-                    (replies, state.take_changes(), state.take_check_due())
+                    let changes = state.take_changes();
+                    if changes.iter().any(is_of_a_register) {
+                        self.registers_changed.store(at.index, Ordering::Relaxed);
+                    }
+                    (replies, changes, state.take_check_due())
                 }
                 Err(error) => {
                     // Going on would make this node differ from the others for ever.
@@ -234,7 +252,11 @@ impl StateMachine for Machine {
     fn restore(&self, at: Position, from: &mut dyn Read) -> Result<()> {
         let state = State::from_reader(from)?;
         self.follow_rules(&state);
-        let before = std::mem::replace(&mut *self.state.write(), state);
+        let before = {
+            let mut standing = self.state.write();
+            self.registers_changed.store(at.index, Ordering::Relaxed);
+            std::mem::replace(&mut *standing, state)
+        };
         // Outside of the lock: letting a whole state go takes a while.
         drop(before);
         self.backlog.put(Recorded::Restored { index: at.index });
@@ -251,6 +273,10 @@ impl StateMachine for Machine {
         self.backlog.want_durable();
         self.durable.load(Ordering::Acquire)
     }
+}
+
+fn is_of_a_register(change: &Change) -> bool {
+    matches!(change, Change::Upsert { table, .. } | Change::Delete { table, .. } if table.mode == Mode::Reference)
 }
 
 /// How long ago each event of an entry happened. What is not of its own time says nothing: a clock that

@@ -164,6 +164,8 @@ impl Replica {
             | Command::SetCanteenRules { .. }
             | Command::StepAccess(_)
             | Command::NoteSeen(_)
+            | Command::Forget { .. }
+            | Command::StepSaved { .. }
             | Command::TellRows { .. }
             | Command::PushView { .. }
             | Command::RetireView { .. }

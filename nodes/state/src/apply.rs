@@ -11,6 +11,7 @@ use features::{At, Change, Changes, EventRef, Refusal, Store};
 use ledger::{Ledger, Observed, ObservedRecord, Written};
 use registers::{Places, Registers};
 use rules::Monitor;
+use saved::Shelf;
 use scores::Scoring;
 use sha2::{Digest as _, Sha256};
 
@@ -30,6 +31,7 @@ pub struct State {
     pub(crate) ledger: Ledger,
     pub(crate) subsidies: Subsidies,
     pub(crate) access: Access,
+    pub(crate) saved: Shelf,
     pub(crate) checks: Checks,
     pub(crate) once: Once,
     pub(crate) dedup: Dedup,
@@ -58,6 +60,7 @@ impl State {
             ledger: Ledger::default(),
             subsidies: Subsidies::default(),
             access: Access::default(),
+            saved: Shelf::default(),
             checks: Checks::default(),
             once: Once::default(),
             dedup: Dedup::default(),
@@ -89,6 +92,7 @@ impl State {
         self.write_cases(|cases| cases.fire_timers(at));
         self.watch_time(at);
         self.scoring.settle_models(at, &mut self.changes);
+        self.saved.fire_timers(at, &mut self.changes);
         let mut hash = Sha256::new();
         hash.update(self.hash);
         hash.update(at.index.to_le_bytes());
@@ -231,6 +235,12 @@ impl State {
             }
             Command::StepAccess(step) => self.access.step(at, &step, changes).into(),
             Command::NoteSeen(seen) => self.access.note(at, seen, changes).into(),
+            Command::Forget { keys, even_unknown, actor, reason } => {
+                let who = (keys.as_slice(), even_unknown);
+                let new = self.write_registers(at, |it| it.forget(who, &actor, &reason));
+                new.map(|rows| Reply::Upserted { rows }).into()
+            }
+            Command::StepSaved { step, by } => self.saved.step(at, *step, &by, changes).into(),
             Command::SetRules(never)
             | Command::RegisterModel(never)
             | Command::ChangeModel(never)

@@ -11,6 +11,7 @@ use payouts::{CanteenRules, Done, Meal, MealOutcome, PayoutStep};
 use registers::{DeadLetter, Fed, FeedSpec, ToldRow};
 use registry::Compared;
 use rules::RulePush;
+use saved::SavedStep;
 use scores::{ModelPush, ModelReport, ModelStep, ScoreRecord, WatchDelta};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -166,6 +167,18 @@ pub enum Command {
     StepAccess(Box<AccessStep>),
     /// Who saw whom: written down before the rows leave.
     NoteSeen(Vec<Seen>),
+    /// Nothing says any more who these people are. Answers [`Reply::Upserted`] with how many are new.
+    Forget {
+        keys: Vec<String>,
+        even_unknown: bool,
+        actor: String,
+        reason: String,
+    },
+    /// What happens to a view or a report that an analyst keeps.
+    StepSaved {
+        step: Box<SavedStep>,
+        by: saved::By,
+    },
 }
 
 /// What a command answers.

@@ -21,8 +21,13 @@ pub struct Level(pub u32);
 /// How many commands of their list may be written from a level on. One that stands behind all of these is
 /// written by nobody. The agreement itself may stand in the log of any level: it is proposed once all nodes
 /// know it.
-const COMMANDS: [(Level, u32); 4] =
-    [(Level(0), 35), (Level::FEED_READINGS, 36), (Level::SUBSIDIES, 43), (Level::ACCOUNTS, 45)];
+const COMMANDS: [(Level, u32); 5] = [
+    (Level(0), 35),
+    (Level::FEED_READINGS, 36),
+    (Level::SUBSIDIES, 43),
+    (Level::ACCOUNTS, 45),
+    (Level::SAVED, 47),
+];
 
 /// The places of [`Command::PushRules`] and [`Command::PushView`].
 const PUSH_RULES: u32 = 26;
@@ -58,8 +63,12 @@ impl Level {
     pub const TOGETHER: Self = Self(4);
     /// The history has every register and every case.
     pub const HISTORIES: Self = Self(4);
+    /// People's identifiers are forgotten.
+    pub const FORGETTING: Self = Self(5);
+    /// Analysts keep views and reports.
+    pub const SAVED: Self = Self(5);
     /// What this program understands.
-    pub const NEWEST: Self = Self(4);
+    pub const NEWEST: Self = Self(5);
 
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {

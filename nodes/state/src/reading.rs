@@ -83,6 +83,10 @@ impl State {
         self.subsidies.answers(&self.registers.rows, self.clock_us)
     }
 
+    pub fn saved(&self) -> &saved::Shelf {
+        &self.saved
+    }
+
     pub fn checks(&self) -> &Checks {
         &self.checks
     }
@@ -105,7 +109,10 @@ impl State {
         let seen = self.monitor.conditions.next_timer_us();
         // What is left to work off is due at once.
         let left = self.subsidies.has_work().then_some(self.clock_us);
-        [self.cases.next_timer_us(), seen, left].into_iter().flatten().min()
+        [self.cases.next_timer_us(), self.saved.next_timer_us(), seen, left]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Residents that may be scored now, as [`scores::Scores::due_residents`] says.

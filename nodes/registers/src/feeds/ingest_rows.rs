@@ -148,6 +148,7 @@ impl Writer<'_> {
             Ok(cells) => cells,
             Err(error) => return Outcome::Rejected(error.to_string()),
         };
+        self.registers.forgotten.blank(feeding.table, &mut cells);
         if told.gone {
             // Its key is all that counts.
             cells.iter_mut().skip(feeding.table.key).for_each(|cell| *cell = Cell::Null);

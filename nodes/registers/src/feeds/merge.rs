@@ -79,6 +79,14 @@ impl Standing {
         postcard::to_extend(&self.beaten, stamps).map_err(damaged)
     }
 
+    /// Empties a column, whoever said what of it. The versions stay.
+    pub(crate) fn blank(&mut self, at: usize) {
+        let beaten = self.beaten.iter_mut().filter(|word| usize::from(word.column) == at);
+        for cell in beaten.map(|word| &mut word.cell).chain(self.row.get_mut(at)) {
+            *cell = Cell::Null;
+        }
+    }
+
     /// Takes out what the feeds say of a column; gives the version that stood.
     fn take_words(&mut self, at: usize, words: &mut Vec<Word>) -> Option<Version> {
         words.clear();

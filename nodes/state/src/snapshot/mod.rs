@@ -18,9 +18,12 @@ use features::{FrozenStore, Store};
 use imbl::OrdMap;
 use ledger::Ledger;
 use payouts::{Canteen, Payouts};
-use registers::{DeadLetters, Directory, Feeds, FrozenRows, Registers, Rows, Tombstones};
+use registers::{
+    DeadLetters, Directory, Feeds, Forgotten, FrozenRows, Registers, Rows, Tombstones,
+};
 use registry::Registry;
 use rules::{Conditions, Kept, Monitor, RuleHistory, Rules};
+use saved::Shelf;
 use scores::{ModelRecord, Scores, Scoring, Views, Watched};
 use section::Section;
 use serde::{Deserialize, Serialize};
@@ -72,6 +75,8 @@ pub struct FrozenState {
     subsidies: (PolicyTexts, Claims, Payouts, Canteen),
     access: Access,
     underway: Underway,
+    forgotten: Forgotten,
+    saved: Shelf,
 }
 
 impl FrozenState {
@@ -141,6 +146,12 @@ impl FrozenState {
         if *level >= Level::TOGETHER {
             put("subsidies_underway", &|to| encode(&self.underway, to))?;
         }
+        if *level >= Level::FORGETTING {
+            put("forgotten", &|to| encode(&self.forgotten, to))?;
+        }
+        if *level >= Level::SAVED {
+            put("saved", &|to| encode(&self.saved, to))?;
+        }
         Ok(())
     }
 }
@@ -165,6 +176,8 @@ struct Content {
     canteen: Canteen,
     access: Access,
     underway: Underway,
+    forgotten: Forgotten,
+    saved: Shelf,
 }
 
 impl Content {
@@ -219,6 +232,8 @@ impl Content {
             ("views", 1) => parts.views = decode(bytes, name)?,
             ("scores", 1) => parts.scores = decode(bytes, name)?,
             ("watched", 1) => parts.watched = decode(bytes, name)?,
+            ("forgotten", 1) => self.forgotten = decode(bytes, name)?,
+            ("saved", 1) => self.saved = decode(bytes, name)?,
             ("ledger", 1) => parts.ledger = decode(bytes, name)?,
             ("checks", 1) => parts.checks = decode(bytes, name)?,
             ("once", 1) => parts.once = decode(bytes, name)?,
@@ -289,6 +304,8 @@ impl State {
             subsidies,
             access: self.access.clone(),
             underway,
+            forgotten: registers.forgotten.clone(),
+            saved: self.saved.clone(),
         }
     }
 
@@ -313,8 +330,19 @@ impl State {
             }
             [older] => return Err(damaged(format!("version {older} was never released"))),
         };
-        let Content { level, parts, features, texts, claims, payouts, canteen, access, underway } =
-            content;
+        let Content {
+            level,
+            parts,
+            features,
+            texts,
+            claims,
+            payouts,
+            canteen,
+            access,
+            underway,
+            forgotten,
+            saved,
+        } = content;
         let directory = Directory { rows: &parts.rows, store: &features };
         let conditions = Conditions::restore(parts.conditions, &parts.rules, directory);
         let mut registers = Registers::default();
@@ -322,6 +350,7 @@ impl State {
         registers.feeds = parts.feeds;
         registers.tombstones = parts.tombstones;
         registers.dead_letters = parts.dead_letters;
+        registers.forgotten = forgotten;
         registers.keeps_chronicles = level >= Level::CHRONICLES;
         registers.keeps_all = level >= Level::HISTORIES;
         let now = (parts.clock_us, level, &registers.rows);
@@ -350,6 +379,7 @@ impl State {
             ledger: parts.ledger,
             subsidies,
             access,
+            saved,
             dedup: parts.dedup,
             checks: parts.checks,
             once: parts.once,

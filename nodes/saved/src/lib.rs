@@ -1,0 +1,8 @@
+#![doc = include_str!("../README.md")]
+#![cfg_attr(test, allow(clippy::unwrap_used, reason = "a test may stop at once"))]
+
+mod schedule;
+mod shelf;
+
+pub use schedule::Schedule;
+pub use shelf::{By, Kind, Push, Saved, SavedStep, Shelf, TEXT_BYTES_MAX, check_name};
