@@ -1,5 +1,6 @@
 //! What the configuration file says of sockets: `[listen]`, `[limits]`, `[outbox]` and `[[mqtt]]`.
 
+pub use crate::access::provider::{Oidc, Provider};
 pub use crate::events::mqtt::Mqtt;
 pub use crate::notices::OutboxSettings;
 use inference::logging::ChangeLog;
@@ -38,6 +39,9 @@ pub struct Security {
     /// By which clients call this machine, beside its addresses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
+    /// The site's identity provider.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oidc: Option<Oidc>,
 }
 
 /// The file of the cluster's keys.
@@ -48,6 +52,14 @@ impl Security {
     pub fn cluster_file(&self, dir: &Path) -> Option<PathBuf> {
         let is_asked = self.site.is_none() || self.seal || self.cluster_file.is_some();
         is_asked.then(|| self.cluster_file.clone().unwrap_or_else(|| dir.join(CLUSTER_FILE)))
+    }
+
+    /// The identity provider, if there is one; the error is one line for whoever configured it.
+    pub fn provider(&self) -> Result<Option<Provider>, String> {
+        if self.oidc.is_some() && !self.sign_in {
+            return Err("security.oidc needs security.sign_in = true".to_owned());
+        }
+        self.oidc.as_ref().map(Provider::open).transpose()
     }
 
     /// Nobody can listen in, and nobody comes in without a name.

@@ -2,7 +2,7 @@
 
 use crate::access::machines::{self, Invitation};
 use crate::access::{Guard, first, uses};
-use crate::config::Config;
+use crate::config::{Config, Provider};
 use crate::dead_letters::{self, DeadLetterQueue};
 use crate::events::mqtt::{self, Figures};
 use crate::limits::Limits;
@@ -38,6 +38,7 @@ impl Doors {
         serving: Arc<Serving>,
         config: Config,
         (webhook, hold): (Option<Webhook>, Hold),
+        provider: Option<Provider>,
         keys: Option<(Arc<Credentials>, tls::Node)>,
     ) -> (Arc<Self>, Vec<JoinHandle<()>>) {
         let (dead_letters, waiting) = DeadLetterQueue::new();
@@ -54,7 +55,7 @@ impl Doors {
             replica: Arc::clone(&serving.replica),
             serving,
             limits: Limits::new(&config.limits),
-            guard: Guard::new(config.security.clone(), keys),
+            guard: Guard::new(config.security.clone(), provider, keys),
             dead_letters,
             mqtt: Figures::new(&config.mqtt),
             webhook: webhook.map(Arc::new),

@@ -26,6 +26,7 @@ mod json;
 mod limits;
 pub mod notices;
 mod open_inference;
+mod outgoing;
 mod people;
 mod rules;
 pub mod server;

@@ -55,6 +55,7 @@ impl Node {
         let dir = config.node.dir.clone();
         std::fs::create_dir_all(&dir)
             .map_err(|error| NodeError::Start(format!("{}: {error}", dir.display())))?;
+        let provider = config.security.provider().map_err(NodeError::Start)?;
         let webhook = Webhook::open(&config.outbox).map_err(NodeError::Start)?;
         backup::refuse_unfinished(&dir).map_err(NodeError::Start)?;
         close(&dir);
@@ -78,7 +79,8 @@ impl Node {
         tasks.extend(serving.work());
         let ports = keys.of_ports(&config.node.cluster_id, replica.id());
         let ports = ports.map_err(|error| NodeError::Start(error.to_string()))?;
-        let (doors, behind_them) = Doors::open(serving, config.doors(), (webhook, hold), ports);
+        let (doors, behind_them) =
+            Doors::open(serving, config.doors(), (webhook, hold), provider, ports);
         tasks.extend(behind_them);
         let node = Arc::new(Self {
             config,

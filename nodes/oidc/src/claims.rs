@@ -46,6 +46,8 @@ pub struct Identity {
     pub title: String,
     pub groups: Vec<String>,
     pub second_factor: bool,
+    /// From when on the token is refused, in seconds since 1970.
+    pub ends_s: i64,
 }
 
 pub(crate) struct Claims(pub(crate) Map<String, Value>);
@@ -64,7 +66,7 @@ impl Claims {
             "write the issuer as the provider does, to the last slash",
         )?;
         self.is_for(&provider.audience)?;
-        self.holds(now_s)?;
+        let ends_s = self.holds(now_s)?;
         if !nonce.is_empty() {
             self.same("nonce", nonce, "this answers another sign-in: begin again")?;
         }
@@ -77,6 +79,7 @@ impl Claims {
             groups: self.texts(&provider.groups_claim),
             second_factor: strong || self.texts("amr").iter().any(|method| method == "mfa"),
             name,
+            ends_s,
         })
     }
 
@@ -97,15 +100,21 @@ impl Claims {
         Ok(())
     }
 
-    fn holds(&self, now_s: i64) -> Result<(), Refused> {
+    /// Until when, if it holds now.
+    fn holds(&self, now_s: i64) -> Result<i64, Refused> {
         let seconds = |claim: &str| self.0.get(claim).and_then(Value::as_f64).map(|at| at as i64);
         let missing = || Refused::Missing { claim: "exp".to_owned(), help: ASK_FOR_IT };
-        let ago_s = now_s.saturating_sub(seconds("exp").ok_or_else(missing)?);
+        let ends_s = seconds("exp").ok_or_else(missing)?;
+        let ago_s = now_s.saturating_sub(ends_s);
         if ago_s >= LEEWAY_S {
             return Err(Refused::Ended { ago_s });
         }
         let in_s = seconds("nbf").map_or(0, |from_s| from_s.saturating_sub(now_s));
-        if in_s > LEEWAY_S { Err(Refused::Early { in_s }) } else { Ok(()) }
+        if in_s > LEEWAY_S {
+            Err(Refused::Early { in_s })
+        } else {
+            Ok(ends_s.saturating_add(LEEWAY_S))
+        }
     }
 
     fn text(&self, claim: &str) -> Result<&str, Refused> {

@@ -46,6 +46,7 @@ mod tests {
             title: "王芳".to_owned(),
             groups: vec!["/duty".to_owned(), "/chess".to_owned()],
             second_factor: true,
+            ends_s: 0,
         };
         let sign_in = groups.sign_in(&identity);
         assert!(sign_in.second_factor);

@@ -10,7 +10,7 @@ pub enum Refused {
         "the ID token is signed by {0:?}; RS256 and ES256 are taken: set one of them at the provider"
     )]
     Algorithm(String),
-    /// Whoever fetches keys does so again, and not more often than once a minute.
+    /// Whoever fetches keys does so again, with a pause between two times.
     #[error("the provider's keys have none for {algorithm} with the id {kid:?}: fetch them again")]
     UnknownKey { algorithm: &'static str, kid: String },
     #[error(

@@ -1,6 +1,7 @@
-//! Finds out who calls: by the certificate of a node, a token, or a name and a password.
+//! Finds out who calls: by the certificate of a node, a token, a name and a password, or a provider's word.
 
 use super::passwords::{Passwords, random};
+use super::provider::Provider;
 use super::uses::Uses;
 use crate::config::Security;
 use crate::doors::Doors;
@@ -47,12 +48,17 @@ pub(crate) struct Guard {
     node: Option<tls::Node>,
     pub(crate) passwords: Passwords,
     pub(crate) uses: Uses,
-    /// Sign-ins by the digest of the name and password that came with a call.
-    signed_in: Mutex<BTreeMap<Digest, String>>,
+    pub(crate) provider: Option<Provider>,
+    /// Sign-ins by the digest of the password or the ID token that came with a call, and until when that holds.
+    signed_in: Mutex<BTreeMap<Digest, (String, i64)>>,
 }
 
 impl Guard {
-    pub(crate) fn new(security: Security, keys: Option<(Arc<Credentials>, tls::Node)>) -> Self {
+    pub(crate) fn new(
+        security: Security,
+        provider: Option<Provider>,
+        keys: Option<(Arc<Credentials>, tls::Node)>,
+    ) -> Self {
         let (credentials, node) = keys.unzip();
         Self {
             security,
@@ -60,6 +66,7 @@ impl Guard {
             node,
             passwords: Passwords::default(),
             uses: Uses::default(),
+            provider,
             signed_in: Mutex::default(),
         }
     }
@@ -70,6 +77,13 @@ impl Guard {
         let Security { tls, names, .. } = &self.security;
         let acceptor = Acceptor::new(*tls, credentials, names, protocol);
         acceptor.map(Arc::new).map_err(|error| crate::Error::Start(error.to_string()))
+    }
+
+    /// The provider that a secret would be of, if it has the form of an ID token.
+    fn provider_of(&self, secret: &str) -> Option<&Provider> {
+        self.provider
+            .as_ref()
+            .filter(|_| secret.starts_with("eyJ") && secret.split('.').count() == 3)
     }
 
     /// Nobody is asked who they are.
@@ -92,16 +106,17 @@ pub(crate) async fn admit(
     if let Some(node) = node_of(doors, end) {
         return Ok(Arc::new(Caller::node(node)));
     }
-    let Some(token) = shown(doors, headers, end).await? else {
-        // Health and signing in are for everybody.
-        if rights_of(call).is_some() {
-            return Err(nobody());
+    // Health and signing in are for everybody, also for a browser whose cookie has ended.
+    let (is_free, from) = (rights_of(call).is_none(), end.address.map(|address| address.ip()));
+    let token = match headers.get(AUTHORIZATION) {
+        Some(header) => shown(doors, header, end).await?,
+        None if is_free => {
+            let mut caller = Caller::open();
+            caller.from = from;
+            return Ok(Arc::new(caller));
         }
-        let mut caller = Caller::open();
-        caller.from = end.address.map(|address| address.ip());
-        return Ok(Arc::new(caller));
+        None => cookie(headers, SIGN_IN_COOKIE).ok_or_else(nobody)?,
     };
-    let from = end.address.map(|address| address.ip());
     let purpose = headers.get(PURPOSE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let caller =
         find(doors, &Asked { token: digest(&token), from, purpose, call, now_us: now(doors) })?;
@@ -171,51 +186,68 @@ fn node_of(doors: &Doors, end: &End) -> Option<u64> {
     members.iter().map(|member| member.id).chain(configured).find(|id| node.knows(end, *id))
 }
 
-/// The token that a call brings. A name and a password are signed in for it, once.
-async fn shown(doors: &Doors, headers: &HeaderMap, end: &End) -> Result<Option<String>, Status> {
-    let Some(header) = headers.get(AUTHORIZATION) else { return Ok(cookie(headers)) };
+/// The token that the header `authorization` brings. A name and a password, or an ID token, are signed in for it, once.
+async fn shown(doors: &Doors, header: &HeaderValue, end: &End) -> Result<String, Status> {
     let text = header.to_str().unwrap_or_default();
     let (scheme, value) = text.split_once(' ').unwrap_or((text, ""));
-    if scheme.eq_ignore_ascii_case("bearer") {
-        return Ok(Some(value.trim().to_owned()));
+    let (value, is_bearer) = (value.trim(), scheme.eq_ignore_ascii_case("bearer"));
+    if is_bearer && doors.guard.provider_of(value).is_none() {
+        return Ok(value.to_owned());
     }
-    let pair = BASE64.decode(value.trim()).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+    let key = digest(text);
+    let known = doors.guard.signed_in.lock().get(&key).cloned();
+    if let Some((token, _)) = known.filter(|(_, until_us)| now(doors) < *until_us) {
+        let asked = Asked { token: digest(&token), now_us: now(doors), ..Asked::default() };
+        if doors.replica.machine().read().access().caller(&asked).is_ok() {
+            return Ok(token);
+        }
+    }
+    let pair = BASE64.decode(value).ok().and_then(|bytes| String::from_utf8(bytes).ok());
     let pair = pair.filter(|_| scheme.eq_ignore_ascii_case("basic"));
-    let Some((name, password)) = pair.as_deref().and_then(|pair| pair.split_once(':')) else {
+    let pair = pair.as_deref().and_then(|pair| pair.split_once(':'));
+    let Some(pair) = pair.or(is_bearer.then_some(("", value))) else {
         return Err(Status::unauthenticated(
             "the header authorization is `Bearer <token>`, or `Basic <name:password in base64>`",
         ));
     };
-    let key = digest(text);
-    let known = doors.guard.signed_in.lock().get(&key).cloned();
-    if let Some(token) = known {
-        let asked = Asked { token: digest(&token), now_us: now(doors), ..Asked::default() };
-        if doors.replica.machine().read().access().caller(&asked).is_ok() {
-            return Ok(Some(token));
-        }
-    }
-    let token = sign_in(doors, (name, password), "", end).await?;
+    let (token, until_us) = sign_in_until(doors, pair, "", end).await?;
     let mut signed_in = doors.guard.signed_in.lock();
     if signed_in.len() >= SIGNED_IN_MAX {
         signed_in.clear();
     }
-    signed_in.insert(key, token.clone());
-    Ok(Some(token))
+    signed_in.insert(key, (token.clone(), until_us));
+    Ok(token)
 }
 
-fn cookie(headers: &HeaderMap) -> Option<String> {
+pub(super) fn cookie(headers: &HeaderMap, wanted: &str) -> Option<String> {
     let all = headers.get_all(COOKIE).iter().filter_map(|value: &HeaderValue| value.to_str().ok());
     let pairs = all.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    pairs.into_iter().find(|(name, _)| *name == SIGN_IN_COOKIE).map(|(_, value)| value.to_owned())
+    pairs.into_iter().find(|(name, _)| *name == wanted).map(|(_, value)| value.to_owned())
 }
 
-/// A token for a name and a password.
+/// A token for a name and a password. The password may be an ID token, for clients that can send nothing else; the
+/// name is the provider's then.
 pub(crate) async fn sign_in(
+    doors: &Doors,
+    pair: (&str, &str),
+    purpose: &str,
+    end: &End,
+) -> Result<String, Status> {
+    Ok(sign_in_until(doors, pair, purpose, end).await?.0)
+}
+
+/// With it until when the password holds.
+async fn sign_in_until(
     doors: &Doors,
     (name, password): (&str, &str),
     purpose: &str,
     end: &End,
-) -> Result<String, Status> {
+) -> Result<(String, i64), Status> {
+    if let Some(provider) = doors.guard.provider_of(password) {
+        let identity = provider.identity(password, "", now(doors)).await?;
+        let token = provider.sign_in(doors, &identity, purpose, end).await?;
+        return Ok((token, identity.ends_s.saturating_mul(1_000_000)));
+    }
     let from = end.address.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |address| address.ip());
     let known = doors
         .replica
@@ -238,19 +270,24 @@ pub(crate) async fn sign_in(
         provided: None,
     };
     step(doors, AccessStep::SignIn(By::word(name, Some(from)), Box::new(wanted))).await?;
-    Ok(token)
+    Ok((token, i64::MAX))
 }
 
 /// Proposes a step, and waits until this node has carried it out: its answers hold from then on.
 pub(crate) async fn step(doors: &Doors, step: AccessStep) -> Result<access::Stepped, Status> {
-    let command = Command::StepAccess(Box::new(step));
-    let (index, reply) =
-        doors.replica.propose(&command).await.map_err(|error| from_raft(&error))?;
+    match carry_out(doors, &Command::StepAccess(Box::new(step))).await?.1 {
+        Reply::Access(stepped) => Ok(stepped),
+        _ => Err(Status::internal("the log answered something else than a step of access")),
+    }
+}
+
+/// The same for any command; gives its log index and what it answers unless it is refused.
+pub(crate) async fn carry_out(doors: &Doors, command: &Command) -> Result<(u64, Reply), Status> {
+    let (index, reply) = doors.replica.propose(command).await.map_err(|error| from_raft(&error))?;
     reached(doors, index).await?;
     match reply {
-        Reply::Access(stepped) => Ok(stepped),
         Reply::Refused(refusal) => Err(from_refusal(refusal)),
-        _ => Err(Status::internal("the log answered something else than a step of access")),
+        reply => Ok((index, reply)),
     }
 }
 

@@ -1,10 +1,11 @@
 //! Who calls, whether they may, and who saw whom.
 //!
 //! ```text
-//! call -- certificate, token or password --> guard: Caller --> may_call --> the service, as that caller
+//! call -- certificate, token, password or ID token --> guard: Caller --> may_call --> the service, as that caller
 //! ```
 
 pub(crate) mod admission;
+mod code_flow;
 pub(crate) mod first;
 pub(crate) mod guard;
 mod log;
@@ -13,6 +14,7 @@ mod message;
 pub(crate) mod pages;
 mod passwords;
 pub(crate) mod people;
+pub(crate) mod provider;
 pub(crate) mod service;
 pub(crate) mod uses;
 

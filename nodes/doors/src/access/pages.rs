@@ -1,18 +1,21 @@
 //! The HTTP port: who calls, and signing in with a browser.
 
-use super::guard::{SIGN_IN_COOKIE, admit, sign_in};
+use super::code_flow;
+use super::guard::{SIGN_IN_COOKIE, admit, cookie, find, now, sign_in, step};
 use crate::doors::Doors;
 use crate::http::refuse;
 use crate::open_inference::CameFrom;
+use access::{AccessStep, Asked, digest};
 use axum::Router;
 use axum::extract::connect_info::ConnectInfo;
 use axum::extract::{Form, MatchedPath, Request, State};
 use axum::http::header::{LOCATION, SET_COOKIE, WWW_AUTHENTICATE};
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use inference::caller::within;
+use reports::escape;
 use serde::Deserialize;
 use std::sync::Arc;
 use tonic::Code;
@@ -28,7 +31,13 @@ struct Typed {
 /// For everybody, signed in or not.
 pub(crate) fn routes() -> Router<Arc<Doors>> {
     Router::new()
-        .route("/sign-in", get(|| async { page("") }).post(sign_in_here))
+        .route(
+            "/sign-in",
+            get(|State(doors): State<Arc<Doors>>| async move { page(&doors, "", "") })
+                .post(sign_in_here),
+        )
+        .route("/sign-in/provider", get(code_flow::go))
+        .route("/sign-in/back", get(code_flow::come_back))
         .route("/sign-out", post(sign_out))
 }
 
@@ -70,31 +79,50 @@ async fn sign_in_here(
         return (StatusCode::SEE_OTHER, [(LOCATION, "/")]).into_response();
     }
     match sign_in(&doors, (name.trim(), &password), "", &from.0.end).await {
-        Ok(token) => {
-            let secure = if from.0.is_encrypted { "; Secure" } else { "" };
-            let cookie =
-                format!("{SIGN_IN_COOKIE}={token}; Path=/; HttpOnly; SameSite=Strict{secure}");
-            (StatusCode::SEE_OTHER, [(LOCATION, "/".to_owned()), (SET_COOKIE, cookie)])
-                .into_response()
-        }
+        Ok(token) => signed_in(&token, &from),
         Err(status) => {
-            let said = status.message().replace('&', "&amp;").replace('<', "&lt;");
-            (StatusCode::UNAUTHORIZED, page(&said)).into_response()
+            (StatusCode::UNAUTHORIZED, page(&doors, status.message(), "")).into_response()
         }
     }
 }
 
-async fn sign_out() -> Response {
+/// To the cockpit, with a sign-in.
+pub(super) fn signed_in(token: &str, from: &CameFrom) -> Response {
+    let secure = if from.0.is_encrypted { "; Secure" } else { "" };
+    let cookie = format!("{SIGN_IN_COOKIE}={token}; Path=/; HttpOnly; SameSite=Strict{secure}");
+    (StatusCode::SEE_OTHER, [(LOCATION, "/".to_owned()), (SET_COOKIE, cookie)]).into_response()
+}
+
+/// Ends the sign-in itself: a copy of the cookie is worth nothing then.
+async fn sign_out(State(doors): State<Arc<Doors>>, headers: HeaderMap) -> Response {
+    let token = digest(&cookie(&headers, SIGN_IN_COOKIE).unwrap_or_default());
+    if let Ok(caller) = find(&doors, &Asked { token, now_us: now(&doors), ..Asked::default() }) {
+        let ended = AccessStep::End(caller.by(), caller.pass().unwrap_or_default().to_owned());
+        if let Err(status) = step(&doors, ended).await {
+            return refuse(&status);
+        }
+    }
     let cookie = format!("{SIGN_IN_COOKIE}=; Path=/; HttpOnly; SameSite=Strict; Max-Age=0");
     (StatusCode::SEE_OTHER, [(LOCATION, "/sign-in".to_owned()), (SET_COOKIE, cookie)])
         .into_response()
 }
 
-fn page(said: &str) -> Response {
+/// Where people sign in: with why that failed, or with an ID token to take along to a tool.
+pub(super) fn page(doors: &Doors, said: &str, id_token: &str) -> Response {
     let headers = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),
         (header::CACHE_CONTROL, "no-store"),
         (header::X_FRAME_OPTIONS, "DENY"),
     ];
-    (headers, PAGE.replace("{said}", said)).into_response()
+    let shows = match (&doors.guard.provider, id_token) {
+        (None, _) => "password",
+        (Some(_), "") => "password provider",
+        (Some(_), _) => "token",
+    };
+    // What others wrote goes in last, so that nothing in it is taken for a place to fill.
+    let page = PAGE
+        .replace("{shows}", shows)
+        .replace("{token}", &escape(id_token))
+        .replace("{said}", &escape(said));
+    (headers, page).into_response()
 }

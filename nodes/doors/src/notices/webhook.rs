@@ -8,6 +8,7 @@ use super::keys::{Keys, NO_PREFIX};
 use super::message::{body, webhook_id};
 use super::retry::retry_after_s;
 use super::settings::OutboxSettings;
+use crate::outgoing;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use cases::Notice;
@@ -17,7 +18,6 @@ use sha2::Sha256;
 use std::time::Duration;
 use ureq::Agent;
 use ureq::http::{StatusCode, header};
-use ureq::tls::{PemItem, RootCerts, TlsConfig, parse_pem};
 
 /// How much of an answer is read.
 const ANSWER_BYTES_MAX: u64 = 4_096;
@@ -109,40 +109,16 @@ impl Webhook {
         let Some(file) = &config.secret_file else {
             return Err("outbox.webhook needs outbox.secret_file".to_owned());
         };
-        let read = |file: &std::path::Path| {
-            std::fs::read(file).map_err(|error| format!("{}: {error}", file.display()))
-        };
-        let text = String::from_utf8_lossy(&read(file)?).into_owned();
+        let bytes = std::fs::read(file).map_err(|error| format!("{}: {error}", file.display()))?;
+        let text = String::from_utf8_lossy(&bytes).into_owned();
         let keys = Keys::read(&text)
             .map_err(|said| format!("outbox.secret_file {}: {said}", file.display()))?;
         if keys.may_be_meant_as_base64() {
             tracing::warn!(file = %file.display(), "{NO_PREFIX}");
         }
-        let roots = match &config.ca_file {
-            None => RootCerts::WebPki,
-            Some(file) => {
-                let pem = read(file)?;
-                let certificates: Vec<_> = parse_pem(&pem)
-                    .filter_map(|item| match item {
-                        Ok(PemItem::Certificate(certificate)) => Some(certificate),
-                        _ => None,
-                    })
-                    .collect();
-                if certificates.is_empty() {
-                    return Err(format!("outbox.ca_file {}: no certificate", file.display()));
-                }
-                RootCerts::new_with_certs(&certificates)
-            }
-        };
-        let agent = Agent::config_builder()
-            .timeout_global(Some(Duration::from_millis(config.timeout_ms)))
-            .http_status_as_error(false)
-            .max_redirects(0)
-            .proxy(None)
-            .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
-            .tls_config(TlsConfig::builder().root_certs(roots).build())
-            .build()
-            .new_agent();
+        let agent =
+            outgoing::agent(config.ca_file.as_deref(), Duration::from_millis(config.timeout_ms))
+                .map_err(|why| format!("outbox.ca_file {why}"))?;
         Ok(Some(Self { agent, url: url.clone(), keys }))
     }
 

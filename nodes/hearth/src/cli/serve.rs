@@ -27,7 +27,7 @@ pub(crate) async fn run_and(file: &Path, rebuilds: bool, invites: bool) -> anyho
             "INSECURE: this node listens without TLS and without tokens, by node.insecure = true"
         );
     }
-    let node = start(config, rebuilds).await?;
+    let node = Box::pin(start(config, rebuilds)).await?;
     let servers = server::start(&node.doors).await.map_err(NodeError::from)?;
     tracing::info!(node = node.replica.id(), grpc = %node.config().listen.grpc, "serving");
     if invites {

@@ -27,7 +27,8 @@ SETTLED_S = 0.8
 # Five seconds are promised; two more are for a machine that runs other tests beside this one.
 RED_WITHIN_S = 7
 FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-         "--disable-component-update", "--disable-sync")
+         "--disable-component-update", "--disable-sync",
+         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost")
 # Counts the tones that the page lets sound.
 COUNT_TONES = """
 window.tones = 0;

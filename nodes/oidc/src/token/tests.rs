@@ -76,6 +76,7 @@ fn a_token_says_who_somebody_is() {
     assert_eq!(
         identity,
         Identity {
+            ends_s: NOW_S + 360,
             subject: "https://idp/realms/bureau#7".to_owned(),
             name: "wang.fang".to_owned(),
             title: "王芳".to_owned(),

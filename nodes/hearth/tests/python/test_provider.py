@@ -1,0 +1,153 @@
+"""Signing in by an identity provider that others made (oidc-provider-mock, on Authlib), at every port."""
+
+import http.cookiejar
+import json
+import re
+import ssl
+import threading
+import urllib.error
+import urllib.parse
+import urllib.request
+from collections.abc import Iterator
+
+import adbc_driver_flightsql
+import adbc_driver_flightsql.dbapi as flightsql
+import oidc_provider_mock
+import pytest
+from conftest import Dev
+from node import Node
+from selenium.webdriver.common.by import By
+from test_cockpit import BROWSER, DRIVER, driver, until  # noqa: F401
+from test_secure import TLS_ROOTS, Secure
+from werkzeug.serving import make_server
+
+PEOPLE = {
+    "7": {"preferred_username": "Wang.Fang", "name": "王芳", "groups": ["/duty", "/chess"]},
+    "8": {"preferred_username": "lu", "groups": ["/analysts"]},
+    "9": {"preferred_username": "stranger", "groups": ["<b>chess</b>"]},
+    "10": {"preferred_username": "owner", "groups": ["/duty"]},
+}
+SETTINGS = """
+[security.oidc]
+issuer = "{issuer}"
+client_id = "hearth"
+secret_file = "{secret}"
+groups = {{ "/duty" = ["duty_officer"], "/analysts" = ["analyst@990101001"] }}
+"""
+
+
+@pytest.fixture(scope="module")
+def issuer() -> Iterator[str]:
+    users = [oidc_provider_mock.User(sub=subject, claims=claims) for subject, claims in PEOPLE.items()]
+    server = make_server("127.0.0.1", 0, oidc_provider_mock.app(require_nonce=True, user_claims=users), threaded=True)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("AUTHLIB_INSECURE_TRANSPORT", "1")
+        yield f"http://127.0.0.1:{server.server_port}"
+    server.shutdown()
+
+
+@pytest.fixture(scope="module")
+def secure(tmp_path_factory: pytest.TempPathFactory, issuer: str) -> Iterator[Secure]:
+    folder = tmp_path_factory.mktemp("provider")
+    dev = Dev(folder, "--secure", "--bare", nodes=1)
+    try:
+        secure = Secure(dev.ready(), folder)
+    finally:
+        dev.stop()
+    (folder / "secret").write_text("s3cr:et\n", "utf-8")
+    config = folder / "node1/node.toml"
+    config.write_text(config.read_text("utf-8") + SETTINGS.format(issuer=issuer, secret=folder / "secret"), "utf-8")
+    node = Node(config)
+    node.start()
+    try:
+        until(lambda: secure.run("status").returncode == 0, "the node is back")
+        yield secure
+    finally:
+        node.stop()
+
+
+class Browser:
+    """Keeps cookies and follows redirects."""
+
+    def __init__(self, secure: Secure):
+        self.home = f"https://{secure.cluster.http[0]}"
+        self.cookies = http.cookiejar.CookieJar()
+        self.opener = urllib.request.build_opener(
+            urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(self.cookies),
+            urllib.request.HTTPSHandler(context=ssl.create_default_context(cadata=secure.authority)))
+
+    def open(self, url: str, **form: str) -> tuple[int, str, str]:
+        try:
+            answer = self.opener.open(urllib.parse.urljoin(self.home, url), urllib.parse.urlencode(form).encode() or None, 20)
+        except urllib.error.HTTPError as refused:
+            answer = refused
+        with answer:
+            return answer.status, answer.url, answer.read().decode()
+
+    def sign_in(self, subject: str, query: str = "") -> tuple[int, str, str]:
+        return self.open(self.open(f"/sign-in/provider{query}")[1], sub=subject)
+
+    def id_token(self, subject: str) -> str:
+        return re.findall("<textarea readonly>(.+)</textarea>", self.sign_in(subject, "?tools=1")[2])[0]
+
+
+def test_a_browser_comes_back_with_the_roles_of_its_groups(secure: Secure) -> None:
+    browser = Browser(secure)
+    assert browser.open("/v1/alerts")[0] == 401
+    assert browser.sign_in("7")[:2] == (200, f"{browser.home}/")
+    assert browser.open("/v1/alerts")[0] == 200 and browser.open("/v1/feeds")[0] == 200
+    assert "wang.fang" in secure.done("account", "list")
+    secure.done("account", "lock", "wang.fang")
+    assert browser.open("/v1/alerts")[0] == 401 and "locked" in browser.sign_in("7")[2]
+    secure.done("account", "unlock", "wang.fang")
+    browser.sign_in("7")
+    (token,) = [cookie.value for cookie in browser.cookies]
+    assert secure.get("/v1/alerts", token)[0] == 200
+    browser.open("/sign-out", now="1")
+    assert secure.get("/v1/alerts", token)[0] == 401, "a copy of the cookie has ended too"
+
+
+def test_who_should_not_come_in_is_told_why(secure: Secure) -> None:
+    browser = Browser(secure)
+    status, _, page = browser.sign_in("9")
+    assert status == 401 and "in no group that has a role" in page and "&lt;b&gt;chess" in page
+    assert "is an account already" in browser.sign_in("10")[2]
+    asked = browser.open("/sign-in/provider")[1]
+    assert "access_denied" in browser.open(asked, action="deny")[2]
+    # A code that somebody else has asked for.
+    assert "not begun in this browser" in browser.open(Browser(secure).open("/sign-in/provider")[1], sub="7")[2]
+    assert browser.open("/v1/alerts")[0] == 401
+
+
+def test_an_id_token_is_a_bearer_token_and_a_password_at_every_port(secure: Secure) -> None:
+    token = Browser(secure).id_token("8")
+    assert secure.get("/v1/reports", token)[0] == 200 and secure.get("/v1/alerts", token)[0] == 403
+    bearer = {adbc_driver_flightsql.DatabaseOptions.AUTHORIZATION_HEADER.value: f"Bearer {token}"}
+    for way in (bearer, {"username": "any", "password": token}):
+        options = {TLS_ROOTS: secure.authority, **way}
+        with flightsql.connect(f"grpc+tls://{secure.cluster.flight[0]}", db_kwargs=options, autocommit=True) as connection:
+            with connection.cursor() as cursor:
+                cursor.execute("SELECT count(*) FROM resident")
+                assert cursor.fetchall() == [(0,)]
+    file, ca = secure.folder / "token", secure.folder / "ca.pem"
+    file.write_text(token, "utf-8")
+    ca.write_text(secure.authority, "utf-8")
+    said = secure.done("login", secure.cluster.grpc[0], "--ca", ca, "--name", "any", "--password-file", file,
+                       login=secure.folder / "lu.toml")
+    assert said == "signed in as lu (analyst) in 990101001\n"
+    head, _, signature = token.split(".")
+    status, text = secure.get("/v1/reports", ".".join([head, Browser(secure).id_token("7").split(".")[1], signature]))
+    assert status == 401 and "signature" in json.dumps(text)
+
+
+@pytest.mark.skipif(not (BROWSER and DRIVER), reason="no browser here: apt install chromium chromium-driver")
+def test_a_real_browser_is_let_into_the_cockpit(secure: Secure, driver) -> None:  # noqa: F811
+    driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
+    # By another name than the provider's: cookies are kept back between two sites.
+    home = f"https://{secure.cluster.http[0].replace('127.0.0.1', 'localhost')}"
+    driver.get(f"{home}/sign-in")
+    driver.find_element(By.PARTIAL_LINK_TEXT, "office's account").click()
+    driver.find_element(By.CSS_SELECTOR, "button[name=sub][value='7']").click()
+    until(lambda: driver.current_url == f"{home}/", "it is back")
+    assert driver.execute_script("return fetch('/v1/alerts').then((answer) => answer.status)") == 200
