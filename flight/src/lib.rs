@@ -15,6 +15,7 @@ mod error;
 mod event_batch;
 mod history;
 mod live;
+mod named;
 mod online;
 mod point_in_time;
 mod portrait;
@@ -27,6 +28,7 @@ pub use client::{Answered, Client};
 pub use error::Error;
 pub use history::export_history;
 pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Live, NodeRow};
+pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, write_out};
 pub use online::{
     CLOCK_KEY, Online, OnlineRow, VIEW_KEY, online_batch, online_rows, online_schema, status_code,
 };
@@ -41,8 +43,8 @@ pub use server::{
 };
 pub use sight::{Seen, Sight, Visitor};
 pub use warehouse::{
-    Answer, Checked, Described, ParquetWriter, Reader, Recording, Relation, Scratch, Settings,
-    WAREHOUSE_FILE, Warehouse, on_deep_stack, read_local_parquet, read_parquet,
+    Answer, Checked, Described, Parameter, ParquetWriter, Reader, Recording, Relation, Scratch,
+    Settings, WAREHOUSE_FILE, Warehouse, on_deep_stack, read_local_parquet, read_parquet,
     read_parquet_batches, write_batches, write_parquet,
 };
 

@@ -8,7 +8,7 @@ use features::{
     table::{Cell, Table},
 };
 
-use crate::{Error, Online, Portrait, Seen, Visitor};
+use crate::{Error, Names, Online, Portrait, Seen, Visitor};
 
 /// The node, as the analysts' server sees it.
 #[async_trait]
@@ -18,6 +18,17 @@ pub trait Live: Send + Sync + 'static {
 
     /// Everything about one resident, from memory.
     fn portrait(&self, resident_key: &str) -> Option<Portrait>;
+
+    /// The row of a register by its key, if there is one, and the recorded index at which that holds. Nothing while
+    /// a change of the registers waits to be recorded.
+    fn recorded_row(&self, _table: &Table, _key: &str) -> Option<(Option<Vec<Cell>>, u64)> {
+        None
+    }
+
+    /// Who knows the analyses, and the views that analysts keep.
+    fn names(&self) -> Option<&dyn Names> {
+        None
+    }
 
     /// The resident features of every entity.
     fn features(&self) -> Vec<FeatureRow>;

@@ -67,7 +67,7 @@ impl Sight {
     }
 
     /// Refuses who may read reports only.
-    pub(crate) fn check_free_sql(&self) -> Result<(), Error> {
+    pub fn check_free_sql(&self) -> Result<(), Error> {
         if self.free_sql { Ok(()) } else { Err(Error::Denied(REPORTS.to_owned())) }
     }
 

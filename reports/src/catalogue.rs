@@ -34,6 +34,10 @@ const DEFINITIONS: &[&str] = &[
     include_str!("../catalogue/provider-quality.toml"),
     include_str!("../catalogue/cemetery-runway.toml"),
     include_str!("../catalogue/funeral-steps.toml"),
+    include_str!("../catalogue/site-coverage.toml"),
+    include_str!("../catalogue/site-choice.toml"),
+    include_str!("../catalogue/visit-routes.toml"),
+    include_str!("../catalogue/demand-forecast.toml"),
 ];
 
 // A definition that does not parse would be missing here; a test holds that none is.

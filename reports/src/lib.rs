@@ -25,6 +25,7 @@ mod rendered;
 mod report;
 mod source;
 mod svg;
+mod table;
 mod words;
 mod xlsx;
 

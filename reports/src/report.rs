@@ -15,6 +15,8 @@ pub struct Report {
     pub domain: String,
     /// Prepared-statement SQL; `$1` is the first of `parameters`, and so on.
     pub sql: String,
+    /// For the rows alone, without what is said above them; parameters have their names.
+    pub(crate) rows_sql: String,
     pub parameters: Vec<Parameter>,
     pub columns: Vec<Column>,
     /// What is said above the rows: of how many people or things they speak, and how new the data are.

@@ -19,6 +19,9 @@ const COLUMNS_MAX: usize = 64;
 /// SQL that several reports begin with, by the name that stands for it in braces.
 const SHARED: &[(&str, &str)] = &[
     // What begins with another one goes before it.
+    ("{ranked}", include_str!("../catalogue/shared/ranked.sql")),
+    ("{aged}", include_str!("../catalogue/shared/aged.sql")),
+    ("{spot}", include_str!("../catalogue/shared/spot.sql")),
     ("{owed}", include_str!("../catalogue/shared/owed.sql")),
     ("{able}", include_str!("../catalogue/shared/able.sql")),
     ("{hazard}", include_str!("../catalogue/shared/hazard.sql")),
@@ -84,6 +87,9 @@ impl Definition {
         let mut digest = Sha256::new();
         digest.update(text);
         let sql = self.settled(self.sql.trim(), &mut digest)?;
+        let rows =
+            self.with.as_ref().map(|with| format!("WITH {}\n", with.trim())).unwrap_or_default();
+        let rows_sql = with_shared(rows + self.sql.trim(), &mut Sha256::new());
         let figures_sql = match &self.figures {
             Some(figures) => {
                 figures
@@ -100,6 +106,7 @@ impl Definition {
             question: self.question,
             domain: self.domain,
             sql,
+            rows_sql,
             parameters: self.parameters,
             columns: self.columns,
             facts: self.facts,
@@ -112,13 +119,7 @@ impl Definition {
 
     /// The whole statement for the rows, with shared SQL put in and parameters by number.
     fn settled(&self, rows: &str, digest: &mut Sha256) -> Result<String, String> {
-        let mut sql = self.statement(rows);
-        for (name, shared) in SHARED {
-            if sql.contains(name) {
-                digest.update(shared);
-                sql = sql.replace(name, shared.trim_end());
-            }
-        }
+        let sql = with_shared(self.statement(rows), digest);
         let first = sql.split_whitespace().next().unwrap_or_default().to_ascii_uppercase();
         if first != "SELECT" && first != "WITH" {
             return Err("its SQL must begin with SELECT or WITH".to_owned());
@@ -164,6 +165,16 @@ impl Definition {
             }
         }
     }
+}
+
+fn with_shared(mut sql: String, digest: &mut Sha256) -> String {
+    for (name, shared) in SHARED {
+        if sql.contains(name) {
+            digest.update(shared);
+            sql = sql.replace(name, shared.trim_end());
+        }
+    }
+    sql
 }
 
 pub(crate) fn hexadecimal(bytes: &[u8]) -> String {
@@ -241,10 +252,26 @@ fn is_name_byte(byte: u8) -> bool {
     byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_'
 }
 
-/// Turns `$name` into `$n`, leaving quoted text and comments alone.
+/// Turns `$name` into `$n`.
 fn number_parameters(sql: &str, parameters: &[Parameter]) -> Result<String, String> {
-    let mut out = String::with_capacity(sql.len());
     let mut used = vec![false; parameters.len()];
+    let numbered = put_parameters(sql, parameters, |position| {
+        used[position] = true;
+        format!("${}", position + 1)
+    })?;
+    match used.iter().position(|used| !used) {
+        Some(at) => Err(format!("its SQL never uses the parameter `{}`", parameters[at].name)),
+        None => Ok(numbered),
+    }
+}
+
+/// Puts something in the place of each `$name`, by the parameter's position; leaves quoted text and comments alone.
+pub(crate) fn put_parameters(
+    sql: &str,
+    parameters: &[Parameter],
+    mut put: impl FnMut(usize) -> String,
+) -> Result<String, String> {
+    let mut out = String::with_capacity(sql.len());
     let mut rest = sql;
     while let Some(at) = rest.find(['$', '\'', '"', '-', ';']) {
         out.push_str(&rest[..at]);
@@ -259,8 +286,7 @@ fn number_parameters(sql: &str, parameters: &[Parameter]) -> Result<String, Stri
                             nearest_hint(name, parameters.iter().map(|each| each.name.as_str()));
                         format!("its SQL uses `${name}`, which is no parameter: {hint}")
                     })?;
-                used[position] = true;
-                let _ = write!(out, "${}", position + 1);
+                out.push_str(&put(position));
                 rest = &rest[1 + length..];
                 continue;
             }
@@ -276,10 +302,7 @@ fn number_parameters(sql: &str, parameters: &[Parameter]) -> Result<String, Stri
         rest = &rest[length..];
     }
     out.push_str(rest);
-    match used.iter().position(|used| !used) {
-        Some(at) => Err(format!("its SQL never uses the parameter `{}`", parameters[at].name)),
-        None => Ok(out),
-    }
+    Ok(out)
 }
 
 #[cfg(test)]

@@ -27,9 +27,13 @@ use super::{
     handles::{Handles, Prepared},
     handshake, ingest,
     lists::Lists,
-    online, prepared, session, sql_info, statement, type_info,
+    online, pivot, prepared, session, sql_info, statement, type_info,
 };
-use crate::{Checked, Error, Live, Reader, Warehouse, point_in_time, warehouse::SQL_BYTES_MAX};
+use crate::{
+    Change, Checked, Definition, Error, Live, Reader, Warehouse, point_in_time,
+    warehouse::{SQL_BYTES_MAX, lexer::without_tail},
+    with_arguments, write_out,
+};
 
 pub(super) type Boxed<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send + 'static>>;
 type Info = Result<Response<FlightInfo>, Status>;
@@ -67,8 +71,8 @@ impl Analyst {
         }
     }
 
-    /// Whether a text is one statement that reads, with the caller's lists and the calls of
-    /// `features_at` in it written out.
+    /// Whether a text is one statement that reads, with names, the values of pivots, the caller's lists and the calls
+    /// of `features_at` in it written out.
     pub(super) async fn check(&self, caller: &Caller, sql: &str) -> Result<Checked, Error> {
         if sql.len() > SQL_BYTES_MAX {
             return Err(Error::TooMuch(format!(
@@ -77,6 +81,36 @@ impl Analyst {
                 sql.len()
             )));
         }
+        self.check_written(caller, &self.written_out(caller, sql, "").await?).await
+    }
+
+    async fn written_out(&self, caller: &Caller, sql: &str, making: &str) -> Result<String, Error> {
+        let sql = match self.live.names() {
+            Some(names) => write_out(sql, names, making).await?,
+            None => sql.to_owned(),
+        };
+        pivot::with_values(self, caller, sql).await
+    }
+
+    /// Keeps, renames or drops a view or a report. A view is tried first, as it will be read.
+    pub(super) async fn change(&self, caller: &Caller, change: &Change) -> Result<(), Error> {
+        caller.visitor.sight.check_free_sql()?;
+        let names = self.live.names().ok_or_else(|| Error::Invalid(NO_UPDATES.to_owned()))?;
+        if let Change::Keep(Definition { name, text, is_report: false, .. }) = change {
+            let alone = self.written_out(caller, &with_arguments(text, None)?, name).await?;
+            // By itself first: then its brackets are its own.
+            self.check_written(caller, &alone).await?;
+            let read = self.check_written(caller, &format!("FROM (\n{alone}\n)")).await?;
+            // What a question gives depends on its arguments.
+            if with_arguments(text, Some(&[])).is_ok() {
+                self.reader(caller).describe_checked(&read, None).await?;
+            }
+        }
+        names.change(change).await
+    }
+
+    /// As [`Self::check`], of a text without names and open pivots.
+    pub(super) async fn check_written(&self, caller: &Caller, sql: &str) -> Result<Checked, Error> {
         let sql = self.lists.name_in(&caller.session, sql);
         let view = |name: &str| self.live.feature_view(name);
         if caller.visitor.sight.is_all() {
@@ -91,14 +125,15 @@ impl Analyst {
         self.reader.seen_by(&caller.visitor.sight)
     }
 
-    /// A statement that was prepared before, with the rights that its caller has now.
+    /// A statement that was prepared before, with the rights that its caller has now, today's date and the views of
+    /// today.
     pub(super) async fn renewed(
         &self,
         caller: &Caller,
         sql: &str,
         statement: Checked,
     ) -> Result<Checked, Error> {
-        if self.reader(caller).is_for(&statement) {
+        if self.reader(caller).is_for(&statement) && statement.sql() == without_tail(sql) {
             return Ok(statement);
         }
         self.check(caller, sql).await
@@ -170,11 +205,13 @@ impl FlightSqlService for Analyst {
         command: CommandStatementUpdate,
         request: Request<PeekableFlightDataStream>,
     ) -> Result<i64, Status> {
-        self.caller(request.metadata())?;
-        if session::settles(&command.query)? {
-            return Ok(0);
+        let caller = self.caller(request.metadata())?;
+        if let Some(change) = Change::read(&command.query)? {
+            self.change(&caller, &change).await?;
+        } else if !session::settles(&command.query)? {
+            return Err(Status::invalid_argument(NO_UPDATES));
         }
-        Err(Status::invalid_argument(NO_UPDATES))
+        Ok(0)
     }
 
     async fn do_put_statement_ingest(
@@ -201,10 +238,12 @@ impl FlightSqlService for Analyst {
         let caller = self.caller(request.metadata())?;
         let (prepared, _) =
             self.handles.find(&caller.session, &command.prepared_statement_handle)?;
-        if matches!(prepared, Prepared::Session) {
-            return Ok(0);
+        match prepared {
+            Prepared::Session => (),
+            Prepared::Change(change) => self.change(&caller, &change).await?,
+            _ => return Err(Status::invalid_argument(NO_UPDATES)),
         }
-        Err(Status::invalid_argument(NO_UPDATES))
+        Ok(0)
     }
 
     async fn do_action_create_prepared_statement(

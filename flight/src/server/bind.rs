@@ -1,32 +1,63 @@
-//! Parameters of a prepared statement: a client's Arrow rows as cells.
+//! Parameters of a prepared statement, from a client's Arrow rows.
 
 use arrow::{
     array::{Array, ArrayRef, AsArray, RecordBatch},
-    compute::cast,
-    datatypes::{DataType, UInt64Type},
+    compute::{CastOptions, cast, cast_with_options},
+    datatypes::{
+        DataType, IntervalMonthDayNano, IntervalMonthDayNanoType, IntervalUnit,
+        Time64MicrosecondType, TimeUnit, UInt64Type,
+    },
 };
 use features::table::{Cell, ColumnType};
 
-use crate::{Error, cast::read_column};
+use crate::{Error, Parameter, cast::read_column};
 
 /// Each set of parameters is a run of the statement.
 pub(super) const PARAMETER_ROWS_MAX: usize = 1024;
+const NULL: Parameter = Parameter::Cell(Cell::Null);
 
 /// The rows of a batch, one value for each parameter, by position.
-pub(super) fn parameter_rows(batch: &RecordBatch) -> Result<Vec<Vec<Cell>>, Error> {
-    let columns = batch.columns().iter().map(cells).collect::<Result<Vec<_>, _>>()?;
+pub(super) fn parameter_rows(batch: &RecordBatch) -> Result<Vec<Vec<Parameter>>, Error> {
+    let columns = batch.columns().iter().map(values).collect::<Result<Vec<_>, _>>()?;
     Ok((0..batch.num_rows())
         .map(|row| columns.iter().map(|column| column[row].clone()).collect())
         .collect())
 }
 
-fn cells(array: &ArrayRef) -> Result<Vec<Cell>, Error> {
+fn values(array: &ArrayRef) -> Result<Vec<Parameter>, Error> {
+    let unreadable = |why: String| Error::Query(format!("a parameter cannot be read: {why}"));
+    let exactly = |kind: DataType| {
+        let options = CastOptions { safe: false, ..CastOptions::default() };
+        cast_with_options(array, &kind, &options).map_err(|error| unreadable(error.to_string()))
+    };
     let kind = match array.data_type() {
-        DataType::Union(..) => return union_cells(array),
-        DataType::Dictionary(_, value) => {
-            return cells(&cast(array, value)?);
+        DataType::Union(..) => return union_values(array),
+        DataType::Dictionary(_, value) => return values(&cast(array, value)?),
+        DataType::UInt64 => {
+            let number =
+                |it: u64| i64::try_from(it).map_or(Cell::Real(it as f64), Cell::Int).into();
+            return Ok(each(array.as_primitive::<UInt64Type>(), number));
         }
-        DataType::UInt64 => return Ok(unsigned_cells(array)),
+        DataType::Binary
+        | DataType::LargeBinary
+        | DataType::BinaryView
+        | DataType::FixedSizeBinary(_) => {
+            let bytes = exactly(DataType::Binary)?;
+            return Ok(each(bytes.as_binary::<i32>(), |bytes| Parameter::Bytes(bytes.to_vec())));
+        }
+        DataType::Time32(_) | DataType::Time64(_) => {
+            let times = exactly(DataType::Time64(TimeUnit::Microsecond))?;
+            return Ok(each(times.as_primitive::<Time64MicrosecondType>(), Parameter::TimeOfDay));
+        }
+        DataType::Duration(_) | DataType::Interval(_) => {
+            let spans = exactly(DataType::Interval(IntervalUnit::MonthDayNano))?;
+            let span = |IntervalMonthDayNano { months, days, nanoseconds }| Parameter::Interval {
+                months,
+                days,
+                nanos: nanoseconds,
+            };
+            return Ok(each(spans.as_primitive::<IntervalMonthDayNanoType>(), span));
+        }
         DataType::Null | DataType::Utf8 | DataType::LargeUtf8 | DataType::Utf8View => {
             ColumnType::Text
         }
@@ -40,21 +71,20 @@ fn cells(array: &ArrayRef) -> Result<Vec<Cell>, Error> {
             return Err(Error::Query(format!("a parameter cannot be {other}; send a plain value")));
         }
     };
-    read_column(kind, array)
-        .map_err(|reason| Error::Query(format!("a parameter cannot be read: {reason}")))
+    Ok(read_column(kind, array).map_err(unreadable)?.into_iter().map(Parameter::from).collect())
+}
+
+fn each<T>(
+    column: impl IntoIterator<Item = Option<T>>,
+    value: impl Fn(T) -> Parameter,
+) -> Vec<Parameter> {
+    column.into_iter().map(|cell| cell.map_or(NULL, &value)).collect()
 }
 
 /// Some clients wrap every value in a union of all types.
-fn union_cells(array: &ArrayRef) -> Result<Vec<Cell>, Error> {
-    let union = array.as_any().downcast_ref::<arrow::array::UnionArray>();
-    let union =
-        union.ok_or_else(|| Error::Query("a parameter's union cannot be read".to_owned()))?;
-    (0..union.len()).map(|row| Ok(cells(&union.value(row))?.pop().unwrap_or(Cell::Null))).collect()
-}
-
-fn unsigned_cells(array: &ArrayRef) -> Vec<Cell> {
-    let number = |value: u64| i64::try_from(value).map_or(Cell::Real(value as f64), Cell::Int);
-    array.as_primitive::<UInt64Type>().iter().map(|each| each.map_or(Cell::Null, number)).collect()
+fn union_values(array: &ArrayRef) -> Result<Vec<Parameter>, Error> {
+    let union = array.as_union();
+    (0..union.len()).map(|row| Ok(values(&union.value(row))?.pop().unwrap_or(NULL))).collect()
 }
 
 #[cfg(test)]
@@ -90,7 +120,10 @@ mod tests {
             .collect();
         let batch = RecordBatch::try_new(Arc::new(Schema::new(fields)), columns).unwrap();
         let rows = parameter_rows(&batch).unwrap();
-        assert_eq!(rows[0], [Cell::text("x"), Cell::Null, Cell::Real(u64::MAX as f64)]);
-        assert_eq!(rows[1], [Cell::Int(7), Cell::Null, Cell::Null]);
+        assert_eq!(
+            rows[0],
+            [Cell::text("x"), Cell::Null, Cell::Real(u64::MAX as f64)].map(Parameter::from)
+        );
+        assert_eq!(rows[1], [Cell::Int(7), Cell::Null, Cell::Null].map(Parameter::from));
     }
 }

@@ -1,6 +1,9 @@
 //! What there is to select from: the catalog, its schema, tables and table types.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
 
 use arrow::array::RecordBatch;
 use arrow::datatypes::{DataType, Field, Schema};
@@ -10,7 +13,7 @@ use arrow_flight::sql::{
 use features::dictionary::{column_remark, table_remark};
 
 use super::analyst::Analyst;
-use crate::{CATALOG, Error, SCHEMA};
+use crate::{CATALOG, Error, Names, SCHEMA};
 
 pub(super) fn catalogs(command: CommandGetCatalogs) -> Result<RecordBatch, Error> {
     let mut builder = command.into_builder();
@@ -18,10 +21,16 @@ pub(super) fn catalogs(command: CommandGetCatalogs) -> Result<RecordBatch, Error
     builder.build().map_err(|error| refused(&error))
 }
 
-pub(super) fn schemas(mut command: CommandGetDbSchemas) -> Result<RecordBatch, Error> {
+pub(super) fn schemas(
+    analyst: &Analyst,
+    mut command: CommandGetDbSchemas,
+) -> Result<RecordBatch, Error> {
     command.catalog = catalog_filter(command.catalog);
     let mut builder = command.into_builder();
-    builder.append(CATALOG, SCHEMA);
+    let own: BTreeSet<String> = kept(analyst).map(|(schema, _)| schema).collect();
+    for schema in own.iter().map(String::as_str).chain([SCHEMA]) {
+        builder.append(CATALOG, schema);
+    }
     builder.build().map_err(|error| refused(&error))
 }
 
@@ -37,7 +46,21 @@ pub(super) fn tables(
             .append(CATALOG, SCHEMA, &relation.name, relation.kind, &schema)
             .map_err(|error| refused(&error))?;
     }
+    // Their columns are known once they are asked.
+    for (schema, name) in kept(analyst) {
+        builder
+            .append(CATALOG, schema, name, "VIEW", &Schema::empty())
+            .map_err(|error| refused(&error))?;
+    }
     builder.build().map_err(|error| refused(&error))
+}
+
+/// Schema and name of the views that analysts keep.
+fn kept(analyst: &Analyst) -> impl Iterator<Item = (String, String)> {
+    let views = analyst.live.names().map(Names::views).unwrap_or_default().into_iter();
+    views.filter_map(|view| {
+        view.split_once('.').map(|(schema, name)| (schema.to_owned(), name.to_owned()))
+    })
 }
 
 pub(super) fn table_types(command: CommandGetTableTypes) -> Result<RecordBatch, Error> {

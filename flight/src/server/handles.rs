@@ -7,12 +7,11 @@ use std::{
 };
 
 use arrow::datatypes::SchemaRef;
-use features::table::Cell;
 use parking_lot::Mutex;
 use tonic::Status;
 
 use super::bind::PARAMETER_ROWS_MAX;
-use crate::Checked;
+use crate::{Change, Checked, Parameter};
 
 /// Beyond it a session's longest unused handle is dropped.
 const HANDLES_PER_SESSION_MAX: usize = 1024;
@@ -31,6 +30,8 @@ pub(super) enum Prepared {
     Statement(Arc<str>, Checked, Option<SchemaRef>),
     /// What only speaks of the session: see [`super::session`].
     Session,
+    /// What changes the views and reports that analysts keep.
+    Change(Change),
     Portrait,
     PortraitOf(String),
 }
@@ -47,7 +48,7 @@ struct Held {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Bind {
     number: u64,
-    pub(super) sets: Vec<Vec<Cell>>,
+    pub(super) sets: Vec<Vec<Parameter>>,
 }
 
 #[derive(Debug, Default)]
@@ -105,7 +106,7 @@ impl Handles {
         &self,
         session: &str,
         handle: &[u8],
-        sets: Vec<Vec<Cell>>,
+        sets: Vec<Vec<Parameter>>,
     ) -> Result<(), Status> {
         self.with(session, handle, |held| {
             let number = held.binds.back().map_or(0, |last| last.number + 1);
@@ -166,6 +167,8 @@ fn number_of(handle: &[u8]) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use features::table::Cell;
+
     use super::*;
 
     #[test]
@@ -191,11 +194,11 @@ mod tests {
         let ticket = || with_bind(&handle, &handles.find("a", &handle).unwrap().1);
         let bound = |handle: &[u8]| handles.find("a", handle).map(|(_, bind)| bind.sets);
         let before = ticket();
-        let set = |number| vec![vec![Cell::Int(number)]];
+        let set = |number| vec![vec![Cell::Int(number).into()]];
         handles.bind("a", &handle, set(1)).unwrap();
         let first = ticket();
         handles.bind("a", &handle, set(2)).unwrap();
-        assert_eq!(bound(&before).unwrap(), Vec::<Vec<Cell>>::new());
+        assert_eq!(bound(&before).unwrap(), Vec::<Vec<Parameter>>::new());
         assert_eq!((bound(&first).unwrap(), bound(&handle).unwrap()), (set(1), set(2)));
         assert_eq!(with_bind(&first, &handles.find("a", &first).unwrap().1), first);
         for number in 3..=(BINDS_MAX as i64) {
@@ -203,7 +206,7 @@ mod tests {
         }
         assert!(bound(&before).is_err() && bound(&first).is_ok());
         // Many sets at once leave no room for older ones.
-        handles.bind("a", &handle, vec![vec![Cell::Null]; PARAMETER_ROWS_MAX]).unwrap();
+        handles.bind("a", &handle, vec![vec![Cell::Null.into()]; PARAMETER_ROWS_MAX]).unwrap();
         handles.bind("a", &handle, set(0)).unwrap();
         assert!(bound(&first).unwrap_err().message().contains("gone"));
         assert_eq!(handles.state.lock().held[&1].binds.len(), 2);

@@ -13,7 +13,7 @@ pub(super) fn answer(analyst: &Analyst, command: &[u8]) -> Option<Result<RecordB
     let broken = |error: &crate::Error| Status::internal(error.to_string());
     let batch = match command {
         Command::CommandGetCatalogs(command) => catalog::catalogs(command),
-        Command::CommandGetDbSchemas(command) => catalog::schemas(command),
+        Command::CommandGetDbSchemas(command) => catalog::schemas(analyst, command),
         Command::CommandGetTables(command) => catalog::tables(analyst, command),
         Command::CommandGetTableTypes(command) => catalog::table_types(command),
         Command::CommandGetPrimaryKeys(command) => keys::primary_keys(&command),

@@ -20,22 +20,22 @@ pub(super) fn asked(sql: &str) -> Option<Asked> {
     let rest = after(rest, &["hearth", "."]).unwrap_or(rest);
     let rest = after(rest, &["civil", "."]).unwrap_or(rest);
     match after(rest, &["portrait", "("])? {
-        [key, close] if close.text == ")" => key_of(key.text),
+        [key, close] if close.text == ")" => key_of(key),
         _ => None,
     }
 }
 
-fn after<'a, 'b>(words: &'b [Token<'a>], expected: &[&str]) -> Option<&'b [Token<'a>]> {
+pub(super) fn after<'a, 'b>(words: &'b [Token<'a>], expected: &[&str]) -> Option<&'b [Token<'a>]> {
     let (head, rest) = words.split_at_checked(expected.len())?;
     head.iter().zip(expected).all(|(word, expected)| word.is(expected)).then_some(rest)
 }
 
-fn key_of(text: &str) -> Option<Asked> {
-    if matches!(text, "?" | "$1") {
-        return Some(Asked::Parameter);
+fn key_of(word: &Token<'_>) -> Option<Asked> {
+    if word.is_one_of(&["?", "$1"]) {
+        Some(Asked::Parameter)
+    } else {
+        word.quoted().map(Asked::Key)
     }
-    let inner = text.strip_prefix('\'')?.strip_suffix('\'')?;
-    Some(Asked::Key(inner.replace("''", "'")))
 }
 
 #[cfg(test)]

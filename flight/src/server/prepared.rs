@@ -27,7 +27,7 @@ use super::{
     portrait::{Asked, asked},
     session, statement,
 };
-use crate::{Error, portrait_schema};
+use crate::{Change, Error, Parameter, portrait_schema, warehouse::lexer::without_tail};
 
 pub(super) async fn create(
     analyst: &Analyst,
@@ -35,21 +35,28 @@ pub(super) async fn create(
     metadata: &MetadataMap,
 ) -> Result<ActionCreatePreparedStatementResult, Status> {
     let caller = analyst.admit(metadata).await?;
-    let (prepared, schema, parameters) = match asked(&command.query) {
-        _ if session::settles(&command.query)? => {
-            (Prepared::Session, session::schema(), Vec::new())
-        }
-        Some(Asked::Key(key)) => (Prepared::PortraitOf(key), portrait_schema(), Vec::new()),
-        Some(Asked::Parameter) => (Prepared::Portrait, portrait_schema(), vec![DataType::Utf8]),
-        None => {
-            let checked = analyst.check(&caller, &command.query).await?;
-            let described = analyst.reader(&caller).describe_checked(&checked, None).await?;
-            let (schema, types) = (described.schema, described.parameter_types);
-            let known = types.is_empty().then(|| Arc::clone(&schema));
-            let text = Arc::from(command.query.as_str());
-            (Prepared::Statement(text, checked, known), schema, types)
-        }
-    };
+    let (prepared, schema, parameters) =
+        match (Change::read(&command.query)?, asked(&command.query)) {
+            (Some(change), _) => (Prepared::Change(change), session::schema(), Vec::new()),
+            _ if session::settles(&command.query)? => {
+                (Prepared::Session, session::schema(), Vec::new())
+            }
+            (_, Some(Asked::Key(key))) => {
+                (Prepared::PortraitOf(key), portrait_schema(), Vec::new())
+            }
+            (_, Some(Asked::Parameter)) => {
+                (Prepared::Portrait, portrait_schema(), vec![DataType::Utf8])
+            }
+            (None, None) => {
+                let checked = analyst.check(&caller, &command.query).await?;
+                let described = analyst.reader(&caller).describe_checked(&checked, None).await?;
+                let (schema, types) = (described.schema, described.parameter_types);
+                let is_fixed = types.is_empty() && checked.sql() == without_tail(&command.query);
+                let known = is_fixed.then(|| Arc::clone(&schema));
+                let text = Arc::from(command.query.as_str());
+                (Prepared::Statement(text, checked, known), schema, types)
+            }
+        };
     let handle = analyst.handles.add(&caller.session, prepared)?;
     Ok(ActionCreatePreparedStatementResult {
         prepared_statement_handle: handle.into(),
@@ -107,6 +114,9 @@ pub(super) async fn flight_info(
     let caller = analyst.admit(metadata).await?;
     let handle = &command.prepared_statement_handle;
     let (prepared, bind) = analyst.handles.find(&caller.session, handle)?;
+    if let Prepared::Change(change) = &prepared {
+        return statement::changed(analyst, &caller, change, descriptor).await;
+    }
     let ticket = CommandPreparedStatementQuery {
         prepared_statement_handle: with_bind(handle, &bind).into(),
     };
@@ -127,7 +137,7 @@ pub(super) async fn get(
     let (prepared, Bind { sets, .. }) =
         analyst.handles.find(&caller.session, &command.prepared_statement_handle)?;
     match prepared {
-        Prepared::Session => Ok(one_batch(session::done())),
+        Prepared::Session | Prepared::Change(_) => Ok(one_batch(session::done())),
         Prepared::Statement(text, checked, _) => {
             let checked = analyst.renewed(&caller, &text, checked).await?;
             let sets = if sets.is_empty() { vec![Vec::new()] } else { sets };
@@ -137,7 +147,7 @@ pub(super) async fn get(
             Ok(one_batch(statement::portrait(analyst, &caller, &key).await?))
         }
         Prepared::Portrait => match sets.first().map(Vec::as_slice) {
-            Some([Cell::Text(key)]) => {
+            Some([Parameter::Cell(Cell::Text(key))]) => {
                 Ok(one_batch(statement::portrait(analyst, &caller, key).await?))
             }
             _ => {
@@ -166,7 +176,7 @@ async fn columns(
     bind: Bind,
 ) -> Result<SchemaRef, Error> {
     match prepared {
-        Prepared::Session => Ok(session::schema()),
+        Prepared::Session | Prepared::Change(_) => Ok(session::schema()),
         Prepared::Statement(_, _, Some(schema)) => Ok(schema),
         Prepared::Statement(text, checked, None) => {
             let checked = analyst.renewed(caller, &text, checked).await?;

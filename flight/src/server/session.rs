@@ -48,12 +48,12 @@ pub(super) fn settles(sql: &str) -> Result<bool, Error> {
     }
     let words = tokens(without_tail(sql));
     let Some((first, rest)) = words.split_first() else { return Ok(false) };
-    if one_of(first, &TRANSACTIONS) {
-        return Ok(rest.iter().all(|word| one_of(word, &MODES)));
+    if first.is_one_of(&TRANSACTIONS) {
+        return Ok(rest.iter().all(|word| word.is_one_of(&MODES)));
     }
     if first.is("start") {
         let begins = rest.first().is_some_and(|word| word.is("transaction"));
-        return Ok(begins && rest.iter().all(|word| one_of(word, &MODES)));
+        return Ok(begins && rest.iter().all(|word| word.is_one_of(&MODES)));
     }
     if first.is("use") {
         return our_schema(rest).map(|()| true);
@@ -86,13 +86,9 @@ fn our_schema(words: &[Token<'_>]) -> Result<(), Error> {
     Err(Error::Query(format!("there is no schema {name}: all tables are in {CATALOG}.{SCHEMA}")))
 }
 
-fn one_of(word: &Token<'_>, words: &[&str]) -> bool {
-    words.iter().any(|each| word.is(each))
-}
-
 /// What stands behind the zone's name, in `TimeZone = 'UTC'` or `TIME ZONE 'UTC'`.
 fn zone<'a, 'b>(words: &'a [Token<'b>]) -> Option<&'a [Token<'b>]> {
-    let is_scoped = words.first().is_some_and(|word| one_of(word, &SCOPES));
+    let is_scoped = words.first().is_some_and(|word| word.is_one_of(&SCOPES));
     let words = words.get(usize::from(is_scoped)..)?;
     let (first, rest) = words.split_first()?;
     if first.text.trim_matches('"').eq_ignore_ascii_case("timezone") {

@@ -7,7 +7,7 @@ use arrow_flight::{
     FlightData, FlightDescriptor, FlightInfo,
     sql::{CommandStatementQuery, ProstMessageExt, TicketStatementQuery},
 };
-use features::table::Cell;
+use futures::{StreamExt, stream};
 use prost::Message;
 use tonic::{Response, Status, metadata::MetadataMap};
 
@@ -15,11 +15,12 @@ use super::{
     admit::Caller,
     analyst::{Analyst, Boxed},
     answer::{Noted, encoded, info, note, one_batch, wants_schema},
+    by_key,
     portrait::{Asked, asked},
     seen::{Sighting, portrait_seen, written_down},
     session,
 };
-use crate::{Checked, Error, portrait_batch, portrait_schema};
+use crate::{Change, Checked, Error, Parameter, portrait_batch, portrait_schema};
 
 pub(super) async fn flight_info(
     analyst: &Analyst,
@@ -29,6 +30,9 @@ pub(super) async fn flight_info(
 ) -> Result<Response<FlightInfo>, Status> {
     let caller = analyst.admit(metadata).await?;
     let sql = command.query;
+    if let Some(change) = Change::read(&sql)? {
+        return changed(analyst, &caller, &change, descriptor).await;
+    }
     let schema = if wants_schema(metadata) {
         Some(schema(analyst, &caller, &sql).await?)
     } else {
@@ -39,6 +43,19 @@ pub(super) async fn flight_info(
     };
     let ticket = TicketStatementQuery { statement_handle: sql.into() };
     info(descriptor, ticket.as_any().encode_to_vec(), schema.as_deref())
+}
+
+/// A change is made when it is asked for, since not every client fetches an answer without rows. Its ticket only
+/// says that it is done.
+pub(super) async fn changed(
+    analyst: &Analyst,
+    caller: &Caller,
+    change: &Change,
+    descriptor: FlightDescriptor,
+) -> Result<Response<FlightInfo>, Status> {
+    analyst.change(caller, change).await?;
+    let ticket = TicketStatementQuery { statement_handle: "COMMIT".into() };
+    info(descriptor, ticket.as_any().encode_to_vec(), Some(&session::schema()))
 }
 
 pub(super) async fn get(
@@ -70,7 +87,7 @@ pub(super) async fn schema(
     caller: &Caller,
     sql: &str,
 ) -> Result<SchemaRef, Error> {
-    if session::settles(sql)? {
+    if session::settles(sql)? || Change::read(sql)?.is_some() {
         return Ok(session::schema());
     }
     if asked(sql).is_some() {
@@ -119,14 +136,19 @@ pub(super) async fn rows(
     analyst: &Analyst,
     caller: Caller,
     checked: &Checked,
-    sets: Vec<Vec<Cell>>,
+    sets: Vec<Vec<Parameter>>,
 ) -> Result<Response<Boxed<FlightData>>, Status> {
     let began = Instant::now();
     let (warehouse, sql) = (Arc::clone(&analyst.warehouse), checked.sql().to_owned());
     let who = caller.visitor.name.clone();
-    match analyst.reader(&caller).run(checked, sets).await {
-        Ok(answer) => {
-            let schema = Arc::clone(&answer.schema);
+    let answer = if let Some(row) = by_key::answer(analyst, checked, &sets).await? {
+        Ok((row.schema(), stream::iter([Ok(row)]).left_stream()))
+    } else {
+        let answer = analyst.reader(&caller).run(checked, sets).await;
+        answer.map(|answer| (Arc::clone(&answer.schema), answer.right_stream()))
+    };
+    match answer {
+        Ok((schema, answer)) => {
             let answer = Noted::new(answer, warehouse, who, sql, began);
             if !analyst.live.notes_sights() {
                 return Ok(encoded(schema, answer));

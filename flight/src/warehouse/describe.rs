@@ -5,9 +5,10 @@ use duckdb::{Connection, Statement, core::LogicalTypeId, params_from_iter};
 use features::table::Cell;
 
 use super::{
+    Parameter,
     guard::Checked,
     pool::Pool,
-    query::{Head, begin, bound, classify, execute},
+    query::{Head, begin, classify, execute},
     scoped::{Scoped, without_values},
     shown::with_log_index,
 };
@@ -23,7 +24,7 @@ pub(super) fn describe_at(
     connection: &Connection,
     pool: &Pool,
     statement: &Checked,
-    given: Option<Vec<Cell>>,
+    given: Option<Vec<Parameter>>,
 ) -> Result<Head, Error> {
     if let Some(scoped) = statement.scoped() {
         return describe_scoped(connection, pool, statement, scoped, given);
@@ -75,7 +76,7 @@ fn describe_scoped(
     pool: &Pool,
     statement: &Checked,
     scoped: &Scoped,
-    given: Option<Vec<Cell>>,
+    given: Option<Vec<Parameter>>,
 ) -> Result<Head, Error> {
     let prepare = || connection.prepare(&without_rows(statement)).map_err(|error| classify(&error));
     scoped.begin(connection, pool, None)?;
@@ -157,7 +158,9 @@ fn arrow_type(kind: &str) -> DataType {
         "TINYINT" | "SMALLINT" | "INTEGER" | "BIGINT" | "HUGEINT" | "UTINYINT" | "USMALLINT"
         | "UINTEGER" | "UBIGINT" | "UHUGEINT" => DataType::Int64,
         "FLOAT" | "DOUBLE" | "DECIMAL" => DataType::Float64,
+        "BLOB" => DataType::Binary,
         "DATE" => DataType::Date32,
+        "TIME" => DataType::Time64(TimeUnit::Microsecond),
         "TIMESTAMP" => DataType::Timestamp(TimeUnit::Microsecond, None),
         "TIMESTAMP WITH TIME ZONE" => {
             DataType::Timestamp(TimeUnit::Microsecond, Some("UTC".into()))
@@ -168,18 +171,18 @@ fn arrow_type(kind: &str) -> DataType {
 
 /// Values to describe a statement with before its own are there: none, and where a function wants one, a
 /// number, for all parameters or for one of the first.
-fn guesses(parameters: usize) -> Vec<Vec<Cell>> {
-    let none = vec![Cell::Null; parameters];
+fn guesses(parameters: usize) -> Vec<Vec<Parameter>> {
+    let none = vec![Cell::Null.into(); parameters];
     if parameters == 0 {
         return vec![none];
     }
     let one = |at: usize| {
         let mut guess = none.clone();
-        guess[at] = Cell::Int(1);
+        guess[at] = Cell::Int(1).into();
         guess
     };
     let alone = (0..parameters.min(GUESSED_ALONE_MAX)).map(one);
-    [none.clone(), vec![Cell::Int(1); parameters]].into_iter().chain(alone).collect()
+    [none.clone(), vec![Cell::Int(1).into(); parameters]].into_iter().chain(alone).collect()
 }
 
 /// Where no guess fits. There is one column, since clients take a statement without any for an update.
@@ -190,7 +193,7 @@ fn unknown() -> Schema {
 fn with_own_names(
     connection: &Connection,
     statement: &Checked,
-    params: &[Cell],
+    params: &[Parameter],
     schema: Schema,
 ) -> Schema {
     if !may_be_numbered(&schema) {
@@ -218,10 +221,14 @@ fn may_be_numbered(schema: &Schema) -> bool {
     })
 }
 
-fn own_names(connection: &Connection, statement: &Checked, params: &[Cell]) -> Option<Vec<String>> {
+fn own_names(
+    connection: &Connection,
+    statement: &Checked,
+    params: &[Parameter],
+) -> Option<Vec<String>> {
     let sql = format!("SELECT column_name FROM (DESCRIBE\n{}\n)", statement.runs());
     let mut prepared: Statement<'_> = connection.prepare(&sql).ok()?;
-    let values = params.iter().map(bound).collect::<Result<Vec<_>, _>>().ok()?;
+    let values = params.iter().map(Parameter::bound).collect::<Result<Vec<_>, _>>().ok()?;
     let names = prepared.query_map(params_from_iter(values), |row| row.get(0)).ok()?;
     names.collect::<duckdb::Result<Vec<String>>>().ok()
 }
@@ -241,11 +248,11 @@ mod tests {
             format!("[{},\"\\\"identifier\\\":\\\"3\",{}]", part("1", "DATE"), part("b", "X"));
         assert_eq!(types_in(&plan), [("1", "DATE"), ("b", "X")]);
         assert!(types_in("").is_empty());
-        assert_eq!(guesses(0), [Vec::<Cell>::new()]);
+        assert_eq!(guesses(0), [Vec::<Parameter>::new()]);
         let one = || Cell::Int(1);
         let expected =
             [[Cell::Null, Cell::Null], [one(), one()], [one(), Cell::Null], [Cell::Null, one()]];
-        assert_eq!(guesses(2), expected);
+        assert_eq!(guesses(2), expected.map(|set| set.map(Parameter::from)));
     }
 
     #[test]

@@ -13,6 +13,7 @@ use duckdb::Connection;
 use parking_lot::Mutex;
 
 use super::{
+    Described,
     deep::too_deep,
     lexer::{Token, tokens, without_tail},
     open::one_line,
@@ -23,7 +24,7 @@ use crate::{Error, Sight, nearest};
 /// The longest statement as it is sent.
 pub(crate) const SQL_BYTES_MAX: usize = 256 * 1024;
 /// The longest one once calls in it are written out.
-const WRITTEN_OUT_BYTES_MAX: usize = 4 << 20;
+pub(crate) const WRITTEN_OUT_BYTES_MAX: usize = 4 << 20;
 /// DuckDB binds what is in a lambda twice, so each one inside another doubles the time.
 const LAMBDAS_NESTED_MAX: usize = 8;
 /// The order of so many tables is found within the time of a query; that of twice as many takes minutes.
@@ -31,8 +32,8 @@ const JOINS_MAX: usize = 128;
 /// Statements that were let through and are remembered, if they are short enough.
 const VERDICTS_MAX: usize = 128;
 const VERDICT_BYTES_MAX: usize = 4096;
-const READS_ONLY: &str = "only one SELECT (also WITH, VALUES, SHOW, DESCRIBE, SUMMARIZE, EXPLAIN) is answered; \
-     reference tables are loaded by ingest";
+const READS_ONLY: &str = "only one SELECT (also WITH, VALUES, SHOW, DESCRIBE, SUMMARIZE, PIVOT, EXPLAIN) is answered; \
+     reference tables are loaded by ingest, and CREATE VIEW keeps a query";
 
 /// Table functions that only compute or describe. DuckDB's own descriptions begin with `duckdb_`.
 const FUNCTIONS: &[&str] = &[
@@ -76,6 +77,7 @@ pub struct Checked {
     scoped: Option<Arc<Scoped>>,
     /// Found out when somebody wants to know.
     touched: Arc<OnceLock<Touched>>,
+    described: Arc<OnceLock<Described>>,
 }
 
 impl Checked {
@@ -111,6 +113,15 @@ impl Checked {
     pub(super) fn keep_touched(&self, touched: Touched) {
         // Who found it out at the same time found the same.
         drop(self.touched.set(touched));
+    }
+
+    pub(super) fn described(&self) -> &OnceLock<Described> {
+        &self.described
+    }
+
+    /// Whether it reads the tables as they are, with nothing hidden.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.scoped.is_none()
     }
 
     /// True for EXPLAIN, whose answer is a plan.
@@ -204,7 +215,13 @@ pub(super) fn check(connection: &Connection, sql: &str) -> Result<Checked, Error
             )));
         }
     }
-    Ok(Checked { sql: Arc::from(sql), explains, scoped: None, touched: Arc::default() })
+    Ok(Checked {
+        sql: Arc::from(sql),
+        explains,
+        scoped: None,
+        touched: Arc::default(),
+        described: Arc::default(),
+    })
 }
 
 /// Where the statement begins that an EXPLAIN is about.

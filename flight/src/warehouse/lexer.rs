@@ -8,12 +8,28 @@ pub(crate) struct Token<'a> {
 }
 
 impl Token<'_> {
-    fn end(&self) -> usize {
+    pub(crate) fn end(&self) -> usize {
         self.start + self.text.len()
     }
 
     pub(crate) fn is(&self, word: &str) -> bool {
         self.text.eq_ignore_ascii_case(word)
+    }
+
+    pub(crate) fn is_one_of(&self, words: &[&str]) -> bool {
+        words.iter().any(|word| self.is(word))
+    }
+
+    /// What it names, in small letters: with quotes or without, DuckDB finds names in any case.
+    pub(crate) fn name(&self) -> Option<String> {
+        let name = self.text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+        let name = name.unwrap_or(self.text);
+        (!name.is_empty() && name.chars().all(is_word)).then(|| name.to_lowercase())
+    }
+
+    /// The text between its quotes.
+    pub(crate) fn quoted(&self) -> Option<String> {
+        Some(self.text.strip_prefix('\'')?.strip_suffix('\'')?.replace("''", "'"))
     }
 }
 

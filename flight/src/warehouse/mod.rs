@@ -8,6 +8,7 @@ mod begin_history;
 mod deep;
 mod describe;
 mod feed_source;
+mod forget;
 mod guard;
 mod held;
 mod hold;
@@ -17,7 +18,9 @@ mod live_lists;
 mod live_sources;
 mod live_tables;
 mod open;
+mod parameter;
 mod parquet;
+mod planning_functions;
 mod pool;
 mod query;
 mod reader;
@@ -29,10 +32,11 @@ mod watch_sources;
 
 pub use deep::on_deep_stack;
 pub use guard::Checked;
-pub(crate) use guard::SQL_BYTES_MAX;
+pub(crate) use guard::{SQL_BYTES_MAX, WRITTEN_OUT_BYTES_MAX};
 pub use layout::Relation;
 pub(crate) use live_lists::{List, hold};
 pub use open::{Settings, WAREHOUSE_FILE, Warehouse};
+pub use parameter::Parameter;
 pub use parquet::{
     ParquetWriter, read_local_parquet, read_parquet, read_parquet_batches, write_batches,
     write_parquet,
@@ -40,5 +44,6 @@ pub use parquet::{
 pub use query::Answer;
 pub use reader::{Described, Reader};
 pub use record::Recording;
-pub(crate) use scoped::Touched;
+pub(crate) use scoped::{Touched, moment_of};
 pub use scratch::Scratch;
+pub(crate) use shown::with_log_index;

@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 
 use super::{
     Recording, Relation, deep::NESTING_MAX, hold::Hold, layout, live_tables::LiveTables,
-    pool::Pool, reader::Reader, record::Writer, scoped,
+    planning_functions, pool::Pool, reader::Reader, record::Writer, scoped,
 };
 use crate::{Error, Live};
 
@@ -88,6 +88,7 @@ impl Warehouse {
                 .map_err(|error| classify(&error))?;
         layout::prepare(&connection, file).map_err(|error| classify(&error))??;
         let live = LiveTables::register(&connection).map_err(|error| classify(&error))?;
+        planning_functions::register(&connection).map_err(|error| classify(&error))?;
         layout::create_views(&connection, live.id())?;
         connection
             .execute_batch(

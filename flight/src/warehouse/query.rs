@@ -20,8 +20,7 @@ use arrow::{
     compute::concat_batches,
     datatypes::{DataType, Schema, SchemaRef},
 };
-use duckdb::{Connection, InterruptHandle, Statement, params_from_iter, types::Value};
-use features::table::Cell;
+use duckdb::{Connection, InterruptHandle, Statement, params_from_iter};
 use futures::{Stream, TryStreamExt};
 use parking_lot::Mutex;
 use tokio::{
@@ -31,8 +30,8 @@ use tokio::{
 };
 
 use super::{
-    Described,
-    deep::{on_deep_stack, too_deep},
+    Described, Parameter,
+    deep::{spawn_deep, too_deep},
     describe::describe_at,
     guard::Checked,
     open::one_line,
@@ -85,9 +84,9 @@ impl Stream for Answer {
 /// What to do: run a text that is still to be checked, run one that was, once for each set of parameters,
 /// or only describe it. What is described without values gets guesses.
 pub(super) enum Task {
-    Check(String, Vec<Cell>),
-    Run(Checked, Vec<Vec<Cell>>),
-    Describe(Checked, Option<Vec<Cell>>),
+    Check(String, Vec<Parameter>),
+    Run(Checked, Vec<Vec<Parameter>>),
+    Describe(Checked, Option<Vec<Parameter>>),
 }
 
 /// What is known before the first row.
@@ -116,7 +115,7 @@ pub(super) async fn query(pool: &Arc<Pool>, task: Task) -> Result<Answer, Error>
 pub(super) async fn describe(
     pool: &Arc<Pool>,
     statement: &Checked,
-    params: Option<Vec<Cell>>,
+    params: Option<Vec<Parameter>>,
 ) -> Result<Described, Error> {
     let (head, ..) = start(pool, Task::Describe(statement.clone(), params)).await?;
     let parameters = head.parameter_types.len();
@@ -151,29 +150,26 @@ async fn start(pool: &Arc<Pool>, task: Task) -> Result<Started, Error> {
         time_over,
         pool: Arc::clone(&pool),
     };
-    tokio::task::spawn_blocking(move || {
-        let worked = on_deep_stack(move || {
-            let borrowed = match pool.borrow(place) {
-                Ok(borrowed) => borrowed,
-                Err(error) => return run.fail(error),
-            };
-            let outcome = borrowed.connection().and_then(|connection| {
-                drop(interrupt_sender.send(connection.interrupt_handle()));
-                run.work(connection, task)
-            });
-            match outcome {
-                Ok(()) => *run.failure.lock() = None,
-                Err(error) => run.fail(error),
-            }
-            drop(run);
-            drop(over_sender);
-            // The watchdog must be gone before the connection serves anybody else.
-            drop(Handle::current().block_on(watchdog));
-            drop(borrowed);
+    // The channels tell how it ends.
+    drop(spawn_deep(move || {
+        let borrowed = match pool.borrow(place) {
+            Ok(borrowed) => borrowed,
+            Err(error) => return run.fail(error),
+        };
+        let outcome = borrowed.connection().and_then(|connection| {
+            drop(interrupt_sender.send(connection.interrupt_handle()));
+            run.work(connection, task)
         });
-        // Where no thread could begin, the channels' ends say so.
-        drop(worked);
-    });
+        match outcome {
+            Ok(()) => *run.failure.lock() = None,
+            Err(error) => run.fail(error),
+        }
+        drop(run);
+        drop(over_sender);
+        // The watchdog must be gone before the connection serves anybody else.
+        drop(Handle::current().block_on(watchdog));
+        drop(borrowed);
+    })?);
     // DuckDB plans without looking up: who asked is told in time, the place is free when it is done.
     let head = tokio::time::timeout_at(deadline + INTERRUPT_AGAIN, head).await;
     let head = head
@@ -235,7 +231,7 @@ impl Run {
         &mut self,
         connection: &Connection,
         checked: &Checked,
-        sets: &[Vec<Cell>],
+        sets: &[Vec<Parameter>],
         log_index: u64,
     ) -> Result<(), Error> {
         let mut statement = connection
@@ -335,10 +331,10 @@ pub(super) fn begin(connection: &Connection, recorded: &AtomicU64) -> Result<u64
 /// Starts a prepared statement; gives the columns that clients see.
 pub(super) fn execute(
     statement: &mut Statement<'_>,
-    params: &[Cell],
+    params: &[Parameter],
     sql: &str,
 ) -> Result<Schema, Error> {
-    let values = params.iter().map(bound).collect::<Result<Vec<_>, _>>()?;
+    let values = params.iter().map(Parameter::bound).collect::<Result<Vec<_>, _>>()?;
     let (given, wanted) = (values.len(), statement.parameter_count());
     if given != wanted {
         return Err(Error::Query(format!(
@@ -347,23 +343,6 @@ pub(super) fn execute(
     }
     drop(statement.stream_arrow(params_from_iter(values)).map_err(|error| classify(&error))?);
     Ok(shown_schema(statement, sql))
-}
-
-pub(super) fn bound(cell: &Cell) -> Result<Value, Error> {
-    Ok(match cell {
-        Cell::Null => Value::Null,
-        Cell::Bool(value) => Value::Boolean(*value),
-        Cell::Int(value) => Value::BigInt(*value),
-        Cell::Real(value) => Value::Double(*value),
-        Cell::Text(value) => Value::Text(value.clone()),
-        Cell::Time(value) => Value::Timestamp(duckdb::types::TimeUnit::Microsecond, *value),
-        Cell::Date(value) => Value::Date32(*value),
-        Cell::Texts(_) | Cell::Ints(_) | Cell::Reasons(_) => {
-            return Err(Error::Query(
-                "a list cannot be a parameter; pass its items one by one".to_owned(),
-            ));
-        }
-    })
 }
 
 /// DuckDB's errors by what the caller can do about them.

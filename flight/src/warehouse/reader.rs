@@ -1,21 +1,23 @@
 //! Read-only access to the warehouse, as an analyst has it.
 
-use std::sync::Arc;
+use std::sync::{Arc, atomic::Ordering};
 
 use arrow::datatypes::{DataType, SchemaRef};
 use features::table::Cell;
 
 use super::{
-    deep::on_deep_stack,
+    Parameter,
+    deep::spawn_deep,
     guard::{Checked, check},
     pool::Pool,
     query::{Answer, Task, describe, query},
     scoped::{Touched, moment_of, scope, touched},
+    shown::with_log_index,
 };
 use crate::{Error, Sight, point_in_time::Apart};
 
 /// The columns that a statement gives and how many parameters it takes.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Described {
     pub schema: SchemaRef,
     pub parameters: usize,
@@ -49,6 +51,7 @@ impl Reader {
 
     /// Runs one statement that reads.
     pub async fn query(&self, sql: &str, params: Vec<Cell>) -> Result<Answer, Error> {
+        let params: Vec<Parameter> = params.into_iter().map(Parameter::from).collect();
         if self.sight.is_some() || moment_of(sql)?.is_some() {
             let checked = self.check(sql).await?;
             return self.run(&checked, vec![params]).await;
@@ -62,7 +65,11 @@ impl Reader {
 
     /// Runs a statement that was checked before, once for each set of parameters. All of them see one
     /// recorded state, and their rows follow each other.
-    pub async fn run(&self, statement: &Checked, sets: Vec<Vec<Cell>>) -> Result<Answer, Error> {
+    pub async fn run(
+        &self,
+        statement: &Checked,
+        sets: Vec<Vec<Parameter>>,
+    ) -> Result<Answer, Error> {
         self.has_made(statement)?;
         query(&self.pool, Task::Run(statement.clone(), sets)).await
     }
@@ -137,13 +144,11 @@ impl Reader {
     ) -> Result<T, Error> {
         let place = self.pool.place().await?;
         let pool = Arc::clone(&self.pool);
-        let parsing = tokio::task::spawn_blocking(move || {
-            on_deep_stack(|| {
-                let borrowed = pool.borrow(place)?;
-                work(&pool, borrowed.connection()?)
-            })
-        });
-        parsing.await.map_err(|_| Error::Internal("the check ended early".to_owned()))??
+        let parsing = spawn_deep(move || {
+            let borrowed = pool.borrow(place)?;
+            work(&pool, borrowed.connection()?)
+        })?;
+        parsing.await.map_err(|_| Error::Internal("the check ended early".to_owned()))?
     }
 
     /// A statement's columns and parameters, without running it.
@@ -156,9 +161,18 @@ impl Reader {
     pub async fn describe_checked(
         &self,
         statement: &Checked,
-        params: Option<Vec<Cell>>,
+        params: Option<Vec<Parameter>>,
     ) -> Result<Described, Error> {
         self.has_made(statement)?;
-        describe(&self.pool, statement, params).await
+        if params.is_some() || statement.scoped().is_some() {
+            return describe(&self.pool, statement, params).await;
+        }
+        // Tables keep their columns for as long as the warehouse is open, and drivers prepare before each run.
+        let Some(known) = statement.described().get() else {
+            let described = describe(&self.pool, statement, None).await?;
+            return Ok(statement.described().get_or_init(|| described).clone());
+        };
+        let schema = with_log_index(&known.schema, self.pool.recorded.load(Ordering::Acquire));
+        Ok(Described { schema, ..known.clone() })
     }
 }

@@ -15,6 +15,7 @@ use features::{
 
 use super::{
     begin_history::begin_history,
+    forget::{FORGOTTEN, forget},
     layout::{full_name, quoted},
     open::one_line,
     parquet::read_parquet_batches,
@@ -113,6 +114,10 @@ impl Writer {
         }
         for (table, log_index, time_us) in &recording.histories {
             self.run(&begin_history(table, *log_index, *time_us))?;
+        }
+        if recording.appends.iter().any(|(table, rows)| table.name == FORGOTTEN && !rows.is_empty())
+        {
+            forget(self.recorded).try_for_each(|sql| self.run(&sql))?;
         }
         if let Some(table) = civil::table("sensor_event").filter(|_| !recording.events.is_empty()) {
             let batch = event_batch(table, &recording.events);

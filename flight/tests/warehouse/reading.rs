@@ -166,7 +166,7 @@ async fn all_sets_of_parameters_see_one_state() {
     let sql = "SELECT (SELECT count(*) FROM grid) FROM range(2000000) t(i) WHERE i < ?";
     let checked = reader.check(sql).await.unwrap();
     // More rows than are made ahead of who reads them: the second set runs after the recording.
-    let sets = vec![vec![Cell::Int(2_000_000)], vec![Cell::Int(1)]];
+    let sets = vec![vec![Cell::Int(2_000_000).into()], vec![Cell::Int(1).into()]];
     let answer = reader.run(&checked, sets).await.unwrap();
     record(2);
     let batches = answer.collect().await.unwrap();
@@ -177,7 +177,7 @@ async fn all_sets_of_parameters_see_one_state() {
     });
     assert_eq!(counts.max(), Some(1));
     let other = reader.check("SELECT ? AS a").await.unwrap();
-    let sets = vec![vec![Cell::Int(1)], vec![Cell::text("x")]];
+    let sets = vec![vec![Cell::Int(1).into()], vec![Cell::text("x").into()]];
     let said = reader.run(&other, sets).await.unwrap().collect().await.unwrap_err().to_string();
     assert!(said.contains("cast it"), "{said}");
 }

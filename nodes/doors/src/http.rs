@@ -37,41 +37,47 @@ type Shared = State<Arc<Doors>>;
 
 /// The returned task ends when it is aborted.
 pub(crate) fn start(doors: &Arc<Doors>, port: Port, inference: InferenceService) -> JoinHandle<()> {
-    let app = Router::new()
-        .route("/v1/summary", get(summary))
-        .route("/v1/alerts", get(alerts))
-        .route("/v1/alerts/act", post(act_on_alert))
-        .route("/v1/silences", get(silences))
-        .route("/v1/people", get(find_people))
-        .route("/v1/people/{key}", get(people))
-        .route("/v1/duty", get(duty))
-        .route("/v1/portrait/{resident}", get(one_portrait))
-        .route("/v1/reports", get(|| async { axum::Json(rendering::listed()) }))
-        .route("/v1/reports/{id}", get(report))
-        .route("/v1/events", post(web::events))
-        .route("/v1/feeds", get(feeds::list))
-        .route("/v1/feeds/{feed}", post(feeds::post_rows))
-        // Where Feast's clients look for it.
-        .route("/get-online-features", post(online_features))
-        .merge(v2::routes(inference))
-        .route_layer(from_fn_with_state(Arc::clone(doors), only_in_service))
-        // What a node out of service answers, too.
-        .merge(cockpit::routes())
-        .merge(pages::routes())
-        .merge(v2::health())
-        .route("/livez", get(|| async { "ok\n" }))
-        .route("/readyz", get(ready))
-        .route("/metrics", get(metrics))
-        .route(
-            "/v1/status",
-            get(|State(doors): Shared| async move {
-                axum::Json(messages::status(&cluster_status(&doors)))
-            }),
-        )
-        .route_layer(from_fn_with_state(Arc::clone(doors), pages::admitted))
-        .layer(DefaultBodyLimit::max(doors.config.limits.request_bytes))
-        .with_state(Arc::clone(doors))
-        .into_make_service_with_connect_info::<v2::CameFrom>();
+    let app =
+        Router::new()
+            .route("/v1/summary", get(summary))
+            .route("/v1/alerts", get(alerts))
+            .route("/v1/alerts/act", post(act_on_alert))
+            .route("/v1/silences", get(silences))
+            .route("/v1/people", get(find_people))
+            .route("/v1/people/{key}", get(people))
+            .route("/v1/duty", get(duty))
+            .route("/v1/portrait/{resident}", get(one_portrait))
+            .route(
+                "/v1/reports",
+                get(|State(doors): State<Arc<Doors>>| async move {
+                    axum::Json(rendering::listed(&doors))
+                }),
+            )
+            .route("/v1/reports/{id}", get(report))
+            .route("/v1/events", post(web::events))
+            .route("/v1/feeds", get(feeds::list))
+            .route("/v1/feeds/{feed}", post(feeds::post_rows))
+            // Where Feast's clients look for it.
+            .route("/get-online-features", post(online_features))
+            .merge(v2::routes(inference))
+            .route_layer(from_fn_with_state(Arc::clone(doors), only_in_service))
+            // What a node out of service answers, too.
+            .merge(cockpit::routes())
+            .merge(pages::routes())
+            .merge(v2::health())
+            .route("/livez", get(|| async { "ok\n" }))
+            .route("/readyz", get(ready))
+            .route("/metrics", get(metrics))
+            .route(
+                "/v1/status",
+                get(|State(doors): Shared| async move {
+                    axum::Json(messages::status(&cluster_status(&doors)))
+                }),
+            )
+            .route_layer(from_fn_with_state(Arc::clone(doors), pages::admitted))
+            .layer(DefaultBodyLimit::max(doors.config.limits.request_bytes))
+            .with_state(Arc::clone(doors))
+            .into_make_service_with_connect_info::<v2::CameFrom>();
     tokio::spawn(async move {
         if let Err(error) = axum::serve(port, app).await {
             tracing::error!(%error, "the HTTP port has ended");

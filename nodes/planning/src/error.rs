@@ -18,4 +18,6 @@ pub enum Error {
     People { got: usize, homes: usize },
     #[error("{asked} of {places} places cannot be chosen: ask for 1 to {places}")]
     Places { asked: usize, places: usize },
+    #[error("a round trip has up to {max} stops, each with two numbers")]
+    Stops { max: usize },
 }

@@ -8,7 +8,6 @@ use arrow::datatypes::{DataType, SchemaRef};
 use features::{
     civil,
     dictionary::{Belongs, Owner, belonging, class},
-    table::Cell,
 };
 
 use super::{
@@ -17,7 +16,7 @@ use super::{
     tree::Found,
 };
 use crate::{
-    CATALOG, Error, SCHEMA, Sight,
+    CATALOG, Error, Parameter, SCHEMA, Sight,
     warehouse::{
         Relation,
         layout::{quoted, sql_type_of},
@@ -76,7 +75,7 @@ impl TableCopy {
     }
 
     /// The statement that makes it; `bound` is what its parameters have, where they have one value each.
-    pub(super) fn sql(&self, keys: &Keys, bound: Option<&[Cell]>) -> Result<String, Error> {
+    pub(super) fn sql(&self, keys: &Keys, bound: Option<&[Parameter]>) -> Result<String, Error> {
         let (table, name) = (&self.source, quoted(&self.name));
         let Some(rows) = &self.rows else {
             let all = self.columns.iter().map(Column::sql).collect::<Result<Vec<_>, _>>()?;

@@ -24,7 +24,7 @@ mod views;
 use std::{collections::BTreeSet, sync::Arc};
 
 use duckdb::Connection;
-use features::{Class, dictionary::is_classed, table::Cell};
+use features::{Class, dictionary::is_classed};
 
 use self::{
     copies::TableCopy,
@@ -41,9 +41,9 @@ use super::{
     pool::Pool,
     query::{begin, classify},
 };
-use crate::{Error, Sight, nearest, point_in_time::Apart};
+use crate::{Error, Parameter, Sight, nearest, point_in_time::Apart};
 
-pub(super) use moment::moment_of;
+pub(crate) use moment::moment_of;
 pub(super) use places::{Places, are_changed_by};
 pub(super) use portraits::find as find_portrait;
 pub(super) use told::without_values;
@@ -273,7 +273,7 @@ impl Scoped {
         &self,
         connection: &Connection,
         pool: &Pool,
-        sets: Option<&[Vec<Cell>]>,
+        sets: Option<&[Vec<Parameter>]>,
     ) -> Result<u64, Error> {
         // One that is over already makes this fail, which is as good.
         drop(connection.execute_batch("ROLLBACK"));
@@ -308,7 +308,12 @@ impl Step {
         }
     }
 
-    fn sql(&self, keys: &Keys, bound: Option<&[Cell]>, has_rows: bool) -> Result<String, Error> {
+    fn sql(
+        &self,
+        keys: &Keys,
+        bound: Option<&[Parameter]>,
+        has_rows: bool,
+    ) -> Result<String, Error> {
         match self {
             Self::Copy(copy) if has_rows => copy.sql(keys, bound),
             Self::Copy(copy) => copy.empty_sql(),

@@ -8,9 +8,11 @@ use std::collections::BTreeMap;
 use arrow::compute::kernels::cast_utils::string_to_timestamp_nanos;
 use duckdb::Connection;
 use features::{
+    calendar::LOCAL_OFFSET_US,
     civil,
     table::{ColumnType, Mode, Table},
     utc,
+    window::DAY_US,
 };
 
 use super::super::{
@@ -20,8 +22,6 @@ use super::super::{
 };
 use crate::Error;
 
-const DAY_US: i64 = 86_400_000_000;
-const LOCAL_OFFSET_US: i64 = 8 * 3_600_000_000;
 const HISTORY: &str = "hearth.civil.register_history";
 /// A table of the newest rows whose every change is in the history, too.
 const ALERT: &str = "alert";
@@ -29,7 +29,7 @@ const ALERT: &str = "alert";
 const CAME: [&str; 4] = ["recv_ts", "recorded_ts", "decided_ts", "ts"];
 
 /// The statement that is asked about a moment, and the moment in UTC's microseconds since 1970.
-pub(in crate::warehouse) fn moment_of(sql: &str) -> Result<Option<(&str, i64)>, Error> {
+pub(crate) fn moment_of(sql: &str) -> Result<Option<(&str, i64)>, Error> {
     // Most statements end with something else.
     if !sql.contains('\'') {
         return Ok(None);

@@ -6,6 +6,8 @@
 
 use arrow::datatypes::{DataType, TimeUnit};
 use features::table::Cell;
+
+use crate::Parameter;
 use serde_json::Value;
 
 use super::tree::{Node, has_items, part, text};
@@ -179,7 +181,7 @@ fn plain(value: &Value) -> Option<String> {
 
 impl Filter {
     /// The comparison as SQL, where its values are of the column's type.
-    pub(super) fn sql(&self, kind: &DataType, bound: Option<&[Cell]>) -> Option<String> {
+    pub(super) fn sql(&self, kind: &DataType, bound: Option<&[Parameter]>) -> Option<String> {
         let values = self.values.iter().map(|value| value.sql(kind, bound));
         let values = values.collect::<Option<Vec<_>>>()?.join(", ");
         let column = quoted(&self.column);
@@ -191,12 +193,12 @@ impl Filter {
 }
 
 impl Operand {
-    fn sql(&self, kind: &DataType, bound: Option<&[Cell]>) -> Option<String> {
+    fn sql(&self, kind: &DataType, bound: Option<&[Parameter]>) -> Option<String> {
         let text = |value: &str| format!("'{}'", value.replace('\'', "''"));
         // A moment that is none is empty: no row has it.
         let moment = |value: &str, kind: &str| format!("TRY_CAST({} AS {kind})", text(value));
         match (self, kind) {
-            (Self::Parameter(place), _) => cell(bound?.get(*place)?).sql(kind, None),
+            (Self::Parameter(place), _) => cell(bound?.get(*place)?.cell()?).sql(kind, None),
             (Self::Text(value), DataType::Utf8) => Some(text(value)),
             (Self::Text(value), DataType::Date32) => Some(moment(value, "DATE")),
             (Self::Text(value), DataType::Timestamp(TimeUnit::Microsecond, None)) => {
@@ -230,7 +232,7 @@ mod tests {
     use super::*;
     use crate::warehouse::scoped::tree::{Found, tree_of};
 
-    fn narrowed(sql: &str, bound: Option<&[Cell]>) -> Vec<String> {
+    fn narrowed(sql: &str, bound: Option<&[Parameter]>) -> Vec<String> {
         let connection = Connection::open_in_memory().unwrap();
         let mut found = Found::trusting();
         found.look_through(&tree_of(&connection, sql).unwrap()).unwrap();
@@ -261,7 +263,8 @@ mod tests {
             ),
             ("FROM t WHERE k = ? AND floor = $2 AND due > $3", "t: \"k\" = 'x'"),
         ] {
-            let bound = [Cell::text("x"), Cell::text("not a number"), Cell::Int(3)];
+            let bound =
+                [Cell::text("x"), Cell::text("not a number"), Cell::Int(3)].map(Parameter::from);
             assert_eq!(narrowed(sql, Some(&bound)).join(" | "), expected, "{sql}");
         }
     }

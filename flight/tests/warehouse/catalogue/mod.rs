@@ -32,6 +32,8 @@ use district::{District, NOW_US};
 
 /// Names a folder into which each report is written as a page, for people to look at.
 const PAGES: &str = "HEARTH_PAGES";
+/// Holds the reports that search or foresee against a simulated district, which has places and a year of days.
+const SIMULATED: &str = include_str!("../../../../nodes/hearth/tests/python/test_analyses.py");
 
 /// A report as it was asked, for the loops: the settled parameters by name.
 pub(super) struct Asked(BTreeMap<String, Value>);
@@ -243,7 +245,9 @@ async fn holds(id: &str) {
 #[test]
 fn every_report_of_the_catalogue_is_checked() {
     for report in reports::catalogue() {
-        assert!(checks().any(|(id, ..)| *id == report.id), "no loops check {}", report.id);
+        let is_checked = checks().any(|(id, ..)| *id == report.id);
+        let is_asked = SIMULATED.contains(&format!("planning.{}(", report.table_name()));
+        assert!(is_checked || is_asked, "nothing checks {}", report.id);
     }
 }
 

@@ -1,5 +1,6 @@
 //! What the analysts' server reads from the running node.
 
+use super::rendering::sight_of;
 use crate::access::guard::{self, End};
 use crate::access::people;
 use crate::doors::Doors;
@@ -8,8 +9,8 @@ use async_trait::async_trait;
 use features::FeatureView;
 use features::table::{Cell, Table, encode_row};
 use flight::{
-    CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Live, NodeRow, Online,
-    Portrait, Sight, Visitor,
+    CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Live, Names, NodeRow, Online,
+    Portrait, Visitor,
 };
 use inference::caller::current;
 use inference::watched;
@@ -47,6 +48,14 @@ impl Live for LiveTables {
 
     fn portrait(&self, resident_key: &str) -> Option<Portrait> {
         crate::people::whole(&self.doors, &self.doors.replica.machine().read(), resident_key)
+    }
+
+    fn recorded_row(&self, table: &Table, key: &str) -> Option<(Option<Vec<Cell>>, u64)> {
+        self.doors.replica.machine().recorded_row(table, key)
+    }
+
+    fn names(&self) -> Option<&dyn Names> {
+        Some(&*self.doors)
     }
 
     fn features(&self) -> Vec<FeatureRow> {
@@ -193,11 +202,7 @@ impl Live for LiveTables {
     /// The door of the port has found out who calls.
     fn who(&self, token: Option<&str>) -> Result<Visitor, Error> {
         let caller = current();
-        let sight = Sight {
-            regions: caller.area.prefixes().map(<[String]>::to_vec),
-            class: caller.class,
-            free_sql: caller.free_sql,
-        };
+        let sight = sight_of(&caller);
         let name = match token.and_then(|token| token.strip_prefix(OPEN)) {
             Some(rest) if self.doors.guard.is_open() => {
                 rest.rsplit_once("-t").map_or(caller.name.as_str(), |(name, _)| name)

@@ -1,4 +1,5 @@
 //! What analysts ask: the live tables behind Flight, portraits and reports.
 
 pub(crate) mod live;
+mod names;
 pub mod rendering;

@@ -1,5 +1,6 @@
 //! Reports: asked here or over Flight, rendered by the same code.
 
+use super::names;
 use crate::access::people::note;
 use crate::doors::Doors;
 use access::{Caller, Seen};
@@ -9,9 +10,11 @@ use arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMic
 use arrow::util::display::{ArrayFormatter, FormatOptions};
 use features::Class;
 use features::table::Cell;
+use flight::{Reader, Sight};
 use inference::caller::current;
 use reports::{Answer, Audience, Binding, Fewest, Kind, Language, Output, Rendered, Report, Value};
 use serde_json::json;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use tonic::Status;
 
@@ -24,7 +27,7 @@ pub struct File {
 }
 
 /// The catalogue for the cockpit.
-pub(crate) fn listed() -> serde_json::Value {
+pub(crate) fn listed(doors: &Doors) -> serde_json::Value {
     let report = |report: &Report| {
         json!({
             "id": report.id, "domain": report.domain,
@@ -32,7 +35,8 @@ pub(crate) fn listed() -> serde_json::Value {
             "question": report.question.of(Language::En), "question_zh": report.question.of(Language::Zh),
         })
     };
-    reports::catalogue().iter().map(report).collect()
+    let own = if current().free_sql { names::own_reports(doors) } else { Vec::new() };
+    reports::catalogue().iter().chain(own.iter().map(|(own, _)| own)).map(report).collect()
 }
 
 pub(crate) fn refuse(error: &reports::Error) -> Status {
@@ -53,20 +57,21 @@ pub(crate) async fn from_warehouse(
 ) -> Result<File, Status> {
     let mut given = given.clone();
     let language = given.remove("language").unwrap_or_else(|| "zh".to_owned());
-    let report = reports::find(id).map_err(|error| refuse(&error))?;
+    let found = names::report(doors, id).map_err(|error| refuse(&error))?;
+    let (report, is_own) = (found.as_ref(), matches!(found, Cow::Owned(_)));
     let (caller, now_us) = (current(), replica::clock::now_us());
-    let audience = audience_of(&caller);
+    // What an analyst wrote is SQL like any other: it shows what its reader may ask for.
+    let audience = if is_own { Audience::All } else { audience_of(&caller) };
     // Who gets figures only chooses among months that are over, and no moment.
     let known_us = match audience {
         Audience::All => report.take_known_at(&mut given).map_err(|error| refuse(&error))?,
         Audience::Figures(_) => None,
     };
     let asked_us = known_us.unwrap_or(now_us);
-    if report.region_given(&given).is_some() {
-        let known = ask(doors, reports::REGIONS_SQL, Vec::new(), asked_us).await?;
-        report.settle_region(&mut given, &known).map_err(|error| refuse(&error))?;
+    settle_region(doors, report, &mut given).await?;
+    if !is_own {
+        within_area(&caller, report, &mut given)?;
     }
-    within_area(&caller, report, &mut given)?;
     report.check_audience(audience).map_err(|error| refuse(&error))?;
     let mut binding =
         report.bind_for(audience, &given, asked_us).map_err(|error| refuse(&error))?;
@@ -74,7 +79,15 @@ pub(crate) async fn from_warehouse(
     let sql = report.sql_for(audience);
     let sql = known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
     binding.shown.extend(known_at(known_us));
-    let answer = ask(doors, &sql, params, now_us).await?.with_facts();
+    let answer = if is_own {
+        let sight = sight_of(&caller);
+        sight.check_free_sql()?;
+        let reader = doors.replica.warehouse().reader().seen_by(&sight);
+        ask_of(&reader, &flight::write_out(&sql, doors, "").await?, params, now_us).await?
+    } else {
+        ask(doors, &sql, params, now_us).await?
+    };
+    let answer = answer.with_facts();
     let (output, language) = (format.parse(), language.parse());
     let (output, language) = (output.map_err(|e| refuse(&e))?, language.map_err(|e| refuse(&e))?);
     let file = reports::render(report, &binding, &answer, audience, language, output);
@@ -83,6 +96,25 @@ pub(crate) async fn from_warehouse(
     let region = given.get("region").cloned().unwrap_or_else(|| caller.area.to_string());
     note(doors, &caller, Seen { region, rows, ..caller.saw("report", id) }).await?;
     Ok(File { name, content_type: media_type, bytes })
+}
+
+/// Puts a region's code in the place of its name.
+pub(super) async fn settle_region(
+    doors: &Doors,
+    report: &Report,
+    given: &mut BTreeMap<String, String>,
+) -> Result<(), Status> {
+    if report.region_given(given).is_none() {
+        return Ok(());
+    }
+    let known = ask(doors, reports::REGIONS_SQL, Vec::new(), 0).await?;
+    report.settle_region(given, &known).map_err(|error| refuse(&error))
+}
+
+/// What a caller sees in SQL.
+pub(super) fn sight_of(caller: &Caller) -> Sight {
+    let regions = caller.area.prefixes().map(<[String]>::to_vec);
+    Sight { regions, class: caller.class, free_sql: caller.free_sql }
 }
 
 /// What the page says of the moment as of which it is.
@@ -132,7 +164,16 @@ pub(crate) async fn ask(
     params: Vec<Cell>,
     asked_us: i64,
 ) -> Result<Answer, Status> {
-    let answer = doors.replica.warehouse().reader().query(sql, params).await?;
+    ask_of(&doors.replica.warehouse().reader(), sql, params, asked_us).await
+}
+
+async fn ask_of(
+    reader: &Reader,
+    sql: &str,
+    params: Vec<Cell>,
+    asked_us: i64,
+) -> Result<Answer, Status> {
+    let answer = reader.query(sql, params).await?;
     let (log_index, schema) = (answer.log_index, answer.schema.clone());
     let batches = answer.collect().await?;
     to_answer(&schema, &batches, log_index, asked_us)

@@ -16,8 +16,19 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReportCommand {
-    /// The catalogue
+    /// The catalogue. With those that analysts keep: hearth sql "FROM planning.catalogue"
     List,
+    /// Keeps a report of your own in the cluster, or the next version of it, as own.ID
+    Push {
+        /// Its definition, as those of the catalogue
+        file: PathBuf,
+        /// When an edition is due: "daily 07:00", "mon 07:00" or "monthly 1 07:00"
+        #[arg(long)]
+        schedule: Option<String>,
+        /// Nobody else may use it
+        #[arg(long)]
+        private: bool,
+    },
     /// Asks and renders one report into a file
     Render {
         id: String,
@@ -60,12 +71,36 @@ pub(crate) async fn run(command: ReportCommand, remote: &Remote) -> anyhow::Resu
             );
             Ok(())
         }
+        ReportCommand::Push { file, schedule, private } => {
+            push(&file, schedule, private, remote).await
+        }
         ReportCommand::Render { id, params, output, language, out } => {
             let file = render(&id, &given(&id, &params)?, &output, &language, remote).await?;
             let place = out.unwrap_or_else(|| PathBuf::from(&file.name));
             write(&place, &file.bytes)
         }
     }
+}
+
+async fn push(
+    file: &Path,
+    schedule: Option<String>,
+    private: bool,
+    remote: &Remote,
+) -> anyhow::Result<()> {
+    let text = read_list(file)?;
+    let text = text.trim_start_matches('\u{feff}');
+    let report =
+        reports::Report::parse(text).map_err(|error| Failure::refused(error.to_string()))?;
+    let quoted = |text: &str| format!("'{}'", text.replace('\'', "''"));
+    let (name, private) =
+        (format!("own.{}", report.table_name()), if private { "PRIVATE " } else { "" });
+    let schedule =
+        schedule.map(|schedule| format!("SCHEDULE {} ", quoted(&schedule))).unwrap_or_default();
+    let sql = format!("CREATE OR REPLACE {private}REPORT {name} {schedule}AS {}", quoted(text));
+    connect(remote).await?.query(&sql).await.map_err(|error| failure(&error))?;
+    println!("{name} is kept: hearth report render {name}");
+    Ok(())
 }
 
 /// The largest file with a list of keys.
@@ -91,7 +126,7 @@ fn given(id: &str, params: &[String]) -> anyhow::Result<BTreeMap<String, String>
 }
 
 /// Too long for a command line: what it may be beside that, the report says.
-fn read_list(path: &Path) -> anyhow::Result<String> {
+pub(super) fn read_list(path: &Path) -> anyhow::Result<String> {
     let refused = |error: std::io::Error| Failure::refused(format!("{}: {error}", path.display()));
     let mut text = String::new();
     let file = std::fs::File::open(path).map_err(refused)?;
@@ -157,6 +192,10 @@ pub(crate) async fn render(
             Failure { said: error.to_string(), code: crate::exit::REFUSED }
         }
     };
+    // Only the cluster knows what analysts keep.
+    if id.contains('.') {
+        return written(id, given, (output, language), remote).await;
+    }
     let report = reports::find(id).map_err(refused)?;
     if remote.client()?.login().token().is_some() {
         return written(id, given, (output, language), remote).await;

@@ -44,6 +44,7 @@ mod request_values;
 mod restart;
 mod retries;
 mod rules;
+mod saved;
 mod sheng;
 mod shipped_config;
 mod silences;

@@ -20,8 +20,8 @@ TODAY = datetime.now(timezone(timedelta(hours=8))).date()
 class Office:
     """A node with a district, and how to ask it."""
 
-    def __init__(self, folder, address):
-        self.folder, self.address = folder, address
+    def __init__(self, folder, cluster):
+        self.folder, self.address, self.flight = folder, cluster.grpc[0], cluster.flight[0]
 
     def table(self, name, part="tables"):
         return parquet.read_table(self.folder / part / f"{name}.parquet").to_pylist()
@@ -41,11 +41,11 @@ def office(tmp_path_factory):
     folder = tmp_path_factory.mktemp("planning")
     dev = Dev(folder / "nodes", "--bare", nodes=1)
     try:
-        address = dev.ready().grpc[0]
+        cluster = dev.ready()
         district = folder / "district"
         done(hearth("simulate", "--people", PEOPLE, "--days", 0, "--seed", SEED, "--out", district))
-        done(hearth("load", district, address=address, within_s=LOADED_WITHIN_S))
-        yield Office(district, address)
+        done(hearth("load", district, address=cluster.grpc[0], within_s=LOADED_WITHIN_S))
+        yield Office(district, cluster)
     finally:
         dev.stop()
 

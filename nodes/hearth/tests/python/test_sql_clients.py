@@ -52,6 +52,11 @@ def test_dbt(cluster, residents) -> None:
     assert said["tested"] == {
         "nobody_is_there": "fail", "source_not_null_civil_resident_resident_key": "pass",
         "source_unique_civil_resident_resident_key": "pass"}
+    assert said["built"] == []
+    with connect(cluster.flight[0]) as connection:
+        kept = rows(connection, "SELECT table_name FROM information_schema.tables WHERE table_schema = 'marts' ORDER BY 1")
+        assert kept["table_name"].to_pylist() == ["tally", "women"]
+        assert rows(connection, "FROM marts.tally") == rows(connection, "SELECT count(*) AS n FROM resident WHERE sex = 'F'")
 
 
 @pytest.mark.parametrize("sql", [

@@ -1,4 +1,4 @@
-"""dbt with its adapter for DuckDB behind Flight SQL: a source is looked at and tested.
+"""dbt with its adapter for DuckDB behind Flight SQL: a source is looked at and tested, and models are built on it.
 
 usage: dbt_client.py ADDRESS   prints JSON
 """
@@ -21,7 +21,8 @@ flags: {send_anonymous_usage_stats: false}
 hearth:
   target: here
   outputs:
-    here: {type: gizmosql, host: HOST, port: PORT, user: analyst, password: any, use_encryption: false, threads: 1}
+    here: {type: gizmosql, host: HOST, port: PORT, user: analyst, password: any, use_encryption: false, threads: 1,
+           database: hearth, schema: marts}
 """,
     "models/sources.yml": """
 version: 2
@@ -34,6 +35,8 @@ sources:
           - name: resident_key
             tests: [not_null, unique]
 """,
+    "models/women.sql": "select resident_key from {{ source('civil', 'resident') }} where sex = 'F'",
+    "models/tally.sql": "select count(*) as n from {{ ref('women') }}",
     "tests/nobody_is_there.sql": "select resident_key from {{ source('civil', 'resident') }}",
 }
 
@@ -51,7 +54,10 @@ def ask(address: str) -> dict[str, object]:
         count = "select count(*) as n from {{ source('civil', 'resident') }}"
         shown = dbt.invoke(["show", "--inline", count, *where])
         tested = dbt.invoke(["test", *where])
+        # The second run finds the views of the first.
+        built = [dbt.invoke(["run", *where]) for _ in range(2)]
         return {
+            "built": [str(run.exception or [each.message for each in run.result.results]) for run in built if not run.success],
             "connected": connected.success,
             "shown": int(shown.result.results[0].agate_table.rows[0]["n"]),
             "tested": {each.node.name: str(each.status) for each in tested.result.results},

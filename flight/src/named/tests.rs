@@ -1,0 +1,130 @@
+use futures::executor::block_on;
+
+use super::*;
+
+struct Two;
+
+#[async_trait]
+impl Names for Two {
+    async fn query(
+        &self,
+        name: &str,
+        arguments: Result<Vec<Argument>, Error>,
+        _: Option<i64>,
+    ) -> Result<Option<String>, Error> {
+        match name {
+            "own.a" => Ok(Some("A".to_owned())),
+            "own.b" => Ok(Some("FROM own.a".to_owned())),
+            "own.round" => Ok(Some("FROM own.round".to_owned())),
+            "own.q" => with_arguments("$x + $Y", Some(&arguments?)).map(Some),
+            _ if name.starts_with("own.") => Err(Error::NotFound(format!("no {name}"))),
+            _ => Ok(None),
+        }
+    }
+
+    fn views(&self) -> Vec<String> {
+        vec!["own.a".to_owned()]
+    }
+
+    async fn change(&self, _: &Change) -> Result<(), Error> {
+        Ok(())
+    }
+}
+
+fn written(sql: &str) -> String {
+    let written = block_on(write_out(sql, &Two, "own.new"));
+    written.unwrap_or_else(|error| error.to_string()).replace('\n', "")
+}
+
+#[test]
+fn a_name_is_written_out_where_a_table_stands() {
+    for (sql, expected) in [
+        ("FROM own.a", r#"FROM (A) AS "a""#),
+        (r#"from "hearth"."own"."A" x join own.a as y on 1"#, "from (A) x join (A) as y on 1"),
+        ("FROM t, own.b WHERE 1", r#"FROM t, (FROM (A) AS "a") AS "b" WHERE 1"#),
+        ("DESCRIBE own.a", r#"DESCRIBE FROM (A) AS "a""#),
+        ("FROM own.a AS OF '2026-01-01'", r#"FROM (A) AS "a" AS OF '2026-01-01'"#),
+        ("FROM own.q(x := -1.5, y => ['it''s', ')']) q", "FROM ((-1.5) + (['it''s', ')'])) q"),
+        ("FROM own.q(x = DATE '2026-01-31', y = null) q", "FROM ((DATE '2026-01-31') + (null)) q"),
+    ] {
+        assert_eq!(written(sql), expected);
+    }
+    for sql in [
+        "SELECT 1, own.a, 'FROM own.a' FROM t own ORDER BY 1, own.a -- FROM own.a",
+        "SELECT extract(year FROM own.ts) FROM civil.t own",
+        "FROM civil.f(1, (2))",
+    ] {
+        assert_eq!(written(sql), sql);
+    }
+    assert!(written("FROM system.information_schema.tables t").contains("VALUES ('own', 'a')"));
+}
+
+#[test]
+fn what_cannot_be_written_out_is_refused() {
+    for (sql, said) in [
+        ("FROM own.c", "no own.c"),
+        ("FROM own.new", "would rest on itself"),
+        ("FROM own.round", "16 deep"),
+        ("FROM own.q(x := 1)", "wants a value for y"),
+        ("FROM own.q(x := 1, y := 2, z := 3)", "no parameter z"),
+        ("FROM own.q(1, 2)", "values by name"),
+        ("FROM own.q(x := ?, y := 1)", "values by name"),
+        ("FROM own.q(x := (SELECT 1), y := 1)", "values by name"),
+        ("FROM own.q(x := 1", "values by name"),
+    ] {
+        assert!(written(sql).contains(said), "{sql}: {}", written(sql));
+    }
+}
+
+#[test]
+fn changes_are_read_as_dbt_writes_them() {
+    let read = |sql| Change::read(sql).unwrap();
+    let Some(Change::Keep(view)) =
+        read(r#"/* dbt */ create view "hearth"."marts"."a__dbt_tmp" as (select 1); "#)
+    else {
+        panic!("it is a view");
+    };
+    assert_eq!(
+        (&*view.name, &*view.text, view.if_there),
+        ("marts.a__dbt_tmp", "(select 1)", IfThere::Refuse)
+    );
+    let Some(Change::Keep(report)) =
+        read("CREATE OR REPLACE PRIVATE REPORT r SCHEDULE 'mon 7:00' AS 'id=''r'' '")
+    else {
+        panic!("it is a report");
+    };
+    assert!(report.is_report && report.is_private && report.if_there == IfThere::Replace);
+    assert_eq!((&*report.name, &*report.text), ("own.r", "id='r' "));
+    let (name, to) = ("marts.a".to_owned(), "marts.b".to_owned());
+    assert_eq!(
+        read("alter view marts.a rename to \"b\""),
+        Some(Change::Rename { name: name.clone(), to })
+    );
+    assert_eq!(
+        read("drop view if exists marts.a cascade"),
+        Some(Change::Drop { name, if_there: true })
+    );
+    assert_eq!(read("create schema if not exists marts"), Some(Change::Nothing));
+    assert_eq!((read("select 1"), read("drop table t")), (None, None));
+    for sql in ["create view", "create view a", "drop view a; drop view b", "create report r as 1"]
+    {
+        assert!(Change::read(sql).is_err(), "{sql}");
+    }
+}
+
+fn named(input: &[u8]) -> fuzz::Said {
+    let sql = fuzz::text(input)?;
+    Change::read(sql).map_err(|error| error.to_string())?;
+    block_on(write_out(sql, &Two, "")).map_err(|error| error.to_string())?;
+    Ok(())
+}
+
+#[test]
+fn garbage_is_written_out_or_refused() {
+    let examples = [
+        "FROM t, own.b JOIN own.q(x := -1.5, y => ['a', DATE '2026-01-31']) q, information_schema.tables",
+        "CREATE OR REPLACE PRIVATE REPORT hearth.own.r SCHEDULE 'mon 7:00' AS 'x'",
+        "ALTER VIEW a RENAME TO b",
+    ];
+    fuzz::Target::new("names in SQL", named).taking(examples).run();
+}

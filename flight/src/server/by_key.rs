@@ -1,0 +1,106 @@
+//! `SELECT * FROM resident WHERE resident_key = ?` without DuckDB, which would look through every key: the node has
+//! each register in memory by its key.
+
+use std::sync::Arc;
+
+use arrow::{array::RecordBatch, compute::cast};
+use features::{
+    civil,
+    table::{Cell, ColumnType, Mode, Table},
+};
+
+use super::{analyst::Analyst, portrait::after};
+use crate::{
+    Checked, Error, Parameter, rows_to_batch,
+    warehouse::{
+        lexer::{Token, tokens},
+        with_log_index,
+    },
+};
+
+/// Longer statements ask for more.
+const BYTES_MAX: usize = 1024;
+
+/// Columns of one row.
+struct Wanted {
+    table: &'static Table,
+    columns: Vec<usize>,
+    key: String,
+}
+
+/// The answer, where the statement is such a one and the memory holds just what is recorded.
+pub(super) async fn answer(
+    analyst: &Analyst,
+    statement: &Checked,
+    sets: &[Vec<Parameter>],
+) -> Result<Option<RecordBatch>, Error> {
+    let [parameters] = sets else { return Ok(None) };
+    let wanted = statement.is_plain().then(|| wanted(statement.sql(), parameters)).flatten();
+    let Some(Wanted { table, columns, key }) = wanted else { return Ok(None) };
+    let Some((row, log_index)) = analyst.live.recorded_row(table, &key) else { return Ok(None) };
+    // Names and types are DuckDB's, to the letter: those of the whole table, which are asked for once.
+    let whole = analyst.reader.describe(&format!("FROM {}", table.name)).await?.schema;
+    let schema = with_log_index(&whole.project(&columns)?, log_index);
+    let row = rows_to_batch(table, row.as_slice())?;
+    let cells = columns.iter().zip(schema.fields());
+    let cells = cells.map(|(at, field)| cast(row.column(*at), field.data_type()));
+    Ok(Some(RecordBatch::try_new(Arc::clone(&schema), cells.collect::<Result<_, _>>()?)?))
+}
+
+fn wanted(sql: &str, parameters: &[Parameter]) -> Option<Wanted> {
+    let words = tokens(Some(sql).filter(|sql| sql.len() <= BYTES_MAX)?);
+    let rest = after(&words, &["select"])?;
+    let (names, rest) = rest.split_at(rest.iter().position(|word| word.is("from"))?);
+    let rest = after(&rest[1..], &["hearth", "."]).unwrap_or(&rest[1..]);
+    let [table, word, column, sign, key] = after(rest, &["civil", "."]).unwrap_or(rest) else {
+        return None;
+    };
+    let table = civil::table(&table.name()?)?;
+    let first = table.columns.first()?;
+    let is_register =
+        table.mode == Mode::Reference && table.key == 1 && first.kind == ColumnType::Text;
+    if !(is_register && word.is("where") && column.name()? == first.name && sign.text == "=") {
+        return None;
+    }
+    let key = match parameters {
+        [] => key.quoted()?,
+        [Parameter::Cell(Cell::Text(text))] if key.is_one_of(&["?", "$1"]) => text.clone(),
+        _ => return None,
+    };
+    let column = |name: &[Token<'_>]| match name {
+        [name] => table.position(&name.name()?),
+        _ => None,
+    };
+    let columns = match names {
+        [all] if all.text == "*" => (0..table.columns.len()).collect(),
+        _ => names.split(|word| word.text == ",").map(column).collect::<Option<_>>()?,
+    };
+    Some(Wanted { table, columns, key })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_plain_columns_of_one_key_are_read_from_memory() {
+        let one = [Cell::text("r'1").into()];
+        let found =
+            |sql, given| wanted(sql, given).map(|it| (it.table.name, it.columns.len(), it.key));
+        let row = |columns| Some(("resident", columns, "r'1".to_owned()));
+        assert_eq!(found("select * from civil.resident where resident_key = 'r''1'", &[]), row(19));
+        assert_eq!(found("SELECT sex, \"Edu\" FROM resident WHERE resident_key=?", &one), row(2));
+        for sql in [
+            "SELECT count(*) FROM resident WHERE resident_key = ?",
+            "SELECT DISTINCT sex FROM resident WHERE resident_key = ?",
+            "SELECT sex s FROM resident WHERE resident_key = ?",
+            "SELECT * FROM resident WHERE sex = ?",
+            "SELECT * FROM resident WHERE resident_key > ?",
+            "SELECT * FROM resident WHERE resident_key = ? OR true",
+            "SELECT * FROM relation WHERE resident_key = ?",
+            "SELECT * FROM alert WHERE alert_id = ?",
+        ] {
+            assert_eq!(found(sql, &one), None, "{sql}");
+        }
+    }
+}

@@ -1,0 +1,21 @@
+//! The past of the registers keeps no identifier of somebody who is forgotten.
+
+use features::civil::IDENTIFIERS;
+
+/// The table by whose new rows it happens, also on a node that copies them from a peer.
+pub(super) const FORGOTTEN: &str = "forgotten";
+
+/// Takes the identifiers out of every version of the rows whose keys have one of those who were forgotten by an
+/// entry after `recorded`.
+pub(super) fn forget(recorded: u64) -> impl Iterator<Item = String> {
+    IDENTIFIERS.into_iter().map(move |(table, columns)| {
+        let gone: Vec<String> = columns.iter().map(|name| format!("\"{name}\":null")).collect();
+        // A key of several cells has bars between them. What a patch sets to null is taken out.
+        format!(
+            "UPDATE hearth.civil.register_history SET cells = json_merge_patch(cells, '{{{}}}') \
+             WHERE register = '{table}' AND cells IS NOT NULL AND list_has_any([key] || string_split(key, '|'), \
+             (SELECT list(resident_key) FROM hearth.civil.{FORGOTTEN} WHERE log_index > {recorded}))",
+            gone.join(",")
+        )
+    })
+}

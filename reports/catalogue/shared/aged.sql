@@ -1,0 +1,9 @@
+{person},
+{spot},
+standing AS (SELECT * FROM spot WHERE list_contains(string_split($places, ','), key)),
+-- A row a building: its older people, and how far the nearest place is that stands already.
+aged AS (
+  SELECT p.*, s.lon, s.lat, s.x, s.y, (SELECT min(sqrt((t.x - s.x) ^ 2 + (t.y - s.y) ^ 2)) FROM standing t) AS way
+  FROM (SELECT community, grid_id, building_id, count(*) AS people FROM person WHERE age >= $min_age GROUP BY ALL) p
+  JOIN spot s ON s.key = p.building_id
+)

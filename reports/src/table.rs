@@ -1,0 +1,44 @@
+//! A report as a table in SQL: its rows, with the values of its parameters written in.
+
+use crate::calendar::show_date;
+use crate::source::put_parameters;
+use crate::{Error, Report, Value};
+use std::collections::BTreeMap;
+
+/// The parameter that cuts a page's rows. A table has all of them, unless it is asked for fewer.
+const ROWS: &str = "rows";
+
+impl Report {
+    /// What it is called in SQL, behind its schema.
+    pub fn table_name(&self) -> String {
+        self.id.replace('-', "_")
+    }
+
+    /// One SELECT without parameters, with the report's columns.
+    pub fn as_table(
+        &self,
+        given: &BTreeMap<String, String>,
+        asked_us: i64,
+    ) -> Result<String, Error> {
+        let values = self.bind(given, asked_us)?.values;
+        let literal = |at: usize| match &values[at] {
+            Value::Int(_) if self.parameters[at].name == ROWS && !given.contains_key(ROWS) => {
+                format!("({}::BIGINT)", u32::MAX)
+            }
+            Value::Int(value) => format!("({value}::BIGINT)"),
+            Value::Date(days) => format!("(DATE '{}')", show_date(*days)),
+            Value::Time(us) => format!("make_timestamp({us}::BIGINT)"),
+            Value::Text(text) => format!("('{}')", text.replace('\'', "''")),
+            // No kind of parameter has such values.
+            Value::Null | Value::Bool(_) | Value::Real(_) | Value::List(_) => "NULL".to_owned(),
+        };
+        let rows = put_parameters(&self.rows_sql, &self.parameters, literal)
+            .map_err(|reason| Error::Definition { report: self.id.clone(), reason })?;
+        let columns: Vec<String> = self
+            .columns
+            .iter()
+            .map(|column| format!("\"{}\"", column.name.replace('"', "\"\"")))
+            .collect();
+        Ok(format!("SELECT {} FROM (\n{rows}\n)", columns.join(", ")))
+    }
+}
