@@ -3,6 +3,7 @@
 mod happenings;
 mod pages;
 
+use crate::access::guard::carry_out;
 use crate::access::people::{self, portrait_of};
 use crate::doors::Doors;
 use flight::{Portrait, Reason};
@@ -11,13 +12,13 @@ use inference::reading::reach;
 use portrait::{FOUND_MAX, Search};
 use proto::hearth::people_server::People;
 use proto::hearth::{
-    FindPeopleRequest, FindPeopleResponse, GetPortraitRequest, ListHappeningsRequest,
-    ListHappeningsResponse, Person, PersonPortrait,
+    FindPeopleRequest, FindPeopleResponse, ForgetRequest, ForgetResponse, GetPortraitRequest,
+    ListHappeningsRequest, ListHappeningsResponse, Person, PersonPortrait,
 };
 use raft::ReadLevel;
 use scores::NewestScore;
 use serving::{NOT_MEASURED, reasons};
-use state::State;
+use state::{Command, Reply, State};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
@@ -61,6 +62,26 @@ impl People for PeopleService {
         request: Request<ListHappeningsRequest>,
     ) -> Result<Response<ListHappeningsResponse>, Status> {
         happenings::list(&self.doors, &request.into_inner()).await.map(Response::new)
+    }
+
+    async fn forget(
+        &self,
+        request: Request<ForgetRequest>,
+    ) -> Result<Response<ForgetResponse>, Status> {
+        let ForgetRequest { keys, reason, actor, even_unknown } = request.into_inner();
+        let caller = current();
+        if caller.area.prefixes().is_some() {
+            return Err(Status::permission_denied(
+                "forgetting is for who administers the whole district",
+            ));
+        }
+        let command = Command::Forget { keys, even_unknown, actor: caller.acts_as(&actor), reason };
+        match carry_out(&self.doors, &command).await? {
+            (log_index, Reply::Upserted { rows }) => {
+                Ok(Response::new(ForgetResponse { forgotten: rows, log_index }))
+            }
+            _ => Err(Status::internal("the log answered something else than who is forgotten")),
+        }
     }
 }
 

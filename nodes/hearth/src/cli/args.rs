@@ -4,9 +4,9 @@ use super::harmless::on_a_line;
 use super::output::{Format, exit_code, while_read};
 use super::validate::{self, ValidateArgs};
 use super::{
-    account, alert, audit, claim, cluster, dead_letters, demo, dev, events, feed, found, login,
-    model, payout, policy, portrait, report, rules, scale, score, serve, simulate, sql, status,
-    train, verify_parity, view,
+    account, alert, audit, claim, cluster, dead_letters, demo, dev, events, feed, forget, found,
+    login, model, payout, policy, portrait, report, rules, scale, score, serve, simulate, sql,
+    status, train, verify_parity, view,
 };
 use crate::client::Client;
 use crate::login::{Kept, Login, usual_file};
@@ -194,6 +194,8 @@ enum Command {
     },
     /// The 360 portrait of a resident: as data, or as a sheet to print
     Portrait(portrait::PortraitArgs),
+    /// Takes what says who somebody is out of the registers and their past, for good
+    Forget(forget::ForgetArgs),
     /// Asks the warehouse
     Sql {
         query: String,
@@ -317,6 +319,7 @@ async fn dispatch(command: Command) -> anyhow::Result<i32> {
         Command::Train(args) => train::run(args).await?,
         Command::Score(args) => score::run(args).await?,
         Command::Audit { command, remote } => audit::run(command, &remote).await?,
+        Command::Forget(args) => forget::run(args).await?,
         Command::Portrait(args) => portrait::run(args).await?,
         Command::Sql { query, remote } => sql::run(&query, &remote).await?,
         Command::VerifyParity(args) => verify_parity::run(args).await?,

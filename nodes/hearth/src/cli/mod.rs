@@ -20,6 +20,7 @@ mod feed;
 mod feed_file;
 mod feed_load;
 mod folder;
+mod forget;
 mod found;
 mod harmless;
 mod login;

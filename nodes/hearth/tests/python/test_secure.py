@@ -230,3 +230,43 @@ def test_a_stolen_backup_shows_nobody(secure: Secure) -> None:
     assert files and not any(name in file.read_bytes() for file in files)
     assert secure.run("cluster", "verify", out).returncode != 0
     secure.done("cluster", "verify", out, "--keys", keys)
+
+
+def test_what_analysts_keep_shows_its_reader_their_own_part(secure: Secure, communities: list[str]) -> None:
+    own, other = secure.person("ana", f"analyst@{communities[0]}"), secure.person("plato", "planner")
+    count = "SELECT count(*) AS n FROM resident"
+    secure.done("sql", f"CREATE VIEW own.everybody AS {count}")
+    secure.done("sql", "CREATE PRIVATE VIEW own.mine AS SELECT 1")
+    assert secure.sql("FROM own.everybody", own) == secure.sql(count, own) != secure.sql(count)
+    evacuated = "SELECT count(*) AS n FROM planning.evacuation"
+    assert secure.sql(evacuated, own) == secure.sql(f"{evacuated}(region := '{communities[0]}')")
+    for each in secure.sql("SELECT name FROM planning.catalogue", own):
+        secure.done("sql", f"SELECT count(*) FROM {each['name']}", login=own)
+    for login, query, said in [
+        (own, "FROM own.mine", "there is no view"), (own, "DROP VIEW own.everybody", "is owner's"),
+        (other, "FROM own.everybody", "not ask about people"), (other, "FROM planning.evacuation", "not ask about people"),
+        (other, "CREATE VIEW own.a AS SELECT 1", "not ask about people"),
+    ]:
+        assert said in secure.run("sql", query, login=login).stderr, query
+
+
+def test_who_is_forgotten_has_no_name_now_and_none_in_the_past(secure: Secure) -> None:
+    (key,), = [row.values() for row in secure.sql("""SELECT resident_key FROM resident
+        SEMI JOIN (FROM relation WHERE phone_mask IS NOT NULL) USING (resident_key) ORDER BY 1 DESC LIMIT 1""")]
+    (then,), = [row.values() for row in secure.sql("SELECT now()::TIMESTAMP::VARCHAR")]
+    known = f"""SELECT count(name_mask) + count(id_mask) + count(phone_mask) AS n, count(sex) > 0 AS stays
+        FROM resident JOIN relation USING (resident_key) WHERE resident_key = '{key}'"""
+    questions = (known, f"{known} AS OF TIMESTAMP '{then}'")
+    named = secure.sql("SELECT count(name_mask) AS n FROM resident")[0]["n"]
+    assert all(secure.sql(question)[0]["n"] for question in questions)
+    words = ("forget", key, "--reason", "request 7")
+    assert "say --yes" in secure.run(*words).stderr
+    assert "may not" in secure.run(*words, "--yes", login=secure.person("carla", "caseworker")).stderr
+    assert "forgot 1 person" in secure.done(*words, "--yes")
+    # The departments send everything again.
+    secure.done("load", secure.folder / "district")
+    for question in questions:
+        assert secure.sql(question) == [{"n": 0, "stays": True}]
+    assert secure.sql(f"SELECT count(name_mask) + 1 AS n FROM resident AS OF TIMESTAMP '{then}'")[0]["n"] == named
+    assert secure.sql("SELECT resident_key, actor FROM forgotten") == [{"resident_key": key, "actor": "owner"}]
+    assert secure.sql(f"SELECT name_mask FROM portrait('{key}')") == [{}]
