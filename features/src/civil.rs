@@ -105,9 +105,9 @@ tables! {
 }
 
 /// The columns that say who somebody is, by their tables. Of whoever is forgotten they are empty, in each row whose
-/// key has the person.
+/// first two cells of the key have the person. No policy and no rule reads one of them.
 pub const IDENTIFIERS: [(&str, &[&str]); 2] =
-    [("resident", &["id_mask", "name_mask", "hukou_code12"]), ("relation", &["phone_mask"])];
+    [("resident", &["id_mask", "name_mask"]), ("relation", &["phone_mask"])];
 
 #[cfg(test)]
 mod tests {

@@ -63,7 +63,7 @@ impl DeadLetter {
 
     /// What may be a key, in whatever form it was sent.
     fn words(&self) -> impl Iterator<Item = &str> {
-        let is_between = |sign: char| sign.is_whitespace() || "\"',;:=|\\[]{}".contains(sign);
+        let is_between = |sign: char| !(sign.is_ascii_alphanumeric() || "_-.".contains(sign));
         self.payload.split(is_between).filter(|word| !word.is_empty())
     }
 

@@ -25,7 +25,7 @@ impl Forgotten {
         if self.0.is_empty() {
             return;
         }
-        let mut keys = row.iter().take(table.key).filter_map(Cell::as_text);
+        let mut keys = row.iter().take(table.key.min(2)).filter_map(Cell::as_text);
         if keys.any(|key| self.has(key)) {
             identifiers(table).for_each(|at| row[at] = Cell::Null);
         }
