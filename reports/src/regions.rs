@@ -32,7 +32,11 @@ impl Report {
         if is_code || known.is_empty() || known.iter().any(|(code, _)| code.starts_with(prefix)) {
             return Ok(());
         }
-        let named = |(_, name): &&(&str, &str)| name.to_lowercase() == text.to_lowercase();
+        // `柳桥街道 (Willow Bridge Street)` is called by the whole of it, and by either part.
+        let named = |(_, name): &&(&str, &str)| {
+            let mut names = name.split(['(', ')']).map(str::trim).chain([*name]);
+            names.any(|name| name.to_lowercase() == text.to_lowercase())
+        };
         let codes: BTreeSet<&str> = known.iter().filter(named).map(|(code, _)| *code).collect();
         let said = match (codes.first(), codes.len()) {
             (Some(code), 1) => {

@@ -105,7 +105,9 @@ pub fn with_arguments(sql: &str, arguments: Option<&[Argument]>) -> Result<Strin
             Some(Some(argument)) => &argument.sql,
             Some(None) => return Err(Error::Query(format!("it wants a value for {name}: {HOW}"))),
         };
-        out.extend([&sql[copied..word.start], "(", value, ")"]);
+        // Behind IN a list in brackets would be one item.
+        let (open, close) = if value.starts_with('[') { (" ", " ") } else { ("(", ")") };
+        out.extend([&sql[copied..word.start], open, value, close]);
         copied = word.end();
         wanted.push(name);
     }

@@ -15,6 +15,7 @@ impl Names for Two {
         match name {
             "own.a" => Ok(Some("A".to_owned())),
             "own.b" => Ok(Some("FROM own.a".to_owned())),
+            "own.c" => Ok(Some("WITH grid AS (FROM resident) FROM grid, tag".to_owned())),
             "own.round" => Ok(Some("FROM own.round".to_owned())),
             "own.q" => with_arguments("$x + $Y", Some(&arguments?)).map(Some),
             _ if name.starts_with("own.") => Err(Error::NotFound(format!("no {name}"))),
@@ -44,14 +45,24 @@ fn a_name_is_written_out_where_a_table_stands() {
         ("FROM t, own.b WHERE 1", r#"FROM t, (FROM (A) AS "a") AS "b" WHERE 1"#),
         ("DESCRIBE own.a", r#"DESCRIBE FROM (A) AS "a""#),
         ("FROM own.a AS OF '2026-01-01'", r#"FROM (A) AS "a" AS OF '2026-01-01'"#),
-        ("FROM own.q(x := -1.5, y => ['it''s', ')']) q", "FROM ((-1.5) + (['it''s', ')'])) q"),
+        ("FROM own.q(x := -1.5, y => ['it''s', ')']) q", "FROM ((-1.5) +  ['it''s', ')'] ) q"),
+        (
+            "SELECT hearth.own.a.x FROM (own.a JOIN t USING (x))",
+            r#"SELECT a.x FROM ((A) AS "a" JOIN t USING (x))"#,
+        ),
+        (
+            "SHOW own.c",
+            r#"SHOW FROM (WITH grid AS (FROM civil.resident) FROM grid, civil.tag) AS "c""#,
+        ),
         ("FROM own.q(x = DATE '2026-01-31', y = null) q", "FROM ((DATE '2026-01-31') + (null)) q"),
     ] {
         assert_eq!(written(sql), expected);
     }
     for sql in [
         "SELECT 1, own.a, 'FROM own.a' FROM t own ORDER BY 1, own.a -- FROM own.a",
-        "SELECT extract(year FROM own.ts) FROM civil.t own",
+        "SELECT extract(year FROM own.a), trim('x' FROM own.a) FROM civil.t own",
+        "SELECT 1 IS NOT DISTINCT FROM own.a, own.a, own.from, own.a FROM t own, (VALUES (own.a), (own.a))",
+        "FROM t own JOIN u ON (own.a = 1) SELECT own.a, own.a /* /* */ FROM own.a */",
         "FROM civil.f(1, (2))",
     ] {
         assert_eq!(written(sql), sql);
@@ -62,7 +73,7 @@ fn a_name_is_written_out_where_a_table_stands() {
 #[test]
 fn what_cannot_be_written_out_is_refused() {
     for (sql, said) in [
-        ("FROM own.c", "no own.c"),
+        ("FROM own.d", "no own.d"),
         ("FROM own.new", "would rest on itself"),
         ("FROM own.round", "16 deep"),
         ("FROM own.q(x := 1)", "wants a value for y"),

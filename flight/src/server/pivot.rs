@@ -1,7 +1,7 @@
 //! `PIVOT t ON kind USING count(*)`: DuckDB finds the columns of such a statement by making a type, which a reader may
 //! not. So the values are asked for first, with the caller's rights, and written behind `IN`.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
 use arrow::array::{AsArray, RecordBatch};
 use futures::TryStreamExt;
@@ -27,7 +27,7 @@ const BEHIND_ON: [&str; 7] = ["using", "group", "order", "limit", "union", "exce
 /// An expression behind ON without a list, as a range of bytes, and the query for its values.
 #[derive(Debug, PartialEq, Eq)]
 struct Open {
-    range: std::ops::Range<usize>,
+    range: Range<usize>,
     values: String,
 }
 
@@ -65,9 +65,8 @@ async fn ask(analyst: &Analyst, caller: &Caller, sql: &str) -> Result<String, Er
     let values: Vec<String> =
         texts.flatten().flatten().map(|it| format!("'{}'", it.replace('\'', "''"))).collect();
     match values.len() {
-        0 => Err(Error::Query(
-            "PIVOT finds no value to make a column of; list them behind IN".to_owned(),
-        )),
+        // DuckDB wants one.
+        0 => Ok("NULL".to_owned()),
         1..=VALUES_MAX => Ok(values.join(", ")),
         _ => Err(Error::TooMuch(format!(
             "PIVOT makes up to {VALUES_MAX} columns; group the values first"
@@ -95,11 +94,15 @@ fn open(sql: &str) -> Option<Open> {
         let expression = expressions.find(|each| !each.iter().any(|at| words[*at].is("in")))?;
         let range = words[*expression.first()?].start..words[*expression.last()?].end();
         let (source, of) = (&sql[words[at].end()..words[on].start], &sql[range.clone()]);
+        // Under the expression's name: keys of residents are known by it.
+        let name = words[*expression.last()?].name().unwrap_or_else(|| "value".to_owned());
         let values = format!(
-            "{} SELECT DISTINCT ({of})::VARCHAR FROM {source} WHERE ({of}) IS NOT NULL ORDER BY 1 LIMIT {}",
-            tables_before(sql, &words, at),
-            VALUES_MAX + 1
+            "SELECT DISTINCT ({of})::VARCHAR AS \"{name}\" FROM {source} WHERE ({of}) IS NOT NULL"
         );
+        let values = around(&words, at).fold(values, |inner, first| {
+            format!("{} FROM ({inner}\n)", tables_before(sql, &words, first..at))
+        });
+        let values = format!("{values} ORDER BY 1 LIMIT {}", VALUES_MAX + 1);
         Some(Open { range, values })
     };
     (0..words.len()).filter(is_statement).filter_map(open_at).min_by_key(|open| open.range.end)
@@ -121,13 +124,17 @@ fn level(words: &[Token<'_>], from: usize) -> Vec<usize> {
     own
 }
 
-/// The WITH that the statement begins with, as far as it has ended before a word.
-fn tables_before<'a>(sql: &'a str, words: &[Token<'_>], before: usize) -> &'a str {
-    if !words[0].is("with") {
-        return "";
-    }
-    let mut end = 0;
-    for at in level(words, 0).into_iter().take_while(|at| *at < before) {
+/// Where the queries begin that have a WITH and a word in them, the innermost first.
+fn around(words: &[Token<'_>], word: usize) -> impl Iterator<Item = usize> {
+    let has_it = move |first: &usize| level(words, *first).last().is_some_and(|last| *last >= word);
+    (0..word).rev().filter(|first| words[*first].is("with")).filter(has_it)
+}
+
+/// The WITH that these words begin with, as far as it has ended in them.
+fn tables_before<'a>(sql: &'a str, words: &[Token<'_>], within: Range<usize>) -> &'a str {
+    let start = words[within.start].start;
+    let mut end = start;
+    for at in level(words, within.start).into_iter().take_while(|at| *at < within.end) {
         let next = words.get(at + 1);
         // A list of columns is followed by AS.
         if words[at].text == ")" && !next.is_some_and(|next| next.is("as")) {
@@ -137,7 +144,7 @@ fn tables_before<'a>(sql: &'a str, words: &[Token<'_>], before: usize) -> &'a st
             }
         }
     }
-    &sql[..end]
+    &sql[start..end]
 }
 
 #[cfg(test)]
@@ -152,9 +159,7 @@ mod tests {
                 .unwrap();
         assert_eq!(of, "f(x, 2)");
         assert!(
-            values.starts_with(
-                "WITH a(x) AS (FROM t) SELECT DISTINCT (f(x, 2))::VARCHAR FROM  a  WHERE"
-            ),
+            values.starts_with("WITH a(x) AS (FROM t) FROM (SELECT DISTINCT (f(x, 2))::VARCHAR"),
             "{values}"
         );
         assert_eq!(found("PIVOT (PIVOT t ON a) ON b;").unwrap().0, "a");

@@ -59,9 +59,23 @@ fn blank_bytes(rest: &str) -> usize {
         return rest.find('\n').map_or(rest.len(), |end| end + 1);
     }
     if rest.starts_with("/*") {
-        return rest.find("*/").map_or(rest.len(), |end| end + 2);
+        return comment_bytes(rest.as_bytes());
     }
     rest.len() - rest.trim_start().len()
+}
+
+/// Comments may stand in comments.
+fn comment_bytes(rest: &[u8]) -> usize {
+    let (mut at, mut depth) = (2, 1);
+    while depth > 0 {
+        match rest.get(at..at + 2) {
+            Some(b"/*") => (at, depth) = (at + 2, depth + 1),
+            Some(b"*/") => (at, depth) = (at + 2, depth - 1),
+            Some(_) => at += 1,
+            None => return rest.len(),
+        }
+    }
+    at
 }
 
 fn token_bytes(rest: &str) -> usize {
@@ -129,6 +143,7 @@ mod tests {
         check("select 'a;''b' -- ; x\n, \"c;\"", &["select", "'a;''b'", ",", "\"c;\""]);
         check("/* ; */ select $1+$x", &["select", "$1", "+", "$x"]);
         check("select $t$ it's; $t$;", &["select", "$t$ it's; $t$", ";"]);
+        check("/* /* a */ ; */ select /*/", &["select"]);
         check("select 'open", &["select", "'open"]);
         check(r"select E'a\'b -- x', e'''' ;", &["select", r"E'a\'b -- x'", ",", "e''''", ";"]);
         check(r"select e'\\' from e", &["select", r"e'\\'", "from", "e"]);

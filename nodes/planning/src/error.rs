@@ -18,6 +18,8 @@ pub enum Error {
     People { got: usize, homes: usize },
     #[error("{asked} of {places} places cannot be chosen: ask for 1 to {places}")]
     Places { asked: usize, places: usize },
+    #[error("people times distances are too large to add up: take a larger unit of distance")]
+    Cost,
     #[error("a round trip has up to {max} stops, each with two numbers")]
     Stops { max: usize },
 }

@@ -15,6 +15,8 @@ const ROUNDS_MAX: usize = 2_000;
 const CHOICE_EVERY: usize = 25;
 /// Rounds without a better bound after which the prices move half as far.
 const PATIENCE: usize = 20;
+/// Sums below it are exact also as real numbers, which prices are.
+const COST_MAX: u64 = 1 << 53;
 const STEP_MIN: f64 = 1e-5;
 
 /// How far each home is from each place, in whole numbers of any unit.
@@ -71,7 +73,11 @@ impl Distances {
             return Err(Error::Places { asked: places, places: self.places });
         }
         let cell = |(at, far): (usize, &u32)| u64::from(people[at % self.homes]) * cost(*far);
-        let costs = self.far.iter().enumerate().map(cell).collect();
+        let costs: Vec<u64> = self.far.iter().enumerate().map(cell).collect();
+        let most = costs.iter().max().copied().unwrap_or(0).saturating_mul(self.homes as u64);
+        if most > COST_MAX {
+            return Err(Error::Cost);
+        }
         Ok(Costs { homes: self.homes, costs }.choose(places))
     }
 }

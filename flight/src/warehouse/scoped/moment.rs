@@ -57,8 +57,10 @@ pub(crate) fn moment_of(sql: &str) -> Result<Option<(&str, i64)>, Error> {
 
 /// `2026-12-01`, `2026-12-01 08:00`, with seconds or an offset: UTC where none is said.
 fn read(text: &str) -> Result<i64, Error> {
-    let is_to_the_minute = text.len() == "2026-12-01 08:00".len();
-    let whole = if is_to_the_minute { format!("{text}:00") } else { text.to_owned() };
+    let whole = match text.split_at_checked("2026-12-01 08:00".len()) {
+        Some((minute, zone)) if !zone.starts_with(':') => format!("{minute}:00{zone}"),
+        _ => text.to_owned(),
+    };
     string_to_timestamp_nanos(&whole).map(|nanos| nanos / 1_000).map_err(|_| {
         Error::Query(format!("AS OF {text:?}: write a moment as TIMESTAMP '2026-12-01 08:00'"))
     })

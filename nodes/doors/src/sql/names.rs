@@ -7,6 +7,8 @@ use access::Right;
 use async_trait::async_trait;
 use flight::{Argument, Change, Definition, Error, IfThere, Names, with_arguments, write_out};
 use inference::caller::current;
+use raft::ReadLevel;
+use replica::reading::reach_level;
 use reports::{Language, Report};
 use saved::{By, Kind, Push, Saved, SavedStep};
 use state::Command;
@@ -93,6 +95,10 @@ impl Names for Doors {
     }
 
     async fn change(&self, change: &Change) -> Result<(), Error> {
+        // What is there already is asked of a state that has every change before this one.
+        reach_level(&self.replica, ReadLevel::Linearizable)
+            .await
+            .map_err(|why| Error::Unavailable(why.to_string()))?;
         let step = match change {
             Change::Nothing => return Ok(()),
             Change::Drop { name, if_there: true } if find(self, name).is_none() => return Ok(()),

@@ -52,6 +52,9 @@ def test_a_table_takes_names_of_regions_and_is_joined_like_any_other(ask, living
     street = ask("SELECT code12, name FROM region WHERE level1_5 = 4 ORDER BY 1")[0]
     by = "SELECT count(*) AS n FROM planning.evacuation(region := '{}') e JOIN resident r USING (resident_key) WHERE r.sex = ?"
     assert ask(by.format(street["name"]), "F") == ask(by.format(street["code12"]), "F") != [{"n": 0}]
+    assert ask(by.format(street["name"].split()[0]), "F") == ask(by.format(street["code12"]), "F")
+    then = f"{TODAY + timedelta(days=1)} 08:00+08:00"
+    assert ask(f"SELECT count(*) AS n FROM planning.evacuation AS OF TIMESTAMP '{then}'")[0]["n"] > 0
     assert ask("SELECT count(*) AS n FROM planning.evacuation")[0]["n"] == len(living), "a table is not cut as a page is"
     for query, said in [
         ("FROM planning.elder_piramid", "did you mean planning.elder_pyramid"),
@@ -105,7 +108,8 @@ def test_sites_forecasts_and_trips_are_functions(ask):
     assert ask("SELECT round_trip([0, 5, 1, 5], [0, 5, 0, 0]) AS it, forecast(NULL, 1) AS none") == [
         {"it": [1, 3, 4, 2], "none": None}]
     for query, said in [("SELECT forecast([1, 2], 1)", "56"), ("SELECT best_sites([1, NULL], [1], 1)", "NULL"),
-                        ("SELECT best_sites([1, 2, 3], [], -1)", "0 to")]:
+                        ("SELECT best_sites([1, 2, 3], [], -1)", "0 to"),
+                        ("SELECT best_sites([4294967295, 1], [4294967295], 1)", "too large")]:
         with pytest.raises(Error, match=said):
             ask(query)
 

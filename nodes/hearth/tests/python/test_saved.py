@@ -75,6 +75,9 @@ def test_a_question_takes_arguments_and_a_report_is_drawn(on, run, tmp_path):
     women = on(1, "SELECT count(*) FROM resident WHERE sex = 'F' AND birth_ym < '1960'")
     assert on(1, "FROM saved.how_many(sex := 'F', before := 1960)") == women
     assert on(1, "FROM saved.how_many(sex := 'F'' OR true --', before := 1960)") == [(0,)]
+    assert on(1, "WITH resident AS (SELECT 1) FROM saved.how_many(sex := 'F', before := 1960)") == women
+    on(0, "CREATE VIEW saved.few AS PIVOT (SELECT sex FROM saved.born WHERE sex IN $sexes AND year < 1960) ON sex")
+    assert on(1, "SELECT saved.few.F FROM saved.few(sexes := ['F', 'X'])") == women
     file = tmp_path / "by-sex.toml"
     file.write_text("\ufeff" + REPORT, encoding="utf-8")
     assert "no schedule" in fails(run("report", "push", file, "--schedule", "hourly"), REFUSED)
@@ -94,6 +97,7 @@ def test_pivot_finds_its_columns(on, run):
     counts = dict(on(0, "SELECT sex, count(*) FROM resident WHERE sex IS NOT NULL GROUP BY sex"))
     for query in ("PIVOT (SELECT sex FROM resident) ON sex USING count(*)",
                   "WITH r AS (SELECT sex FROM resident) PIVOT r ON sex",
+                  "WITH r AS (SELECT 'outer' AS sex) FROM (WITH r AS (SELECT sex FROM resident) PIVOT r ON sex)",
                   "WITH r AS (SELECT sex FROM resident), p AS (PIVOT r ON sex) FROM p;"):
         assert json.loads(done(run("sql", query, "--format", "json"))) == [counts]
     assert on(0, "PIVOT (VALUES (1, 'a''s', 5), (2, 'b', 6)) t(k, w, v) ON k, w USING sum(v)") == [(5, None, None, 6)]
