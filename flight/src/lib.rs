@@ -44,7 +44,7 @@ pub use server::{
 pub use sight::{Seen, Sight, Visitor};
 pub use warehouse::{
     Answer, Checked, Described, Parameter, ParquetWriter, Reader, Recording, Relation, Scratch,
-    Settings, WAREHOUSE_FILE, Warehouse, on_deep_stack, read_local_parquet, read_parquet,
+    Settings, Touched, WAREHOUSE_FILE, Warehouse, on_deep_stack, read_local_parquet, read_parquet,
     read_parquet_batches, write_batches, write_parquet,
 };
 

@@ -102,6 +102,12 @@ pub trait Live: Send + Sync + 'static {
         false
     }
 
+    /// The same node, knowing who calls also after the call has returned, while its rows flow. A node that knows its
+    /// callers by their tasks has to give one.
+    fn for_this_call(&self) -> Option<Arc<dyn Live>> {
+        None
+    }
+
     /// Writes down what somebody is about to see. No row of it leaves before this has returned, and none at all
     /// after an error. Only called where [`Self::notes_sights`] says so.
     async fn note_seen(&self, _seen: Seen) -> Result<(), Error> {

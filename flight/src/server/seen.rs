@@ -81,7 +81,13 @@ impl Sighting {
             tables: touched.tables.clone(),
             ..entry(caller, "query")
         };
-        Self { live, entry, touched, known: HashSet::new(), has_begun: false }
+        Self {
+            live: live.for_this_call().unwrap_or(live),
+            entry,
+            touched,
+            known: HashSet::new(),
+            has_begun: false,
+        }
     }
 
     async fn note_rows(&mut self, batch: &RecordBatch) -> Result<(), Error> {
@@ -107,7 +113,12 @@ impl Sighting {
         let schema = batch.schema();
         let columns = schema.fields().iter().zip(batch.columns());
         let named = columns.filter(|(field, _)| self.touched.names_people(field.name()));
-        let texts = named.filter_map(|(_, column)| column.as_string_opt::<i32>());
+        let texts = named.filter_map(|(_, column)| {
+            column
+                .as_list_opt::<i32>()
+                .map_or(column, |lists| lists.values())
+                .as_string_opt::<i32>()
+        });
         let mut found = BTreeSet::new();
         for key in texts.flat_map(|column| column.iter().flatten()) {
             if !self.known.contains(key) {

@@ -44,6 +44,7 @@ pub use parquet::{
 pub use query::Answer;
 pub use reader::{Described, Reader};
 pub use record::Recording;
-pub(crate) use scoped::{Touched, moment_of};
+pub use scoped::Touched;
+pub(crate) use scoped::moment_of;
 pub use scratch::Scratch;
 pub(crate) use shown::with_log_index;

@@ -110,7 +110,7 @@ impl Reader {
     }
 
     /// What a statement looks at. Of one that cannot be read so, such as EXPLAIN, nothing is known.
-    pub(crate) async fn touched(&self, statement: &Checked) -> Result<Touched, Error> {
+    pub async fn touched(&self, statement: &Checked) -> Result<Touched, Error> {
         if let Some(known) = statement.touched() {
             return Ok(known.clone());
         }

@@ -1,8 +1,12 @@
 //! Who calls, for whatever is written down about a call and for what they may see. The doors find out and say it
 //! here; it holds for the task that answers.
 
-use access::Caller;
+use crate::status::{from_raft, from_refusal};
+use access::{Caller, CallerKind, Seen};
+use replica::Replica;
+use state::{Command, Reply, State};
 use std::sync::{Arc, LazyLock};
+use tonic::Status;
 
 tokio::task_local! {
     static CALLER: Arc<Caller>;
@@ -28,4 +32,55 @@ pub fn current() -> Arc<Caller> {
 /// Who is written down for `actor`, `author` or `reviewer` of a request: whoever has signed in, whatever was said.
 pub fn acting(said: &str) -> String {
     current().acts_as(said)
+}
+
+/// Whether a caller may see somebody who lives there.
+pub fn sees(state: &State, caller: &Caller, resident: &str) -> bool {
+    caller.area.prefixes().is_none()
+        || caller.sees_region(region_of(state, resident).unwrap_or_default())
+}
+
+/// Where somebody lives, as a community's code.
+pub fn region_of<'a>(state: &'a State, resident: &'a str) -> Option<&'a str> {
+    let homes = state.homes();
+    homes.region_of(homes.dwelling_of_resident(resident)?)
+}
+
+/// Refuses a call about somebody whom the caller does not see. Of a key that nobody has the same is said.
+pub fn check_sees(state: &State, resident: &str) -> Result<(), Status> {
+    let caller = current();
+    if sees(state, &caller, resident) {
+        return Ok(());
+    }
+    Err(Status::permission_denied(format!(
+        "this is about nobody who lives in {}, which {} sees",
+        caller.area, caller.name
+    )))
+}
+
+/// Writes down that a person is about to get something about these residents. What programs get is not written down
+/// call by call: an entry of the log would take ten times as long as a score.
+pub async fn note_people(
+    replica: &Replica,
+    (action, object): (&str, &str),
+    people: Vec<String>,
+) -> Result<(), Status> {
+    let caller = current();
+    if caller.kind != CallerKind::Person {
+        return Ok(());
+    }
+    note(replica, &caller, Seen { rows: people.len() as u64, people, ..caller.saw(action, object) })
+        .await
+}
+
+/// Writes down who saw whom, and returns when that is committed. An open cluster writes nothing down.
+pub async fn note(replica: &Replica, caller: &Caller, seen: Seen) -> Result<(), Status> {
+    if matches!(caller.kind, CallerKind::Anybody | CallerKind::Node) {
+        return Ok(());
+    }
+    let command = Command::NoteSeen(vec![seen]);
+    match replica.propose(&command).await.map_err(|error| from_raft(&error))? {
+        (_, Reply::Refused(refusal)) => Err(from_refusal(refusal)),
+        _ => Ok(()),
+    }
 }

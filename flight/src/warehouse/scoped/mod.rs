@@ -47,7 +47,7 @@ pub(crate) use moment::moment_of;
 pub(super) use places::{Places, are_changed_by};
 pub(super) use portraits::find as find_portrait;
 pub(super) use told::without_values;
-pub(crate) use touched::Touched;
+pub use touched::Touched;
 
 const PAST: &str =
     "portrait() is of now, and features_at has its own times: neither is asked AS OF a moment";

@@ -7,12 +7,12 @@ use features::dictionary::{Owner, belonging, is_classed};
 use super::{World, functions::PORTRAIT, tree::Found};
 
 /// Columns that name a resident wherever they stand.
-const PEOPLE: [&str; 2] = ["resident_key", "other_key"];
+const PEOPLE: [&str; 3] = ["resident_key", "other_key", "residents"];
 
 /// The tables that a statement reads, and the columns of its answer in which residents' keys stand.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Touched {
-    pub(crate) tables: Vec<String>,
+pub struct Touched {
+    pub tables: Vec<String>,
     people: BTreeSet<String>,
 }
 
@@ -42,7 +42,7 @@ impl Touched {
     }
 
     /// Whether a column of the answer has keys of residents.
-    pub(crate) fn names_people(&self, column: &str) -> bool {
+    pub fn names_people(&self, column: &str) -> bool {
         self.people.contains(&column.to_lowercase())
     }
 }

@@ -126,21 +126,21 @@ pub(crate) async fn admit(
 }
 
 /// What these rights open knows no regions, so it is for those who see the whole district.
-const OF_ALL_REGIONS: [Right; 9] = [
+const OF_ALL_REGIONS: [Right; 7] = [
     Right::Score,
     Right::ReadFeatures,
     Right::TellFamilies,
-    Right::TakeClaims,
-    Right::DecideSubsidies,
     Right::Pay,
     Right::SeeDecisions,
     Right::ReviewDecisions,
     Right::RunFeeds,
 ];
+/// The one call among them that looks where somebody lives.
+const ONE_SCORE: &str = "/hearth.v1.Scores/Score";
 
 fn within_area(caller: &Caller, call: &str) -> Result<(), Status> {
     // Flight cuts its answers by region itself.
-    if caller.area.prefixes().is_none() || call.contains("FlightService") {
+    if caller.area.prefixes().is_none() || call.contains("FlightService") || call == ONE_SCORE {
         return Ok(());
     }
     match right_of(call).filter(|right| OF_ALL_REGIONS.contains(right)) {

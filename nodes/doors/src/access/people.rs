@@ -2,13 +2,12 @@
 
 use super::guard::now;
 use crate::doors::Doors;
-use access::{Caller, CallerKind, Opened, Seen};
+use access::{Caller, Opened, Seen};
 use features::Class;
 use flight::Portrait;
 use inference::caller::current;
-use inference::status::{from_raft, from_refusal};
-use state::{Command, Reply, State};
-use std::sync::Arc;
+pub(crate) use inference::caller::{region_of, sees};
+use inference::status::from_refusal;
 use tonic::Status;
 
 /// Everything about one resident that the caller may see, as of a log index. Whoever may see nobody there and
@@ -51,26 +50,7 @@ pub(crate) async fn open(
     Ok(class)
 }
 
-/// Whether a caller may see somebody who lives there.
-pub(crate) fn sees(state: &State, caller: &Caller, resident: &str) -> bool {
-    caller.area.prefixes().is_none()
-        || caller.sees_region(region_of(state, resident).unwrap_or_default())
-}
-
-/// Where somebody lives, as a community's code.
-pub(crate) fn region_of<'a>(state: &'a State, resident: &'a str) -> Option<&'a str> {
-    let homes = state.homes();
-    homes.region_of(homes.dwelling_of_resident(resident)?)
-}
-
-/// Writes down who saw whom, and returns when that is committed. An open cluster writes nothing down.
-pub(crate) async fn note(doors: &Doors, caller: &Arc<Caller>, seen: Seen) -> Result<(), Status> {
-    if matches!(caller.kind, CallerKind::Anybody | CallerKind::Node) {
-        return Ok(());
-    }
-    let command = Command::NoteSeen(vec![seen]);
-    match doors.replica.propose(&command).await.map_err(|error| from_raft(&error))? {
-        (_, Reply::Refused(refusal)) => Err(from_refusal(refusal)),
-        _ => Ok(()),
-    }
+/// Writes down who saw whom, and returns when that is committed.
+pub(crate) async fn note(doors: &Doors, caller: &Caller, seen: Seen) -> Result<(), Status> {
+    inference::caller::note(&doors.replica, caller, seen).await
 }

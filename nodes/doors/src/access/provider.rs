@@ -24,6 +24,8 @@ const ANSWER_BYTES_MAX: u64 = 1 << 20;
 const FRESH: Duration = Duration::from_hours(1);
 /// Between two fetches: a stranger's tokens with unknown keys do not keep the provider busy.
 const PAUSE: Duration = Duration::from_secs(5);
+/// For so long a provider that did not answer is asked only for keys that are not known.
+const AWAY: Duration = Duration::from_mins(1);
 
 /// `[security.oidc]`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -228,6 +230,12 @@ impl Provider {
         };
         if let Some(fresh) = at_hand(age_max) {
             return Ok(fresh);
+        }
+        // Who has keys that are only old does not wait for a provider that has failed a moment ago.
+        let has_failed =
+            self.known.lock().tried.as_ref().is_some_and(|(at, _)| at.elapsed() < AWAY);
+        if let Some(old) = at_hand(Duration::MAX).filter(|_| age_max == FRESH && has_failed) {
+            return Ok(old);
         }
         let _alone = self.fetching.lock().await;
         if self.known.lock().tried.as_ref().is_none_or(|(at, _)| at.elapsed() >= PAUSE) {

@@ -4,7 +4,7 @@ use super::rendering::sight_of;
 use crate::access::guard::{self, End};
 use crate::access::people;
 use crate::doors::Doors;
-use access::Right;
+use access::{Caller, Right};
 use async_trait::async_trait;
 use features::FeatureView;
 use features::table::{Cell, Table, encode_row};
@@ -32,11 +32,13 @@ const BYTES_PER_COMMAND: usize = 2 << 20;
 pub(crate) struct LiveTables {
     doors: Arc<Doors>,
     started_us: i64,
+    /// Where that is not the caller of the task.
+    caller: Option<Arc<Caller>>,
 }
 
 impl LiveTables {
     pub(crate) fn new(doors: Arc<Doors>) -> Self {
-        Self { doors, started_us: replica::clock::now_us() }
+        Self { doors, started_us: replica::clock::now_us(), caller: None }
     }
 }
 
@@ -223,8 +225,12 @@ impl Live for LiveTables {
         !self.doors.guard.is_open()
     }
 
+    fn for_this_call(&self) -> Option<Arc<dyn Live>> {
+        Some(Arc::new(Self { doors: Arc::clone(&self.doors), caller: Some(current()), ..*self }))
+    }
+
     async fn note_seen(&self, seen: flight::Seen) -> Result<(), Error> {
-        let caller = current();
+        let caller = self.caller.clone().unwrap_or_else(current);
         let begun = caller.saw(seen.action, &seen.object);
         let flight::Seen { tables, people, rows, .. } = seen;
         let region = if people.is_empty() { caller.area.to_string() } else { String::new() };

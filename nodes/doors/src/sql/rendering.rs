@@ -3,19 +3,19 @@
 use super::names;
 use crate::access::people::note;
 use crate::doors::Doors;
-use access::{Caller, Seen};
+use access::{Caller, PEOPLE_MAX, Seen};
 use arrow::array::{Array, ArrayRef, AsArray as _, RecordBatch};
 use arrow::compute::cast;
 use arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMicrosecondType};
 use arrow::util::display::{ArrayFormatter, FormatOptions};
 use features::Class;
 use features::table::Cell;
-use flight::{Reader, Sight};
+use flight::{Reader, Sight, Touched};
 use inference::caller::current;
 use reports::{Answer, Audience, Binding, Fewest, Kind, Language, Output, Rendered, Report, Value};
 use serde_json::json;
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
 /// A rendered report.
@@ -79,23 +79,45 @@ pub(crate) async fn from_warehouse(
     let sql = report.sql_for(audience);
     let sql = known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
     binding.shown.extend(known_at(known_us));
-    let answer = if is_own {
+    let reader = doors.replica.warehouse().reader();
+    let (reader, sql) = if is_own {
         let sight = sight_of(&caller);
         sight.check_free_sql()?;
-        let reader = doors.replica.warehouse().reader().seen_by(&sight);
-        ask_of(&reader, &flight::write_out(&sql, doors, "").await?, params, now_us).await?
+        (reader.seen_by(&sight), flight::write_out(&sql, doors, "").await?)
     } else {
-        ask(doors, &sql, params, now_us).await?
+        (reader, sql)
     };
-    let answer = answer.with_facts();
+    let answer = ask_of(&reader, &sql, params, now_us).await?.with_facts();
     let (output, language) = (format.parse(), language.parse());
     let (output, language) = (output.map_err(|e| refuse(&e))?, language.map_err(|e| refuse(&e))?);
     let file = reports::render(report, &binding, &answer, audience, language, output);
     let reports::File { name, media_type, bytes } = file.map_err(|error| refuse(&error))?;
     let rows = answer.rows.len() as u64;
     let region = given.get("region").cloned().unwrap_or_else(|| caller.area.to_string());
-    note(doors, &caller, Seen { region, rows, ..caller.saw("report", id) }).await?;
+    if !doors.guard.is_open() {
+        let touched = reader.touched(&reader.check(&sql).await?).await?;
+        let people = residents_in(&answer, &touched);
+        let mut seen = Seen { region, rows, tables: touched.tables, ..caller.saw("report", id) };
+        for part in people.chunks(PEOPLE_MAX).chain(people.is_empty().then_some(&[][..])) {
+            note(doors, &caller, Seen { people: part.to_vec(), ..seen.clone() }).await?;
+            seen.rows = 0;
+        }
+    }
     Ok(File { name, content_type: media_type, bytes })
+}
+
+/// The keys of those whom the rows name, each once.
+fn residents_in(answer: &Answer, touched: &Touched) -> Vec<String> {
+    let cells = answer.rows.iter().flat_map(|row| row.iter().zip(&answer.columns));
+    let values = cells.filter(|(_, (name, _))| touched.names_people(name)).flat_map(
+        |(value, _)| match value {
+            Value::List(values) => values.as_slice(),
+            value => std::slice::from_ref(value),
+        },
+    );
+    let keys =
+        values.filter_map(|value| if let Value::Text(key) = value { Some(key) } else { None });
+    keys.collect::<BTreeSet<_>>().into_iter().cloned().collect()
 }
 
 /// Puts a region's code in the place of its name.

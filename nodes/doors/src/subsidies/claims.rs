@@ -7,7 +7,7 @@ use claims::{
     Addition, Application, Calendar, Claim, ClaimStep, Deadlines, Difference, Grant, Outcome, Said,
     Term,
 };
-use inference::caller::{acting, current};
+use inference::caller::{acting, check_sees, current, sees};
 use inference::status::from_refusal;
 use policies::{Date, Month};
 use proto::hearth::{
@@ -26,6 +26,11 @@ pub(super) async fn step(doors: &Doors, request: StepClaimRequest) -> Result<Sub
     // Whoever takes applications does not decide about them: the call alone does not tell which it is.
     let call = format!("/hearth.v1.Subsidies/StepClaim {}", request.action);
     current().may_call(&call).map_err(denied)?;
+    {
+        let state = doors.replica.machine().read();
+        let known = state.subsidies().claims.get(&request.claim_id);
+        check_sees(&state, known.map_or(&request.resident, |claim| &claim.resident))?;
+    }
     let step = read(request)?;
     let Reply::Claim(claim) = propose(doors, &Command::StepClaim(Box::new(step))).await? else {
         return Err(unexpected());
@@ -96,10 +101,12 @@ pub(super) fn list(
         let said = format!("{:?}: an application is {}", request.state, known[1..].join(", "));
         return Err(Status::invalid_argument(said));
     }
+    let caller = current();
     let is_asked = |claim: &&Claim| {
         (request.policy_id.is_empty() || claim.policy == request.policy_id)
             && (request.resident.is_empty() || claim.resident == request.resident)
             && claim.id > request.behind
+            && sees(&state, &caller, &claim.resident)
     };
     let limit = match request.limit as usize {
         0 => CLAIMS_MAX,
@@ -141,6 +148,7 @@ pub(super) fn check(doors: &Doors, decision: &str) -> Result<DecisionCheck, Stat
             format!("no decision {decision:?} is in memory: older ones are in benefit_decision");
         return Err(Status::not_found(said));
     };
+    check_sees(&state, &record.entity)?;
     let (claims, today) = (&state.subsidies().claims, Date::at(state.clock_us()));
     let again = claims.again(&record, today, &state.answers()).map_err(from_refusal)?;
     let month = |each: &Difference| MonthDifference {

@@ -8,6 +8,7 @@ mod policies;
 mod trial;
 
 use crate::doors::Doors;
+use inference::caller::note_people;
 use inference::reading::reach;
 use inference::status::{from_raft, from_refusal};
 use proto::hearth::subsidies_server::Subsidies;
@@ -21,6 +22,7 @@ use proto::hearth::{
 };
 use raft::ReadLevel;
 use state::{Command, Reply};
+use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::Arc;
 use tokio_stream::Stream;
@@ -43,6 +45,12 @@ impl SubsidiesService {
     async fn reach<T>(&self, request: Request<T>) -> Result<T, Status> {
         reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;
         Ok(request.into_inner())
+    }
+
+    /// Writes down about whom the caller is going to read.
+    async fn note(&self, what: &str, people: BTreeSet<&String>) -> Result<(), Status> {
+        note_people(&self.doors.replica, ("subsidies", what), people.into_iter().cloned().collect())
+            .await
     }
 }
 
@@ -90,7 +98,10 @@ impl Subsidies for SubsidiesService {
 
     async fn r#match(&self, request: Request<MatchRequest>) -> Answer<MatchResponse> {
         let request = self.reach(request).await?;
-        policies::matches(&self.doors, &request).map(Response::new)
+        let found = policies::matches(&self.doors, &request)?;
+        self.note("entitlements", found.matches.iter().map(|each| &each.resident).collect())
+            .await?;
+        Ok(Response::new(found))
     }
 
     async fn step_claim(&self, request: Request<StepClaimRequest>) -> Answer<SubsidyClaim> {
@@ -99,12 +110,16 @@ impl Subsidies for SubsidiesService {
 
     async fn list_claims(&self, request: Request<ListClaimsRequest>) -> Answer<ListClaimsResponse> {
         let request = self.reach(request).await?;
-        claims::list(&self.doors, &request).map(Response::new)
+        let found = claims::list(&self.doors, &request)?;
+        self.note("applications", found.claims.iter().map(|each| &each.resident).collect()).await?;
+        Ok(Response::new(found))
     }
 
     async fn get_paper(&self, request: Request<GetPaperRequest>) -> Answer<Paper> {
         let request = self.reach(request).await?;
-        papers::write(&self.doors, request).map(Response::new)
+        let (paper, people) = papers::write(&self.doors, request)?;
+        self.note("paper", people.iter().collect()).await?;
+        Ok(Response::new(paper))
     }
 
     async fn check_decision(

@@ -3,20 +3,25 @@
 use crate::doors::Doors;
 use claims::{Calendar, Could, Deadlines, Letter, Member, Office, Paid, statement};
 use entitlements::Matched;
+use inference::caller::check_sees;
 use policies::{Date, Month};
 use proto::hearth::{GetPaperRequest, Paper};
 use state::State;
 use tonic::Status;
 
-pub(super) fn write(doors: &Doors, request: GetPaperRequest) -> Result<Paper, Status> {
+/// With it the residents whom it is about.
+pub(super) fn write(
+    doors: &Doors,
+    request: GetPaperRequest,
+) -> Result<(Paper, Vec<String>), Status> {
     let state = doors.replica.machine().read();
     let office = Office { name: request.office, telephone: request.telephone };
-    let paper = if request.decision_id.is_empty() {
+    let (paper, people) = if request.decision_id.is_empty() {
         household(&state, &request.household_id, request.year, &office)?
     } else {
         letter(&state, &request.decision_id, &request.to, &office)?
     };
-    Ok(Paper { text: paper.text(), html: paper.html() })
+    Ok((Paper { text: paper.text(), html: paper.html() }, people))
 }
 
 fn name_of(state: &State, policy: &str) -> String {
@@ -34,12 +39,13 @@ fn letter(
     decision: &str,
     to: &str,
     office: &Office,
-) -> Result<claims::Paper, Status> {
+) -> Result<(claims::Paper, Vec<String>), Status> {
     let Some((record, _)) = state.ledger().benefit(decision) else {
         let said =
             format!("no decision {decision:?} is in memory: older ones are in benefit_decision");
         return Err(Status::not_found(said));
     };
+    check_sees(state, &record.entity)?;
     let claim = state.subsidies().claims.get(&record.claim_id);
     let newest = claim.filter(|claim| claim.decision == record.decision_id);
     let decided: Option<Date> = newest.and_then(|claim| claim.decided);
@@ -51,7 +57,7 @@ fn letter(
         delivered: newest.and_then(|claim| claim.delivered),
         office,
     };
-    Ok(letter.write(Deadlines::shipped(), Calendar::shipped()))
+    Ok((letter.write(Deadlines::shipped(), Calendar::shipped()), vec![record.entity.clone()]))
 }
 
 /// What the bank paid somebody for the months of a year.
@@ -76,12 +82,14 @@ fn household(
     household: &str,
     year: i32,
     office: &Office,
-) -> Result<claims::Paper, Status> {
+) -> Result<(claims::Paper, Vec<String>), Status> {
     let residents = state.homes().residents_of_household(household);
+    check_sees(state, residents.first().map_or("", |first| first))?;
     if residents.is_empty() {
         return Err(Status::not_found(format!("nobody is registered in household {household:?}")));
     }
     let claims = &state.subsidies().claims;
+    let people = residents.iter().map(|resident| (*resident).to_owned()).collect();
     let members = residents.into_iter().map(|resident| {
         let has = |policy: &str| {
             claims.of(resident).any(|claim| claim.policy == policy && claim.is_live())
@@ -94,5 +102,5 @@ fn household(
             could: could.map(|due| Could { policy: due.name, fen: due.amount_fen }).collect(),
         }
     });
-    Ok(statement(household, year, &members.collect::<Vec<_>>(), office))
+    Ok((statement(household, year, &members.collect::<Vec<_>>(), office), people))
 }

@@ -4,7 +4,7 @@ use super::{propose, unexpected};
 use crate::doors::Doors;
 use entitlements::{Due, Matched, PolicyText as Known};
 use features::dictionary::office;
-use inference::caller::acting;
+use inference::caller::{acting, check_sees, current, sees};
 use inference::status::from_refusal;
 use proto::hearth::{
     ChangePolicyRequest, ListPoliciesRequest, ListPoliciesResponse, MatchRequest, MatchResponse,
@@ -152,6 +152,7 @@ pub(super) fn take_up(doors: &Doors, policy: &str) -> TakeUpCounts {
 pub(super) fn matches(doors: &Doors, request: &MatchRequest) -> Result<MatchResponse, Status> {
     let state = doors.replica.machine().read();
     if !request.resident.is_empty() {
+        check_sees(&state, &request.resident)?;
         let all = state.answers().of(&request.resident).map_err(from_refusal)?;
         let asked = all
             .into_iter()
@@ -173,18 +174,30 @@ pub(super) fn matches(doors: &Doors, request: &MatchRequest) -> Result<MatchResp
         limit => limit.min(MATCHES_MAX),
     };
     let (policy, behind) = (request.policy_id.as_str(), request.behind.as_str());
-    let page = state.subsidies().entitlements.who((policy, matched), behind, count, state.rows());
-    let page = page.map_err(from_refusal)?;
+    let (caller, mut residents, mut behind) = (current(), Vec::new(), behind.to_owned());
+    // A page ends with somebody whom the caller sees: its end is a key, too.
+    loop {
+        let page =
+            state.subsidies().entitlements.who((policy, matched), &behind, count, state.rows());
+        let page = page.map_err(from_refusal)?;
+        residents
+            .extend(page.residents.into_iter().filter(|resident| sees(&state, &caller, resident)));
+        behind = page.behind;
+        if behind.is_empty() || residents.len() >= count {
+            break;
+        }
+    }
+    if residents.len() > count || !behind.is_empty() {
+        residents.truncate(count);
+        behind = residents.last().cloned().unwrap_or_default();
+    }
     let match_of = |resident: String| PolicyMatch {
         resident,
         policy_id: request.policy_id.clone(),
         state: matched.as_str().to_owned(),
         ..PolicyMatch::default()
     };
-    Ok(MatchResponse {
-        matches: page.residents.into_iter().map(match_of).collect(),
-        behind: page.behind,
-    })
+    Ok(MatchResponse { matches: residents.into_iter().map(match_of).collect(), behind })
 }
 
 fn of_one(state: &State, resident: &str, due: Due) -> PolicyMatch {

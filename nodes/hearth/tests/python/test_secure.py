@@ -16,6 +16,7 @@ import grpc
 import pytest
 import tritonclient.grpc as triton
 from conftest import HEARTH, Cluster, Dev
+from node import until
 
 PEOPLE = 3_000
 PASSWORD = "seven grey herons stand still"
@@ -270,3 +271,46 @@ def test_who_is_forgotten_has_no_name_now_and_none_in_the_past(secure: Secure) -
     assert secure.sql(f"SELECT count(name_mask) + 1 AS n FROM resident AS OF TIMESTAMP '{then}'")[0]["n"] == named
     assert secure.sql("SELECT resident_key, actor FROM forgotten") == [{"resident_key": key, "actor": "owner"}]
     assert secure.sql(f"SELECT name_mask FROM portrait('{key}')") == [{}]
+
+
+def test_scores_and_applications_of_a_street_are_its_own(secure: Secure, communities: list[str]) -> None:
+    def old_in(community: str) -> str:
+        return str(secure.sql(f"""SELECT resident_key FROM resident JOIN household USING (household_id)
+            JOIN dwelling USING (dwelling_id) JOIN building USING (building_id) JOIN grid USING (grid_id)
+            WHERE community = '{community}' AND status = 'living' AND birth_ym < '1940' ORDER BY 1""")[0]["resident_key"])
+
+    near, far = map(old_in, communities[:2])
+    doctor, clerk = secure.person("dora", f"doctor@{communities[0]}"), secure.person("clara", f"caseworker@{communities[0]}")
+    secure.done("policy", "push", secure.folder / "district/policies/p18.toml")
+    secure.done("policy", "approve", "p18", "--actor", "polly", login=secure.person("polly", "policy_officer"))
+    secure.done("claim", "open", "a-far", "--resident", far, "--policy", "p18")
+    secure.done("claim", "open", "a-near", "--resident", near, "--policy", "p18", login=clerk)
+    secure.done("score", "fall_risk", near, login=doctor)
+    listed = secure.done("claim", "list", login=clerk)
+    assert "a-near" in listed and "a-far" not in listed
+    matched = [set(secure.done("policy", "match", "--policy", "p18", "--format", "csv", login=login).split()[1:])
+               for login in (clerk, None)]
+    assert matched[0] == matched[1] & {row["resident_key"] for row in secure.sql(
+        "SELECT resident_key FROM resident", secure.person("anna", f"analyst@{communities[0]}"))} != set()
+    for login, *words in [
+        (doctor, "score", "fall_risk", far), (doctor, "score", "fall_risk", "nobody"),
+        (clerk, "policy", "match", "--resident", far), (clerk, "claim", "open", "a-2", "--resident", far, "--policy", "p18"),
+        (clerk, "claim", "open", "a-far", "--resident", near, "--policy", "p18"),
+    ]:
+        assert "about nobody who lives in" in secure.run(*words, login=login).stderr, words
+    saw = secure.done("audit", "who-saw", near)
+    assert "dora" in saw and "clara" in saw
+
+
+def test_whom_a_query_or_a_report_names_is_written_down(secure: Secure, communities: list[str]) -> None:
+    analyst = secure.person("quentin", f"analyst@{communities[0]}")
+
+    def named(action: str) -> list[dict[str, object]]:
+        query = f"SELECT unnest(people) AS key FROM access_log WHERE who = 'quentin' AND action = '{action}' ORDER BY 1"
+        return until(lambda: secure.sql(query), "the entry is recorded", 20)
+
+    shown = secure.sql("SELECT resident_key AS key FROM resident ORDER BY 1 LIMIT 2", analyst)
+    assert named("query") == shown
+    secure.done("report", "render", "evacuation", "--as", "csv", "--out", "-", login=analyst)
+    everybody = secure.sql("SELECT resident_key AS key FROM planning.evacuation ORDER BY 1", analyst)
+    assert named("report") == everybody != []

@@ -2,6 +2,7 @@
 
 use super::message::{message, readings};
 use crate::Inference;
+use crate::caller::{check_sees, note_people};
 use crate::deadline;
 use crate::ledger;
 use crate::ledger::decisions::{self, Asked, caller_of, find, score_message};
@@ -117,6 +118,13 @@ impl Scores for ScoresService {
         reach(&self.inference.replica, request.metadata(), default).await?;
         let request = request.into_inner();
         let asked = priority(&request.priority, Priority::Safety)?;
+        check_sees(&self.inference.replica.machine().read(), &request.entity)?;
+        note_people(
+            &self.inference.replica,
+            ("score", &request.model),
+            vec![request.entity.clone()],
+        )
+        .await?;
         let _permit = self.turn((&request.model, &request.version), asked, deadline).await?;
         let explain = request.explain || request.record;
         let (loaded, scored) = self.run(
