@@ -24,8 +24,10 @@ use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Rows in one ingest.
-const ROWS_PER_INGEST: usize = 5_000;
+/// A call ends when its rows are in the warehouse, which looks through a table's keys once a transaction: within a
+/// call the log and the warehouse work side by side, and transactions are large.
+const ROWS_PER_INGEST: usize = 200_000;
+const ROWS_PER_MESSAGE: usize = 2_048;
 /// Requests that are on their way at once: while one is flushed, the next is checked.
 const REQUESTS_IN_FLIGHT: usize = 8;
 /// How long a warehouse that is behind is waited for. All is safe by then, and it goes on by itself.
@@ -178,7 +180,9 @@ async fn load_table(
     let row_bytes = size(file) / (rows.len() as u64).max(1);
     let mut client = connect(remote).await?;
     for part in rows.chunks(ROWS_PER_INGEST) {
-        client.ingest_rows(table.name, part).await.map_err(|error| failure(&error))?;
+        let batches = part.chunks(ROWS_PER_MESSAGE).map(|rows| flight::rows_to_batch(table, rows));
+        let batches = batches.collect::<Result<_, _>>().map_err(|error| failure(&error))?;
+        client.ingest(table.name, batches).await.map_err(|error| failure(&error))?;
         let count = part.len() as u64;
         loaded.rows += count;
         course.add(row_bytes * count, loaded);
