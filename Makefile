@@ -34,7 +34,7 @@ endif
 step = @printf '\n== %(%H:%M:%S)T  %s\n' -1 "$(1)"
 
 .NOTPARALLEL:
-.PHONY: help native venv build demo package test test-rust faults faults-long test-python older sim sim-long lint fmt bench bench-peers bench-serving soak day clean
+.PHONY: help native venv build demo package test test-rust faults faults-long test-python older sim sim-long lint fmt bench bench-peers bench-serving bench-flight soak day clean
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -175,6 +175,12 @@ bench-serving: native ## Only scores by entity, beside MLServer, Feast with Redi
 	@$(CARGO) build --release $(BENCHES) --bin hearth
 	$(call step,hearth beside its rivals in serving (six minutes); ARGS=--quick for a short look)
 	@$(MEASURE) $(ONE_BENCH) serving -- $(ARGS)
+
+bench-flight: native venv ## Only Arrow Flight SQL, beside a pyarrow server and DuckDB in process
+	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	@$(CARGO) build --release $(BENCHES) --bin hearth
+	$(call step,$(or $(HEARTH_PEOPLE),416000) residents over Flight (five minutes))
+	@$(VENV)/bin/python benches/flight.py $(HEARTH_RELEASE) $(HEARTH_PEOPLE)
 
 soak: native ## A quarter of an hour of a whole district's events with kills: latency, cases, memory
 	$(call step,cargo build --release (a quarter of an hour the first time on two cores))

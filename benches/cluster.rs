@@ -3,6 +3,7 @@
 use anyhow::Context as _;
 use benches::{Feed, registers};
 use hearth::client::Client;
+use hearth::login::{Kept, Login};
 use serde_json::Value;
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;
@@ -28,14 +29,21 @@ pub(crate) struct Cluster {
     flight: String,
     /// The processes of the nodes, the leader's first.
     pub(crate) pids: Vec<u32>,
+    pub(crate) login: Login,
 }
 
 impl Cluster {
     /// Starts `hearth dev` in the folder; the models that come with the program are active.
     pub(crate) fn start(nodes: usize, folder: &Path) -> anyhow::Result<Self> {
+        Self::start_as(nodes, &folder.join(format!("cluster-{nodes}")), false)
+    }
+
+    /// The same with its data just there; a locked one is encrypted and sealed, and asks who calls.
+    pub(crate) fn start_as(nodes: usize, data: &Path, is_locked: bool) -> anyhow::Result<Self> {
         let mut child = Command::new(program()?)
             .args(["dev", "--nodes", &nodes.to_string(), "--dir"])
-            .arg(folder.join(format!("cluster-{nodes}")))
+            .arg(data)
+            .args(is_locked.then_some("--secure"))
             .args(["--base-port", &free_ports()?.to_string()])
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
@@ -43,8 +51,13 @@ impl Cluster {
         let mut line = String::new();
         let said = child.stdout.take().context("hearth dev says nothing")?;
         BufReader::new(said).read_line(&mut line)?;
-        let mut cluster =
-            Self { child, grpc: String::new(), flight: String::new(), pids: Vec::new() };
+        let mut cluster = Self {
+            child,
+            grpc: String::new(),
+            flight: String::new(),
+            pids: Vec::new(),
+            login: Login::default(),
+        };
         let ready: Value = serde_json::from_str(&line).context("hearth dev did not start")?;
         let all = ready["nodes"].as_array().context("no nodes")?;
         let leader = all.iter().find(|node| node["id"] == ready["leader"]).context("no leader")?;
@@ -55,7 +68,14 @@ impl Cluster {
         cluster.pids = pids.collect::<Option<_>>().context("no processes")?;
         cluster.grpc = text("grpc")?;
         cluster.flight = text("flight")?;
+        if let Some(owner) = Kept::read(&data.join("login.toml"))? {
+            cluster.login = owner.login()?;
+        }
         Ok(cluster)
+    }
+
+    pub(crate) async fn analyst(&self) -> Result<flight::Client, flight::Error> {
+        self.login.flight(&self.flight).await
     }
 
     /// Runs the program's own command line against the leader.
@@ -70,7 +90,7 @@ impl Cluster {
 
     /// Registers, and events that end at `now_us`.
     pub(crate) async fn fill(&self, now_us: i64) -> anyhow::Result<()> {
-        let mut flight = flight::Client::connect(&format!("http://{}", self.flight)).await?;
+        let mut flight = self.analyst().await?;
         for (table, rows) in registers(0..HOMES) {
             for part in rows.chunks(ROWS_PER_INGEST) {
                 flight.ingest_rows(table.name, part).await?;
@@ -79,7 +99,7 @@ impl Cluster {
         let mut feed = Feed::new(HOMES, 0, "before");
         let all = feed.take(EVENTS_BEFORE);
         let begin_us = now_us - feed.now_us();
-        let client = Client::new(&self.grpc)?;
+        let client = Client::by(&self.login, &self.grpc)?;
         for part in all.chunks(EVENTS_PER_REQUEST) {
             let later = |event: &features::Event| {
                 let mut message = proto::hearth::Event::from(event.clone());

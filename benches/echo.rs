@@ -12,7 +12,8 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::task::{Context, Poll};
-use tokio_stream::Empty;
+use tls::{Acceptor, Credentials, Mode, Protocol, Source};
+use tokio_stream::{Empty, StreamExt as _};
 use tonic::body::Body;
 use tonic::codegen::{BoxFuture, Service};
 use tonic::server::{Grpc, NamedService, UnaryService};
@@ -34,7 +35,7 @@ pub(crate) struct Echo {
 }
 
 impl Echo {
-    /// Starts the server, whose inference answers what `reply` says.
+    /// Starts the server, whose inference answers what `reply` says. In the folder of a locked cluster it speaks TLS.
     pub(crate) fn start(folder: &Path, reply: &ModelInferResponse) -> anyhow::Result<Self> {
         let file = folder.join("reply");
         std::fs::write(&file, reply.encode_to_vec())?;
@@ -65,12 +66,21 @@ impl Drop for Echo {
 
 /// The server's side: says where it listens, then serves until it is killed.
 pub(crate) fn serve(reply: &Path) -> anyhow::Result<()> {
+    let keys = reply.with_file_name("cluster.pem");
+    let acceptor = Arc::new(if keys.exists() {
+        Acceptor::new(Mode::On, &Credentials::open(Source::Cluster(keys))?, &[], Protocol::Http2)?
+    } else {
+        Acceptor::open()
+    });
     let reply = ModelInferResponse::decode(std::fs::read(reply)?.as_slice())?;
     // The runtime that the program itself has.
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
         let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into())?.with_nodelay(Some(true));
         println!("{}", incoming.local_addr()?);
+        let incoming = incoming.then(|tcp| async {
+            Box::pin(acceptor.accept(tcp?)).await.map_err(std::io::Error::other)
+        });
         let events = EventsServer::new(Acknowledge).max_decoding_message_size(REQUEST_BYTES_MAX);
         Server::builder()
             .tcp_nodelay(true)

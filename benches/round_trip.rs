@@ -1,8 +1,8 @@
 //! Whole calls over loopback sockets: the built program in its own processes, beside a bare server
 //! of the same messages and beside the disk's own flush, all in one run.
 //!
-//! Every loop is closed: the next call begins when the last one is answered. The word `appends` or
-//! `inference` leaves out the other.
+//! Every loop is closed: the next call begins when the last one is answered. The word `appends`,
+//! `inference` or `locked` leaves out the others.
 
 mod appends;
 mod cluster;
@@ -10,6 +10,7 @@ mod disk;
 mod echo;
 mod flood;
 mod latency;
+mod locked;
 mod messages;
 mod usage;
 
@@ -48,19 +49,24 @@ fn main() -> anyhow::Result<()> {
         return flood::pour(&address.to_string_lossy());
     }
     let words: Vec<_> = first.into_iter().chain(words).collect();
-    let only = |name: &str| words.iter().any(|word| word == name);
-    let (only_appends, only_inference) = (only("appends"), only("inference"));
+    let only = words
+        .iter()
+        .find(|word| ["appends", "inference", "locked"].iter().any(|part| word == part));
+    let is_wanted = |part: &str| only.is_none_or(|only| only == part);
     let own = std::env::current_exe()?;
     // Beside the program, so that the logs lie on the disk that is measured.
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let table = runtime.block_on(async {
         let mut table = Table::default();
-        if !only_appends {
+        if is_wanted("inference") {
             inference(&mut table, folder.path()).await?;
         }
-        if !only_inference {
+        if is_wanted("appends") {
             appends::measure(&mut table, folder.path()).await?;
+        }
+        if is_wanted("locked") {
+            locked::measure(&mut table, folder.path()).await?;
         }
         anyhow::Ok(table)
     })?;

@@ -1,0 +1,154 @@
+"""Arrow Flight SQL beside its floors, in one run: a bare Flight call, a pyarrow server over DuckDB, DuckDB in process.
+
+usage: flight.py HEARTH [PEOPLE]   prints a table; `make bench-flight` runs it
+"""
+
+import json
+import multiprocessing
+import random
+import socket
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from multiprocessing.queues import Queue
+from pathlib import Path
+
+import adbc_driver_flightsql.dbapi as flightsql
+import duckdb
+import pyarrow
+from pyarrow import flight
+
+TABLES = ("region", "grid", "building", "dwelling", "household", "resident", "relation", "health_summary")
+WHOLE = "SELECT * FROM resident"
+BY_KEY = "SELECT * FROM resident WHERE resident_key = "
+COUNTS = """SELECT community, sex, left(birth_ym, 3) AS decade, count(*), avg(income_pc) FROM resident
+    JOIN household USING (household_id) JOIN dwelling USING (dwelling_id) JOIN building USING (building_id)
+    JOIN grid USING (grid_id) GROUP BY ALL"""
+ROUNDS = 5
+ONE = pyarrow.table({"n": [1]})
+
+Call = Callable[[], object]
+
+
+class Peer(flight.FlightServerBase):
+    """A ticket is SQL; an empty one is answered by one number, without DuckDB."""
+
+    def __init__(self, file: Path) -> None:
+        super().__init__("grpc://127.0.0.1:0")
+        self.database = duckdb.connect(str(file), read_only=True)
+
+    def do_get(self, _context: flight.ServerCallContext, ticket: flight.Ticket) -> flight.RecordBatchStream:
+        if not ticket.ticket:
+            return flight.RecordBatchStream(ONE)
+        return flight.RecordBatchStream(self.database.cursor().execute(ticket.ticket.decode()).to_arrow_reader(65_536))
+
+
+def serve(file: Path, ports: "Queue[int]") -> None:
+    peer = Peer(file)
+    ports.put(peer.port)
+    peer.serve()
+
+
+@contextmanager
+def peer_of(file: Path) -> Iterator[flight.FlightClient]:
+    context = multiprocessing.get_context("spawn")
+    ports: Queue[int] = context.Queue()
+    process = context.Process(target=serve, args=(file, ports))
+    process.start()
+    try:
+        yield flight.connect(f"grpc://127.0.0.1:{ports.get(timeout=60)}")
+    finally:
+        process.kill()
+
+
+@contextmanager
+def node_with(program: str, district: Path) -> Iterator[str]:
+    """Gives its Flight address."""
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        port = probe.getsockname()[1]
+    words = ["dev", "--nodes", "1", "--bare", "--dir", str(district / "node"), "--base-port", str(port)]
+    with subprocess.Popen([program, *words], stdout=subprocess.PIPE) as dev:
+        try:
+            assert dev.stdout
+            node = json.loads(dev.stdout.readline())["nodes"][0]
+            subprocess.run([program, "load", district, "--addr", node["grpc"]], stdout=sys.stderr, check=True)
+            yield node["flight"]
+        finally:
+            dev.terminate()
+
+
+def statement(sql: str) -> flight.Ticket:
+    """Flight SQL's TicketStatementQuery in a protobuf Any, so that one client asks both servers by one call."""
+    def field(number: int, data: bytes) -> bytes:
+        size = bytes([len(data)] if len(data) < 128 else [len(data) & 127 | 128, len(data) >> 7])
+        return bytes([number << 3 | 2]) + size + data
+    kind = b"type.googleapis.com/arrow.flight.protocol.sql.TicketStatementQuery"
+    return flight.Ticket(field(1, kind) + field(2, field(1, sql.encode())))
+
+
+def line(what: str, ours: Call, floor: str, theirs: Call, calls: int, goal: str) -> None:
+    """Both in turns; of each the middle call of the middle round."""
+    def took_ms(call: Call) -> float:
+        began = time.perf_counter()
+        call()
+        return 1e3 * (time.perf_counter() - began)
+    rounds = [[statistics.median(took_ms(call) for _ in range(calls)) for call in (ours, theirs)] for _ in range(ROUNDS)]
+    one, other = (statistics.median(each) for each in zip(*rounds, strict=True))
+    print(f"| {what} | {one:.2f} ms | {floor}: {other:.2f} ms | {one / other:.2f} | {goal} |", flush=True)
+
+
+def measure(address: str, peer: flight.FlightClient, here: duckdb.DuckDBPyConnection) -> None:
+    keys = [key for (key,) in here.execute("SELECT resident_key FROM resident").fetchall()]
+    dice, ours = random.Random(1), flight.connect(f"grpc://{address}")
+
+    def get(client: flight.FlightClient, ticket: flight.Ticket) -> pyarrow.Table:
+        table = client.do_get(ticket).read_all()
+        assert len(table)
+        return table
+
+    def bare() -> pyarrow.Table:
+        return get(peer, flight.Ticket(b""))
+
+    assert len(get(ours, statement(WHOLE))) == len(keys)
+    print(f"| what, of {len(keys):,} people | p50 | floor or peer | ratio | goal |\n|---|--:|---|--:|---|")
+    line("the whole table `resident`", lambda: get(ours, statement(WHOLE)), "pyarrow's server over DuckDB",
+         lambda: get(peer, flight.Ticket(WHOLE)), 3, "1.0")
+    line("counts over five tables", lambda: get(ours, statement(COUNTS)), "DuckDB in process",
+         lambda: here.execute(COUNTS).to_arrow_table(), 5, "1.2")
+    line("one row by key", lambda: get(ours, statement(f"{BY_KEY}'{dice.choice(keys)}'")), "a bare Flight call", bare, 200, "2")
+    line("a portrait", lambda: get(ours, flight.Ticket(f"portrait:{dice.choice(keys)}")), "a bare Flight call", bare, 200, "2")
+    with flightsql.connect(f"grpc://{address}", autocommit=True) as connection, connection.cursor() as cursor:
+        def by_adbc(sql: str, *parameters: str) -> pyarrow.Table:
+            cursor.execute(sql, parameters or None)
+            return cursor.fetch_arrow_table()
+
+        for what, call, goal in [
+            ("`SELECT 1`", lambda: by_adbc("SELECT 1"), ""),
+            ("one row by key", lambda: by_adbc(f"{BY_KEY}?", dice.choice(keys)), "1.5 ms"),
+            ("a portrait", lambda: by_adbc("SELECT * FROM portrait(?)", dice.choice(keys)), "1 ms"),
+        ]:
+            line(f"{what} through ADBC", call, "a bare Flight call", bare, 200, goal)
+
+
+def main(program: str, people: str = "416000") -> None:
+    with tempfile.TemporaryDirectory(dir=Path(program).parent) as folder:
+        district, file = Path(folder, "district"), Path(folder, "peer.duckdb")
+        words = ["simulate", "--people", people, "--days", "0", "--out", str(district)]
+        subprocess.run([program, *words], stdout=sys.stderr, check=True)
+        with duckdb.connect(str(file)) as database:
+            for table in sorted(district.glob("tables/*.parquet")):
+                if table.stem in TABLES:
+                    database.execute(f"CREATE TABLE {table.stem} AS FROM read_parquet(?)", [str(table)])
+                else:
+                    table.unlink()
+        with node_with(program, district) as address, peer_of(file) as peer, duckdb.connect(str(file), read_only=True) as here:
+            measure(address, peer, here)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
