@@ -67,15 +67,20 @@ impl Drop for Echo {
 /// The server's side: says where it listens, then serves until it is killed.
 pub(crate) fn serve(reply: &Path) -> anyhow::Result<()> {
     let keys = reply.with_file_name("cluster.pem");
-    let acceptor = Arc::new(if keys.exists() {
-        Acceptor::new(Mode::On, &Credentials::open(Source::Cluster(keys))?, &[], Protocol::Http2)?
-    } else {
-        Acceptor::open()
-    });
     let reply = ModelInferResponse::decode(std::fs::read(reply)?.as_slice())?;
     // The runtime that the program itself has.
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
+        let acceptor = Arc::new(if keys.exists() {
+            Acceptor::new(
+                Mode::On,
+                &Credentials::open(Source::Cluster(keys))?,
+                &[],
+                Protocol::Http2,
+            )?
+        } else {
+            Acceptor::open()
+        });
         let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into())?.with_nodelay(Some(true));
         println!("{}", incoming.local_addr()?);
         let incoming = incoming.then(|tcp| async {

@@ -1,7 +1,7 @@
 //! How long the log waits while a whole district is matched with its policies, and what a changed row costs then.
 #![allow(clippy::expect_used, clippy::print_stdout, reason = "a bench may stop at once")]
 
-use features::table::encode_row;
+use features::table::{Cell, decode_row, encode_row};
 use features::{At, civil};
 use simulate::{District, Plan};
 use state::{Command, Level, Reply, State};
@@ -51,29 +51,38 @@ fn main() {
             residents = rows;
         }
     }
-    let (mut longest, mut all) = (Duration::ZERO, Duration::ZERO);
+    let without = changed_row(&mut state, &residents, 3);
+    let mut entries = Vec::new();
     for (_, text) in district.policies() {
         let push = Command::PushPolicy { text, author: "author".to_owned() };
         let (Reply::Policy(text), _) = apply(&mut state, &push) else { continue };
         let (policy, digest) = (text.policy_id, text.digest);
         let actor = "approver".to_owned();
-        let (_, took) = apply(&mut state, &Command::ApprovePolicy { policy, digest, actor });
-        (longest, all) = (longest.max(took), all + took);
+        entries.push(apply(&mut state, &Command::ApprovePolicy { policy, digest, actor }).1);
     }
+    // A district is worked off over several entries: what is left is due at once.
+    while state.next_timer_us().is_some_and(|due_us| due_us <= state.clock_us()) {
+        entries.push(apply(&mut state, &Command::Tick).1);
+    }
+    let (all, longest): (Duration, _) =
+        (entries.iter().sum(), entries.iter().max().expect("an entry"));
     let count = state.rows().count("resident");
     println!(
-        "{count} people, policies approved one after the other: {all:?} in all, at most {longest:?}"
+        "{count} people are matched in {} entries: {all:?} in all, at most {longest:?}",
+        entries.len()
     );
-    let changed = residents.iter().take(CHANGED);
-    let took: Duration = changed
-        .map(|row| {
-            // Somebody moves out and in again: the row differs each time.
-            let mut cells = features::table::decode_row(row).expect("a row");
-            let at = civil::table("resident").and_then(|table| table.position("party"));
-            cells[at.expect("a column")] = features::table::Cell::Null;
-            let row = encode_row(&cells).expect("a row");
-            apply(&mut state, &upsert("resident", vec![row])).1
-        })
-        .sum();
-    println!("a changed row: {:?}", took / CHANGED as u32);
+    let with = changed_row(&mut state, &residents, 2);
+    println!("an entry with a changed row: {with:?}; without policies: {without:?}");
+}
+
+/// What an entry takes that gives one resident this grade of disability, which policies read.
+fn changed_row(state: &mut State, residents: &[Vec<u8>], grade: i64) -> Duration {
+    let at =
+        civil::table("resident").and_then(|table| table.position("disab_level")).expect("a column");
+    let change = |row: &Vec<u8>| {
+        let mut cells = decode_row(row).expect("a row");
+        cells[at] = Cell::Int(grade);
+        apply(state, &upsert("resident", vec![encode_row(&cells).expect("a row")])).1
+    };
+    residents.iter().take(CHANGED).map(change).sum::<Duration>() / CHANGED as u32
 }

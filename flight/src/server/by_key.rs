@@ -13,7 +13,7 @@ use super::{analyst::Analyst, portrait::after};
 use crate::{
     Checked, Error, Parameter, rows_to_batch,
     warehouse::{
-        lexer::{Token, tokens},
+        lexer::{Token, tokens, without_tail},
         with_log_index,
     },
 };
@@ -45,6 +45,14 @@ pub(super) async fn answer(
     let cells = columns.iter().zip(schema.fields());
     let cells = cells.map(|(at, field)| cast(row.column(*at), field.data_type()));
     Ok(Some(RecordBatch::try_new(Arc::clone(&schema), cells.collect::<Result<_, _>>()?)?))
+}
+
+/// The same statement with a parameter for its key, and the key: one text for all keys is checked once.
+pub(super) fn with_parameter(sql: &str) -> Option<(String, Vec<Parameter>)> {
+    let sql = without_tail(sql);
+    let key = wanted(sql, &[])?.key;
+    let before = &sql[..tokens(sql).last()?.start];
+    Some((format!("{before}?"), vec![Cell::Text(key).into()]))
 }
 
 fn wanted(sql: &str, parameters: &[Parameter]) -> Option<Wanted> {
@@ -90,6 +98,9 @@ mod tests {
         let row = |columns| Some(("resident", columns, "r'1".to_owned()));
         assert_eq!(found("select * from civil.resident where resident_key = 'r''1'", &[]), row(19));
         assert_eq!(found("SELECT sex, \"Edu\" FROM resident WHERE resident_key=?", &one), row(2));
+        let (sql, key) =
+            with_parameter("SELECT sex FROM resident WHERE resident_key = 'r''1'; ").unwrap();
+        assert_eq!((&*sql, key), ("SELECT sex FROM resident WHERE resident_key = ?", one.to_vec()));
         for sql in [
             "SELECT count(*) FROM resident WHERE resident_key = ?",
             "SELECT DISTINCT sex FROM resident WHERE resident_key = ?",

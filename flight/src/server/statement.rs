@@ -75,8 +75,10 @@ pub(super) async fn get(
             Err(Error::Query("the statement has 1 parameters, 0 were given".to_owned()).into())
         }
         None => {
-            let checked = analyst.check(&caller, sql).await?;
-            rows(analyst, caller, &checked, vec![Vec::new()]).await
+            let (sql, values) =
+                by_key::with_parameter(sql).unwrap_or_else(|| (sql.to_owned(), Vec::new()));
+            let checked = analyst.check(&caller, &sql).await?;
+            rows(analyst, caller, &checked, vec![values]).await
         }
     }
 }

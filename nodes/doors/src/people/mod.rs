@@ -27,6 +27,7 @@ pub(crate) use pages::{found, sheet};
 /// People in an answer where nobody says how many.
 const FOUND: usize = 20;
 const QUESTION_BYTES_MAX: usize = 256;
+const RECORDED_WITHIN: std::time::Duration = std::time::Duration::from_secs(3);
 
 #[derive(Clone, Debug)]
 pub(crate) struct PeopleService {
@@ -78,6 +79,11 @@ impl People for PeopleService {
         let command = Command::Forget { keys, even_unknown, actor: caller.acts_as(&actor), reason };
         match carry_out(&self.doors, &command).await? {
             (log_index, Reply::Upserted { rows }) => {
+                // Whoever looks next should find the name gone from SQL too; where that takes too long it goes later.
+                let mut recorded = self.doors.replica.watch_recorded();
+                self.doors.replica.machine().want_recorded(log_index);
+                let reached = recorded.wait_for(|recorded| *recorded >= log_index);
+                drop(tokio::time::timeout(RECORDED_WITHIN, reached).await);
                 Ok(Response::new(ForgetResponse { forgotten: rows, log_index }))
             }
             _ => Err(Status::internal("the log answered something else than who is forgotten")),
