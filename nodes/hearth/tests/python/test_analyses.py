@@ -140,3 +140,10 @@ def test_the_days_that_came_were_foreseen_better_than_by_the_week_before(ask, of
             naive += abs(real - came[row["org_id"], row["day"] - timedelta(weeks=1)])
             inside, count = inside + (row["low"] <= real <= row["high"]), count + 1
     assert count >= 21 and missed < naive and inside / count > 0.6, (missed, naive, inside, count)
+
+
+def test_a_hall_expects_about_as_many_cases_as_it_had(ask):
+    had = ask("SELECT count(*) / 365 AS n FROM (SELECT min(ts) AS ts FROM case_event GROUP BY case_id) "
+              "WHERE local_day(ts) >= local_day() - 365")[0]["n"]
+    days = ask("SELECT sum(expected) AS n FROM planning.demand_forecast(of := 'halls') GROUP BY day")
+    assert len(days) == 28 and 0 < sum(day["n"] for day in days) / 28 < 10 * had
