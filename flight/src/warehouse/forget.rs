@@ -13,7 +13,7 @@ pub(super) fn forget(recorded: u64) -> impl Iterator<Item = String> {
         // A key of several cells has bars between them. What a patch sets to null is taken out.
         format!(
             "UPDATE hearth.civil.register_history SET cells = json_merge_patch(cells, '{{{}}}') \
-             WHERE register = '{table}' AND cells IS NOT NULL AND list_has_any([key] || string_split(key, '|')[1:2], \
+             WHERE register = '{table}' AND json_valid(cells) AND list_has_any([key] || string_split(key, '|')[1:2], \
              (SELECT list(resident_key) FROM hearth.civil.{FORGOTTEN} WHERE log_index > {recorded}))",
             gone.join(",")
         )

@@ -22,7 +22,7 @@ use tracing_subscriber::{EnvFilter, Layer as _, Registry};
 /// What is said if `RUST_LOG` says nothing.
 const USUAL: &str = "info,openraft=warn,raft_log=warn,chunked_wal=warn,ort=warn";
 /// The crates of a node. `RUST_LOG` names one of them, or `nodes` for all.
-const NODES: [&str; 25] = [
+const NODES: [&str; 26] = [
     "access",
     "cases",
     "claims",
@@ -42,6 +42,7 @@ const NODES: [&str; 25] = [
     "registers",
     "replica",
     "rules",
+    "saved",
     "scores",
     "sealing",
     "serving",

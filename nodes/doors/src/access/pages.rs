@@ -31,11 +31,7 @@ struct Typed {
 /// For everybody, signed in or not.
 pub(crate) fn routes() -> Router<Arc<Doors>> {
     Router::new()
-        .route(
-            "/sign-in",
-            get(|State(doors): State<Arc<Doors>>| async move { page(&doors, "", "") })
-                .post(sign_in_here),
-        )
+        .route("/sign-in", get(ask).post(sign_in_here))
         .route("/sign-in/provider", get(code_flow::go))
         .route("/sign-in/back", get(code_flow::come_back))
         .route("/sign-out", post(sign_out))
@@ -68,6 +64,10 @@ pub(crate) async fn admitted(
             answer
         }
     }
+}
+
+async fn ask(State(doors): State<Arc<Doors>>) -> Response {
+    page(&doors, "", "")
 }
 
 async fn sign_in_here(
