@@ -32,12 +32,15 @@ impl Report {
         if is_code || known.is_empty() || known.iter().any(|(code, _)| code.starts_with(prefix)) {
             return Ok(());
         }
-        // `柳桥街道 (Willow Bridge Street)` is called by the whole of it, and by either part.
-        let named = |(_, name): &&(&str, &str)| {
-            let mut names = name.split(['(', ')']).map(str::trim).chain([*name]);
-            names.any(|name| name.to_lowercase() == text.to_lowercase())
+        let is_it = |name: &str| name.to_lowercase() == text.to_lowercase();
+        let called = |fits: &dyn Fn(&str) -> bool| -> BTreeSet<&str> {
+            known.iter().filter(|(_, name)| fits(name)).map(|(code, _)| *code).collect()
         };
-        let codes: BTreeSet<&str> = known.iter().filter(named).map(|(code, _)| *code).collect();
+        let mut codes = called(&is_it);
+        if codes.is_empty() {
+            // `柳桥街道 (Willow Bridge Street)` is called by either part, too.
+            codes = called(&|name| name.split(['(', ')']).map(str::trim).any(is_it));
+        }
         let said = match (codes.first(), codes.len()) {
             (Some(code), 1) => {
                 let (name, code) = (name.to_owned(), (*code).to_owned());
