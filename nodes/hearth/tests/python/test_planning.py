@@ -112,7 +112,8 @@ def test_no_visit_that_is_due_is_missing(office, living):
     due = {visit["resident_key"] for visit in office.table("visit")
            if visit["done_ts"] is None and visit["due"] <= TODAY and visit["resident_key"] in living
            and visit["due"] > newest.get(visit["resident_key"], visit["due"] - timedelta(days=1))}
-    assert len(due) > 20 and due <= set(listed)
+    # Some 55 on a working day, 20 at a weekend.
+    assert len(due) > 10 and due <= set(listed)
     assert all(row["How often"] in ("daily", "weekly", "monthly", "quarterly") for row in listed.values())
 
 
