@@ -98,8 +98,9 @@ async fn appends(client: &Client, turn: usize) -> anyhow::Result<Taken> {
     let taken = closed_loop(APPEND_LANES, APPENDS, |_| {
         let events = requests.borrow_mut().pop().unwrap_or_default();
         async move {
-            let accepted = client.append(events).await?.accepted as usize;
-            anyhow::ensure!(accepted == EVENTS_PER_REQUEST, "only {accepted} events were taken");
+            // The feed repeats some events, as gateways do.
+            let rejected = client.append(events).await?.rejected;
+            anyhow::ensure!(rejected.is_empty(), "events were refused: {rejected:?}");
             Ok(())
         }
     });
