@@ -3,24 +3,49 @@
 import itertools
 import math
 from collections import Counter, defaultdict
-from datetime import timedelta
+from datetime import date, timedelta
 
 import pytest
 from adbc_driver_manager import Error
-from conftest import REPOSITORY, connect
+from conftest import REPOSITORY, Dev, connect, hearth
+from test_cli import done
 from test_planning import TODAY, living, office  # noqa: F401
 
 pytestmark = pytest.mark.timeout(300)
 
+# A few weeks of one canteen are few days: on a district of today chance would decide.
+DAY = date(2026, 6, 30)
 
-@pytest.fixture(scope="module")
-def ask(office):  # noqa: F811
-    with connect(office.flight) as connection:
+
+def asking(flight):
+    with connect(flight) as connection:
         def rows(query, *parameters):
             with connection.cursor() as cursor:
                 cursor.execute(query, parameters or None)
                 return cursor.fetch_arrow_table().to_pylist()
         yield rows
+
+
+@pytest.fixture(scope="module")
+def ask(office):  # noqa: F811
+    yield from asking(office.flight)
+
+
+@pytest.fixture(scope="module")
+def ask_then(tmp_path_factory):
+    """Asks a district that ends on DAY, and has only what is foreseen."""
+    folder = tmp_path_factory.mktemp("foreseen")
+    dev = Dev(folder / "nodes", "--bare", nodes=1)
+    try:
+        cluster = dev.ready()
+        done(hearth("simulate", "--people", 8_000, "--days", 0, "--seed", 11, "--until", DAY, "--out", folder / "d"))
+        for table in (folder / "d/tables").iterdir():
+            if table.stem not in ("organisation", "meal", "service_record", "case_event"):
+                table.unlink()
+        done(hearth("load", folder / "d", address=cluster.grpc[0]))
+        yield from asking(cluster.flight[0])
+    finally:
+        dev.stop()
 
 
 @pytest.fixture(scope="module")
@@ -128,13 +153,13 @@ def test_a_round_has_everybody_who_is_due_and_is_short(ask, spots):
 
 
 @pytest.mark.parametrize("of, table, provider", [("meals", "meal", "canteen_id"), ("services", "service_record", "org_id")])
-def test_the_days_that_came_were_foreseen_better_than_by_the_week_before(ask, of, table, provider):
-    came = Counter({(row["org"], row["day"]): row["n"] for row in ask(
+def test_the_days_that_came_were_foreseen_better_than_by_the_week_before(ask_then, of, table, provider):
+    came = Counter({(row["org"], row["day"]): row["n"] for row in ask_then(
         f"SELECT {provider} AS org, local_day(ts) AS day, count(*) AS n FROM {table} GROUP BY ALL")})
     missed = naive = inside = count = 0
     for weeks in range(2, 5):
-        first = TODAY - timedelta(weeks=weeks)
-        for row in ask(f"SELECT * REPLACE (day::DATE AS day) FROM planning.demand_forecast(of := '{of}', days := 7, on_day := '{first}')"):
+        first = DAY - timedelta(weeks=weeks)
+        for row in ask_then(f"SELECT * REPLACE (day::DATE AS day) FROM planning.demand_forecast(of := '{of}', days := 7, on_day := '{first}')"):
             real = came[row["org_id"], row["day"]]
             missed += abs(real - row["expected"])
             naive += abs(real - came[row["org_id"], row["day"] - timedelta(weeks=1)])
@@ -142,8 +167,8 @@ def test_the_days_that_came_were_foreseen_better_than_by_the_week_before(ask, of
     assert count >= 21 and missed < naive and inside / count > 0.6, (missed, naive, inside, count)
 
 
-def test_a_hall_expects_about_as_many_cases_as_it_had(ask):
-    had = ask("SELECT count(*) / 365 AS n FROM (SELECT min(ts) AS ts FROM case_event GROUP BY case_id) "
-              "WHERE local_day(ts) >= local_day() - 365")[0]["n"]
-    days = ask("SELECT sum(expected) AS n FROM planning.demand_forecast(of := 'halls') GROUP BY day")
+def test_a_hall_expects_about_as_many_cases_as_it_had(ask_then):
+    had = ask_then("SELECT count(*) / 365 AS n FROM (SELECT min(ts) AS ts FROM case_event GROUP BY case_id) "
+              f"WHERE local_day(ts) >= DATE '{DAY}' - 365")[0]["n"]
+    days = ask_then(f"SELECT sum(expected) AS n FROM planning.demand_forecast(of := 'halls', on_day := '{DAY}') GROUP BY day")
     assert len(days) == 28 and 0 < sum(day["n"] for day in days) / 28 < 10 * had
