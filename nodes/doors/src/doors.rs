@@ -11,6 +11,7 @@ use inference::Inference;
 use replica::Replica;
 use serving::Serving;
 use std::sync::Arc;
+use std::time::Duration;
 use tls::Credentials;
 use tokio::task::JoinHandle;
 
@@ -76,6 +77,14 @@ impl Doors {
     /// How people and machines come into a new cluster; waits until there is somebody who may invite.
     pub async fn invite(&self) -> Result<Invitation, String> {
         machines::invite(self).await.map_err(|status| status.message().to_owned())
+    }
+
+    /// Hurries the warehouse up to an index and waits for it; nothing where that takes longer.
+    pub(crate) async fn recorded(&self, index: u64, within: Duration) -> Option<()> {
+        let mut recorded = self.replica.watch_recorded();
+        self.replica.machine().want_recorded(index);
+        let reached = recorded.wait_for(|recorded| *recorded >= index);
+        tokio::time::timeout(within, reached).await.ok()?.ok().map(drop)
     }
 
     /// Why this node should get no work, if it should not.

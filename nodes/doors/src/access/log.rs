@@ -53,13 +53,10 @@ pub(super) async fn read(
 /// The table is written a moment behind the log, and who asks wants the newest entry as well.
 async fn recorded(doors: &Doors) -> Result<(), Status> {
     let index = doors.replica.machine().read().applied();
-    let mut recorded = doors.replica.watch_recorded();
-    doors.replica.machine().want_recorded(index);
-    let reached = tokio::time::timeout(RECORDED_WITHIN, recorded.wait_for(|at| *at >= index)).await;
-    match reached {
-        Ok(Ok(_)) => Ok(()),
-        _ => Err(Status::unavailable("the newest entries are not recorded yet: ask again")),
-    }
+    doors
+        .recorded(index, RECORDED_WITHIN)
+        .await
+        .ok_or_else(|| Status::unavailable("the newest entries are not recorded yet: ask again"))
 }
 
 fn entry(row: &[Value]) -> AccessEntry {

@@ -129,13 +129,10 @@ async fn freeze(doors: &Arc<Doors>) -> Result<StateCopy, Status> {
 
 /// The history up to the state is read from the warehouse next.
 async fn wait_recorded(doors: &Doors, index: u64) -> Result<(), Status> {
-    doors.replica.machine().want_recorded(index);
-    let mut recorded = doors.replica.watch_recorded();
-    let reached = recorded.wait_for(|now| *now >= index);
-    match tokio::time::timeout(RECORDED_WITHIN, reached).await {
-        Ok(Ok(_)) => Ok(()),
-        _ => Err(Status::unavailable("the warehouse of this node is far behind; ask another")),
-    }
+    doors
+        .recorded(index, RECORDED_WITHIN)
+        .await
+        .ok_or_else(|| Status::unavailable("the warehouse of this node is far behind; ask another"))
 }
 
 /// Whether most voters held this very state.

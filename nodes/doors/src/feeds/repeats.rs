@@ -94,15 +94,9 @@ fn is_same(table: &Table, stood: &[Cell], row: &[Cell]) -> bool {
 
 async fn wait_recorded(doors: &Doors) -> Result<(), Status> {
     let index = doors.replica.machine().read().applied();
-    let mut recorded = doors.replica.watch_recorded();
-    doors.replica.machine().want_recorded(index);
-    let reached = recorded.wait_for(|recorded| *recorded >= index);
-    match tokio::time::timeout(RECORDED_WITHIN, reached).await {
-        Ok(Ok(_)) => Ok(()),
-        _ => Err(Status::unavailable(
+    doors.recorded(index, RECORDED_WITHIN).await.ok_or_else(|| Status::unavailable(
             "rows have numbers that came before, and the warehouse is too far behind to compare them: send them again",
-        )),
-    }
+        ))
 }
 
 /// Rows of the table that could be those: the last column of the key tells most of them apart.

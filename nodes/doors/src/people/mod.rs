@@ -80,10 +80,7 @@ impl People for PeopleService {
         match carry_out(&self.doors, &command).await? {
             (log_index, Reply::Upserted { rows }) => {
                 // Whoever looks next should find the name gone from SQL too; where that takes too long it goes later.
-                let mut recorded = self.doors.replica.watch_recorded();
-                self.doors.replica.machine().want_recorded(log_index);
-                let reached = recorded.wait_for(|recorded| *recorded >= log_index);
-                drop(tokio::time::timeout(RECORDED_WITHIN, reached).await);
+                self.doors.recorded(log_index, RECORDED_WITHIN).await;
                 Ok(Response::new(ForgetResponse { forgotten: rows, log_index }))
             }
             _ => Err(Status::internal("the log answered something else than who is forgotten")),

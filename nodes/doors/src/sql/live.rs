@@ -168,18 +168,11 @@ impl Live for LiveTables {
     }
 
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error> {
-        let mut recorded = self.doors.replica.watch_recorded();
-        self.doors.replica.machine().want_recorded(index);
-        let reached =
-            tokio::time::timeout(timeout, recorded.wait_for(|recorded| *recorded >= index)).await;
-        match reached {
-            Ok(Ok(_)) => Ok(()),
-            _ => Err(Error::Late(format!(
+        self.doors.recorded(index, timeout).await.ok_or_else(|| Error::Late(format!(
                 "log index {index} is not recorded after {} ms (now {}): ask for less or wait longer",
                 timeout.as_millis(),
                 self.doors.replica.machine().recorded_index()
-            ))),
-        }
+            )))
     }
 
     async fn read_index(&self, level: &str) -> Result<u64, Error> {
