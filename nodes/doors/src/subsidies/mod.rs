@@ -98,7 +98,7 @@ impl Subsidies for SubsidiesService {
 
     async fn r#match(&self, request: Request<MatchRequest>) -> Answer<MatchResponse> {
         let request = self.reach(request).await?;
-        let found = policies::matches(&self.doors, &request)?;
+        let found = policies::matches(&self.doors, &request).await?;
         self.note("entitlements", found.matches.iter().map(|each| &each.resident).collect())
             .await?;
         Ok(Response::new(found))

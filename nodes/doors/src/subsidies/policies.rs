@@ -18,6 +18,8 @@ use tonic::Status;
 const COUNTED_AT_ONCE: usize = 4_000;
 /// People in one answer.
 const MATCHES_MAX: usize = 1_000;
+/// Less than clients wait for a call.
+const MATCHED_WITHIN: std::time::Duration = std::time::Duration::from_secs(8);
 
 pub(super) async fn push(doors: &Doors, request: PushPolicyRequest) -> Result<PolicyText, Status> {
     let command = Command::PushPolicy { text: request.text, author: acting(&request.author) };
@@ -149,7 +151,26 @@ pub(super) fn take_up(doors: &Doors, policy: &str) -> TakeUpCounts {
     TakeUpCounts { counts: counts.collect() }
 }
 
-pub(super) fn matches(doors: &Doors, request: &MatchRequest) -> Result<MatchResponse, Status> {
+/// Waits for a policy that everybody is being matched with: who has just approved one asks next whom it finds.
+pub(super) async fn matches(
+    doors: &Doors,
+    request: &MatchRequest,
+) -> Result<MatchResponse, Status> {
+    let mut applied = doors.replica.machine().watch_applied();
+    let until = tokio::time::Instant::now() + MATCHED_WITHIN;
+    loop {
+        let found = matches_now(doors, request);
+        let is_early = request.resident.is_empty()
+            && found.as_ref().is_err_and(|it| it.code() == tonic::Code::FailedPrecondition);
+        if !is_early
+            || !matches!(tokio::time::timeout_at(until, applied.changed()).await, Ok(Ok(())))
+        {
+            return found;
+        }
+    }
+}
+
+fn matches_now(doors: &Doors, request: &MatchRequest) -> Result<MatchResponse, Status> {
     let state = doors.replica.machine().read();
     if !request.resident.is_empty() {
         check_sees(&state, &request.resident)?;
