@@ -34,7 +34,7 @@ endif
 step = @printf '\n== %(%H:%M:%S)T  %s\n' -1 "$(1)"
 
 .NOTPARALLEL:
-.PHONY: help native venv build demo package test test-rust faults faults-long test-python older sim sim-long lint fmt bench bench-peers bench-serving bench-flight soak day clean
+.PHONY: help native venv build demo package test test-rust faults faults-long test-python test-ballista older sim sim-long lint fmt bench bench-peers bench-serving bench-flight soak day clean
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -98,6 +98,11 @@ test-python: native venv ## The Python clients against a cluster of the built pr
 	@HEARTH_BIN=$(HEARTH) $(VENV)/bin/python -m pytest -q -rs --timeout 300 -p no:cacheprovider nodes/hearth/tests/python
 	$(call step,pytest models/python/tests)
 	@$(VENV)/bin/python -m pytest -q -rs -p no:cacheprovider models/python/tests
+
+test-ballista: native venv ## The lake's analyses on a scheduler and two executors of Ballista, which is compiled once
+	@deploy/ballista/build
+	@$(CARGO) build --workspace $(LEAN) --bins --tests
+	@HEARTH_BIN=$(HEARTH) $(VENV)/bin/python -m pytest -q -rs -p no:cacheprovider nodes/hearth/tests/python/test_lake_engines.py
 
 older: native ## The program of COMMIT (a796ad9), for test-python to upgrade from
 	@deploy/native/older $(COMMIT) $(abspath $(TARGET))

@@ -132,6 +132,7 @@ fn write_config(
         native: Native::default(),
         limits: Limits { warehouse_mib: 512, warehouse_threads: 1, ..Limits::default() },
         raft: raft.clone(),
+        lake: hearth::config::Lake::default(),
         outbox: hearth::config::OutboxSettings::default(),
         mqtt: Vec::new(),
         security: hearth::config::Security::default(),

@@ -145,6 +145,14 @@ groups:
           summary: "{{ $labels.group }}: the port {{ $labels.port }} refuses connections"
           description: "First find the client that opens connections and does not close them (`ss -tn`)."
 
+      - alert: HearthLakeInTrouble
+        expr: hearth_lake_troubles > 0
+        for: 10m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: {{ $labels.instance }} cannot make, find or upload files of sealed months"
+          description: "First run `hearth lake verify`: it names them, and says why."
+
       - alert: HearthModelAway
         expr: hearth_model_ready == 0 and on (group, model, version, instance) hearth_model_state{state="active"} == 1
         for: 5m

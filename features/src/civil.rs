@@ -102,6 +102,7 @@ tables! {
     History forgotten [1] { resident_key Text, actor Text, reason Text, ts Time, log_index Int }
     History saved_query [1] { seq Int, name Text, version Int, step Text, kind Text, text Text, shared Bool, schedule Text, actor Text, ts Time, log_index Int }
     History report_edition [2] { report Text, known_at Time, version Int, ts Time, log_index Int }
+    History lake_file [1] { path Text, month Text, from_ts Time, until_ts Time, first_index Int, last_index Int, rows Int, bytes Int, sha256 Text, ts Time, log_index Int }
 }
 
 /// The columns that say who somebody is, by their tables. Of whoever is forgotten they are empty, in each row whose

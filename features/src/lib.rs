@@ -39,6 +39,7 @@ pub mod hex;
 mod interner;
 mod key;
 pub mod kind;
+pub mod lake;
 pub mod measure;
 mod nearest;
 mod packed;

@@ -140,8 +140,13 @@ impl Client {
         after: u64,
         through: u64,
     ) -> Result<impl futures::Stream<Item = Result<RecordBatch, Error>> + use<>, Error> {
-        let stream = self.get(Ticket::new(format!("history:{table}:{after}:{through}"))).await?;
-        Ok(stream.map_err(failed))
+        let stream = match self.get(Ticket::new(format!("history:{table}:{after}:{through}"))).await
+        {
+            // Nothing is written into a table while a node runs a program that does not know it.
+            Err(Error::Invalid(said)) if said == format!("there is no table {table}") => None,
+            stream => Some(stream?),
+        };
+        Ok(stream::iter(stream).flatten().map_err(failed))
     }
 
     /// Loads rows into a reference table, upserting by key; gives how many were taken.
@@ -170,7 +175,16 @@ impl Client {
     }
 
     async fn fetch(&mut self, info: FlightInfo) -> Result<Answered, Error> {
-        collect(self.get(ticket_of(info)?).await?).await
+        // A node has one endpoint; an engine over the lake has one for each part of its answer.
+        let more: Vec<Ticket> =
+            info.endpoint.iter().skip(1).filter_map(|each| each.ticket.clone()).collect();
+        let mut answered = collect(self.get(ticket_of(info)?).await?).await?;
+        for ticket in more {
+            answered
+                .batches
+                .extend(self.get(ticket).await?.map_err(failed).try_collect::<Vec<_>>().await?);
+        }
+        Ok(answered)
     }
 }
 

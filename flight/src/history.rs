@@ -1,10 +1,14 @@
 //! What a peer missed: rows of history tables by the log index that they were written at.
 
-use features::table::{Cell, Mode, Table};
+use features::{
+    lake::SEALED_TABLE,
+    table::{Mode, Table},
+};
 
-use crate::{Answer, CATALOG, Error, SCHEMA, Warehouse};
+use crate::{Answer, CATALOG, Checked, Error, SCHEMA, Warehouse, warehouse::lake::EVENTS_OF};
 
-/// The rows of a history table with `after < log_index <= through`, in the order of their recording.
+/// The rows of a history table with `after < log_index <= through`: those in the lake first, the others
+/// in the order of their recording.
 pub async fn export_history(
     warehouse: &Warehouse,
     table: &Table,
@@ -17,16 +21,19 @@ pub async fn export_history(
             table.name
         )));
     }
+    let after = after.min(through);
     let recorded = warehouse.recorded_index();
     if through > recorded {
         return Err(Error::Unavailable(format!(
             "this node has recorded up to {recorded}, not {through}; ask later"
         )));
     }
-    let sql = format!(
-        "SELECT * FROM {CATALOG}.{SCHEMA}.\"{}\" WHERE log_index > ? AND log_index <= ?",
-        table.name
-    );
-    let bounds = vec![Cell::Int(after as i64), Cell::Int(through as i64)];
-    warehouse.reader().query(&sql, bounds).await
+    let source = if table.name == SEALED_TABLE {
+        format!("{EVENTS_OF}({after}, {through})")
+    } else {
+        format!("{CATALOG}.{SCHEMA}.\"{}\"", table.name)
+    };
+    let sql =
+        format!("SELECT * FROM {source} WHERE log_index > {after} AND log_index <= {through}");
+    warehouse.reader().run(&Checked::own(&sql), vec![Vec::new()]).await
 }

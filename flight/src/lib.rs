@@ -43,9 +43,10 @@ pub use server::{
 };
 pub use sight::{Seen, Sight, Visitor};
 pub use warehouse::{
-    Answer, Checked, Described, Parameter, ParquetWriter, Reader, Recording, Relation, Scratch,
-    Settings, Touched, WAREHOUSE_FILE, Warehouse, on_deep_stack, read_local_parquet, read_parquet,
-    read_parquet_batches, write_batches, write_parquet,
+    Answer, Bucket, Checked, Described, Parameter, ParquetWriter, Place, Reader, Recording,
+    Relation, Scratch, Sealed, Settings, Touched, WAREHOUSE_FILE, Warehouse, is_whole, literal,
+    on_deep_stack, read_local_parquet, read_parquet, read_parquet_batches, write_batches,
+    write_parquet,
 };
 
 /// The key of every result's schema metadata that says which log index was read.

@@ -1,5 +1,6 @@
 //! Every report can be asked as it was known at a moment.
 
+use crate::calendar::LOCAL_OFFSET_US;
 use crate::calendar::{parse_date, parse_time, show_seconds};
 use crate::{Error, Report};
 use std::collections::BTreeMap;
@@ -11,7 +12,6 @@ const ON_DAY: &str = "on_day";
 /// What that day was called.
 const AS_OF: &str = "as_of";
 const DAY_US: i64 = 86_400_000_000;
-const LOCAL_OFFSET_US: i64 = 8 * 3_600_000_000;
 
 impl Report {
     /// Takes the moment out of what was given: a local time, or a day for its end.

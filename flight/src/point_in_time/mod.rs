@@ -17,11 +17,4 @@ pub(crate) use call::expand;
 pub(crate) use sql::of_the_list;
 pub use sql::{Give, Question, features_sql};
 
-/// A column of ours beside the caller's, or a text as SQL has it.
-fn quoted(name: &str) -> String {
-    format!("\"{}\"", name.replace('"', "\"\""))
-}
-
-fn text(value: &str) -> String {
-    format!("'{}'", value.replace('\'', "''"))
-}
+use crate::{literal as text, warehouse::quoted};

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use features::{EntityKind, event::CLOCK_AHEAD_US};
 
 use super::windows::{Packed, Windows};
+use crate::warehouse::lake::{IN_ORDER, MIXED};
 
 /// Room for the events of one log entry between it and the next.
 const PLACES: u64 = 1 << 24;
@@ -106,11 +107,10 @@ fn homes(sql: &mut String, through: Option<u64>) {
         ",\nhearth_home AS MATERIALIZED (SELECT m.entity, o.dwelling, greatest(m.since, o.since) AS since, \
          least(m.until, o.until) AS until FROM hearth_member AS m JOIN hearth_house AS o USING (household) \
          WHERE o.dwelling IS NOT NULL AND greatest(m.since, o.since) < least(m.until, o.until)),\n\
-         hearth_mixed AS MATERIALIZED (SELECT DISTINCT log_index FROM hearth.civil.register_history \
-         WHERE register IN ('resident', 'household') AND events_before > 0),\n\
+         hearth_mixed AS MATERIALIZED ({MIXED}),\n\
          hearth_event AS (SELECT {columns}, log_index * {PLACES} + 1 AS place FROM hearth.civil.sensor_event \
          WHERE log_index NOT IN (SELECT log_index FROM hearth_mixed){cut} UNION ALL \
-         SELECT {columns}, log_index * {PLACES} + row_number() OVER (PARTITION BY log_index ORDER BY rowid) AS place \
-         FROM hearth.civil.sensor_event WHERE log_index IN (SELECT log_index FROM hearth_mixed){cut})"
+         SELECT {columns}, log_index * {PLACES} + row_number() OVER (PARTITION BY log_index ORDER BY recorded) AS place \
+         FROM {IN_ORDER} WHERE log_index IN (SELECT log_index FROM hearth_mixed){cut})"
     );
 }

@@ -14,7 +14,7 @@ use arrow::{
 };
 use arrow_flight::{
     FlightData, FlightDescriptor, FlightEndpoint, FlightInfo, IpcMessage, SchemaAsIpc, Ticket,
-    encode::FlightDataEncoderBuilder, error::FlightError,
+    decode::FlightRecordBatchStream, encode::FlightDataEncoderBuilder, error::FlightError,
 };
 use bytes::Bytes;
 use features::table::Cell;
@@ -71,6 +71,24 @@ pub(super) fn one_batch(batch: RecordBatch) -> Response<Boxed<FlightData>> {
         .build(stream::iter([Ok(batch)]))
         .map_err(Status::from);
     Response::new(messages.boxed())
+}
+
+/// The batches that a caller sends. A compressed one says by itself how much memory it takes, so none is read.
+pub(super) fn batches_of(
+    messages: impl Stream<Item = Result<FlightData, Status>> + Send + 'static,
+) -> FlightRecordBatchStream {
+    let plain = |message: Result<FlightData, Status>| {
+        let message = message?;
+        let header = arrow_ipc::root_as_message(&message.data_header).ok();
+        let batch = header.and_then(|it| {
+            it.header_as_record_batch().or_else(|| it.header_as_dictionary_batch()?.data())
+        });
+        if batch.is_some_and(|batch| batch.compression().is_some()) {
+            return Err(Status::invalid_argument("send batches without Arrow's compression").into());
+        }
+        Ok(message)
+    };
+    FlightRecordBatchStream::new_from_flight_data(messages.map(plain))
 }
 
 pub(super) fn encoded(
@@ -158,4 +176,23 @@ pub(super) fn note(
         Cell::Int(elapsed),
         Cell::text(status),
     ]);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_compressed_batch_is_not_read() {
+        let numbers = Arc::new(arrow::array::Int64Array::from(vec![7; 1_000]));
+        let batch = RecordBatch::try_from_iter([("n", numbers as arrow::array::ArrayRef)]).unwrap();
+        for compression in [None, Some(arrow_ipc::CompressionType::LZ4_FRAME)] {
+            let options = IpcWriteOptions::default().try_with_compression(compression).unwrap();
+            let sent = FlightDataEncoderBuilder::new()
+                .with_options(options)
+                .build(stream::iter([Ok(batch.clone())]));
+            let read = batches_of(sent.map_err(Status::from)).try_next().await;
+            assert_eq!(read.ok().flatten(), compression.is_none().then(|| batch.clone()));
+        }
+    }
 }

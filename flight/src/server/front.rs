@@ -95,10 +95,10 @@ impl Front {
         if descriptor.r#type() != DescriptorType::Path {
             return Ok(descriptor.clone());
         }
-        let quoted = |name: &str| format!("\"{}\"", name.replace('"', "\"\""));
+        let quoted = crate::warehouse::quoted;
         let query = match descriptor.path.as_slice() {
             [portrait, key] if portrait == "portrait" => {
-                format!("SELECT * FROM portrait('{}')", key.replace('\'', "''"))
+                format!("SELECT * FROM portrait({})", crate::literal(key))
             }
             [name] => format!("SELECT * FROM {CATALOG}.{SCHEMA}.{}", quoted(name)),
             _ => {

@@ -2,7 +2,6 @@
 
 use arrow_flight::{
     decode::FlightRecordBatchStream,
-    error::FlightError,
     sql::{CommandStatementIngest, TableExistsOption, server::PeekableFlightDataStream},
 };
 use features::{
@@ -28,8 +27,7 @@ pub(super) async fn ingest(
     request: Request<PeekableFlightDataStream>,
 ) -> Result<i64, Status> {
     let caller = analyst.admit(request.metadata()).await?;
-    let messages = request.into_inner().map_err(FlightError::from);
-    let mut batches = FlightRecordBatchStream::new_from_flight_data(messages);
+    let mut batches = super::answer::batches_of(request.into_inner());
     if command.temporary {
         return analyst.lists.take_in(&caller.session, &command, &mut batches).await;
     }

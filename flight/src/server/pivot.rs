@@ -62,8 +62,7 @@ async fn ask(analyst: &Analyst, caller: &Caller, sql: &str) -> Result<String, Er
         answer.collect().await?
     };
     let texts = batches.iter().filter_map(|batch| batch.column(0).as_string_opt::<i32>());
-    let values: Vec<String> =
-        texts.flatten().flatten().map(|it| format!("'{}'", it.replace('\'', "''"))).collect();
+    let values: Vec<String> = texts.flatten().flatten().map(crate::literal).collect();
     match values.len() {
         // DuckDB wants one.
         0 => Ok("NULL".to_owned()),

@@ -5,8 +5,6 @@ use std::sync::Arc;
 use arrow::datatypes::{DataType, Field, Schema, SchemaRef};
 use arrow_flight::{
     FlightData, FlightDescriptor, FlightInfo,
-    decode::FlightRecordBatchStream,
-    error::FlightError,
     sql::{
         ActionClosePreparedStatementRequest, ActionCreatePreparedStatementRequest,
         ActionCreatePreparedStatementResult, CommandPreparedStatementQuery,
@@ -89,8 +87,7 @@ pub(super) async fn bind(
     let caller = analyst.caller(request.metadata())?;
     let handle = command.prepared_statement_handle;
     analyst.handles.find(&caller.session, &handle)?;
-    let messages = request.into_inner().map_err(FlightError::from);
-    let mut batches = FlightRecordBatchStream::new_from_flight_data(messages);
+    let mut batches = super::answer::batches_of(request.into_inner());
     let mut params = Vec::new();
     while let Some(batch) = batches.try_next().await? {
         if params.len() + batch.num_rows() > PARAMETER_ROWS_MAX {

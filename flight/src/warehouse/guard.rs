@@ -2,7 +2,7 @@
 //!
 //! Three layers hold together. This check lets a single SELECT through (which WITH, VALUES, SHOW,
 //! DESCRIBE and SUMMARIZE are) or EXPLAIN of one, and known table functions only. The transaction is
-//! read-only. The database has no access to files or the network, and its settings are locked.
+//! read-only. The database has no access to the network or to files but the lake's, and its settings are locked.
 
 use std::{
     collections::VecDeque,
@@ -65,7 +65,8 @@ const PARSE: &str = "SELECT coalesce(j->>'$.error', 'true'), coalesce(j->>'$.err
      coalesce(j->>'$.error_message', ''), coalesce(j->>'$.position', ''), \
      coalesce(json_array_length(j, '$.statements'), 0)::BIGINT, \
      coalesce(array_to_string(j->>'$..function.function_name', chr(10)), ''), \
-     coalesce(array_to_string(j->>'$..join_type', ' '), '') \
+     coalesce(array_to_string(j->>'$..join_type', ' '), ''), \
+     coalesce(array_to_string((j->>'$..catalog_name') || (j->>'$..schema_name') || (j->>'$..table_name'), ' '), '') \
      FROM (SELECT json_serialize_sql(?::VARCHAR) AS j)";
 
 /// A statement that was found to be one that reads.
@@ -81,6 +82,12 @@ pub struct Checked {
 }
 
 impl Checked {
+    /// A text that this crate wrote itself.
+    pub(crate) fn own(sql: &str) -> Self {
+        let (touched, described) = (Arc::default(), Arc::default());
+        Self { sql: Arc::from(sql), explains: false, scoped: None, touched, described }
+    }
+
     /// The text as it was sent.
     pub fn sql(&self) -> &str {
         &self.sql
@@ -168,6 +175,7 @@ struct Parsed {
     statements: i64,
     functions: String,
     joins: String,
+    tables: String,
 }
 
 /// Lets a statement through that reads, or says why not.
@@ -215,13 +223,13 @@ pub(super) fn check(connection: &Connection, sql: &str) -> Result<Checked, Error
             )));
         }
     }
-    Ok(Checked {
-        sql: Arc::from(sql),
-        explains,
-        scoped: None,
-        touched: Arc::default(),
-        described: Arc::default(),
-    })
+    // DuckDB takes the name of a table that it does not know for that of a file.
+    if parsed.tables.contains('/') && parsed.tables.to_lowercase().contains("parquet") {
+        return Err(Error::Query(
+            "no file is read by its name; sensor_event has the lake's rows".to_owned(),
+        ));
+    }
+    Ok(Checked { explains, ..Checked::own(sql) })
 }
 
 /// Where the statement begins that an EXPLAIN is about.
@@ -284,6 +292,7 @@ fn parse(connection: &Connection, sql: &str) -> Result<Parsed, Error> {
             statements: row.get(4)?,
             functions: row.get(5)?,
             joins: row.get(6)?,
+            tables: row.get(7)?,
         })
     });
     parsed.map_err(internal)

@@ -7,14 +7,17 @@ use duckdb::{Connection, params};
 use features::{
     civil,
     dictionary::{column_remark, table_remark},
+    lake::SEALED_TABLE,
     table::{ColumnType, Table},
 };
 
-use super::open::one_line;
+use super::{lake::OPEN_TABLE, open::one_line};
 use crate::{CATALOG, Error, SCHEMA, table_schema};
 
-/// The format of the file. A program refuses a file whose number is larger than its own.
+/// The format of a new file. A program refuses a file whose number is larger than it knows.
 const FORMAT_VERSION: u32 = 1;
+/// That of a file from which readings have gone into the lake.
+pub(super) const LAKE_FORMAT_VERSION: u32 = 2;
 
 /// Something that can be selected from.
 #[derive(Clone, Debug)]
@@ -25,8 +28,23 @@ pub struct Relation {
     pub schema: SchemaRef,
 }
 
-pub(super) fn quoted(name: &str) -> String {
+pub(crate) fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
+}
+
+/// A text as SQL writes it.
+pub fn literal(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
+}
+
+/// What the table is called that a table's new rows go to.
+pub(super) fn stored_name(table: &Table, has_lake: bool) -> &'static str {
+    if has_lake && table.name == SEALED_TABLE { OPEN_TABLE } else { table.name }
+}
+
+pub(super) fn has_lake(connection: &Connection) -> duckdb::Result<bool> {
+    let sql = "SELECT format_version >= ? FROM internal.meta";
+    connection.query_row(sql, [LAKE_FORMAT_VERSION], |row| row.get(0))
 }
 
 /// A table's full name.
@@ -105,11 +123,11 @@ pub(super) fn prepare(connection: &Connection, file: &Path) -> duckdb::Result<Re
         let found: u32 =
             connection
                 .query_row("SELECT format_version FROM internal.meta", [], |row| row.get(0))?;
-        if found > FORMAT_VERSION {
+        if found > LAKE_FORMAT_VERSION {
             return Ok(Err(Error::Newer {
                 file: file.to_path_buf(),
                 found,
-                known: FORMAT_VERSION,
+                known: LAKE_FORMAT_VERSION,
             }));
         }
     }
@@ -121,10 +139,17 @@ pub(super) fn prepare(connection: &Connection, file: &Path) -> duckdb::Result<Re
     if !known {
         connection.execute("INSERT INTO internal.meta VALUES (?, 0)", params![FORMAT_VERSION])?;
     }
+    let has_lake = has_lake(connection)?;
+    if has_lake {
+        // It names files that may be gone.
+        connection
+            .execute_batch(&format!("DROP VIEW IF EXISTS {CATALOG}.{SCHEMA}.{SEALED_TABLE}"))?;
+    }
     let found = columns_found(connection)?;
     for table in civil::TABLES {
-        match found.get(table.name) {
-            Some(found) => arrange_columns(connection, table, found)?,
+        let stored = stored_name(table, has_lake);
+        match found.get(stored) {
+            Some(found) => arrange_columns(connection, table, stored, found)?,
             None => connection.execute_batch(&create_table(table))?,
         }
     }
@@ -147,22 +172,26 @@ fn columns_found(connection: &Connection) -> duckdb::Result<BTreeMap<String, Vec
 }
 
 /// Columns that this program knows and an older file does not are added, empty.
-fn arrange_columns(connection: &Connection, table: &Table, found: &[String]) -> duckdb::Result<()> {
+fn arrange_columns(
+    connection: &Connection,
+    table: &Table,
+    stored: &str,
+    found: &[String],
+) -> duckdb::Result<()> {
+    let stored = format!("{CATALOG}.{SCHEMA}.{}", quoted(stored));
     for column in table.columns.iter().filter(|each| !found.iter().any(|name| name == each.name)) {
-        let (table, name) = (full_name(table), quoted(column.name));
+        let name = quoted(column.name);
         connection.execute_batch(&format!(
-            "ALTER TABLE {table} ADD COLUMN {name} {}",
+            "ALTER TABLE {stored} ADD COLUMN {name} {}",
             sql_type(column.kind)
         ))?;
     }
     let wanted: Vec<&str> = table.columns.iter().map(|each| each.name).collect();
     if found != wanted {
         // Appends go by position, so the order in the file has to be this program's.
-        let (name, columns) =
-            (full_name(table), wanted.iter().map(|each| quoted(each)).collect::<Vec<_>>());
-        let columns = columns.join(", ");
+        let columns = wanted.iter().map(|each| quoted(each)).collect::<Vec<_>>().join(", ");
         connection.execute_batch(&format!(
-            "CREATE OR REPLACE TABLE {name} AS SELECT {columns} FROM {name}"
+            "CREATE OR REPLACE TABLE {stored} AS SELECT {columns} FROM {stored}"
         ))?;
     }
     Ok(())
@@ -192,19 +221,35 @@ fn describe(connection: &Connection) -> duckdb::Result<()> {
         .query_map([SCHEMA], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?)))?
         .collect::<duckdb::Result<_>>()?;
     let missing = found.into_iter().filter_map(|(kind, table, column, said)| {
-        let (remark, part) = match column.as_str() {
-            "" => (table_remark(&table)?, String::new()),
-            name => (column_remark(&table, name)?, format!(".{}", quoted(name))),
-        };
-        let (place, text) = (quoted(&table), remark.replace('\'', "''"));
-        (said != Some(remark))
-            .then(|| format!("COMMENT ON {kind} {CATALOG}.{SCHEMA}.{place}{part} IS '{text}';\n"))
+        let (remark, sql) = remark(&kind, &table, &column)?;
+        (said != Some(remark)).then_some(sql)
     });
     let missing: String = missing.collect();
     if missing.is_empty() {
         return Ok(());
     }
     connection.execute_batch(&format!("BEGIN;\n{missing}COMMIT"))
+}
+
+/// What is said of a column, or of its table where it has no name; and the statement that says it.
+fn remark(kind: &str, table: &str, column: &str) -> Option<(String, String)> {
+    let (remark, part) = match column {
+        "" => (table_remark(table)?, String::new()),
+        name => (column_remark(table, name)?, format!(".{}", quoted(name))),
+    };
+    let sql = format!(
+        "COMMENT ON {kind} {CATALOG}.{SCHEMA}.{}{part} IS {};\n",
+        quoted(table),
+        literal(&remark)
+    );
+    Some((remark, sql))
+}
+
+/// The statements that say of a view what is said of the table of its name.
+pub(super) fn remarks_of_view(name: &str) -> String {
+    let columns = civil::table(name).map_or(&[][..], |table| table.columns);
+    let columns = columns.iter().map(|column| remark("COLUMN", name, column.name));
+    columns.chain([remark("VIEW", name, "")]).flatten().map(|(_, sql)| sql).collect()
 }
 
 /// Every table and view, tables first.
@@ -222,7 +267,7 @@ pub(super) fn relations(connection: &Connection) -> duckdb::Result<Vec<Relation>
     )?;
     let views: Vec<String> =
         statement.query_map([SCHEMA], |row| row.get(0))?.collect::<duckdb::Result<_>>()?;
-    for name in views {
+    for name in views.into_iter().filter(|name| civil::table(name).is_none()) {
         let sql = format!("SELECT * FROM {CATALOG}.{SCHEMA}.{} LIMIT 0", quoted(&name));
         let mut statement = connection.prepare(&sql)?;
         let schema = statement.stream_arrow([])?.get_schema();

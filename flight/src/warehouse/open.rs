@@ -18,10 +18,19 @@ use features::{
 use parking_lot::Mutex;
 
 use super::{
-    Recording, Relation, deep::NESTING_MAX, hold::Hold, layout, live_tables::LiveTables,
-    planning_functions, pool::Pool, reader::Reader, record::Writer, scoped,
+    Recording, Relation,
+    deep::NESTING_MAX,
+    hold::Hold,
+    lake::{self, Lake},
+    layout,
+    live_tables::LiveTables,
+    planning_functions,
+    pool::Pool,
+    reader::Reader,
+    record::Writer,
+    scoped,
 };
-use crate::{Error, Live};
+use crate::{Error, Live, literal};
 
 /// The name that the file must have: DuckDB calls the catalog by it.
 pub const WAREHOUSE_FILE: &str = "hearth.duckdb";
@@ -42,6 +51,8 @@ pub struct Settings {
     pub queue_time_max: Duration,
     pub query_time_max: Duration,
     pub result_bytes_max: u64,
+    /// Where sealed months lie, if not beside the file.
+    pub lake_dir: Option<PathBuf>,
 }
 
 impl Default for Settings {
@@ -54,6 +65,7 @@ impl Default for Settings {
             queue_time_max: Duration::from_secs(10),
             query_time_max: Duration::from_mins(5),
             result_bytes_max: 16 << 30,
+            lake_dir: None,
         }
     }
 }
@@ -63,7 +75,8 @@ impl Default for Settings {
 pub struct Warehouse {
     file: PathBuf,
     log: PathBuf,
-    writer: Mutex<Writer>,
+    pub(super) writer: Mutex<Writer>,
+    pub(super) lake: Lake,
     recorded: Arc<AtomicU64>,
     reader: Reader,
     live: LiveTables,
@@ -86,9 +99,19 @@ impl Warehouse {
         let connection =
             Connection::open_with_flags(file, config(&settings).map_err(|error| classify(&error))?)
                 .map_err(|error| classify(&error))?;
+        let lake_dir = lake::folder(file, settings.lake_dir.as_deref())?;
+        // Before anything in the file is bound. Only an open database takes a folder that it may read.
+        let allowed = literal(&format!("{}/", lake_dir.display()));
+        connection
+            .execute_batch(&format!(
+                "SET allowed_directories = [{allowed}]; SET enable_external_access = false"
+            ))
+            .map_err(|error| classify(&error))?;
         layout::prepare(&connection, file).map_err(|error| classify(&error))??;
         let live = LiveTables::register(&connection).map_err(|error| classify(&error))?;
         planning_functions::register(&connection).map_err(|error| classify(&error))?;
+        let lake =
+            Lake::open(&connection, lake_dir, file, live.id()).map_err(|error| classify(&error))?;
         layout::create_views(&connection, live.id())?;
         connection
             .execute_batch(
@@ -107,6 +130,7 @@ impl Warehouse {
             file: file.to_path_buf(),
             log: file.with_extension(LOG_EXTENSION),
             writer: Mutex::new(writer),
+            lake,
             recorded,
             reader,
             live,
@@ -206,7 +230,6 @@ impl Warehouse {
 
 fn config(settings: &Settings) -> duckdb::Result<Config> {
     Config::default()
-        .enable_external_access(false)?
         .enable_autoload_extension(false)?
         .with("allow_community_extensions", "false")?
         .with("checkpoint_threshold", CHECKPOINT_THRESHOLD)?

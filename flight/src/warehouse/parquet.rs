@@ -138,13 +138,22 @@ fn batch_at_place(
 /// Reads a file batch by batch, at most 2,048 rows each.
 pub fn read_parquet_batches(
     path: &Path,
+    each: impl FnMut(RecordBatch) -> Result<(), Error>,
+) -> Result<(), Error> {
+    select_of_parquet(path, ("*", "true"), each)
+}
+
+/// The same of some columns and rows, as they stand behind SELECT and WHERE.
+pub(super) fn select_of_parquet(
+    path: &Path,
+    (columns, test): (&str, &str),
     mut each: impl FnMut(RecordBatch) -> Result<(), Error>,
 ) -> Result<(), Error> {
     if !path.exists() {
         return Err(Error::NotFound(format!("there is no file {}", path.display())));
     }
     let connection = private(path.parent().unwrap_or(Path::new(".")))?;
-    let sql = format!("SELECT * FROM read_parquet({})", text(path));
+    let sql = format!("SELECT {columns} FROM read_parquet({}) WHERE {test}", text(path));
     let damaged = |error: duckdb::Error| unreadable(path, &error);
     let mut statement = connection.prepare(&sql).map_err(damaged)?;
     drop(statement.stream_arrow([]).map_err(damaged)?);
@@ -166,7 +175,7 @@ fn private(spill: &Path) -> Result<Connection, Error> {
 }
 
 fn text(path: &Path) -> String {
-    format!("'{}'", path.to_string_lossy().replace('\'', "''"))
+    crate::literal(&path.to_string_lossy())
 }
 
 fn unwritten(path: &Path, error: &duckdb::Error) -> Error {

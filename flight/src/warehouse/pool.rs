@@ -104,17 +104,16 @@ impl Pool {
     /// A connection for the holder of a place. Blocks for a moment where none is idle.
     pub(super) fn borrow(self: &Arc<Self>, place: OwnedSemaphorePermit) -> Result<Borrowed, Error> {
         let idle = self.idle.lock().pop();
-        let connection = match idle {
-            Some(connection) => connection,
-            None => self.connect().map_err(|error| Error::Internal(one_line(&error)))?,
-        };
+        let connection = idle.map_or_else(|| self.apart(), Ok)?;
         Ok(Borrowed { connection: Some(connection), pool: Arc::clone(self), _place: place })
     }
 
-    fn connect(&self) -> duckdb::Result<Connection> {
-        let connection = self.root.lock().try_clone()?;
-        connection.execute_batch("USE hearth.civil")?;
-        Ok(connection)
+    /// A new connection, which takes no reader's place.
+    pub(super) fn apart(&self) -> Result<Connection, Error> {
+        let connection = self.root.lock().try_clone();
+        let connection =
+            connection.and_then(|it| it.execute_batch("USE hearth.civil").map(|()| it));
+        connection.map_err(|error| Error::Internal(one_line(&error)))
     }
 
     pub(super) fn note(&self, row: Vec<Cell>) {

@@ -16,7 +16,7 @@ use features::{
 use super::{
     begin_history::begin_history,
     forget::{FORGOTTEN, forget},
-    layout::{full_name, quoted},
+    layout::{self, full_name, quoted, stored_name},
     open::one_line,
     parquet::read_parquet_batches,
 };
@@ -52,6 +52,7 @@ pub(super) struct Writer {
     connection: Connection,
     recorded: u64,
     next_query_id: i64,
+    pub(super) has_lake: bool,
 }
 
 impl std::fmt::Debug for Writer {
@@ -70,7 +71,8 @@ impl Writer {
             [],
             |row| row.get(0),
         )?;
-        Ok(Self { connection, recorded, next_query_id })
+        let has_lake = layout::has_lake(&connection)?;
+        Ok(Self { connection, recorded, next_query_id, has_lake })
     }
 
     pub(super) fn recorded_index(&self) -> u64 {
@@ -121,7 +123,12 @@ impl Writer {
         }
         if let Some(table) = civil::table("sensor_event").filter(|_| !recording.events.is_empty()) {
             let batch = event_batch(table, &recording.events);
-            self.append_to(CATALOG, SCHEMA, table.name, std::iter::once(batch))?;
+            self.append_to(
+                CATALOG,
+                SCHEMA,
+                stored_name(table, self.has_lake),
+                std::iter::once(batch),
+            )?;
         }
         self.append_notes(notes)?;
         self.connection
@@ -136,7 +143,7 @@ impl Writer {
     }
 
     fn append(&self, table: &Table, rows: &[Vec<Cell>]) -> Result<(), Error> {
-        self.append_to(CATALOG, SCHEMA, table.name, batches(table, rows))
+        self.append_to(CATALOG, SCHEMA, stored_name(table, self.has_lake), batches(table, rows))
     }
 
     fn append_to(
@@ -244,21 +251,34 @@ impl Writer {
         each: impl FnOnce(&mut dyn FnMut(RecordBatch) -> Result<(), Error>) -> Result<(), Error>,
     ) -> Result<u64, Error> {
         let mut rows = 0;
-        self.run("BEGIN TRANSACTION")?;
-        let done = each(&mut |batch| {
-            rows += batch.num_rows() as u64;
-            self.append_to(CATALOG, SCHEMA, table.name, std::iter::once(Ok(batch)))
-        });
-        if let Err(error) = done.and_then(|()| self.run("COMMIT")) {
-            drop(self.connection.execute_batch("ROLLBACK"));
-            return Err(error);
-        }
+        self.in_transaction(|_| {
+            each(&mut |batch| {
+                rows += batch.num_rows() as u64;
+                self.append_to(
+                    CATALOG,
+                    SCHEMA,
+                    stored_name(table, self.has_lake),
+                    std::iter::once(Ok(batch)),
+                )
+            })
+        })?;
         Ok(rows)
+    }
+
+    /// All that `work` does, or nothing.
+    pub(super) fn in_transaction(
+        &self,
+        work: impl FnOnce(&Connection) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        self.run("BEGIN TRANSACTION")?;
+        let done = work(&self.connection).and_then(|()| self.run("COMMIT"));
+        done.inspect_err(|_| drop(self.connection.execute_batch("ROLLBACK")))
     }
 
     pub(super) fn read_whole(&self, table: &Table) -> Result<u64, Error> {
         // A hash of the row needs every column of it.
-        let sql = format!("SELECT count(*), bit_xor(hash(t)) FROM {} AS t", full_name(table));
+        let table = quoted(stored_name(table, self.has_lake));
+        let sql = format!("SELECT count(*), bit_xor(hash(t)) FROM {CATALOG}.{SCHEMA}.{table} AS t");
         self.connection
             .query_row(&sql, [], |row| row.get(0))
             .map_err(|error| Error::Internal(one_line(&error)))

@@ -7,6 +7,7 @@ use arrow::{array::RecordBatch, datatypes::Schema};
 use duckdb::{Config, Connection};
 
 use super::{
+    lake::in_order,
     layout::{quoted, sql_type_of},
     open::one_line,
 };
@@ -52,7 +53,11 @@ impl Scratch {
                 Ok(format!("{} {}", quoted(field.name()), sql_type_of(field.data_type())?))
             })
             .collect::<Result<Vec<_>, Error>>()?;
-        self.run(&format!("CREATE TABLE hearth.civil.{} ({})", quoted(table), columns.join(", ")))
+        self.run(&format!("CREATE TABLE hearth.civil.{} ({})", quoted(table), columns.join(", ")))?;
+        if table == features::lake::SEALED_TABLE {
+            self.run(&format!("CREATE SCHEMA hearth.internal; {}", in_order(false)))?;
+        }
+        Ok(())
     }
 
     pub fn append(&self, table: &str, batch: &RecordBatch) -> Result<(), Error> {

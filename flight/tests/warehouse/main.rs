@@ -9,6 +9,7 @@
 mod catalogue;
 mod folder;
 mod garbage;
+mod lake;
 mod past;
 mod reading;
 mod recording;

@@ -1,6 +1,7 @@
 //! What the configuration file says of sockets: `[listen]`, `[limits]`, `[outbox]` and `[[mqtt]]`.
 
 pub use crate::access::provider::{Oidc, Provider};
+pub use crate::cluster::bucket::S3;
 pub use crate::events::mqtt::Mqtt;
 pub use crate::notices::OutboxSettings;
 use inference::logging::ChangeLog;

@@ -9,9 +9,9 @@ use crate::limits::Limits;
 use crate::notices::{self, Hold, Webhook};
 use inference::Inference;
 use replica::Replica;
+use replica::lake::Lake;
 use serving::Serving;
 use std::sync::Arc;
-use std::time::Duration;
 use tls::Credentials;
 use tokio::task::JoinHandle;
 
@@ -20,6 +20,7 @@ pub struct Doors {
     pub(crate) replica: Arc<Replica>,
     pub(crate) serving: Arc<Serving>,
     pub(crate) inference: Arc<Inference>,
+    pub(crate) lake: Arc<Lake>,
     pub(crate) config: Config,
     pub(crate) limits: Limits,
     pub(crate) guard: Guard,
@@ -36,7 +37,7 @@ impl Doors {
     /// Everything but the ports, which [`crate::server::start`] opens; with it what goes on behind the doors
     /// for as long as the node runs.
     pub fn open(
-        serving: Arc<Serving>,
+        (serving, lake): (Arc<Serving>, Arc<Lake>),
         config: Config,
         (webhook, hold): (Option<Webhook>, Hold),
         provider: Option<Provider>,
@@ -55,6 +56,7 @@ impl Doors {
             }),
             replica: Arc::clone(&serving.replica),
             serving,
+            lake,
             limits: Limits::new(&config.limits),
             guard: Guard::new(config.security.clone(), provider, keys),
             dead_letters,
@@ -77,14 +79,6 @@ impl Doors {
     /// How people and machines come into a new cluster; waits until there is somebody who may invite.
     pub async fn invite(&self) -> Result<Invitation, String> {
         machines::invite(self).await.map_err(|status| status.message().to_owned())
-    }
-
-    /// Hurries the warehouse up to an index and waits for it; nothing where that takes longer.
-    pub(crate) async fn recorded(&self, index: u64, within: Duration) -> Option<()> {
-        let mut recorded = self.replica.watch_recorded();
-        self.replica.machine().want_recorded(index);
-        let reached = recorded.wait_for(|recorded| *recorded >= index);
-        tokio::time::timeout(within, reached).await.ok()?.ok().map(drop)
     }
 
     /// Why this node should get no work, if it should not.

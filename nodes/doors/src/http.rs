@@ -203,6 +203,7 @@ fn counted(doors: &Doors) -> String {
         serving::expose(&doors.serving),
         serving::watch::expose(&doors.serving),
         notices::expose(doors),
+        crate::cluster::lake::expose(doors),
         feeds::expose(doors),
         mqtt::expose(doors),
         doors.limits.ports.expose(group),

@@ -31,3 +31,22 @@ fn roots(file: &Path) -> Result<RootCerts, String> {
     }
     Ok(RootCerts::new_with_certs(&certificates))
 }
+
+/// Refuses an address that `what` would travel to in the clear; `key` is where it is configured.
+pub(crate) fn check_address(
+    key: &str,
+    address: &str,
+    what: &str,
+    insecure: bool,
+) -> Result<(), String> {
+    let uri = address.parse::<http::Uri>().ok();
+    let Some((scheme, host)) = uri.as_ref().and_then(|uri| Some((uri.scheme_str()?, uri.host()?)))
+    else {
+        return Err(format!("{key} {address:?} is no address: write https://host/path"));
+    };
+    let is_near = matches!(host, "localhost" | "127.0.0.1" | "[::1]");
+    if scheme != "https" && !(scheme == "http" && (is_near || insecure)) {
+        return Err(format!("{key} {address}: {what} go over https, or over http to this machine"));
+    }
+    Ok(())
+}

@@ -5,6 +5,7 @@ use crate::keys::Keys;
 use crate::logging;
 pub use doors::config::{Limits, Listen, Mqtt, OutboxSettings, Security};
 pub use replica::config::{Cluster, Member, Node, Raft};
+pub use replica::lake::Config as Lake;
 use rules::Rules;
 use serde::{Deserialize, Serialize};
 pub use serving::config::{Group, Models, Native, Watch};
@@ -42,6 +43,8 @@ pub struct Config {
     pub models: Models,
     #[serde(default)]
     pub outbox: OutboxSettings,
+    #[serde(default, skip_serializing_if = "Lake::is_default")]
+    pub lake: Lake,
     /// Brokers that events are taken from, by the leader.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mqtt: Vec<Mqtt>,
@@ -76,6 +79,7 @@ impl Config {
                 memory_bytes_max: (self.limits.warehouse_mib as u64) << 20,
                 threads: if threads == 0 { usual.threads } else { threads },
                 query_time_max: Duration::from_millis(self.limits.query_ms),
+                lake_dir: self.lake.dir.clone(),
                 ..usual
             },
             visible_goal: Duration::from_millis(self.watch.visible_goal_ms),
@@ -125,6 +129,7 @@ impl Config {
         self.watch.check()?;
         self.models.check()?;
         self.limits.check()?;
+        self.lake.check()?;
         doors::events::mqtt::check(&self.mqtt)?;
         self.listen.check(self.security.is_closed(), self.node.insecure)?;
         self.outbox.check(self.node.insecure)

@@ -60,6 +60,7 @@ fn configs(dir: &Path) -> Vec<Config> {
         watch: Watch::default(),
         models: crate::config::Models::default(),
         mqtt: Vec::new(),
+        lake: crate::config::Lake::default(),
         outbox: crate::config::OutboxSettings::default(),
         security: crate::config::Security::default(),
         rules: None,

@@ -5,8 +5,10 @@ use crate::joined;
 use crate::keys::Keys;
 use crate::{exit, newcomer, rebuild};
 use doors::Doors;
+use doors::config::S3;
 use doors::notices::{Hold, Webhook};
 use parking_lot::Mutex;
+use replica::lake::Lake;
 use replica::{Replica, backup};
 use serving::Serving;
 use std::path::Path;
@@ -57,6 +59,9 @@ impl Node {
             .map_err(|error| NodeError::Start(format!("{}: {error}", dir.display())))?;
         let provider = config.security.provider().map_err(NodeError::Start)?;
         let webhook = Webhook::open(&config.outbox).map_err(NodeError::Start)?;
+        let bucket =
+            config.lake.bucket.as_ref().map(|bucket| S3::open(bucket, config.node.insecure));
+        let bucket = bucket.transpose().map_err(NodeError::Start)?;
         backup::refuse_unfinished(&dir).map_err(NodeError::Start)?;
         close(&dir);
         let hold = Hold::open(&dir)
@@ -77,10 +82,13 @@ impl Node {
         let serving = Arc::new(serving.map_err(NodeError::Start)?);
         let mut tasks = replica.work();
         tasks.extend(serving.work());
+        let bucket = bucket.map(|bucket| Arc::new(bucket) as Arc<dyn flight::Bucket>);
+        let lake = Lake::new(Arc::clone(&replica), config.lake.clone(), bucket);
+        tasks.push(tokio::spawn(Arc::clone(&lake).run()));
         let ports = keys.of_ports(&config.node.cluster_id, replica.id());
         let ports = ports.map_err(|error| NodeError::Start(error.to_string()))?;
         let (doors, behind_them) =
-            Doors::open(serving, config.doors(), (webhook, hold), provider, ports);
+            Doors::open((serving, lake), config.doors(), (webhook, hold), provider, ports);
         tasks.extend(behind_them);
         let node = Arc::new(Self {
             config,

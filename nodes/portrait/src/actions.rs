@@ -1,10 +1,12 @@
 //! What somebody should do for a resident next: the view `v_next_actions` of the warehouse says the same, and beside
 //! it whom a policy has found who never applied.
 
-use crate::in_force::{DAY_US, InForce, LOCAL_OFFSET_US};
+use crate::in_force::InForce;
 use crate::row::{cell, date, text, time};
 use entitlements::Matched;
+use features::calendar::LOCAL_OFFSET_US;
 use features::table::Cell;
+use features::window::DAY_US;
 use flight::{NextAction, Portrait};
 use state::State;
 

@@ -1,8 +1,10 @@
 //! What was done for somebody lately: assessments, visits, services, meals.
 
-use crate::in_force::{DAY_US, InForce, LOCAL_OFFSET_US};
+use crate::in_force::InForce;
 use crate::row::{Row, date, text};
+use features::calendar::LOCAL_OFFSET_US;
 use features::table::Cell;
+use features::window::DAY_US;
 use features::{Chronicle, EntityKind, Key, ROWS_READ_MAX, RowSource as _, Status, civil};
 use flight::Indicator;
 use state::State;

@@ -1,9 +1,10 @@
 //! What stands in the registers of somebody and what the node knows of them, as rows.
 
-use crate::in_force::{InForce, LOCAL_OFFSET_US};
+use crate::in_force::InForce;
 use crate::row::{Row, text};
 use crate::{actions, care};
 use cases::Alert;
+use features::calendar::LOCAL_OFFSET_US;
 use features::table::{Cell, Table};
 use features::{CellRef, EntityKind, Part, Status, Transform, civil, fixed};
 use flight::{Indicator, LastEvent, Portrait, Reason};

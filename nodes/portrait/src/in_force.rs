@@ -2,14 +2,13 @@
 //! `v_tags_active` and `v_next_actions` of the warehouse say the same.
 
 use crate::row::{cell, date, text};
+use features::calendar::LOCAL_OFFSET_US;
 use features::civil;
 use features::table::Cell;
+use features::window::DAY_US;
 use state::State;
 use std::collections::BTreeMap;
 
-/// The district lies at UTC+8 the year round: its day begins eight hours before UTC's.
-pub(crate) const LOCAL_OFFSET_US: i64 = 8 * 3_600 * 1_000_000;
-pub(crate) const DAY_US: i64 = 86_400 * 1_000_000;
 /// Words of `subsidy.state` for a grant that is over.
 const GRANT_ENDED: [&str; 7] =
     ["ended", "expired", "stopped", "closed", "cancelled", "revoked", "withdrawn"];

@@ -20,6 +20,7 @@ pub mod config;
 mod derived;
 mod error;
 mod freshness;
+pub mod lake;
 pub mod live_features;
 mod machine;
 mod metrics;

@@ -166,6 +166,7 @@ impl Replica {
             | Command::NoteSeen(_)
             | Command::Forget { .. }
             | Command::StepSaved { .. }
+            | Command::SealMonth(_)
             | Command::TellRows { .. }
             | Command::PushView { .. }
             | Command::RetireView { .. }
@@ -232,9 +233,12 @@ impl Replica {
         self.quarantine.why()
     }
 
-    /// The index up to which the warehouse has everything, as it moves.
-    pub fn watch_recorded(&self) -> watch::Receiver<u64> {
-        self.recorded.clone()
+    /// Hurries the warehouse up to an index and waits for it; nothing where that takes longer.
+    pub async fn recorded(&self, index: u64, within: Duration) -> Option<()> {
+        let mut recorded = self.recorded.clone();
+        self.machine.want_recorded(index);
+        let reached = recorded.wait_for(|recorded| *recorded >= index);
+        tokio::time::timeout(within, reached).await.ok()?.ok().map(drop)
     }
 
     /// An id that no other node and no earlier start of this one gives out.

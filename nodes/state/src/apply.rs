@@ -7,6 +7,7 @@ use super::subsidies::{Subsidies, reply};
 use super::{Checks, Command, Dedup, Level, Once, Recent, Reply};
 use access::Access;
 use cases::Cases;
+use features::lake::Seals;
 use features::{At, Change, Changes, EventRef, Refusal, Store};
 use ledger::{Ledger, Observed, ObservedRecord, Written};
 use registers::{Places, Registers};
@@ -32,6 +33,7 @@ pub struct State {
     pub(crate) subsidies: Subsidies,
     pub(crate) access: Access,
     pub(crate) saved: Shelf,
+    pub(crate) seals: Seals,
     pub(crate) checks: Checks,
     pub(crate) once: Once,
     pub(crate) dedup: Dedup,
@@ -61,6 +63,7 @@ impl State {
             subsidies: Subsidies::default(),
             access: Access::default(),
             saved: Shelf::default(),
+            seals: Seals::default(),
             checks: Checks::default(),
             once: Once::default(),
             dedup: Dedup::default(),
@@ -241,6 +244,7 @@ impl State {
                 new.map(|rows| Reply::Upserted { rows }).into()
             }
             Command::StepSaved { step, by } => self.saved.step(at, *step, &by, changes).into(),
+            Command::SealMonth(seal) => self.seals.seal(at, &seal, changes).into(),
             Command::SetRules(never)
             | Command::RegisterModel(never)
             | Command::ChangeModel(never)

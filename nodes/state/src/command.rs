@@ -179,6 +179,8 @@ pub enum Command {
         step: Box<SavedStep>,
         by: saved::By,
     },
+    /// Readings of a closed month are these files from now on.
+    SealMonth(features::lake::Seal),
 }
 
 /// What a command answers.

@@ -21,12 +21,13 @@ pub struct Level(pub u32);
 /// How many commands of their list may be written from a level on. One that stands behind all of these is
 /// written by nobody. The agreement itself may stand in the log of any level: it is proposed once all nodes
 /// know it.
-const COMMANDS: [(Level, u32); 5] = [
+const COMMANDS: [(Level, u32); 6] = [
     (Level(0), 35),
     (Level::FEED_READINGS, 36),
     (Level::SUBSIDIES, 43),
     (Level::ACCOUNTS, 45),
     (Level::SAVED, 47),
+    (Level::LAKE, 48),
 ];
 
 /// The places of [`Command::PushRules`] and [`Command::PushView`].
@@ -67,8 +68,10 @@ impl Level {
     pub const FORGETTING: Self = Self(5);
     /// Analysts keep views and reports.
     pub const SAVED: Self = Self(5);
+    /// Closed months of readings are sealed as files.
+    pub const LAKE: Self = Self(6);
     /// What this program understands.
-    pub const NEWEST: Self = Self(5);
+    pub const NEWEST: Self = Self(6);
 
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {

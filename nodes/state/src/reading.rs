@@ -87,6 +87,10 @@ impl State {
         &self.saved
     }
 
+    pub fn seals(&self) -> &features::lake::Seals {
+        &self.seals
+    }
+
     pub fn checks(&self) -> &Checks {
         &self.checks
     }

@@ -8,8 +8,8 @@ static LISTED: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
     lines.flat_map(str::split_whitespace).collect()
 });
 
-/// What `schema/views.sql` adds.
-const OWN: [&str; 3] = ["local_day", "local_time", "whole_years"];
+/// What `schema/views.sql` and the lake add.
+const OWN: [&str; 4] = ["local_day", "local_time", "near_since", "whole_years"];
 
 /// Table functions that only compute.
 const TABLES: [&str; 11] = [

@@ -194,7 +194,7 @@ impl Filter {
 
 impl Operand {
     fn sql(&self, kind: &DataType, bound: Option<&[Parameter]>) -> Option<String> {
-        let text = |value: &str| format!("'{}'", value.replace('\'', "''"));
+        let text = crate::literal;
         // A moment that is none is empty: no row has it.
         let moment = |value: &str, kind: &str| format!("TRY_CAST({} AS {kind})", text(value));
         match (self, kind) {

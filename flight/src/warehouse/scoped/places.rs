@@ -156,7 +156,7 @@ fn mark(table: &str) -> String {
 
 /// A test of a column that has codes of regions.
 pub(super) fn in_regions(column: &str, regions: &[String]) -> String {
-    let one = |region: &String| format!("starts_with({column}, '{}')", region.replace('\'', "''"));
+    let one = |region: &String| format!("starts_with({column}, {})", crate::literal(region));
     let all: Vec<String> = regions.iter().map(one).collect();
     if all.is_empty() { "false".to_owned() } else { format!("({})", all.join(" OR ")) }
 }

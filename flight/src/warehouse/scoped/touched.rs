@@ -2,9 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use features::dictionary::{Owner, belonging, is_classed};
+use features::{
+    dictionary::{Owner, belonging, is_classed},
+    lake::SEALED_TABLE,
+};
 
 use super::{World, functions::PORTRAIT, tree::Found};
+use crate::warehouse::lake::has_readings;
 
 /// Columns that name a resident wherever they stand.
 const PEOPLE: [&str; 3] = ["resident_key", "other_key", "residents"];
@@ -18,8 +22,13 @@ pub struct Touched {
 
 impl Touched {
     pub(super) fn of(found: &Found, world: &World) -> Self {
-        let known = found.tables.keys().filter(|name| world.table(name).is_some());
-        let mut tables: Vec<String> = known.cloned().collect();
+        let named = found
+            .tables
+            .keys()
+            .chain(&found.qualified)
+            .map(|name| if has_readings(name) { SEALED_TABLE } else { name });
+        let known: BTreeSet<&str> = named.filter(|name| world.table(name).is_some()).collect();
+        let mut tables: Vec<String> = known.into_iter().map(str::to_owned).collect();
         let mut people: BTreeSet<String> = PEOPLE.map(str::to_owned).into();
         for table in tables.iter().filter(|table| is_classed(table)) {
             let lines = belonging(table).unwrap_or_default().iter();

@@ -75,6 +75,8 @@ pub(super) type Node = Map<String, Value>;
 pub(super) struct Found {
     /// What stands in FROM without a schema, or with that of the copies, and how often.
     pub(super) tables: BTreeMap<String, usize>,
+    /// What stands there with another schema, for who may ask anything.
+    pub(super) qualified: BTreeSet<String>,
     /// The names that WITH gives.
     pub(super) named: BTreeSet<String>,
     /// Functions that describe what there is, or `portrait`.
@@ -230,6 +232,7 @@ impl Found {
                 Ok(())
             }
             _ => {
+                self.qualified.insert(name.clone());
                 let whole = [catalog, schema, name].join(".");
                 let whole = whole.trim_start_matches('.');
                 self.refuse(node, &format!("the table {whole} cannot be read"), None)

@@ -54,6 +54,7 @@ pub(super) async fn read(
 async fn recorded(doors: &Doors) -> Result<(), Status> {
     let index = doors.replica.machine().read().applied();
     doors
+        .replica
         .recorded(index, RECORDED_WITHIN)
         .await
         .ok_or_else(|| Status::unavailable("the newest entries are not recorded yet: ask again"))

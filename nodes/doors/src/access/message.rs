@@ -4,16 +4,14 @@ use access::{
     Access, Account, Area, Caller, CallerKind, Cause, Emergency, Grant, Pass, Proposal, Role,
 };
 use features::Class;
+use features::calendar::LOCAL_OFFSET_US;
+use features::window::DAY_US;
 use inference::status::from_refusal;
 use policies::Date;
 use proto::hearth::{
     AccountEntry, ListAccountsRequest, ListAccountsResponse, Myself, PassEntry, RoleEntry, Waiting,
 };
 use tonic::Status;
-
-const DAY_US: i64 = 86_400_000_000;
-/// Days begin at UTC+8.
-const OFFSET_US: i64 = 8 * 3_600_000_000;
 
 pub(crate) fn myself(caller: &Caller) -> Myself {
     let kind = match caller.kind {
@@ -123,11 +121,11 @@ pub(crate) fn grant(text: &str) -> Result<Grant, Status> {
     let ends_us = match until.trim() {
         "" => None,
         // To the end of that day in the district.
-        day => {
-            Some(Date::parse(day).map(|day| day.next().number() * DAY_US - OFFSET_US).ok_or_else(
+        day => Some(
+            Date::parse(day).map(|day| day.next().number() * DAY_US - LOCAL_OFFSET_US).ok_or_else(
                 || Status::invalid_argument(format!("{day:?} is no day: write 2027-01-31")),
-            )?)
-        }
+            )?,
+        ),
     };
     let area = Area::parse(area).map_err(from_refusal)?;
     Ok(Grant { role: role.trim().to_owned(), area, purpose: String::new(), ends_us })

@@ -130,6 +130,7 @@ async fn freeze(doors: &Arc<Doors>) -> Result<StateCopy, Status> {
 /// The history up to the state is read from the warehouse next.
 async fn wait_recorded(doors: &Doors, index: u64) -> Result<(), Status> {
     doors
+        .replica
         .recorded(index, RECORDED_WITHIN)
         .await
         .ok_or_else(|| Status::unavailable("the warehouse of this node is far behind; ask another"))

@@ -1,6 +1,6 @@
 //! The cluster as its operator sees it.
 
-use super::backup;
+use super::{backup, lake};
 use crate::doors::Doors;
 use crate::notices;
 use inference::caller::acting;
@@ -8,8 +8,9 @@ use inference::status::from_raft;
 use proto::hearth::cluster_server::Cluster;
 use proto::hearth::{
     BackupPart, BackupRequest, ChangeMembershipRequest, Divergence, FinishUpgradeRequest,
-    GetNoticesHoldRequest, Member, NoticesHold, ReleaseNoticesRequest, SnapshotRequest,
-    StatusRequest, StatusResponse, TransferLeadershipRequest, Visible,
+    GetNoticesHoldRequest, Member, NoticesHold, ReleaseNoticesRequest, SealMonthsRequest,
+    SnapshotRequest, StatusRequest, StatusResponse, TransferLeadershipRequest, VerifyLakeRequest,
+    Visible,
 };
 use replica::{Freshness, NotYet, Since, Standing};
 use std::collections::{BTreeMap, BTreeSet};
@@ -129,6 +130,22 @@ fn raft_member(member: Member) -> raft::Member {
 #[tonic::async_trait]
 impl Cluster for ClusterService {
     type BackupStream = ReceiverStream<Result<BackupPart, Status>>;
+    type SealMonthsStream = lake::Steps;
+    type VerifyLakeStream = lake::Steps;
+
+    async fn seal_months(
+        &self,
+        request: Request<SealMonthsRequest>,
+    ) -> Result<Response<lake::Steps>, Status> {
+        lake::seal(&self.doors, &request.into_inner().month).map(Response::new)
+    }
+
+    async fn verify_lake(
+        &self,
+        _: Request<VerifyLakeRequest>,
+    ) -> Result<Response<lake::Steps>, Status> {
+        lake::verify(&self.doors).map(Response::new)
+    }
 
     async fn status(&self, _: Request<StatusRequest>) -> Result<Response<StatusResponse>, Status> {
         Ok(Response::new(status(&self.doors)))

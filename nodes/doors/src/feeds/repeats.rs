@@ -94,7 +94,7 @@ fn is_same(table: &Table, stood: &[Cell], row: &[Cell]) -> bool {
 
 async fn wait_recorded(doors: &Doors) -> Result<(), Status> {
     let index = doors.replica.machine().read().applied();
-    doors.recorded(index, RECORDED_WITHIN).await.ok_or_else(|| Status::unavailable(
+    doors.replica.recorded(index, RECORDED_WITHIN).await.ok_or_else(|| Status::unavailable(
             "rows have numbers that came before, and the warehouse is too far behind to compare them: send them again",
         ))
 }

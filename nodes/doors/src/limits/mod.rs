@@ -35,6 +35,8 @@ pub(crate) struct Limits {
     pub(crate) ports: Ports,
     /// One backup at a time is taken from a node.
     pub(crate) backups: Arc<Semaphore>,
+    /// And one caller has it seal or verify its lake.
+    pub(crate) lake: Arc<Semaphore>,
 }
 
 impl Limits {
@@ -46,6 +48,7 @@ impl Limits {
             bodies: Arc::new(Semaphore::new(config.bodies_at_once)),
             ports: Ports::new(config.connections_per_port),
             backups: Arc::new(Semaphore::new(1)),
+            lake: Arc::new(Semaphore::new(1)),
         }
     }
 

@@ -57,21 +57,7 @@ impl OutboxSettings {
             }
         }
         let Some(webhook) = &self.webhook else { return Ok(()) };
-        let address = webhook.parse::<http::Uri>().ok();
-        let parts =
-            address.as_ref().and_then(|address| Some((address.scheme_str()?, address.host()?)));
-        let Some((scheme, host)) = parts else {
-            return Err(format!(
-                "outbox.webhook {webhook:?} is no address: write https://host/path"
-            ));
-        };
-        let is_near = matches!(host, "localhost" | "127.0.0.1" | "[::1]");
-        if scheme != "https" && !(scheme == "http" && (is_near || insecure)) {
-            return Err(format!(
-                "outbox.webhook {webhook}: notices about people go over https, or over http to this machine"
-            ));
-        }
-        Ok(())
+        crate::outgoing::check_address("outbox.webhook", webhook, "notices about people", insecure)
     }
 }
 

@@ -80,7 +80,7 @@ impl People for PeopleService {
         match carry_out(&self.doors, &command).await? {
             (log_index, Reply::Upserted { rows }) => {
                 // Whoever looks next should find the name gone from SQL too; where that takes too long it goes later.
-                self.doors.recorded(log_index, RECORDED_WITHIN).await;
+                self.doors.replica.recorded(log_index, RECORDED_WITHIN).await;
                 Ok(Response::new(ForgetResponse { forgotten: rows, log_index }))
             }
             _ => Err(Status::internal("the log answered something else than who is forgotten")),

@@ -168,7 +168,7 @@ impl Live for LiveTables {
     }
 
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error> {
-        self.doors.recorded(index, timeout).await.ok_or_else(|| Error::Late(format!(
+        self.doors.replica.recorded(index, timeout).await.ok_or_else(|| Error::Late(format!(
                 "log index {index} is not recorded after {} ms (now {}): ask for less or wait longer",
                 timeout.as_millis(),
                 self.doors.replica.machine().recorded_index()

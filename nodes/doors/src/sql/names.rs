@@ -149,7 +149,7 @@ async fn tried(doors: &Doors, wanted: &Definition) -> Result<Push, Error> {
 
 /// A row a report.
 fn catalogue(doors: &Doors) -> String {
-    let text = |text: &str| format!("'{}'", text.replace('\'', "''"));
+    let text = flight::literal;
     let row = |report: &Report, name: &str, saved: Option<&Saved>| {
         let parameters = report.parameters.iter().map(|each| {
             let default = each.default.as_deref().map_or_else(|| "NULL".to_owned(), text);

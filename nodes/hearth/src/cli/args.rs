@@ -164,6 +164,13 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Closed months of readings as Parquet files: seal, verify, ask
+    Lake {
+        #[command(subcommand)]
+        command: super::lake::LakeCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Model files: push, look at, approve, activate
     Model {
         #[command(subcommand)]
@@ -312,6 +319,7 @@ async fn dispatch(command: Command) -> anyhow::Result<i32> {
         Command::Events { command, remote } => dead_letters::run(command, &remote).await?,
         Command::Status { remote } => status::run(&remote).await?,
         Command::Cluster { command, remote } => cluster::run(command, &remote).await?,
+        Command::Lake { command, remote } => super::lake::run(command, &remote).await?,
         Command::Model { command, remote } => model::run(command, &remote).await?,
         Command::View { command, remote } => view::run(command, &remote).await?,
         // Ran before there was a runtime.

@@ -3,7 +3,7 @@
 use super::demo::step;
 use super::policy_texts::yuan;
 use crate::client::{Client, subsidies_client};
-use chrono::{DateTime, FixedOffset};
+use features::lake::Month;
 use proto::hearth::{
     ChangePolicyRequest, GetPaperRequest, ListBatchesRequest, MatchRequest, PushPolicyRequest,
     ReadBatchFileRequest, StepClaimRequest, StepPayoutRequest, StepPayoutResponse,
@@ -15,17 +15,6 @@ use std::path::Path;
 const POLICY: &str = "p18";
 const CLAIM: &str = "demo-1";
 const BATCH: &str = "demo-batch";
-/// China has one time.
-const OFFSET_S: i32 = 8 * 3_600;
-
-fn month() -> String {
-    let zone = FixedOffset::east_opt(OFFSET_S);
-    let now = DateTime::from_timestamp_micros(now_us()).unwrap_or_default();
-    zone.map_or_else(
-        || now.format("%Y-%m").to_string(),
-        |zone| now.with_timezone(&zone).format("%Y-%m").to_string(),
-    )
-}
 
 /// One call of the service, on whichever node answers.
 macro_rules! ask {
@@ -108,7 +97,7 @@ async fn take(client: &Client, asked: StepPayoutRequest) -> anyhow::Result<StepP
 }
 
 async fn pay(client: &Client) -> anyhow::Result<()> {
-    let month = month();
+    let month = Month::of_time(now_us()).to_string();
     let said = |action: &str, actor: &str| StepPayoutRequest {
         action: action.to_owned(),
         batch_id: BATCH.to_owned(),

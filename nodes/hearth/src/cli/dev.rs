@@ -352,6 +352,7 @@ fn write_config(
         // Nobody has a name here, so nobody can be asked for a second one.
         models: Models { four_eyes: false, ..Models::default() },
         outbox,
+        lake: crate::config::Lake::default(),
         mqtt: Vec::new(),
         rules: None,
     };

@@ -151,6 +151,7 @@ impl Place {
             watch: Watch::default(),
             models: Models::default(),
             outbox: OutboxSettings::default(),
+            lake: crate::config::Lake::default(),
             mqtt: Vec::new(),
             rules: None,
         };

@@ -23,6 +23,8 @@ mod folder;
 mod forget;
 mod found;
 mod harmless;
+mod lake;
+mod lake_ask;
 mod login;
 mod model;
 mod model_report;

@@ -38,13 +38,17 @@ pub(crate) fn failure(error: &flight::Error) -> Failure {
 
 pub(crate) async fn run(query: &str, remote: &Remote) -> anyhow::Result<()> {
     let answered = connect(remote).await?.query(query).await.map_err(|error| failure(&error))?;
+    print_answer(answered, remote.format)
+}
+
+pub(super) fn print_answer(answered: flight::Answered, format: Format) -> anyhow::Result<()> {
     // An answer without rows still has its columns.
     let batches = if answered.batches.is_empty() {
         vec![RecordBatch::new_empty(answered.schema)]
     } else {
         answered.batches
     };
-    print(&batches, remote.format)
+    print(&batches, format)
 }
 
 pub(crate) async fn portrait(resident: &str, remote: &Remote) -> anyhow::Result<()> {

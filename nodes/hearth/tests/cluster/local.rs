@@ -353,6 +353,7 @@ fn node(dir: &Path, member: &Member, members: &[Member], shape: &Shape) -> Proce
         watch: shape.watch.clone(),
         models: shape.models.clone(),
         outbox: shape.outbox.clone(),
+        lake: hearth::config::Lake::default(),
         mqtt: shape.mqtt.clone(),
         security: hearth::config::Security::default(),
         rules: shape.rules.clone(),

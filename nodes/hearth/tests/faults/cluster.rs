@@ -230,6 +230,7 @@ fn lay_out(
         raft,
         watch: Watch::default(),
         models: hearth::config::Models::default(),
+        lake: hearth::config::Lake::default(),
         outbox: hearth::config::OutboxSettings::default(),
         mqtt: Vec::new(),
         security: hearth::config::Security::default(),

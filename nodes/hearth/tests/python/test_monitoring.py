@@ -51,6 +51,7 @@ SIGNS: dict[str, list[tuple[str, str, str]]] = {
         (f"hearth_mqtt_connected{{{BROKER}}}", "1x90", "0x85 1x5"),
     ],
     "HearthPortFull": [(f'hearth_connections_refused_total{{{NODE},port="grpc"}}', "0x87 3x3", "3x90")],
+    "HearthLakeInTrouble": [(f"hearth_lake_troubles{{{NODE}}}", "1x90", "0x87 1x3")],
     "HearthModelAway": [
         (f'hearth_model_ready{{{NODE},model="m",version="1"}}', "0x90", "0x90"),
         (f'hearth_model_state{{{NODE},model="m",version="1",state="active"}}', "1x90", "0x90"),

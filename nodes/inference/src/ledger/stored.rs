@@ -19,15 +19,11 @@ const FOLLOWERS_MAX: usize = 1_000;
 /// Waits until everything that this node has applied is in its warehouse.
 pub(super) async fn level(inference: &Inference) -> Result<(), Status> {
     let index = inference.replica.machine().read().applied();
-    let mut recorded = inference.replica.watch_recorded();
-    inference.replica.machine().want_recorded(index);
-    let reached = recorded.wait_for(|recorded| *recorded >= index);
-    match tokio::time::timeout(RECORDED_WITHIN, reached).await {
-        Ok(Ok(_)) => Ok(()),
-        _ => Err(Status::unavailable(format!(
+    inference.replica.recorded(index, RECORDED_WITHIN).await.ok_or_else(|| {
+        Status::unavailable(format!(
             "this node's warehouse has not recorded log index {index} yet: ask again, or another node"
-        ))),
-    }
+        ))
+    })
 }
 
 /// Rows of a table under a condition.

@@ -2,14 +2,12 @@
 
 mod parts;
 
+use features::calendar::LOCAL_OFFSET_US;
 use features::utc;
 use parts::Said;
 use proto::hearth::{Person, PersonPortrait};
 use reports::Language;
 use std::fmt::Write as _;
-
-/// The district lies at UTC+8 the year round.
-const LOCAL_OFFSET_US: i64 = 8 * 3_600 * 1_000_000;
 
 /// One resident on one sheet.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -14,6 +14,7 @@ use access::Access;
 use cases::{Alerts, Cases, Casework};
 use claims::Claims;
 use entitlements::PolicyTexts;
+use features::lake::Seals;
 use features::{FrozenStore, Store};
 use imbl::OrdMap;
 use ledger::Ledger;
@@ -77,6 +78,7 @@ pub struct FrozenState {
     underway: Underway,
     forgotten: Forgotten,
     saved: Shelf,
+    seals: Seals,
 }
 
 impl FrozenState {
@@ -152,6 +154,9 @@ impl FrozenState {
         if *level >= Level::SAVED {
             put("saved", &|to| encode(&self.saved, to))?;
         }
+        if *level >= Level::LAKE {
+            put("lake", &|to| encode(&self.seals, to))?;
+        }
         Ok(())
     }
 }
@@ -178,6 +183,7 @@ struct Content {
     underway: Underway,
     forgotten: Forgotten,
     saved: Shelf,
+    seals: Seals,
 }
 
 impl Content {
@@ -234,6 +240,7 @@ impl Content {
             ("watched", 1) => parts.watched = decode(bytes, name)?,
             ("forgotten", 1) => self.forgotten = decode(bytes, name)?,
             ("saved", 1) => self.saved = decode(bytes, name)?,
+            ("lake", 1) => self.seals = decode(bytes, name)?,
             ("ledger", 1) => parts.ledger = decode(bytes, name)?,
             ("checks", 1) => parts.checks = decode(bytes, name)?,
             ("once", 1) => parts.once = decode(bytes, name)?,
@@ -306,6 +313,7 @@ impl State {
             underway,
             forgotten: registers.forgotten.clone(),
             saved: self.saved.clone(),
+            seals: self.seals.clone(),
         }
     }
 
@@ -330,6 +338,10 @@ impl State {
             }
             [older] => return Err(damaged(format!("version {older} was never released"))),
         };
+        Ok(Self::of_content(content))
+    }
+
+    fn of_content(content: Content) -> Self {
         let Content {
             level,
             parts,
@@ -342,6 +354,7 @@ impl State {
             underway,
             forgotten,
             saved,
+            seals,
         } = content;
         let directory = Directory { rows: &parts.rows, store: &features };
         let conditions = Conditions::restore(parts.conditions, &parts.rules, directory);
@@ -355,7 +368,7 @@ impl State {
         registers.keeps_all = level >= Level::HISTORIES;
         let now = (parts.clock_us, level, &registers.rows);
         let subsidies = Subsidies::restore(texts, (claims, payouts, canteen), underway, now);
-        Ok(Self {
+        Self {
             applied: parts.applied,
             clock_us: parts.clock_us,
             registers,
@@ -380,6 +393,7 @@ impl State {
             subsidies,
             access,
             saved,
+            seals,
             dedup: parts.dedup,
             checks: parts.checks,
             once: parts.once,
@@ -387,6 +401,6 @@ impl State {
             hash: parts.hash,
             level,
             ..Self::new()
-        })
+        }
     }
 }

@@ -1,0 +1,248 @@
+//! A table function over files that are not in the folder: each is fetched, held against its hash, and read by a
+//! DuckDB of its own. The warehouse itself reaches no network.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    path::{Path, PathBuf},
+    sync::{
+        Arc, OnceLock,
+        mpsc::{Receiver, SyncSender, sync_channel},
+    },
+};
+
+use arrow::array::RecordBatch;
+use duckdb::{
+    Connection,
+    core::{DataChunkHandle, LogicalTypeHandle, LogicalTypeId},
+    vtab::{
+        BindInfo, InitInfo, TableFunctionInfo, VTab, record_batch_to_duckdb_data_chunk,
+        to_duckdb_logical_type_for_field,
+    },
+};
+use features::{
+    civil,
+    lake::{LakeFile, SEALED_TABLE},
+    table::Table,
+};
+use parking_lot::{Mutex, RwLock};
+
+use super::is_whole;
+use crate::{
+    Error, table_schema,
+    warehouse::{
+        held::Held, layout::quoted, live_lists::random_handle, live_tables::Failure,
+        parquet::select_of_parquet,
+    },
+};
+
+pub(super) const FUNCTION: &str = "hearth_lake";
+/// Fetched files that stay for the next statement: a peer that catches up asks for the same ones again and again.
+const FETCHED_MAX: usize = 8;
+/// Chunks between the thread that reads a file and DuckDB.
+const CHUNKS_AHEAD: usize = 16;
+
+static LAKES: Held<u64, Far> = Held::new();
+
+/// A store of files by their paths that several machines reach. Its calls block; errors are one line.
+pub trait Bucket: std::fmt::Debug + Send + Sync {
+    /// Nothing where there is no such file.
+    fn size(&self, path: &str) -> Result<Option<u64>, String>;
+    /// Writes at most `bytes_max` of it.
+    fn get(&self, path: &str, to: &Path, bytes_max: u64) -> Result<(), String>;
+    fn put(&self, path: &str, from: &Path) -> Result<(), String>;
+}
+
+#[derive(Debug)]
+pub(super) struct Far {
+    dir: PathBuf,
+    /// Where fetched files lie.
+    cache: PathBuf,
+    bucket: OnceLock<Arc<dyn Bucket>>,
+    files: RwLock<BTreeMap<String, LakeFile>>,
+    fetched: Mutex<VecDeque<Arc<Fetched>>>,
+}
+
+/// A copy that goes when nobody reads it any more.
+#[derive(Debug)]
+struct Fetched {
+    sha256: [u8; 32],
+    path: PathBuf,
+}
+
+impl Drop for Fetched {
+    fn drop(&mut self) {
+        drop(std::fs::remove_file(&self.path));
+    }
+}
+
+impl Far {
+    pub(super) fn register(
+        connection: &Connection,
+        id: u64,
+        dir: PathBuf,
+        cache: PathBuf,
+    ) -> duckdb::Result<Arc<Self>> {
+        // What a process left that was killed.
+        drop(std::fs::remove_dir_all(&cache));
+        let far = Arc::new(Self {
+            dir,
+            cache,
+            bucket: OnceLock::new(),
+            files: RwLock::default(),
+            fetched: Mutex::default(),
+        });
+        LAKES.hold(id, &far);
+        connection.register_table_function::<FarTable>(FUNCTION)?;
+        Ok(far)
+    }
+
+    pub(super) fn attach(&self, bucket: Arc<dyn Bucket>) {
+        drop(self.bucket.set(bucket));
+    }
+
+    pub(super) fn learn(&self, file: &LakeFile) {
+        self.files.write().insert(file.path(), *file);
+    }
+
+    fn fetch(&self, file: &LakeFile) -> Result<Arc<Fetched>, String> {
+        if let Some(fetched) = self.fetched.lock().iter().find(|each| each.sha256 == file.sha256) {
+            return Ok(Arc::clone(fetched));
+        }
+        let path = file.path();
+        let bucket = self.bucket.get().ok_or_else(|| {
+            format!("{path} is missing or damaged in this node's lake; copy it from another node, or ask that one")
+        })?;
+        std::fs::create_dir_all(&self.cache)
+            .map_err(|error| format!("{}: {error}", self.cache.display()))?;
+        let fetched =
+            Arc::new(Fetched { sha256: file.sha256, path: self.cache.join(random_handle()) });
+        bucket.get(&path, &fetched.path, file.bytes)?;
+        if !is_whole(&fetched.path, file) {
+            return Err(format!("{path} in the bucket is not the file that was sealed"));
+        }
+        let mut kept = self.fetched.lock();
+        kept.truncate(FETCHED_MAX - 1);
+        kept.push_front(Arc::clone(&fetched));
+        Ok(fetched)
+    }
+
+    /// Sends the rows of one file, until nobody takes them.
+    fn read(&self, file: &LakeFile, select: (&str, &str), to: &Chunks) -> Result<(), Error> {
+        let own = self.dir.join(file.path());
+        let fetched = (!is_whole(&own, file))
+            .then(|| self.fetch(file))
+            .transpose()
+            .map_err(Error::Unavailable)?;
+        let path = fetched.as_ref().map_or(&own, |fetched| &fetched.path);
+        select_of_parquet(path, select, |batch| {
+            to.send(Ok(Some(batch))).map_err(|_| Error::Cancelled)
+        })
+    }
+}
+
+/// Rows, then nothing: an end without that is no whole answer.
+type Chunk = Result<Option<RecordBatch>, Error>;
+type Chunks = SyncSender<Chunk>;
+
+struct FarTable;
+
+struct Bound {
+    far: Arc<Far>,
+    table: &'static Table,
+    files: Vec<LakeFile>,
+    /// Which of their rows are wanted.
+    test: String,
+}
+
+enum Scan {
+    /// The places of the columns that are wanted.
+    Before(Vec<usize>),
+    Reading(Receiver<Chunk>),
+    Over,
+}
+
+impl VTab for FarTable {
+    type InitData = Mutex<Scan>;
+    type BindData = Bound;
+
+    fn bind(bind: &BindInfo) -> Result<Bound, Failure> {
+        let table = civil::table(SEALED_TABLE).ok_or(SEALED_TABLE)?;
+        for field in table_schema(table).fields() {
+            bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
+        }
+        let number = |at| bind.get_parameter(at).to_int64().unsigned_abs();
+        let far = LAKES.find(&number(0)).ok_or("the lake is closed")?;
+        let (after, through, known) = (number(2), number(3), far.files.read());
+        let mut files = Vec::new();
+        for path in bind.get_parameter(1).to_string().split(' ') {
+            let file = known.get(path).ok_or_else(|| format!("{path} is no file of the lake"))?;
+            files.extend(
+                (after < file.slice.last_index && file.slice.first_index <= through)
+                    .then_some(*file),
+            );
+        }
+        drop(known);
+        bind.set_cardinality(files.iter().map(|file| file.slice.rows).sum(), false);
+        Ok(Bound {
+            far,
+            table,
+            files,
+            test: format!("log_index > {after} AND log_index <= {through}"),
+        })
+    }
+
+    fn init(info: &InitInfo) -> Result<Self::InitData, Failure> {
+        let columns = info.get_column_indices().into_iter();
+        Ok(Mutex::new(Scan::Before(
+            columns.map(|at| usize::try_from(at).unwrap_or(usize::MAX)).collect(),
+        )))
+    }
+
+    fn func(info: &TableFunctionInfo<Self>, output: &mut DataChunkHandle) -> Result<(), Failure> {
+        let mut scan = info.get_init_data().lock();
+        if let Scan::Before(columns) = &*scan {
+            *scan = Scan::Reading(begin(info.get_bind_data(), columns, output)?);
+        }
+        if let Scan::Reading(chunks) = &*scan
+            && let Some(batch) = chunks.recv()??
+        {
+            return record_batch_to_duckdb_data_chunk(&batch, output);
+        }
+        *scan = Scan::Over;
+        output.set_len(0);
+        Ok(())
+    }
+
+    fn supports_pushdown() -> bool {
+        true
+    }
+
+    fn parameters() -> Option<Vec<LogicalTypeHandle>> {
+        use LogicalTypeId::{Bigint, Varchar};
+        Some([Bigint, Varchar, Bigint, Bigint].map(LogicalTypeHandle::from).into())
+    }
+}
+
+fn begin(
+    bound: &Bound,
+    columns: &[usize],
+    output: &DataChunkHandle,
+) -> Result<Receiver<Chunk>, Failure> {
+    let column = |(place, at): (usize, &usize)| match bound.table.columns.get(*at) {
+        Some(column) => quoted(column.name),
+        // Where rows are only counted DuckDB asks for a column that is not there.
+        None if output.flat_vector(place).logical_type().id() == LogicalTypeId::Boolean => {
+            "true".to_owned()
+        }
+        None => "0::BIGINT".to_owned(),
+    };
+    let columns = columns.iter().enumerate().map(column).collect::<Vec<_>>().join(", ");
+    let (far, files, test) = (Arc::clone(&bound.far), bound.files.clone(), bound.test.clone());
+    let (to, chunks) = sync_channel(CHUNKS_AHEAD);
+    std::thread::Builder::new().name("lake-reader".to_owned()).spawn(move || {
+        let read = files.iter().try_for_each(|file| far.read(file, (&columns, &test), &to));
+        // Who has gone away need not know.
+        drop(to.send(read.map(|()| None)));
+    })?;
+    Ok(chunks)
+}

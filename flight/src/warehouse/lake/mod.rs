@@ -1,0 +1,266 @@
+//! Readings that have left the file for Parquet files, and how statements see both as one table.
+//!
+//! ```text
+//!  sensor_event = near months (DuckDB's own reader) + far months (fetched, checked, read) + sensor_event_open
+//! ```
+//!
+//! Rows are deleted and their file joins the view in one transaction, so a statement sees each reading once. Until
+//! the first file does, `sensor_event` is a plain table that every program can open.
+
+mod far;
+mod slices;
+mod view;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs::File,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use duckdb::{Connection, params};
+use features::{
+    hex,
+    lake::{LakeFile, SEALED_TABLE, Slice},
+};
+use parking_lot::RwLock;
+use sha2::{Digest, Sha256};
+
+use self::{far::Far, view::Moved};
+use super::{Warehouse, layout::LAKE_FORMAT_VERSION, open::one_line};
+use crate::Error;
+
+pub use far::Bucket;
+pub(crate) use view::{EVENTS_OF, IN_ORDER, MIXED, in_order};
+pub(super) use view::{OPEN_TABLE, has_readings};
+
+/// The lake's folder beside the warehouse, where no other is said.
+const FOLDER: &str = "lake";
+
+/// One warehouse's lake.
+#[derive(Debug)]
+pub(super) struct Lake {
+    dir: PathBuf,
+    /// The number that the view passes to find `far`.
+    id: u64,
+    far: Arc<Far>,
+    /// By path. Changed by who holds the writer.
+    moved: RwLock<BTreeMap<String, Moved>>,
+}
+
+/// A file that the log has sealed, and where this node reads its rows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Sealed {
+    pub file: LakeFile,
+    pub place: Place,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Place {
+    Warehouse,
+    Folder,
+    /// Fetched when a statement asks for its month.
+    Bucket,
+}
+
+/// The folder that the database may read, spelled as DuckDB compares it.
+pub(super) fn folder(file: &Path, said: Option<&Path>) -> Result<PathBuf, Error> {
+    let beside = file.parent().filter(|folder| !folder.as_os_str().is_empty());
+    let found = match said {
+        Some(dir) => std::fs::create_dir_all(dir).and_then(|()| dir.canonicalize()),
+        None => beside.unwrap_or(Path::new(".")).canonicalize().map(|dir| dir.join(FOLDER)),
+    };
+    found.map_err(|error| {
+        Error::Invalid(format!(
+            "the lake's folder {} cannot be used: {error}",
+            said.unwrap_or(file).display()
+        ))
+    })
+}
+
+/// A file's size and SHA-256.
+fn measure(path: &Path) -> std::io::Result<(u64, [u8; 32])> {
+    let mut hash = Sha256::new();
+    let bytes = std::io::copy(&mut File::open(path)?, &mut hash)?;
+    Ok((bytes, hash.finalize().into()))
+}
+
+/// Whether what lies at a path is the file that was sealed.
+pub fn is_whole(path: &Path, file: &LakeFile) -> bool {
+    measure(path).is_ok_and(|found| found == (file.bytes, file.sha256))
+}
+
+impl Lake {
+    /// Makes the view anew: it names this process, and the files that are there now.
+    pub(super) fn open(
+        connection: &Connection,
+        dir: PathBuf,
+        file: &Path,
+        id: u64,
+    ) -> duckdb::Result<Self> {
+        let far = Far::register(connection, id, dir.clone(), file.with_extension("fetched"))?;
+        let lake = Self { dir, id, far, moved: RwLock::default() };
+        let mut moved = BTreeMap::new();
+        if super::layout::has_lake(connection)? {
+            let mut statement = connection.prepare("SELECT path, kept FROM internal.lake_moved")?;
+            let kept = statement.query_map([], |row| Ok((row.get(0)?, row.get(1)?)))?;
+            let kept: BTreeMap<String, u64> = kept.collect::<duckdb::Result<_>>()?;
+            for file in files(connection)? {
+                let Some(kept) = kept.get(&file.path()).copied() else { continue };
+                let there = std::fs::metadata(lake.dir.join(file.path()));
+                let is_near = there.is_ok_and(|there| there.len() == file.bytes);
+                lake.far.learn(&file);
+                moved.insert(file.path(), Moved { file, kept, is_near });
+            }
+        }
+        lake.show(moved, |moved| connection.execute_batch(&view::sql(&lake.dir, id, moved)))?;
+        Ok(lake)
+    }
+
+    /// Takes these for the files that were moved out, once `make` has made their view. DuckDB opens files for that;
+    /// a damaged one holds nothing up, as the slower way checks each when it is read, and names it.
+    fn show<E>(
+        &self,
+        mut moved: BTreeMap<String, Moved>,
+        make: impl Fn(&mut BTreeMap<String, Moved>) -> Result<(), E>,
+    ) -> Result<(), E> {
+        if make(&mut moved).is_err() {
+            for each in moved.values_mut() {
+                each.is_near = false;
+            }
+            make(&mut moved)?;
+        }
+        *self.moved.write() = moved;
+        Ok(())
+    }
+
+    /// The full name of the table that has the readings which are in no file.
+    fn open_table(&self) -> String {
+        view::open_table(!self.moved.read().is_empty())
+    }
+}
+
+impl Warehouse {
+    pub fn lake_dir(&self) -> &Path {
+        &self.lake.dir
+    }
+
+    /// Where files are fetched that are not in the folder.
+    pub fn attach_bucket(&self, bucket: Arc<dyn Bucket>) {
+        self.lake.far.attach(bucket);
+    }
+
+    /// Every file whose seal is recorded, oldest seal first. Blocks.
+    pub fn sealed(&self) -> Result<Vec<Sealed>, Error> {
+        let files = files(&self.reader().pool().apart()?).map_err(|error| broken(&error))?;
+        let moved = self.lake.moved.read();
+        let place = |file: &LakeFile| match moved.get(&file.path()) {
+            None => Place::Warehouse,
+            Some(moved) if moved.is_near => Place::Folder,
+            Some(_) => Place::Bucket,
+        };
+        Ok(files.into_iter().map(|file| Sealed { place: place(&file), file }).collect())
+    }
+
+    /// From now on the rows of a file are read from it. It has to be whole and flushed, in the folder or else in
+    /// the bucket. Nothing changes unless this node has just as many rows as it has. Blocks.
+    pub fn move_out(&self, file: &LakeFile, is_near: bool) -> Result<(), Error> {
+        let mut writer = self.writer.lock();
+        let mut moved = self.lake.moved.read().clone();
+        if moved.contains_key(&file.path()) {
+            return Ok(());
+        }
+        self.lake.far.learn(file);
+        let is_first = moved.is_empty();
+        moved.insert(file.path(), Moved { file: *file, kept: 0, is_near });
+        self.lake.show(moved, |moved| {
+            writer.in_transaction(|connection| {
+                let kept = delete(connection, file, is_first)?;
+                moved.entry(file.path()).and_modify(|each| each.kept = kept);
+                connection
+                    .execute_batch(&view::sql(&self.lake.dir, self.lake.id, moved))
+                    .map_err(|error| broken(&error))
+            })
+        })?;
+        writer.has_lake = true;
+        Ok(())
+    }
+
+    /// Which of the files that were moved out are read in the folder from now on. Statements that run already go on
+    /// as they began. Blocks.
+    pub fn read_near(&self, paths: &BTreeSet<String>) -> Result<(), Error> {
+        let writer = self.writer.lock();
+        let mut moved = self.lake.moved.read().clone();
+        for (path, each) in &mut moved {
+            each.is_near = paths.contains(path);
+        }
+        if moved == *self.lake.moved.read() {
+            return Ok(());
+        }
+        self.lake.show(moved, |moved| {
+            let view = view::sql(&self.lake.dir, self.lake.id, moved);
+            writer.in_transaction(|connection| {
+                connection.execute_batch(&view).map_err(|error| broken(&error))
+            })
+        })
+    }
+}
+
+/// Deletes a file's rows; says how many of them stay, as their order within their entry counts.
+fn delete(connection: &Connection, file: &LakeFile, is_first: bool) -> Result<u64, Error> {
+    let (open, rows) = (view::open_table(true), slices::test(&file.slice));
+    let steps = || {
+        if is_first {
+            connection.execute_batch(&format!(
+                "CREATE TABLE internal.lake_moved (path VARCHAR, kept UBIGINT); \
+                 UPDATE internal.meta SET format_version = {LAKE_FORMAT_VERSION}; \
+                 ALTER TABLE hearth.civil.{SEALED_TABLE} RENAME TO {OPEN_TABLE}"
+            ))?;
+        }
+        let gone = connection.execute(
+            &format!("DELETE FROM {open} WHERE {rows} AND log_index NOT IN ({MIXED})"),
+            [],
+        )?;
+        let kept: u64 = connection.query_row(
+            &format!("SELECT count(*) FROM {open} WHERE {rows}"),
+            [],
+            |row| row.get(0),
+        )?;
+        connection
+            .execute("INSERT INTO internal.lake_moved VALUES (?, ?)", params![file.path(), kept])?;
+        Ok((gone as u64, kept))
+    };
+    let (gone, kept) = steps().map_err(|error| broken(&error))?;
+    if gone + kept != file.slice.rows {
+        return Err(Error::Invalid(format!(
+            "this node has {} readings where {} has {}",
+            gone + kept,
+            file.path(),
+            file.slice.rows
+        )));
+    }
+    Ok(kept)
+}
+
+fn files(connection: &Connection) -> duckdb::Result<Vec<LakeFile>> {
+    let mut statement = connection.prepare(
+        "SELECT epoch_us(from_ts), epoch_us(until_ts), first_index, last_index, rows, bytes, sha256 \
+         FROM hearth.civil.lake_file ORDER BY log_index, from_ts",
+    )?;
+    let file = |row: &duckdb::Row<'_>| {
+        let slice = Slice {
+            from_us: row.get(0)?,
+            until_us: row.get(1)?,
+            first_index: row.get(2)?,
+            last_index: row.get(3)?,
+            rows: row.get(4)?,
+        };
+        let sha256 = hex::decode32(&row.get::<_, String>(6)?).unwrap_or_default();
+        Ok(LakeFile { slice, bytes: row.get(5)?, sha256 })
+    };
+    statement.query_map([], file)?.collect()
+}
+
+fn broken(error: &duckdb::Error) -> Error {
+    Error::Internal(format!("the lake: {}", one_line(error)))
+}

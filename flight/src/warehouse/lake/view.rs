@@ -1,0 +1,105 @@
+//! The SQL that makes one table of files and rows.
+
+use std::{collections::BTreeMap, path::Path};
+
+use features::lake::{LakeFile, Month, SEALED_TABLE};
+
+use super::{far, slices::within};
+use crate::{literal, warehouse::layout::remarks_of_view};
+
+/// What the table is called once its name is that of the view.
+pub(in crate::warehouse) const OPEN_TABLE: &str = "sensor_event_open";
+/// A macro of two log indexes: at least the readings of `after < log_index <= through`. It fetches no file of others,
+/// and holds each against its hash: what it gives goes to peers and into backups.
+pub(crate) const EVENTS_OF: &str = "hearth.internal.events_of";
+/// The readings that are still rows, each with `recorded`, which grows in the order of their recording.
+pub(crate) const IN_ORDER: &str = "hearth.internal.event_in_order";
+/// Entries in which somebody moves house between two readings. A file has its own order, so their readings are read
+/// from the table even where a file has them, too.
+pub(crate) const MIXED: &str = "SELECT DISTINCT log_index FROM hearth.civil.register_history \
+                                WHERE register IN ('resident', 'household') AND events_before > 0";
+
+/// A file whose rows are read from it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Moved {
+    pub(super) file: LakeFile,
+    /// Rows of it that are of [`MIXED`] entries.
+    pub(super) kept: u64,
+    pub(super) is_near: bool,
+}
+
+/// Whether a name without its schema is another one for readings.
+pub(in crate::warehouse) fn has_readings(name: &str) -> bool {
+    name == OPEN_TABLE || IN_ORDER.rsplit('.').next() == Some(name)
+}
+
+pub(super) fn open_table(has_lake: bool) -> String {
+    format!("hearth.civil.{}", if has_lake { OPEN_TABLE } else { SEALED_TABLE })
+}
+
+/// Makes [`IN_ORDER`].
+pub(crate) fn in_order(has_lake: bool) -> String {
+    format!(
+        "CREATE OR REPLACE VIEW {IN_ORDER} AS SELECT *, rowid AS recorded FROM {};",
+        open_table(has_lake)
+    )
+}
+
+pub(super) fn sql(dir: &Path, id: u64, moved: &BTreeMap<String, Moved>) -> String {
+    let mut months: BTreeMap<(Month, bool), Vec<&Moved>> = BTreeMap::new();
+    for each in moved.values() {
+        months.entry((each.file.month(), each.is_near)).or_default().push(each);
+    }
+    let has_lake = !months.is_empty();
+    let all = |bounds: &str, is_checked: bool| {
+        let months = months.iter().map(|((_, is_near), files)| {
+            let source =
+                if *is_near && !is_checked { near(dir, files) } else { far(id, files, bounds) };
+            format!("SELECT * FROM {source} WHERE {} UNION ALL ", test(files))
+        });
+        format!("{}SELECT * FROM {}", months.collect::<Vec<_>>().concat(), open_table(has_lake))
+    };
+    let of_entries = all("since, through", true);
+    let far_until =
+        moved.values().filter(|each| !each.is_near).map(|each| each.file.month().span().end).max();
+    let near_since = far_until.unwrap_or(0);
+    let mut sql = vec![
+        format!(
+            "CREATE OR REPLACE MACRO hearth.civil.near_since() AS make_timestamp({near_since});"
+        ),
+        in_order(has_lake),
+        format!("CREATE OR REPLACE MACRO {EVENTS_OF}(since, through) AS TABLE {of_entries};"),
+    ];
+    if has_lake {
+        let all = all(&format!("0, {}", i64::MAX), false);
+        sql.push(format!("CREATE OR REPLACE VIEW hearth.civil.{SEALED_TABLE} AS {all};"));
+        sql.push(remarks_of_view(SEALED_TABLE));
+    }
+    sql.concat()
+}
+
+fn near(dir: &Path, files: &[&Moved]) -> String {
+    let path = |each: &&Moved| literal(&dir.join(each.file.path()).to_string_lossy());
+    let paths: Vec<String> = files.iter().map(path).collect();
+    format!("read_parquet([{}], hive_partitioning = false)", paths.join(", "))
+}
+
+fn far(id: u64, files: &[&Moved], bounds: &str) -> String {
+    let paths: Vec<String> = files.iter().map(|each| each.file.path()).collect();
+    format!("{}({id}, {}, {bounds})", far::FUNCTION, literal(&paths.join(" ")))
+}
+
+/// What holds for every row of the files. By it DuckDB leaves out a month that a statement's own bounds contradict,
+/// without opening a file.
+fn test(files: &[&Moved]) -> String {
+    let slices = || files.iter().map(|each| each.file.slice);
+    let times = slices().map(|it| it.from_us).min().unwrap_or(0)
+        ..slices().map(|it| it.until_us).max().unwrap_or(0);
+    let first = slices().map(|it| it.first_index).min().unwrap_or(0);
+    let test = within(&times, first, slices().map(|it| it.last_index).max().unwrap_or(0));
+    if files.iter().all(|each| each.kept == 0) {
+        test
+    } else {
+        format!("{test} AND log_index NOT IN ({MIXED})")
+    }
+}

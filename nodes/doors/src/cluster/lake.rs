@@ -1,0 +1,96 @@
+//! Sealing and verifying the lake, a step a file.
+
+use crate::doors::Doors;
+use features::lake::{LakeFile, Month};
+use inference::status::{from_raft, from_refusal};
+use proto::hearth::LakeStep;
+use replica::lake::{Found, LakeError};
+use std::sync::Arc;
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio_stream::wrappers::UnboundedReceiverStream;
+use tonic::Status;
+
+/// As many as the lake has files, at most: the work waits for no caller.
+pub(super) type Steps = UnboundedReceiverStream<Result<LakeStep, Status>>;
+
+fn step(file: &LakeFile, state: &str, detail: String, (done, all): (u64, u64)) -> LakeStep {
+    let (path, month, state) = (file.path(), file.month().to_string(), state.to_owned());
+    LakeStep { path, month, rows: file.slice.rows, bytes: file.bytes, state, detail, done, all }
+}
+
+fn status(error: LakeError) -> Status {
+    match error {
+        LakeError::Raft(error) => from_raft(&error),
+        LakeError::Warehouse(error) => error.into(),
+        LakeError::Refused(refusal) => from_refusal(refusal),
+        other => Status::failed_precondition(other.to_string()),
+    }
+}
+
+fn place(doors: &Doors) -> Result<OwnedSemaphorePermit, Status> {
+    Arc::clone(&doors.limits.lake).try_acquire_owned().map_err(|_| {
+        Status::resource_exhausted(
+            "this node is sealing or verifying its lake already (limit 1); ask later",
+        )
+    })
+}
+
+pub(super) fn seal(doors: &Doors, month: &str) -> Result<Steps, Status> {
+    let wrong = || Status::invalid_argument("write a month as YYYY-MM, such as 2026-03");
+    let only = (!month.is_empty()).then(|| Month::of_text(month).ok_or_else(wrong)).transpose()?;
+    let (place, lake, (to, steps)) =
+        (place(doors)?, Arc::clone(&doors.lake), mpsc::unbounded_channel());
+    tokio::spawn(async move {
+        let tell =
+            |file: &LakeFile, so_far| drop(to.send(Ok(step(file, "made", String::new(), so_far))));
+        let sealed = lake.seal(only, 0, tell).await;
+        drop(place);
+        if let Err(error) = sealed {
+            drop(to.send(Err(status(error))));
+        }
+    });
+    Ok(steps.into())
+}
+
+pub(super) fn verify(doors: &Doors) -> Result<Steps, Status> {
+    let (place, lake, (to, steps)) =
+        (place(doors)?, Arc::clone(&doors.lake), mpsc::unbounded_channel());
+    tokio::spawn(async move {
+        let tell = |file: &LakeFile, found, so_far| {
+            let (state, detail) = match found {
+                Found::Whole => ("whole", String::new()),
+                Found::Mended(how) => ("mended", how.to_owned()),
+                Found::Waiting(why) => ("waiting", why),
+                Found::Damaged(why) => ("damaged", why),
+            };
+            drop(to.send(Ok(step(file, state, detail, so_far))));
+        };
+        let verified = tokio::select! {
+            verified = lake.verify(tell) => verified,
+            () = to.closed() => return,
+        };
+        drop(place);
+        if let Err(error) = verified {
+            drop(to.send(Err(status(error))));
+        }
+    });
+    Ok(steps.into())
+}
+
+/// The lake as Prometheus text.
+pub(crate) fn expose(doors: &Doors) -> String {
+    let files = doors.replica.machine().read().seals().files();
+    let gauges = [
+        ("hearth_lake_files", "Files that months of readings are sealed in.", files),
+        (
+            "hearth_lake_troubles",
+            "Those that this node could not make, find or upload.",
+            doors.lake.troubles() as u64,
+        ),
+    ];
+    let group = doors.replica.group();
+    let gauge = |(name, help, value)| {
+        format!("# HELP {name} {help}\n# TYPE {name} gauge\n{name}{{group=\"{group}\"}} {value}\n")
+    };
+    gauges.map(gauge).concat()
+}

@@ -1,0 +1,110 @@
+"""Other engines read the lake's files, and answer each analysis as the cluster did before there were files.
+
+DataFusion plans for Ballista and is asked in every run; Ballista itself where `make test-ballista` has built it."""
+
+import os
+import shutil
+import subprocess
+from collections.abc import Iterator
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+from conftest import REPOSITORY, free_base_port, hearth, is_free
+from datafusion import SessionContext
+from lakes import BUCKET, MONTHS, Nodes, Store, loaded, store
+from node import until
+from test_cli import REFUSED, USAGE, done, fails
+from test_lake import late
+
+BALLISTA = REPOSITORY / ".native/ballista/bin"
+NAMES = sorted(path.stem for path in (REPOSITORY / "reports/lake").glob("*.sql"))
+PERIOD = ("--from", MONTHS[0], "--to", MONTHS[-1])
+HAZARDS = [("gas", 12.3456), ("gas", 0.0005), ("smoke", 1), ("co", 55.5), ("sos", 1)]
+WITHIN_S = 60
+Answers = dict[str, tuple[str, list[tuple], str]]
+
+
+@pytest.fixture(scope="module")
+def sealed(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Nodes, Store, Answers]]:
+    """With each analysis's text, its rows and its CSV."""
+    folder = tmp_path_factory.mktemp("engines")
+    with store(folder) as bucket, loaded(folder, 1, f"near_months = 1200\n{bucket.section}") as cluster:
+        [(device,)] = cluster.rows("SELECT min(device_id) FROM device")
+        (folder / "hazards.ndjson").write_text("".join(
+            f'{{"event_id":"{at}","source":"test","device_id":"{device}","kind":"{kind}","value":{value},'
+            f'"event_time_us":{1_769_875_199_999_999 + at},"attributes":{{"replay":"1"}}}}\n'
+            for at, (kind, value) in enumerate(HAZARDS)))
+        done(cluster.run("replay", folder / "hazards.ndjson"))
+        texts = {name: done(cluster.run("lake", "ask", name, *PERIOD, "--print")) for name in NAMES}
+        answers = {name: (text, cluster.rows(text), done(cluster.run("lake", "ask", name, *PERIOD, "--format", "csv")))
+                   for name, text in texts.items()}
+        done(cluster.run("lake", "seal"))
+        yield cluster, bucket, answers
+
+
+def test_the_analyses_are_listed(sealed):
+    cluster, *_ = sealed
+    assert sorted(row["name"] for row in cluster.table("lake", "ask")) == NAMES
+    assert "events-by-day" in fails(cluster.run("lake", "ask", "events"), USAGE)
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_datafusion_answers_alike(sealed, name):
+    cluster, _, answers = sealed
+    text, rows, printed = answers[name]
+    context = SessionContext()
+    context.sql(f"CREATE EXTERNAL TABLE sensor_event STORED AS PARQUET LOCATION '{cluster.lake()}/sensor_event/'")
+    assert [tuple(row.values()) for row in context.sql(text).to_pylist()] == rows != []
+    assert done(cluster.run("lake", "ask", name, "--format", "csv")) == printed
+
+
+@pytest.fixture(scope="module")
+def ballista(sealed, tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[str, list[Path]]]:
+    """A scheduler's address, and the logs of its two executors."""
+    if not (BALLISTA / "ballista-executor").exists():
+        pytest.skip("Ballista is not built: `make test-ballista` does that")
+    folder, base = tmp_path_factory.mktemp("ballista"), free_base_port(3)
+    here = ["--bind-host", "127.0.0.1", "--external-host", "127.0.0.1"]
+    # With keys and an endpoint of its own it asks nobody else for any.
+    environment = {"PATH": os.environ["PATH"], "AWS_ENDPOINT": sealed[1].endpoint, "AWS_ALLOW_HTTP": "true",
+                   "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "us-east-1"}
+    with ExitStack() as running:
+        def start(program: str, port: int, *words: object) -> Path:
+            log = folder / f"{port}.log"
+            process = subprocess.Popen([BALLISTA / program, *here, "--bind-port", str(port), *map(str, words)],
+                                       env=environment, stdout=running.enter_context(log.open("w")), stderr=subprocess.STDOUT)
+            running.callback(process.wait)
+            running.callback(process.kill)
+            until(lambda: not is_free(port), f"{program} listens", WITHIN_S, log.read_text)
+            return log
+
+        start("ballista-scheduler", base, "--flight-sql", "--task-distribution", "round-robin")
+        logs = [start("ballista-executor", port, "--bind-grpc-port", port + 1, "--bind-health-port", port + 2,
+                      "--scheduler-host", "127.0.0.1", "--scheduler-port", base, "--vcores", 2, "--work-dir", folder / str(port))
+                for port in (base + 10, base + 20)]
+        until(lambda: all("registration succeed" in log.read_text() for log in logs), "both are known", WITHIN_S)
+        yield f"127.0.0.1:{base}", logs
+
+
+@pytest.mark.parametrize("where", ["folder", "bucket"])
+def test_ballista_answers_alike(sealed, ballista, where):
+    (cluster, _, answers), (engine, logs) = sealed, ballista
+    location = cluster.lake() if where == "folder" else f"s3://{BUCKET}/care"
+    for name, (_, _, printed) in answers.items():
+        assert done(cluster.run("lake", "ask", name, "--engine", engine, "--location", location, "--format", "csv")) == printed
+    assert all("Execute task" in log.read_text() for log in logs)
+
+
+def test_an_engine_is_not_believed_where_it_has_other_readings(sealed, ballista, tmp_path):
+    (cluster, *_), (engine, _) = sealed, ballista
+    shutil.copytree(cluster.lake(), tmp_path / "part")
+    (tmp_path / "part" / cluster.files()[0]).unlink()
+    ask = ("lake", "ask", NAMES[0], "--engine", engine, "--location")
+    assert "files are missing there" in fails(cluster.run(*ask, tmp_path / "part"), REFUSED)
+    late(cluster, tmp_path, "one")
+    assert "1 readings of 2026-01 are not sealed" in fails(cluster.run(*ask, cluster.lake()), REFUSED)
+
+
+def test_an_engine_needs_a_location():
+    assert hearth("lake", "ask", NAMES[0], "--engine", "127.0.0.1:1").returncode == USAGE

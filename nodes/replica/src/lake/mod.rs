@@ -1,0 +1,211 @@
+//! Closed months of readings leave the warehouse for Parquet files.
+//!
+//! ```text
+//!  one node: rows --> files --hashes--> log        every node: log --> the same files --> rows are deleted
+//! ```
+//!
+//! Only the hashes are replicated. A file is derived like the warehouse, so a node that was rebuilt or restored
+//! copies rows as ever, finds the seals among them, and comes to the same files.
+
+mod keep;
+mod scrub;
+mod seal;
+mod verify;
+
+use crate::replica::Replica;
+use features::lake::{LakeFile, Month};
+use flight::Bucket;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+pub use verify::Found;
+
+/// How soon a new seal is seen.
+const LOOK: Duration = Duration::from_secs(1);
+/// How soon a file is missed that is gone, and something is tried again that failed.
+const ROUND: Duration = Duration::from_mins(1);
+
+/// `[lake]` of the configuration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Config {
+    /// Where the files lie, if not in `lake` below the node's folder.
+    pub dir: Option<PathBuf>,
+    /// The leader seals a month so many days after its end; without it only `hearth lake seal` does.
+    pub seal_after_days: Option<u16>,
+    /// How often it looks whether there is such a month, or readings that came late.
+    pub seal_every_seconds: u64,
+    /// With a bucket: so many closed months stay in the folder, too.
+    pub near_months: u32,
+    /// A file is cut at so many readings.
+    pub file_rows: u64,
+    pub bucket: Option<BucketConfig>,
+}
+
+/// `[lake.bucket]`: a store that speaks S3.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BucketConfig {
+    /// `https://host`, without the bucket.
+    pub endpoint: String,
+    pub name: String,
+    /// Stands before every path.
+    #[serde(default)]
+    pub prefix: String,
+    pub region: String,
+    /// The access key's id in the first line, its secret in the second.
+    pub key_file: PathBuf,
+    /// The bucket is a part of the host's name, not of the path.
+    #[serde(default)]
+    pub virtual_host: bool,
+    /// Authorities that are believed in place of the public ones.
+    #[serde(default)]
+    pub ca_file: Option<PathBuf>,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            dir: None,
+            seal_after_days: None,
+            seal_every_seconds: 86_400,
+            near_months: 12,
+            file_rows: 2_000_000,
+            bucket: None,
+        }
+    }
+}
+
+impl Config {
+    /// Older programs refuse a section that they do not know.
+    pub fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub fn check(&self) -> Result<(), String> {
+        if self.seal_every_seconds == 0 || !(1_000..=20_000_000).contains(&self.file_rows) {
+            return Err(
+                "lake.seal_every_seconds must be 1 or more, lake.file_rows 1,000 to 20,000,000"
+                    .to_owned(),
+            );
+        }
+        Ok(())
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum LakeError {
+    #[error(transparent)]
+    Raft(#[from] raft::Error),
+    #[error(transparent)]
+    Warehouse(#[from] flight::Error),
+    #[error(transparent)]
+    Refused(#[from] features::Refusal),
+    #[error("{}: {source}", path.display())]
+    Disk { path: PathBuf, source: std::io::Error },
+    #[error("{0}")]
+    Bucket(String),
+    #[error(
+        "this node's rows give another file than {0}: copy that from the node which sealed it into the same place here"
+    )]
+    Differs(String),
+}
+
+fn disk(path: &Path) -> impl FnOnce(std::io::Error) -> LakeError {
+    let path = path.to_owned();
+    move |source| LakeError::Disk { path, source }
+}
+
+/// One node's files.
+#[derive(Debug)]
+pub struct Lake {
+    replica: Arc<Replica>,
+    config: Config,
+    bucket: Option<Arc<dyn Bucket>>,
+    /// Sealing, keeping and verifying take turns.
+    turn: Arc<tokio::sync::Mutex<()>>,
+    known: Mutex<keep::Known>,
+}
+
+impl Lake {
+    pub fn new(
+        replica: Arc<Replica>,
+        config: Config,
+        bucket: Option<Arc<dyn Bucket>>,
+    ) -> Arc<Self> {
+        if let Some(bucket) = &bucket {
+            replica.warehouse().attach_bucket(Arc::clone(bucket));
+        }
+        let lake = Self { replica, config, bucket, turn: Arc::default(), known: Mutex::default() };
+        // What a process left that was killed.
+        drop(std::fs::remove_dir_all(lake.work()));
+        Arc::new(lake)
+    }
+
+    /// What a node does by itself for as long as it runs.
+    pub async fn run(self: Arc<Self>) {
+        let (mut kept, mut kept_at, mut sealed_at) = (0, Instant::now(), None::<Instant>);
+        let every = Duration::from_secs(self.config.seal_every_seconds);
+        loop {
+            tokio::time::sleep(LOOK).await;
+            let files = self.replica.machine().read().seals().files();
+            if files > kept || (files > 0 && kept_at.elapsed() >= ROUND) {
+                // Until the warehouse has all seals it is asked again at each look.
+                kept = self.in_turn(Self::keep).await.unwrap_or_else(|error| {
+                    tracing::warn!(%error, "the lake was not looked after; trying again in a minute");
+                    files
+                });
+                kept_at = Instant::now();
+            }
+            let is_due =
+                self.replica.raft().is_leader() && sealed_at.is_none_or(|at| at.elapsed() >= every);
+            if let Some(days) = self.config.seal_after_days.filter(|_| is_due) {
+                sealed_at = Some(Instant::now());
+                if let Err(error) = self.seal(None, days, |_, _| ()).await {
+                    tracing::warn!(%error, "closed months were not sealed");
+                }
+            }
+        }
+    }
+
+    /// How many files were not as they should be when they were last looked after.
+    pub fn troubles(&self) -> usize {
+        self.known.lock().troubles.len()
+    }
+
+    /// Files are made here, beside where they go, under the number of the node: several may share a folder.
+    fn work(&self) -> PathBuf {
+        self.replica.warehouse().lake_dir().join(format!(".work-{}", self.replica.id()))
+    }
+
+    fn place_of(&self, file: &LakeFile) -> PathBuf {
+        self.replica.warehouse().lake_dir().join(file.path())
+    }
+
+    /// Whether a file's month is one of those that only the bucket keeps.
+    fn is_old(&self, file: &LakeFile) -> bool {
+        let today = Month::of_time(self.replica.machine().read().clock_us());
+        self.bucket.is_some() && file.month().plus(self.config.near_months) < today
+    }
+
+    /// Does what blocks, on a thread that gives way to alerts. The turn is the thread's, so it lasts to the end
+    /// even where nobody waits for that any more.
+    async fn in_turn<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Self) -> Result<T, LakeError> + Send + 'static,
+    ) -> Result<T, LakeError> {
+        let turn = Arc::clone(&self.turn).lock_owned().await;
+        let (lake, (tell, told)) = (Arc::clone(self), tokio::sync::oneshot::channel());
+        let thread = std::thread::Builder::new().name("lake".to_owned()).spawn(move || {
+            raft::give_way();
+            drop(tell.send(work(&lake)));
+            drop(turn);
+        });
+        thread.map_err(disk(&self.work()))?;
+        told.await
+            .map_err(|_| flight::Error::Internal("the lake's thread ended early".to_owned()))?
+    }
+}

@@ -1,0 +1,49 @@
+//! Which files of the folder are whole. Parquet has no checksums that DuckDB reads, so a flipped bit would be
+//! another reading: each file is held against its hash when it changes, and again each week.
+
+use super::Lake;
+use features::lake::LakeFile;
+use std::time::{Duration, Instant, SystemTime};
+
+const AGAIN: Duration = Duration::from_hours(7 * 24);
+/// What one round reads of files that have not changed.
+pub(super) const ROUND_BYTES: u64 = 512 << 20;
+
+/// What was found when a file was last read.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Scrubbed {
+    at: Instant,
+    modified: Option<SystemTime>,
+    is_whole: bool,
+}
+
+impl Lake {
+    /// Reads a file now.
+    pub(super) fn scrub(&self, file: &LakeFile) -> bool {
+        let own = self.place_of(file);
+        let modified = std::fs::metadata(&own).and_then(|there| there.modified()).ok();
+        let is_whole = flight::is_whole(&own, file);
+        self.known
+            .lock()
+            .scrubbed
+            .insert(file.path(), Scrubbed { at: Instant::now(), modified, is_whole });
+        is_whole
+    }
+
+    /// Whether a file is in the folder and not known to be damaged. One that is due is read if the round has bytes
+    /// left for that.
+    pub(super) fn is_there(&self, file: &LakeFile, bytes_left: &mut u64) -> bool {
+        let there = std::fs::metadata(self.place_of(file));
+        let Some(there) = there.ok().filter(|there| there.len() == file.bytes) else {
+            return false;
+        };
+        let last = self.known.lock().scrubbed.get(&file.path()).copied();
+        let has_changed = last.is_some_and(|last| last.modified != there.modified().ok());
+        let is_due = *bytes_left > 0 && last.is_none_or(|last| last.at.elapsed() > AGAIN);
+        if has_changed || is_due {
+            *bytes_left = bytes_left.saturating_sub(file.bytes);
+            return self.scrub(file);
+        }
+        last.is_none_or(|last| last.is_whole)
+    }
+}
