@@ -38,6 +38,11 @@ const DEFINITIONS: &[&str] = &[
     include_str!("../catalogue/site-choice.toml"),
     include_str!("../catalogue/visit-routes.toml"),
     include_str!("../catalogue/demand-forecast.toml"),
+    include_str!("../catalogue/organisation-survival.toml"),
+    include_str!("../catalogue/subsidy-budget.toml"),
+    include_str!("../catalogue/case-league.toml"),
+    include_str!("../catalogue/case-screen.toml"),
+    include_str!("../catalogue/report-burden.toml"),
 ];
 
 // A definition that does not parse would be missing here; a test holds that none is.

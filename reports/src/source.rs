@@ -20,6 +20,8 @@ const COLUMNS_MAX: usize = 64;
 const SHARED: &[(&str, &str)] = &[
     // What begins with another one goes before it.
     ("{ranked}", include_str!("../catalogue/shared/ranked.sql")),
+    ("{taken}", include_str!("../catalogue/shared/taken.sql")),
+    ("{handled}", include_str!("../catalogue/shared/handled.sql")),
     ("{aged}", include_str!("../catalogue/shared/aged.sql")),
     ("{spot}", include_str!("../catalogue/shared/spot.sql")),
     ("{owed}", include_str!("../catalogue/shared/owed.sql")),

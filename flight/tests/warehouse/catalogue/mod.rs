@@ -33,7 +33,10 @@ use district::{District, NOW_US};
 /// Names a folder into which each report is written as a page, for people to look at.
 const PAGES: &str = "HEARTH_PAGES";
 /// Holds the reports that search or foresee against a simulated district, which has places and a year of days.
-const SIMULATED: &str = include_str!("../../../../nodes/hearth/tests/python/test_analyses.py");
+const SIMULATED: &str = concat!(
+    include_str!("../../../../nodes/hearth/tests/python/test_analyses.py"),
+    include_str!("../../../../nodes/hearth/tests/python/test_oversight.py")
+);
 
 /// A report as it was asked, for the loops: the settled parameters by name.
 pub(super) struct Asked(BTreeMap<String, Value>);
