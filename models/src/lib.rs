@@ -49,7 +49,8 @@ pub use explain::{Explainer, Explanation, Link, Method, Structure};
 pub use golden::Golden;
 pub use layout::Layout;
 pub use linfa::{
-    Family, LinfaModel, Measure, Settings, Table, Target, Trees, fit, fit_logistic, measure,
+    Family, LinfaModel, Measure, Scorecard, Settings, Table, Target, Trees, fit, fit_logistic,
+    measure,
 };
 pub use manifest::{Alert, Band, Format, GoldenRule, Input, Manifest, Missing, Output, Reason};
 pub use model::{Model, TensorSpec};

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::scorecard::Scorecard;
 use super::trees::Trees;
 
 /// In the file by position: new ones come last.
@@ -26,6 +27,7 @@ pub(super) enum Body {
         components: Vec<f64>,
         explained: Vec<f64>,
     },
+    Points(Scorecard),
 }
 
 /// Sums in the order of the features, always.

@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use super::scorecard::EDGES_MAX;
 use crate::Error;
 
 /// In the file by position: new ones come last.
@@ -20,10 +21,12 @@ pub enum Family {
     /// Gaussian naive Bayes.
     Bayes,
     Pca,
+    /// Whole points for the answers to a few questions; two classes.
+    Scorecard,
 }
 
 impl Family {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Logistic,
         Self::Linear,
         Self::ElasticNet,
@@ -32,6 +35,7 @@ impl Family {
         Self::KMeans,
         Self::Bayes,
         Self::Pca,
+        Self::Scorecard,
     ];
 
     pub fn name(self) -> &'static str {
@@ -44,12 +48,13 @@ impl Family {
             Self::KMeans => "k-means",
             Self::Bayes => "bayes",
             Self::Pca => "pca",
+            Self::Scorecard => "scorecard",
         }
     }
 
     /// Whether it learns classes.
     pub fn classifies(self) -> bool {
-        matches!(self, Self::Logistic | Self::Tree | Self::Forest | Self::Bayes)
+        matches!(self, Self::Logistic | Self::Tree | Self::Forest | Self::Bayes | Self::Scorecard)
     }
 
     /// Whether it learns from a label at all.
@@ -95,6 +100,8 @@ pub struct Settings {
     pub clusters: usize,
     /// PCA.
     pub components: usize,
+    /// Scorecard: by feature, where its bands after the first begin, rising.
+    pub bands: Vec<(String, Vec<f32>)>,
     /// Of every draw: the same seed gives the same model.
     pub seed: u64,
 }
@@ -111,6 +118,7 @@ impl Default for Settings {
             feature_share: 0.6,
             clusters: 4,
             components: 2,
+            bands: Vec::new(),
             seed: 0,
         }
     }
@@ -127,7 +135,16 @@ impl Settings {
         let positive = |value: f64| value.is_finite() && value > 0.0;
         let share = |value: f64| (0.0..=1.0).contains(&value);
         let within = |value: usize, most: usize| (1..=most).contains(&value);
+        let rises = |edges: &[f32]| {
+            within(edges.len(), EDGES_MAX)
+                && edges.iter().all(|edge| edge.is_finite())
+                && edges.is_sorted_by(|a, b| a < b)
+        };
         let checks = [
+            (
+                self.bands.iter().all(|(_, edges)| rises(edges)),
+                format!("bands are 1 to {EDGES_MAX} rising numbers"),
+            ),
             (self.l2.is_finite() && self.l2 >= 0.0, "l2 must be a number of at least 0".to_owned()),
             (
                 self.penalty.is_finite() && self.penalty >= 0.0,

@@ -6,7 +6,7 @@ use super::body::Body;
 use super::family::{Family, Settings};
 use super::file::Stored;
 use super::table::{Table, Target};
-use super::{LinfaModel, bayes, grow, linear, shapes};
+use super::{LinfaModel, bayes, grow, linear, scorecard, shapes};
 use crate::Error;
 
 #[expect(clippy::needless_pass_by_value, reason = "so that it fits map_err as it stands")]
@@ -31,6 +31,15 @@ pub fn fit(family: Family, table: &Table, settings: &Settings) -> Result<LinfaMo
     let body = match (family, table.target()) {
         (Family::Logistic, Target::Classes { names, of_row }) => {
             linear::logistic(&standard, names.len(), of_row, settings.l2)?
+        }
+        (Family::Scorecard, Target::Classes { names, .. }) if names.len() != 2 => {
+            return Err(failed(format!(
+                "a scorecard tells two classes apart, and the label has {}",
+                names.len()
+            )));
+        }
+        (Family::Scorecard, Target::Classes { of_row, .. }) => {
+            Body::Points(scorecard::fit(table, of_row, settings)?)
         }
         (Family::Bayes, Target::Classes { names, of_row }) => {
             bayes::fit(&standard, names.len(), of_row)?
@@ -90,7 +99,7 @@ pub(super) struct Standard {
 }
 
 impl Standard {
-    fn of(table: &Table) -> Self {
+    pub(super) fn of(table: &Table) -> Self {
         let (n, width) = (table.len(), table.width());
         let mean = |at| table.column(at).sum::<f64>() / n as f64;
         let means: Vec<f64> = (0..width).map(mean).collect();

@@ -13,6 +13,7 @@ mod grow;
 mod linear;
 mod measure;
 mod model;
+mod scorecard;
 mod shapes;
 mod split;
 mod table;
@@ -22,6 +23,7 @@ pub use family::{Family, Settings};
 pub use fit::{fit, fit_logistic};
 pub use measure::{Measure, measure};
 pub use model::LinfaModel;
+pub use scorecard::Scorecard;
 pub use table::{Table, Target};
 pub use trees::Trees;
 

@@ -4,6 +4,7 @@ use super::body::{Body, bayes_logits, distances, dot, logistic, project, softmax
 use super::family::Family;
 use super::file::{self, Stored};
 use super::measure::largest;
+use super::scorecard::Scorecard;
 use super::table::is_whole;
 use super::trees::Trees;
 use crate::score::{SCORE, check_rows};
@@ -90,6 +91,9 @@ impl LinfaModel {
                 let weights = (0..stored.classes.len()).map(of_class).collect();
                 trees.to_forest(&stored).ok().map(|forest| (forest, weights))
             }
+            (Body::Points(card), Some(Score::Class(1))) => {
+                card.to_forest(stored.features.len()).ok().map(|forest| (forest, vec![1.0]))
+            }
             _ => None,
         };
         Ok(Self { stored, inputs, outputs, score, forest })
@@ -157,6 +161,13 @@ impl LinfaModel {
         }
     }
 
+    pub fn scorecard(&self) -> Option<&Scorecard> {
+        match &self.stored.body {
+            Body::Points(card) => Some(card),
+            _ => None,
+        }
+    }
+
     /// Of PCA: the share of the training rows' variance by component.
     pub fn explained(&self) -> &[f64] {
         match &self.stored.body {
@@ -204,6 +215,10 @@ impl LinfaModel {
             }
             Body::Trees(trees) if self.stored.family == Family::Tree => trees.shares(row, into),
             Body::Trees(trees) => trees.votes(row, into),
+            Body::Points(card) => {
+                let second = card.probability(card.total(row));
+                into.copy_from_slice(&[1.0 - second, second]);
+            }
             Body::Bayes { priors, means, variances } => {
                 bayes_logits(priors, means, variances, row, into);
                 softmax(into);
@@ -287,7 +302,7 @@ fn wide(stored: &Stored) -> usize {
             intercepts.len().max(2)
         }
         Body::Linear { .. } => 1,
-        Body::Trees(_) | Body::Bayes { .. } => stored.classes.len(),
+        Body::Trees(_) | Body::Bayes { .. } | Body::Points(_) => stored.classes.len(),
         Body::Centres(centres) => centres.len() / width,
         Body::Plane { components, .. } => components.len() / width,
     }
@@ -325,6 +340,7 @@ fn is_sound(stored: &Stored) -> bool {
                     && finite(variances, classes * width)
                     && positive(variances)
             }
+            (Body::Points(card), Family::Scorecard) => classes == 2 && card.is_sound(width),
             (Body::Centres(centres), Family::KMeans) => filled(centres),
             (Body::Plane { components, explained }, Family::Pca) => {
                 filled(components) && finite(explained, components.len() / width)
@@ -465,13 +481,11 @@ impl Model for LinfaModel {
                 };
                 Structure::Linear { weights, intercept: intercepts[0], means: Some(means), link }
             }
-            (Body::Trees(_), Some(Score::Class(_))) => match &self.forest {
-                Some((forest, weights)) => {
-                    Structure::Trees { forest, weights, base: 0.0, link: Link::Identity }
-                }
-                None => Structure::Opaque,
-            },
-            _ => Structure::Opaque,
+            _ => self.forest.as_ref().map_or(Structure::Opaque, |(forest, weights)| {
+                let (base, link) =
+                    self.scorecard().map_or((0.0, Link::Identity), |card| (card.base, Link::Logit));
+                Structure::Trees { forest, weights, base, link }
+            }),
         }
     }
 }

@@ -410,8 +410,14 @@ fn base_and_contributions_add_up() {
         };
         let model = fit(family, &table, &settings()).unwrap();
         let explainer = Explainer::new(&model, &[]);
-        let exact =
-            [Family::Logistic, Family::Linear, Family::ElasticNet, Family::Tree, Family::Forest];
+        let exact = [
+            Family::Logistic,
+            Family::Linear,
+            Family::ElasticNet,
+            Family::Tree,
+            Family::Forest,
+            Family::Scorecard,
+        ];
         assert_eq!(explainer.method().is_some(), exact.contains(&family), "{family}");
         if explainer.method().is_none() {
             continue;

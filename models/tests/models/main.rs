@@ -14,6 +14,7 @@ mod onnx;
 mod own;
 mod repository;
 mod runtime;
+mod scorecard;
 mod writer;
 mod zoo;
 

@@ -32,7 +32,7 @@ type Files = &'static [(&'static str, &'static [u8])];
 const PACKAGES: [Files; 2] = [package!("fall_risk"), package!("subsidy_triage")];
 
 /// A points scorecard of the same name as the trees.
-const CHALLENGER: Files = package!("fall_risk_card": "manifest.toml", "model.onnx", "golden.csv", "background.csv", "card.md");
+const CHALLENGER: Files = package!("fall_risk_card": "manifest.toml", "model.linfa", "golden.csv", "background.csv", "card.md");
 
 /// Has the scorecard run beside the version that answers, unseen, and gives it.
 pub(crate) async fn challenge(client: &Client) -> anyhow::Result<ModelVersion> {

@@ -25,7 +25,7 @@ pub(crate) struct TrainArgs {
     /// was loaded later
     #[arg(long, requires = "rows")]
     known_at: Option<String>,
-    /// logistic, linear, elastic-net, tree, forest, k-means, bayes or pca
+    /// logistic, scorecard, linear, elastic-net, tree, forest, k-means, bayes or pca
     #[arg(long, default_value_t = Family::Logistic)]
     pub(super) family: Family,
     /// The column that is learned: a class or, for linear and elastic-net, a number; k-means and pca take none
@@ -68,7 +68,7 @@ pub(crate) struct TrainArgs {
 /// What can be set about a family.
 #[derive(Debug, Args)]
 pub(crate) struct Knobs {
-    /// logistic: strength of the L2 penalty
+    /// logistic, scorecard: strength of the L2 penalty
     #[arg(long, default_value_t = Settings::default().l2)]
     l2: f64,
     /// elastic-net: strength of the penalty, features and label standardised
@@ -95,6 +95,17 @@ pub(crate) struct Knobs {
     /// pca
     #[arg(long, default_value_t = Settings::default().components)]
     components: usize,
+    /// scorecard: where a feature's bands after the first begin, as age=65,75,85; once for each such feature
+    #[arg(long, value_parser = bands)]
+    bands: Vec<(String, Vec<f32>)>,
+}
+
+fn bands(text: &str) -> Result<(String, Vec<f32>), &'static str> {
+    let read = |(name, edges): (&str, &str)| {
+        let edges = edges.split([',', '，']).map(|edge| edge.trim().parse().ok());
+        Some((name.trim().to_owned(), edges.collect::<Option<_>>()?))
+    };
+    text.split_once('=').and_then(read).ok_or("write bands as age=65,75,85")
 }
 
 impl TrainArgs {
@@ -112,6 +123,7 @@ impl TrainArgs {
             feature_share,
             clusters,
             components,
+            bands: self.knobs.bands.clone(),
             seed,
         }
     }
@@ -146,11 +158,11 @@ pub(crate) async fn run(mut args: TrainArgs) -> anyhow::Result<()> {
     }
     args.asked = match &args.rows {
         Some(rows) => {
-            let view = args.view.replace('\'', "''");
+            let view = flight::literal(&args.view);
             let known_at = args.known_at.as_ref();
             let known_at =
                 known_at.map_or_else(String::new, |time| format!(", known_at := {time}"));
-            format!("SELECT * FROM features_at('{view}', (\n{rows}\n){known_at})")
+            format!("SELECT * FROM features_at({view}, (\n{rows}\n){known_at})")
         }
         None => args.query.clone().unwrap_or_default(),
     };

@@ -99,6 +99,13 @@ fn card(args: &TrainArgs, trained: &Trained) -> String {
     let _ = writeln!(text, "{intended}\n");
     let (family, version) = (model.family(), model.linfa_version());
     let _ = writeln!(text, "Family `{family}`, fitted by linfa {version} by {}.\n", args.author);
+    if let Some(card) = model.scorecard() {
+        let _ = writeln!(
+            text,
+            "## The sheet\n\nAdd up the points of the answers.\n\n{}",
+            card.sheet(model.feature_names())
+        );
+    }
     let _ = writeln!(text, "## Data\n\n```sql\n{}\n```\n", args.asked.trim());
     let (rows, held) = (train.len(), if args.holdout > 0.0 { test.len() } else { 0 });
     let _ = writeln!(
@@ -152,7 +159,7 @@ fn weights_head(model: &LinfaModel) -> &'static str {
 fn settings_of(args: &TrainArgs) -> String {
     let all = args.settings();
     match args.family {
-        Family::Logistic => format!("l2 {}", all.l2),
+        Family::Logistic | Family::Scorecard => format!("l2 {}", all.l2),
         Family::ElasticNet => format!("penalty {}, l1_ratio {}", all.penalty, all.l1_ratio),
         Family::Tree => format!("max_depth {}, min_leaf {}", all.max_depth, all.min_leaf),
         Family::Forest => format!(

@@ -1,5 +1,6 @@
 """The bureau's models, trained by one command from what a cluster has recorded, and for whom they are."""
 
+import re
 import sys
 from pathlib import Path
 
@@ -13,8 +14,9 @@ from node import until
 from test_cli import REFUSED, done, fails
 
 sys.path.insert(0, str(REPOSITORY / "models/python"))
-from hearth import measures
-from hearth.train import train
+from hearth import measures, scorecard
+from hearth.train import people, train
+from hearth.train.recipes import FALL_RISK, FALL_ROWS
 
 PEOPLE, SEED, DAY = 4_000, 11, "2024-11-30"
 YEAR_US = 365 * 86_400_000_000
@@ -80,6 +82,25 @@ def test_both_kinds_of_fall_risk_are_as_good_as_can_be(lived, falls):
         area = each.measured.figures.area
         assert area.has_skill and area.low < best + 0.01 and area.high > best - 0.03, each
         assert each.pushed.state == "validated" and each.pushed.difference < 1e-5
+
+
+def test_a_scorecard_by_linfa_has_the_points_of_one_by_python(lived, tmp_path):
+    address, flight, _ = lived
+    examined = (f"SELECT * EXCLUDE (key, fell_from) FROM features_at('fall_risk', ({FALL_ROWS}), known_at := now()) "
+                f"WHERE age >= 60 AND least({', '.join(FALL_RISK.examined)}) >= 0")
+    bands = [f"--bands={name}={','.join(map(str, edges))}" for name, edges in people.BANDS.items()]
+    done(hearth("train", examined, "--family", "scorecard", *bands, "--label", "fell", "--view", "fall_risk", "--holdout", 0,
+                "--l2", 0, "--name", "fall_card", "--out", tmp_path / "card", address=address))
+    sheet = re.findall(r"^\| (?:`(\w+)`)? \| .*(?:below|or more).* \| (\d+) \|$", (tmp_path / "card/card.md").read_text(), re.MULTILINE)
+    names = [name for name, _ in sheet if name]
+    with connect(flight) as connection, connection.cursor() as cursor:
+        cursor.execute(examined)
+        frame = cursor.fetch_df()
+    card = scorecard.fit(frame[names], frame["fell"].astype(int), bands={name: edges for name, edges in people.BANDS.items() if name in names})
+    assert len(names) >= 3 and [int(points) for _, points in sheet] == [points for item in card.items for points in item.points]
+    with (tmp_path / "card/manifest.toml").open("a", encoding="utf-8") as manifest:
+        manifest.writelines(f"[demands.{name}]\ndefault = -1\n" for name in FALL_RISK.examined)
+    assert "validated" in done(hearth("model", "push", tmp_path / "card", address=address))
 
 
 def test_nobody_else_gets_a_score(lived, falls):
