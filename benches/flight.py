@@ -35,15 +35,20 @@ Call = Callable[[], object]
 
 
 class Peer(flight.FlightServerBase):
-    """A ticket is SQL; an empty one is answered by one number, without DuckDB."""
+    """A ticket is SQL. Without DuckDB: an empty one is answered by one number, `kept` by the table that was put."""
 
     def __init__(self, file: Path) -> None:
         super().__init__("grpc://127.0.0.1:0")
         self.database = duckdb.connect(str(file), read_only=True)
+        self.tables = {b"": ONE}
+
+    def do_put(self, _context: flight.ServerCallContext, _descriptor: flight.FlightDescriptor,
+               reader: flight.MetadataRecordBatchReader, _writer: flight.FlightMetadataWriter) -> None:
+        self.tables[b"kept"] = reader.read_all()
 
     def do_get(self, _context: flight.ServerCallContext, ticket: flight.Ticket) -> flight.RecordBatchStream:
-        if not ticket.ticket:
-            return flight.RecordBatchStream(ONE)
+        if ticket.ticket in self.tables:
+            return flight.RecordBatchStream(self.tables[ticket.ticket])
         return flight.RecordBatchStream(self.database.cursor().execute(ticket.ticket.decode()).to_arrow_reader(65_536))
 
 
@@ -121,7 +126,15 @@ def measure(address: str, peer: flight.FlightClient, here: duckdb.DuckDBPyConnec
     line("counts over five tables", lambda: get(ours, statement(COUNTS)), "DuckDB in process",
          lambda: here.execute(COUNTS).to_arrow_table(), 5, "1.2")
     line("one row by key", lambda: get(ours, statement(f"{BY_KEY}'{dice.choice(keys)}'")), "a bare Flight call", bare, 200, "2")
-    line("a portrait", lambda: get(ours, flight.Ticket(f"portrait:{dice.choice(keys)}")), "a bare Flight call", bare, 200, "2")
+
+    def portrait() -> pyarrow.Table:
+        return get(ours, flight.Ticket(f"portrait:{dice.choice(keys)}"))
+
+    one = portrait()
+    with peer.do_put(flight.FlightDescriptor.for_path("kept"), one.schema)[0] as writer:
+        writer.write_table(one)
+    line("a portrait", portrait, "a bare Flight call", bare, 200, "2")
+    line("the same", portrait, "pyarrow's server, of one that is ready", lambda: get(peer, flight.Ticket(b"kept")), 200, "")
     with flightsql.connect(f"grpc://{address}", autocommit=True) as connection, connection.cursor() as cursor:
         def by_adbc(sql: str, *parameters: str) -> pyarrow.Table:
             cursor.execute(sql, parameters or None)

@@ -1,11 +1,12 @@
 //! A district at work for a quarter of an hour: 20,000 events a second into three nodes of 416,000 residents,
 //! each node killed in turn, a leak of gas somewhere every two seconds. What is shown for each minute: what
 //! an append took, how soon a case was told, and what memory each node holds. At the end every event is in
-//! every warehouse once and every leak is one case.
+//! every warehouse once and every leak is one case. Then 200 clients ask for portraits while events go on.
 //!
 //! `make soak`; `HEARTH_HOMES` makes it smaller. Without `HEARTH_MINUTES`, as in `make bench`, nothing is done.
 
 mod leaks;
+mod portraits;
 mod steady;
 mod trio;
 
@@ -30,6 +31,9 @@ const MINUTE: Duration = Duration::from_mins(1);
 const KILLED_AT: Duration = Duration::from_secs(20);
 const AWAY: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// How long portraits are asked for at each pace.
+const PORTRAITS: Duration = Duration::from_secs(15);
+const PAUSES_MS: [u64; 3] = [1_000, 200, 0];
 const EQUAL_WITHIN: Duration = Duration::from_mins(3);
 
 fn main() -> anyhow::Result<()> {
@@ -57,7 +61,7 @@ async fn measure(folder: &Path, minutes: u64) -> anyhow::Result<String> {
 
     let begun = Instant::now();
     let until = begun + MINUTE * u32::try_from(minutes)?;
-    let steady = tokio::spawn(appends(homes, clients.clone(), until));
+    let steady = tokio::spawn(appends((homes, "steady"), clients.clone(), until));
     let leaks = tokio::spawn(Leaks::new(homes).run(clients, watch::channel(until).1));
     let mut log = Vec::new();
     for minute in 0..minutes {
@@ -70,17 +74,28 @@ async fn measure(folder: &Path, minutes: u64) -> anyhow::Result<String> {
     let leaks = leaks.await??;
 
     let run = Soak { begun, log, steady, different, leaks };
-    Ok(run.table(homes)? + &check(&nodes, run.different, &run.leaks).await?)
+    let mut text = run.table(homes)? + &check(&nodes, run.different, &run.leaks).await?;
+
+    text +=
+        "\n| portraits beside 20 k events/s | a second | p50 ms | p95 ms |\n|---|--:|--:|--:|\n";
+    let flights: Vec<String> = nodes.members.iter().map(|member| member.flight.clone()).collect();
+    let until = Instant::now() + PORTRAITS * PAUSES_MS.len() as u32;
+    let steady = tokio::spawn(appends((homes, "portraits"), leader_first.subscribe(), until));
+    for pause in PAUSES_MS {
+        text += &portraits::line(&flights, homes, Duration::from_millis(pause), PORTRAITS).await?;
+    }
+    steady.await??;
+    Ok(text)
 }
 
 /// In the time of the day: as many events a second as are sent, each again until it is acknowledged.
 async fn appends(
-    homes: u32,
+    (homes, source): (u32, &'static str),
     clients: watch::Receiver<Client>,
     until: Instant,
 ) -> anyhow::Result<(Vec<Call>, u64)> {
     let step_us = PERIOD.as_micros() as i64 / steady::EVENTS as i64;
-    let mut feed = Feed::new(homes, replica::clock::now_us(), "steady").every(step_us);
+    let mut feed = Feed::new(homes, replica::clock::now_us(), source).every(step_us);
     let append = |events| {
         let clients = clients.clone();
         async move {
