@@ -8,12 +8,17 @@ use crate::events::mqtt::{self, Figures};
 use crate::limits::Limits;
 use crate::notices::{self, Hold, Webhook};
 use inference::Inference;
+use inference::asked_about::{Told, write_down, write_down_now};
 use replica::Replica;
 use replica::lake::Lake;
 use serving::Serving;
 use std::sync::Arc;
+use std::time::Duration;
 use tls::Credentials;
 use tokio::task::JoinHandle;
+
+/// How long a node that stops waits for the log.
+const CLOSE_WITHIN: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
 pub struct Doors {
@@ -53,6 +58,7 @@ impl Doors {
                     rows_per_request: config.limits.rows_per_request,
                 },
                 change_log: config.change_log,
+                told: Told::default(),
             }),
             replica: Arc::clone(&serving.replica),
             serving,
@@ -71,6 +77,7 @@ impl Doors {
         tasks.push(tokio::spawn(notices::follow_hold(Arc::clone(&doors))));
         if !doors.guard.is_open() {
             tasks.push(tokio::spawn(first::found(Arc::clone(&doors))));
+            tasks.push(tokio::spawn(write_down(Arc::clone(&doors.inference))));
             tasks.push(tokio::spawn(uses::tell(Arc::clone(&doors))));
         }
         (doors, tasks)
@@ -79,6 +86,13 @@ impl Doors {
     /// How people and machines come into a new cluster; waits until there is somebody who may invite.
     pub async fn invite(&self) -> Result<Invitation, String> {
         machines::invite(self).await.map_err(|status| status.message().to_owned())
+    }
+
+    /// Once the ports are closed: what still has to go into the log.
+    pub async fn close(&self) {
+        if tokio::time::timeout(CLOSE_WITHIN, write_down_now(&self.inference)).await.is_err() {
+            tracing::warn!("whom programs last asked about could not be written down");
+        }
     }
 
     /// Why this node should get no work, if it should not.

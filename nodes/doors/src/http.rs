@@ -332,7 +332,7 @@ async fn report(
 }
 
 async fn online_features(State(doors): Shared, body: Bytes) -> Response {
-    match get_online_features(&doors.inference, &body) {
+    match get_online_features(&doors.inference, &body).await {
         Ok((headers, answer)) => (AppendHeaders(headers), axum::Json(answer)).into_response(),
         Err(status) => refuse(&status),
     }

@@ -149,6 +149,7 @@ impl Node {
 
     /// Stops everything. What the recorder has not written is in the log.
     pub async fn close(self: Arc<Self>) {
+        self.doors.close().await;
         self.stop_tasks();
         self.replica.stop().await;
     }

@@ -52,23 +52,23 @@ pub fn check_sees(state: &State, resident: &str) -> Result<(), Status> {
     if sees(state, &caller, resident) {
         return Ok(());
     }
-    Err(Status::permission_denied(format!(
-        "this is about nobody who lives in {}, which {} sees",
-        caller.area, caller.name
-    )))
+    Err(unseen(&caller))
 }
 
-/// Writes down that a person is about to get something about these residents. What programs get is not written down
-/// call by call: an entry of the log would take ten times as long as a score.
+pub(crate) fn unseen(caller: &Caller) -> Status {
+    Status::permission_denied(format!(
+        "this is about nobody who lives in {}, which {} sees",
+        caller.area, caller.name
+    ))
+}
+
+/// Writes down that the caller is about to get something about these residents.
 pub async fn note_people(
     replica: &Replica,
     (action, object): (&str, &str),
     people: Vec<String>,
 ) -> Result<(), Status> {
     let caller = current();
-    if caller.kind != CallerKind::Person {
-        return Ok(());
-    }
     note(replica, &caller, Seen { rows: people.len() as u64, people, ..caller.saw(action, object) })
         .await
 }

@@ -10,6 +10,7 @@
     )
 )]
 
+pub mod asked_about;
 pub mod caller;
 mod deadline;
 mod ledger;
@@ -42,6 +43,7 @@ pub struct Inference {
     pub serving: Arc<Serving>,
     pub limits: Limits,
     pub change_log: ChangeLog,
+    pub told: asked_about::Told,
 }
 
 /// Of one request.

@@ -126,30 +126,22 @@ pub(crate) async fn admit(
 }
 
 /// What these rights open knows no regions, so it is for those who see the whole district.
-const OF_ALL_REGIONS: [Right; 7] = [
-    Right::Score,
-    Right::ReadFeatures,
-    Right::TellFamilies,
-    Right::Pay,
-    Right::SeeDecisions,
-    Right::ReviewDecisions,
-    Right::RunFeeds,
-];
-/// The one call among them that looks where somebody lives.
-const ONE_SCORE: &str = "/hearth.v1.Scores/Score";
+const OF_ALL_REGIONS: [Right; 3] = [Right::TellFamilies, Right::Pay, Right::RunFeeds];
+/// And so are the calls with these words: outcomes change the district's figures, shared memory is the node's.
+const OF_THE_WHOLE: [&str; 3] = ["RecordOutcome", "SharedMemory", "sharedmemory/"];
 
 fn within_area(caller: &Caller, call: &str) -> Result<(), Status> {
-    // Flight cuts its answers by region itself.
-    if caller.area.prefixes().is_none() || call.contains("FlightService") || call == ONE_SCORE {
+    let is_of_all = || {
+        right_of(call).is_some_and(|right| OF_ALL_REGIONS.contains(&right))
+            || OF_THE_WHOLE.iter().any(|word| call.contains(word))
+    };
+    if caller.area.prefixes().is_none() || !is_of_all() {
         return Ok(());
     }
-    match right_of(call).filter(|right| OF_ALL_REGIONS.contains(right)) {
-        None => Ok(()),
-        Some(_) => Err(Status::permission_denied(format!(
-            "this is about the whole district, and {} sees {}",
-            caller.name, caller.area
-        ))),
-    }
+    Err(Status::permission_denied(format!(
+        "this is about the whole district, and {} sees {}",
+        caller.name, caller.area
+    )))
 }
 
 /// Whoever bears this token.

@@ -2,6 +2,7 @@
 
 import json
 import os
+import queue
 import ssl
 import subprocess
 import tomllib
@@ -16,7 +17,8 @@ import grpc
 import pytest
 import tritonclient.grpc as triton
 from conftest import HEARTH, Cluster, Dev
-from node import until
+from node import Node, until
+from tensors import entities
 
 PEOPLE = 3_000
 PASSWORD = "seven grey herons stand still"
@@ -66,8 +68,9 @@ class Secure:
     def sql(self, query: str, login: Path | None = None) -> list[dict[str, object]]:
         return json.loads(self.done("sql", query, "--format", "json", login=login))
 
-    def get(self, path: str, token: str | None = None) -> tuple[int, str]:
-        request = urllib.request.Request(f"https://{self.cluster.http[0]}{path}")
+    def get(self, path: str, token: str | None = None, posted: object = None) -> tuple[int, str]:
+        body = None if posted is None else json.dumps(posted).encode()
+        request = urllib.request.Request(f"https://{self.cluster.http[0]}{path}", body, {"content-type": "application/json"})
         if token:
             request.add_header("Authorization", f"Bearer {token}")
         context = ssl.create_default_context(cadata=self.authority)
@@ -314,3 +317,74 @@ def test_whom_a_query_or_a_report_names_is_written_down(secure: Secure, communit
     secure.done("report", "render", "evacuation", "--as", "csv", "--out", "-", login=analyst)
     everybody = secure.sql("SELECT resident_key AS key FROM planning.evacuation ORDER BY 1", analyst)
     assert named("report") == everybody != []
+
+
+def test_models_and_features_are_asked_about_ones_own_street_and_it_is_written_down(secure: Secure, communities: list[str]) -> None:
+    def old_in(community: str) -> list[str]:
+        return [str(row["resident_key"]) for row in secure.sql(
+            f"SELECT resident_key FROM v_portrait_head WHERE community = '{community}' AND age > 70 AND status = 'living' ORDER BY 1 DESC")]
+
+    def saw(resident: str) -> set[tuple[str, str]]:
+        return {(str(row["who"]), str(row["action"])) for row in secure.sql(
+            f"SELECT who, action FROM access_log WHERE list_contains(people, '{resident}') AND action <> 'query'")}
+
+    def scores(token: str, *keys: str) -> int:
+        return len(client.infer("fall_risk", [entities(keys)], headers={"authorization": f"Bearer {token}"}).as_numpy("score"))
+
+    def features(token: str, key: str) -> int:
+        return secure.get("/get-online-features", token, {"features": ["fall_risk:age"], "entities": {"resident_key": [key]}})[0]
+
+    (one, two, three, four, *_), (far, *_) = map(old_in, communities[:2])
+    person = token_of(secure.person("sam", f"data_scientist@{communities[0]}"))
+    secure.done("account", "set", "street-app", "--program", "--role", f"service@{communities[0]}")
+    program = secure.done("account", "token", "street-app", "--label", "all", "--right", "score", "--right", "read_features").strip()
+    client = triton.InferenceServerClient(secure.cluster.grpc[0], ssl=True, root_certificates=str(authority_file(secure)))
+    for token in (person, program):
+        for keys in ([far], [one, far], ["nobody"]):
+            with pytest.raises(triton.InferenceServerException, match="about nobody who lives in"):
+                scores(token, *keys)
+        assert features(token, far) == 403
+    in_one_row = entities([one] * 4096 + [far])
+    in_one_row.set_shape([1, 4097])
+    with pytest.raises(triton.InferenceServerException, match="4096 rows"):
+        client.infer("fall_risk", [in_one_row], headers={"authorization": f"Bearer {program}"})
+    assert saw(one) == saw(far) == set()
+    assert (scores(person, one, two), features(person, two)) == (2, 200)
+    assert saw(two) == {("sam", "score"), ("sam", "features")}
+    assert all(scores(program, three) for _ in range(50))
+    until(lambda: saw(three) == {("street-app", "score")}, "what a program asked is written down", 10)
+    assert secure.sql("SELECT count(*) AS n FROM access_log WHERE who = 'street-app'")[0]["n"] < 25
+
+    # A stream's answers are made long after it was let in.
+    answers: queue.Queue[object] = queue.Queue()
+    client.start_stream(lambda result, error: answers.put(error), headers={"authorization": f"Bearer {person}"})
+    for key in (far, four):
+        client.async_stream_infer("fall_risk", [entities([key])])
+    assert "about nobody" in str(answers.get(timeout=20)) and answers.get(timeout=20) is None
+    client.stop_stream()
+    assert saw(four) == {("sam", "score")}
+
+    doctor = secure.person("dana", f"doctor@{communities[0]}")
+    near, hidden = (json.loads(secure.done("score", "fall_risk", key, "--record", "--format", "json"))["decision_id"] for key in (one, far))
+    secure.done("audit", "show", near, login=doctor)
+    assert "no decision" in secure.run("audit", "show", hidden, login=doctor).stderr and ("dana", "decision") in saw(one)
+
+
+def test_what_a_program_was_told_last_is_written_down_when_its_node_stops(tmp_path: Path) -> None:
+    dev = Dev(tmp_path, "--secure", nodes=1)
+    try:
+        own = Secure(dev.ready(), tmp_path)
+        own.done("simulate", "--people", 50, "--days", 0, "--out", tmp_path / "district")
+        own.done("load", tmp_path / "district")
+        own.done("account", "set", "app", "--program", "--role", "service")
+        token = own.done("account", "token", "app", "--label", "a", "--right", "read_features").strip()
+        key = own.sql("SELECT min(resident_key) AS key FROM resident")[0]["key"]
+        assert own.get("/get-online-features", token, {"features": ["fall_risk:age"], "entities": {"resident_key": [key]}})[0] == 200
+    finally:
+        dev.stop()
+    node = Node(Path(own.cluster.nodes[0]["config"]))
+    node.start()
+    try:
+        until(lambda: "app" in own.run("audit", "who-saw", key).stdout, "it is there after a start", 30)
+    finally:
+        node.stop()

@@ -120,10 +120,17 @@ pub(crate) async fn find(
         return Err(Status::invalid_argument("say which decision: decision_id is empty"));
     }
     let entries = entries_of(inference, id).await?;
-    match entries.first() {
-        Some(first) if first.decision().is_some() => Ok((Arc::clone(first), entries)),
-        _ => Err(Status::not_found(format!("no decision {id:?}"))),
-    }
+    let none = || Status::not_found(format!("no decision {id:?}"));
+    let first = entries.first().cloned().ok_or_else(none)?;
+    let view = &first.decision().ok_or_else(none)?.view;
+    let kind =
+        inference.replica.machine().read().scoring().views.named(view).map(|view| view.entity());
+    let about = [(kind.unwrap_or(features::EntityKind::Resident), first.entity())];
+    let seen = crate::asked_about::asked_about(inference, ("decision", id), about).await;
+    seen.map_err(
+        |status| if status.code() == tonic::Code::PermissionDenied { none() } else { status },
+    )?;
+    Ok((first, entries))
 }
 
 pub(crate) async fn review(

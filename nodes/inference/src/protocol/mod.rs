@@ -21,6 +21,7 @@ mod trace;
 mod versions;
 
 use crate::Inference;
+use crate::caller::{current, within};
 use crate::deadline;
 use crate::ledger::decisions::caller_of;
 use crate::reading::reach;
@@ -189,19 +190,20 @@ impl GrpcInferenceService for InferenceService {
         reach(&self.inference.replica, request.metadata(), ReadLevel::Local).await?;
         let ends = request.metadata().get(GRPC_ERROR).is_some_and(|value| value == "true");
         let (inference, surface) = (Arc::clone(&self.inference), Arc::clone(&self.surface));
-        let caller = caller_of(&request);
+        let (caller, who) = (caller_of(&request), current());
         // The call's deadline is the stream's: each of its requests has its own `timeout`.
         let answers = request.into_inner().then(move |message| {
             let (inference, surface) = (Arc::clone(&inference), Arc::clone(&surface));
             let caller = caller.clone();
-            async move {
+            // Answers are made after the call itself has returned, and with it who calls.
+            within(Arc::clone(&who), async move {
                 let message = message.map_err(over_limit)?;
                 let id = message.id.clone();
                 let caller = record::is_asked(&message).then_some(caller);
                 let answer = answer((&inference, &surface), message, None, caller).await;
                 inference.replica.metrics().inferred(answer.is_ok());
                 streamed(answer, id, ends)
-            }
+            })
         });
         Ok(Response::new(answers.boxed()))
     }
@@ -320,6 +322,7 @@ async fn answer(
     recorded_for: Option<String>,
 ) -> Result<ModelInferResponse, Status> {
     let misspelt = parameters::misspelt(&request);
+    sent::check_entities(inference, surface, &request, deadline).await?;
     let mut answer = match recorded_for {
         Some(caller) => record::run((inference, surface), request, deadline, caller).await,
         None => infer::run(inference, surface, request, deadline).await,

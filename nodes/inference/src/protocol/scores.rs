@@ -2,7 +2,7 @@
 
 use super::message::{message, readings};
 use crate::Inference;
-use crate::caller::{check_sees, note_people};
+use crate::asked_about;
 use crate::deadline;
 use crate::ledger;
 use crate::ledger::decisions::{self, Asked, caller_of, find, score_message};
@@ -118,13 +118,8 @@ impl Scores for ScoresService {
         reach(&self.inference.replica, request.metadata(), default).await?;
         let request = request.into_inner();
         let asked = priority(&request.priority, Priority::Safety)?;
-        check_sees(&self.inference.replica.machine().read(), &request.entity)?;
-        note_people(
-            &self.inference.replica,
-            ("score", &request.model),
-            vec![request.entity.clone()],
-        )
-        .await?;
+        asked_about::scored(&self.inference, (&request.model, &request.version), [&request.entity])
+            .await?;
         let _permit = self.turn((&request.model, &request.version), asked, deadline).await?;
         let explain = request.explain || request.record;
         let (loaded, scored) = self.run(
@@ -175,6 +170,8 @@ impl Scores for ScoresService {
             .models
             .resolve(&self.inference.replica.machine().read(), &request.model, &request.version)
             .map_err(|error| from_serving(&error))?;
+        asked_about::scored(&self.inference, (&request.model, &request.version), &request.entities)
+            .await?;
         let (model, version, explain) = (request.model, request.version, request.explain);
         let of = Arc::new((this, model, version, request.request));
         let answers = futures::stream::iter(request.entities.into_iter().enumerate());

@@ -1,8 +1,65 @@
-//! The inputs beside `entity`: values that come with the request, for the view's own arithmetic.
+//! The input `entity`, and those beside it: values that come with the request, for the view's own arithmetic.
 
+use super::ask::Ask;
 use super::infer::ENTITY;
+use super::{Surface, parameters, record, tensors};
+use crate::caller::current;
+use crate::{Inference, asked_about};
+use features::EntityKind;
 use models::{Data, Tensor};
+use proto::inference::ModelInferRequest;
 use serving::{Loaded, Sent, SentColumn, ServingError};
+use std::time::Instant;
+use tonic::Status;
+
+/// Refuses keys that the caller does not see, and writes down whom a request is about.
+pub(super) async fn check_entities(
+    inference: &Inference,
+    surface: &Surface,
+    request: &ModelInferRequest,
+    deadline: Option<Instant>,
+) -> Result<(), Status> {
+    if !asked_about::is_known() {
+        return Ok(());
+    }
+    Ask::of(request, deadline)?.reach(inference).await?;
+    // Regions are the node's, not a caller's, and what is in one can change after it was looked at.
+    let inputs = request.inputs.iter().map(|input| &input.parameters);
+    let mut all = inputs.chain(request.outputs.iter().map(|output| &output.parameters));
+    if current().area.prefixes().is_some()
+        && all.any(|each| each.contains_key("shared_memory_region"))
+    {
+        return Err(Status::permission_denied(
+            "shared memory is for who sees the whole district: send the bytes",
+        ));
+    }
+    // A decision about somebody, from values that were sent.
+    let named = request
+        .parameters
+        .get(ENTITY)
+        .and_then(parameters::text)
+        .filter(|_| record::is_asked(request));
+    let named = named.map(|key| (EntityKind::Resident, key));
+    asked_about::asked_about(inference, ("score", &request.model_name), named).await?;
+    if request.inputs.iter().all(|input| input.name != ENTITY) {
+        return Ok(());
+    }
+    let (inputs, _) = tensors::read(request, &surface.regions)?;
+    let keys = inputs
+        .iter()
+        .filter(|input| input.name == ENTITY)
+        .flat_map(|input| keys_of(input).unwrap_or_default());
+    let keys: Vec<_> = keys.map(|key| String::from_utf8_lossy(key)).collect();
+    // Whatever their tensor's shape says of rows.
+    let most = inference.limits.rows_per_request;
+    if keys.len() > most {
+        return Err(Status::invalid_argument(format!(
+            "a request may have {most} rows, this one has {}",
+            keys.len()
+        )));
+    }
+    asked_about::scored(inference, (&request.model_name, &request.model_version), keys).await
+}
 
 /// The tensor of the keys, and the values that were sent with it.
 pub(super) fn read<'a>(

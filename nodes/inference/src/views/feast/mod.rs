@@ -8,9 +8,10 @@ mod web;
 pub use web::get_online_features;
 
 use crate::Inference;
+use crate::asked_about;
 use crate::reading::reach;
 use answer::Answer;
-use asked::Asked;
+use asked::{Asked, key_text};
 use proto::feast::serving::serving_service_server::ServingService;
 use proto::feast::serving::{
     GetFeastServingInfoRequest, GetFeastServingInfoResponse, GetOnlineFeaturesRequest,
@@ -18,6 +19,7 @@ use proto::feast::serving::{
 };
 use proto::feast_server::grpc_feature_server_server::GrpcFeatureServer;
 use raft::ReadLevel;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
@@ -40,7 +42,7 @@ impl FeastService {
         request: Request<GetOnlineFeaturesRequest>,
     ) -> Result<Response<GetOnlineFeaturesResponse>, Status> {
         reach(&self.inference.replica, request.metadata(), ReadLevel::Local).await?;
-        let answer = read(&self.inference, Asked::of_message(request.into_inner())?)?;
+        let answer = read(&self.inference, Asked::of_message(request.into_inner())?).await?;
         let (log_index, known_us) = (answer.log_index, answer.known_us);
         let mut response = Response::new(answer.into_message());
         for (name, value) in
@@ -55,7 +57,7 @@ impl FeastService {
 }
 
 /// All of it at one log index.
-fn read(inference: &Inference, asked: Asked) -> Result<Answer, Status> {
+async fn read(inference: &Inference, asked: Asked) -> Result<Answer, Status> {
     let limit = inference.limits.entities_per_request;
     if asked.rows() > limit {
         return Err(Status::invalid_argument(format!(
@@ -63,9 +65,17 @@ fn read(inference: &Inference, asked: Asked) -> Result<Answer, Status> {
             asked.rows()
         )));
     }
-    let state = inference.replica.machine().read();
-    let wanted = asked.wanted(&state)?;
-    Answer::read(&state, asked, &wanted)
+    let wanted = asked.wanted(&inference.replica.machine().read())?;
+    let views: BTreeMap<_, _> = wanted.iter().map(|each| (each.row(), each)).collect();
+    for each in views.into_values().filter(|_| asked_about::is_known()) {
+        let keys: Vec<_> = asked.keys[each.keys]
+            .values
+            .iter()
+            .map(|key| (each.view.entity(), key_text(key)))
+            .collect();
+        asked_about::asked_about(inference, ("features", each.view.name()), keys).await?;
+    }
+    Answer::read(&inference.replica.machine().read(), asked, &wanted)
 }
 
 #[tonic::async_trait]

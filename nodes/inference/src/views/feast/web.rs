@@ -36,7 +36,10 @@ struct Body {
 type Headers = [(&'static str, String); 2];
 
 /// The answer's headers and its body.
-pub fn get_online_features(inference: &Inference, body: &[u8]) -> Result<(Headers, Json), Status> {
+pub async fn get_online_features(
+    inference: &Inference,
+    body: &[u8],
+) -> Result<(Headers, Json), Status> {
     let body: Body = serde_json::from_slice(body).map_err(|error| {
         Status::invalid_argument(format!(
             "send {{\"features\": [\"view:feature\"], \"entities\": {{\"resident_key\": [...]}}}}: {error}"
@@ -63,7 +66,7 @@ pub fn get_online_features(inference: &Inference, body: &[u8]) -> Result<(Header
         with_versions: body.include_feature_view_version_metadata,
         context: context.collect(),
     };
-    let answer = read(inference, asked.checked()?)?;
+    let answer = read(inference, asked.checked()?).await?;
     let headers = [
         (LOG_INDEX_HEADER, answer.log_index.to_string()),
         (KNOWN_AT_HEADER, answer.known_us.to_string()),

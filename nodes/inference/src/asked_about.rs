@@ -1,0 +1,175 @@
+//! Calls that name entities: whether the caller sees them, and whom they concern, for who saw whom.
+
+use crate::Inference;
+use crate::caller::{current, note, unseen};
+use access::{Caller, CallerKind, PEOPLE_MAX, Seen};
+use features::{EntityKind, civil};
+use parking_lot::Mutex;
+use state::{Command, State};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tonic::Status;
+
+/// What programs saw is written down so often.
+const EVERY: Duration = Duration::from_secs(1);
+/// With so many keys waiting, a program waits for the log as a person does.
+const WAITING_MAX: usize = 100_000;
+
+/// What programs were told, on its way into the log. An entry before each answer would take ten times as long as a
+/// score.
+#[derive(Debug, Default)]
+pub struct Told {
+    waiting: Mutex<Waiting>,
+    /// Held by who has taken what waited, until the log has it.
+    writing: tokio::sync::Mutex<()>,
+}
+
+#[derive(Debug, Default)]
+struct Waiting {
+    /// By who asked what, and from where.
+    seen: BTreeMap<[String; 5], (Seen, BTreeSet<String>)>,
+    keys: usize,
+}
+
+impl Told {
+    /// Gives the people back where there is no room.
+    fn add(&self, seen: &Seen, people: BTreeSet<String>) -> Option<BTreeSet<String>> {
+        let mut waiting = self.waiting.lock();
+        if waiting.keys >= WAITING_MAX {
+            return Some(people);
+        }
+        let key = [&seen.who, &seen.purpose, &seen.came_from, &seen.action, &seen.object]
+            .map(Clone::clone);
+        let (all, known) = waiting
+            .seen
+            .entry(key)
+            .or_insert_with(|| (Seen { rows: 0, ..seen.clone() }, BTreeSet::new()));
+        let before = known.len();
+        all.rows += seen.rows;
+        known.extend(people);
+        let more = known.len() - before;
+        waiting.keys += more;
+        None
+    }
+}
+
+/// As many entries as the people take.
+fn entries(seen: &Seen, people: BTreeSet<String>) -> Vec<Seen> {
+    let people: Vec<String> = people.into_iter().collect();
+    people.chunks(PEOPLE_MAX).map(|part| Seen { people: part.to_vec(), ..seen.clone() }).collect()
+}
+
+/// Runs for as long as the node does.
+pub async fn write_down(inference: Arc<Inference>) {
+    loop {
+        tokio::time::sleep(EVERY).await;
+        write_down_now(&inference).await;
+    }
+}
+
+/// Returns when the log has all that programs were told so far.
+pub async fn write_down_now(inference: &Inference) {
+    let _writing = inference.told.writing.lock().await;
+    let Waiting { seen, .. } = std::mem::take(&mut *inference.told.waiting.lock());
+    for seen in seen.into_values().flat_map(|(seen, people)| entries(&seen, people)) {
+        let command = inference.replica.encode(&Command::NoteSeen(vec![seen]));
+        while let Err(error) = inference.replica.propose_bytes(command.clone()).await {
+            tracing::info!(%error, "whom programs asked about is not written down yet");
+            tokio::time::sleep(EVERY).await;
+        }
+    }
+}
+
+/// Whether anything is checked or written down of the present caller.
+pub(crate) fn is_known() -> bool {
+    !matches!(current().kind, CallerKind::Anybody | CallerKind::Node)
+}
+
+/// The residents whom an entity concerns, if the caller sees it. Of a key that nobody has the same is said as of a
+/// hidden one.
+fn concerned(
+    state: &State,
+    caller: &Caller,
+    kind: EntityKind,
+    key: &str,
+) -> Result<Vec<String>, Status> {
+    let homes = state.homes();
+    let owned = |keys: Vec<&str>| keys.into_iter().map(str::to_owned).collect::<Vec<_>>();
+    let people = match kind {
+        EntityKind::Organisation => return Ok(Vec::new()),
+        EntityKind::Resident => {
+            owned(state.rows().get("resident", key.as_bytes()).map(|_| key).into_iter().collect())
+        }
+        EntityKind::Household => owned(homes.residents_of_household(key)),
+        EntityKind::Dwelling => owned(homes.residents_of_dwelling(key)),
+        EntityKind::Device => owned(
+            homes
+                .dwelling_of_device(key)
+                .map_or_else(Vec::new, |it| homes.residents_of_dwelling(it)),
+        ),
+        EntityKind::Application => {
+            let at = civil::table("subsidy").and_then(|table| table.position("resident_key"));
+            let row = state.rows().get("subsidy", key.as_bytes()).unwrap_or_default();
+            owned(at.and_then(|at| row.get(at)?.as_text()).into_iter().collect())
+        }
+    };
+    if caller.area.prefixes().is_none() {
+        return Ok(people);
+    }
+    let dwelling = match kind {
+        EntityKind::Dwelling => Some(key),
+        EntityKind::Device => homes.dwelling_of_device(key),
+        _ => people.first().and_then(|resident| homes.dwelling_of_resident(resident)),
+    };
+    let is_seen =
+        caller.sees_region(dwelling.and_then(|it| homes.region_of(it)).unwrap_or_default());
+    if is_seen { Ok(people) } else { Err(unseen(caller)) }
+}
+
+/// Refuses a call that names somebody whom its caller does not see, and else writes down whom it is about: before
+/// it returns where a person asks, a second later where a program does.
+pub(crate) async fn asked_about<K: AsRef<str>>(
+    inference: &Inference,
+    (action, object): (&str, &str),
+    entities: impl IntoIterator<Item = (EntityKind, K)>,
+) -> Result<(), Status> {
+    if !is_known() {
+        return Ok(());
+    }
+    let caller = current();
+    let (mut seen, mut people) = (caller.saw(action, object), BTreeSet::new());
+    for (kind, key) in entities {
+        // Taken for each, so that a long list keeps no entry of the log waiting.
+        people.extend(concerned(&inference.replica.machine().read(), &caller, kind, key.as_ref())?);
+        seen.rows += 1;
+    }
+    if people.is_empty() {
+        return Ok(());
+    }
+    let now = if caller.kind == CallerKind::Person {
+        Some(people)
+    } else {
+        inference.told.add(&seen, people)
+    };
+    for seen in entries(&seen, now.unwrap_or_default()) {
+        note(&inference.replica, &caller, seen).await?;
+    }
+    Ok(())
+}
+
+/// The same of keys that are to be scored by a model; one that reads no view is about nobody.
+pub(crate) async fn scored<K: AsRef<str>>(
+    inference: &Inference,
+    (model, version): (&str, &str),
+    keys: impl IntoIterator<Item = K>,
+) -> Result<(), Status> {
+    if !is_known() {
+        return Ok(());
+    }
+    let loaded =
+        inference.serving.models.resolve(&inference.replica.machine().read(), model, version);
+    let loaded = loaded.map_err(|error| crate::status::from_serving(&error))?;
+    let Some(kind) = loaded.view().map(|view| view.entity()) else { return Ok(()) };
+    asked_about(inference, ("score", model), keys.into_iter().map(|key| (kind, key))).await
+}
