@@ -77,8 +77,8 @@ fn ship(cluster: &Cluster, folder: &Path) -> anyhow::Result<()> {
     fs::write(to.join("manifest.toml"), renamed)?;
     let to = to.to_str().context("a folder with a name that is no text")?;
     cluster.run(&["model", "push", to, "--author", "li"])?;
-    cluster.run(&["model", "approve", MODEL, "1", "--actor", "wang"])?;
-    cluster.run(&["model", "activate", MODEL, "1", "--actor", "wang"])
+    cluster.run(&["model", "approve", MODEL, "2", "--actor", "wang"])?;
+    cluster.run(&["model", "activate", MODEL, "2", "--actor", "wang"])
 }
 
 /// The running clients; end with this.
