@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import re
 import shutil
 import signal
 import urllib.request
@@ -117,6 +118,27 @@ def test_a_backup_has_the_sealed_readings_and_its_cluster_seals_them_alike(three
         other.start()
         until(lambda: has_moved(other, 0), "the restored node reads the files", WITHIN_S)
         assert other.files() == cluster.files() and other.rows(SUM) == before[0]
+
+
+def test_a_node_that_catches_up_seals_and_forgets_as_the_others_did(three, tmp_path):
+    cluster, _ = three
+    [(key, name)] = cluster.rows("SELECT resident_key, name_mask FROM resident ORDER BY 1 LIMIT 1")
+    named = f"SELECT count(*) FROM register_history WHERE key = '{key}' AND contains(cells, '{name}')"
+    assert cluster.rows(named, 2) != [(0,)]
+    cluster.stop()
+    for node in cluster.each:
+        node.config.write_text(re.sub(r"keep_entries = \d+", "keep_entries = 0", node.config.read_text()))
+    cluster.start()
+    cluster.each[2].stop()
+    done(cluster.run("forget", key, "--reason", "asked", "--yes"))
+    late(cluster, tmp_path, "missed")
+    done(cluster.run("lake", "seal"))
+    for node in (0, 1):
+        done(cluster.run("cluster", "snapshot", node=node))
+    cluster.each[2].start()
+    cluster.each[2].wait_ready()
+    until(lambda: cluster.files(2) == cluster.files(0), "the node has the late file", WITHIN_S)
+    assert cluster.rows(named, 2) == [(0,)] and cluster.rows(SUM, 2) == cluster.rows(SUM)
 
 
 def test_the_leader_seals_by_itself_and_what_comes_late_gets_a_file_of_its_own(tmp_path):

@@ -325,8 +325,9 @@ def test_models_and_features_are_asked_about_ones_own_street_and_it_is_written_d
             f"SELECT resident_key FROM v_portrait_head WHERE community = '{community}' AND age > 70 AND status = 'living' ORDER BY 1 DESC")]
 
     def saw(resident: str) -> set[tuple[str, str]]:
-        return {(str(row["who"]), str(row["action"])) for row in secure.sql(
-            f"SELECT who, action FROM access_log WHERE list_contains(people, '{resident}') AND action <> 'query'")}
+        rows = json.loads(secure.done("audit", "who-saw", resident, "--format", "json"))
+        return {(row["who"], row["action"]) for row in rows
+                if row["action"] in ("score", "features", "decision") and row["who"] != "dora"}
 
     def scores(token: str, *keys: str) -> int:
         return len(client.infer("fall_risk", [entities(keys)], headers={"authorization": f"Bearer {token}"}).as_numpy("score"))
