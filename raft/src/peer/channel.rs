@@ -8,9 +8,10 @@ use parking_lot::Mutex;
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Endpoint;
 use tonic::{Request, Status};
 
+use super::line::Line;
 use super::net;
 use super::proto::peer_client::PeerClient;
 use crate::config::{Config, MESSAGE_MAX_BYTES};
@@ -29,7 +30,7 @@ const NODE: &str = "hearth-node";
 /// The caller's own id.
 const FROM: &str = "hearth-from";
 
-pub(crate) type Client = PeerClient<InterceptedService<Channel, Stamp>>;
+pub(crate) type Client = PeerClient<InterceptedService<Line, Stamp>>;
 
 /// Each lane has its own connection, so that bulk never delays a heartbeat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,7 +56,7 @@ pub(crate) struct Peers {
     /// What this node shows to others, and whom it takes.
     tls: Option<tls::Node>,
     /// By the node, its address in the membership, and lane.
-    channels: Mutex<BTreeMap<(u64, String, Lane), Channel>>,
+    channels: Mutex<BTreeMap<(u64, String, Lane), Line>>,
 }
 
 impl Peers {
@@ -108,10 +109,10 @@ impl Peers {
             .map_or_else(|| Arc::new(tls::Acceptor::open()), |own| own.acceptor().clone())
     }
 
-    fn channel(&self, node: u64, address: &str, lane: Lane) -> Result<Channel, Error> {
+    fn channel(&self, node: u64, address: &str, lane: Lane) -> Result<Line, Error> {
         let mut channels = self.channels.lock();
         let key = (node, address.to_owned(), lane);
-        if let Some(channel) = channels.get(&key) {
+        if let Some(channel) = channels.get(&key).filter(|line| !line.is_spent()) {
             return Ok(channel.clone());
         }
         let address = self.dial.get(address).map_or(address, String::as_str);
@@ -120,12 +121,14 @@ impl Peers {
         let endpoint = endpoint
             .connect_timeout(self.connect_timeout)
             .tcp_nodelay(true)
+            // Answers spell their headers out, so that a damaged status is not repeated; see `Line`.
+            .http2_header_table_size(0)
             .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
             .keep_alive_timeout(KEEPALIVE_TIMEOUT)
             .keep_alive_while_idle(true)
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
-        let channel = net::connect(&endpoint, self.tls.as_ref().map(|own| own.to(node)));
+        let channel = Line::new(net::connect(&endpoint, self.tls.as_ref().map(|own| own.to(node))));
         if channels.len() >= CHANNELS_MAX {
             channels.clear();
         }

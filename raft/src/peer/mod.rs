@@ -3,6 +3,7 @@
 mod channel;
 mod frame;
 mod incoming;
+mod line;
 mod link;
 mod net;
 mod receipts;

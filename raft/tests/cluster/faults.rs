@@ -1,11 +1,11 @@
-//! A network that swallows, and a state that fails.
+//! A network that swallows or damages, and a state that fails.
 
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use raft::{Error, Member};
+use raft::{Config, Error, Member, Standing};
 
-use crate::nodes::{Group, LONG, settings, start};
+use crate::nodes::{Group, LONG, eventually, settings, start};
 use crate::proxy::Proxy;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -38,6 +38,37 @@ async fn a_follower_that_swallows_everything_holds_nobody_up() {
     group.settle().await;
     assert_eq!(group.nodes[&4].machine.sum("a"), serial);
     group.shutdown().await;
+}
+
+/// HTTP/2 sends a header once on a connection and names it by a number from then on, so that one flipped bit would
+/// stand in every later call.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_header_that_was_damaged_once_keeps_no_follower_behind() {
+    // As the Huffman code of RFC 7541 has them: `aaaaaaaa`, and `grpc-status` with the value 0. They become
+    // `aaaaaaa2` and 1.
+    const CLUSTER_ID: &[u8] = &[0x18, 0xc6, 0x31, 0x8c, 0x63];
+    const STATUS_OK: &[u8] = &[0x9a, 0xca, 0xc8, 0xb2, 0x12, 0x34, 0xda, 0x8f, 0x81, 0x07];
+    let dir = tempfile::tempdir().unwrap();
+    let config = |id| Config { cluster_id: "aaaaaaaa".into(), ..settings(&dir, id) };
+    let (leader, follower) = (start(config(1)).await.unwrap(), start(config(2)).await.unwrap());
+    let proxy = Proxy::to(follower.raft.local_addr()).await;
+    leader.raft.bootstrap([(1, leader.member())].into()).await.unwrap();
+    leader.raft.propose_within(Bytes::from_static(b"a/0"), LONG).await.unwrap();
+    leader.raft.add_learner(2, Member::new(proxy.address.to_string())).await.unwrap();
+    for (serial, (header, bit)) in (1..).zip([(CLUSTER_ID, 1), (STATUS_OK, 8)]) {
+        let before = proxy.spoilt();
+        proxy.spoil(header, bit);
+        proxy.cut();
+        leader.raft.propose(Bytes::from(format!("a/{serial}"))).await.unwrap();
+        let is_unheard = || leader.raft.status().members[1].standing == Standing::Down;
+        eventually("calls are damaged", || proxy.spoilt() > before && is_unheard()).await;
+        proxy.spoil(&[], 0);
+        eventually("the follower is heard again", || !is_unheard()).await;
+        eventually("it catches up", || follower.machine.sum("a") == leader.machine.sum("a")).await;
+    }
+    for node in [leader, follower] {
+        node.raft.shutdown().await.unwrap();
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,5 +1,5 @@
 //! A way to a node that can be blocked (connections stay open, nothing moves), cut, shut (new
-//! connections are closed, too), and measured.
+//! connections are closed, too), damaged, and measured.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -26,6 +26,19 @@ struct Meter {
     cut_at: VecDeque<u64>,
     /// No way is opened again after a cut.
     shuts: bool,
+    /// Where these bytes pass, in either direction, these bits of the last one are flipped.
+    spoils: (&'static [u8], u8),
+    spoilt: usize,
+}
+
+impl Meter {
+    fn spoil(&mut self, piece: &mut [u8]) {
+        let (bytes, bits) = self.spoils;
+        if let Some(at) = piece.windows(bytes.len().max(1)).position(|each| each == bytes) {
+            piece[at + bytes.len() - 1] ^= bits;
+            self.spoilt += 1;
+        }
+    }
 }
 
 impl Proxy {
@@ -54,9 +67,10 @@ impl Proxy {
                     let far = TcpStream::connect(target).await?;
                     let (near_read, near_write) = near.into_split();
                     let (far_read, far_write) = far.into_split();
-                    let count = |read: usize| {
+                    let count = |piece: &mut [u8]| {
                         let mut meter = meter.lock();
-                        meter.sent += read as u64;
+                        meter.spoil(piece);
+                        meter.sent += piece.len() as u64;
                         if meter.cut_at.front().is_some_and(|at| meter.sent >= *at) {
                             meter.cut_at.pop_front();
                             shutting.fetch_or(meter.shuts, Ordering::Relaxed);
@@ -65,7 +79,7 @@ impl Proxy {
                     };
                     tokio::select! {
                         done = pump(near_read, far_write, gate.clone(), count) => done,
-                        done = pump(far_read, near_write, gate, |_| ()) => done,
+                        done = pump(far_read, near_write, gate, |piece| meter.lock().spoil(piece)) => done,
                         _ = cut.changed() => Ok(()),
                     }
                 });
@@ -92,6 +106,16 @@ impl Proxy {
         (meter.sent, meter.cut_at.len())
     }
 
+    /// Damages these bytes wherever they pass from now on, or nothing.
+    pub(crate) fn spoil(&self, bytes: &'static [u8], bits: u8) {
+        self.meter.lock().spoils = (bytes, bits);
+    }
+
+    /// How often that has happened.
+    pub(crate) fn spoilt(&self) -> usize {
+        self.meter.lock().spoilt
+    }
+
     /// Closes every connection.
     pub(crate) fn cut(&self) {
         self.cuts.send_modify(|cuts| *cuts += 1);
@@ -112,7 +136,7 @@ async fn pump(
     mut from: impl AsyncReadExt + Unpin,
     mut to: impl AsyncWriteExt + Unpin,
     mut gate: watch::Receiver<bool>,
-    count: impl Fn(usize),
+    see: impl Fn(&mut [u8]),
 ) -> std::io::Result<()> {
     let mut buffer = vec![0; 64 << 10];
     loop {
@@ -120,7 +144,7 @@ async fn pump(
         if gate.wait_for(|blocked| !*blocked).await.is_err() || read == 0 {
             return Ok(());
         }
-        count(read);
+        see(&mut buffer[..read]);
         to.write_all(&buffer[..read]).await?;
     }
 }
