@@ -36,9 +36,9 @@ impl Lake {
         let (mut away, mut bytes_left) = (None, ROUND_BYTES);
         for Sealed { file, place } in &all {
             let path = file.path();
-            self.is_there(file, &mut bytes_left);
+            self.scrub_if_due(file, &mut bytes_left);
             let kept = self.keep_one(file, *place, &mut away);
-            let is_there = self.is_there(file, &mut 0);
+            let is_there = self.is_there(file);
             if is_there && !self.known.lock().leaving.contains_key(&path) {
                 near.insert(path.clone());
             }
@@ -124,8 +124,7 @@ impl Lake {
         file: &LakeFile,
         away: &mut Option<String>,
     ) -> Result<bool, LakeError> {
-        let (path, is_there, is_old) =
-            (file.path(), self.is_there(file, &mut 0), self.is_old(file));
+        let (path, is_there, is_old) = (file.path(), self.is_there(file), self.is_old(file));
         let is_settled = {
             let known = self.known.lock();
             known.leaving.contains_key(&path)

@@ -30,20 +30,26 @@ impl Lake {
         is_whole
     }
 
-    /// Whether a file is in the folder and not known to be damaged. One that is due is read if the round has bytes
-    /// left for that.
-    pub(super) fn is_there(&self, file: &LakeFile, bytes_left: &mut u64) -> bool {
+    /// Reads a file that is due, if the round has bytes left for that.
+    pub(super) fn scrub_if_due(&self, file: &LakeFile, bytes_left: &mut u64) {
+        let last = self.known.lock().scrubbed.get(&file.path()).copied();
+        let is_due = *bytes_left > 0 && last.is_none_or(|last| last.at.elapsed() > AGAIN);
+        if is_due && self.place_of(file).exists() {
+            *bytes_left = bytes_left.saturating_sub(file.bytes);
+            self.scrub(file);
+        }
+    }
+
+    /// Whether a file is in the folder and not known to be damaged. One that has changed is read for that.
+    pub(super) fn is_there(&self, file: &LakeFile) -> bool {
         let there = std::fs::metadata(self.place_of(file));
         let Some(there) = there.ok().filter(|there| there.len() == file.bytes) else {
             return false;
         };
         let last = self.known.lock().scrubbed.get(&file.path()).copied();
-        let has_changed = last.is_some_and(|last| last.modified != there.modified().ok());
-        let is_due = *bytes_left > 0 && last.is_none_or(|last| last.at.elapsed() > AGAIN);
-        if has_changed || is_due {
-            *bytes_left = bytes_left.saturating_sub(file.bytes);
-            return self.scrub(file);
+        match last {
+            Some(last) if last.modified != there.modified().ok() => self.scrub(file),
+            _ => last.is_none_or(|last| last.is_whole),
         }
-        last.is_none_or(|last| last.is_whole)
     }
 }

@@ -87,8 +87,11 @@ impl Lake {
             }
             tracing::info!(%month, files = files.len(), readings = all, "sealed");
             self.replica.recorded(index, RECORDED_WITHIN).await;
-            self.in_turn(Self::keep).await?;
-            let moved = self.in_turn(|lake| Ok(lake.replica.warehouse().sealed()?)).await?;
+            let moved = self.in_turn(|lake| {
+                lake.keep()?;
+                Ok(lake.replica.warehouse().sealed()?)
+            });
+            let moved = moved.await?;
             let waits = moved
                 .iter()
                 .find(|each| each.place == Place::Warehouse && files.contains(&each.file));
