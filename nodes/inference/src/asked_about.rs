@@ -1,7 +1,7 @@
 //! Calls that name entities: whether the caller sees them, and whom they concern, for who saw whom.
 
 use crate::Inference;
-use crate::caller::{current, note, unseen};
+use crate::caller::{current, note, region_of, sees_region, unseen};
 use access::{Caller, CallerKind, PEOPLE_MAX, Seen};
 use features::{EntityKind, civil};
 use parking_lot::Mutex;
@@ -99,7 +99,7 @@ fn concerned(
     let people = match kind {
         EntityKind::Organisation => return Ok(Vec::new()),
         EntityKind::Resident => {
-            owned(state.rows().get("resident", key.as_bytes()).map(|_| key).into_iter().collect())
+            owned(state.rows().has("resident", key.as_bytes()).then_some(key).into_iter().collect())
         }
         EntityKind::Household => owned(homes.residents_of_household(key)),
         EntityKind::Dwelling => owned(homes.residents_of_dwelling(key)),
@@ -114,16 +114,11 @@ fn concerned(
             owned(at.and_then(|at| row.get(at)?.as_text()).into_iter().collect())
         }
     };
-    if caller.area.prefixes().is_none() {
-        return Ok(people);
-    }
-    let dwelling = match kind {
-        EntityKind::Dwelling => Some(key),
-        EntityKind::Device => homes.dwelling_of_device(key),
-        _ => people.first().and_then(|resident| homes.dwelling_of_resident(resident)),
-    };
-    let is_seen =
-        caller.sees_region(dwelling.and_then(|it| homes.region_of(it)).unwrap_or_default());
+    let is_seen = sees_region(caller, || match kind {
+        EntityKind::Dwelling => homes.region_of(key),
+        EntityKind::Device => homes.region_of(homes.dwelling_of_device(key)?),
+        _ => region_of(state, people.first()?),
+    });
     if is_seen { Ok(people) } else { Err(unseen(caller)) }
 }
 

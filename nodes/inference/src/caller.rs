@@ -36,8 +36,12 @@ pub fn acting(said: &str) -> String {
 
 /// Whether a caller may see somebody who lives there.
 pub fn sees(state: &State, caller: &Caller, resident: &str) -> bool {
-    caller.area.prefixes().is_none()
-        || caller.sees_region(region_of(state, resident).unwrap_or_default())
+    sees_region(caller, || region_of(state, resident))
+}
+
+/// The region is looked up only for a caller who sees a part of the district.
+pub(crate) fn sees_region<'a>(caller: &Caller, region: impl FnOnce() -> Option<&'a str>) -> bool {
+    caller.area.prefixes().is_none() || caller.sees_region(region().unwrap_or_default())
 }
 
 /// Where somebody lives, as a community's code.

@@ -204,6 +204,10 @@ impl Rows {
         shelf.decode(shelf.get(key)?)
     }
 
+    pub fn has(&self, table: &str, key: &[u8]) -> bool {
+        self.shelf(table).is_some_and(|shelf| shelf.get(key).is_some())
+    }
+
     pub fn count(&self, table: &str) -> usize {
         self.shelf(table).map_or(0, Shelf::len)
     }
