@@ -9,13 +9,16 @@ use crate::limits::Limits;
 use crate::notices::{self, Hold, Webhook};
 use inference::Inference;
 use inference::asked_about::{Told, write_down, write_down_now};
+use inference::status::{from_raft, from_refusal};
 use replica::Replica;
 use replica::lake::Lake;
 use serving::Serving;
+use state::{Command, Reply};
 use std::sync::Arc;
 use std::time::Duration;
 use tls::Credentials;
 use tokio::task::JoinHandle;
+use tonic::Status;
 
 /// How long a node that stops waits for the log.
 const CLOSE_WITHIN: Duration = Duration::from_secs(2);
@@ -86,6 +89,14 @@ impl Doors {
     /// How people and machines come into a new cluster; waits until there is somebody who may invite.
     pub async fn invite(&self) -> Result<Invitation, String> {
         machines::invite(self).await.map_err(|status| status.message().to_owned())
+    }
+
+    /// What the log answers to a command, unless it refuses.
+    pub(crate) async fn propose(&self, command: &Command) -> Result<Reply, Status> {
+        match self.replica.propose(command).await.map_err(|error| from_raft(&error))?.1 {
+            Reply::Refused(refusal) => Err(from_refusal(refusal)),
+            reply => Ok(reply),
+        }
     }
 
     /// Once the ports are closed: what still has to go into the log.

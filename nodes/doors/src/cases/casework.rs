@@ -2,7 +2,6 @@
 
 use crate::doors::Doors;
 use inference::caller::acting;
-use inference::status::{from_raft, from_refusal};
 use proto::hearth::{
     Alert, Linkage, ListNoticesRequest, ListNoticesResponse, ListRostersResponse, Notice, Roster,
     SetLinkageRequest, SetRosterRequest,
@@ -98,10 +97,8 @@ fn parse<T: DeserializeOwned>(what: &str, text: &str) -> Result<T, Status> {
 }
 
 async fn propose(doors: &Doors, command: &Command) -> Result<(), Status> {
-    let (_, reply) = doors.replica.propose(command).await.map_err(|error| from_raft(&error))?;
-    match reply {
+    match doors.propose(command).await? {
         Reply::Done => Ok(()),
-        Reply::Refused(refusal) => Err(from_refusal(refusal)),
         _ => Err(Status::internal("the log answered something else")),
     }
 }

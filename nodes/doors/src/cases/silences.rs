@@ -3,7 +3,6 @@
 use crate::doors::Doors;
 use cases::{PlaceSilence, Scope, SilenceMode, SilenceWanted};
 use inference::caller::acting;
-use inference::status::{from_raft, from_refusal};
 use proto::hearth::{BeginSilenceRequest, EndSilenceRequest, ListSilencesResponse, Silence};
 use state::{Command, Reply};
 use tonic::Status;
@@ -44,10 +43,8 @@ pub(crate) fn list(doors: &Doors) -> ListSilencesResponse {
 }
 
 async fn propose(doors: &Doors, command: &Command) -> Result<Silence, Status> {
-    let (_, reply) = doors.replica.propose(command).await.map_err(|error| from_raft(&error))?;
-    match reply {
+    match doors.propose(command).await? {
         Reply::Silence(silence) => Ok(message(&silence)),
-        Reply::Refused(refusal) => Err(from_refusal(refusal)),
         _ => Err(Status::internal("the log answered something else than a silence")),
     }
 }

@@ -1,6 +1,6 @@
 //! Applications, and the grants that come of them.
 
-use super::{propose, unexpected};
+use super::unexpected;
 use crate::access::guard::denied;
 use crate::doors::Doors;
 use claims::{
@@ -32,7 +32,7 @@ pub(super) async fn step(doors: &Doors, request: StepClaimRequest) -> Result<Sub
         check_sees(&state, known.map_or(&request.resident, |claim| &claim.resident))?;
     }
     let step = read(request)?;
-    let Reply::Claim(claim) = propose(doors, &Command::StepClaim(Box::new(step))).await? else {
+    let Reply::Claim(claim) = doors.propose(&Command::StepClaim(Box::new(step))).await? else {
         return Err(unexpected());
     };
     Ok(message(&doors.replica.machine().read(), &claim))

@@ -1,6 +1,6 @@
 //! A meal at a canteen.
 
-use super::{propose, unexpected};
+use super::unexpected;
 use crate::doors::Doors;
 use payouts::Meal;
 use proto::hearth::{DecideMealRequest, MealDecision};
@@ -19,7 +19,7 @@ pub(super) async fn decide(
         price_fen: request.price_fen,
         offline: request.offline,
     };
-    let Reply::Meal(outcome) = propose(doors, &Command::DecideMeal(Box::new(meal))).await? else {
+    let Reply::Meal(outcome) = doors.propose(&Command::DecideMeal(Box::new(meal))).await? else {
         return Err(unexpected());
     };
     Ok(MealDecision {

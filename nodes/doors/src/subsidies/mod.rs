@@ -10,7 +10,6 @@ mod trial;
 use crate::doors::Doors;
 use inference::caller::note_people;
 use inference::reading::reach;
-use inference::status::{from_raft, from_refusal};
 use proto::hearth::subsidies_server::Subsidies;
 use proto::hearth::{
     ChangePolicyRequest, CheckDecisionRequest, CountTakeUpRequest, DecideMealRequest,
@@ -21,7 +20,6 @@ use proto::hearth::{
     TryPolicyRequest, TryPolicyResponse,
 };
 use raft::ReadLevel;
-use state::{Command, Reply};
 use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -51,14 +49,6 @@ impl SubsidiesService {
     async fn note(&self, what: &str, people: BTreeSet<&String>) -> Result<(), Status> {
         note_people(&self.doors.replica, ("subsidies", what), people.into_iter().cloned().collect())
             .await
-    }
-}
-
-/// What the log answers to a command, unless it refuses.
-async fn propose(doors: &Doors, command: &Command) -> Result<Reply, Status> {
-    match doors.replica.propose(command).await.map_err(|error| from_raft(&error))?.1 {
-        Reply::Refused(refusal) => Err(from_refusal(refusal)),
-        reply => Ok(reply),
     }
 }
 

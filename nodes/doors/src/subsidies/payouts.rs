@@ -1,6 +1,6 @@
 //! Payouts: batches, the bank's file and its answer.
 
-use super::{Parts, propose, unexpected};
+use super::{Parts, unexpected};
 use crate::doors::Doors;
 use inference::caller::acting;
 use payouts::{
@@ -100,14 +100,14 @@ fn recovery(doors: &Doors, request: StepPayoutRequest) -> Result<RecoveryStep, S
 /// What holds at all canteens from now on.
 async fn canteen(doors: &Doors, request: StepPayoutRequest) -> Result<StepPayoutResponse, Status> {
     let rules = Box::new(form::<CanteenRules>("canteens", &request.form)?);
-    match propose(doors, &Command::SetCanteenRules { rules, actor: request.actor }).await? {
+    match doors.propose(&Command::SetCanteenRules { rules, actor: request.actor }).await? {
         Reply::Done => Ok(StepPayoutResponse::default()),
         _ => Err(unexpected()),
     }
 }
 
 async fn take(doors: &Doors, step: PayoutStep) -> Result<Done, Status> {
-    match propose(doors, &Command::StepPayout(Box::new(step))).await? {
+    match doors.propose(&Command::StepPayout(Box::new(step))).await? {
         Reply::Payout(done) => Ok(*done),
         _ => Err(unexpected()),
     }

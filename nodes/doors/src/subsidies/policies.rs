@@ -1,6 +1,6 @@
 //! Texts of policies, and who matches them.
 
-use super::{propose, unexpected};
+use super::unexpected;
 use crate::doors::Doors;
 use entitlements::{Due, Matched, PolicyText as Known};
 use features::dictionary::office;
@@ -23,7 +23,7 @@ const MATCHED_WITHIN: std::time::Duration = std::time::Duration::from_secs(8);
 
 pub(super) async fn push(doors: &Doors, request: PushPolicyRequest) -> Result<PolicyText, Status> {
     let command = Command::PushPolicy { text: request.text, author: acting(&request.author) };
-    answer(propose(doors, &command).await?)
+    answer(doors.propose(&command).await?)
 }
 
 pub(super) async fn change(
@@ -41,7 +41,7 @@ pub(super) async fn change(
             return Err(Status::invalid_argument(said));
         }
     };
-    answer(propose(doors, &command).await?)
+    answer(doors.propose(&command).await?)
 }
 
 /// The one text that a digest's beginning means; without any, the newest that the action can be about.
