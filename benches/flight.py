@@ -5,6 +5,7 @@ usage: flight.py HEARTH [PEOPLE]   prints a table; `make bench-flight` runs it
 
 import json
 import multiprocessing
+import os
 import random
 import socket
 import statistics
@@ -14,6 +15,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from multiprocessing.queues import Queue
 from pathlib import Path
 
@@ -71,8 +73,8 @@ def peer_of(file: Path) -> Iterator[flight.FlightClient]:
 
 
 @contextmanager
-def node_with(program: str, district: Path) -> Iterator[str]:
-    """Gives its Flight address."""
+def node_with(program: str, district: Path) -> Iterator[tuple[str, int]]:
+    """Gives its Flight address and its process."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
@@ -82,7 +84,7 @@ def node_with(program: str, district: Path) -> Iterator[str]:
             assert dev.stdout
             node = json.loads(dev.stdout.readline())["nodes"][0]
             subprocess.run([program, "load", district, "--addr", node["grpc"]], stdout=sys.stderr, check=True)
-            yield node["flight"]
+            yield node["flight"], node["pid"]
         finally:
             dev.terminate()
 
@@ -96,18 +98,27 @@ def statement(sql: str) -> flight.Ticket:
     return flight.Ticket(field(1, kind) + field(2, field(1, sql.encode())))
 
 
-def line(what: str, ours: Call, floor: str, theirs: Call, calls: int, goal: str) -> None:
+def used_ms(pid: int) -> float:
+    """User and system time of a process."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return 1e3 * (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def line_of(pid: int, what: str, ours: Call, floor: str, theirs: Call, calls: int, goal: str) -> None:
     """Both in turns; of each the middle call of the middle round."""
     def took_ms(call: Call) -> float:
         began = time.perf_counter()
         call()
         return 1e3 * (time.perf_counter() - began)
+    before_ms = used_ms(pid)
     rounds = [[statistics.median(took_ms(call) for _ in range(calls)) for call in (ours, theirs)] for _ in range(ROUNDS)]
     one, other = (statistics.median(each) for each in zip(*rounds, strict=True))
-    print(f"| {what} | {one:.2f} ms | {floor}: {other:.2f} ms | {one / other:.2f} | {goal} |", flush=True)
+    node_ms = (used_ms(pid) - before_ms) / (ROUNDS * calls)
+    print(f"| {what} | {one:.2f} ms | {node_ms:.2f} ms | {floor}: {other:.2f} ms | {one / other:.2f} | {goal} |", flush=True)
 
 
-def measure(address: str, peer: flight.FlightClient, here: duckdb.DuckDBPyConnection) -> None:
+def measure(address: str, pid: int, peer: flight.FlightClient, here: duckdb.DuckDBPyConnection) -> None:
+    line = partial(line_of, pid)
     keys = [key for (key,) in here.execute("SELECT resident_key FROM resident").fetchall()]
     dice, ours = random.Random(1), flight.connect(f"grpc://{address}")
 
@@ -120,7 +131,8 @@ def measure(address: str, peer: flight.FlightClient, here: duckdb.DuckDBPyConnec
         return get(peer, flight.Ticket(b""))
 
     assert len(get(ours, statement(WHOLE))) == len(keys)
-    print(f"| what, of {len(keys):,} people | p50 | floor or peer | ratio | goal |\n|---|--:|---|--:|---|")
+    print(f"| what, of {len(keys):,} people | p50 | processor time of the node | floor or peer | ratio | goal |")
+    print("|---|--:|--:|---|--:|---|")
     line("the whole table `resident`", lambda: get(ours, statement(WHOLE)), "pyarrow's server over DuckDB",
          lambda: get(peer, flight.Ticket(WHOLE)), 3, "1.0")
     line("counts over five tables", lambda: get(ours, statement(COUNTS)), "DuckDB in process",
@@ -159,8 +171,8 @@ def main(program: str, people: str = "416000") -> None:
                     database.execute(f"CREATE TABLE {table.stem} AS FROM read_parquet(?)", [str(table)])
                 else:
                     table.unlink()
-        with node_with(program, district) as address, peer_of(file) as peer, duckdb.connect(str(file), read_only=True) as here:
-            measure(address, peer, here)
+        with node_with(program, district) as node, peer_of(file) as peer, duckdb.connect(str(file), read_only=True) as here:
+            measure(*node, peer, here)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ mod latency;
 mod load;
 mod nats;
 mod servers;
+mod stages;
 mod usage;
 
 use anyhow::Context as _;
@@ -21,6 +22,7 @@ use load::{Load, REPETITIONS, Row, System, measure, stream, table};
 use nats::{Flush, Nats};
 use proto::hearth::events_client::EventsClient;
 use proto::hearth::{AppendRequest, Event};
+use stages::Stages;
 use std::cell::RefCell;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -40,6 +42,7 @@ const OPAQUE_IN_FLIGHT: usize = 8;
 /// What is wanted of hearth.
 const GOAL_EVENTS: f64 = 100_000.0;
 const GOAL_P99_US: f64 = 100_000.0;
+const GOAL_BY_PEERS: [(&str, u32); 2] = [("etcd", 5), ("NATS", 2)];
 /// Of all processors; with more of them somewhere else a run says little.
 const OTHERS_MAX: f64 = 0.1;
 const OPAQUE: &str = "500 events packed into one value, opaque to the server";
@@ -63,8 +66,8 @@ fn main() -> anyhow::Result<()> {
 
 async fn compare(folder: &Path) -> anyhow::Result<String> {
     let now_us = replica::clock::now_us();
-    let mut rows = hearth(folder, now_us).await?;
-    let mut text = verdict(&rows);
+    let (mut rows, by_stage) = hearth(folder, now_us).await?;
+    let mut text = format!("{by_stage}\n{}", verdict(&rows));
     for (peer, outcome) in [
         (etcd::PROGRAM, etcd(&mut rows, folder, now_us).await),
         (nats::PROGRAM, nats(&mut rows, folder, now_us).await),
@@ -74,6 +77,7 @@ async fn compare(folder: &Path) -> anyhow::Result<String> {
             let _ = writeln!(text, "{peer} is left out or cut short: {error:#}.");
         }
     }
+    text += &ratios(&rows);
     Ok(format!(
         "\nThe same events made durable on {NODES} nodes by one client on the same machine; least / \
          middle / most of {REPETITIONS} runs\n\n{}\n{text}\
@@ -89,13 +93,17 @@ fn room(folder: &Path, name: &str) -> anyhow::Result<PathBuf> {
     Ok(room)
 }
 
-async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<Vec<Row>> {
+/// Also gives the table of processor time by stage, over all its runs.
+async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<(Vec<Row>, String)> {
     let folder = room(folder, "hearth")?;
     let cluster = Cluster::start(NODES, &folder)?;
     cluster.fill(now_us).await?;
     let address = format!("http://{}", cluster.grpc);
     let leader = Endpoint::from_shared(address)?.tcp_nodelay(true).connect().await?;
-    let mut hearth = Hearth { pids: cluster.pids.clone(), leader: EventsClient::new(leader) };
+    let mut hearth =
+        Hearth { pids: cluster.pids.clone(), leader: EventsClient::new(leader), events: 0 };
+    let stages = || cluster.pids.iter().map(|pid| Stages::of(*pid)).collect::<Result<Vec<_>, _>>();
+    let before = stages()?;
     let mut feed = stream(now_us);
     let mut rows = Vec::new();
     for in_flight in BATCHES_IN_FLIGHT {
@@ -109,9 +117,10 @@ async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<Vec<Row>> {
         };
         rows.push(measure(&mut hearth, &mut feed, load, &folder).await?);
     }
+    let by_stage = stages::table(&before, &stages()?, hearth.events);
     drop(cluster);
     std::fs::remove_dir_all(&folder)?;
-    Ok(rows)
+    Ok((rows, by_stage))
 }
 
 async fn etcd(rows: &mut Vec<Row>, folder: &Path, now_us: i64) -> anyhow::Result<()> {
@@ -196,11 +205,26 @@ fn verdict(hearth: &[Row]) -> String {
     )
 }
 
+/// The most events a second of hearth by the most of each peer that sees single events.
+fn ratios(rows: &[Row]) -> String {
+    let most = |name: &str| {
+        let own = rows.iter().filter(|row| !row.load.opaque && row.load.system.starts_with(name));
+        own.map(|row| row.of(|run| run.events_per_second)[1]).reduce(f64::max)
+    };
+    let said = GOAL_BY_PEERS.into_iter().filter_map(|(peer, goal)| {
+        let ratio = most("hearth")? / most(peer)?;
+        Some(format!("hearth takes {ratio:.1} times the events of {peer}; the goal is {goal}.\n"))
+    });
+    said.collect()
+}
+
 /// The built program, asked at its leader.
 #[derive(Debug)]
 struct Hearth {
     pids: Vec<u32>,
     leader: EventsClient<Channel>,
+    /// Sent so far.
+    events: usize,
 }
 
 impl System for Hearth {
@@ -220,6 +244,7 @@ impl System for Hearth {
         in_flight: usize,
     ) -> anyhow::Result<Taken> {
         let calls = requests.len() / in_flight;
+        self.events += requests.iter().map(|request| request.events.len()).sum::<usize>();
         let requests = RefCell::new(requests.into_iter());
         let taken = closed_loop(in_flight, calls, |_| {
             let mut leader = self.leader.clone();

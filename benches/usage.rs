@@ -29,7 +29,7 @@ impl Usage {
     pub(crate) fn now(pids: &[u32]) -> anyhow::Result<Self> {
         let own = std::process::id();
         let own_us: anyhow::Result<_> =
-            pids.iter().chain([&own]).map(|pid| process_us(*pid)).collect();
+            pids.iter().chain([&own]).map(|pid| stat_us(&format!("/proc/{pid}"))).collect();
         Ok(Self { taken: Instant::now(), own_us: own_us?, machine_us: machine_us()? })
     }
 
@@ -43,9 +43,10 @@ impl Usage {
     }
 }
 
-/// User and system time of a process and all its threads, also of those that have ended.
-fn process_us(pid: u32) -> anyhow::Result<f64> {
-    let text = std::fs::read_to_string(format!("/proc/{pid}/stat"))?;
+/// User and system time of a thread, or of a process with all its threads, also those that have ended; by its
+/// folder in `/proc`.
+pub(crate) fn stat_us(folder: &str) -> anyhow::Result<f64> {
+    let text = std::fs::read_to_string(format!("{folder}/stat"))?;
     // The name, in parentheses, may hold anything.
     let (_, rest) = text.rsplit_once(')').context("no name in stat")?;
     let ticks = rest.split_whitespace().skip(11).take(2).map(str::parse::<f64>);
