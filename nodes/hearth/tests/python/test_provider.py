@@ -15,11 +15,12 @@ import adbc_driver_flightsql.dbapi as flightsql
 import oidc_provider_mock
 import pytest
 from conftest import Dev
+from flask import Flask
 from node import Node
 from selenium.webdriver.common.by import By
 from test_cockpit import BROWSER, DRIVER, driver, until  # noqa: F401
 from test_secure import TLS_ROOTS, Secure
-from werkzeug.serving import make_server
+from werkzeug.serving import BaseWSGIServer, make_server
 
 PEOPLE = {
     "7": {"preferred_username": "Wang.Fang", "name": "王芳", "groups": ["/duty", "/chess"]},
@@ -36,20 +37,24 @@ groups = {{ "/duty" = ["duty_officer"], "/analysts" = ["analyst@990101001"] }}
 """
 
 
-@pytest.fixture(scope="module")
-def issuer() -> Iterator[str]:
+def with_new_key() -> Flask:
     users = [oidc_provider_mock.User(sub=subject, claims=claims) for subject, claims in PEOPLE.items()]
-    server = make_server("127.0.0.1", 0, oidc_provider_mock.app(require_nonce=True, user_claims=users), threaded=True)
+    return oidc_provider_mock.app(require_nonce=True, user_claims=users)
+
+
+@pytest.fixture(scope="module")
+def provider() -> Iterator[BaseWSGIServer]:
+    server = make_server("127.0.0.1", 0, with_new_key(), threaded=True)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("AUTHLIB_INSECURE_TRANSPORT", "1")
-        yield f"http://127.0.0.1:{server.server_port}"
+        yield server
     server.shutdown()
 
 
 @pytest.fixture(scope="module")
-def secure(tmp_path_factory: pytest.TempPathFactory, issuer: str) -> Iterator[Secure]:
-    folder = tmp_path_factory.mktemp("provider")
+def secure(tmp_path_factory: pytest.TempPathFactory, provider: BaseWSGIServer) -> Iterator[Secure]:
+    folder, issuer = tmp_path_factory.mktemp("provider"), f"http://127.0.0.1:{provider.server_port}"
     dev = Dev(folder, "--secure", "--bare", nodes=1)
     try:
         secure = Secure(dev.ready(), folder)
@@ -139,6 +144,14 @@ def test_an_id_token_is_a_bearer_token_and_a_password_at_every_port(secure: Secu
     head, _, signature = token.split(".")
     status, text = secure.get("/v1/reports", ".".join([head, Browser(secure).id_token("7").split(".")[1], signature]))
     assert status == 401 and "signature" in json.dumps(text)
+
+
+def test_a_provider_changes_its_key_and_no_node_is_restarted(secure: Secure, provider: BaseWSGIServer) -> None:
+    old = Browser(secure).id_token("8")
+    provider.app = with_new_key()
+    until(lambda: Browser(secure).sign_in("8")[0] != 401, "the new key is fetched")
+    assert secure.get("/v1/reports", Browser(secure).id_token("8"))[0] == 200
+    assert secure.get("/v1/reports", old)[0] == 401, "the old key is believed no more"
 
 
 @pytest.mark.skipif(not (BROWSER and DRIVER), reason="no browser here: apt install chromium chromium-driver")
