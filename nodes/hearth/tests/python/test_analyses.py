@@ -7,9 +7,8 @@ from datetime import date, timedelta
 
 import pytest
 from adbc_driver_manager import Error
-from conftest import REPOSITORY, Dev, connect, hearth
-from test_cli import done
-from test_planning import TODAY, living, office  # noqa: F401
+from conftest import REPOSITORY, connect
+from test_planning import TODAY, living, loaded, office  # noqa: F401
 
 pytestmark = pytest.mark.timeout(300)
 
@@ -34,18 +33,9 @@ def ask(office):  # noqa: F811
 @pytest.fixture(scope="module")
 def ask_then(tmp_path_factory):
     """Asks a district that ends on DAY, and has only what is foreseen."""
-    folder = tmp_path_factory.mktemp("foreseen")
-    dev = Dev(folder / "nodes", "--bare", nodes=1)
-    try:
-        cluster = dev.ready()
-        done(hearth("simulate", "--people", 8_000, "--days", 0, "--seed", 11, "--until", DAY, "--out", folder / "d"))
-        for table in (folder / "d/tables").iterdir():
-            if table.stem not in ("organisation", "meal", "service_record", "case_event"):
-                table.unlink()
-        done(hearth("load", folder / "d", address=cluster.grpc[0]))
-        yield from asking(cluster.flight[0])
-    finally:
-        dev.stop()
+    only = ("organisation", "meal", "service_record", "case_event")
+    with loaded(tmp_path_factory.mktemp("foreseen"), "--people", 8_000, "--until", DAY, only=only) as then:
+        yield from asking(then.flight)
 
 
 @pytest.fixture(scope="module")

@@ -3,6 +3,7 @@
 import csv
 import io
 from collections import Counter, defaultdict
+from contextlib import contextmanager
 from datetime import datetime, timedelta, timezone
 
 import pytest
@@ -36,18 +37,27 @@ class Office:
         return list(csv.DictReader(io.StringIO(text.lstrip("\ufeff"))))
 
 
-@pytest.fixture(scope="module")
-def office(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("planning")
+@contextmanager
+def loaded(folder, *words, only=None):
+    """A node with a district that is simulated by these words; with all its tables, or only some."""
     dev = Dev(folder / "nodes", "--bare", nodes=1)
     try:
         cluster = dev.ready()
         district = folder / "district"
-        done(hearth("simulate", "--people", PEOPLE, "--days", 0, "--seed", SEED, "--out", district))
+        done(hearth("simulate", "--days", 0, "--seed", SEED, *words, "--out", district))
+        for table in (district / "tables").iterdir():
+            if only and table.stem not in only:
+                table.unlink()
         done(hearth("load", district, address=cluster.grpc[0], within_s=LOADED_WITHIN_S))
         yield Office(district, cluster)
     finally:
         dev.stop()
+
+
+@pytest.fixture(scope="module")
+def office(tmp_path_factory):
+    with loaded(tmp_path_factory.mktemp("planning"), "--people", PEOPLE) as office:
+        yield office
 
 
 @pytest.fixture(scope="module")
