@@ -2,16 +2,19 @@
 
 import math
 import random
+import tomllib
 from collections import Counter, defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 
 import pyarrow
 import pytest
-from conftest import connect
+from conftest import connect, hearth
 from sklearn.metrics import roc_auc_score
 from test_analyses import ask  # noqa: F401
+from test_cli import done
+from test_cockpit import until
 from test_planning import TODAY, living, office  # noqa: F401
 
 pytestmark = pytest.mark.timeout(300)
@@ -132,6 +135,11 @@ def test_the_curve_of_survival_is_kaplan_and_meiers(office, ask: Ask):  # noqa: 
         share *= 1 - sum(ended and left == age for _, left, ended in lives) / at_risk
         assert (row["months"], row["at_risk"], row["active"]) == (age + 1, at_risk, pytest.approx(share))
     assert len(rows) == 36 and all(abs(row["active"] - math.exp(-row["months"] / 30)) < row["high"] - row["low"] < 0.12 for row in rows)
+    load(office.flight, "organisation", [{"org_id": "lone", "kind": "social", "street": "880101002000", "founded": date(2020, 1, 9)}])
+    load(office.flight, "org_month", [{"org_id": "lone", "ym": f"2020-{month:02}", "events": 1} for month in range(1, 13)])
+    load(office.flight, "region", [{"code12": "880101002000", "level1_5": 4, "name": "独处"}])
+    unended = ask("FROM planning.organisation_survival(region := '独处', months := 1)")
+    assert [(row["active"], row["low"], row["high"]) for row in unended] == [(1, None, None)]
 
 
 def test_a_budget_is_people_times_amounts_times_months(office, ask: Ask, living):  # noqa: F811
@@ -140,15 +148,25 @@ def test_a_budget_is_people_times_amounts_times_months(office, ask: Ask, living)
         if row["state"] == "paid" and row["period"] <= f"{TODAY:%Y-%m}":
             paid[row["policy_id"]][row["resident_key"]] = row["amount_fen"]
     budgets = {row["policy_id"]: row["budget_fen"] for row in office.table("policy")}
-    once = min(paid)
-    rows = {row["policy_id"]: row for row in ask(f"FROM planning.subsidy_budget(months := 36, yearly := ['{once}'])")}
+    texts = {file.stem: file for file in (office.folder / "policies").iterdir()}
+    yearly = {policy for policy, file in texts.items() if tomllib.loads(file.read_text("utf-8"))["life"]["pays"] == "year"}
+    by_payments = {row["policy_id"] for row in ask("FROM planning.subsidy_budget() WHERE times = 1")}
+    assert by_payments and by_payments <= yearly
+    # Where there is one that was paid lately, only its text tells.
+    by_text = min(paid.keys() & yearly, key=lambda policy: (policy in by_payments, policy))
+    done(hearth("policy", "push", texts[by_text], "--author", "li", address=office.address))
+    done(hearth("policy", "approve", by_text, "--actor", "wang", address=office.address))
+    once = {min(paid), by_text, *by_payments}
+    asked = f"FROM planning.subsidy_budget(months := 36, yearly := ['{min(paid)}'])"
+    until(lambda: ask(f"{asked} WHERE policy_id = ? AND times = 1", by_text), "the text is recorded")
+    rows = {row["policy_id"]: row for row in ask(asked)}
     for policy, amounts in paid.items():
         people = len(amounts.keys() & living.keys())
         if people:
-            cost = people * sum(amounts.values()) / len(amounts) * (3 if policy == once else 36)
+            cost = people * sum(amounts.values()) / len(amounts) * (3 if policy in once else 36)
             assert (rows[policy]["as_today_fen"], rows[policy]["budget_fen"]) == (pytest.approx(cost, abs=1), 3 * budgets[policy])
     load(office.flight, "subsidy", [{"grant_id": "x", "resident_key": min(living), "policy_id": "x", "amount_fen": 10_000,
-                                     "period": "2026-01", "state": "paid"}])
+                                     "period": f"{TODAY:%Y-%m}", "state": "paid"}])
     [grown] = ask("FROM planning.subsidy_budget(policy := 'x', growth := 10)")
     assert len(paid) > 20 and grown["expected_fen"] == pytest.approx(120_000 * 0.1 / math.log(1.1), rel=1e-4)
     load(office.flight, "policy", [{"policy_id": "x", "ver": 1, "to": TODAY + timedelta(days=45), "budget_fen": 120_000}])
