@@ -63,7 +63,7 @@ def test_a_wrong_call_says_what_to_do(cursor):
     for call, said in [
         ("features_at('fal_risk', people)", "fall_risk"),
         ("features_at(fall_risk, people)", "quotation marks"),
-        ("features_at('fall_risk', (SELECT 1))", ""),
+        ("features_at('fall_risk', (SELECT 1))", "key first and a time behind it"),
     ]:
         with pytest.raises(Exception, match=said):
             cursor.execute(f"SELECT * FROM {call}")
