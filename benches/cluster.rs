@@ -30,6 +30,8 @@ pub(crate) struct Cluster {
     /// The processes of the nodes, the leader's first.
     pub(crate) pids: Vec<u32>,
     pub(crate) login: Login,
+    /// The owner's, of a locked cluster.
+    login_file: Option<PathBuf>,
 }
 
 impl Cluster {
@@ -57,6 +59,7 @@ impl Cluster {
             flight: String::new(),
             pids: Vec::new(),
             login: Login::default(),
+            login_file: is_locked.then(|| data.join("login.toml")),
         };
         let ready: Value = serde_json::from_str(&line).context("hearth dev did not start")?;
         let all = ready["nodes"].as_array().context("no nodes")?;
@@ -78,14 +81,15 @@ impl Cluster {
         self.login.flight(&self.flight).await
     }
 
-    /// Runs the program's own command line against the leader.
+    /// Runs the program's own command line against the leader; gives what it prints.
     #[allow(dead_code, reason = "not every bench needs it")]
-    pub(crate) fn run(&self, arguments: &[&str]) -> anyhow::Result<()> {
-        let output =
-            Command::new(program()?).args(arguments).env("HEARTH_ADDR", &self.grpc).output()?;
+    pub(crate) fn run(&self, arguments: &[&str]) -> anyhow::Result<String> {
+        let login = self.login_file.iter().map(|file| ("HEARTH_LOGIN", file));
+        let mut command = Command::new(program()?);
+        let output = command.args(arguments).env("HEARTH_ADDR", &self.grpc).envs(login).output()?;
         let said = String::from_utf8_lossy(&output.stderr);
         anyhow::ensure!(output.status.success(), "hearth {}: {said}", arguments.join(" "));
-        Ok(())
+        Ok(String::from_utf8(output.stdout)?)
     }
 
     /// Registers, and events that end at `now_us`.

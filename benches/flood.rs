@@ -78,7 +78,7 @@ fn ship(cluster: &Cluster, folder: &Path) -> anyhow::Result<()> {
     let to = to.to_str().context("a folder with a name that is no text")?;
     cluster.run(&["model", "push", to, "--author", "li"])?;
     cluster.run(&["model", "approve", MODEL, "2", "--actor", "wang"])?;
-    cluster.run(&["model", "activate", MODEL, "2", "--actor", "wang"])
+    cluster.run(&["model", "activate", MODEL, "2", "--actor", "wang"]).map(drop)
 }
 
 /// The running clients; end with this.

@@ -5,8 +5,10 @@ use crate::echo::Echo;
 use crate::latency::{Taken, closed_loop};
 use crate::messages::by_entity;
 use crate::{INFER_CALLS, REPETITIONS, Table, p50, rate, time};
+use anyhow::Context as _;
 use benches::{Feed, resident_key};
 use hearth::client::Client;
+use hearth::login::{Kept, Login};
 use proto::inference::ModelInferResponse;
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
 use std::cell::{Cell, RefCell};
@@ -41,10 +43,13 @@ pub(crate) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<
     }
     let echo = Echo::start(&data, &score(&clients[0], 0).await?)?;
     let to_echo = Client::by(&clusters[0].login, &echo.address)?;
-    let (mut took, mut echoed) = ([Took::default(), Took::default()], Vec::new());
+    let program = Client::by(&program(&clusters[0], &data)?, &clusters[0].grpc)?;
+    let mut took = [Took::default(), Took::default()];
+    let (mut echoed, mut by_program) = (Vec::new(), Vec::new());
     // Before any event: the scorer and the recorder work on those for a while.
     for _ in 0..REPETITIONS {
         echoed.push(scores(&to_echo).await?);
+        by_program.push(scores(&program).await?);
         for ((took, client), cluster) in took.iter_mut().zip(&clients).zip(&clusters) {
             took.scores.push(scores(client).await?);
             took.queries.push(queries(cluster).await?);
@@ -56,9 +61,11 @@ pub(crate) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<
         }
     }
     let [locked, open] = &took;
-    let what = "locked, three nodes: a score by entity, p50";
+    let what = "locked, three nodes: a program's score by entity, p50";
+    table.line(what, time, p50(&by_program), "gRPC echo with TLS", p50(&echoed));
+    table.line(what, time, p50(&by_program), "open", p50(&open.scores));
+    let what = "locked, three nodes: a person's score, with its entry of who saw whom, p50";
     table.line(what, time, p50(&locked.scores), "gRPC echo with TLS", p50(&echoed));
-    table.line(what, time, p50(&locked.scores), "open", p50(&open.scores));
     let events = |took: &Took| {
         took.appends.iter().map(|it| it.per_second() * EVENTS_PER_REQUEST as f64).collect()
     };
@@ -66,6 +73,15 @@ pub(crate) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<
     let what = "locked, three nodes: a query, with its entry of who saw whom, p50";
     table.line(what, time, p50(&locked.queries), "open", p50(&open.queries));
     Ok(())
+}
+
+/// A service's login: it does not wait for the entry of who saw whom, as the owner does.
+fn program(cluster: &Cluster, data: &Path) -> anyhow::Result<Login> {
+    cluster.run(&["account", "set", "scorer", "--program", "--role", "service"])?;
+    let token =
+        cluster.run(&["account", "token", "scorer", "--label", "bench", "--right", "score"])?;
+    let owner = Kept::read(&data.join("login.toml"))?.context("the cluster has no owner")?;
+    Ok(Kept { token: token.trim().to_owned(), ..owner }.login()?)
 }
 
 async fn score(client: &Client, home: u32) -> anyhow::Result<ModelInferResponse> {

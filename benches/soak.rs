@@ -74,7 +74,12 @@ async fn measure(folder: &Path, minutes: u64) -> anyhow::Result<String> {
     let leaks = leaks.await??;
 
     let run = Soak { begun, log, steady, different, leaks };
-    let mut text = run.table(homes)? + &check(&nodes, run.different, &run.leaks).await?;
+    // Shown even where a check fails.
+    println!("{}", run.table(homes)?);
+    // The leader's: a node that is behind has a lower one.
+    let through = client(&nodes, nodes.leader().await?)?.applied_index().await?;
+    let mut text = caught_up(&mut nodes, through).await?;
+    text += &check(&nodes, through, run.different, &run.leaks).await?;
 
     text +=
         "\n| portraits beside 20 k events/s | a second | p50 ms | p95 ms |\n|---|--:|--:|--:|\n";
@@ -228,10 +233,33 @@ fn client(nodes: &Trio, leader: usize) -> anyhow::Result<Client> {
     Ok(Client::new(&turned.collect::<Vec<_>>().join(","))?)
 }
 
-/// Every event once and every leak one case, on every node, and how soon that was so.
-async fn check(nodes: &Trio, events: u64, leaks: &leaks::Outcome) -> anyhow::Result<String> {
+/// A node reads its snapshot and fills its warehouse on threads that give way, here also to the other nodes. So the
+/// one that was killed last may still be starting, or far behind.
+async fn caught_up(nodes: &mut Trio, through: u64) -> anyhow::Result<String> {
     let begun = Instant::now();
-    let through = client(nodes, 0)?.applied_index().await?;
+    for (member, child) in nodes.members.iter().zip(&mut nodes.children) {
+        let client = Client::new(&member.grpc)?;
+        while !client.status().await.is_ok_and(|status| status.recorded_index >= through) {
+            let (node, ended) = (member.id, child.try_wait()?);
+            anyhow::ensure!(ended.is_none(), "node {node} has ended by itself: {ended:?}");
+            anyhow::ensure!(begun.elapsed() < EQUAL_WITHIN, "node {node} does not catch up");
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+    Ok(format!(
+        "Every warehouse has caught up {} s after the last event.\n",
+        begun.elapsed().as_secs()
+    ))
+}
+
+/// Every event once and every leak one case, on every node, and how soon that was so.
+async fn check(
+    nodes: &Trio,
+    through: u64,
+    events: u64,
+    leaks: &leaks::Outcome,
+) -> anyhow::Result<String> {
+    let begun = Instant::now();
     let leaks_made = leaks.homes.len() as i64;
     let homes: Vec<String> = leaks.homes.iter().map(|home| format!("'{home}'")).collect();
     let steady = "FROM sensor_event WHERE source = 'steady'";
