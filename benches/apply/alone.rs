@@ -6,7 +6,6 @@ use crate::clock;
 use crate::district::Stream;
 use features::{EntityKind, Event, Kind, Store, effective_time_us};
 use state::State;
-use std::hint::black_box;
 use std::time::Duration;
 
 /// Events that are looked at together, as apply does.
@@ -52,12 +51,12 @@ fn record(store: &mut Store, entry: &Entry) {
         let said = devices.iter().zip(events);
         heard.clear();
         heard.extend(said.filter_map(|(slot, (_, kind))| Some(((*slot)?, *kind))));
-        black_box(store.warm_each(EntityKind::Device, &heard));
+        store.prefetch_each(EntityKind::Device, &heard);
         let people = events.iter().zip(residents);
         heard.clear();
         heard
             .extend(people.flat_map(|((_, kind), all)| all.iter().map(move |slot| (*slot, *kind))));
-        black_box(store.warm_each(EntityKind::Resident, &heard));
+        store.prefetch_each(EntityKind::Resident, &heard);
         for (((event, kind), residents), device) in events.iter().zip(residents).zip(&devices) {
             let (at_us, _) = effective_time_us(event.event_time_us, entry.now_us);
             if let Some(slot) = *device {

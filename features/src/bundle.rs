@@ -12,6 +12,7 @@ use std::ops::Range;
 use crate::demands::Demand;
 use crate::packed::Added;
 use crate::part::Part;
+use crate::prefetch::{self, LINE_BYTES};
 use crate::series::{self, Head, Landing, Series};
 use crate::summary::Reading;
 use crate::topic::Topic;
@@ -27,8 +28,6 @@ const FRESH_TILES_MAX: u8 = 48;
 /// Topic, part, generation and fresh tiles, a byte each; then the lifetime in four, the length of the tiles
 /// in three, the time of the newest reading in eight and its value in seven, all low byte first.
 const HEAD_BYTES: usize = 26;
-/// What comes from memory at once.
-const LINE_BYTES: usize = 64;
 /// The tiles of a series take less.
 pub(crate) const TILE_BYTES_MAX: usize = (1 << 24) - 1;
 /// Values are at most [`crate::event::VALUE_MAX`], which is less.
@@ -130,20 +129,22 @@ impl Bundle {
         known + rest.take_while(|head| (head[0], head[1]) < wanted).count()
     }
 
-    /// Looks at all of it, and gives something that depends on it.
-    pub(crate) fn warm(&self) -> usize {
-        warm(&self.0)
+    pub(crate) fn prefetch(&self) {
+        prefetch::all(&self.0);
     }
 
-    /// Looks at the heads, and gives something that depends on them.
-    pub(crate) fn warm_heads(&self) -> usize {
+    /// Asks for the heads, without reading how many there are.
+    pub(crate) fn prefetch_heads(&self) {
         const LINES: usize = 4;
-        warm(self.0.get(..LINES * LINE_BYTES).unwrap_or(&self.0))
+        prefetch::all(self.0.get(..LINES * LINE_BYTES).unwrap_or(&self.0));
     }
 
-    /// The same of the tiles of one series.
-    pub(crate) fn warm_tiles(&self, at: usize) -> usize {
-        warm(self.tiles(at))
+    /// Asks for the tiles from those of a place on: a new tile moves all behind it. Where they are many, the
+    /// processor goes on by itself.
+    pub(crate) fn prefetch_tiles(&self, place: (Topic, Part)) {
+        const LINES: usize = 12;
+        let behind = self.0.get(self.tiles_from(self.seek(0, place))..).unwrap_or_default();
+        prefetch::all(behind.get(..LINES * LINE_BYTES).unwrap_or(behind));
     }
 
     /// Puts a series without tiles in front of the one that is there.
@@ -299,10 +300,6 @@ fn tile_bytes(head: &[u8; HEAD_BYTES]) -> usize {
 fn room_for(used: usize) -> usize {
     const STEP_BYTES: usize = 16;
     used.next_multiple_of((used.next_power_of_two() / 8).max(STEP_BYTES))
-}
-
-fn warm(bytes: &[u8]) -> usize {
-    bytes.iter().step_by(LINE_BYTES).map(|byte| usize::from(*byte)).sum()
 }
 
 #[cfg(test)]

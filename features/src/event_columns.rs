@@ -64,6 +64,7 @@ impl Texts {
         Self { text: String::with_capacity(rows * bytes), offsets }
     }
 
+    #[inline]
     fn push(&mut self, text: &str) {
         self.text.push_str(text);
         self.offsets.push(self.text.len() as i32);

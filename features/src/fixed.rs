@@ -7,6 +7,7 @@ pub const MICROS: i64 = 1_000_000;
 ///
 /// The product with a million is rounded as every `f64` product is, then to a whole number; a half
 /// goes to the even neighbour.
+#[inline]
 pub fn to_micros(value: f64) -> Option<i64> {
     let micros = (value * MICROS as f64).round_ties_even();
     // 2^63 is an f64, i64::MAX is not: the bound is open above.

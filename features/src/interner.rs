@@ -1,11 +1,11 @@
 //! Byte strings as small numbers, given in the order of first sight and never taken back.
 
-use std::hint::black_box;
 use std::sync::Arc;
 
 use hashbrown::HashTable;
 
 use crate::key::{Key, hash_of};
+use crate::prefetch;
 
 /// Keys in one stretch.
 const STRETCH_KEYS: usize = 1024;
@@ -39,6 +39,16 @@ impl Keys {
         let from = at.checked_sub(1).and_then(|before| stretch.ends.get(before)).copied();
         let to = stretch.ends.get(at).copied().unwrap_or(0);
         stretch.bytes.get(from.unwrap_or(0) as usize..to as usize).unwrap_or_default()
+    }
+
+    /// Asks for where some keys lie, then for the keys.
+    pub(crate) fn prefetch_each(&self, numbers: impl Iterator<Item = usize> + Clone) {
+        for number in numbers.clone() {
+            if let Some(stretch) = self.stretches.get(number / STRETCH_KEYS) {
+                prefetch::at(&stretch.ends, number % STRETCH_KEYS);
+            }
+        }
+        numbers.for_each(|number| prefetch::all(self.get(number)));
     }
 
     /// The key, where it is a text.
@@ -102,12 +112,11 @@ impl Finder {
         // What it most likely is, then where its text lies, then the text; what it is at last.
         let likely = |hash: &u64| self.table.find(*hash, |_| true).map(|number| *number as usize);
         found.extend(hashes.iter().map(likely));
-        let texts = found.iter().flatten().map(|number| known.get(*number));
-        let lengths: usize = texts.clone().map(<[u8]>::len).sum();
-        let firsts: usize = texts.map(|text| text.first().copied().map_or(0, usize::from)).sum();
-        black_box(lengths + firsts);
+        known.prefetch_each(found.iter().flatten().copied());
         for ((hash, key), found) in hashes.iter().zip(keys).zip(found) {
-            *found = self.find(known, Key::hashed(key, *hash));
+            if found.is_some_and(|likely| known.get(likely) != key) {
+                *found = self.find(known, Key::hashed(key, *hash));
+            }
         }
     }
 

@@ -46,6 +46,7 @@ mod packed;
 mod paged;
 pub mod part;
 mod plan;
+pub mod prefetch;
 mod reading;
 mod response;
 mod roster;

@@ -163,7 +163,8 @@ impl<'a, T: TilePart> Tiles<'a, T> {
     }
 
     /// The next tile, where it does not begin before that minute; else it stays the next.
-    #[inline]
+    #[expect(clippy::inline_always, reason = "a tile that is handed back goes through memory")]
+    #[inline(always)]
     pub(crate) fn next_from(&mut self, start_min: i64) -> Option<T> {
         let mut at = self.at;
         let tile = T::take(self.bytes, &mut at, self.newer)?;
@@ -179,6 +180,8 @@ impl<'a, T: TilePart> Tiles<'a, T> {
 impl<T: TilePart> Iterator for Tiles<'_, T> {
     type Item = T;
 
+    #[expect(clippy::inline_always, reason = "as next_from")]
+    #[inline(always)]
     fn next(&mut self) -> Option<T> {
         self.next_from(i64::MIN)
     }

@@ -6,12 +6,15 @@
 
 use std::fmt;
 use std::marker::PhantomData;
-use std::sync::Arc;
 
 use serde::de::{Deserialize, Deserializer, SeqAccess, Visitor};
 use serde::ser::{Serialize, Serializer};
+// It has no weak handles, so whether a page is shared is one plain read. That of std takes two locked writes.
+use triomphe::Arc;
 
-/// With the two counts in front of a page its size is one that an allocator has.
+use crate::prefetch;
+
+/// With the count in front of it a page just fits a size that an allocator has.
 const PAGE: usize = 15;
 const PAGES_IN_SHEAF: usize = 256;
 const SHEAF: usize = PAGE * PAGES_IN_SHEAF;
@@ -42,11 +45,24 @@ impl<T: Clone + Default> Paged<T> {
     }
 
     pub fn get(&self, at: usize) -> Option<&T> {
-        let page = self.sheaves.get(at / SHEAF)?.get(at / PAGE % PAGES_IN_SHEAF)?;
-        page.get(at % PAGE).filter(|_| at < self.len)
+        self.page(at)?.get(at % PAGE).filter(|_| at < self.len)
+    }
+
+    fn page(&self, at: usize) -> Option<&Page<T>> {
+        self.sheaves.get(at / SHEAF)?.get(at / PAGE % PAGES_IN_SHEAF)
+    }
+
+    /// Asks for what [`Paged::get_mut`] reads: the thing, and the count in front of its page.
+    #[inline]
+    pub fn prefetch(&self, at: usize) {
+        if let Some(page) = self.page(at) {
+            prefetch::at(page.as_slice(), 0);
+            prefetch::one(&page[at % PAGE]);
+        }
     }
 
     /// The thing, in a page that no copy shares any more.
+    #[inline]
     pub fn get_mut(&mut self, at: usize) -> Option<&mut T> {
         if at >= self.len {
             return None;
@@ -81,7 +97,7 @@ impl<T: Clone + Default> Paged<T> {
 
     /// What the pages take, without what the things have on the heap.
     pub fn heap_bytes(&self) -> usize {
-        let page = size_of::<Page<T>>() + size_of::<[T; PAGE]>() + 2 * size_of::<usize>();
+        let page = size_of::<Page<T>>() + size_of::<[T; PAGE]>() + size_of::<usize>();
         self.len.div_ceil(PAGE) * page
     }
 }

@@ -1,9 +1,7 @@
 //! How a view becomes a vector: windows from the store, cells from the registers.
 
-use std::hint::black_box;
 use std::sync::Arc;
 
-use crate::bundle::Bundle;
 use crate::cell_ref::{CellRef, Cells};
 use crate::entity::EntityKind;
 use crate::key::Key;
@@ -87,10 +85,10 @@ impl Store {
         let (entity, plan, key) = (view.entity(), view.plan(), Key::of(asked.key));
         let slot = self.rosters[entity as usize].find_key(key);
         // Everything lies somewhere else in memory: it is asked for all together before any is read.
-        let own = own_rows(plan, key, asked.rows);
-        if let Some(slot) = slot {
-            black_box(self.rosters[entity as usize].series(slot).map(Bundle::warm));
+        if let Some(series) = slot.and_then(|slot| self.rosters[entity as usize].series(slot)) {
+            series.prefetch();
         }
+        let own = own_rows(plan, key, asked.rows);
         let mut row = Row::open(plan, (as_of_us, self.zones_at(as_of_us)), into);
         let mut is_known = row.read_registers(key, asked.rows, own) | slot.is_some();
         if let Some(slot) = slot {

@@ -68,18 +68,20 @@ impl Roster {
         self.keys.find_each(keys, hashes, found);
     }
 
-    /// Looks at all that readings will change, and gives something that depends on it. Each thing is found
-    /// by way of another, so they go one step at a time, all together: in one step nothing waits for what
-    /// another is still waiting for.
-    pub(crate) fn warm_each<'a>(
+    /// Asks for all that readings will change. Each thing is found by way of another, so they go one step at a
+    /// time, all together: in one step nothing waits for what another is still waiting for.
+    pub(crate) fn prefetch_each<'a>(
         &self,
-        readings: impl Iterator<Item = (usize, &'a [Kept])> + Clone,
-    ) -> usize {
-        let all = readings.filter_map(|(slot, kept)| Some((self.series.get(slot)?, kept)));
-        let found: usize = all.clone().map(|(bundle, _)| bundle.heap_bytes()).sum();
-        let heads: usize = all.clone().map(|(bundle, _)| bundle.warm_heads()).sum();
-        let tiles: usize = all.map(|(bundle, kept)| warm_tiles(bundle, kept)).sum();
-        found + heads + tiles
+        readings: impl Iterator<Item = (usize, &'a Kept)> + Clone,
+    ) {
+        readings.clone().for_each(|(slot, _)| self.series.prefetch(slot));
+        let all = readings.filter_map(|(slot, first)| Some((self.series.get(slot)?, first)));
+        all.clone().for_each(|(bundle, _)| bundle.prefetch_heads());
+        all.for_each(|(bundle, first)| bundle.prefetch_tiles((first.topic, first.part)));
+    }
+
+    pub(crate) fn prefetch_keys(&self, slots: impl Iterator<Item = usize> + Clone) {
+        self.keys.keys().prefetch_each(slots);
     }
 
     /// The slot of the key, a new one where it has none; nothing where the roster is full.
@@ -179,14 +181,6 @@ impl Roster {
     pub(crate) fn heap_bytes(&self) -> usize {
         self.keys.heap_bytes() + self.series.heap_bytes() + self.series_bytes
     }
-}
-
-fn warm_tiles(all: &Bundle, kept: &[Kept]) -> usize {
-    let is_kept = |at: &usize| {
-        let place = all.place(*at);
-        kept.iter().any(|kept| Some((kept.topic, kept.part)) == place)
-    };
-    (0..all.len()).filter(is_kept).map(|at| all.warm_tiles(at)).sum()
 }
 
 #[cfg(test)]

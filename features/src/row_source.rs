@@ -64,11 +64,8 @@ impl Store {
         let roster = &self.rosters[view.entity() as usize];
         let (mut hashes, mut found) = (Vec::new(), Vec::new());
         roster.find_each(keys.iter().copied(), &mut hashes, &mut found);
-        let all = || found.iter().flatten().filter_map(|slot| roster.series(*slot));
-        let sizes: usize = all().map(Bundle::heap_bytes).sum();
-        let series: usize = all().map(Bundle::warm).sum();
+        found.iter().flatten().filter_map(|slot| roster.series(*slot)).for_each(Bundle::prefetch);
         let own = view.plan().rows.iter().filter(|row| row.key.is_none());
-        let rows: usize = own.map(|row| rows.warm(row.table, keys)).sum();
-        black_box(sizes + series + rows);
+        black_box(own.map(|row| rows.warm(row.table, keys)).sum::<usize>());
     }
 }

@@ -8,7 +8,7 @@
 use crate::cell_ref::Cells;
 use crate::interner::{Finder, Keys};
 use crate::key::Key;
-use crate::table::{Cell, ColumnType, ROW_VERSION, RowError, Table};
+use crate::table::{Cell, ColumnType, ROW_VERSION, Table};
 use crate::varint;
 
 /// A real number of few decimals: its digits, and how many of them stand behind the point.
@@ -97,6 +97,8 @@ pub struct Shorthand {
 struct Column {
     finder: Finder,
     hits: u32,
+    /// The word that was found last: rows that come together say much the same.
+    last: usize,
     form: Form,
 }
 
@@ -118,23 +120,17 @@ impl Shorthand {
             (0, _) => Form::Word,
             (at, key) => Form::Any { is_key: at < key },
         };
-        let column = |at| Column { finder: Finder::default(), hits: 0, form: form(at) };
+        let column = |at| Column { finder: Finder::default(), hits: 0, last: 0, form: form(at) };
         let columns = (0..table.columns.len()).map(column).collect();
         Self { columns, scratch: Vec::new() }
     }
 
     /// Appends the row.
-    pub fn put(
-        &mut self,
-        row: &[Cell],
-        words: &mut Vocabulary,
-        out: &mut Vec<u8>,
-    ) -> Result<(), RowError> {
+    pub fn put(&mut self, row: &[Cell], words: &mut Vocabulary, out: &mut Vec<u8>) {
         let Self { columns, scratch } = self;
         for ((cell, column), keys) in row.iter().zip(columns).zip(&mut words.columns) {
             scratch.clear();
-            *scratch = postcard::to_extend(cell, std::mem::take(scratch))
-                .map_err(|_| RowError::Damaged)?;
+            cell.put(scratch);
             if let Some(number) = column.number(scratch, keys) {
                 varint::put_u64(out, number);
                 continue;
@@ -149,7 +145,6 @@ impl Shorthand {
                 None => out.extend_from_slice(scratch),
             }
         }
-        Ok(())
     }
 
     pub fn heap_bytes(&self) -> usize {
@@ -163,7 +158,9 @@ impl Column {
         if self.form == Form::Plain || (cell.len() < 2 && self.form != Form::Word) {
             return None;
         }
-        if let Some(known) = self.finder.find(keys, Key::of(cell)) {
+        let again = Some(self.last).filter(|last| keys.get(*last) == cell);
+        if let Some(known) = again.or_else(|| self.finder.find(keys, Key::of(cell))) {
+            self.last = known;
             self.hits = self.hits.saturating_add(1);
             return Some(known as u64 + WORD_MIN);
         }
@@ -285,11 +282,13 @@ mod tests {
             // Twice: first most cells are new, then most are words.
             for row in rows.iter().chain(&rows) {
                 let mut brief = Vec::new();
-                shorthand.put(row, &mut words, &mut brief).unwrap();
+                shorthand.put(row, &mut words, &mut brief);
                 kept.push((row, brief));
             }
             for (row, brief) in &kept {
-                prop_assert_eq!(expanded(&words, brief), encode_row(row).unwrap());
+                let stored = postcard::to_extend(row, vec![ROW_VERSION]).unwrap();
+                prop_assert_eq!(&expanded(&words, brief), &stored);
+                prop_assert_eq!(encode_row(row).unwrap(), stored);
                 for (column, want) in row.iter().enumerate() {
                     let got = Cells::brief(brief, &words).nth(column).unwrap();
                     let want = CellRef::from(want);
@@ -323,13 +322,13 @@ mod tests {
         let mut last = Vec::new();
         for at in 0..10_000 {
             last.clear();
-            shorthand.put(&row(at / 5, at % 5), &mut words, &mut last).unwrap();
+            shorthand.put(&row(at / 5, at % 5), &mut words, &mut last);
         }
         let unique = encode_row(&[row(9_999 / 5, 4)[8].clone()]).unwrap().len() - 2;
         assert_eq!(last.len(), 2 + 10 - 1 + unique, "{last:?}");
         assert_eq!(words.columns[8].len(), WORDS_FREE as usize);
         let copy = words.clone();
-        shorthand.put(&row(7, 9), &mut words, &mut Vec::new()).unwrap();
+        shorthand.put(&row(7, 9), &mut words, &mut Vec::new());
         assert_eq!(expanded(&copy, &last), encode_row(&row(1_999, 4)).unwrap());
         assert_eq!((copy.columns[1].len(), words.columns[1].len()), (5, 6));
     }

@@ -105,6 +105,7 @@ impl Store {
     }
 
     /// Whether any view in force asks for readings of such an entity.
+    #[inline]
     pub fn wants(&self, entity: EntityKind) -> bool {
         self.demands.wants(entity)
     }
@@ -155,12 +156,17 @@ impl Store {
         self.rosters[entity as usize].find_each(keys, hashes, found);
     }
 
-    /// Looks at what [`Store::record_at`] will change for some readings, so that it need not wait for
-    /// memory. Gives a number that depends on all of it, for whoever must not let a compiler leave the
-    /// look out.
-    pub fn warm_each(&self, entity: EntityKind, readings: &[(usize, Kind)]) -> usize {
-        let kept = readings.iter().map(|(slot, kind)| (*slot, self.demands.of_kind(entity, *kind)));
-        self.rosters[entity as usize].warm_each(kept.filter(|(_, kept)| !kept.is_empty()))
+    /// Asks for what [`Store::record_at`] will change for some readings, so that it need not wait for memory.
+    pub fn prefetch_each(&self, entity: EntityKind, readings: &[(usize, Kind)]) {
+        let first = |(slot, kind): &(usize, Kind)| {
+            Some((*slot, self.demands.of_kind(entity, *kind).first()?))
+        };
+        self.rosters[entity as usize].prefetch_each(readings.iter().filter_map(first));
+    }
+
+    /// The same for [`Store::key`].
+    pub fn prefetch_keys(&self, entity: EntityKind, slots: impl Iterator<Item = usize> + Clone) {
+        self.rosters[entity as usize].prefetch_keys(slots);
     }
 
     /// The key of an entity; empty where there is no such slot.
@@ -169,6 +175,7 @@ impl Store {
     }
 
     /// Whether a reading would be taken in, whoever it is of.
+    #[inline]
     pub fn takes(&self, at_us: i64, value: f64) -> bool {
         value.abs() <= VALUE_MAX && !(at_us > self.now_us && self.ahead.is_full())
     }

@@ -6,11 +6,15 @@
 use serde::{Deserialize, Serialize};
 
 use crate::cell_ref::CellRef;
+use crate::varint;
 
 /// The version byte that stands before every stored row.
 pub const ROW_VERSION: u8 = 1;
 /// The largest stored row, in bytes.
 pub const ROW_BYTES_MAX: usize = 256 * 1024;
+
+/// Most rows take less, and most keys a third: with room for them nothing grows byte by byte.
+const USUAL_BYTES: usize = 192;
 
 /// What a column can hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,7 +74,7 @@ impl Table {
         match row.get(..self.key) {
             // The plain text of a one-column key, so that a key can be looked up without a codec.
             Some([Cell::Text(text)]) => Ok(text.as_bytes().to_vec()),
-            Some(cells) => postcard::to_stdvec(cells).map_err(|_| RowError::Damaged),
+            Some(cells) => Ok(put_cells(cells, Vec::with_capacity(USUAL_BYTES / 3))),
             None => {
                 Err(RowError::Width { table: self.name, want: self.columns.len(), got: row.len() })
             }
@@ -135,6 +139,35 @@ impl Cell {
         )
     }
 
+    /// Appends it as postcard does, in a third of the time: each cell of a load is written three times.
+    #[inline]
+    pub(crate) fn put(&self, out: &mut Vec<u8>) {
+        let mut signed = |kind, value| {
+            out.push(kind);
+            varint::put_signed(out, value);
+        };
+        match self {
+            Self::Null => out.push(0),
+            Self::Bool(value) => out.extend_from_slice(&[1, u8::from(*value)]),
+            Self::Int(value) => signed(2, *value),
+            Self::Real(value) => {
+                out.push(3);
+                out.extend_from_slice(&value.to_le_bytes());
+            }
+            Self::Text(text) => {
+                out.push(4);
+                varint::put_u64(out, text.len() as u64);
+                out.extend_from_slice(text.as_bytes());
+            }
+            Self::Time(at_us) => signed(5, *at_us),
+            Self::Date(day) => signed(6, i64::from(*day)),
+            Self::Texts(_) | Self::Ints(_) | Self::Reasons(_) => {
+                // Writing plain data into memory cannot fail.
+                *out = postcard::to_extend(self, std::mem::take(out)).unwrap_or_default();
+            }
+        }
+    }
+
     /// About how much memory it takes.
     pub fn bytes(&self) -> usize {
         let heap = match self {
@@ -176,11 +209,21 @@ pub enum RowError {
 
 /// A row as bytes, a version byte first.
 pub fn encode_row(row: &[Cell]) -> Result<Vec<u8>, RowError> {
-    let bytes = postcard::to_extend(row, vec![ROW_VERSION]).map_err(|_| RowError::Damaged)?;
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    bytes.push(ROW_VERSION);
+    let bytes = put_cells(row, bytes);
     if bytes.len() > ROW_BYTES_MAX {
         return Err(RowError::TooLarge { got: bytes.len() });
     }
     Ok(bytes)
+}
+
+fn put_cells(cells: &[Cell], mut out: Vec<u8>) -> Vec<u8> {
+    varint::put_u64(&mut out, cells.len() as u64);
+    for cell in cells {
+        cell.put(&mut out);
+    }
+    out
 }
 
 /// The cells of [`encode_row`]'s bytes.

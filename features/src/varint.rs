@@ -10,6 +10,7 @@ pub(crate) fn put(out: &mut Vec<u8>, mut value: u128) {
     put_u64(out, value as u64);
 }
 
+#[inline]
 pub(crate) fn put_u64(out: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);
@@ -18,6 +19,7 @@ pub(crate) fn put_u64(out: &mut Vec<u8>, mut value: u64) {
     out.push(value as u8);
 }
 
+#[inline]
 pub(crate) fn put_signed(out: &mut Vec<u8>, value: i64) {
     put_u64(out, ((value << 1) ^ (value >> 63)) as u64);
 }
@@ -80,10 +82,12 @@ pub(crate) fn take(bytes: &[u8], at: &mut usize) -> Option<u128> {
     None
 }
 
+#[inline]
 pub(crate) fn take_u32(bytes: &[u8], at: &mut usize) -> Option<u32> {
-    u32::try_from(take(bytes, at)?).ok()
+    u32::try_from(take_u64(bytes, at)?).ok()
 }
 
+#[inline]
 pub(crate) fn take_signed(bytes: &[u8], at: &mut usize) -> Option<i64> {
     let folded = take_u64(bytes, at)?;
     Some((folded >> 1) as i64 ^ -((folded & 1) as i64))

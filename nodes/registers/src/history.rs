@@ -4,7 +4,9 @@
 use crate::{Registers, Writer};
 use features::table::{Cell, ColumnType, Mode, Table};
 use features::{At, Changes, Chronicle, EntityKind, civil};
-use serde_json::{Map, Value, json};
+use serde::{Serialize, Serializer};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 /// The registers that a feature can read: those found by an entity's key, and those that a row of
@@ -44,6 +46,16 @@ static OTHERS: LazyLock<Vec<&'static Table>> = LazyLock::new(|| {
     others.filter(|table| !is_kept(table)).collect()
 });
 
+/// The columns of each table in the order of their names, as the history has them.
+static BY_NAME: LazyLock<BTreeMap<&'static str, Vec<usize>>> = LazyLock::new(|| {
+    let sorted = |table: &Table| {
+        let mut places: Vec<usize> = (0..table.columns.len()).collect();
+        places.sort_by_key(|at| table.columns[*at].name);
+        (table.name, places)
+    };
+    civil::TABLES.iter().map(sorted).collect()
+});
+
 impl Registers {
     /// From this entry on the history has every register.
     pub fn keep_all(&mut self, at: At, changes: &mut Changes) {
@@ -63,9 +75,9 @@ impl Registers {
 /// The key's cells as one text, with bars between.
 pub(crate) fn key_text(table: &Table, row: &[Cell]) -> String {
     let texts = row.iter().take(table.key).map(|cell| match cell {
-        Cell::Text(text) => text.clone(),
-        Cell::Int(number) => number.to_string(),
-        other => format!("{other:?}"),
+        Cell::Text(text) => Cow::Borrowed(text.as_str()),
+        Cell::Int(number) => number.to_string().into(),
+        other => format!("{other:?}").into(),
     });
     texts.collect::<Vec<_>>().join("|")
 }
@@ -108,28 +120,33 @@ pub fn keep_history(
 /// The cells that are not empty as a JSON object: times in microseconds and dates in days since 1970.
 /// A real number is written so that it leads back to its bits.
 fn cells(table: &Table, row: &[Cell]) -> String {
-    let object: Map<String, Value> = table
-        .columns
-        .iter()
-        .zip(row)
-        .filter_map(|(column, cell)| Some((column.name.to_owned(), value(cell)?)))
-        .collect();
-    Value::Object(object).to_string()
+    const USUAL_BYTES: usize = 256;
+    let named = BY_NAME.get(table.name).into_iter().flatten();
+    let named = named.filter_map(|at| Some((table.columns[*at].name, Json(row.get(*at)?))));
+    let said = named.filter(|(_, cell)| !matches!(cell.0, Cell::Null | Cell::Reasons(_)));
+    let mut text = Vec::with_capacity(USUAL_BYTES);
+    // Writing plain data into memory cannot fail.
+    drop(serde_json::Serializer::new(&mut text).collect_map(said));
+    String::from_utf8(text).unwrap_or_default()
 }
 
-fn value(cell: &Cell) -> Option<Value> {
-    Some(match cell {
-        Cell::Null | Cell::Reasons(_) => return None,
-        Cell::Bool(value) => json!(value),
-        Cell::Int(value) | Cell::Time(value) => json!(value),
-        // JSON has no word for what is not finite.
-        Cell::Real(value) if !value.is_finite() => json!(value.to_string()),
-        Cell::Real(value) => json!(value),
-        Cell::Text(text) => json!(text),
-        Cell::Date(days) => json!(days),
-        Cell::Texts(texts) => json!(texts),
-        Cell::Ints(ints) => json!(ints),
-    })
+struct Json<'a>(&'a Cell);
+
+impl Serialize for Json<'_> {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self.0 {
+            Cell::Null | Cell::Reasons(_) => to.serialize_none(),
+            Cell::Bool(value) => value.serialize(to),
+            Cell::Int(value) | Cell::Time(value) => value.serialize(to),
+            // JSON has no word for what is not finite.
+            Cell::Real(value) if !value.is_finite() => to.collect_str(value),
+            Cell::Real(value) => value.serialize(to),
+            Cell::Text(text) => text.serialize(to),
+            Cell::Date(days) => days.serialize(to),
+            Cell::Texts(texts) => texts.serialize(to),
+            Cell::Ints(ints) => ints.serialize(to),
+        }
+    }
 }
 
 #[cfg(test)]
@@ -157,10 +174,22 @@ mod tests {
     #[test]
     fn a_real_number_leads_back_to_its_bits() {
         for real in [0.1, -0.0, 1e300, 5e-324, 0.300_000_000_000_000_04] {
-            let text = value(&Cell::Real(real)).unwrap().to_string();
+            let text = serde_json::to_string(&Json(&Cell::Real(real))).unwrap();
             assert_eq!(text.parse::<f64>().unwrap().to_bits(), real.to_bits(), "{text}");
         }
-        assert_eq!(value(&Cell::Real(f64::NAN)), Some(json!("NaN")));
-        assert_eq!(value(&Cell::Null), None);
+    }
+
+    #[test]
+    fn cells_stand_by_their_names_and_empty_ones_are_left_out() {
+        let table = civil::table("health_summary").unwrap();
+        let mut row = vec![Cell::Null; table.columns.len()];
+        row[..4].clone_from_slice(&[
+            Cell::text("居\"1"),
+            Cell::Texts(vec!["I10".to_owned()]),
+            Cell::Int(-2),
+            Cell::Real(f64::NAN),
+        ]);
+        let want = r#"{"bmi":"NaN","chronic_codes":["I10"],"drugs_n":-2,"resident_key":"居\"1"}"#;
+        assert_eq!(cells(table, &row), want);
     }
 }

@@ -67,9 +67,8 @@ impl Index {
     }
 
     fn add(&mut self, place: Place) {
-        if self.places.find(spread(place), |each| *each == place).is_none() {
-            self.places.insert_unique(spread(place), place, |each| spread(*each));
-        }
+        let known = self.places.entry(spread(place), |each| *each == place, |each| spread(*each));
+        known.or_insert(place);
     }
 
     fn remove(&mut self, place: Place) {
@@ -105,23 +104,24 @@ impl Index {
         if old == new && old.is_some() && !has_split {
             return;
         }
-        if !has_split && let Some(hash) = new {
-            self.add(Place { hash, page: *number });
+        let here = |hash| Place { hash, page: *number };
+        if !has_split && old.is_none() {
+            return new.into_iter().for_each(|hash| self.add(here(hash)));
         }
-        if has_split {
-            for number in &put.pages {
-                let Some(page) = shelf.page(*number) else { continue };
-                for hash in self.hashes(shelf, page) {
-                    self.add(Place { hash, page: *number });
-                }
+        // What may have left the page: the text that stood there, and those on the pages behind it.
+        let mut gone = Vec::from_iter(old);
+        for behind in &put.pages[1..] {
+            for hash in shelf.page(*behind).map(|it| self.hashes(shelf, it)).unwrap_or_default() {
+                self.add(Place { hash, page: *behind });
+                gone.push(hash);
             }
         }
-        if let Some(before) = put.before.as_ref().filter(|_| has_split || old.is_some()) {
-            let left = self.hashes(shelf, page);
-            for hash in self.hashes(shelf, before) {
-                if left.binary_search(&hash).is_err() {
-                    self.remove(Place { hash, page: *number });
-                }
+        let left = self.hashes(shelf, page);
+        for hash in gone.into_iter().chain(new) {
+            if left.binary_search(&hash).is_ok() {
+                self.add(here(hash));
+            } else {
+                self.remove(here(hash));
             }
         }
     }

@@ -39,6 +39,30 @@ impl Page {
         Self(bytes.into())
     }
 
+    /// This page with one more row, where it has rows and room.
+    pub(super) fn with(&self, at: usize, new: Marked<'_>) -> Option<Self> {
+        let (count, size) = (self.len(), self.0.len() + 3 + new.row.len());
+        if !(1..PAGE_ROWS_MAX).contains(&count) || size > PAGE_BYTES_MAX {
+            return None;
+        }
+        let (marks, rest) = self.0[1..].split_at(count);
+        let (starts, rows) = rest.split_at(2 * (count - 1));
+        let cut = if at < count { self.start(at) } else { rows.len() };
+        let mut bytes = Vec::with_capacity(size);
+        bytes.push(count as u8 + 1);
+        for part in [&marks[..at], &[new.mark], &marks[at..], &starts[..2 * at.saturating_sub(1)]] {
+            bytes.extend_from_slice(part);
+        }
+        let moved = (at..count).map(|each| self.start(each) + new.row.len());
+        for start in (at > 0).then_some(cut).into_iter().chain(moved) {
+            bytes.extend_from_slice(&(start as u16).to_le_bytes());
+        }
+        for part in [&rows[..cut], new.row, &rows[cut..]] {
+            bytes.extend_from_slice(part);
+        }
+        Some(Self(bytes.into()))
+    }
+
     #[inline]
     pub(super) fn len(&self) -> usize {
         self.0.first().copied().map_or(0, usize::from)
@@ -116,6 +140,20 @@ pub(super) fn pages_of(rows: &[Marked<'_>], newest: usize) -> Vec<Page> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_row_more_gives_the_page_of_all() {
+        for (count, length) in [(1, 0), (1, 9), (7, 30), (254, 2), (255, 2), (3, 505), (3, 506)] {
+            let rows: Vec<_> = (0..=count).map(|at| vec![at as u8; length + at % 2]).collect();
+            let all: Vec<_> =
+                rows.iter().map(|row| Marked { mark: row.len() as u8, row }).collect();
+            for at in 0..=count {
+                let mut others = all.clone();
+                let new = others.remove(at);
+                assert_eq!(Page::of(&others).with(at, new), fits(&all).then(|| Page::of(&all)));
+            }
+        }
+    }
 
     #[test]
     fn rows_of_any_length_come_back_and_pages_are_small() {

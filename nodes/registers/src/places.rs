@@ -5,7 +5,7 @@
 //! known already: looking a place up gives slots to exactly those residents who are recorded next.
 
 use crate::{Homes, extend_to};
-use features::{EntityKind, Store};
+use features::{EntityKind, Store, prefetch};
 
 /// A dwelling's residents by slot, in the order of their keys.
 #[derive(Clone, Debug, Default)]
@@ -45,10 +45,22 @@ pub struct Places {
 }
 
 impl Places {
-    /// The place of a device and its dwelling's slot, where it is known as the registers stand now.
-    pub fn known(&self, slot: usize, homes: Homes<'_>) -> Option<(u32, &Place)> {
-        let known = self.devices.get(slot).filter(|known| known.seen == homes.changes())?;
-        Some((known.dwelling, self.all.get(known.dwelling as usize)?))
+    /// Asks for the places of some devices, a step at a time; gives those that are known as the registers stand
+    /// now, each with its dwelling's slot.
+    pub fn prefetch_each<T>(
+        &self,
+        devices: impl Iterator<Item = (usize, T)> + Clone,
+        homes: Homes<'_>,
+    ) -> impl Iterator<Item = (usize, &Place, T)> + Clone {
+        devices.clone().for_each(|(slot, _)| prefetch::at(&self.devices, slot));
+        let seen = homes.changes();
+        let places = devices.filter_map(move |(slot, with)| {
+            let home = self.devices.get(slot).filter(|known| known.seen == seen)?.dwelling as usize;
+            Some((home, self.all.get(home)?, with))
+        });
+        places.clone().for_each(|(_, place, _)| prefetch::one(place));
+        places.clone().for_each(|(_, place, _)| prefetch::at(&place.residents, 0));
+        places
     }
 
     /// The place of a device, as its registers stand now.

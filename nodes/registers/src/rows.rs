@@ -129,8 +129,9 @@ impl Rows {
             features::table::encode_row(row)?;
         }
         let mut brief = Vec::with_capacity(128);
-        shorthand.put(row, &mut shelf.words, &mut brief)?;
-        let old = shelf.get(key);
+        shorthand.put(row, &mut shelf.words, &mut brief);
+        let spot = shelf.spot(key);
+        let old = shelf.row_at(spot);
         match (stamps, old) {
             (Some(stamps), _) => brief.extend_from_slice(stamps),
             (None, Some(old)) => brief.extend_from_slice(shelf.stamped(old)?.1),
@@ -149,7 +150,7 @@ impl Rows {
             self.moves = self.moves.wrapping_add(1).max(1);
         }
         self.relation_changes += u64::from(table.name == RELATION);
-        let put = shelf.put(key, &brief);
+        let put = shelf.put(spot, &brief);
         for index in &mut self.indexes[place] {
             index.follow(shelf, &put, Some(&brief));
         }

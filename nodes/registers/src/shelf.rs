@@ -30,6 +30,17 @@ pub(super) struct Put {
     pub(super) replaced: Option<usize>,
 }
 
+/// Where a key stands, or belongs.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Spot<'a> {
+    key: &'a [u8],
+    mark: u8,
+    /// Nothing in a table without pages.
+    page: Option<u32>,
+    /// Of the row that has the key.
+    at: Option<usize>,
+}
+
 /// Of the hash of a key: bits that no index uses.
 fn mark_of(hash: u64) -> u8 {
     (hash >> 40) as u8
@@ -99,7 +110,18 @@ impl Shelf {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<&[u8]> {
-        self.get_on(self.page_for(key)?, Key::of(key))
+        self.row_at(self.spot(key))
+    }
+
+    /// It holds until the next row is put or taken.
+    pub(super) fn spot<'a>(&self, key: &'a [u8]) -> Spot<'a> {
+        let (page, mark) = (self.page_for(key), mark_of(hash_of(key)));
+        let at = page.and_then(|number| self.place_on(self.page(number)?, key, mark));
+        Spot { key, mark, page, at }
+    }
+
+    pub(super) fn row_at(&self, spot: Spot<'_>) -> Option<&[u8]> {
+        Some(self.page(spot.page?)?.row(spot.at?))
     }
 
     /// The row of a key, where it is on that page.
@@ -116,9 +138,10 @@ impl Shelf {
     }
 
     /// Puts a row into its place.
-    pub(super) fn put(&mut self, key: &[u8], row: &[u8]) -> Put {
-        let new = Marked { mark: mark_of(hash_of(key)), row };
-        let Some(number) = self.page_for(key) else {
+    pub(super) fn put(&mut self, spot: Spot<'_>, row: &[u8]) -> Put {
+        let Spot { key, mark, page, at: replaced } = spot;
+        let new = Marked { mark, row };
+        let Some(number) = page else {
             self.pages.push(Page::of(&[new]));
             self.order.insert([].into(), 0);
             self.len = 1;
@@ -127,17 +150,16 @@ impl Shelf {
         let Some(before) = self.page(number).cloned() else {
             return Put { before: None, pages: Vec::new(), replaced: None };
         };
-        let replaced = self.place_on(&before, key, new.mark);
         let at = replaced.unwrap_or_else(|| self.place_for(&before, key));
-        let mut rows: Vec<Marked<'_>> = Vec::with_capacity(before.len() + 1);
-        rows.extend(before.all());
-        match replaced {
-            Some(at) => rows[at] = new,
-            None => rows.insert(at, new),
-        }
+        let roomy = replaced.is_none().then(|| before.with(at, new)).flatten();
+        let rearranged = || {
+            let mut rows: Vec<Marked<'_>> = before.all().collect();
+            rows.splice(at..at + usize::from(replaced.is_some()), [new]);
+            pages_of(&rows, at)
+        };
+        let mut made = roomy.map_or_else(rearranged, |page| vec![page]).into_iter();
         self.len += usize::from(replaced.is_none());
         let mut pages = vec![number];
-        let mut made = pages_of(&rows, at).into_iter();
         if let (Some(first), Some(place)) = (made.next(), self.pages.get_mut(number as usize)) {
             *place = first;
         }
@@ -154,9 +176,9 @@ impl Shelf {
 
     /// Takes a row from its place. Its page stays, also when it is empty.
     pub(super) fn take(&mut self, key: &[u8]) -> Option<Put> {
-        let number = self.page_for(key)?;
+        let spot = self.spot(key);
+        let (number, at) = spot.page.zip(spot.at)?;
         let before = self.page(number)?.clone();
-        let at = self.place_on(&before, key, mark_of(hash_of(key)))?;
         let rows = before.all().enumerate().filter(|(each, _)| *each != at);
         let rows: Vec<Marked<'_>> = rows.map(|(_, row)| row).collect();
         *self.pages.get_mut(number as usize)? = Page::of(&rows);
@@ -166,10 +188,11 @@ impl Shelf {
 
     /// Where a key that is not on the page belongs.
     fn place_for(&self, page: &Page, key: &[u8]) -> usize {
-        let mut scratch = Vec::new();
+        let mut scratch = Vec::with_capacity(if self.is_plain { 0 } else { 2 * key.len() });
         let (mut from, mut to) = (0, page.len());
         while from < to {
-            let middle = from.midpoint(to);
+            // The last first: a load comes in the order of its keys.
+            let middle = if to == page.len() { to - 1 } else { from.midpoint(to) };
             if self.key_of(page.row(middle), &mut scratch) < key {
                 from = middle + 1;
             } else {

@@ -72,9 +72,10 @@ impl Scores {
         turn.moved_index = index;
     }
 
-    /// Looks at what [`Scores::touch`] will change, and gives something that depends on it.
-    pub fn warm(&self, slot: usize) -> usize {
-        self.turns.get(slot).map_or(0, |turn| turn.moved_index as usize)
+    /// Asks for what [`Scores::touch`] will change.
+    #[inline]
+    pub fn prefetch(&self, slot: usize) {
+        self.turns.prefetch(slot);
     }
 
     /// The resident was scored from features at `read_index`; what moved later is scored again.

@@ -34,6 +34,7 @@ pub enum Command {
     /// Rows of a reference table in the encoding of [`features::table::encode_row`].
     UpsertRows {
         table: String,
+        #[serde(with = "super::row_bytes")]
         rows: Vec<Vec<u8>>,
     },
     SetRules(Never),

@@ -3,10 +3,11 @@
 //! The memory is bounded: the newest [`Dedup::HORIZON_EVENTS`] accepted events are remembered. A sender
 //! that repeats an event after that many others is counted again; the horizon is stated in README.md.
 
+use features::prefetch;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::collections::VecDeque;
-use std::sync::Arc;
+use triomphe::Arc;
 
 /// The set is kept in so many parts, so that none takes long when it grows; and so that a full one fills
 /// seven tenths of 4,096 places.
@@ -31,6 +32,8 @@ impl Default for Dedup {
 
 /// Places that are looked at together: a line of a processor's cache.
 const BUCKET: usize = 16;
+/// Of a part of a full set.
+const BUCKETS: usize = 256;
 /// A place has so many bits of a key's number, and above them ten of the key; 0 where it is free.
 const NUMBER_BITS: u32 = 22;
 const NUMBER_MASK: u32 = (1 << NUMBER_BITS) - 1;
@@ -49,15 +52,27 @@ impl Part {
         [key as usize & mask, (key >> 20) as usize & mask]
     }
 
+    fn prefetch(&self, key: u128) {
+        for at in self.buckets_of(key) {
+            prefetch::at(&self.buckets, at);
+        }
+    }
+
+    /// A bit for each place of a bucket that passes a test. It has no branch: which one does is pure chance.
+    #[inline]
+    fn places(&self, at: usize, test: impl Fn(u32) -> bool) -> u32 {
+        let all = self.buckets.get(at).into_iter().flatten().enumerate();
+        all.fold(0, |bits, (at, place)| bits | u32::from(test(*place)) << at)
+    }
+
     /// Whether the key of a number that may be this one is.
     #[inline]
     fn holds(&self, key: u128, is_it: impl Fn(u32) -> bool) -> bool {
         let tag = tag_of(key);
+        let has_tag = |place: u32| place >> NUMBER_BITS == tag;
         let is_here = |at: usize| {
-            let bucket = self.buckets.get(at);
-            bucket.is_some_and(|all| {
-                all.iter().any(|place| place >> NUMBER_BITS == tag && is_it(place & NUMBER_MASK))
-            })
+            self.places(at, has_tag) != 0
+                && self.buckets[at].iter().any(|it| has_tag(*it) && is_it(it & NUMBER_MASK))
         };
         let [one, other] = self.buckets_of(key);
         is_here(one) || is_here(other)
@@ -65,33 +80,31 @@ impl Part {
 
     /// Puts a key that is not there in its place; false where there is no room.
     fn put(&mut self, key: u128, number: u32) -> bool {
-        let free = |at: &usize| {
-            let bucket = self.buckets.get(*at);
-            bucket.map_or(0, |all| all.iter().filter(|place| **place == 0).count())
-        };
-        let emptier = self.buckets_of(key).into_iter().rev().max_by_key(free);
-        let bucket = emptier.and_then(|at| self.buckets.get_mut(at));
-        let place = bucket.and_then(|all| all.iter_mut().find(|place| **place == 0));
-        let Some(place) = place else { return false };
-        *place = tag_of(key) << NUMBER_BITS | number & NUMBER_MASK;
-        true
+        let [one, other] = self.buckets_of(key).map(|at| (at, self.places(at, |it| it == 0)));
+        let (at, free) = if one.1.count_ones() >= other.1.count_ones() { one } else { other };
+        if free != 0 {
+            self.buckets[at][free.trailing_zeros() as usize] = place_of(key, number);
+        }
+        free != 0
     }
 
     fn take(&mut self, key: u128, number: u32) {
-        let wanted = tag_of(key) << NUMBER_BITS | number & NUMBER_MASK;
+        let wanted = place_of(key, number);
         for at in self.buckets_of(key) {
-            let bucket = self.buckets.get_mut(at);
-            if let Some(place) = bucket.and_then(|all| all.iter_mut().find(|it| **it == wanted)) {
-                *place = 0;
+            let found = self.places(at, |it| it == wanted);
+            if found != 0 {
+                self.buckets[at][found.trailing_zeros() as usize] = 0;
                 return;
             }
         }
     }
 
-    /// [`Part::put`], in twice as many buckets where that is needed.
+    /// [`Part::put`], in more buckets where that is needed. To move a key is to wait for memory, so a part grows
+    /// to its usual size in few steps.
     fn put_growing(&mut self, key: u128, number: u32, order: &Order) {
         while !self.put(key, number) {
-            let wanted = (2 * self.buckets.len()).max(1);
+            let has = self.buckets.len();
+            let wanted = if has < BUCKETS { (16 * has).max(1) } else { 2 * has };
             let old = std::mem::replace(&mut self.buckets, vec![[0; BUCKET]; wanted]);
             for number in old.iter().flatten().filter(|place| **place != 0) {
                 let number = number & NUMBER_MASK;
@@ -101,6 +114,10 @@ impl Part {
             }
         }
     }
+}
+
+fn place_of(key: u128, number: u32) -> u32 {
+    tag_of(key) << NUMBER_BITS | number & NUMBER_MASK
 }
 
 /// Bits of a key that say neither its part nor its buckets; never 0.
@@ -221,17 +238,19 @@ impl Dedup {
         true
     }
 
-    /// Looks at where a key would stand, and where the one stands that goes after `accepted` more, so
-    /// that [`Dedup::admit_key`] need not wait for memory. Gives something that depends on both.
-    pub fn warm(&self, key: u128, accepted: usize) -> bool {
-        let oldest = if self.order.len + accepted >= Self::HORIZON_EVENTS {
-            self.order.ahead(accepted)
-        } else {
-            None
-        };
-        self.holds(key) ^ oldest.is_some_and(|oldest| self.holds(oldest))
+    /// Asks for where a key would stand, and where the one stands that goes after `accepted` more, so
+    /// that [`Dedup::admit_key`] need not wait for memory.
+    #[inline]
+    pub fn prefetch(&self, key: u128, accepted: usize) {
+        self.seen[part_of(key)].prefetch(key);
+        if self.order.len + accepted >= Self::HORIZON_EVENTS
+            && let Some(oldest) = self.order.ahead(accepted)
+        {
+            self.seen[part_of(oldest)].prefetch(oldest);
+        }
     }
 
+    #[cfg(test)]
     fn holds(&self, key: u128) -> bool {
         let part = self.seen.get(part_of(key));
         part.is_some_and(|part| part.holds(key, |number| self.order.get(number) == Some(key)))

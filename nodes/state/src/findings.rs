@@ -80,8 +80,8 @@ impl State {
             self.take_findings(at, vec![verdict]);
         }
         let conditions = &mut self.monitor.conditions;
-        let is_known = conditions.is_behind_by(from.device, behind_us);
-        let Some(sight) = hazard.filter(|_| is_known) else { return false };
+        let known = hazard.filter(|_| conditions.is_behind_by(from.device, behind_us));
+        let Some(sight) = known else { return false };
         let mut verdicts = Vec::new();
         conditions.see_hazard(&sight, &mut verdicts);
         for verdict in &mut verdicts {

@@ -80,14 +80,17 @@ impl<'a> Reader<'a> {
 
     #[inline]
     fn event(&mut self) -> Option<EventRef<'a>> {
+        let [event_id, device_id, kind] = self.texts()?;
+        let (event_time_us, value) = (self.signed()?, self.real()?);
+        let [unit, source] = self.texts()?;
         Some(EventRef {
-            event_id: self.text()?,
-            device_id: self.text()?,
-            kind: self.text()?,
-            event_time_us: self.signed()?,
-            value: self.real()?,
-            unit: self.text()?,
-            source: self.text()?,
+            event_id,
+            device_id,
+            kind,
+            event_time_us,
+            value,
+            unit,
+            source,
             boot_id: u32::try_from(self.number()?).ok()?,
             seq: self.number()?,
             attributes: self.attributes()?,
@@ -95,11 +98,40 @@ impl<'a> Reader<'a> {
     }
 
     fn attributes(&mut self) -> Option<Vec<(&'a str, &'a str)>> {
-        let count = self.number()?;
-        (0..count).map(|_| Some((self.text()?, self.text()?))).collect()
+        let mut all = Vec::new();
+        for _ in 0..self.number()? {
+            all.push(self.texts::<2>()?.into());
+        }
+        Some(all)
     }
 
+    /// Texts that stand side by side. A length below 128 is a letter, so they are checked as one text.
     #[inline]
+    fn texts<const N: usize>(&mut self) -> Option<[&'a str; N]> {
+        let (mut texts, mut ends, mut end) = ([""; N], [0; N], 0);
+        let mut are_short = true;
+        for each in &mut ends {
+            let length = self.bytes.get(end).copied().unwrap_or(u8::MAX);
+            are_short &= length < 0x80;
+            end += 1 + usize::from(length);
+            *each = end;
+        }
+        if !are_short {
+            for text in &mut texts {
+                *text = self.text()?;
+            }
+            return Some(texts);
+        }
+        let (all, rest) = self.bytes.split_at_checked(end)?;
+        let (all, mut from) = (std::str::from_utf8(all).ok()?, 0);
+        for (text, end) in texts.iter_mut().zip(ends) {
+            *text = all.get(from + 1..end)?;
+            from = end;
+        }
+        self.bytes = rest;
+        Some(texts)
+    }
+
     fn text(&mut self) -> Option<&'a str> {
         let length = usize::try_from(self.number()?).ok()?;
         let (text, rest) = self.bytes.split_at_checked(length)?;

@@ -27,6 +27,7 @@ mod parts;
 mod reading;
 mod recent;
 mod rooms;
+mod row_bytes;
 mod scored;
 mod snapshot;
 mod subsidies;

@@ -1,15 +1,13 @@
 //! What the next events of an entry will ask memory for, asked for all together before they do.
 //!
 //! At the size of a district hardly anything that an event changes is in a cache, and each thing is
-//! found by way of another: applied one after the other, an event waits some twenty times. Looking at
-//! the same things for many events in a row waits for many at once. It changes nothing, and what it
+//! found by way of another: applied one after the other, an event waits some twenty times. Asking for
+//! the same things of many events in a row waits for many at once. It changes nothing, and what it
 //! finds is only what cannot change meanwhile: kinds, fingerprints, slots.
 
 use super::State;
 use super::dedup::fingerprint;
 use features::{EntityKind, EventRef, Kind};
-use rules::PlaceId;
-use std::hint::black_box;
 
 /// Events that are looked at together: enough to overlap their waits, few enough to stay in the cache.
 pub(super) const AHEAD: usize = 64;
@@ -31,6 +29,7 @@ pub(crate) struct Lookahead {
     devices: Vec<Option<usize>>,
     /// Whom readings are of, and of which kind they are.
     heard: Vec<(usize, Kind)>,
+    residents: Vec<(usize, Kind)>,
 }
 
 impl State {
@@ -43,51 +42,39 @@ impl State {
             key: fingerprint(event.source, event.event_id),
             device: None,
         }));
-        let mut all = 0_usize;
-        for (place, each) in coming.iter().enumerate() {
-            all += usize::from(self.dedup.warm(each.key, place));
+        for (before, each) in coming.iter().enumerate() {
+            self.dedup.prefetch(each.key, before);
         }
         let names = events.iter().map(|event| event.device_id);
-        let Lookahead { hashes, devices, heard } = &mut room;
+        let Lookahead { hashes, devices, heard, residents } = &mut room;
         self.features.find_each(EntityKind::Device, names, hashes, devices);
         for (each, device) in coming.iter_mut().zip(devices) {
             each.device = *device;
         }
-        all += self.warm_devices(coming, heard) + self.warm_homes(coming, heard);
-        black_box(all);
+        heard.clear();
+        heard.extend(coming.iter().filter_map(|each| each.device.zip(each.kind)));
+        self.prefetch(heard, residents);
         self.lookahead = room;
     }
 
-    fn warm_devices(&self, coming: &[Coming], heard: &mut Vec<(usize, Kind)>) -> usize {
-        heard.clear();
-        heard.extend(coming.iter().filter_map(|each| each.device.zip(each.kind)));
-        let known: usize =
-            heard.iter().map(|(slot, _)| self.monitor.conditions.warm_device(*slot)).sum();
-        known + self.features.warm_each(EntityKind::Device, heard)
-    }
-
-    fn warm_homes(&self, coming: &[Coming], heard: &mut Vec<(usize, Kind)>) -> usize {
-        let homes = self.registers.homes();
-        // The first byte of its name stands for it.
-        let name = |home: u32| {
-            let name = self.features.key(EntityKind::Dwelling, home as usize);
-            name.bytes().next().map_or(0, usize::from)
-        };
-        let mut all = 0;
-        heard.clear();
-        for Coming { device, .. } in coming {
-            let place = device.and_then(|slot| self.places.known(slot, homes));
-            let Some((home, place)) = place else { continue };
-            all += place.residents.len() + name(home);
+    /// Asks for what readings of these devices change.
+    fn prefetch(&self, heard: &[(usize, Kind)], residents: &mut Vec<(usize, Kind)>) {
+        let conditions = &self.monitor.conditions;
+        let places = self.places.prefetch_each(heard.iter().copied(), self.registers.homes());
+        for (slot, _) in heard {
+            conditions.prefetch_device(*slot);
         }
-        for Coming { kind, device, .. } in coming {
-            let place = device.and_then(|slot| self.places.known(slot, homes));
-            let Some(((home, place), kind)) = place.zip(*kind) else { continue };
-            heard.extend(place.residents.iter().map(|slot| (*slot as usize, kind)));
-            all += self.monitor.conditions.warm_home(PlaceId::home(home), kind);
+        self.features.prefetch_each(EntityKind::Device, heard);
+        self.features.prefetch_keys(EntityKind::Dwelling, places.clone().map(|(home, ..)| home));
+        residents.clear();
+        for (home, place, kind) in places {
+            conditions.prefetch_home(home, kind);
+            for slot in &place.residents {
+                self.scoring.scores.prefetch(*slot as usize);
+                residents.push((*slot as usize, kind));
+            }
         }
-        all += heard.iter().map(|(slot, _)| self.scoring.scores.warm(*slot)).sum::<usize>();
-        all + self.features.warm_each(EntityKind::Resident, heard)
+        self.features.prefetch_each(EntityKind::Resident, residents);
     }
 }
 

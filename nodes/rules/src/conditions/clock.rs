@@ -57,7 +57,7 @@ impl Conditions {
 
     /// Whether a device's clock is known to be behind by so long.
     pub fn is_behind_by(&self, device: u32, behind_us: i64) -> bool {
-        self.kept.flaps.get(&(device, CLOCK)).is_some_and(|clock| {
+        self.kept.flaps.get((device, CLOCK)).is_some_and(|clock| {
             clock.changes.len() == EVENTS
                 && (clock.last_us - behind_us).abs() <= STEADY_US
                 && !self.is_heard_in_time(device, clock)
@@ -89,17 +89,19 @@ impl Conditions {
         id: &str,
     ) -> Option<Verdict> {
         let (now_us, key) = (self.kept.now_us, (device, CLOCK));
-        let known = self.kept.flaps.get(&key);
+        let known = self.kept.flaps.get(key);
         if known.is_none() && self.kept.flaps.len() >= DEVICES_MAX {
             return None;
         }
-        let mut clock = known.map_or_else(Flap::default, |known| Flap::clone(known));
+        let unknown = Flap::default();
+        let clock = known.unwrap_or(&unknown);
         let is_steady = (clock.last_us - behind_us).abs() <= STEADY_US;
         let is_soon =
             is_steady && clock.changes.last().is_some_and(|last_us| now_us - last_us < APART_US);
         if is_soon && (clock.is_over || !is_hazard) {
             return None;
         }
+        let mut clock = clock.clone();
         if !is_steady {
             // A rush of old events, or another wrong time: how far it is behind has to show anew.
             clock.changes.clear();
@@ -126,7 +128,7 @@ impl Conditions {
             self.kept.timers.insert(clock.due_us, timer);
         }
         let since_us = clock.changes.first().copied().filter(|_| is_unheard);
-        self.kept.flaps.insert(key, Arc::new(clock));
+        self.kept.flaps.insert(key, clock);
         is_found.then(|| self.clock_fault(device, (behind_us, since_us), id))
     }
 

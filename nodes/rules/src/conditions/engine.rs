@@ -225,17 +225,19 @@ impl Conditions {
             || self.is_busy(sight.place)
     }
 
-    /// Looks at what an event of the device will change, and gives something that depends on it.
-    pub fn warm_device(&self, slot: usize) -> usize {
-        self.kept.devices.get(slot).map_or(0, |device| device.seen as usize)
+    /// Asks for what an event of the device will change.
+    #[inline]
+    pub fn prefetch_device(&self, slot: usize) {
+        self.kept.devices.prefetch(slot);
+        self.kept.flaps.prefetch(slot as u32);
     }
 
-    /// The same of a place.
-    pub fn warm_home(&self, place: PlaceId, kind: Kind) -> usize {
-        let is_looked_at =
-            self.plan.is_movement(kind) || kind == Kind::Respiration && self.plan.has_breath;
-        let home = if is_looked_at { self.home(place) } else { None };
-        usize::from(self.is_busy(place)) + home.map_or(0, |home| home.moved as usize)
+    /// The same of a home.
+    #[inline]
+    pub fn prefetch_home(&self, slot: usize, kind: Kind) {
+        if self.plan.is_movement(kind) || kind == Kind::Respiration && self.plan.has_breath {
+            self.kept.homes.prefetch(slot);
+        }
     }
 
     /// True where the device is broken and its readings are to be held against nothing.
@@ -252,7 +254,7 @@ impl Conditions {
                 device.set_side(number, is_over);
             }
         }
-        let known = if self.kept.flaps.is_empty() { None } else { self.kept.flaps.get(&key) };
+        let known = self.kept.flaps.get(key);
         let is_same = number != 0 && (last_kind == 0 || last_kind == number && was_over == is_over);
         if known.is_none() && is_same {
             return false;
@@ -260,7 +262,7 @@ impl Conditions {
         let plan = Arc::clone(&self.plan);
         let Some(flap_plan) = plan.flap(sight.kind) else { return false };
         let first = if number != 0 && last_kind == number { was_over } else { is_over };
-        let mut flap = known.map_or_else(|| Flap::new(first, sight.at_us), |it| Flap::clone(it));
+        let mut flap = known.map_or_else(|| Flap::new(first, sight.at_us), Flap::clone);
         let due_us = flap.due_us;
         if due_us == 0 {
             flap.due_us = sight.now_us + flap_plan.within_us;
@@ -271,7 +273,7 @@ impl Conditions {
             self.kept.timers.insert(flap.due_us, Timer::Flap(key.0, key.1));
         }
         let is_muted = flap.is_faulty && flap_plan.mute;
-        self.kept.flaps.insert(key, Arc::new(flap));
+        self.kept.flaps.insert(key, flap);
         if turned == Turned::Faulty {
             if is_muted {
                 self.forget_device(sight, out);
@@ -300,9 +302,8 @@ impl Conditions {
 
     /// No change for so long: the device is sound, or not worth remembering.
     fn look_at_flap(&mut self, device: u32, kind: u8, out: &mut Vec<Verdict>) {
-        let Some(flap) = self.kept.flaps.remove(&(device, kind)) else { return };
-        let mut others = self.kept.flaps.range((device, 0)..=(device, u8::MAX));
-        if flap.is_faulty && !others.any(|(_, other)| other.is_faulty) {
+        let Some(flap) = self.kept.flaps.remove((device, kind)) else { return };
+        if flap.is_faulty && !self.kept.flaps.of(device).any(|(_, other)| other.is_faulty) {
             let alert = Arc::clone(&self.plan.words.fault);
             out.push(Verdict { alert, spot: Spot::Device(device), what: What::Over });
         }

@@ -2,7 +2,19 @@
 
 use super::plan::FlapPlan;
 use features::Kind;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use smallvec::SmallVec;
+
+/// Those of a clock need no memory of their own.
+type Changes = SmallVec<[i64; 3]>;
+
+fn store<S: Serializer>(changes: &Changes, to: S) -> Result<S::Ok, S::Error> {
+    changes.as_slice().serialize(to)
+}
+
+fn restore<'de, D: Deserializer<'de>>(from: D) -> Result<Changes, D::Error> {
+    Vec::deserialize(from).map(|changes| Changes::from_slice(&changes))
+}
 
 /// The changes of one device and kind.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -10,7 +22,8 @@ pub struct Flap {
     pub(super) is_over: bool,
     pub(super) last_us: i64,
     /// Times of the newest changes, the oldest first.
-    pub(super) changes: Vec<i64>,
+    #[serde(serialize_with = "store", deserialize_with = "restore")]
+    pub(super) changes: Changes,
     pub is_faulty: bool,
     /// The log time at which it is to be looked at again.
     pub due_us: i64,

@@ -2,7 +2,7 @@
 
 use super::battery::Charge;
 use super::device::Device;
-use super::flapping::Flap;
+use super::flaps::Flaps;
 use super::home::Home;
 use super::idle::Idle;
 use super::judge::Seen;
@@ -52,7 +52,7 @@ pub struct Kept {
     pub watches: OrdMap<(PlaceId, u16), Arc<Watch>>,
     /// The newest reading of a home and a kind that would count if somebody lay in the bed.
     pub beside_bed: OrdMap<(PlaceId, u8), Arc<Seen>>,
-    pub flaps: OrdMap<(u32, u8), Arc<Flap>>,
+    pub flaps: Flaps,
     pub timers: Timers,
     /// By the home's slot.
     pub homes: Paged<Home>,

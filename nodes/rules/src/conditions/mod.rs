@@ -12,6 +12,7 @@ mod device;
 mod devices;
 mod engine;
 mod flapping;
+mod flaps;
 #[cfg(test)]
 mod fleet_tests;
 mod groups;

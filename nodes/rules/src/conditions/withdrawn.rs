@@ -94,10 +94,10 @@ impl Conditions {
 
     /// True where it flapped so that it was told.
     fn forget_flaps(&mut self, slot: u32) -> bool {
-        let all = self.kept.flaps.range((slot, 0)..=(slot, u8::MAX));
+        let all = self.kept.flaps.of(slot);
         let flaps: Vec<_> = all.map(|(key, flap)| (*key, flap.is_faulty, flap.due_us)).collect();
         for (key, _, due_us) in &flaps {
-            self.kept.flaps.remove(key);
+            self.kept.flaps.remove(*key);
             self.kept.timers.remove(*due_us, Timer::Flap(key.0, key.1));
         }
         flaps.iter().any(|flap| flap.1)
@@ -137,7 +137,7 @@ impl Conditions {
     }
 
     fn flaps_now(&self, slot: u32) -> bool {
-        self.kept.flaps.range((slot, 0)..=(slot, u8::MAX)).any(|(_, flap)| flap.is_faulty)
+        self.kept.flaps.of(slot).any(|(_, flap)| flap.is_faulty)
     }
 
     /// The next devices of the register in the order of their keys.
