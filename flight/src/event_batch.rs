@@ -1,6 +1,6 @@
 //! The columns of `sensor_event` as Arrow arrays, buffer by buffer.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
 use arrow::{
     array::{
@@ -12,12 +12,19 @@ use features::{EventColumns, Texts, table::Table};
 
 use crate::{Error, table_schema};
 
-/// One batch of all rows, in the order of the table's columns.
-pub(crate) fn event_batch(table: &Table, events: &EventColumns) -> Result<RecordBatch, Error> {
-    let ints = |column: &[i64]| -> ArrayRef { Arc::new(Int64Array::from(column.to_vec())) };
-    let times =
-        |column: &[i64]| -> ArrayRef { Arc::new(TimestampMicrosecondArray::from(column.to_vec())) };
-    let dwellings = NullBuffer::from(events.has_dwelling.as_slice());
+/// One batch of some rows, in the order of the table's columns.
+pub(crate) fn event_batch(
+    table: &Table,
+    events: &EventColumns,
+    rows: Range<usize>,
+) -> Result<RecordBatch, Error> {
+    let ints =
+        |column: &[i64]| -> ArrayRef { Arc::new(Int64Array::from(column[rows.clone()].to_vec())) };
+    let times = |column: &[i64]| -> ArrayRef {
+        Arc::new(TimestampMicrosecondArray::from(column[rows.clone()].to_vec()))
+    };
+    let texts = |column, nulls| texts(column, &rows, nulls);
+    let dwellings = NullBuffer::from(&events.has_dwelling[rows.clone()]);
     let columns = vec![
         texts(&events.source, None)?,
         texts(&events.event_id, None)?,
@@ -25,7 +32,7 @@ pub(crate) fn event_batch(table: &Table, events: &EventColumns) -> Result<Record
         texts(&events.dwelling_id, Some(dwellings))?,
         times(&events.event_time_us),
         texts(&events.kind, None)?,
-        Arc::new(Float64Array::from(events.value.clone())),
+        Arc::new(Float64Array::from(events.value[rows.clone()].to_vec())),
         texts(&events.unit, None)?,
         texts(&events.quality, None)?,
         times(&events.received_us),
@@ -36,9 +43,16 @@ pub(crate) fn event_batch(table: &Table, events: &EventColumns) -> Result<Record
     Ok(RecordBatch::try_new(table_schema(table), columns)?)
 }
 
-fn texts(column: &Texts, nulls: Option<NullBuffer>) -> Result<ArrayRef, Error> {
-    let offsets = OffsetBuffer::new(ScalarBuffer::from(column.offsets().to_vec()));
-    let text = Buffer::from(column.text().as_bytes());
+fn texts(
+    column: &Texts,
+    rows: &Range<usize>,
+    nulls: Option<NullBuffer>,
+) -> Result<ArrayRef, Error> {
+    let offsets = &column.offsets()[rows.start..=rows.end];
+    let (from, to) = (offsets[0], offsets[rows.len()]);
+    let offsets =
+        OffsetBuffer::new(offsets.iter().map(|at| at - from).collect::<ScalarBuffer<_>>());
+    let text = Buffer::from(&column.text().as_bytes()[from as usize..to as usize]);
     Ok(Arc::new(StringArray::try_new(offsets, text, nulls)?))
 }
 
@@ -71,8 +85,9 @@ mod tests {
         }
         let table = civil::table("sensor_event").unwrap();
         let rows: Vec<_> = (0..events.len()).filter_map(|at| events.row(at)).collect();
-        assert_eq!(event_batch(table, &events).unwrap(), rows_to_batch(table, &rows).unwrap());
-        let none = event_batch(table, &EventColumns::default()).unwrap();
-        assert_eq!(none.num_rows(), 0);
+        for part in [0..3, 1..2, 1..3, 3..3] {
+            let want = rows_to_batch(table, &rows[part.clone()]).unwrap();
+            assert_eq!(event_batch(table, &events, part).unwrap(), want);
+        }
     }
 }

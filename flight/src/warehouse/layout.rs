@@ -102,14 +102,30 @@ pub(super) fn sql_type_of(kind: &DataType) -> Result<String, Error> {
 }
 
 // No primary keys: an index would be kept in memory and slow every append down. Uniqueness is the
-// recorder's, which deletes by key before it appends.
+// recorder's, which deletes by key before it appends, unless it knows that the keys are new.
 fn create_table(table: &Table) -> String {
     let columns: Vec<String> = table
         .columns
         .iter()
-        .map(|each| format!("{} {}", quoted(each.name), sql_type(each.kind)))
+        .map(|each| {
+            let packed = compression(table.name, each.name);
+            format!("{} {}{packed}", quoted(each.name), sql_type(each.kind))
+        })
         .collect();
     format!("CREATE TABLE {} ({})", full_name(table), columns.join(", "))
+}
+
+/// DuckDB tries every way to pack a column of texts, which takes longer than to pack it. Of those that have millions
+/// of rows it is known which one wins in a district.
+fn compression(table: &str, column: &str) -> &'static str {
+    match (table, column) {
+        ("sensor_event", "event_id" | "device_id" | "dwelling_id")
+        | ("register_history", "key" | "cells") => " USING COMPRESSION fsst",
+        ("sensor_event", "kind" | "unit" | "quality")
+        | ("register_history", "register")
+        | (_, "src_dept") => " USING COMPRESSION dictionary",
+        _ => "",
+    }
 }
 
 /// Brings a new or an older file to this program's layout.

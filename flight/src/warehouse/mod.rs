@@ -8,6 +8,7 @@ mod begin_history;
 mod deep;
 mod describe;
 mod feed_source;
+mod first_load;
 mod forget;
 mod guard;
 mod held;
@@ -41,8 +42,8 @@ pub(crate) use live_lists::{List, hold};
 pub use open::{Settings, WAREHOUSE_FILE, Warehouse};
 pub use parameter::Parameter;
 pub use parquet::{
-    ParquetWriter, read_local_parquet, read_parquet, read_parquet_batches, write_batches,
-    write_parquet,
+    ParquetWriter, read_local_parquet, read_parquet, read_parquet_batches, read_parquet_by_key,
+    write_batches, write_parquet,
 };
 pub use query::Answer;
 pub use reader::{Described, Reader};

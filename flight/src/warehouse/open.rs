@@ -176,7 +176,7 @@ impl Warehouse {
     /// Adds the rows of a Parquet file to a table, all or none; says how many. The recorded index
     /// stays as it is: this is how a new warehouse gets what an old one had recorded.
     pub fn load_parquet(&self, table: &'static Table, path: &Path) -> Result<u64, Error> {
-        let writer = self.writer.lock();
+        let mut writer = self.writer.lock();
         let _changing = self.reader.pool().homes.change();
         writer.load_parquet(table, path)
     }

@@ -147,15 +147,47 @@ pub fn read_parquet_batches(
 pub(super) fn select_of_parquet(
     path: &Path,
     (columns, test): (&str, &str),
+    each: impl FnMut(RecordBatch) -> Result<(), Error>,
+) -> Result<(), Error> {
+    read(path, &format!("SELECT {columns} FROM read_parquet({}) WHERE {test}", text(path)), each)
+}
+
+/// A table's file in the order of its keys; rows of one key stay in their order. So a node takes them fastest, and
+/// keeps them in full pages. A value that does not fit its column refuses the whole file.
+pub fn read_parquet_by_key(path: &Path, table: &Table) -> Result<Vec<RecordBatch>, Error> {
+    let keys: Vec<&str> = table.columns.iter().take(table.key).map(|column| column.name).collect();
+    let sql = format!(
+        "SELECT * EXCLUDE (file_row_number) FROM read_parquet({}, file_row_number = true) \
+         ORDER BY COLUMNS('^({}|file_row_number)$')",
+        text(path),
+        keys.join("|")
+    );
+    let mut batches = Vec::new();
+    let own = table_schema(table);
+    let is_own = |field: &Arc<Field>| {
+        own.field_with_name(field.name()).is_ok_and(|it| it.data_type() == field.data_type())
+    };
+    read(path, &sql, |batch| {
+        if !batch.schema_ref().fields().iter().all(is_own) {
+            batch_to_rows(table, &batch)?;
+        }
+        batches.push(batch);
+        Ok(())
+    })?;
+    Ok(batches)
+}
+
+fn read(
+    path: &Path,
+    sql: &str,
     mut each: impl FnMut(RecordBatch) -> Result<(), Error>,
 ) -> Result<(), Error> {
     if !path.exists() {
         return Err(Error::NotFound(format!("there is no file {}", path.display())));
     }
     let connection = private(path.parent().unwrap_or(Path::new(".")))?;
-    let sql = format!("SELECT {columns} FROM read_parquet({}) WHERE {test}", text(path));
     let damaged = |error: duckdb::Error| unreadable(path, &error);
-    let mut statement = connection.prepare(&sql).map_err(damaged)?;
+    let mut statement = connection.prepare(sql).map_err(damaged)?;
     drop(statement.stream_arrow([]).map_err(damaged)?);
     while let Some(chunk) = statement.step().map_err(damaged)? {
         each(RecordBatch::from(&chunk))?;
@@ -195,6 +227,27 @@ mod tests {
     use features::civil;
 
     use super::*;
+
+    #[test]
+    fn by_key_the_last_row_of_a_key_is_still_the_last() {
+        let (folder, table) = (tempfile::tempdir().unwrap(), civil::table("grid").unwrap());
+        let row = |at: i64| {
+            let mut row = vec![Cell::Null; table.columns.len()];
+            (row[0], row[3]) = (Cell::text(format!("g{}", at * 7 % 10)), Cell::Int(-at));
+            row
+        };
+        let (file, mut rows) = (folder.path().join("a"), (0..5_000).map(row).collect::<Vec<_>>());
+        write_parquet(&file, table, &rows).unwrap();
+        let batches = read_parquet_by_key(&file, table).unwrap();
+        rows.sort_by_key(|row| table.key_of(row).unwrap());
+        assert!(batches.iter().flat_map(|batch| batch_to_rows(table, batch).unwrap()).eq(rows));
+        let sql =
+            "SELECT 'g' || range AS grid_id, range // 2999 / 2 AS households FROM range(3000)";
+        let copy = format!("COPY ({sql}) TO {} (FORMAT parquet)", text(&file));
+        private(folder.path()).unwrap().execute_batch(&copy).unwrap();
+        let said = read_parquet_by_key(&file, table).unwrap_err().to_string();
+        assert!(said.contains("grid.households") && said.contains("0.5"), "{said}");
+    }
 
     #[test]
     fn the_same_rows_give_the_same_bytes_and_come_back() {

@@ -15,12 +15,15 @@ use features::{
 
 use super::{
     begin_history::begin_history,
+    first_load::FirstLoads,
     forget::{FORGOTTEN, forget},
     layout::{self, full_name, quoted, stored_name},
     open::one_line,
     parquet::read_parquet_batches,
 };
-use crate::{CATALOG, Error, SCHEMA, event_batch::event_batch, rows_to_batch};
+use crate::{
+    CATALOG, Error, SCHEMA, event_batch::event_batch, rows::columns, rows_to_batch, table_schema,
+};
 
 /// DuckDB's own chunk. A slice of a larger batch would copy its lists whole, each time.
 const CHUNK_ROWS: usize = 2048;
@@ -52,6 +55,7 @@ pub(super) struct Writer {
     connection: Connection,
     recorded: u64,
     next_query_id: i64,
+    first_loads: FirstLoads,
     pub(super) has_lake: bool,
 }
 
@@ -72,7 +76,13 @@ impl Writer {
             |row| row.get(0),
         )?;
         let has_lake = layout::has_lake(&connection)?;
-        Ok(Self { connection, recorded, next_query_id, has_lake })
+        Ok(Self {
+            connection,
+            recorded,
+            next_query_id,
+            first_loads: FirstLoads::default(),
+            has_lake,
+        })
     }
 
     pub(super) fn recorded_index(&self) -> u64 {
@@ -93,11 +103,14 @@ impl Writer {
             .apply(recording, take_notes())
             .and_then(|()| self.connection.execute_batch("COMMIT").map_err(|error| broken(&error)));
         if let Err(error) = done {
+            // A table that was emptied has its rows again.
+            self.first_loads = FirstLoads::default();
             // The transaction may be gone already; what counts is the first error.
             drop(self.connection.execute_batch("ROLLBACK"));
             return Err(error);
         }
         self.recorded = through;
+        self.first_loads.forget_ended();
         Ok(through)
     }
 
@@ -112,6 +125,7 @@ impl Writer {
             self.upsert(table, rows)?;
         }
         for (table, rows) in &recording.appends {
+            self.first_loads.forget(table);
             self.append(table, rows)?;
         }
         for (table, log_index, time_us) in &recording.histories {
@@ -122,13 +136,11 @@ impl Writer {
             forget(self.recorded).try_for_each(|sql| self.run(&sql))?;
         }
         if let Some(table) = civil::table("sensor_event").filter(|_| !recording.events.is_empty()) {
-            let batch = event_batch(table, &recording.events);
-            self.append_to(
-                CATALOG,
-                SCHEMA,
-                stored_name(table, self.has_lake),
-                std::iter::once(batch),
-            )?;
+            let events = &recording.events;
+            let parts = (0..events.len()).step_by(CHUNK_ROWS);
+            let parts = parts.map(|from| from..events.len().min(from + CHUNK_ROWS));
+            let batches = parts.map(|rows| event_batch(table, events, rows));
+            self.append_to(CATALOG, SCHEMA, stored_name(table, self.has_lake), batches)?;
         }
         self.append_notes(notes)?;
         self.connection
@@ -167,26 +179,20 @@ impl Writer {
         appender.flush().map_err(|error| broken(&error))
     }
 
-    fn upsert(&self, table: &Table, rows: &[Vec<Cell>]) -> Result<(), Error> {
-        if rows.is_empty() {
-            return Ok(());
+    fn upsert(&mut self, table: &'static Table, rows: &[Vec<Cell>]) -> Result<(), Error> {
+        let is_empty = || {
+            let sql = format!("SELECT NOT EXISTS (FROM {})", full_name(table));
+            self.connection.query_row(&sql, [], |row| row.get(0)).map_err(|error| broken(&error))
+        };
+        if self.first_loads.are_new(table, rows, is_empty)? {
+            return self.append(table, rows);
         }
         let rows = last_by_key(table, rows)?;
-        let staged = self.stage(table, &rows)?;
-        self.run(&format!(
-            "DELETE FROM {} AS t USING {staged} AS s WHERE {}",
-            full_name(table),
-            same_key(table)
-        ))?;
-        self.run(&format!("INSERT INTO {} SELECT * FROM {staged}", full_name(table)))?;
-        self.run(&format!("DROP TABLE {staged}"))
+        self.delete_keys_of(table, &rows)?;
+        self.append(table, &rows)
     }
 
     fn delete(&self, table: &Table, keys: &[Vec<Cell>]) -> Result<(), Error> {
-        if keys.is_empty() {
-            return Ok(());
-        }
-        let mut rows = Vec::with_capacity(keys.len());
         for key in keys {
             if key.len() != table.key {
                 let (want, got) = (table.key, key.len());
@@ -195,30 +201,27 @@ impl Writer {
                     table.name
                 )));
             }
-            let mut row = key.clone();
-            row.resize(table.columns.len(), Cell::Null);
-            rows.push(row);
+            key_columns(table).check(key)?;
         }
-        let staged = self.stage(table, &rows)?;
-        self.run(&format!(
-            "DELETE FROM {} AS t USING {staged} AS s WHERE {}",
-            full_name(table),
-            same_key(table)
-        ))?;
-        self.run(&format!("DROP TABLE {staged}"))
+        self.delete_keys_of(table, keys)
     }
 
-    /// Puts rows into a temporary table of the same columns, so that a join can find their keys.
-    fn stage(&self, table: &Table, rows: &[Vec<Cell>]) -> Result<String, Error> {
-        let name = format!("staged_{}", table.name);
-        let staged = format!("temp.main.{}", quoted(&name));
+    /// The keys of rows that were checked go into a temporary table, so that a join can find them.
+    fn delete_keys_of(&self, table: &Table, rows: &[Vec<Cell>]) -> Result<(), Error> {
+        if rows.is_empty() {
+            return Ok(());
+        }
+        let (keys, name) = (key_columns(table), format!("staged_{}", table.name));
+        let names: Vec<String> = keys.columns.iter().map(|each| quoted(each.name)).collect();
+        let (staged, names, table) = (quoted(&name), names.join(", "), full_name(table));
         self.run(&format!(
-            "CREATE OR REPLACE TEMP TABLE {} AS FROM {} LIMIT 0",
-            quoted(&name),
-            full_name(table)
+            "CREATE OR REPLACE TEMP TABLE {staged} AS SELECT {names} FROM {table} LIMIT 0"
         ))?;
-        self.append_to("temp", "main", &name, batches(table, rows))?;
-        Ok(staged)
+        let batch = |rows| Ok(RecordBatch::try_new(table_schema(&keys), columns(&keys, rows))?);
+        self.append_to("temp", "main", &name, rows.chunks(CHUNK_ROWS).map(batch))?;
+        let same = same_key(&keys);
+        self.run(&format!("DELETE FROM {table} AS t USING temp.main.{staged} AS s WHERE {same}"))?;
+        self.run(&format!("DROP TABLE temp.main.{staged}"))
     }
 
     fn append_notes(&mut self, mut notes: Vec<Vec<Cell>>) -> Result<(), Error> {
@@ -232,12 +235,12 @@ impl Writer {
         self.append(table, &notes)
     }
 
-    pub(super) fn load_parquet(&self, table: &Table, path: &Path) -> Result<u64, Error> {
+    pub(super) fn load_parquet(&mut self, table: &Table, path: &Path) -> Result<u64, Error> {
         self.load(table, |append| read_parquet_batches(path, append))
     }
 
     pub(super) fn load_batches(
-        &self,
+        &mut self,
         table: &Table,
         mut batches: impl Iterator<Item = Result<RecordBatch, Error>>,
     ) -> Result<u64, Error> {
@@ -246,10 +249,11 @@ impl Writer {
 
     /// Appends all that `each` hands over, or nothing; gives how many rows.
     fn load(
-        &self,
+        &mut self,
         table: &Table,
         each: impl FnOnce(&mut dyn FnMut(RecordBatch) -> Result<(), Error>) -> Result<(), Error>,
     ) -> Result<u64, Error> {
+        self.first_loads.forget(table);
         let mut rows = 0;
         self.in_transaction(|_| {
             each(&mut |batch| {
@@ -295,6 +299,11 @@ impl Writer {
 
 fn broken(error: &duckdb::Error) -> Error {
     Error::Internal(format!("the warehouse could not be written: {}", one_line(error)))
+}
+
+/// A table without the columns that are not of its key.
+fn key_columns(table: &Table) -> Table {
+    Table { columns: &table.columns[..table.key], ..*table }
 }
 
 fn same_key(table: &Table) -> String {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use arrow::{array::AsArray, datatypes::Int64Type};
 use features::{
-    civil,
+    EventRow, civil,
     table::{Cell, Mode},
 };
 use flight::{
@@ -270,4 +270,80 @@ async fn rows_of_every_history_table_come_back_from_parquet_files() {
     write_parquet(&file, table("grid"), &[row(table("grid"), 1)]).unwrap();
     assert!(warehouse.load_parquet(events, &file).is_err());
     assert_eq!(number(&warehouse, "SELECT count(*) FROM sensor_event").await, 40);
+}
+
+/// Keys of a table that fills from nothing are known without a look at it; whatever else happens meanwhile, each has one row.
+#[tokio::test]
+async fn a_first_load_leaves_one_row_a_key() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut warehouse, grid) = (open(folder.path()), table("grid"));
+    let rows = |keys: std::ops::Range<i64>, households: i64| -> Vec<Vec<Cell>> {
+        let row = |key| {
+            let mut row = vec![Cell::Null; grid.columns.len()];
+            (row[0], row[3]) = (Cell::text(format!("g{key}")), Cell::Int(households));
+            row
+        };
+        keys.map(row).collect()
+    };
+    let upsert =
+        |through, rows| Recording { through, upserts: vec![(grid, rows)], ..Recording::default() };
+    // New ones; one twice; one that is there; some that came in another way.
+    warehouse.record(&upsert(1, rows(0..2_000, 1))).unwrap();
+    warehouse.record(&upsert(2, [rows(2_000..4_000, 1), rows(2_000..2_001, 2)].concat())).unwrap();
+    warehouse.record(&upsert(3, rows(5..6, 2))).unwrap();
+    let other = rows_to_batch(grid, &rows(4_000..4_010, 9));
+    warehouse.load_batches(grid, std::iter::once(other)).unwrap();
+    warehouse.record(&upsert(4, rows(4_000..6_000, 1))).unwrap();
+    // The table is empty within a transaction that fails.
+    let mut failing = Recording { replaces: vec![grid], ..upsert(5, rows(9_000..11_000, 9)) };
+    failing.appends.push((table("audit_log"), vec![vec![Cell::Null]]));
+    warehouse.record(&failing).unwrap_err();
+    warehouse.record(&upsert(5, rows(6..7, 2))).unwrap();
+    drop(warehouse);
+    warehouse = open(folder.path());
+    warehouse.record(&upsert(6, rows(5_000..7_000, 1))).unwrap();
+    let sql = "SELECT [count(*), count(DISTINCT grid_id), sum(households)::BIGINT] FROM grid";
+    assert_eq!(numbers_of(&warehouse, sql).await, [7_000, 7_000, 7_003]);
+}
+
+/// So many go into the file at once, and its log only names their blocks. A copy of both is what a crash leaves.
+#[tokio::test]
+async fn a_bulk_of_events_survives_a_crash_in_its_order() {
+    let (folder, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let warehouse = open(folder.path());
+    for (through, numbers) in [(1, 0..10), (2, 10..240_010), (3, 240_010..240_020)] {
+        let mut recording = Recording { through, ..Recording::default() };
+        for seq in numbers {
+            recording.events.push(&EventRow {
+                source: "g",
+                event_id: &format!("事件{seq}"),
+                device_id: "d",
+                dwelling_id: (seq % 2 == 0).then_some("w"),
+                event_time_us: 5,
+                kind: "door",
+                value: 1.0,
+                unit: "",
+                quality: "good",
+                received_us: 6,
+                boot_id: 7,
+                seq,
+                log_index: through,
+            });
+        }
+        warehouse.record(&recording).unwrap();
+    }
+    for name in [WAREHOUSE_FILE.to_owned(), format!("{WAREHOUSE_FILE}.wal")] {
+        std::fs::copy(folder.path().join(&name), crashed.path().join(&name)).unwrap();
+    }
+    let warehouse = open(crashed.path());
+    assert_eq!(warehouse.recorded_index(), 3);
+    let sql = "SELECT [count(*), count(dwelling_id), count_if(event_id = '事件' || (place - 1))::BIGINT] \
+               FROM (SELECT *, row_number() OVER () AS place FROM sensor_event)";
+    assert_eq!(numbers_of(&warehouse, sql).await, [240_020, 120_010, 240_020]);
+}
+
+async fn numbers_of(warehouse: &Warehouse, sql: &str) -> Vec<i64> {
+    let answer = warehouse.reader().query(sql, Vec::new()).await.unwrap();
+    let found = answer.collect().await.unwrap()[0].column(0).as_list::<i32>().value(0);
+    found.as_primitive::<Int64Type>().values().to_vec()
 }

@@ -10,13 +10,15 @@ use crate::overflow::Overflow;
 use features::Change;
 use parking_lot::{Condvar, Mutex};
 use serde::{Deserialize, Serialize};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::io;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// Bytes from which on nothing gathers any longer.
-const BYTES_HURRY: usize = 32 << 20;
+const BYTES_HURRY: usize = 48 << 20;
+/// Entries that readers wait for; of more, the farthest are forgotten.
+const WANTED_MAX: usize = 1_024;
 /// What an entry takes beside its rows.
 const ENTRY_BYTES: usize = 256;
 
@@ -96,8 +98,8 @@ struct Held {
     bytes: usize,
     /// The newest entry that was handed on.
     newest: u64,
-    /// The newest entry that a reader has asked for.
-    wanted: u64,
+    /// The entries that readers have asked for. One that is far ahead hides none that is here.
+    wanted: BTreeSet<u64>,
     /// A snapshot waits for what is on the disk.
     durable_wanted: bool,
     closed: bool,
@@ -106,8 +108,10 @@ struct Held {
 impl Held {
     /// Whether somebody waits for an entry that is here and not recorded yet, or room is short.
     fn is_urgent(&self, recorded: u64) -> bool {
-        let is_awaited = recorded < self.wanted && self.wanted <= self.newest;
-        is_awaited || self.durable_wanted || self.closed || self.bytes >= BYTES_HURRY
+        let is_awaited =
+            self.wanted.range(recorded + 1..).next().is_some_and(|it| *it <= self.newest);
+        let is_short = self.bytes >= BYTES_HURRY || !self.overflow.is_empty();
+        is_awaited || self.durable_wanted || self.closed || is_short
     }
 
     /// Takes an entry in. One larger than all room in memory goes in alone.
@@ -147,7 +151,7 @@ impl Backlog {
             bytes_max: limits.memory,
             bytes: 0,
             newest: 0,
-            wanted: 0,
+            wanted: BTreeSet::new(),
             durable_wanted: false,
             closed: false,
         };
@@ -171,9 +175,9 @@ impl Backlog {
             waiting = full.waiting;
             self.changed.wait(&mut held);
         }
-        held.newest = index;
+        let before = std::mem::replace(&mut held.newest, index);
         // The recorder looks when it has gathered; sooner where somebody waits.
-        if held.entries.len() <= 1 || held.wanted == index || held.bytes >= BYTES_HURRY {
+        if held.entries.len() <= 1 || held.is_urgent(before) {
             self.changed.notify_all();
         }
     }
@@ -216,7 +220,10 @@ impl Backlog {
     /// A reader waits for this entry.
     pub(crate) fn want(&self, index: u64) {
         let mut held = self.held.lock();
-        held.wanted = held.wanted.max(index);
+        held.wanted.insert(index);
+        if held.wanted.len() > WANTED_MAX {
+            held.wanted.pop_last();
+        }
         self.changed.notify_all();
     }
 
@@ -240,6 +247,7 @@ impl Backlog {
     /// Lets entries gather until then, or until it is urgent to write them.
     pub(crate) fn gather(&self, recorded: u64, until: Instant) {
         let mut held = self.held.lock();
+        held.wanted = held.wanted.split_off(&(recorded + 1));
         while !held.is_urgent(recorded) {
             let left = until.saturating_duration_since(Instant::now());
             if left == Duration::ZERO {
@@ -296,6 +304,28 @@ mod tests {
         gathering(&backlog, 8).join().unwrap();
         assert!(backlog.take_durable_wanted() && !backlog.take_durable_wanted());
         backlog.gather(8, Instant::now());
+    }
+
+    #[test]
+    fn a_reader_far_ahead_hides_no_other() {
+        let (backlog, _dir) = backlog();
+        (1..=2 * WANTED_MAX as u64).for_each(|ahead| backlog.want(1_000_000 + ahead));
+        backlog.put(entry(5, 10));
+        assert!(!backlog.held.lock().is_urgent(4));
+        backlog.want(5);
+        let held = backlog.held.lock();
+        assert!(held.is_urgent(4) && !held.is_urgent(5) && held.wanted.len() == WANTED_MAX);
+    }
+
+    #[test]
+    fn nothing_gathers_while_entries_lie_on_the_disk() {
+        let dir = tempfile::tempdir().unwrap();
+        let backlog = Backlog::limited(dir.path().to_owned(), Limits { memory: 1_000, ..LIMITS });
+        backlog.put(entry(1, 500));
+        assert!(!backlog.held.lock().is_urgent(0));
+        backlog.put(entry(2, 500));
+        backlog.release(backlog.take().unwrap().unwrap().bytes);
+        assert!(backlog.held.lock().is_urgent(1));
     }
 
     #[test]

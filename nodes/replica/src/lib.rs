@@ -14,6 +14,7 @@
 mod agree;
 mod backlog;
 pub mod backup;
+mod batch;
 mod checker;
 pub mod clock;
 pub mod config;

@@ -4,24 +4,19 @@
 //! After a snapshot from the leader the history in between is copied from a peer over Flight.
 
 use crate::backlog::{Backlog, Recorded, Waiting};
+use crate::batch::{Batch, GATHER, Rows};
 use crate::error::{End, Fatal};
 use crate::machine::Machine;
 use cases::Alert;
-use features::Change;
-use features::table::{Cell as Value, Mode, Table};
-use features::{EventColumns, civil};
+use features::civil;
+use features::table::{Cell as Value, Mode};
 use flight::{Recording, Warehouse};
 use state::State;
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// Rows in one transaction; more wait for the next.
-const ROWS_PER_TRANSACTION: usize = 50_000;
-/// Entries taken from the queue for one transaction.
-const ENTRIES_PER_TRANSACTION: usize = 2_048;
 /// Bytes of the warehouse's log after which it is folded into the file, once little comes in: folding a
 /// row takes longer than writing it, and a start reads every byte of it.
 const UNFOLDED_BYTES: u64 = 16 << 20;
@@ -31,15 +26,11 @@ const UNFOLDED_BYTES_MAX: u64 = 512 << 20;
 const QUIET_ROWS: usize = 500;
 /// Entries whose history is copied from a peer at once.
 const HISTORY_ENTRIES: u64 = 2_000;
-/// Between the beginnings of two transactions, as long as nobody waits for the second.
-const GATHER: Duration = Duration::from_millis(100);
 /// Entries without rows cost no transaction of their own, but after this time their index is written.
 const INDEX_ALONE: Duration = Duration::from_secs(5);
 /// Pause before a transaction that failed is tried again.
 const RETRY: Duration = Duration::from_millis(500);
 
-/// Rows of one table.
-type Rows = (&'static Table, Vec<Vec<Value>>);
 /// Copies the history of `after < log index <= through` from a peer.
 pub(crate) type History = Box<dyn Fn(u64, u64) -> Result<Vec<Rows>, String> + Send>;
 
@@ -61,15 +52,17 @@ pub(crate) struct Recorder {
 impl Recorder {
     /// Runs until the backlog is closed, which the machine does when it goes; call on a thread of its own.
     pub(crate) fn run(mut self, machine: &Weak<Machine>) {
+        let mut pause = GATHER;
         while let Some(first) = self.readable(self.backlog.wait()) {
             let mut bytes = first.bytes;
             let restored = match first.recorded {
                 Recorded::Entry { index, changes } => {
                     let recorded = self.recorded.load(Ordering::Acquire);
-                    self.backlog.gather(recorded, self.written + GATHER);
+                    self.backlog.gather(recorded, self.written + pause);
                     let mut batch = Batch::default();
                     batch.take(recorded, index, changes);
                     let restored = self.fill(&mut batch, recorded, &mut bytes);
+                    pause = batch.pause_behind();
                     self.keep(&batch.into_recording());
                     restored
                 }
@@ -84,17 +77,14 @@ impl Recorder {
 
     /// Everything that waits, up to a bound, into one transaction.
     fn fill(&self, batch: &mut Batch, recorded: u64, bytes: &mut usize) -> Option<u64> {
-        for _ in 0..ENTRIES_PER_TRANSACTION {
-            // A history begins with what stands there by its own entry, not by a later one.
-            if batch.rows >= ROWS_PER_TRANSACTION || !batch.histories.is_empty() {
-                break;
-            }
+        while !batch.is_full() {
             let next = self.readable(self.backlog.take())?;
             *bytes += next.bytes;
             match next.recorded {
                 Recorded::Entry { index, changes } => batch.take(recorded, index, changes),
                 Recorded::Restored { index } => return Some(index),
             }
+            batch.widen(|| self.backlog.bytes() >= 2 * *bytes as u64);
         }
         None
     }
@@ -218,123 +208,9 @@ pub(crate) fn add_current(recording: &mut Recording, state: &State) {
     }
 }
 
-/// Keys that went, each behind so many upserts of its table.
-type Gone = Vec<(usize, Vec<Value>)>;
-
-/// Rows on their way, by table.
-#[derive(Default)]
-struct Batch {
-    through: u64,
-    rows: usize,
-    appends: BTreeMap<&'static str, Rows>,
-    upserts: BTreeMap<&'static str, Rows>,
-    deletes: BTreeMap<&'static str, (&'static Table, Gone)>,
-    histories: Vec<(&'static Table, u64, i64)>,
-    events: EventColumns,
-}
-
-impl Batch {
-    fn take(&mut self, recorded: u64, index: u64, changes: Vec<Change>) {
-        self.through = index;
-        if index <= recorded {
-            return;
-        }
-        for change in changes {
-            let (kind, table, row) = match change {
-                Change::Append { table, row } => (&mut self.appends, table, row),
-                Change::Upsert { table, row } => (&mut self.upserts, table, row),
-                Change::Delete { table, key } => {
-                    let before = self.upserts.get(table.name).map_or(0, |(_, rows)| rows.len());
-                    let gone = self.deletes.entry(table.name).or_insert((table, Vec::new()));
-                    gone.1.push((before, key));
-                    self.rows += 1;
-                    continue;
-                }
-                Change::BeginHistory { table, log_index, time_us } => {
-                    self.histories.push((table, log_index, time_us));
-                    continue;
-                }
-                Change::Events(events) => {
-                    self.rows += events.len();
-                    if self.events.is_empty() {
-                        self.events = *events;
-                    } else {
-                        self.events.absorb(&events);
-                    }
-                    continue;
-                }
-            };
-            self.rows += 1;
-            kind.entry(table.name).or_insert_with(|| (table, Vec::new())).1.push(row);
-        }
-    }
-
-    fn into_recording(mut self) -> Recording {
-        let deletes = std::mem::take(&mut self.deletes);
-        let deletes = deletes.into_values().map(|(table, gone)| {
-            let upserts = self.upserts.get_mut(table.name).map(|(_, rows)| rows);
-            (table, let_go(table, gone, upserts))
-        });
-        Recording {
-            deletes: deletes.collect(),
-            through: self.through,
-            appends: self.appends.into_values().collect(),
-            upserts: self.upserts.into_values().collect(),
-            histories: self.histories,
-            events: self.events,
-            ..Recording::default()
-        }
-    }
-}
-
-/// Takes out what was written of a key before it went; gives the keys that went.
-fn let_go(
-    table: &Table,
-    gone: Vec<(usize, Vec<Value>)>,
-    upserts: Option<&mut Vec<Vec<Value>>>,
-) -> Vec<Vec<Value>> {
-    // The last time that each went.
-    let last: BTreeMap<Vec<u8>, usize> =
-        gone.iter().filter_map(|(before, key)| Some((table.key_of(key).ok()?, *before))).collect();
-    if let Some(rows) = upserts {
-        let mut at = 0;
-        rows.retain(|row| {
-            let went = table.key_of(row).ok().and_then(|key| last.get(&key));
-            at += 1;
-            went.is_none_or(|before| at > *before)
-        });
-    }
-    gone.into_iter().map(|(_, key)| key).collect()
-}
-
 fn rows_in(recording: &Recording) -> usize {
     let tables = recording.appends.iter().chain(&recording.upserts).chain(&recording.deletes);
     tables.map(|(_, rows)| rows.len()).sum::<usize>()
         + recording.histories.len()
         + recording.events.len()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_went_within_a_transaction_is_written_only_if_it_came_back() {
-        let table = civil::table("grid").unwrap();
-        let row = |key: &str, households: i64| {
-            let mut row = vec![Value::Null; table.columns.len()];
-            (row[0], row[3]) = (Value::text(key), Value::Int(households));
-            row
-        };
-        let put = |key: &str, households| Change::Upsert { table, row: row(key, households) };
-        let go = |key: &str| Change::Delete { table, key: vec![Value::text(key)] };
-        let mut batch = Batch::default();
-        batch.take(0, 1, vec![put("a", 1), put("b", 1), go("a"), go("c")]);
-        batch.take(0, 2, vec![put("a", 2), go("b"), put("d", 1)]);
-        let recording = batch.into_recording();
-        assert_eq!(rows_in(&recording), 5);
-        assert_eq!(recording.upserts[0].1, [row("a", 2), row("d", 1)]);
-        let gone = ["a", "c", "b"].map(|key| vec![Value::text(key)]);
-        assert_eq!(recording.deletes[0].1, gone);
-    }
 }

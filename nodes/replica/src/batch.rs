@@ -1,0 +1,215 @@
+//! The rows of one transaction of the warehouse: how many it takes, and how long the next ones gather.
+
+use features::table::{Cell as Value, Table};
+use features::{Change, EventColumns};
+use flight::Recording;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Rows in one transaction; more wait for the next.
+const ROWS_PER_TRANSACTION: usize = 100_000;
+/// The same of events that have piled up. From a row group on, 122,880 rows, DuckDB packs them straight into its file
+/// for two thirds of the cost; but groups that are less than three quarters full on average it packs again. So a
+/// transaction has less than one group, or nearly two.
+const ROWS_IN_BULK: usize = 240_000;
+/// Entries taken from the queue for one transaction.
+const ENTRIES_PER_TRANSACTION: usize = 2_048;
+/// Between the beginnings of two transactions, as long as nobody waits for the second.
+pub(crate) const GATHER: Duration = Duration::from_millis(100);
+/// The same behind a transaction of so many rows. One costs as much as 3,000 events do, however few it has.
+const GATHER_BUSY: Duration = Duration::from_secs(1);
+const BUSY_ROWS: usize = 1_000;
+/// The same while events come so fast that a bulk of them gathers in that time.
+const GATHER_BULK: Duration = Duration::from_secs(3);
+const BULK_PER_SECOND: i64 = 70_000;
+
+/// Rows of one table.
+pub(crate) type Rows = (&'static Table, Vec<Vec<Value>>);
+/// Keys that went, each behind so many upserts of its table.
+type Gone = Vec<(usize, Vec<Value>)>;
+
+/// Rows on their way, by table.
+#[derive(Default)]
+pub(crate) struct Batch {
+    through: u64,
+    /// As much again was waiting when it was full.
+    is_bulk: bool,
+    entries: usize,
+    rows: usize,
+    appends: BTreeMap<&'static str, Rows>,
+    upserts: BTreeMap<&'static str, Rows>,
+    deletes: BTreeMap<&'static str, (&'static Table, Gone)>,
+    histories: Vec<(&'static Table, u64, i64)>,
+    events: EventColumns,
+}
+
+impl Batch {
+    /// How long the next rows gather. Outside of a rush, those behind a full transaction go at once.
+    pub(crate) fn pause_behind(&self) -> Duration {
+        match self.rows {
+            _ if self.is_of_a_rush() => GATHER_BULK,
+            _ if self.is_full() => Duration::ZERO,
+            BUSY_ROWS.. => GATHER_BUSY,
+            _ => GATHER,
+        }
+    }
+
+    /// By the log's clock, and for half a second at least.
+    fn is_of_a_rush(&self) -> bool {
+        let times = &self.events.received_us;
+        let span_us = times.last().zip(times.first()).map_or(0, |(last, first)| last - first);
+        times.len() as i64 * 1_000_000 >= BULK_PER_SECOND * span_us.clamp(500_000, 3_600_000_000)
+    }
+
+    pub(crate) fn is_full(&self) -> bool {
+        let has_enough = if self.is_bulk {
+            self.rows >= ROWS_IN_BULK
+        } else {
+            self.rows >= ROWS_PER_TRANSACTION || self.entries >= ENTRIES_PER_TRANSACTION
+        };
+        // A history begins with what stands there by its own entry, not by a later one.
+        has_enough || !self.histories.is_empty()
+    }
+
+    /// One that is full of events, but for some scores and cases, becomes a bulk where as much again waits.
+    pub(crate) fn widen(&mut self, waits_again: impl FnOnce() -> bool) {
+        let is_of_events = 10 * self.events.len() >= 9 * self.rows;
+        self.is_bulk |= self.rows >= ROWS_PER_TRANSACTION && is_of_events && waits_again();
+    }
+
+    pub(crate) fn take(&mut self, recorded: u64, index: u64, changes: Vec<Change>) {
+        self.through = index;
+        self.entries += 1;
+        if index <= recorded {
+            return;
+        }
+        for change in changes {
+            let (kind, table, row) = match change {
+                Change::Append { table, row } => (&mut self.appends, table, row),
+                Change::Upsert { table, row } => (&mut self.upserts, table, row),
+                Change::Delete { table, key } => {
+                    let before = self.upserts.get(table.name).map_or(0, |(_, rows)| rows.len());
+                    let gone = self.deletes.entry(table.name).or_insert((table, Vec::new()));
+                    gone.1.push((before, key));
+                    self.rows += 1;
+                    continue;
+                }
+                Change::BeginHistory { table, log_index, time_us } => {
+                    self.histories.push((table, log_index, time_us));
+                    continue;
+                }
+                Change::Events(events) => {
+                    self.rows += events.len();
+                    if self.events.is_empty() {
+                        self.events = *events;
+                    } else {
+                        self.events.absorb(&events);
+                    }
+                    continue;
+                }
+            };
+            self.rows += 1;
+            kind.entry(table.name).or_insert_with(|| (table, Vec::new())).1.push(row);
+        }
+    }
+
+    pub(crate) fn into_recording(mut self) -> Recording {
+        let deletes = std::mem::take(&mut self.deletes);
+        let deletes = deletes.into_values().map(|(table, gone)| {
+            let upserts = self.upserts.get_mut(table.name).map(|(_, rows)| rows);
+            (table, let_go(table, gone, upserts))
+        });
+        Recording {
+            deletes: deletes.collect(),
+            through: self.through,
+            appends: self.appends.into_values().collect(),
+            upserts: self.upserts.into_values().collect(),
+            histories: self.histories,
+            events: self.events,
+            ..Recording::default()
+        }
+    }
+}
+
+/// Takes out what was written of a key before it went; gives the keys that went.
+fn let_go(
+    table: &Table,
+    gone: Vec<(usize, Vec<Value>)>,
+    upserts: Option<&mut Vec<Vec<Value>>>,
+) -> Vec<Vec<Value>> {
+    // The last time that each went.
+    let last: BTreeMap<Vec<u8>, usize> =
+        gone.iter().filter_map(|(before, key)| Some((table.key_of(key).ok()?, *before))).collect();
+    if let Some(rows) = upserts {
+        let mut at = 0;
+        rows.retain(|row| {
+            let went = table.key_of(row).ok().and_then(|key| last.get(&key));
+            at += 1;
+            went.is_none_or(|before| at > *before)
+        });
+    }
+    gone.into_iter().map(|(_, key)| key).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use features::civil;
+
+    #[test]
+    fn rows_gather_longer_while_many_come_and_not_at_all_while_some_wait() {
+        let pause = |entries, rows| Batch { entries, rows, ..Batch::default() }.pause_behind();
+        assert_eq!([pause(1, 0), pause(9, BUSY_ROWS - 1)], [GATHER; 2]);
+        assert_eq!(pause(9, BUSY_ROWS), GATHER_BUSY);
+        let full = [pause(9, ROWS_PER_TRANSACTION), pause(ENTRIES_PER_TRANSACTION, BUSY_ROWS)];
+        assert_eq!(full, [Duration::ZERO; 2]);
+    }
+
+    /// So many events, one in each step of the log's clock.
+    fn of_events(events: i64, step_us: i64) -> Batch {
+        let received_us = (0..events).map(|at| at * step_us).collect();
+        let rows = events as usize;
+        let events =
+            EventColumns { received_us, value: vec![0.0; rows], ..EventColumns::default() };
+        Batch { rows, events, ..Batch::default() }
+    }
+
+    #[test]
+    fn only_a_rush_of_events_waits_for_a_bulk() {
+        assert_eq!(of_events(240_000, 10).pause_behind(), GATHER_BULK);
+        assert_eq!(of_events(40_000, 0).pause_behind(), GATHER_BULK);
+        // A district's full load, however long it has gathered; and one large entry.
+        assert_eq!(of_events(60_000, 50).pause_behind(), GATHER_BUSY);
+        assert_eq!(of_events(5_000, 0).pause_behind(), GATHER_BUSY);
+    }
+
+    #[test]
+    fn a_transaction_has_less_than_a_row_group_unless_events_for_two_wait() {
+        let is_full = |mut batch: Batch, waits| {
+            batch.widen(|| waits);
+            batch.is_full()
+        };
+        assert!(is_full(of_events(100_000, 1), false) && !is_full(of_events(100_000, 1), true));
+        assert!(is_full(Batch { rows: 100_000, ..of_events(80_000, 1) }, true));
+        assert!(is_full(of_events(240_000, 1), true));
+    }
+
+    #[test]
+    fn what_went_within_a_transaction_is_written_only_if_it_came_back() {
+        let table = civil::table("grid").unwrap();
+        let row = |key: &str, households: i64| {
+            let mut row = vec![Value::Null; table.columns.len()];
+            (row[0], row[3]) = (Value::text(key), Value::Int(households));
+            row
+        };
+        let put = |key: &str, households| Change::Upsert { table, row: row(key, households) };
+        let go = |key: &str| Change::Delete { table, key: vec![Value::text(key)] };
+        let mut batch = Batch::default();
+        batch.take(0, 1, vec![put("a", 1), put("b", 1), go("a"), go("c")]);
+        batch.take(0, 2, vec![put("a", 2), go("b"), put("d", 1)]);
+        let recording = batch.into_recording();
+        assert_eq!(recording.upserts[0].1, [row("a", 2), row("d", 1)]);
+        let gone = ["a", "c", "b"].map(|key| vec![Value::text(key)]);
+        assert_eq!(recording.deletes[0].1, gone);
+    }
+}
