@@ -72,8 +72,9 @@ pub trait Live: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Replicates rows of a reference table, upserting by key; gives the index they are at.
-    async fn ingest(&self, table: &'static Table, rows: Vec<Vec<Cell>>) -> Result<u64, Error>;
+    /// Replicates rows of a reference table, upserting by key; gives the index they are at. They are checked, fit one
+    /// entry of the log, and are as [`features::table::encode_row`] makes them.
+    async fn ingest(&self, table: &'static Table, rows: Vec<Vec<u8>>) -> Result<u64, Error>;
 
     /// Returns once the warehouse has recorded `index`, or [`Error::Late`] after `timeout`.
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error>;

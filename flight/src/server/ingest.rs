@@ -1,14 +1,16 @@
 //! Bulk load: rows of reference tables, replicated like any write and upserted by key.
 
+use arrow::array::RecordBatch;
 use arrow_flight::{
     decode::FlightRecordBatchStream,
+    error::FlightError,
     sql::{CommandStatementIngest, TableExistsOption, server::PeekableFlightDataStream},
 };
 use features::{
     civil,
-    table::{Cell, Mode, Table, encode_row},
+    table::{Mode, RowError, Table, encode_row},
 };
-use futures::TryStreamExt;
+use futures::{StreamExt, TryStreamExt};
 use std::time::Duration;
 use tonic::{Request, Status};
 
@@ -62,7 +64,7 @@ pub(super) async fn ingest(
 struct Load<'a> {
     analyst: &'a Analyst,
     table: &'static Table,
-    portion: Vec<Vec<Cell>>,
+    portion: Vec<Vec<u8>>,
     bytes: usize,
     count: i64,
     index: u64,
@@ -70,11 +72,20 @@ struct Load<'a> {
 
 impl Load<'_> {
     async fn take_in(&mut self, batches: &mut FlightRecordBatchStream) -> Result<(), Status> {
-        while let Some(batch) = batches.try_next().await? {
-            for row in batch_to_rows(self.table, &batch)? {
-                self.table.check(&row).map_err(Error::from)?;
-                self.table.key_of(&row).map_err(Error::from)?;
-                let size = encode_row(&row).map_err(Error::from)?.len();
+        let table = self.table;
+        let encode = |batch: Result<RecordBatch, FlightError>| {
+            let begun =
+                batch.map(|batch| tokio::task::spawn_blocking(move || encoded(table, &batch)));
+            async {
+                Ok::<_, Status>(begun?.await.map_err(|error| Error::Internal(error.to_string()))??)
+            }
+        };
+        // The next batch is made ready while one is applied. One proposal at a time keeps the rows in their order.
+        let mut ready = std::pin::pin!(batches.map(encode).buffered(2));
+        while let Some(rows) = ready.try_next().await? {
+            for row in rows {
+                let row = row.map_err(Error::from)?;
+                let size = row.len();
                 if self.portion.len() == PROPOSAL_ROWS_MAX || self.bytes + size > PROPOSAL_BYTES_MAX
                 {
                     self.propose().await?;
@@ -97,6 +108,16 @@ impl Load<'_> {
         self.count += proposed;
         Ok(())
     }
+}
+
+/// The rows of a batch as the log has them, or why it cannot have one.
+fn encoded(table: &Table, batch: &RecordBatch) -> Result<Vec<Result<Vec<u8>, RowError>>, Error> {
+    let encode = |row: Vec<_>| {
+        table.check(&row)?;
+        table.key_of(&row)?;
+        encode_row(&row)
+    };
+    Ok(batch_to_rows(table, batch)?.into_iter().map(encode).collect())
 }
 
 fn wanted_table(command: &CommandStatementIngest) -> Result<&'static Table, Status> {

@@ -130,8 +130,9 @@ impl Live for FakeNode {
         }]
     }
 
-    async fn ingest(&self, table: &'static Table, rows: Vec<Vec<Cell>>) -> Result<u64, Error> {
-        Ok(self.write(table, rows))
+    async fn ingest(&self, table: &'static Table, rows: Vec<Vec<u8>>) -> Result<u64, Error> {
+        let decoded = rows.iter().map(|row| features::table::decode_row(row));
+        Ok(self.write(table, decoded.collect::<Result<_, _>>()?))
     }
 
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error> {

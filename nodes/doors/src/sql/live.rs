@@ -7,7 +7,7 @@ use crate::doors::Doors;
 use access::{Caller, Right};
 use async_trait::async_trait;
 use features::FeatureView;
-use features::table::{Cell, Table, encode_row};
+use features::table::{Cell, Table};
 use flight::{
     CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Live, Names, NodeRow, Online,
     Portrait, Visitor,
@@ -23,10 +23,6 @@ use std::time::Duration;
 
 /// How the tokens of a cluster that asks nobody begin.
 const OPEN: &str = "open-";
-/// Rows in one command: an ingest of more becomes several log entries.
-const ROWS_PER_COMMAND: usize = 2_000;
-/// Bytes of rows in one command.
-const BYTES_PER_COMMAND: usize = 2 << 20;
 
 #[derive(Debug)]
 pub(crate) struct LiveTables {
@@ -146,25 +142,14 @@ impl Live for LiveTables {
             .collect()
     }
 
-    async fn ingest(&self, table: &'static Table, rows: Vec<Vec<Cell>>) -> Result<u64, Error> {
-        let mut index = 0;
-        let mut part = Vec::new();
-        let mut bytes = 0;
-        for row in &rows {
-            table.check(row)?;
-            table.key_of(row)?;
-            let encoded = encode_row(row)?;
-            bytes += encoded.len();
-            part.push(encoded);
-            if part.len() >= ROWS_PER_COMMAND || bytes >= BYTES_PER_COMMAND {
-                index = self.upsert(table, std::mem::take(&mut part)).await?;
-                bytes = 0;
-            }
+    async fn ingest(&self, table: &'static Table, rows: Vec<Vec<u8>>) -> Result<u64, Error> {
+        let command = Command::UpsertRows { table: table.name.to_owned(), rows };
+        match self.doors.replica.propose(&command).await {
+            Ok((_, Reply::Refused(refusal))) => Err(Error::Invalid(refusal.to_string())),
+            Ok((index, _)) => Ok(index),
+            Err(error) if error.is_retryable() => Err(Error::Unavailable(error.to_string())),
+            Err(error) => Err(Error::Internal(error.to_string())),
         }
-        if !part.is_empty() {
-            index = self.upsert(table, part).await?;
-        }
-        Ok(index)
     }
 
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error> {
@@ -231,17 +216,5 @@ impl Live for LiveTables {
         people::note(&self.doors, &caller, seen)
             .await
             .map_err(|status| Error::Unavailable(status.message().to_owned()))
-    }
-}
-
-impl LiveTables {
-    async fn upsert(&self, table: &'static Table, rows: Vec<Vec<u8>>) -> Result<u64, Error> {
-        let command = Command::UpsertRows { table: table.name.to_owned(), rows };
-        match self.doors.replica.propose(&command).await {
-            Ok((_, Reply::Refused(refusal))) => Err(Error::Invalid(refusal.to_string())),
-            Ok((index, _)) => Ok(index),
-            Err(error) if error.is_retryable() => Err(Error::Unavailable(error.to_string())),
-            Err(error) => Err(Error::Internal(error.to_string())),
-        }
     }
 }

@@ -9,6 +9,7 @@ use super::progress::Progress;
 use super::sql::{connect, failure};
 use crate::client::Client;
 use anyhow::Context as _;
+use arrow::array::RecordBatch;
 use chrono::NaiveDate;
 use clap::Args;
 use features::civil;
@@ -24,10 +25,9 @@ use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// A call ends when its rows are in the warehouse, which looks through a table's keys once a transaction: within a
-/// call the log and the warehouse work side by side, and transactions are large.
-const ROWS_PER_INGEST: usize = 200_000;
-const ROWS_PER_MESSAGE: usize = 2_048;
+/// A call ends when its rows are in the warehouse: within a call the log and the warehouse work side by side, and
+/// transactions are large. A batch has 2,048 rows.
+const BATCHES_PER_INGEST: usize = 100;
 /// Requests that are on their way at once: while one is flushed, the next is checked.
 const REQUESTS_IN_FLIGHT: usize = 8;
 /// How long a warehouse that is behind is waited for. All is safe by then, and it goes on by itself.
@@ -150,8 +150,16 @@ pub(crate) async fn load_district(dir: &Path, remote: &Remote) -> anyhow::Result
     let files = tables.iter().map(|(_, file)| file).chain(&days);
     let mut course = Course::of(files.cloned());
     let mut loaded = Loaded::default();
-    for (table, file) in &tables {
-        load_table(table, file, remote, (&mut loaded, &mut course)).await?;
+    let read = |(table, file): (&'static Table, PathBuf)| {
+        tokio::task::spawn_blocking(move || {
+            (table, size(&file), flight::read_parquet_by_key(&file, table))
+        })
+    };
+    // The next file is read while one is sent.
+    let mut files = stream::iter(tables).map(read).buffered(2);
+    while let Some((table, bytes, batches)) = files.try_next().await? {
+        let batches = batches.map_err(|error| failure(&error))?;
+        load_table(table, (&batches, bytes), remote, (&mut loaded, &mut course)).await?;
     }
     let client = remote.client()?;
     for file in &days {
@@ -172,20 +180,18 @@ fn instead_of_load(file: &Path) -> String {
 
 async fn load_table(
     table: &'static Table,
-    file: &Path,
+    (batches, file_bytes): (&[RecordBatch], u64),
     remote: &Remote,
     (loaded, course): (&mut Loaded, &mut Course),
 ) -> anyhow::Result<()> {
-    let rows = flight::read_parquet(file, table).map_err(|error| failure(&error))?;
-    let row_bytes = size(file) / (rows.len() as u64).max(1);
+    let rows = |batches: &[RecordBatch]| batches.iter().map(|it| it.num_rows() as u64).sum::<u64>();
+    let all = rows(batches).max(1);
     let mut client = connect(remote).await?;
-    for part in rows.chunks(ROWS_PER_INGEST) {
-        let batches = part.chunks(ROWS_PER_MESSAGE).map(|rows| flight::rows_to_batch(table, rows));
-        let batches = batches.collect::<Result<_, _>>().map_err(|error| failure(&error))?;
-        client.ingest(table.name, batches).await.map_err(|error| failure(&error))?;
-        let count = part.len() as u64;
+    for part in batches.chunks(BATCHES_PER_INGEST) {
+        client.ingest(table.name, part.to_vec()).await.map_err(|error| failure(&error))?;
+        let count = rows(part);
         loaded.rows += count;
-        course.add(row_bytes * count, loaded);
+        course.add(file_bytes * count / all, loaded);
     }
     Ok(())
 }
