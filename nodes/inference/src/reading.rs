@@ -30,5 +30,7 @@ pub async fn reach(
     if level == ReadLevel::Local {
         return Ok(replica.machine().applied());
     }
-    reach_by(replica, level, deadline::of(metadata)).await.map_err(|error| from_raft(&error))
+    Box::pin(reach_by(replica, level, deadline::of(metadata)))
+        .await
+        .map_err(|error| from_raft(&error))
 }

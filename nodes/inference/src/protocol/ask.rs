@@ -49,7 +49,7 @@ impl Ask {
     pub(super) async fn reach(&self, inference: &Inference) -> Result<(), Status> {
         if self.min_log_index > 0 {
             let level = ReadLevel::AtLeast(self.min_log_index);
-            reach_by(&inference.replica, level, self.deadline)
+            Box::pin(reach_by(&inference.replica, level, self.deadline))
                 .await
                 .map_err(|error| from_raft(&error))?;
         }

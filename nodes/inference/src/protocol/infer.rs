@@ -65,7 +65,7 @@ pub(super) async fn run(
         let outcome = tokio::task::spawn_blocking(work).await;
         return outcome.unwrap_or_else(|error| Err(Status::internal(error.to_string())));
     }
-    let outcome = inference.serving.lane.run(priority, ask.deadline, work).await;
+    let outcome = Box::pin(inference.serving.lane.run(priority, ask.deadline, work)).await;
     outcome.map_err(|refused| from_serving(&refused.into()))?
 }
 

@@ -322,9 +322,14 @@ async fn answer(
     recorded_for: Option<String>,
 ) -> Result<ModelInferResponse, Status> {
     let misspelt = parameters::misspelt(&request);
-    sent::check_entities(inference, surface, &request, deadline).await?;
+    // What few calls need is boxed: a future is as large as its largest branch, and each call copies it.
+    if crate::asked_about::is_known() {
+        Box::pin(sent::check_entities(inference, surface, &request, deadline)).await?;
+    }
     let mut answer = match recorded_for {
-        Some(caller) => record::run((inference, surface), request, deadline, caller).await,
+        Some(caller) => {
+            Box::pin(record::run((inference, surface), request, deadline, caller)).await
+        }
         None => infer::run(inference, surface, request, deadline).await,
     }?;
     answer.parameters.extend(misspelt);

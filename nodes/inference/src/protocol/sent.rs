@@ -12,16 +12,13 @@ use serving::{Loaded, Sent, SentColumn, ServingError};
 use std::time::Instant;
 use tonic::Status;
 
-/// Refuses keys that the caller does not see, and writes down whom a request is about.
+/// Refuses keys that a known caller does not see, and writes down whom a request is about.
 pub(super) async fn check_entities(
     inference: &Inference,
     surface: &Surface,
     request: &ModelInferRequest,
     deadline: Option<Instant>,
 ) -> Result<(), Status> {
-    if !asked_about::is_known() {
-        return Ok(());
-    }
     Ask::of(request, deadline)?.reach(inference).await?;
     // Regions are the node's, not a caller's, and what is in one can change after it was looked at.
     let inputs = request.inputs.iter().map(|input| &input.parameters);

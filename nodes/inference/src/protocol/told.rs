@@ -21,6 +21,7 @@ pub(super) fn model(loaded: &Loaded) -> HashMap<String, InferParameter> {
 /// Parameters of the answer, of all its rows.
 pub(super) fn parameters(loaded: &Loaded, rows: &Rows) -> HashMap<String, InferParameter> {
     let mut told = model(loaded);
+    told.reserve(4);
     let mut tell = |name: &str, choice| told.insert(name.to_owned(), parameters::of(choice));
     tell("log_index", ParameterChoice::Int64Param(rows.log_index as i64));
     tell(OLDEST, ParameterChoice::Int64Param(rows.oldest_us.unwrap_or(0)));
