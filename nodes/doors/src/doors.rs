@@ -93,9 +93,14 @@ impl Doors {
 
     /// What the log answers to a command, unless it refuses.
     pub(crate) async fn propose(&self, command: &Command) -> Result<Reply, Status> {
-        match self.replica.propose(command).await.map_err(|error| from_raft(&error))?.1 {
-            Reply::Refused(refusal) => Err(from_refusal(refusal)),
-            reply => Ok(reply),
+        Ok(self.commit(command).await?.1)
+    }
+
+    /// The same with the index of its entry.
+    pub(crate) async fn commit(&self, command: &Command) -> Result<(u64, Reply), Status> {
+        match self.replica.propose(command).await.map_err(|error| from_raft(&error))? {
+            (_, Reply::Refused(refusal)) => Err(from_refusal(refusal)),
+            committed => Ok(committed),
         }
     }
 

@@ -3,7 +3,6 @@
 use crate::doors::Doors;
 use inference::caller::acting;
 use inference::reading::reach;
-use inference::status::{from_raft, from_refusal};
 use proto::hearth::rules_server::Rules;
 use proto::hearth::{
     GetRulesRequest, PushRulesRequest, RuleSet, RulesHistory, RulesHistoryRequest,
@@ -74,8 +73,7 @@ impl Rules for RulesService {
         let rules = rules.map_err(Status::invalid_argument)?;
         let push = RulePush::new(&rules, &request.actor, &request.note);
         let command = Command::PushRules(Box::new(push));
-        let (index, reply) =
-            self.doors.replica.propose(&command).await.map_err(|error| from_raft(&error))?;
+        let (index, reply) = self.doors.commit(&command).await?;
         match reply {
             Reply::Done => Ok(Response::new(RuleSet {
                 version: rules.version,
@@ -85,7 +83,6 @@ impl Rules for RulesService {
                 at_us: 0,
                 log_index: index,
             })),
-            Reply::Refused(refusal) => Err(from_refusal(refusal)),
             _ => Err(Status::internal("the log answered something else than that it is done")),
         }
     }

@@ -15,7 +15,6 @@ use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use http::header::{AUTHORIZATION, COOKIE};
 use http::{HeaderMap, HeaderValue};
 use inference::caller::anybody;
-use inference::status::{from_raft, from_refusal};
 use parking_lot::Mutex;
 use state::{Command, Reply};
 use std::collections::BTreeMap;
@@ -275,12 +274,9 @@ pub(crate) async fn step(doors: &Doors, step: AccessStep) -> Result<access::Step
 
 /// The same for any command; gives its log index and what it answers unless it is refused.
 pub(crate) async fn carry_out(doors: &Doors, command: &Command) -> Result<(u64, Reply), Status> {
-    let (index, reply) = doors.replica.propose(command).await.map_err(|error| from_raft(&error))?;
+    let (index, reply) = doors.commit(command).await?;
     reached(doors, index).await?;
-    match reply {
-        Reply::Refused(refusal) => Err(from_refusal(refusal)),
-        reply => Ok((index, reply)),
-    }
+    Ok((index, reply))
 }
 
 /// A follower may be a moment behind the leader that has answered.
