@@ -19,6 +19,7 @@ const EVENTS_PER_REQUEST: usize = 1_000;
 /// Ports that `hearth dev` takes: ten a node.
 const PORTS: u16 = 30;
 const ATTEMPTS: usize = 5;
+const LOGIN: &str = "login.toml";
 
 /// Stops with this.
 #[derive(Debug)]
@@ -30,8 +31,10 @@ pub(crate) struct Cluster {
     /// The processes of the nodes, the leader's first.
     pub(crate) pids: Vec<u32>,
     pub(crate) login: Login,
-    /// The owner's, of a locked cluster.
-    login_file: Option<PathBuf>,
+    /// Where the nodes keep their data, and a locked cluster its owner's login.
+    pub(crate) data: PathBuf,
+    /// Of a locked cluster.
+    pub(crate) owner: Option<Kept>,
 }
 
 impl Cluster {
@@ -59,7 +62,8 @@ impl Cluster {
             flight: String::new(),
             pids: Vec::new(),
             login: Login::default(),
-            login_file: is_locked.then(|| data.join("login.toml")),
+            data: data.to_owned(),
+            owner: None,
         };
         let ready: Value = serde_json::from_str(&line).context("hearth dev did not start")?;
         let all = ready["nodes"].as_array().context("no nodes")?;
@@ -71,7 +75,8 @@ impl Cluster {
         cluster.pids = pids.collect::<Option<_>>().context("no processes")?;
         cluster.grpc = text("grpc")?;
         cluster.flight = text("flight")?;
-        if let Some(owner) = Kept::read(&data.join("login.toml"))? {
+        cluster.owner = Kept::read(&data.join(LOGIN))?;
+        if let Some(owner) = &cluster.owner {
             cluster.login = owner.login()?;
         }
         Ok(cluster)
@@ -84,7 +89,7 @@ impl Cluster {
     /// Runs the program's own command line against the leader; gives what it prints.
     #[allow(dead_code, reason = "not every bench needs it")]
     pub(crate) fn run(&self, arguments: &[&str]) -> anyhow::Result<String> {
-        let login = self.login_file.iter().map(|file| ("HEARTH_LOGIN", file));
+        let login = self.owner.iter().map(|_| ("HEARTH_LOGIN", self.data.join(LOGIN)));
         let mut command = Command::new(program()?);
         let output = command.args(arguments).env("HEARTH_ADDR", &self.grpc).envs(login).output()?;
         let said = String::from_utf8_lossy(&output.stderr);

@@ -43,7 +43,7 @@ pub(crate) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<
     }
     let echo = Echo::start(&data, &score(&clients[0], 0).await?)?;
     let to_echo = Client::by(&clusters[0].login, &echo.address)?;
-    let program = Client::by(&program(&clusters[0], &data)?, &clusters[0].grpc)?;
+    let program = Client::by(&program(&clusters[0])?, &clusters[0].grpc)?;
     let mut took = [Took::default(), Took::default()];
     let (mut echoed, mut by_program) = (Vec::new(), Vec::new());
     // Before any event: the scorer and the recorder work on those for a while.
@@ -76,11 +76,11 @@ pub(crate) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<
 }
 
 /// A service's login: it does not wait for the entry of who saw whom, as the owner does.
-fn program(cluster: &Cluster, data: &Path) -> anyhow::Result<Login> {
+fn program(cluster: &Cluster) -> anyhow::Result<Login> {
     cluster.run(&["account", "set", "scorer", "--program", "--role", "service"])?;
     let token =
         cluster.run(&["account", "token", "scorer", "--label", "bench", "--right", "score"])?;
-    let owner = Kept::read(&data.join("login.toml"))?.context("the cluster has no owner")?;
+    let owner = cluster.owner.clone().context("the cluster has no owner")?;
     Ok(Kept { token: token.trim().to_owned(), ..owner }.login()?)
 }
 

@@ -12,10 +12,13 @@ mod load;
 mod nats;
 mod servers;
 mod stages;
+#[expect(dead_code, reason = "all calls count, whenever they were due")]
+mod steady;
 mod usage;
 
 use anyhow::Context as _;
-use cluster::Cluster;
+use benches::Feed;
+use cluster::{Cluster, HOMES};
 use etcd::Etcd;
 use latency::{Taken, closed_loop};
 use load::{Load, REPETITIONS, Row, System, measure, stream, table};
@@ -26,8 +29,9 @@ use stages::Stages;
 use std::cell::RefCell;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tonic::transport::{Channel, Endpoint};
+use usage::Usage;
 
 const NODES: usize = 3;
 /// Of the systems that take many events at once.
@@ -39,9 +43,17 @@ const NATS_IN_FLIGHT: usize = 500;
 /// More only wait longer where each one is flushed by itself.
 const NATS_FLUSHED_IN_FLIGHT: usize = 64;
 const OPAQUE_IN_FLIGHT: usize = 8;
+/// One run at half of the most.
+const HALF_RUN: Duration = Duration::from_secs(10);
+/// A warehouse folds its log from this size on, once little comes in.
+const UNFOLDED_BYTES: u64 = 16 << 20;
+/// Longer than rows gather before they are written.
+const CALM: Duration = Duration::from_secs(4);
+const SETTLED_WITHIN: Duration = Duration::from_mins(1);
 /// What is wanted of hearth.
 const GOAL_EVENTS: f64 = 100_000.0;
 const GOAL_P99_US: f64 = 100_000.0;
+const GOAL_HALF_P99_MS: f64 = 50.0;
 const GOAL_BY_PEERS: [(&str, u32); 2] = [("etcd", 5), ("NATS", 2)];
 /// Of all processors; with more of them somewhere else a run says little.
 const OTHERS_MAX: f64 = 0.1;
@@ -66,8 +78,8 @@ fn main() -> anyhow::Result<()> {
 
 async fn compare(folder: &Path) -> anyhow::Result<String> {
     let now_us = replica::clock::now_us();
-    let (mut rows, by_stage) = hearth(folder, now_us).await?;
-    let mut text = format!("{by_stage}\n{}", verdict(&rows));
+    let (mut rows, said) = hearth(folder, now_us).await?;
+    let mut text = said + &verdict(&rows);
     for (peer, outcome) in [
         (etcd::PROGRAM, etcd(&mut rows, folder, now_us).await),
         (nats::PROGRAM, nats(&mut rows, folder, now_us).await),
@@ -93,7 +105,7 @@ fn room(folder: &Path, name: &str) -> anyhow::Result<PathBuf> {
     Ok(room)
 }
 
-/// Also gives the table of processor time by stage, over all its runs.
+/// Also gives the table of processor time by stage, over all its runs, and what calls take at half of the most.
 async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<(Vec<Row>, String)> {
     let folder = room(folder, "hearth")?;
     let cluster = Cluster::start(NODES, &folder)?;
@@ -117,10 +129,31 @@ async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<(Vec<Row>, String)
         };
         rows.push(measure(&mut hearth, &mut feed, load, &folder).await?);
     }
+    settle(&cluster).await?;
     let by_stage = stages::table(&before, &stages()?, hearth.events);
+    let most = rows.iter().map(|row| row.of(|run| run.events_per_second)[1]).fold(0.0, f64::max);
+    let said = format!("{by_stage}\n{}", hearth.at_half_of(most).await?);
     drop(cluster);
     std::fs::remove_dir_all(&folder)?;
-    Ok((rows, by_stage))
+    Ok((rows, said))
+}
+
+/// Waits until the warehouses have packed what they were given: that is a part of what an event costs.
+async fn settle(cluster: &Cluster) -> anyhow::Result<()> {
+    let is_folded = |node: usize| {
+        let log = cluster.data.join(format!("node{node}")).join("hearth.duckdb.wal");
+        std::fs::metadata(log).map_or(0, |log| log.len()) < UNFOLDED_BYTES
+    };
+    let begun = Instant::now();
+    loop {
+        anyhow::ensure!(begun.elapsed() < SETTLED_WITHIN, "the warehouses do not come to rest");
+        let before = Usage::now(&cluster.pids)?;
+        tokio::time::sleep(CALM).await;
+        let used_us: f64 = before.until(&Usage::now(&cluster.pids)?).own_us.iter().sum();
+        if used_us < CALM.as_micros() as f64 * OTHERS_MAX && (1..=NODES).all(is_folded) {
+            return Ok(());
+        }
+    }
 }
 
 async fn etcd(rows: &mut Vec<Row>, folder: &Path, now_us: i64) -> anyhow::Result<()> {
@@ -225,6 +258,30 @@ struct Hearth {
     leader: EventsClient<Channel>,
     /// Sent so far.
     events: usize,
+}
+
+impl Hearth {
+    /// An open loop of events that happen now: a call counts from when it should have been sent.
+    async fn at_half_of(&self, most: f64) -> anyhow::Result<String> {
+        let pace = (BATCH_EVENTS, Duration::from_secs_f64(2.0 * BATCH_EVENTS as f64 / most));
+        let append = |events| {
+            let (mut leader, request) =
+                (self.leader.clone(), AppendRequest { events, ..AppendRequest::default() });
+            async move { Ok(leader.append(request).await?.into_inner()) }
+        };
+        let feed = Feed::new(HOMES, replica::clock::now_us(), "half");
+        let mut feed = feed.every((2e6 / most) as i64);
+        let mut p99_ms = Vec::new();
+        for _ in 0..REPETITIONS {
+            let calls = steady::run(&mut feed, pace, Instant::now() + HALF_RUN, append).await?;
+            p99_ms.push(steady::quantiles(&calls)[1]);
+        }
+        p99_ms.sort_by(f64::total_cmp);
+        Ok(format!(
+            "At half of the most, {:.0} k events/s, the runs have a p99 of {p99_ms:.0?} ms; the goal is {GOAL_HALF_P99_MS}.\n",
+            most / 2_000.0
+        ))
+    }
 }
 
 impl System for Hearth {

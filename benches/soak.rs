@@ -13,14 +13,14 @@ mod trio;
 use anyhow::Context as _;
 use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
-use benches::Feed;
+use benches::{EVENTS, Feed, PERIOD};
 use hearth::client::Client;
 use hearth::config::Raft;
 use leaks::Leaks;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
-use steady::{Call, PERIOD, quantiles};
+use steady::{Call, quantiles};
 use tokio::sync::watch;
 use trio::{NODES, Trio};
 
@@ -99,7 +99,7 @@ async fn appends(
     clients: watch::Receiver<Client>,
     until: Instant,
 ) -> anyhow::Result<(Vec<Call>, u64)> {
-    let step_us = PERIOD.as_micros() as i64 / steady::EVENTS as i64;
+    let step_us = PERIOD.as_micros() as i64 / EVENTS as i64;
     let mut feed = Feed::new(homes, replica::clock::now_us(), source).every(step_us);
     let append = |events| {
         let clients = clients.clone();
@@ -108,7 +108,7 @@ async fn appends(
             Ok(client.append(events).await?)
         }
     };
-    let calls = steady::run(&mut feed, until, append).await?;
+    let calls = steady::run(&mut feed, (EVENTS, PERIOD), until, append).await?;
     Ok((calls, feed.sent()))
 }
 
@@ -150,7 +150,7 @@ impl Soak {
                 text,
                 "| {} | {killed} | {} | {} | {} | {resident:?} |",
                 minute + 1,
-                within(steady, from).count() * steady::EVENTS / 1_000,
+                within(steady, from).count() * EVENTS / 1_000,
                 shown(within(steady, from)),
                 shown(within(&leaks.told, from)),
             );

@@ -8,7 +8,7 @@ mod steady;
 mod trio;
 
 use anyhow::Context as _;
-use benches::Feed;
+use benches::{EVENTS, Feed, PERIOD};
 use hearth::client::Client;
 use hearth::config::Raft;
 use proto::hearth::events_client::EventsClient;
@@ -16,7 +16,7 @@ use proto::hearth::{AppendRequest, Visible};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use steady::{Call, EVENTS, PERIOD, quantiles};
+use steady::{Call, quantiles};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 use tonic::transport::Channel;
 use trio::{ASK_EVERY, NODES, Trio};
@@ -241,7 +241,7 @@ impl Stream {
             let request = AppendRequest { events, request_id: String::new() };
             async move { Ok(client.append(request).await?.into_inner()) }
         };
-        steady::run(&mut self.feed, Instant::now() + length, append).await
+        steady::run(&mut self.feed, (EVENTS, PERIOD), Instant::now() + length, append).await
     }
 }
 

@@ -5,10 +5,6 @@ use proto::hearth::{AppendResponse, Event};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// 20,000 events a second: 100 events every 5 ms.
-pub(crate) const EVENTS: usize = 100;
-pub(crate) const PERIOD: Duration = Duration::from_millis(5);
-
 /// One call, from when it should have been sent.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Call {
@@ -16,8 +12,10 @@ pub(crate) struct Call {
     pub(crate) took: Duration,
 }
 
+/// Sends so many events in each period.
 pub(crate) async fn run<F>(
     feed: &mut Feed,
+    (events, period): (usize, Duration),
     until: Instant,
     append: impl Fn(Vec<Event>) -> F,
 ) -> anyhow::Result<Vec<Call>>
@@ -27,7 +25,7 @@ where
     let (mut calls, mut open) = (Vec::new(), JoinSet::new());
     let mut due = Instant::now();
     while due < until {
-        let events = feed.take(EVENTS).into_iter().map(Into::into).collect();
+        let events = feed.take(events).into_iter().map(Into::into).collect();
         tokio::time::sleep_until(due.into()).await;
         let answer = append(events);
         open.spawn(async move {
@@ -38,7 +36,7 @@ where
         while let Some(done) = open.try_join_next() {
             calls.push(done??);
         }
-        due += PERIOD;
+        due += period;
     }
     while let Some(done) = open.join_next().await {
         calls.push(done??);

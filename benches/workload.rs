@@ -23,6 +23,9 @@ pub const BEGIN_US: i64 = 1_800_000_000_000_000;
 /// What hangs in every home.
 pub const DEVICE_KINDS: [(&str, &str); 3] =
     [("door", ""), ("gas", "%LEL"), ("respiration", "/min")];
+/// The full load of a district, 20,000 events a second: so many in each period.
+pub const EVENTS: usize = 100;
+pub const PERIOD: Duration = Duration::from_millis(5);
 /// A device speaks about once a minute.
 const SILENCE_US: i64 = 66_000_000;
 /// One event in so many is sent twice.
