@@ -74,7 +74,7 @@ package: native ## A Debian package: the program with its libraries, and a node 
 	@$(PYTHON) deploy/debian/build --program $(HEARTH_RELEASE) --out $(abspath $(TARGET))/debian
 
 # All in one selection, as cargo builds a crate anew for each set of features that a selection asks for.
-test: native lint test-rust sim faults test-python ## Everything that CI runs
+test: native lint test-rust faults test-python sim ## Everything that CI runs
 	$(call step,all tests passed)
 
 test-rust: native ## The Rust tests; ARGS names some of them
