@@ -41,17 +41,20 @@ const DECIDING: [&str; 14] = [
     "state",
 ];
 /// All that they use beside each other.
-const PURE_CRATES: [&str; 10] = [
+const PURE_CRATES: [&str; 13] = [
     "chrono",
     "hashbrown",
     "imbl",
     "postcard",
+    "prefetch-index",
     "serde",
     "serde_json",
     "sha2",
+    "smallvec",
     "strsim",
     "thiserror",
     "toml",
+    "triomphe",
 ];
 
 fn root() -> PathBuf {
