@@ -114,27 +114,29 @@ struct ReadyNode<'a> {
 
 pub(crate) async fn run(args: DevArgs) -> anyhow::Result<i32> {
     let mut cluster = DevCluster::start(&args).await?;
+    // Whoever reads the line may stop it at once, and expects the nodes gone when it has ended.
+    let told = told_to_stop();
     println!("{}", cluster.ready_line().await?);
     if args.webhook.is_none() {
         eprintln!("hearth: notices to people go nowhere: --webhook and --webhook-secret say where");
     }
     tokio::select! {
-        () = told_to_stop() => {}
+        () = told => {}
         failed = cluster.look_after(args.supervise) => failed?,
     }
     cluster.stop().await;
     Ok(exit::DONE)
 }
 
-pub(crate) async fn told_to_stop() {
-    let (Ok(mut terminate), Ok(mut interrupt)) =
-        (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
-    else {
-        return;
-    };
-    tokio::select! {
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
+/// Signals are caught from the call on, not only once it is awaited.
+pub(crate) fn told_to_stop() -> impl Future<Output = ()> {
+    let signals = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()));
+    async {
+        let (Ok(mut terminate), Ok(mut interrupt)) = signals else { return };
+        tokio::select! {
+            _ = terminate.recv() => {}
+            _ = interrupt.recv() => {}
+        }
     }
 }
 

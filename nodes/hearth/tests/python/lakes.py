@@ -60,7 +60,8 @@ def loaded(folder: Path, nodes: int, settings: str = "") -> Iterator[Nodes]:
     try:
         cluster = Nodes([Node(Path(node["config"])) for node in dev.ready().nodes])
     finally:
-        dev.stop()
+        ended = dev.stop()
+    assert ended == 0, "hearth dev has not waited for its nodes"
     for node in cluster.each:
         with node.config.open("a", encoding="utf-8") as config:
             config.write(f"\n[lake]\nfile_rows = 1000\n{settings}\n")
