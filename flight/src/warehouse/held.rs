@@ -9,7 +9,8 @@ use std::{
 
 use parking_lot::RwLock;
 
-/// DuckDB's own chunk: a table function gives no more rows at once.
+/// DuckDB's own chunk: a table function gives no more rows at once, and an appender that is given a larger batch
+/// copies its lists whole for each slice.
 pub(super) const CHUNK_ROWS: usize = 2048;
 
 /// Things by their keys, each for as long as somebody else holds it.

@@ -14,12 +14,12 @@ use duckdb::{Config, Connection};
 use features::table::{Cell, Table};
 
 use super::{
+    held::CHUNK_ROWS,
     layout::{quoted, sql_type_of},
     open::one_line,
 };
 use crate::{Error, batch_to_rows, cast::at_place, rows_to_batch, table_schema};
 
-const CHUNK_ROWS: usize = 2048;
 const MEMORY: &str = "1GB";
 const OPTIONS: &str = "FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE 122880";
 

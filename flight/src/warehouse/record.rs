@@ -17,6 +17,7 @@ use super::{
     begin_history::begin_history,
     first_load::FirstLoads,
     forget::{FORGOTTEN, forget},
+    held::CHUNK_ROWS,
     layout::{self, full_name, quoted, stored_name},
     open::one_line,
     parquet::read_parquet_batches,
@@ -24,9 +25,6 @@ use super::{
 use crate::{
     CATALOG, Error, SCHEMA, event_batch::event_batch, rows::columns, rows_to_batch, table_schema,
 };
-
-/// DuckDB's own chunk. A slice of a larger batch would copy its lists whole, each time.
-const CHUNK_ROWS: usize = 2048;
 
 /// Rows of one table.
 type Rows = (&'static Table, Vec<Vec<Cell>>);

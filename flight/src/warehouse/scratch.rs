@@ -7,6 +7,7 @@ use arrow::{array::RecordBatch, datatypes::Schema};
 use duckdb::{Config, Connection};
 
 use super::{
+    held::CHUNK_ROWS,
     lake::in_order,
     layout::{quoted, sql_type_of},
     open::one_line,
@@ -15,8 +16,6 @@ use crate::Error;
 
 /// The name of the file: DuckDB calls the catalog by it.
 const FILE: &str = "hearth.duckdb";
-/// DuckDB's own chunk; a larger batch with lists is copied whole for each.
-const CHUNK_ROWS: usize = 2048;
 
 /// Private to who made it; not bounded in time, but in memory.
 #[derive(Debug)]
