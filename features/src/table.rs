@@ -139,7 +139,7 @@ impl Cell {
         )
     }
 
-    /// Appends it as postcard does, in a third of the time: each cell of a load is written three times.
+    /// Appends it as postcard does, without going through serde: each cell of a load is written three times.
     #[inline]
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         let mut signed = |kind, value| {

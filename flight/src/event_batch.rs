@@ -89,5 +89,7 @@ mod tests {
             let want = rows_to_batch(table, &rows[part.clone()]).unwrap();
             assert_eq!(event_batch(table, &events, part).unwrap(), want);
         }
+        let none = event_batch(table, &EventColumns::default(), 0..0).unwrap();
+        assert_eq!(none.num_rows(), 0);
     }
 }

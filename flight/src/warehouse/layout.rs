@@ -115,8 +115,8 @@ fn create_table(table: &Table) -> String {
     format!("CREATE TABLE {} ({})", full_name(table), columns.join(", "))
 }
 
-/// DuckDB tries every way to pack a column of texts, which takes longer than to pack it. Of those that have millions
-/// of rows it is known which one wins in a district.
+/// DuckDB tries every way to pack a column of texts, which takes longer than to pack it. Those that have millions
+/// of rows name one: FSST where most texts differ, a dictionary where there are few.
 fn compression(table: &str, column: &str) -> &'static str {
     match (table, column) {
         ("sensor_event", "event_id" | "device_id" | "dwelling_id")
