@@ -2,8 +2,9 @@
 
 use super::args::Remote;
 use super::demo_subsidy;
-use super::dev::{DevArgs, DevCluster, told_to_stop};
+use super::dev::{DevArgs, DevCluster};
 use super::events::{Sent, send};
+use super::signals::told_to_stop;
 use super::simulate::{load_district, wait_recorded, write_district};
 use super::sql::{self, connect, failure};
 use super::{portrait, report};

@@ -3,6 +3,7 @@
 use super::dev_keys::DevKeys;
 use super::output::Failure;
 use super::serve::PARENT_PIPE;
+use super::signals::told_to_stop;
 use crate::client::{Client, cluster_client};
 use crate::config::{
     Cluster, Config, Limits, Listen, Member, Models, Native, Node, OutboxSettings, Raft, Security,
@@ -21,7 +22,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::process::{Child, Command};
-use tokio::signal::unix::{SignalKind, signal};
 
 pub(super) const CLUSTER_ID: &str = "dev";
 /// Nodes of a local cluster at most.
@@ -126,18 +126,6 @@ pub(crate) async fn run(args: DevArgs) -> anyhow::Result<i32> {
     }
     cluster.stop().await;
     Ok(exit::DONE)
-}
-
-/// Signals are caught from the call on, not only once it is awaited.
-pub(crate) fn told_to_stop() -> impl Future<Output = ()> {
-    let signals = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()));
-    async {
-        let (Ok(mut terminate), Ok(mut interrupt)) = signals else { return };
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-    }
 }
 
 impl DevCluster {

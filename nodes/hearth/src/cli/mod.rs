@@ -43,6 +43,7 @@ mod rules_try;
 mod scale;
 mod score;
 mod serve;
+mod signals;
 mod silence;
 mod simulate;
 mod sql;

@@ -1,6 +1,7 @@
 //! `hearth serve`: one node until it is told to stop.
 
 use super::output::Failure;
+use super::signals::told_to_stop;
 use crate::config::Config;
 use crate::exit;
 use crate::node::{Node, NodeError};
@@ -9,7 +10,6 @@ use doors::{Invitation, server};
 use std::io::IsTerminal as _;
 use std::path::Path;
 use std::sync::Arc;
-use tokio::signal::unix::{SignalKind, signal};
 
 /// Set by `hearth dev`: the node stops when its standard input closes, so that it never outlives dev.
 pub(crate) const PARENT_PIPE: &str = "HEARTH_PARENT_PIPE";
@@ -28,6 +28,8 @@ pub(crate) async fn run_and(file: &Path, rebuilds: bool, invites: bool) -> anyho
         );
     }
     let node = Box::pin(start(config, rebuilds)).await?;
+    // Whoever hears from a port may stop the node at once, and expects it to hand over.
+    let told = told_to_stop();
     let servers = server::start(&node.doors).await.map_err(NodeError::from)?;
     tracing::info!(node = node.replica.id(), grpc = %node.config().listen.grpc, "serving");
     if invites {
@@ -45,7 +47,8 @@ pub(crate) async fn run_and(file: &Path, rebuilds: bool, invites: bool) -> anyho
             let (said, code) = (error.to_string(), error.exit_code());
             return Err(Failure { said, code }.into());
         }
-        () = told_to_stop() => exit::DONE,
+        () = told => exit::DONE,
+        () = parent_gone() => exit::DONE,
     };
     if code == exit::DONE {
         node.replica.leave().await;
@@ -88,19 +91,6 @@ async fn start(config: Config, rebuilds: bool) -> anyhow::Result<Arc<Node>> {
     tracing::error!(%error, "this node cannot start from its data");
     rebuild::begin(&config, damage).await?;
     Ok(Node::start(config).await?)
-}
-
-async fn told_to_stop() {
-    let (Ok(mut terminate), Ok(mut interrupt)) =
-        (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
-    else {
-        return std::future::pending().await;
-    };
-    tokio::select! {
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
-        () = parent_gone() => {}
-    }
 }
 
 #[expect(clippy::disallowed_methods, reason = "a word from dev to its children, read once")]
