@@ -99,6 +99,8 @@ def hand_on(command, notice):
 def handler(keys, sent, command):
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
+        # Head and body leave in one piece: of an answer that is cut between them hearth has no message id.
+        wbufsize = -1
 
         def answer(self, status, said):
             body = json.dumps(said).encode()
