@@ -138,7 +138,10 @@ async fn what_a_killed_process_left_unfolded_is_folded_by_the_next() {
     while bytes() < LONG {
         let requests =
             (0..8).map(|n| client.append(motions("m", sent + n * 2_000..sent + (n + 1) * 2_000)));
-        futures::future::try_join_all(requests).await.unwrap();
+        let answers = futures::future::try_join_all(requests).await.unwrap();
+        // Events that pile up go past that log.
+        let index = answers.iter().map(|answer| answer.log_index).max().unwrap();
+        number(&cluster.nodes[0], index, "SELECT count(*) FROM sensor_event").await;
         sent += 16_000;
         assert!(sent < 4_000_000, "{} bytes of {sent} events", bytes());
     }
