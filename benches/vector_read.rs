@@ -89,7 +89,7 @@ fn benches(criterion: &mut Criterion) {
                 into.truncate(0);
                 for part in batch.chunks(Store::ROWS_AHEAD) {
                     let part: Vec<&str> = part.iter().map(String::as_str).collect();
-                    state.features().warm_rows(view, &part, rows);
+                    state.features().prefetch_rows(view, &part, rows);
                     for key in part {
                         black_box(state.features().read_into(view, key, BEGIN_US, rows, &mut into));
                     }

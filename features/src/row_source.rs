@@ -1,6 +1,4 @@
-//! The register rows, wherever they are kept; and many rows of a view looked at before they are read.
-
-use std::hint::black_box;
+//! The register rows, wherever they are kept; and many rows of a view asked for before they are read.
 
 use crate::bundle::Bundle;
 use crate::cell_ref::Cells;
@@ -20,11 +18,9 @@ pub trait RowSource {
     /// [`crate::ROWS_READ_MAX`], and of one moment those with the greater keys.
     fn newest(&self, of: Chronicle, owner: Key<'_>, span_us: (i64, i64)) -> Vec<(i64, Cells<'_>)>;
 
-    /// Looks at the rows with these keys, one step of the way to each at a time, so that they wait for
-    /// memory together; gives something that depends on them.
-    fn warm(&self, table: usize, keys: &[&str]) -> usize {
-        keys.iter().filter(|key| self.row(table, Key::of(key)).is_some()).count()
-    }
+    /// Asks for the rows with these keys, one step of the way to each at a time, so that they wait for memory
+    /// together.
+    fn prefetch(&self, _table: usize, _keys: &[&str]) {}
 }
 
 /// No rows at all: every column takes its default.
@@ -58,14 +54,14 @@ impl Store {
     /// the cache.
     pub const ROWS_AHEAD: usize = 32;
 
-    /// Looks at what [`Store::read_into`] will read for some entities, so that it need not wait for
+    /// Asks for what [`Store::read_into`] will read for some entities, so that it need not wait for
     /// memory. It changes nothing.
-    pub fn warm_rows(&self, view: &FeatureView, keys: &[&str], rows: &dyn RowSource) {
+    pub fn prefetch_rows(&self, view: &FeatureView, keys: &[&str], rows: &dyn RowSource) {
         let roster = &self.rosters[view.entity() as usize];
         let (mut hashes, mut found) = (Vec::new(), Vec::new());
         roster.find_each(keys.iter().copied(), &mut hashes, &mut found);
         found.iter().flatten().filter_map(|slot| roster.series(*slot)).for_each(Bundle::prefetch);
         let own = view.plan().rows.iter().filter(|row| row.key.is_none());
-        black_box(own.map(|row| rows.warm(row.table, keys)).sum::<usize>());
+        own.for_each(|row| rows.prefetch(row.table, keys));
     }
 }

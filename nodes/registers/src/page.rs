@@ -6,6 +6,7 @@
 //! ```
 //! A mark is eight bits of the key's hash: most rows need no second look.
 
+use features::prefetch;
 use std::sync::Arc;
 
 /// A page with more than one row is not larger: two KiB with the two counters of its handle.
@@ -83,6 +84,12 @@ impl Page {
             Some([low, high]) => usize::from(u16::from_le_bytes([*low, *high])),
             _ => 0,
         }
+    }
+
+    /// Asks for the marks and starts of a usual page, without reading how many there are.
+    pub(super) fn prefetch_head(&self) {
+        const USUAL_BYTES: usize = 128;
+        prefetch::all(self.0.get(..USUAL_BYTES).unwrap_or(&self.0));
     }
 
     /// The places of the rows that may have the key of this mark.

@@ -361,14 +361,12 @@ impl RowSource for Rows {
         newest((&self.shelves, &self.timelines), of, owner, span_us)
     }
 
-    fn warm(&self, table: usize, keys: &[&str]) -> usize {
-        let index = self.index(table, 0);
-        let Some((shelf, index)) = self.shelves.get(table).zip(index) else { return 0 };
-        let likely = keys.iter().filter_map(|key| index.pages(hash_of(key.as_bytes())).next());
-        let numbers: Vec<u32> = likely.collect();
-        let pages = || numbers.iter().filter_map(|number| shelf.page(*number));
-        let sizes: usize = pages().map(Page::heap_bytes).sum();
-        let rows: usize = pages().map(Page::len).sum();
-        sizes + rows + keys.iter().filter(|key| self.cells(table, Key::of(key)).is_some()).count()
+    fn prefetch(&self, table: usize, keys: &[&str]) {
+        let Some((shelf, index)) = self.shelves.get(table).zip(self.index(table, 0)) else {
+            return;
+        };
+        let likely = |key: Key<'_>| Some((index.pages(key.hash()).next()?, key.hash()));
+        let wanted: Vec<_> = keys.iter().filter_map(|key| likely(Key::of(key))).collect();
+        shelf.prefetch_each(&wanted);
     }
 }

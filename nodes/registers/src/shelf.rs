@@ -3,7 +3,7 @@
 use super::page::{Marked, Page, pages_of};
 use features::shorthand::has_plain_key;
 use features::table::{Cell, ROW_VERSION, RowError, Table, decode_row};
-use features::{Cells, Key, Paged, Vocabulary, hash_of};
+use features::{Cells, Key, Paged, Vocabulary, hash_of, prefetch};
 use imbl::OrdMap;
 use std::ops::Bound;
 use std::sync::Arc;
@@ -129,6 +129,18 @@ impl Shelf {
     pub(super) fn get_on(&self, page: u32, key: Key<'_>) -> Option<&[u8]> {
         let page = self.page(page)?;
         self.place_on(page, key.bytes(), mark_of(key.hash())).map(|at| page.row(at))
+    }
+
+    /// Asks for what [`Shelf::get_on`] reads of some pages, for keys of these hashes.
+    pub(super) fn prefetch_each(&self, wanted: &[(u32, u64)]) {
+        for (number, _) in wanted {
+            self.pages.prefetch(*number as usize);
+        }
+        let pages = wanted.iter().filter_map(|(number, hash)| Some((self.page(*number)?, *hash)));
+        pages.clone().for_each(|(page, _)| page.prefetch_head());
+        for (page, hash) in pages {
+            page.marked(mark_of(hash)).for_each(|at| prefetch::all(page.row(at)));
+        }
     }
 
     #[inline]

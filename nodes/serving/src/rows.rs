@@ -119,7 +119,7 @@ pub(crate) fn look_ahead(state: &State, loaded: &Loaded, entities: &[impl AsRef<
     let next = entities.iter().skip(at).take(Store::ROWS_AHEAD).map(AsRef::as_ref);
     let next: Vec<&str> = next.collect();
     if let Some(view) = loaded.view().filter(|_| next.len() > 1) {
-        state.features().warm_rows(view, &next, state.rows());
+        state.features().prefetch_rows(view, &next, state.rows());
     }
 }
 
