@@ -41,12 +41,13 @@ const DECIDING: [&str; 14] = [
     "state",
 ];
 /// All that they use beside each other.
-const PURE_CRATES: [&str; 13] = [
+const PURE_CRATES: [&str; 14] = [
     "chrono",
     "hashbrown",
     "imbl",
     "postcard",
     "prefetch-index",
+    "ring",
     "serde",
     "serde_json",
     "sha2",
@@ -199,6 +200,7 @@ fn what_the_log_decides_knows_no_clock_and_does_no_io() {
         for (path, text) in sources(&format!("{room}/src")) {
             for word in [
                 "SystemTime",
+                "SystemRandom",
                 "Instant::now",
                 "HashMap<f",
                 "std::env",

@@ -4,7 +4,7 @@ use super::command::UnknownCommand;
 use super::ingest_bytes::Batch;
 use super::lookahead::{AHEAD, Lookahead};
 use super::subsidies::{Subsidies, reply};
-use super::{Checks, Command, Dedup, Level, Once, Recent, Reply};
+use super::{Checks, Command, Dedup, Level, Once, Recent, Reply, sha256};
 use access::Access;
 use cases::Cases;
 use features::lake::Seals;
@@ -14,7 +14,6 @@ use registers::{Places, Registers};
 use rules::Monitor;
 use saved::Shelf;
 use scores::Scoring;
-use sha2::{Digest as _, Sha256};
 
 /// Everything that the log says, held in memory: the rooms, and what the log itself needs.
 #[derive(Debug)]
@@ -96,9 +95,9 @@ impl State {
         self.watch_time(at);
         self.scoring.settle_models(at, &mut self.changes);
         self.saved.fire_timers(at, &mut self.changes);
-        let mut hash = Sha256::new();
-        hash.update(self.hash);
-        hash.update(at.index.to_le_bytes());
+        let mut hash = sha256::begin();
+        hash.update(&self.hash);
+        hash.update(&at.index.to_le_bytes());
         let mut replies = Vec::with_capacity(commands.len());
         while let Some(bytes) = commands.get(replies.len()) {
             // Senders of single events are many: theirs are looked ahead at together.
@@ -123,7 +122,7 @@ impl State {
             }
         }
         self.settle_subsidies(at);
-        self.hash = hash.finalize().into();
+        self.hash = sha256::finish(hash);
         Ok(replies)
     }
 

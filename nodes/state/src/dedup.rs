@@ -3,17 +3,15 @@
 //! The memory is bounded: the newest [`Dedup::HORIZON_EVENTS`] accepted events are remembered. A sender
 //! that repeats an event after that many others is counted again; the horizon is stated in README.md.
 
+use super::sha256;
 use features::prefetch;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 use std::collections::VecDeque;
 use triomphe::Arc;
 
 /// The set is kept in so many parts, so that none takes long when it grows; and so that a full one fills
 /// seven tenths of 4,096 places.
 const PARTS: usize = 1400;
-/// What is hashed in one piece.
-const TEXT_BYTES: usize = 96;
 /// Keys in one stretch of the order.
 const STRETCH: usize = 4096;
 
@@ -276,28 +274,14 @@ fn part_of(key: u128) -> usize {
 }
 
 /// 128 bits of SHA-256, since senders are not trusted: whoever could make two events collide would
-/// make one of them vanish. A processor has instructions for it.
+/// make one of them vanish.
 pub(crate) fn fingerprint(source: &str, event_id: &str) -> u128 {
+    let mut hash = sha256::begin();
     // The length keeps ("a", "bc") and ("ab", "c") apart.
-    let length = (source.len() as u64).to_le_bytes();
-    let (from, to) = (length.len() + source.len(), length.len() + source.len() + event_id.len());
-    let mut text = [0; TEXT_BYTES];
-    let digest = if let Some(text) = text.get_mut(..to) {
-        // Usual names fit one block: it is hashed at once.
-        text[..length.len()].copy_from_slice(&length);
-        text[length.len()..from].copy_from_slice(source.as_bytes());
-        text[from..].copy_from_slice(event_id.as_bytes());
-        Sha256::digest(text)
-    } else {
-        let mut hash = Sha256::new();
-        hash.update(length);
-        hash.update(source);
-        hash.update(event_id);
-        hash.finalize()
-    };
-    let mut first = [0; 16];
-    first.copy_from_slice(&digest[..16]);
-    u128::from_le_bytes(first)
+    hash.update(&(source.len() as u64).to_le_bytes());
+    hash.update(source.as_bytes());
+    hash.update(event_id.as_bytes());
+    u128::from_le_bytes(sha256::finish(hash))
 }
 
 impl From<Vec<u128>> for Dedup {
@@ -319,6 +303,7 @@ impl From<Dedup> for Vec<u128> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use sha2::{Digest as _, Sha256};
 
     #[test]
     fn a_repeat_is_seen_and_the_pair_is_the_key() {

@@ -29,6 +29,7 @@ mod recent;
 mod rooms;
 mod row_bytes;
 mod scored;
+mod sha256;
 mod snapshot;
 mod subsidies;
 #[cfg(test)]
