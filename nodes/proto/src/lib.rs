@@ -1,10 +1,13 @@
 //! The protocol, ready for clients and servers.
+#![cfg_attr(test, allow(clippy::unwrap_used, reason = "a test may stop at once"))]
 
 mod event;
 mod generated;
 pub mod json;
+mod sent;
 
-pub use generated::{feast, feast_server, hearth, inference};
+pub use generated::{feast, feast_server, hearth, inference, sent_events};
+pub use sent::SentEvents;
 
 /// Every message and service, for server reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptor.bin"));

@@ -2,7 +2,7 @@
 
 use crate::doors::Doors;
 use crate::events::service::EventsService;
-use proto::hearth::events_server::EventsServer;
+use proto::sent_events::events_server::EventsServer;
 use raft::{Standing, Status};
 use std::sync::Weak;
 use std::time::Duration;

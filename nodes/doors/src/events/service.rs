@@ -3,14 +3,15 @@
 use crate::config::Limits;
 use crate::doors::Doors;
 use crate::limits::byte_budget::{SMALL_BYTES, Taken};
-use features::EventRef;
 use features::window::HOUR_US;
+use features::{Event, EventRef};
 use futures::stream::{BoxStream, StreamExt as _};
 use inference::reading::APPLY_WITHIN;
 use inference::status::{from_raft, from_refusal, over_limit};
-use proto::hearth::events_server::Events;
-use proto::hearth::{AppendRequest, AppendResponse, Event, Rejection};
+use proto::SentEvents;
+use proto::hearth::{AppendResponse, Rejection};
 use proto::json::event as event_json;
+use proto::sent_events::events_server::Events;
 use registers::DeadLetter;
 use replica::Machine;
 use replica::Since;
@@ -39,16 +40,17 @@ impl EventsService {
 impl Events for EventsService {
     async fn append(
         &self,
-        request: Request<AppendRequest>,
+        request: Request<SentEvents>,
     ) -> Result<Response<AppendResponse>, Status> {
-        append_from(&self.doors, request.into_inner(), Door::Grpc).await.map(Response::new)
+        let admitted = admit_sent(&self.doors, request.into_inner(), Door::Grpc).await?;
+        admitted.commit(&self.doors).await.map(Response::new)
     }
 
     type StreamStream = BoxStream<'static, Result<AppendResponse, Status>>;
 
     async fn stream(
         &self,
-        request: Request<Streaming<AppendRequest>>,
+        request: Request<Streaming<SentEvents>>,
     ) -> Result<Response<Self::StreamStream>, Status> {
         let doors = Arc::clone(&self.doors);
         let (reader, writer) = (Arc::clone(&doors), doors);
@@ -57,7 +59,12 @@ impl Events for EventsService {
             // A stream waits for room and reads nothing meanwhile: its sender has to wait.
             .then(move |message| {
                 let doors = Arc::clone(&reader);
-                async move { admit(&doors, message.map_err(over_limit)?, Door::Stream).await }
+                async move { admit_sent(&doors, message.map_err(over_limit)?, Door::Stream).await }
+            })
+            // Its first refusal ends a stream: nothing behind that is taken, as nothing behind it is answered.
+            .scan(false, |has_ended, admitted| {
+                let is_behind = std::mem::replace(has_ended, admitted.is_err());
+                std::future::ready((!is_behind).then_some(admitted))
             })
             .map(move |admitted| {
                 let doors = Arc::clone(&writer);
@@ -70,7 +77,7 @@ impl Events for EventsService {
 
 /// Where events come in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Door {
+enum Door {
     Grpc,
     /// The same, in a stream that can be kept waiting.
     Stream,
@@ -78,7 +85,7 @@ pub(crate) enum Door {
 }
 
 impl Door {
-    pub(crate) const fn as_str(self) -> &'static str {
+    const fn as_str(self) -> &'static str {
         match self {
             Self::Grpc | Self::Stream => "grpc",
             Self::Http => "http",
@@ -86,13 +93,15 @@ impl Door {
     }
 }
 
-/// Checks a batch, proposes what is good of it, and says what became of each event.
-pub(crate) async fn append_from(
+/// Checks a batch that came by HTTP, proposes what is good of it, and says what became of each event.
+pub(super) async fn append_posted(
     doors: &Doors,
-    request: AppendRequest,
-    door: Door,
+    events: Vec<Event>,
 ) -> Result<AppendResponse, Status> {
-    admit(doors, request, door).await?.commit(doors).await
+    let begun = Instant::now();
+    let checked = check(events.iter().map(EventRef::from).collect(), doors, Door::Http);
+    drop(events);
+    admit(doors, (begun, String::new()), checked, Door::Http).await?.commit(doors).await
 }
 
 /// A batch that was checked and has its room on the way into the log.
@@ -103,21 +112,30 @@ struct Admitted {
     _taken: Option<Taken>,
 }
 
-async fn admit(doors: &Doors, request: AppendRequest, door: Door) -> Result<Admitted, Status> {
+async fn admit_sent(doors: &Doors, sent: SentEvents, door: Door) -> Result<Admitted, Status> {
     let begun = Instant::now();
     let Limits { events_per_request, .. } = doors.config.limits;
-    let AppendRequest { events, request_id } = request;
-    if events.len() > events_per_request {
+    if sent.events.len() > events_per_request {
         let said = format!(
             "a request may hold {events_per_request} events, this one has {}: send it in parts",
-            events.len()
+            sent.events.len()
         );
         return Err(Status::invalid_argument(said));
     }
-    let checked = check(&events, doors);
-    leave_letters(doors, door, &events, &checked.rejected);
+    // The code is the one that gRPC has for a message that cannot be read.
+    let checked = sent.read(|events| check(events, doors, door));
+    let checked = checked.map_err(|error| Status::internal(error.to_string()))?;
+    let SentEvents { events, request_id } = sent;
     drop(events);
-    doors.replica.metrics().rejected(checked.rejected.len());
+    admit(doors, (begun, request_id), checked, door).await
+}
+
+async fn admit(
+    doors: &Doors,
+    (begun, request_id): (Instant, String),
+    checked: Checked,
+    door: Door,
+) -> Result<Admitted, Status> {
     let bytes = checked.command.as_ref().map_or(0, Vec::len);
     let budget = &doors.limits.intake;
     let taken = match door {
@@ -182,15 +200,9 @@ fn count_visible(doors: &Doors, begun: Instant, log_index: u64, events: u32) {
     });
 }
 
-fn leave_letters(doors: &Doors, door: Door, events: &[Event], rejected: &[Rejection]) {
-    for each in rejected.iter().take(LETTERS_PER_REQUEST) {
-        if let Some(event) = events.get(each.position as usize) {
-            let text = event_json(event).to_string();
-            let letter =
-                DeadLetter::new(door.as_str(), &event.source, &each.reason, text.as_bytes());
-            doors.dead_letters.push(letter);
-        }
-    }
+fn leave_letter(doors: &Doors, door: Door, event: &EventRef<'_>, reason: &str) {
+    let text = event_json(&event.to_event().into()).to_string();
+    doors.dead_letters.push(DeadLetter::new(door.as_str(), event.source, reason, text.as_bytes()));
 }
 
 /// What is left of a batch.
@@ -221,26 +233,29 @@ impl Checked {
 }
 
 /// From the message straight to the bytes of the log.
-fn check(messages: &[Event], doors: &Doors) -> Checked {
+fn check(mut events: Vec<EventRef<'_>>, doors: &Doors, door: Door) -> Checked {
     let now_us = doors.replica.raft().now_us();
     let oldest_us = now_us - doors.replica.machine().paging_age_us();
-    let (mut rejected, mut too_old) = (Vec::new(), 0);
-    let mut good = Vec::with_capacity(messages.len());
-    for (position, message) in messages.iter().enumerate() {
-        let mut event = EventRef::from(message);
-        match event.settle(now_us) {
-            Ok(_) => {
-                too_old += u32::from(event.event_time_us < oldest_us);
-                good.push(event);
-            }
-            Err(error) => {
-                rejected.push(Rejection { position: position as u32, reason: error.to_string() });
-            }
+    let (mut rejected, mut too_old, mut next) = (Vec::new(), 0, 0);
+    events.retain_mut(|event| {
+        let (position, as_sent) = (next, (event.value, event.unit));
+        next += 1;
+        let Err(error) = event.settle(now_us) else {
+            too_old += u32::from(event.event_time_us < oldest_us);
+            return true;
+        };
+        let reason = error.to_string();
+        if rejected.len() < LETTERS_PER_REQUEST {
+            (event.value, event.unit) = as_sent;
+            leave_letter(doors, door, event, &reason);
         }
-    }
+        rejected.push(Rejection { position, reason });
+        false
+    });
+    doors.replica.metrics().rejected(rejected.len());
     Checked {
-        command: (!good.is_empty()).then(|| ingest_bytes::encode(&good)),
-        is_critical: doors.replica.machine().are_critical(&good),
+        command: (!events.is_empty()).then(|| ingest_bytes::encode(&events)),
+        is_critical: doors.replica.machine().are_critical(&events),
         rejected,
         too_old,
     }

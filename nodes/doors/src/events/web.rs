@@ -1,7 +1,7 @@
 //! Events over HTTP: NDJSON in the field names of the protocol, and CloudEvents 1.0 in structured,
 //! batched and binary mode.
 
-use super::service::{Door, append_from};
+use super::service::append_posted;
 use crate::doors::Doors;
 use crate::http::refuse;
 use crate::limits::http_body::{HttpBody, too_large};
@@ -11,7 +11,7 @@ use axum::http::HeaderMap;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use formats::events::{Parsed, cloud_event, cloud_event_of, cloud_events, lines};
-use proto::hearth::{AppendRequest, AppendResponse, Rejection};
+use proto::hearth::{AppendResponse, Rejection};
 use registers::DeadLetter;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -60,7 +60,7 @@ pub(crate) async fn events(
         match outcome {
             Ok(event) => {
                 positions.push(position as u32);
-                events.push(event.into());
+                events.push(event);
             }
             Err((reason, text)) => {
                 if bad.len() < LETTERS_PER_BODY {
@@ -80,8 +80,7 @@ pub(crate) async fn events(
         let said = format!("a request may hold {most} events, this one has {}", events.len());
         return too_large(&format!("{said}: send it in parts"));
     }
-    let request = AppendRequest { events, request_id: String::new() };
-    match append_from(&doors, request, Door::Http).await {
+    match append_posted(&doors, events).await {
         Ok(answer) => axum::Json(accepted(answer, &positions, bad)).into_response(),
         Err(status) => refuse(&status),
     }

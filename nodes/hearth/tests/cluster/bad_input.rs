@@ -114,6 +114,21 @@ async fn a_bad_event_is_named_and_the_rest_is_taken() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nothing_behind_the_refusal_that_ends_a_stream_is_taken() {
+    let cluster = one_node().await;
+    let node = &cluster.nodes[0];
+    let many = (0..=EVENTS_MAX).map(|n| motion(&format!("many-{n}"))).collect();
+    let requests = [vec![motion("before")], many, vec![motion("behind")]]
+        .map(|events| AppendRequest { events, ..AppendRequest::default() });
+    let mut client = events_client(node.channel());
+    let mut answers = client.stream(tokio_stream::iter(requests)).await.unwrap().into_inner();
+    assert_eq!(answers.message().await.unwrap().unwrap().accepted, 1);
+    refused(answers.message().await, &[Code::InvalidArgument], &["101"]);
+    let again = append(node, vec![motion("behind")]).await.unwrap();
+    assert_eq!((again.accepted, again.duplicates), (1, 0));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wrong_question_is_answered_in_one_line() {
     let cluster = one_node().await;
     let node = &cluster.nodes[0];
