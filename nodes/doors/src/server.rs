@@ -1,13 +1,13 @@
 //! The ports of a node: gRPC, Flight and HTTP.
 
+mod grpc;
 pub(crate) mod short;
+mod turns;
 
-use crate::access::admission::AdmissionLayer;
 use crate::access::service::AccessService;
 use crate::cases::alerts::AlertsService;
-use crate::cluster::out_of_service::InService;
 use crate::cluster::service::ClusterService;
-use crate::compression::{answer_as_asked, compressed};
+use crate::compression::compressed;
 use crate::doors::Doors;
 use crate::events::service::EventsService;
 use crate::feeds::FeedsService;
@@ -18,7 +18,7 @@ use crate::people::PeopleService;
 use crate::rules::RulesService;
 use crate::sql::live::LiveTables;
 use crate::subsidies::SubsidiesService;
-use http::HeaderValue;
+use grpc::{Services, serve};
 use inference::FeastService;
 use inference::ModelsService;
 use inference::ScoresService;
@@ -46,39 +46,19 @@ use tls::{Acceptor, Protocol};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tonic::Status;
-use tonic::body::Body;
-use tonic::transport::server::Router;
-use tonic::transport::{Error, Server};
-use tower::filter::FilterLayer;
-use tower::layer::util::{Identity, Stack};
-use tower::util::{MapRequestLayer, MapResponseLayer};
+use tonic::service::Routes;
 
 /// How long calls that are under way may take once the node is told to stop.
 const DRAIN: Duration = Duration::from_secs(5);
-const KEEPALIVE: Duration = Duration::from_secs(20);
-/// HTTP/2 windows: one bulk stream must not fill the whole connection.
-const STREAM_WINDOW_BYTES: u32 = 4 << 20;
-const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
 
 /// A bank's answer, or its statement beside finance's release.
 const SUBSIDY_BYTES_MAX: usize = 2 * payouts::ANSWER_BYTES_MAX;
-
-const OUT_OF_RANGE: HeaderValue = HeaderValue::from_static("11");
-const RESOURCE_EXHAUSTED: HeaderValue = HeaderValue::from_static("8");
-
-type Call = http::Request<Body>;
-type Answer = http::Response<Body>;
-type Mapped = Stack<MapResponseLayer<fn(Answer) -> Answer>, Identity>;
-type Served = Stack<FilterLayer<InService>, Stack<MapRequestLayer<fn(Call) -> Call>, Mapped>>;
-type Layers = Stack<AdmissionLayer, Served>;
-type Builder = Server<Layers>;
 
 /// The running ports.
 #[derive(Debug)]
 pub struct Servers {
     stop: watch::Sender<bool>,
-    tasks: Vec<JoinHandle<Result<(), Error>>>,
+    tasks: [JoinHandle<()>; 2],
     web: JoinHandle<()>,
 }
 
@@ -105,14 +85,14 @@ pub async fn start(doors: &Arc<Doors>) -> Result<Servers, crate::Error> {
     let flight = bind(listen.flight, &ports.flight, flight?).await?;
     let web = bind(listen.http, &ports.http, doors.guard.acceptor(Protocol::Http1)?).await?;
     let live = Arc::new(LiveTables::new(Arc::clone(doors)));
-    let analysts =
-        builder(doors).add_service(flight::service(Arc::clone(doors.replica.warehouse()), live));
+    let routes = Routes::new(flight::service(Arc::clone(doors.replica.warehouse()), live));
+    let analysts = Services { doors: Arc::clone(doors), routes, inference: None };
     // Both ports share what clients set up: traces, regions of shared memory.
     let inference = InferenceService::new(Arc::clone(&doors.inference));
     Ok(Servers {
-        tasks: vec![
-            serve(services(doors, inference.clone()).await?, grpc, stopped.clone()),
-            serve(analysts, flight, stopped),
+        tasks: [
+            tokio::spawn(serve(services(doors, inference.clone()).await?, grpc, stopped.clone())),
+            tokio::spawn(serve(analysts, flight, stopped)),
         ],
         web: crate::http::start(doors, web, inference),
         stop,
@@ -129,31 +109,8 @@ async fn bind(
     Ok(Port::new(listener, places, acceptor))
 }
 
-/// The transport says OUT_OF_RANGE of a message over its limit; here that is RESOURCE_EXHAUSTED, and
-/// the limit stands in the text already.
-fn say_exhausted<B>(mut response: http::Response<B>) -> http::Response<B> {
-    let status = response.headers_mut().get_mut(Status::GRPC_STATUS);
-    if let Some(status) = status.filter(|code| **code == OUT_OF_RANGE) {
-        *status = RESOURCE_EXHAUSTED;
-    }
-    short::say_shortly(response)
-}
-
-fn builder(doors: &Arc<Doors>) -> Builder {
-    Server::builder()
-        .tcp_nodelay(true)
-        .http2_keepalive_interval(Some(KEEPALIVE))
-        .initial_stream_window_size(STREAM_WINDOW_BYTES)
-        .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-        .concurrency_limit_per_connection(doors.config.limits.calls_per_connection)
-        .layer(MapResponseLayer::new(say_exhausted as fn(_) -> _))
-        .layer(MapRequestLayer::new(answer_as_asked as fn(_) -> _))
-        .layer(FilterLayer::new(InService::new(Arc::clone(doors))))
-        .layer(AdmissionLayer::new(Arc::clone(doors)))
-}
-
 /// With server reflection, which says what all services are.
-fn described(router: Router<Layers>) -> Result<Router<Layers>, crate::Error> {
+fn described(routes: Routes) -> Result<Routes, crate::Error> {
     let described = || {
         tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(proto::DESCRIPTORS)
@@ -164,13 +121,13 @@ fn described(router: Router<Layers>) -> Result<Router<Layers>, crate::Error> {
     let newest = described().build_v1().map_err(undescribed)?;
     // What Python's reflection client and older tools ask for.
     let older = described().build_v1alpha().map_err(undescribed)?;
-    Ok(router.add_service(newest).add_service(older))
+    Ok(routes.add_service(newest).add_service(older))
 }
 
 async fn services(
     doors: &Arc<Doors>,
     inference: InferenceService,
-) -> Result<Router<Layers>, crate::Error> {
+) -> Result<Services, crate::Error> {
     let bytes = doors.config.limits.request_bytes;
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<EventsServer<EventsService>>().await;
@@ -178,7 +135,9 @@ async fn services(
     reporter.set_serving::<GrpcInferenceServiceServer<InferenceService>>().await;
     let shared = || Arc::clone(doors);
     let asked = || Arc::clone(&doors.inference);
-    Ok(described(builder(doors).add_service(health))?
+    // A model file comes in one message here, as Triton's clients send it.
+    let inference = SizeLimit::new(inference, doors, models::PACKAGE_BYTES_MAX);
+    let routes = described(Routes::new(health))?
         .add_service(compressed!(ModelRepositoryServiceServer::new(MlServerRepository::new(
             asked()
         ))))
@@ -228,20 +187,6 @@ async fn services(
             doors,
         ))
         .add_service(compressed!(ViewsServer::new(ViewsService::new(asked()))))
-        .add_service(SizeLimit::new(
-            inference,
-            doors,
-            // A model file comes in one message here, as Triton's clients send it.
-            models::PACKAGE_BYTES_MAX,
-        )))
-}
-
-fn serve(
-    router: Router<Layers>,
-    port: Port,
-    mut stopped: watch::Receiver<bool>,
-) -> JoinHandle<Result<(), Error>> {
-    tokio::spawn(router.serve_with_incoming_shutdown(port.connections(), async move {
-        let _ = stopped.wait_for(|stopped| *stopped).await;
-    }))
+        .add_service(inference.clone());
+    Ok(Services { doors: shared(), routes, inference: Some(inference) })
 }

@@ -3,14 +3,18 @@
 use std::time::{Duration, Instant};
 use tonic::metadata::MetadataMap;
 
-const HEADER: &str = "grpc-timeout";
+pub const HEADER: &str = "grpc-timeout";
 /// The protocol's own limit.
 const DIGITS_MAX: usize = 8;
 
 /// The moment after which nobody waits; nothing where the caller does not say.
 pub(crate) fn of(metadata: &MetadataMap) -> Option<Instant> {
-    let timeout = parse(metadata.get(HEADER)?.to_str().ok()?)?;
-    Instant::now().checked_add(timeout)
+    after(metadata.get(HEADER)?.to_str().ok()?)
+}
+
+/// The same by what the header says.
+pub fn after(timeout: &str) -> Option<Instant> {
+    Instant::now().checked_add(parse(timeout)?)
 }
 
 /// The nearer of two deadlines.

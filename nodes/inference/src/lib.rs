@@ -12,7 +12,7 @@
 
 pub mod asked_about;
 pub mod caller;
-mod deadline;
+pub mod deadline;
 mod ledger;
 pub mod logging;
 mod models;

@@ -4,7 +4,6 @@
 //! call -- certificate, token, password or ID token --> guard: Caller --> may_call --> the service, as that caller
 //! ```
 
-pub(crate) mod admission;
 mod code_flow;
 pub(crate) mod first;
 pub(crate) mod guard;

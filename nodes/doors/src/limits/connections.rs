@@ -2,7 +2,7 @@
 //! close none would take both from everybody else, and from the log.
 
 use axum::serve::Listener;
-use futures::{Stream, StreamExt as _};
+use futures::StreamExt as _;
 use std::fmt::Write as _;
 use std::io::{self, ErrorKind, IoSlice};
 use std::net::SocketAddr;
@@ -15,7 +15,7 @@ use tls::{Acceptor, Handshakes};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tonic::transport::server::{Connected, TcpConnectInfo, TcpIncoming};
+use tonic::transport::server::{Connected as _, TcpConnectInfo, TcpIncoming};
 
 /// Where the other end says nothing for so long it is asked whether it is still there.
 const KEEPALIVE: Duration = Duration::from_secs(20);
@@ -151,17 +151,8 @@ impl Port {
             }
         }
     }
-
-    /// As tonic takes them.
-    pub(crate) fn connections(self) -> impl Stream<Item = io::Result<Connection>> + Send {
-        futures::stream::unfold(self, |mut port| async move {
-            let next = port.next().await;
-            Some((next, port))
-        })
-    }
 }
 
-/// As axum takes them.
 impl Listener for Port {
     type Io = Connection;
     type Addr = SocketAddr;
@@ -205,10 +196,8 @@ pub(crate) struct Ends {
     pub(crate) is_encrypted: bool,
 }
 
-impl Connected for Connection {
-    type ConnectInfo = Ends;
-
-    fn connect_info(&self) -> Ends {
+impl Connection {
+    pub(crate) fn ends(&self) -> Ends {
         Ends {
             tcp: self.stream.tcp().connect_info(),
             end: self.stream.caller(),

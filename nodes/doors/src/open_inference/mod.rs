@@ -27,7 +27,6 @@ use serde_json::json;
 use std::sync::Arc;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
-use tonic::transport::server::Connected as _;
 
 /// Both ends of a connection, as gRPC's calls have them.
 #[derive(Clone, Debug)]
@@ -35,7 +34,7 @@ pub(crate) struct CameFrom(pub(crate) Ends);
 
 impl Connected<IncomingStream<'_, Port>> for CameFrom {
     fn connect_info(stream: IncomingStream<'_, Port>) -> Self {
-        Self(stream.io().connect_info())
+        Self(stream.io().ends())
     }
 }
 

@@ -1,0 +1,167 @@
+//! The gRPC and the Flight port: their connections, and what every call passes on its way to its service.
+
+use super::short::say_shortly;
+use super::turns::Turns;
+use crate::access::guard::admit;
+use crate::cluster::out_of_service::check_in_service;
+use crate::compression::answer_as_asked;
+use crate::doors::Doors;
+use crate::limits::connections::{Connection, Ends, Port};
+use crate::limits::size_limit::SizeLimit;
+use axum::serve::Listener as _;
+use futures::FutureExt as _;
+use http::HeaderValue;
+use hyper::body::Incoming;
+use hyper::server::conn::http2;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use inference::caller::within;
+use inference::deadline;
+use std::convert::Infallible;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Semaphore, watch};
+use tokio::task::JoinSet;
+use tonic::body::Body;
+use tonic::service::Routes;
+use tonic::{Status, TimeoutExpired};
+use tower::Service as _;
+
+const KEEPALIVE: Duration = Duration::from_secs(20);
+/// HTTP/2 windows: one bulk stream must not fill the whole connection.
+const STREAM_WINDOW_BYTES: u32 = 4 << 20;
+const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
+
+/// The one short call: it hands every run that is not to another thread.
+const INFER: &str = "/inference.GRPCInferenceService/ModelInfer";
+
+const OUT_OF_RANGE: HeaderValue = HeaderValue::from_static("11");
+const RESOURCE_EXHAUSTED: HeaderValue = HeaderValue::from_static("8");
+
+type Call = http::Request<Body>;
+type Answer = http::Response<Body>;
+
+/// What answers at a port. Like all that tonic makes, these services are always ready for a call.
+pub(super) struct Services {
+    pub(super) doors: Arc<Doors>,
+    pub(super) routes: Routes,
+    /// One of the routes, which [`INFER`] reaches without a search.
+    pub(super) inference: Option<SizeLimit>,
+}
+
+/// Serves until it is stopped, and then until the calls under way have ended. Dropped, it closes all connections.
+pub(super) async fn serve(services: Services, mut port: Port, stopped: watch::Receiver<bool>) {
+    let services = Arc::new(Services { routes: services.routes.prepare(), ..services });
+    let mut connections = JoinSet::new();
+    let mut stop = pin!(until(stopped.clone()));
+    loop {
+        tokio::select! {
+            (connection, _) = port.accept() => {
+                connections.spawn(converse(Arc::clone(&services), connection, stopped.clone()));
+            }
+            Some(_) = connections.join_next() => {}
+            () = &mut stop => break,
+        }
+    }
+    // Whoever comes now is refused at once, and goes to another node.
+    drop(port);
+    while connections.join_next().await.is_some() {}
+}
+
+async fn until(mut stopped: watch::Receiver<bool>) {
+    drop(stopped.wait_for(|stopped| *stopped).await);
+}
+
+async fn converse(services: Arc<Services>, connection: Connection, stopped: watch::Receiver<bool>) {
+    let most = services.doors.config.limits.calls_per_connection;
+    let line = Arc::new(Line { services, ends: connection.ends(), calls: Semaphore::new(most) });
+    let turns = Turns::default();
+    let service = hyper::service::service_fn(|call: http::Request<Incoming>| {
+        if call.uri().path() == INFER {
+            turns.next_is_short();
+        }
+        Arc::clone(&line).answer(call.map(Body::new)).map(Ok::<_, Infallible>)
+    });
+    let connection = http2::Builder::new(turns.clone())
+        .timer(TokioTimer::new())
+        .keep_alive_interval(KEEPALIVE)
+        .initial_stream_window_size(STREAM_WINDOW_BYTES)
+        .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+        // Calls beyond the limit wait, and none that is refused ends the others.
+        .max_concurrent_streams(None)
+        .max_local_error_reset_streams(None)
+        .auto_date_header(false)
+        .serve_connection(TokioIo::new(connection), service);
+    let ended = turns.drive(async {
+        let mut connection = pin!(connection);
+        tokio::select! {
+            biased;
+            ended = connection.as_mut() => return ended,
+            () = until(stopped) => connection.as_mut().graceful_shutdown(),
+        }
+        connection.await
+    });
+    if let Err(error) = ended.await {
+        tracing::debug!(%error, "a connection has ended");
+    }
+}
+
+/// What the calls of one connection share.
+struct Line {
+    services: Arc<Services>,
+    ends: Ends,
+    calls: Semaphore,
+}
+
+impl Line {
+    async fn answer(self: Arc<Self>, call: Call) -> Answer {
+        let _place = self.calls.acquire().await;
+        let timeout = call.headers().get(deadline::HEADER);
+        let deadline = timeout.and_then(|timeout| deadline::after(timeout.to_str().ok()?));
+        let admitted = pin!(self.admit(answer_as_asked(call)));
+        let answer = match deadline {
+            Some(deadline) => tokio::time::timeout_at(deadline.into(), admitted)
+                .await
+                .unwrap_or_else(|_| Err(Status::cancelled(TimeoutExpired(()).to_string()))),
+            None => admitted.await,
+        };
+        say_shortly(say_exhausted(answer.unwrap_or_else(Status::into_http)))
+    }
+
+    /// Finds out who calls, and lets in who may.
+    async fn admit(&self, mut call: Call) -> Result<Answer, Status> {
+        let doors = &self.services.doors;
+        check_in_service(doors, call.uri().path())?;
+        // By which services know where a call comes from.
+        call.extensions_mut().insert(self.ends.tcp.clone());
+        if doors.guard.is_open() {
+            return Ok(self.hand_on(call).await);
+        }
+        let caller = admit(doors, call.uri().path(), call.headers(), &self.ends.end);
+        let caller = Box::pin(caller).await?;
+        call.extensions_mut().insert(Arc::clone(&caller));
+        Ok(within(caller, self.hand_on(call)).await)
+    }
+
+    async fn hand_on(&self, mut call: Call) -> Answer {
+        let Services { routes, inference, .. } = &*self.services;
+        let inference = inference.as_ref().filter(|_| call.uri().path() == INFER);
+        let Ok(answer) = if let Some(inference) = inference {
+            inference.answer(call).await
+        } else {
+            call.extensions_mut().insert(self.ends.clone());
+            Box::pin(routes.clone().call(call)).await
+        };
+        answer
+    }
+}
+
+/// The transport says OUT_OF_RANGE of a message over its limit; here that is RESOURCE_EXHAUSTED, and
+/// the limit stands in the text already.
+fn say_exhausted(mut answer: Answer) -> Answer {
+    let status = answer.headers_mut().get_mut(Status::GRPC_STATUS);
+    if let Some(status) = status.filter(|code| **code == OUT_OF_RANGE) {
+        *status = RESOURCE_EXHAUSTED;
+    }
+    answer
+}
