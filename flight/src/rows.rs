@@ -150,23 +150,31 @@ fn reasons_array(cells: &[&Cell]) -> ArrayRef {
 /// The rows of somebody's batch, by column name: a missing column is empty, an unknown one is
 /// refused with the nearest known name, and other types are taken where nothing is lost.
 pub fn batch_to_rows(table: &Table, batch: &RecordBatch) -> Result<Vec<Vec<Cell>>, Error> {
+    Ok(rows_of(table, batch)?.collect())
+}
+
+/// The same, one at a time.
+pub(crate) fn rows_of(
+    table: &Table,
+    batch: &RecordBatch,
+) -> Result<impl Iterator<Item = Vec<Cell>>, Error> {
     let schema = batch.schema();
-    let mut rows = vec![vec![Cell::Null; table.columns.len()]; batch.num_rows()];
-    let mut seen = vec![false; table.columns.len()];
+    let mut columns: Vec<Option<std::vec::IntoIter<Cell>>> = vec![None; table.columns.len()];
     for (field, array) in schema.fields().iter().zip(batch.columns()) {
         let at = table.position(field.name()).ok_or_else(|| unknown_column(table, field.name()))?;
-        if std::mem::replace(&mut seen[at], true) {
+        if columns[at].is_some() {
             return Err(Error::Invalid(format!("column {} appears twice", field.name())));
         }
         let column = &table.columns[at];
         let cells = read_column(column.kind, array).map_err(|reason| {
             Error::Invalid(format!("column {}.{}: {reason}", table.name, column.name))
         })?;
-        for (row, cell) in rows.iter_mut().zip(cells) {
-            row[at] = cell;
-        }
+        columns[at] = Some(cells.into_iter());
     }
-    Ok(rows)
+    Ok((0..batch.num_rows()).map(move |_| {
+        let cells = columns.iter_mut().map(|cells| cells.as_mut().and_then(Iterator::next));
+        cells.map(|cell| cell.unwrap_or(Cell::Null)).collect()
+    }))
 }
 
 fn unknown_column(table: &Table, name: &str) -> Error {

@@ -15,7 +15,7 @@ use std::time::Duration;
 use tonic::{Request, Status};
 
 use super::analyst::Analyst;
-use crate::{CATALOG, Error, SCHEMA, batch_to_rows, nearest};
+use crate::{CATALOG, Error, SCHEMA, nearest, rows::rows_of};
 
 /// What is proposed to the log at once.
 const PROPOSAL_ROWS_MAX: usize = 2048;
@@ -117,7 +117,7 @@ fn encoded(table: &Table, batch: &RecordBatch) -> Result<Vec<Result<Vec<u8>, Row
         table.key_of(&row)?;
         encode_row(&row)
     };
-    Ok(batch_to_rows(table, batch)?.into_iter().map(encode).collect())
+    Ok(rows_of(table, batch)?.map(encode).collect())
 }
 
 fn wanted_table(command: &CommandStatementIngest) -> Result<&'static Table, Status> {

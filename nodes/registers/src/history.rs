@@ -46,12 +46,14 @@ static OTHERS: LazyLock<Vec<&'static Table>> = LazyLock::new(|| {
     others.filter(|table| !is_kept(table)).collect()
 });
 
-/// The columns of each table in the order of their names, as the history has them.
-static BY_NAME: LazyLock<BTreeMap<&'static str, Vec<usize>>> = LazyLock::new(|| {
+/// The columns of each table in the order of their names, as the history has them: each one's place, and what stands
+/// before its value.
+static BY_NAME: LazyLock<BTreeMap<&'static str, Vec<(usize, String)>>> = LazyLock::new(|| {
     let sorted = |table: &Table| {
         let mut places: Vec<usize> = (0..table.columns.len()).collect();
         places.sort_by_key(|at| table.columns[*at].name);
-        (table.name, places)
+        let named = |at: usize| (at, format!("{}:", serde_json::json!(table.columns[at].name)));
+        (table.name, places.into_iter().map(named).collect())
     };
     civil::TABLES.iter().map(sorted).collect()
 });
@@ -73,13 +75,13 @@ impl Registers {
 }
 
 /// The key's cells as one text, with bars between.
-pub(crate) fn key_text(table: &Table, row: &[Cell]) -> String {
+pub(crate) fn key_text<'a>(table: &Table, row: &'a [Cell]) -> Cow<'a, str> {
     let texts = row.iter().take(table.key).map(|cell| match cell {
         Cell::Text(text) => Cow::Borrowed(text.as_str()),
         Cell::Int(number) => number.to_string().into(),
         other => format!("{other:?}").into(),
     });
-    texts.collect::<Vec<_>>().join("|")
+    texts.reduce(|all, next| [all, next].join("|").into()).unwrap_or_default()
 }
 
 impl Writer<'_> {
@@ -121,12 +123,19 @@ pub fn keep_history(
 /// A real number is written so that it leads back to its bits.
 fn cells(table: &Table, row: &[Cell]) -> String {
     const USUAL_BYTES: usize = 256;
-    let named = BY_NAME.get(table.name).into_iter().flatten();
-    let named = named.filter_map(|at| Some((table.columns[*at].name, Json(row.get(*at)?))));
-    let said = named.filter(|(_, cell)| !matches!(cell.0, Cell::Null | Cell::Reasons(_)));
     let mut text = Vec::with_capacity(USUAL_BYTES);
-    // Writing plain data into memory cannot fail.
-    drop(serde_json::Serializer::new(&mut text).collect_map(said));
+    text.push(b'{');
+    for (at, name) in BY_NAME.get(table.name).into_iter().flatten() {
+        let said = row.get(*at).filter(|cell| !matches!(cell, Cell::Null | Cell::Reasons(_)));
+        let Some(cell) = said else { continue };
+        if text.len() > 1 {
+            text.push(b',');
+        }
+        text.extend_from_slice(name.as_bytes());
+        // Writing plain data into memory cannot fail.
+        drop(serde_json::to_writer(&mut text, &Json(cell)));
+    }
+    text.push(b'}');
     String::from_utf8(text).unwrap_or_default()
 }
 

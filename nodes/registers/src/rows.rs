@@ -62,7 +62,6 @@ impl Rows {
     pub fn upsert(&mut self, table: &Table, row: &[Cell]) -> Result<bool, RowError> {
         debug_assert!(table.mode == Mode::Reference);
         table.check(row)?;
-        // Whoever writes past the feeds leaves their stamps: what is older stays older.
         self.put(table, row, &table.key_of(row)?, None)
     }
 
@@ -113,8 +112,8 @@ impl Rows {
         Some(standing.row)
     }
 
-    /// The row with these stamps behind it, or with those that stand there.
-    fn put(
+    /// A row that was checked, with these stamps behind it, or with those that stand there.
+    pub(crate) fn put(
         &mut self,
         table: &Table,
         row: &[Cell],

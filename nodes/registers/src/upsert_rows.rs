@@ -14,21 +14,22 @@ impl Writer<'_> {
             return Err(Refusal::Invalid(said));
         };
         // All or nothing: every row is checked before the first one moves.
-        let decoded: Result<Vec<Vec<Cell>>, RowError> = rows
+        let decoded: Result<Vec<_>, RowError> = rows
             .iter()
             .map(|bytes| {
                 let row = decode_row(bytes)?;
                 table.check(&row)?;
-                table.key_of(&row).map(|_| row)
+                table.key_of(&row).map(|key| (key, row))
             })
             .collect();
         let decoded = decoded.map_err(|error| Refusal::Invalid(error.to_string()))?;
         let mut changed = 0;
-        for mut row in decoded {
+        for (key, mut row) in decoded {
             self.registers.forgotten.blank(table, &mut row);
             self.announce_row(table, &row);
-            let was_taken_back = self.put_back(table, &row);
-            if self.registers.rows.upsert(table, &row).unwrap_or(false) || was_taken_back {
+            let was_taken_back = self.put_back_by(table, &key);
+            // Whoever writes past the feeds leaves their stamps: what is older stays older.
+            if self.registers.rows.put(table, &row, &key, None).unwrap_or(false) || was_taken_back {
                 self.learn_row(table, &row);
                 self.changes.upsert(table, row);
                 changed += 1;
@@ -72,9 +73,12 @@ impl Writer<'_> {
     /// A row that was taken back stands in its place again, with its versions, to be held against what
     /// comes; false where there is none. Whoever calls looks whether it may stay.
     pub fn put_back(&mut self, table: &Table, row: &[Cell]) -> bool {
-        let Ok(key) = table.key_of(row) else { return false };
-        let Some(stored) = self.registers.tombstones.take(table, &key) else { return false };
-        self.registers.rows.put_stored(table, &key, &stored).is_ok()
+        table.key_of(row).is_ok_and(|key| self.put_back_by(table, &key))
+    }
+
+    fn put_back_by(&mut self, table: &Table, key: &[u8]) -> bool {
+        let Some(stored) = self.registers.tombstones.take(table, key) else { return false };
+        self.registers.rows.put_stored(table, key, &stored).is_ok()
     }
 }
 
