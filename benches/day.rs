@@ -75,7 +75,7 @@ async fn measure(folder: &Path, plan: &Plan) -> anyhow::Result<String> {
     let leaks = tokio::spawn(Leaks::new(LEAKY_HOMES).run(clients, until));
 
     let begun = Instant::now();
-    let rows = load(&district, &leader.flight).await?;
+    let rows = load(&district, &nodes).await?;
     let loaded = begun.elapsed();
 
     let begun = Instant::now();
@@ -154,16 +154,21 @@ async fn reached(
     Ok(())
 }
 
-async fn load(district: &District, address: &str) -> anyhow::Result<usize> {
-    let mut flight = flight::Client::connect(&format!("http://{address}")).await?;
+/// Returns when every warehouse has the rows.
+async fn load(district: &District, nodes: &Trio) -> anyhow::Result<usize> {
+    let leader = &nodes.members[nodes.leader().await?];
+    let mut flight = flight::Client::connect(&format!("http://{}", leader.flight)).await?;
     let mut count = 0;
     for table in District::tables() {
         let rows = district.rows(table.name).context("a table of the district")?;
         count += rows.len();
         for part in rows.chunks(ROWS_AT_ONCE) {
-            flight.ingest_rows(table.name, part).await?;
+            flight.ingest_part(table.name, vec![flight::rows_to_batch(table, part)?]).await?;
         }
     }
+    let through = Client::new(&leader.grpc)?.applied_index().await?;
+    reached(nodes, (Instant::now(), EQUAL_WITHIN), |status| status.recorded_index >= through)
+        .await?;
     Ok(count)
 }
 

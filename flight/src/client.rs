@@ -16,7 +16,7 @@ use tls::Way;
 use tonic::transport::{Channel, Endpoint};
 
 use crate::{
-    Error, LOG_INDEX_KEY, MESSAGE_BYTES_MAX, MIN_LOG_INDEX_HEADER, READ_HEADER,
+    Error, LOG_INDEX_KEY, MESSAGE_BYTES_MAX, MIN_LOG_INDEX_HEADER, MORE_OPTION, READ_HEADER,
     STREAM_WINDOW_BYTES, rows_to_batch,
 };
 
@@ -151,7 +151,26 @@ impl Client {
 
     /// Loads rows into a reference table, upserting by key; gives how many were taken.
     pub async fn ingest(&mut self, table: &str, batches: Vec<RecordBatch>) -> Result<i64, Error> {
+        self.load(table, batches, false).await
+    }
+
+    /// The same of a part of a long load: the rows are safe when it returns, and queries have them soon.
+    pub async fn ingest_part(
+        &mut self,
+        table: &str,
+        batches: Vec<RecordBatch>,
+    ) -> Result<i64, Error> {
+        self.load(table, batches, true).await
+    }
+
+    async fn load(
+        &mut self,
+        table: &str,
+        batches: Vec<RecordBatch>,
+        is_part: bool,
+    ) -> Result<i64, Error> {
         let command = CommandStatementIngest {
+            options: [(MORE_OPTION.to_owned(), is_part.to_string())].into(),
             table_definition_options: Some(TableDefinitionOptions {
                 if_not_exist: TableNotExistOption::Fail.into(),
                 if_exists: TableExistsOption::Append.into(),

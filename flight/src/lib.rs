@@ -57,6 +57,8 @@ pub const MIN_LOG_INDEX_HEADER: &str = "hearth-min-log-index";
 pub const READ_HEADER: &str = "hearth-read";
 /// The header that says what a caller looks at people for. JDBC and ADBC send it like any other.
 pub const PURPOSE_HEADER: &str = "hearth-purpose";
+/// The option of an ingest that is `true` where more rows follow: the answer does not wait until queries have these.
+pub const MORE_OPTION: &str = "hearth.more";
 /// The catalog that analysts see.
 pub const CATALOG: &str = "hearth";
 /// The schema that analysts see.

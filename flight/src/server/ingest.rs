@@ -15,13 +15,16 @@ use std::time::Duration;
 use tonic::{Request, Status};
 
 use super::analyst::Analyst;
-use crate::{CATALOG, Error, SCHEMA, nearest, rows::rows_of};
+use crate::{CATALOG, Error, MORE_OPTION, SCHEMA, nearest, rows::rows_of};
 
 /// What is proposed to the log at once.
 const PROPOSAL_ROWS_MAX: usize = 2048;
 const PROPOSAL_BYTES_MAX: usize = 1 << 20;
 /// How long the answer waits until this node's own tables show the rows. They are safe before.
 const SHOWN_WAIT_MAX: Duration = Duration::from_secs(10);
+/// A part of a load is answered once the tables are no more entries behind: the log goes on with the next part while
+/// the warehouse writes, which is cheapest with some hundred entries at once.
+const ENTRIES_BEHIND_MAX: u64 = 300;
 
 pub(super) async fn ingest(
     analyst: &Analyst,
@@ -49,7 +52,9 @@ pub(super) async fn ingest(
         };
         return Err(Status::new(status.code(), text));
     }
-    let (count, index) = (load.count, load.index);
+    let is_part = command.options.get(MORE_OPTION).is_some_and(|more| more == "true");
+    let behind = if is_part { ENTRIES_BEHIND_MAX } else { 0 };
+    let (count, index) = (load.count, load.index.saturating_sub(behind));
     if index > analyst.warehouse.recorded_index() {
         // Somebody who asks next should see the rows; where this takes too long they come later.
         match analyst.live.wait_recorded(index, SHOWN_WAIT_MAX).await {

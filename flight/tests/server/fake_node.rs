@@ -35,6 +35,10 @@ pub(crate) struct FakeNode {
     pub(crate) seen: Mutex<Option<Vec<Seen>>>,
     /// Whether nothing more can be written down.
     pub(crate) is_full: AtomicBool,
+    /// How many entries the log is ahead of the warehouse when it has taken rows.
+    pub(crate) ahead: Mutex<u64>,
+    /// The entries that were waited for.
+    pub(crate) awaited: Mutex<Vec<u64>>,
     recorded: watch::Sender<u64>,
 }
 
@@ -49,6 +53,8 @@ impl FakeNode {
             visitors: Mutex::default(),
             seen: Mutex::default(),
             is_full: AtomicBool::new(false),
+            ahead: Mutex::default(),
+            awaited: Mutex::default(),
             recorded,
         })
     }
@@ -132,10 +138,11 @@ impl Live for FakeNode {
 
     async fn ingest(&self, table: &'static Table, rows: Vec<Vec<u8>>) -> Result<u64, Error> {
         let decoded = rows.iter().map(|row| features::table::decode_row(row));
-        Ok(self.write(table, decoded.collect::<Result<_, _>>()?))
+        Ok(self.write(table, decoded.collect::<Result<_, _>>()?) + *self.ahead.lock())
     }
 
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error> {
+        self.awaited.lock().push(index);
         let mut recorded = self.recorded.subscribe();
         let reached = recorded.wait_for(|recorded| *recorded >= index);
         match tokio::time::timeout(timeout.min(WAIT_MAX), reached).await {

@@ -54,6 +54,26 @@ async fn reference_tables_are_loaded_by_ingest() {
 }
 
 #[tokio::test]
+async fn a_part_of_a_load_waits_only_for_a_warehouse_that_is_far_behind() {
+    let running = start(true).await;
+    let (mut client, node) = (running.client().await, &running.node);
+    let rows = [blank_row("dwelling", "a")];
+    let rows = vec![flight::rows_to_batch(civil::table("dwelling").unwrap(), &rows).unwrap()];
+    for (ahead, is_part, awaited) in [(1, false, Some(1)), (300, true, None), (305, true, Some(5))]
+    {
+        *node.ahead.lock() = ahead;
+        let taken = if is_part {
+            client.ingest_part("dwelling", rows.clone()).await
+        } else {
+            client.ingest("dwelling", rows.clone()).await
+        };
+        assert_eq!(taken.unwrap(), 1);
+        let recorded = node.warehouse.recorded_index();
+        assert_eq!(node.awaited.lock().pop().map(|index| index - recorded), awaited, "{ahead}");
+    }
+}
+
+#[tokio::test]
 async fn a_peer_fetches_what_it_missed() {
     let running = start(true).await;
     let events = civil::table("sensor_event").unwrap();

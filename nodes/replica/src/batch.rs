@@ -8,10 +8,14 @@ use std::time::Duration;
 
 /// Rows in one transaction; more wait for the next.
 const ROWS_PER_TRANSACTION: usize = 100_000;
-/// The same of events that have piled up. From a row group on, 122,880 rows, DuckDB packs them straight into its file
-/// for two thirds of the cost; but groups that are less than three quarters full on average it packs again. So a
-/// transaction has less than one group, or nearly two.
+/// The same of one table, where rows have piled up. From a row group on, 122,880 rows, DuckDB packs them straight into
+/// its file for two thirds of the cost; but groups that are less than three quarters full on average it packs again.
+/// So a transaction aims at less than one group of a table, or nearly two.
 const ROWS_IN_BULK: usize = 240_000;
+/// So many of them have to be there for a bulk to begin.
+const ROWS_FOR_BULK: usize = 200_000;
+/// What the rows of a transaction take in memory, but for its last entry: as much as the backlog keeps there.
+const BYTES_PER_TRANSACTION: usize = 256 << 20;
 /// Entries taken from the queue for one transaction.
 const ENTRIES_PER_TRANSACTION: usize = 2_048;
 /// Between the beginnings of two transactions, as long as nobody waits for the second.
@@ -32,10 +36,12 @@ type Gone = Vec<(usize, Vec<Value>)>;
 #[derive(Default)]
 pub(crate) struct Batch {
     through: u64,
-    /// As much again was waiting when it was full.
+    /// Enough for a bulk was waiting when it was full.
     is_bulk: bool,
     entries: usize,
     rows: usize,
+    /// Of its entries, as the backlog counts them.
+    pub(crate) bytes: usize,
     appends: BTreeMap<&'static str, Rows>,
     upserts: BTreeMap<&'static str, Rows>,
     deletes: BTreeMap<&'static str, (&'static Table, Gone)>,
@@ -63,18 +69,28 @@ impl Batch {
 
     pub(crate) fn is_full(&self) -> bool {
         let has_enough = if self.is_bulk {
-            self.rows >= ROWS_IN_BULK
+            self.rows_of_largest() >= ROWS_IN_BULK
         } else {
             self.rows >= ROWS_PER_TRANSACTION || self.entries >= ENTRIES_PER_TRANSACTION
         };
         // A history begins with what stands there by its own entry, not by a later one.
-        has_enough || !self.histories.is_empty()
+        has_enough || self.bytes >= BYTES_PER_TRANSACTION || !self.histories.is_empty()
     }
 
-    /// One that is full of events, but for some scores and cases, becomes a bulk where as much again waits.
-    pub(crate) fn widen(&mut self, waits_again: impl FnOnce() -> bool) {
-        let is_of_events = 10 * self.events.len() >= 9 * self.rows;
-        self.is_bulk |= self.rows >= ROWS_PER_TRANSACTION && is_of_events && waits_again();
+    /// One that is full becomes a bulk where there is room for one, and enough waits. `unwritten` gives the bytes of
+    /// this one and of all behind it.
+    pub(crate) fn widen(&mut self, unwritten: impl FnOnce() -> u64) {
+        if self.is_bulk || self.rows < ROWS_PER_TRANSACTION {
+            return;
+        }
+        let bytes_with = |rows: usize| self.bytes * rows / self.rows_of_largest().max(1);
+        self.is_bulk = bytes_with(ROWS_IN_BULK) <= BYTES_PER_TRANSACTION
+            && unwritten() >= bytes_with(ROWS_FOR_BULK) as u64;
+    }
+
+    fn rows_of_largest(&self) -> usize {
+        let tables = self.appends.values().chain(self.upserts.values());
+        tables.map(|(_, rows)| rows.len()).fold(self.events.len(), usize::max)
     }
 
     pub(crate) fn take(&mut self, recorded: u64, index: u64, changes: Vec<Change>) {
@@ -184,14 +200,24 @@ mod tests {
     }
 
     #[test]
-    fn a_transaction_has_less_than_a_row_group_unless_events_for_two_wait() {
-        let is_full = |mut batch: Batch, waits| {
-            batch.widen(|| waits);
+    fn a_transaction_has_less_than_a_row_group_unless_rows_for_two_wait() {
+        let is_full = |batch: Batch, megabytes: usize, unwritten: u64| {
+            let mut batch = Batch { bytes: megabytes << 20, ..batch };
+            batch.widen(|| unwritten << 20);
             batch.is_full()
         };
-        assert!(is_full(of_events(100_000, 1), false) && !is_full(of_events(100_000, 1), true));
-        assert!(is_full(Batch { rows: 100_000, ..of_events(80_000, 1) }, true));
-        assert!(is_full(of_events(240_000, 1), true));
+        assert!(is_full(of_events(100_000, 1), 10, 19) && !is_full(of_events(100_000, 1), 10, 20));
+        assert!(is_full(of_events(240_000, 1), 24, 999));
+        let of_a_load = |rows: usize| {
+            let of =
+                |name| BTreeMap::from([(name, (civil::table(name).unwrap(), vec![vec![]; rows]))]);
+            let (upserts, appends) = (of("grid"), of("register_history"));
+            Batch { rows: 2 * rows, upserts, appends, ..Batch::default() }
+        };
+        assert!(is_full(of_a_load(50_000), 40, 159) && !is_full(of_a_load(50_000), 40, 160));
+        assert!(!is_full(of_a_load(239_999), 200, 200) && is_full(of_a_load(240_000), 200, 200));
+        // Wide rows: a bulk of them would not fit, and few may be too many.
+        assert!(is_full(of_a_load(50_000), 60, 999) && is_full(of_a_load(1_000), 256, 999));
     }
 
     #[test]

@@ -44,6 +44,7 @@ pub use live_features::shown;
 pub use machine::{Machine, StateCopy};
 pub use metrics::Metrics;
 pub use quarantine::{Quarantine, lift as lift_quarantine};
+pub use recorder::UNFOLDED_BYTES;
 pub use replica::Replica;
 pub use settings::Settings;
 pub use standing::Standing;

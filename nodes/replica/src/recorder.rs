@@ -19,8 +19,8 @@ use tokio::sync::watch;
 
 /// Bytes of the warehouse's log after which it is folded into the file, once little comes in: folding a
 /// row takes longer than writing it, and a start reads every byte of it.
-const UNFOLDED_BYTES: u64 = 16 << 20;
-/// Bytes after which it is folded in any case.
+pub const UNFOLDED_BYTES: u64 = 16 << 20;
+/// Bytes after which it is folded in any case: a commit folds half as many, unless a reader is in its way.
 const UNFOLDED_BYTES_MAX: u64 = 512 << 20;
 /// Little is at most so many rows in a transaction.
 const QUIET_ROWS: usize = 500;
@@ -54,19 +54,20 @@ impl Recorder {
     pub(crate) fn run(mut self, machine: &Weak<Machine>) {
         let mut pause = GATHER;
         while let Some(first) = self.readable(self.backlog.wait()) {
-            let mut bytes = first.bytes;
-            let restored = match first.recorded {
+            let (bytes, restored) = match first.recorded {
                 Recorded::Entry { index, changes } => {
                     let recorded = self.recorded.load(Ordering::Acquire);
                     self.backlog.gather(recorded, self.written + pause);
                     let mut batch = Batch::default();
+                    batch.bytes = first.bytes;
                     batch.take(recorded, index, changes);
-                    let restored = self.fill(&mut batch, recorded, &mut bytes);
+                    let restored = self.fill(&mut batch, recorded);
+                    let bytes = batch.bytes;
                     pause = batch.pause_behind();
                     self.keep(&batch.into_recording());
-                    restored
+                    (bytes, restored)
                 }
-                Recorded::Restored { index } => Some(index),
+                Recorded::Restored { index } => (first.bytes, Some(index)),
             };
             self.backlog.release(bytes);
             if let Some(index) = restored {
@@ -76,15 +77,15 @@ impl Recorder {
     }
 
     /// Everything that waits, up to a bound, into one transaction.
-    fn fill(&self, batch: &mut Batch, recorded: u64, bytes: &mut usize) -> Option<u64> {
+    fn fill(&self, batch: &mut Batch, recorded: u64) -> Option<u64> {
         while !batch.is_full() {
             let next = self.readable(self.backlog.take())?;
-            *bytes += next.bytes;
+            batch.bytes += next.bytes;
             match next.recorded {
                 Recorded::Entry { index, changes } => batch.take(recorded, index, changes),
                 Recorded::Restored { index } => return Some(index),
             }
-            batch.widen(|| self.backlog.bytes() >= 2 * *bytes as u64);
+            batch.widen(|| self.backlog.bytes());
         }
         None
     }
@@ -213,4 +214,52 @@ fn rows_in(recording: &Recording) -> usize {
     tables.map(|(_, rows)| rows.len()).sum::<usize>()
         + recording.histories.len()
         + recording.events.len()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use features::Changes;
+    use flight::{Settings, WAREHOUSE_FILE};
+
+    #[test]
+    fn a_load_that_has_piled_up_goes_past_the_warehouses_log() {
+        const ENTRIES: u64 = 120;
+        const ROWS: u64 = 2_000;
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(WAREHOUSE_FILE);
+        let warehouse = Arc::new(Warehouse::open(&file, Settings::default()).unwrap());
+        let backlog = Arc::new(Backlog::new(folder.path().join("backlog")));
+        let table = civil::table("grid").unwrap();
+        for index in 1..=ENTRIES {
+            let mut changes = Changes::default();
+            for at in 0..ROWS {
+                let (key, mut row) =
+                    (format!("{index}-{at}"), vec![Value::Null; table.columns.len()]);
+                row[0] = Value::text(&key);
+                registers::keep_history(&mut changes, (index, 0), (table, &key, Some(&row)));
+                changes.upsert(table, row);
+            }
+            backlog.put(Recorded::Entry { index, changes: changes.take() });
+        }
+        backlog.close();
+        let before = warehouse.unfolded_bytes();
+        let recorder = Recorder {
+            warehouse: Arc::clone(&warehouse),
+            backlog,
+            recorded: Arc::default(),
+            durable: Arc::default(),
+            moved: watch::Sender::new(0),
+            history: Box::new(|_, _| Ok(Vec::new())),
+            written: Instant::now(),
+            end: |fatal| panic!("{fatal:?}"),
+        };
+        recorder.run(&Weak::new());
+        let logged = warehouse.unfolded_bytes() - before;
+        assert!(logged < ENTRIES * ROWS, "{logged} bytes, more than one a row");
+        let mut filled = warehouse.read_all().unwrap();
+        filled.retain(|(_, rows)| *rows > 0);
+        filled.sort_unstable();
+        assert_eq!(filled, [("grid", ENTRIES * ROWS), ("register_history", ENTRIES * ROWS)]);
+    }
 }

@@ -25,9 +25,8 @@ use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// A call ends when its rows are in the warehouse: within a call the log and the warehouse work side by side, and
-/// transactions are large. A batch has 2,048 rows.
-const BATCHES_PER_INGEST: usize = 100;
+/// A batch has 2,048 rows.
+const BATCHES_PER_INGEST: usize = 25;
 /// Requests that are on their way at once: while one is flushed, the next is checked.
 const REQUESTS_IN_FLIGHT: usize = 8;
 /// How long a warehouse that is behind is waited for. All is safe by then, and it goes on by itself.
@@ -188,7 +187,7 @@ async fn load_table(
     let all = rows(batches).max(1);
     let mut client = connect(remote).await?;
     for part in batches.chunks(BATCHES_PER_INGEST) {
-        client.ingest(table.name, part.to_vec()).await.map_err(|error| failure(&error))?;
+        client.ingest_part(table.name, part.to_vec()).await.map_err(|error| failure(&error))?;
         let count = rows(part);
         loaded.rows += count;
         course.add(file_bytes * count / all, loaded);
@@ -249,11 +248,13 @@ fn batches(file: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<(V
     }))
 }
 
-/// Waits until every node's warehouse shows what the leader has applied; false where one is still behind. It
+/// Waits until every node's warehouse shows what is in the log now; false where one is still behind. It
 /// loses nothing then, and comes after by itself.
 pub(crate) async fn wait_recorded(client: &Client) -> anyhow::Result<bool> {
-    let members = client.members().await?;
-    let applied = client.applied_index().await?;
+    let status = client.status().await?;
+    // The node that answers may be behind the others.
+    let members = status.members;
+    let applied = members.iter().map(|it| it.matched_index).fold(status.applied_index, u64::max);
     let (begun, mut progress) = (Instant::now(), Progress::start());
     for member in members.iter().filter(|member| !member.flight.is_empty()) {
         let address = &member.flight;
