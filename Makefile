@@ -193,9 +193,11 @@ soak: native ## A quarter of an hour of a whole district's events with kills: la
 	$(call step,soak of $(or $(HEARTH_MINUTES),15) minutes)
 	@HEARTH_MINUTES=$(or $(HEARTH_MINUTES),15) $(MEASURE) $(ONE_BENCH) soak
 
-day: native ## A day of a whole district, 13 million events, replayed into three nodes
+day: native ## A whole district's registers into one node; then a day of it, 13 million events, into three
 	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
-	@$(CARGO) build --release $(ONE_BENCH) day --bin hearth
+	@$(CARGO) build --release $(ONE_BENCH) first_load --bench day --bin hearth
+	$(call step,the registers of $(or $(HEARTH_PEOPLE),416000) residents)
+	@HEARTH_PEOPLE=$(or $(HEARTH_PEOPLE),416000) $(MEASURE) $(ONE_BENCH) first_load
 	$(call step,a day of $(or $(HEARTH_PEOPLE),416000) residents)
 	@HEARTH_PEOPLE=$(or $(HEARTH_PEOPLE),416000) $(MEASURE) $(ONE_BENCH) day
 

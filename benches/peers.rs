@@ -25,6 +25,7 @@ use load::{Load, REPETITIONS, Row, System, measure, stream, table};
 use nats::{Flush, Nats};
 use proto::hearth::events_client::EventsClient;
 use proto::hearth::{AppendRequest, Event};
+use replica::UNFOLDED_BYTES;
 use stages::Stages;
 use std::cell::RefCell;
 use std::fmt::Write as _;
@@ -45,8 +46,6 @@ const NATS_FLUSHED_IN_FLIGHT: usize = 64;
 const OPAQUE_IN_FLIGHT: usize = 8;
 /// One run at half of the most.
 const HALF_RUN: Duration = Duration::from_secs(10);
-/// A warehouse folds its log from this size on, once little comes in.
-const UNFOLDED_BYTES: u64 = 16 << 20;
 /// Longer than rows gather before they are written.
 const CALM: Duration = Duration::from_secs(4);
 const SETTLED_WITHIN: Duration = Duration::from_mins(1);
@@ -130,7 +129,7 @@ async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<(Vec<Row>, String)
         rows.push(measure(&mut hearth, &mut feed, load, &folder).await?);
     }
     settle(&cluster).await?;
-    let by_stage = stages::table(&before, &stages()?, hearth.events);
+    let by_stage = stages::table(&before, &stages()?, (hearth.events, "an event"));
     let most = rows.iter().map(|row| row.of(|run| run.events_per_second)[1]).fold(0.0, f64::max);
     let said = format!("{by_stage}\n{}", hearth.at_half_of(most).await?);
     drop(cluster);

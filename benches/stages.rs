@@ -48,15 +48,15 @@ impl Stages {
     }
 }
 
-/// Markdown: what an event has cost between two moments; the first node leads.
-pub(crate) fn table(before: &[Stages], after: &[Stages], events: usize) -> String {
+/// Markdown: what each of so many things has cost between two moments; the first node leads.
+pub(crate) fn table(before: &[Stages], after: &[Stages], (count, one): (usize, &str)) -> String {
     let mut text = format!(
-        "| processor us an event | {} | all |\n|---|{}\n",
+        "| processor us {one} | {} | all |\n|---|{}\n",
         STAGES.join(" | "),
         "--:|".repeat(STAGES.len() + 1)
     );
     for (at, (before, after)) in before.iter().zip(after).enumerate() {
-        let each = after.0.iter().zip(before.0).map(|(to, from)| (to - from) / events as f64);
+        let each = after.0.iter().zip(before.0).map(|(to, from)| (to - from) / count as f64);
         let cells: Vec<_> = each.clone().chain([each.sum()]).map(|us| format!("{us:.2}")).collect();
         let role = if at == 0 { "leader" } else { "follower" };
         // Writing into a string cannot fail.

@@ -1,0 +1,69 @@
+//! The registers of a whole district into one new node by `hearth load`, until all of them can be queried; beside
+//! DuckDB alone, which reads the same files into the same tables and keeps no log, no rows in memory and no history.
+//!
+//! `make day`; `HEARTH_PEOPLE` is how many residents. Without it, as in `make bench`, nothing is done.
+
+#[expect(dead_code, reason = "it is filled by the program itself")]
+mod cluster;
+mod stages;
+#[expect(dead_code, reason = "only the stages are counted")]
+mod usage;
+
+use anyhow::Context as _;
+use cluster::Cluster;
+use features::civil;
+use flight::{Settings, WAREHOUSE_FILE, Warehouse};
+use stages::Stages;
+use std::path::Path;
+use std::time::Instant;
+
+/// What is wanted.
+const GOAL_S: f64 = 60.0;
+
+#[expect(clippy::disallowed_methods, reason = "how large a district is measured")]
+fn main() -> anyhow::Result<()> {
+    let Ok(people) = std::env::var("HEARTH_PEOPLE") else {
+        println!("first_load: left out, `make day` runs it");
+        return Ok(());
+    };
+    let own = std::env::current_exe()?;
+    // Beside the program, so that the logs lie on the disk that is measured.
+    let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
+    let district = folder.path().join("district");
+    let files = district.to_str().context("the folder's name is no text")?;
+    let node = Cluster::start(1, folder.path())?;
+    eprintln!("first_load: making the registers of {people} residents");
+    node.run(&["simulate", "--people", &people, "--days", "0", "--out", files])?;
+
+    eprintln!("first_load: hearth load");
+    let (before, begun) = (Stages::of(node.pids[0])?, Instant::now());
+    let said = node.run(&["load", files])?;
+    let seconds = begun.elapsed().as_secs_f64();
+    let after = Stages::of(node.pids[0])?;
+    drop(node);
+
+    eprintln!("first_load: DuckDB alone");
+    let (rows, alone) = duckdb_alone(&district, folder.path())?;
+    anyhow::ensure!(said.starts_with(&format!("{rows} rows;")), "not {rows} rows: {said}");
+    println!(
+        "\n{rows} rows of {people} residents went into one node in {seconds:.0} s; the goal is {GOAL_S:.0}. That is \
+         {:.1} times the {alone:.1} s of DuckDB alone.\n\n{}",
+        seconds / alone,
+        stages::table(&[before], &[after], (rows as usize, "a row"))
+    );
+    Ok(())
+}
+
+/// How many rows there are, and the seconds until they are packed in a file.
+fn duckdb_alone(district: &Path, folder: &Path) -> anyhow::Result<(u64, f64)> {
+    let warehouse = Warehouse::open(&folder.join(WAREHOUSE_FILE), Settings::default())?;
+    let (mut rows, begun) = (0, Instant::now());
+    for table in civil::TABLES {
+        let file = district.join("tables").join(format!("{}.parquet", table.name));
+        if file.exists() {
+            rows += warehouse.load_parquet(table, &file)?;
+        }
+    }
+    warehouse.checkpoint()?;
+    Ok((rows, begun.elapsed().as_secs_f64()))
+}
