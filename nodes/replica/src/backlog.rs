@@ -31,7 +31,9 @@ struct Limits {
     file: u64,
 }
 
-const LIMITS: Limits = Limits { memory: 256 << 20, disk: 4 << 30, file: 64 << 20 };
+/// What waits in memory at most.
+pub(crate) const MEMORY_BYTES: usize = 256 << 20;
+const LIMITS: Limits = Limits { memory: MEMORY_BYTES, disk: 4 << 30, file: 64 << 20 };
 
 /// What the recorder has to write.
 #[derive(Debug, Serialize, Deserialize)]

@@ -15,7 +15,7 @@ const ROWS_IN_BULK: usize = 240_000;
 /// So many of them have to be there for a bulk to begin.
 const ROWS_FOR_BULK: usize = 200_000;
 /// What the rows of a transaction take in memory, but for its last entry: as much as the backlog keeps there.
-const BYTES_PER_TRANSACTION: usize = 256 << 20;
+const BYTES_PER_TRANSACTION: usize = crate::backlog::MEMORY_BYTES;
 /// Entries taken from the queue for one transaction.
 const ENTRIES_PER_TRANSACTION: usize = 2_048;
 /// Between the beginnings of two transactions, as long as nobody waits for the second.
