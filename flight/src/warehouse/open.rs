@@ -36,8 +36,8 @@ use crate::{Error, Live, literal};
 pub const WAREHOUSE_FILE: &str = "hearth.duckdb";
 /// DuckDB's log stands beside the file.
 const LOG_EXTENSION: &str = "duckdb.wal";
-/// A commit that takes the write-ahead log past this folds it into the file, on all threads. What is not folded lies
-/// in memory unpacked, and more would not fit into a small warehouse's.
+/// A commit that takes the write-ahead log past this folds it into the file. What is not folded lies in memory
+/// unpacked, and more would not fit into a small warehouse's.
 const CHECKPOINT_THRESHOLD: &str = "256MB";
 
 /// What the warehouse may use of the machine.

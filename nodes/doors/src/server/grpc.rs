@@ -32,7 +32,7 @@ const KEEPALIVE: Duration = Duration::from_secs(20);
 const STREAM_WINDOW_BYTES: u32 = 4 << 20;
 const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
 
-/// The one short call: it hands every run that is not to another thread.
+/// The one short call: where its model will take long, it hands the run to another thread.
 const INFER: &str = "/inference.GRPCInferenceService/ModelInfer";
 
 const OUT_OF_RANGE: HeaderValue = HeaderValue::from_static("11");

@@ -1,8 +1,8 @@
 //! Short calls run on the task of their connection.
 //!
-//! A task of its own costs a score as much as its model does: another thread is woken for it, both take the
-//! connection's lock in turns, and each answer is written to the socket by itself. Here all calls that came together
-//! are answered together. Those for which a turn has no time left get a task after all, so that slow models use every core.
+//! With a task for each call other threads are woken, take the connection's lock in turns, and have answers written to
+//! the socket one by one. Here all calls that came together are answered together. Those for which a turn has no time
+//! left get a task after all, so that slow models use every core.
 
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
