@@ -276,7 +276,8 @@ mod tests {
         let shown = format!("{read:?}");
         assert!(shown.contains("DataKey(2)") && shown.contains(&first.to_string()), "{shown}");
         assert_eq!(first.to_string().parse::<Fingerprint>().unwrap(), first);
-        assert!(!read.certificates_pem().contains("KEY"));
+        let blocks = pem::parse_many(read.certificates_pem()).unwrap();
+        assert_eq!(blocks.iter().map(Pem::tag).collect::<Vec<_>>(), ["CERTIFICATE"; 2], "no key");
     }
 
     #[test]
