@@ -46,7 +46,7 @@ const LATER: Duration = Duration::from_hours(24);
 const GOAL_S: f64 = 180.0;
 
 fn main() -> anyhow::Result<()> {
-    let Some(people) = asked("HEARTH_PEOPLE")? else {
+    let Some(people) = benches::asked("HEARTH_PEOPLE")? else {
         println!("day: left out, `make day` runs it");
         return Ok(());
     };
@@ -222,9 +222,4 @@ async fn send(
         took.push(done??);
     }
     Ok((events, took))
-}
-
-#[expect(clippy::disallowed_methods, reason = "a bench is told its size so")]
-fn asked(name: &str) -> anyhow::Result<Option<u32>> {
-    std::env::var(name).ok().map(|text| text.parse().with_context(|| name.to_owned())).transpose()
 }

@@ -20,9 +20,8 @@ use std::time::Instant;
 /// What is wanted.
 const GOAL_S: f64 = 60.0;
 
-#[expect(clippy::disallowed_methods, reason = "how large a district is measured")]
 fn main() -> anyhow::Result<()> {
-    let Ok(people) = std::env::var("HEARTH_PEOPLE") else {
+    let Some(people) = benches::asked("HEARTH_PEOPLE")? else {
         println!("first_load: left out, `make day` runs it");
         return Ok(());
     };
@@ -33,7 +32,7 @@ fn main() -> anyhow::Result<()> {
     let files = district.to_str().context("the folder's name is no text")?;
     let node = Cluster::start(1, folder.path())?;
     eprintln!("first_load: making the registers of {people} residents");
-    node.run(&["simulate", "--people", &people, "--days", "0", "--out", files])?;
+    node.run(&["simulate", "--people", &people.to_string(), "--days", "0", "--out", files])?;
 
     eprintln!("first_load: hearth load");
     let (before, begun) = (Stages::of(node.pids[0])?, Instant::now());

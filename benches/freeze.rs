@@ -7,7 +7,6 @@ use features::At;
 use features::table::encode_row;
 use state::{Command, State};
 use std::fmt::Write as _;
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// Three devices and one resident each.
@@ -63,7 +62,7 @@ fn main() -> anyhow::Result<()> {
         );
     }
     println!("{text}");
-    keep(&text)
+    benches::keep(TABLE, &text)
 }
 
 /// Only counts: what the disk takes is measured elsewhere.
@@ -105,11 +104,4 @@ fn show(mut took: Vec<Duration>) -> String {
     let [half, most, all] =
         [at(0.5), at(0.99), took.last().copied()].map(Option::unwrap_or_default);
     format!("{half:.2?}, {most:.2?}, {all:.2?}")
-}
-
-#[expect(clippy::disallowed_methods, reason = "where criterion keeps its figures, too")]
-fn keep(text: &str) -> anyhow::Result<()> {
-    let Some(folder) = std::env::var_os("CRITERION_HOME") else { return Ok(()) };
-    std::fs::create_dir_all(&folder)?;
-    Ok(std::fs::write(Path::new(&folder).join(TABLE), text)?)
 }

@@ -24,7 +24,6 @@ use simulate::{District, Plan, Sink};
 use state::{Command, Dedup, State};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::path::Path;
 
 const DISTRICT: u32 = 416_000;
 const USUAL: u32 = DISTRICT / 8;
@@ -66,7 +65,7 @@ fn main() -> anyhow::Result<()> {
         }
     }
     println!("{text}");
-    keep(&text)
+    benches::keep(TABLE, &text)
 }
 
 fn measure(people: u32, (name, rhythm): (&str, Rhythm)) -> anyhow::Result<String> {
@@ -317,11 +316,4 @@ fn resident_bytes() -> usize {
     let text = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let pages = text.split(' ').nth(1).and_then(|word| word.parse::<usize>().ok());
     pages.unwrap_or(0) * 4096
-}
-
-#[expect(clippy::disallowed_methods, reason = "where criterion keeps its figures, too")]
-fn keep(text: &str) -> anyhow::Result<()> {
-    let Some(folder) = std::env::var_os("CRITERION_HOME") else { return Ok(()) };
-    std::fs::create_dir_all(&folder)?;
-    Ok(std::fs::write(Path::new(&folder).join(TABLE), text)?)
 }

@@ -72,7 +72,7 @@ fn main() -> anyhow::Result<()> {
     let begun = Instant::now();
     let text = runtime.block_on(compare(folder.path()))?;
     println!("{text}\nThis took {:.0} s.", begun.elapsed().as_secs_f64());
-    keep(&text)
+    benches::keep(TABLE, &text)
 }
 
 async fn compare(folder: &Path) -> anyhow::Result<String> {
@@ -316,11 +316,4 @@ impl System for Hearth {
         });
         taken.await
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "where criterion keeps its figures, too")]
-fn keep(text: &str) -> anyhow::Result<()> {
-    let Some(folder) = std::env::var_os("CRITERION_HOME") else { return Ok(()) };
-    std::fs::create_dir_all(&folder)?;
-    Ok(std::fs::write(Path::new(&folder).join(TABLE), text)?)
 }

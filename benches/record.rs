@@ -35,7 +35,7 @@ fn main() -> anyhow::Result<()> {
         measure(&warehouse, threads, &mut text)?;
     }
     println!("{text}");
-    keep(&text)
+    benches::keep(TABLE, &text)
 }
 
 fn measure(warehouse: &Warehouse, threads: usize, text: &mut String) -> anyhow::Result<()> {
@@ -97,11 +97,4 @@ fn columns(feed: &mut Feed, rows: usize) -> EventColumns {
         });
     }
     columns
-}
-
-#[expect(clippy::disallowed_methods, reason = "where criterion keeps its figures, too")]
-fn keep(text: &str) -> anyhow::Result<()> {
-    let Some(folder) = std::env::var_os("CRITERION_HOME") else { return Ok(()) };
-    std::fs::create_dir_all(&folder)?;
-    Ok(std::fs::write(Path::new(&folder).join(TABLE), text)?)
 }

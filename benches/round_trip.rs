@@ -74,7 +74,7 @@ fn main() -> anyhow::Result<()> {
         "\n| what | figure | floor or peer | ratio |\n|---|---|---|---|\n{}{}",
         table.text, table.notes
     );
-    table.keep()
+    benches::keep(TABLE, &(table.text + &table.notes))
 }
 
 /// Markdown lines: what, figure, floor or peer, ratio.
@@ -97,13 +97,6 @@ impl Table {
     /// Lines that belong to no other figure, behind all others.
     fn add(&mut self, text: &str) {
         self.notes.push_str(text);
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "where criterion keeps its figures, too")]
-    fn keep(&self) -> anyhow::Result<()> {
-        let Some(folder) = std::env::var_os("CRITERION_HOME") else { return Ok(()) };
-        std::fs::create_dir_all(&folder)?;
-        Ok(std::fs::write(Path::new(&folder).join(TABLE), self.text.clone() + &self.notes)?)
     }
 }
 

@@ -37,7 +37,7 @@ const PAUSES_MS: [u64; 3] = [1_000, 200, 0];
 const EQUAL_WITHIN: Duration = Duration::from_mins(3);
 
 fn main() -> anyhow::Result<()> {
-    let Some(minutes) = asked("HEARTH_MINUTES")? else {
+    let Some(minutes) = benches::asked("HEARTH_MINUTES")?.map(u64::from) else {
         println!("soak: left out, `make soak` runs it");
         return Ok(());
     };
@@ -52,7 +52,7 @@ fn main() -> anyhow::Result<()> {
 }
 
 async fn measure(folder: &Path, minutes: u64) -> anyhow::Result<String> {
-    let homes = asked("HEARTH_HOMES")?.unwrap_or(u64::from(HOMES)).try_into()?;
+    let homes = benches::asked("HEARTH_HOMES")?.unwrap_or(HOMES);
     let mut nodes = Trio::start(folder, &Raft::default()).await?;
     let begun = Instant::now();
     nodes.fill(homes).await?;
@@ -302,9 +302,4 @@ async fn check(
         );
     }
     Ok(text)
-}
-
-#[expect(clippy::disallowed_methods, reason = "a bench is told its size so")]
-fn asked(name: &str) -> anyhow::Result<Option<u64>> {
-    std::env::var(name).ok().map(|text| text.parse().with_context(|| name.to_owned())).transpose()
 }

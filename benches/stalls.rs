@@ -55,7 +55,7 @@ fn main() -> anyhow::Result<()> {
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let text = runtime.block_on(measure(folder.path()))?;
     println!("{text}");
-    keep(&text)
+    benches::keep(TABLE, &text)
 }
 
 async fn measure(folder: &Path) -> anyhow::Result<String> {
@@ -243,11 +243,4 @@ impl Stream {
         };
         steady::run(&mut self.feed, (EVENTS, PERIOD), Instant::now() + length, append).await
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "where criterion keeps its figures, too")]
-fn keep(text: &str) -> anyhow::Result<()> {
-    let Some(folder) = std::env::var_os("CRITERION_HOME") else { return Ok(()) };
-    std::fs::create_dir_all(&folder)?;
-    Ok(std::fs::write(Path::new(&folder).join(TABLE), text)?)
 }

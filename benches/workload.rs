@@ -2,6 +2,10 @@
 //!
 //! No time of day in here: two runs work on the same bytes, unless they say at what time they begin.
 
+mod environment;
+
+pub use environment::{asked, keep};
+
 use features::At;
 use features::civil;
 use features::event::Event;

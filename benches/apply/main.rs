@@ -19,7 +19,6 @@ use state::{Command, State};
 use std::collections::HashMap;
 use std::fmt::Write as _;
 use std::hint::black_box;
-use std::path::Path;
 use std::time::Duration;
 
 const HOMES: u32 = 320_000;
@@ -38,7 +37,7 @@ const TABLE: &str = "apply.md";
 
 type Entry = (i64, Vec<Vec<u8>>);
 
-fn main() -> std::io::Result<()> {
+fn main() -> anyhow::Result<()> {
     let homes = std::env::args().skip(1).find_map(|word| word.parse().ok()).unwrap_or(HOMES);
     let mut state = State::new();
     district::registers(homes, |command| {
@@ -101,7 +100,7 @@ fn main() -> std::io::Result<()> {
         let _ = writeln!(text, "- {each:.0} ns an event, {:.0} k/s", 1e6 / each);
     }
     println!("{text}");
-    keep(&text)
+    benches::keep(TABLE, &text)
 }
 
 fn put(state: &mut State, time_us: i64, commands: &[Vec<u8>]) {
@@ -229,11 +228,4 @@ fn resident_bytes() -> std::io::Result<usize> {
     let text = std::fs::read_to_string("/proc/self/statm")?;
     let pages: Option<usize> = text.split(' ').nth(1).and_then(|word| word.parse().ok());
     Ok(pages.unwrap_or(0) * 4096)
-}
-
-#[expect(clippy::disallowed_methods, reason = "where criterion keeps its figures, too")]
-fn keep(text: &str) -> std::io::Result<()> {
-    let Some(folder) = std::env::var_os("CRITERION_HOME") else { return Ok(()) };
-    std::fs::create_dir_all(&folder)?;
-    std::fs::write(Path::new(&folder).join(TABLE), text)
 }

@@ -80,7 +80,7 @@ fn main() -> anyhow::Result<()> {
     let begun = Instant::now();
     let text = runtime.block_on(compare(folder.path(), plan))?;
     println!("{text}\nThis took {:.0} s.", begun.elapsed().as_secs_f64());
-    keep(&text)
+    benches::keep(TABLE, &text)
 }
 
 /// One system is up at a time; hearth first, for its rows are what all others get.
@@ -237,11 +237,4 @@ async fn most(target: &Target, plan: Plan, from: f64) -> anyhow::Result<Option<R
 fn library() -> anyhow::Result<PathBuf> {
     let path = std::env::var_os("ORT_DYLIB_PATH").context("ORT_DYLIB_PATH is not set")?;
     Ok(PathBuf::from(path))
-}
-
-#[expect(clippy::disallowed_methods, reason = "where criterion keeps its figures, too")]
-fn keep(text: &str) -> anyhow::Result<()> {
-    let Some(folder) = std::env::var_os("CRITERION_HOME") else { return Ok(()) };
-    std::fs::create_dir_all(&folder)?;
-    Ok(std::fs::write(Path::new(&folder).join(TABLE), text)?)
 }
