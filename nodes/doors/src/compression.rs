@@ -1,10 +1,10 @@
 //! Compressed messages, as gRPC's gzip and deflate. A service's limit holds for what a message becomes:
 //! the transport stops unpacking there, so that a small message cannot fill the memory.
 
-use http::{HeaderValue, Request};
+use http::{HeaderName, HeaderValue, Request};
 
-const ENCODING: &str = "grpc-encoding";
-const ACCEPTED: &str = "grpc-accept-encoding";
+pub(crate) const ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
+const ACCEPTED: HeaderName = HeaderName::from_static("grpc-accept-encoding");
 
 /// Lets a service take compressed messages and give such answers.
 macro_rules! compressed {

@@ -1,6 +1,7 @@
 //! The ports of a node: gRPC, Flight and HTTP.
 
 mod grpc;
+mod plain;
 pub(crate) mod short;
 mod turns;
 
@@ -136,7 +137,7 @@ async fn services(
     let shared = || Arc::clone(doors);
     let asked = || Arc::clone(&doors.inference);
     // A model file comes in one message here, as Triton's clients send it.
-    let inference = SizeLimit::new(inference, doors, models::PACKAGE_BYTES_MAX);
+    let limited = SizeLimit::new(inference.clone(), doors, models::PACKAGE_BYTES_MAX);
     let routes = described(Routes::new(health))?
         .add_service(compressed!(ModelRepositoryServiceServer::new(MlServerRepository::new(
             asked()
@@ -187,6 +188,6 @@ async fn services(
             doors,
         ))
         .add_service(compressed!(ViewsServer::new(ViewsService::new(asked()))))
-        .add_service(inference.clone());
+        .add_service(limited);
     Ok(Services { doors: shared(), routes, inference: Some(inference) })
 }

@@ -35,11 +35,6 @@ impl SizeLimit {
         let load = Server::new(service).max_decoding_message_size(file_bytes);
         Self { calls: BodyBudget::of_reads(compressed!(calls), doors), load }
     }
-
-    /// A call that brings no file.
-    pub(crate) fn answer(&self, request: Request<Body>) -> BoxFuture<Response<Body>, Infallible> {
-        self.calls.clone().call(request)
-    }
 }
 
 impl NamedService for SizeLimit {

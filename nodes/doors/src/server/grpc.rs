@@ -1,13 +1,14 @@
 //! The gRPC and the Flight port: their connections, and what every call passes on its way to its service.
 
+use super::plain;
 use super::short::say_shortly;
 use super::turns::Turns;
 use crate::access::guard::admit;
 use crate::cluster::out_of_service::check_in_service;
 use crate::compression::answer_as_asked;
 use crate::doors::Doors;
+use crate::limits::byte_budget::SMALL_BYTES;
 use crate::limits::connections::{Connection, Ends, Port};
-use crate::limits::size_limit::SizeLimit;
 use axum::serve::Listener as _;
 use futures::FutureExt as _;
 use http::HeaderValue;
@@ -15,7 +16,8 @@ use hyper::body::Incoming;
 use hyper::server::conn::http2;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use inference::caller::within;
-use inference::deadline;
+use inference::{InferenceService, deadline};
+use proto::inference::grpc_inference_service_server::GrpcInferenceService as _;
 use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
@@ -38,15 +40,16 @@ const INFER: &str = "/inference.GRPCInferenceService/ModelInfer";
 const OUT_OF_RANGE: HeaderValue = HeaderValue::from_static("11");
 const RESOURCE_EXHAUSTED: HeaderValue = HeaderValue::from_static("8");
 
-type Call = http::Request<Body>;
+/// In a box: each future that it passes would have room for it.
+type Call = Box<http::Request<Body>>;
 type Answer = http::Response<Body>;
 
 /// What answers at a port. Like all that tonic makes, these services are always ready for a call.
 pub(super) struct Services {
     pub(super) doors: Arc<Doors>,
     pub(super) routes: Routes,
-    /// One of the routes, which [`INFER`] reaches without a search.
-    pub(super) inference: Option<SizeLimit>,
+    /// One of the routes, which a [`plain`] call of [`INFER`] reaches directly.
+    pub(super) inference: Option<InferenceService>,
 }
 
 /// Serves until it is stopped, and then until the calls under way have ended. Dropped, it closes all connections.
@@ -80,7 +83,8 @@ async fn converse(services: Arc<Services>, connection: Connection, stopped: watc
         if call.uri().path() == INFER {
             turns.next_is_short();
         }
-        Arc::clone(&line).answer(call.map(Body::new)).map(Ok::<_, Infallible>)
+        // hyper moves a call several times.
+        Box::pin(Arc::clone(&line).answer(Box::new(call.map(Body::new)))).map(Ok::<_, Infallible>)
     });
     let connection = http2::Builder::new(turns.clone())
         .timer(TokioTimer::new())
@@ -118,7 +122,7 @@ impl Line {
         let _place = self.calls.acquire().await;
         let timeout = call.headers().get(deadline::HEADER);
         let deadline = timeout.and_then(|timeout| deadline::after(timeout.to_str().ok()?));
-        let admitted = pin!(self.admit(answer_as_asked(call)));
+        let admitted = pin!(self.admit(call));
         let answer = match deadline {
             Some(deadline) => tokio::time::timeout_at(deadline.into(), admitted)
                 .await
@@ -135,24 +139,26 @@ impl Line {
         // By which services know where a call comes from.
         call.extensions_mut().insert(self.ends.tcp.clone());
         if doors.guard.is_open() {
-            return Ok(self.hand_on(call).await);
+            return self.hand_on(call).await;
         }
         let caller = admit(doors, call.uri().path(), call.headers(), &self.ends.end);
         let caller = Box::pin(caller).await?;
         call.extensions_mut().insert(Arc::clone(&caller));
-        Ok(within(caller, self.hand_on(call)).await)
+        Box::pin(within(caller, self.hand_on(call))).await
     }
 
-    async fn hand_on(&self, mut call: Call) -> Answer {
-        let Services { routes, inference, .. } = &*self.services;
-        let inference = inference.as_ref().filter(|_| call.uri().path() == INFER);
-        let Ok(answer) = if let Some(inference) = inference {
-            inference.answer(call).await
-        } else {
-            call.extensions_mut().insert(self.ends.clone());
-            Box::pin(routes.clone().call(call)).await
-        };
-        answer
+    async fn hand_on(&self, mut call: Call) -> Result<Answer, Status> {
+        let Services { doors, routes, inference } = &*self.services;
+        if let Some(inference) = inference.as_ref().filter(|_| call.uri().path() == INFER) {
+            let most = SMALL_BYTES.min(doors.config.limits.request_bytes);
+            if let Some(message) = plain::read(&mut call, most).await {
+                let request = tonic::Request::from_http(call.map(|_| message));
+                return plain::answer(inference.model_infer(request).await?.get_ref());
+            }
+        }
+        call.extensions_mut().insert(self.ends.clone());
+        let Ok(answer) = Box::pin(routes.clone().call(answer_as_asked(*call))).await;
+        Ok(answer)
     }
 }
 
