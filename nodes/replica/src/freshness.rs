@@ -114,24 +114,30 @@ impl Freshness {
 
     fn waited_at(&self, now: Instant, from: Since, waits: impl IntoIterator<Item = (u64, u64)>) {
         let measure = &self.measures[from as usize];
+        let mut waits = waits.into_iter().filter(|(_, events)| *events > 0).peekable();
+        if waits.peek().is_none() {
+            return;
+        }
         let mut turns = measure.turns.lock();
-        for (wait_us, events) in waits.into_iter().filter(|(_, events)| *events > 0) {
-            let ever = &measure.ever;
-            let bucket = BOUNDS_US.partition_point(|bound| *bound < wait_us);
-            ever.buckets[bucket].fetch_add(events, Ordering::Relaxed);
-            ever.sum_us.fetch_add(wait_us.saturating_mul(events), Ordering::Relaxed);
-            if wait_us <= self.goal_us {
-                ever.within_goal.fetch_add(events, Ordering::Relaxed);
-            }
-            if turns.last().is_none_or(|turn| now.duration_since(turn.begun) >= TURN) {
-                turns.retain(|turn| now.duration_since(turn.begun) < TURN * TURNS as u32);
-                turns.push(Turn { begun: now, counts: vec![0; FINE], longest_us: 0 });
-            }
-            if let Some(turn) = turns.last_mut() {
-                let count = &mut turn.counts[fine(wait_us)];
-                *count = count.saturating_add(u32::try_from(events).unwrap_or(u32::MAX));
-                turn.longest_us = turn.longest_us.max(wait_us);
-            }
+        if turns.last().is_none_or(|turn| now.duration_since(turn.begun) >= TURN) {
+            turns.retain(|turn| now.duration_since(turn.begun) < TURN * TURNS as u32);
+            turns.push(Turn { begun: now, counts: vec![0; FINE], longest_us: 0 });
+        }
+        let Some(turn) = turns.last_mut() else { return };
+        // Counted here first: there is a wait for every event, and an atomic sum takes longer than all else.
+        let (mut buckets, mut sum_us, mut within_goal) = ([0; BOUNDS_US.len() + 1], 0_u64, 0);
+        for (wait_us, events) in waits {
+            buckets[BOUNDS_US.partition_point(|bound| *bound < wait_us)] += events;
+            sum_us = sum_us.wrapping_add(wait_us.saturating_mul(events));
+            within_goal += if wait_us <= self.goal_us { events } else { 0 };
+            let count = &mut turn.counts[fine(wait_us)];
+            *count = count.saturating_add(u32::try_from(events).unwrap_or(u32::MAX));
+            turn.longest_us = turn.longest_us.max(wait_us);
+        }
+        let ever = &measure.ever;
+        let sums = [(&ever.sum_us, sum_us), (&ever.within_goal, within_goal)];
+        for (sum, more) in ever.buckets.iter().zip(buckets).chain(sums).filter(|each| each.1 > 0) {
+            sum.fetch_add(more, Ordering::Relaxed);
         }
     }
 
