@@ -144,13 +144,9 @@ pub(crate) fn check_text(field: &'static str, text: &str, max: usize) -> Result<
     if text.len() > max {
         return Err(EventError::Long { field, got: text.len(), max });
     }
-    // Nearly every text is ASCII: bytes are quicker to look at than characters.
-    let has_control = if text.is_ascii() {
-        text.bytes().any(|byte| byte.is_ascii_control())
-    } else {
-        text.chars().any(char::is_control)
-    };
-    if has_control {
+    // Nearly every text is printable ASCII: bytes are quicker to look at than characters.
+    let is_plain = text.bytes().fold(true, |all, byte| all & matches!(byte, b' '..=b'~'));
+    if !is_plain && text.chars().any(char::is_control) {
         return Err(EventError::Unprintable { field });
     }
     Ok(())

@@ -121,7 +121,7 @@ fn compression(table: &str, column: &str) -> &'static str {
     match (table, column) {
         ("sensor_event", "event_id" | "device_id" | "dwelling_id")
         | ("register_history", "key" | "cells") => " USING COMPRESSION fsst",
-        ("sensor_event", "kind" | "unit" | "quality")
+        ("sensor_event", "source" | "kind" | "unit" | "quality")
         | ("register_history", "register")
         | (_, "src_dept") => " USING COMPRESSION dictionary",
         _ => "",

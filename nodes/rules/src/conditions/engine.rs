@@ -237,6 +237,8 @@ impl Conditions {
     pub fn prefetch_home(&self, slot: usize, kind: Kind) {
         if self.plan.is_movement(kind) || kind == Kind::Respiration && self.plan.has_breath {
             self.kept.homes.prefetch(slot);
+            // A home is longer than its two ends.
+            self.kept.homes.get(slot).inspect(|home| features::prefetch::one(&home.moved));
         }
     }
 
