@@ -19,7 +19,6 @@ use simulate::{District, Feed, Plan};
 use state::{Command, State};
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
-use std::path::Path;
 use std::time::Duration;
 use told::Told;
 
@@ -49,8 +48,8 @@ const WATCHED: [(&str, &[&str]); 6] = [
 const TABLE: &str = "recall.md";
 
 fn main() -> anyhow::Result<()> {
-    let people = setting("HEARTH_PEOPLE").unwrap_or(PEOPLE);
-    let days = setting("HEARTH_DAYS").unwrap_or(DAYS);
+    let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(PEOPLE);
+    let days = benches::asked("HEARTH_DAYS")?.unwrap_or(DAYS);
     let plan = Plan { people, days, seed: SEED, hazard_rate: HAZARD_RATE, ..Plan::default() };
     let district = District::generate(&plan)?;
     let mut run = Run::new(plan.start_us, Told::of(&district)?);
@@ -62,7 +61,7 @@ fn main() -> anyhow::Result<()> {
     run.live(&district, days)?;
     let text = run.judge(&district)?;
     println!("{text}");
-    keep(&text)
+    benches::keep(TABLE, &text)
 }
 
 /// A case, each time that it was opened.
@@ -158,11 +157,13 @@ impl Run {
         let begun = on_processor();
         self.state.apply(At { index, term: 1, time_us: self.now_us }, &[bytes])?;
         self.took += on_processor().saturating_sub(begun);
-        for change in self.state.take_changes() {
-            let Change::Upsert { table, row } = change else { continue };
-            if table.name != "alert" {
-                continue;
+        let alerts = self.state.take_changes().into_iter().flat_map(|change| match change {
+            Change::Upsert { table, rows } if table.name == "alert" => {
+                rows.decoded().map(|row| (table, row)).collect()
             }
+            _ => Vec::new(),
+        });
+        for (table, row) in alerts {
             let cell = |name: &str| {
                 let at = table.columns.iter().position(|column| column.name == name)?;
                 row.get(at)
@@ -293,22 +294,4 @@ fn hazards(district: &District) -> anyhow::Result<Vec<Hazard>> {
             other => anyhow::bail!("not a row of hazard_true: {other:?}"),
         })
         .collect()
-}
-
-#[expect(
-    clippy::disallowed_methods,
-    reason = "how large a bench is, and where criterion keeps its figures"
-)]
-fn variable(name: &str) -> Option<std::ffi::OsString> {
-    std::env::var_os(name)
-}
-
-fn setting(name: &str) -> Option<u32> {
-    variable(name)?.to_str()?.parse().ok()
-}
-
-fn keep(text: &str) -> anyhow::Result<()> {
-    let Some(folder) = variable("CRITERION_HOME") else { return Ok(()) };
-    std::fs::create_dir_all(&folder)?;
-    Ok(std::fs::write(Path::new(&folder).join(TABLE), text)?)
 }

@@ -5,7 +5,7 @@
 
 use crate::shorthand::{self, Vocabulary};
 use crate::table::{Cell, ROW_VERSION};
-use crate::varint::{take_signed, take_u64};
+use crate::varint::{put_signed, put_u64, take_signed, take_u64};
 
 /// One value of a stored row. Lists are no feature, and are passed over.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -22,6 +22,7 @@ pub enum CellRef<'a> {
 }
 
 impl<'a> From<&'a Cell> for CellRef<'a> {
+    #[inline]
     fn from(cell: &'a Cell) -> Self {
         match cell {
             Cell::Null => Self::Null,
@@ -37,6 +38,31 @@ impl<'a> From<&'a Cell> for CellRef<'a> {
 }
 
 impl CellRef<'_> {
+    /// Appends it as postcard does a [`Cell`]; a list, of which it knows nothing, as an empty cell.
+    #[inline]
+    pub(crate) fn put(self, out: &mut Vec<u8>) {
+        let mut signed = |kind, value| {
+            out.push(kind);
+            put_signed(out, value);
+        };
+        match self {
+            Self::Null | Self::List => out.push(0),
+            Self::Bool(value) => out.extend_from_slice(&[1, u8::from(value)]),
+            Self::Int(value) => signed(2, value),
+            Self::Real(value) => {
+                out.push(3);
+                out.extend_from_slice(&value.to_le_bytes());
+            }
+            Self::Text(text) => {
+                out.push(4);
+                put_u64(out, text.len() as u64);
+                out.extend_from_slice(text.as_bytes());
+            }
+            Self::Time(at_us) => signed(5, at_us),
+            Self::Date(day) => signed(6, i64::from(day)),
+        }
+    }
+
     /// The cell as a number, where it is one; a truth counts as 0 or 1, a date as its day.
     pub fn as_number(self) -> Option<f64> {
         match self {

@@ -1,7 +1,9 @@
 //! One entry of the log, as everything that follows the log sees it: where it stands, what it changes,
 //! and why a command of it changes nothing.
 
+use crate::cell_ref::CellRef;
 use crate::civil;
+use crate::encoded_rows::EncodedRows;
 use crate::event_columns::{EventColumns, EventRow};
 use crate::table::{Cell, Mode, Table};
 use serde::{Deserialize, Serialize};
@@ -36,16 +38,16 @@ pub enum Refusal {
 pub enum Change {
     Append {
         table: &'static Table,
-        row: Vec<Cell>,
+        rows: EncodedRows,
     },
     Upsert {
         table: &'static Table,
-        row: Vec<Cell>,
+        rows: EncodedRows,
     },
-    /// The row with this key is gone.
+    /// The rows with these keys are gone.
     Delete {
         table: &'static Table,
-        key: Vec<Cell>,
+        keys: EncodedRows,
     },
     /// From this entry on `register_history` has every change of a table's rows: it begins with those that
     /// stand there.
@@ -62,14 +64,25 @@ impl Change {
     /// About how much memory it takes.
     pub fn bytes(&self) -> usize {
         match self {
-            Self::Append { row, .. } | Self::Upsert { row, .. } | Self::Delete { key: row, .. } => {
-                row.iter().map(Cell::bytes).sum()
-            }
+            Self::Append { rows, .. }
+            | Self::Upsert { rows, .. }
+            | Self::Delete { keys: rows, .. } => rows.bytes(),
             Self::BeginHistory { .. } => size_of::<Self>(),
             Self::Events(events) => events.bytes(),
         }
     }
 }
+
+/// What is done to rows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Write {
+    Append,
+    Upsert,
+    Delete,
+}
+
+/// A row joins those of its table in one of so many last changes: each row of a register brings rows of others.
+const OPEN_CHANGES: usize = 8;
 
 /// Changes on their way out, collected while entries are applied.
 #[derive(Debug, Default)]
@@ -97,36 +110,57 @@ impl Changes {
     }
 
     /// A row of a history table.
-    pub fn append(&mut self, table: &str, row: Vec<Cell>) {
-        if let Some(table) = civil::table(table) {
-            debug_assert!(
-                table.mode == Mode::History && table.check(&row).is_ok(),
-                "{} {row:?}",
-                table.name
-            );
-            self.list.push(Change::Append { table, row });
-        }
+    pub fn append(&mut self, table: &str, row: impl AsRef<[Cell]>) {
+        self.write_own(Write::Append, (table, Mode::History), row.as_ref());
+    }
+
+    /// The same without lists, and without a copy of its texts.
+    pub fn append_plain(&mut self, table: &'static Table, row: &[CellRef<'_>]) {
+        debug_assert!(table.mode == Mode::History && table.columns.len() == row.len());
+        self.write(Write::Append, table, |rows| rows.push_plain(row));
     }
 
     /// A row of a table that has the newest rows only.
-    pub fn upsert_current(&mut self, table: &str, row: Vec<Cell>) {
-        if let Some(table) = civil::table(table) {
-            debug_assert!(
-                table.mode == Mode::Current && table.check(&row).is_ok(),
-                "{} {row:?}",
-                table.name
-            );
-            self.list.push(Change::Upsert { table, row });
-        }
+    pub fn upsert_current(&mut self, table: &str, row: impl AsRef<[Cell]>) {
+        self.write_own(Write::Upsert, (table, Mode::Current), row.as_ref());
     }
 
     /// A row of a reference table.
-    pub fn upsert(&mut self, table: &'static Table, row: Vec<Cell>) {
-        self.list.push(Change::Upsert { table, row });
+    pub fn upsert(&mut self, table: &'static Table, row: &[Cell]) {
+        self.write(Write::Upsert, table, |rows| rows.push(row));
     }
 
-    pub fn delete(&mut self, table: &'static Table, key: Vec<Cell>) {
-        self.list.push(Change::Delete { table, key });
+    pub fn delete(&mut self, table: &'static Table, key: &[Cell]) {
+        self.write(Write::Delete, table, |keys| keys.push(key));
+    }
+
+    fn write_own(&mut self, write: Write, (name, mode): (&str, Mode), row: &[Cell]) {
+        if let Some(table) = civil::table(name) {
+            debug_assert!(table.mode == mode && table.check(row).is_ok(), "{name} {row:?}");
+            self.write(write, table, |rows| rows.push(row));
+        }
+    }
+
+    /// Adds to the last change of the table, where that is of the same kind.
+    fn write(&mut self, write: Write, table: &'static Table, push: impl FnOnce(&mut EncodedRows)) {
+        let mut open =
+            self.list.iter_mut().rev().take(OPEN_CHANGES).map_while(|change| match change {
+                Change::Append { table, rows } => Some((Write::Append, table.name, rows)),
+                Change::Upsert { table, rows } => Some((Write::Upsert, table.name, rows)),
+                Change::Delete { table, keys } => Some((Write::Delete, table.name, keys)),
+                Change::BeginHistory { .. } | Change::Events(_) => None,
+            });
+        let last = open.find(|(_, name, _)| *name == table.name);
+        if let Some((.., rows)) = last.filter(|(kind, ..)| *kind == write) {
+            return push(rows);
+        }
+        let mut rows = EncodedRows::default();
+        push(&mut rows);
+        self.list.push(match write {
+            Write::Append => Change::Append { table, rows },
+            Write::Upsert => Change::Upsert { table, rows },
+            Write::Delete => Change::Delete { table, keys: rows },
+        });
     }
 
     pub fn begin_history(&mut self, table: &'static Table, at: At) {
@@ -152,5 +186,35 @@ impl Changes {
         let place = (self.entry_rows, self.entry_events);
         self.entry_rows += 1;
         place
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_of_a_table_lie_together_and_keep_their_order() {
+        let [grid, region] = ["grid", "region"].map(|name| civil::table(name).unwrap());
+        let mut changes = Changes::default();
+        for number in [1, 2] {
+            changes.upsert(grid, &[Cell::Int(number)]);
+            changes.upsert(region, &[Cell::Int(number)]);
+        }
+        changes.delete(grid, &[Cell::Int(1)]);
+        changes.upsert(grid, &[Cell::Int(3)]);
+        changes.upsert(region, &[Cell::Int(3)]);
+        let said = |change| match change {
+            Change::Upsert { table, rows } => format!("{} {rows:?}", table.name),
+            Change::Delete { table, keys } => format!("{} without {keys:?}", table.name),
+            other => panic!("{other:?}"),
+        };
+        let want = [
+            "grid [[Int(1)], [Int(2)]]",
+            "region [[Int(1)], [Int(2)], [Int(3)]]",
+            "grid without [[Int(1)]]",
+            "grid [[Int(3)]]",
+        ];
+        assert_eq!(changes.take().into_iter().map(said).collect::<Vec<_>>(), want);
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::civil;
 use crate::dictionary::{clean, code_of, column_of, plain};
-use crate::table::{Cell, decode_row, encode_row};
+use crate::table::{Cell, ROW_VERSION, decode_into, decode_row, encode_row};
 use crate::{
     Aggregate, CellRef, Cells, ColumnPath, EntityKind, EventRef, Expression, FeatureView, Kind,
     Store, Transform, Window, builtin,
@@ -90,6 +90,10 @@ fn heading(input: &[u8]) -> Said {
 
 fn row_of(input: &[u8]) -> Said {
     let walked = Cells::of(input).count();
+    let by_postcard = input.strip_prefix(&[ROW_VERSION]).map(postcard::from_bytes::<Vec<Cell>>);
+    let mut reused = vec![Cell::text("of another row"); 7];
+    let again = decode_into(input, &mut reused).ok().map(|()| encode_row(&reused));
+    assert_eq!(again, by_postcard.and_then(Result::ok).map(|cells| encode_row(&cells)));
     let cells = decode_row(input).map_err(at_the_door)?;
     let bytes = encode_row(&cells).map_err(at_the_door)?;
     assert_eq!(encode_row(&decode_row(&bytes).unwrap()).unwrap(), bytes);

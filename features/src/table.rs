@@ -15,6 +15,7 @@ pub const ROW_BYTES_MAX: usize = 256 * 1024;
 
 /// Most rows take less, and most keys a third: with room for them nothing grows byte by byte.
 const USUAL_BYTES: usize = 192;
+const USUAL_CELLS: usize = 64;
 
 /// What a column can hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,11 +67,7 @@ impl Table {
 
     /// The key of a row, as bytes that are equal when the key's cells are.
     pub fn key_of(&self, row: &[Cell]) -> Result<Vec<u8>, RowError> {
-        for (column, cell) in self.columns.iter().zip(row).take(self.key) {
-            if matches!(cell, Cell::Null) {
-                return Err(RowError::NoKey { table: self.name, column: column.name });
-            }
-        }
+        self.check_key(row)?;
         match row.get(..self.key) {
             // The plain text of a one-column key, so that a key can be looked up without a codec.
             Some([Cell::Text(text)]) => Ok(text.as_bytes().to_vec()),
@@ -78,6 +75,15 @@ impl Table {
             None => {
                 Err(RowError::Width { table: self.name, want: self.columns.len(), got: row.len() })
             }
+        }
+    }
+
+    /// Refuses a row with an empty cell in its key.
+    pub fn check_key(&self, row: &[Cell]) -> Result<(), RowError> {
+        let mut key = self.columns.iter().zip(row).take(self.key);
+        match key.find(|(_, cell)| matches!(cell, Cell::Null)) {
+            Some((column, _)) => Err(RowError::NoKey { table: self.name, column: column.name }),
+            None => Ok(()),
         }
     }
 
@@ -142,30 +148,36 @@ impl Cell {
     /// Appends it as postcard does, without going through serde: each cell of a load is written three times.
     #[inline]
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
-        let mut signed = |kind, value| {
-            out.push(kind);
-            varint::put_signed(out, value);
-        };
-        match self {
-            Self::Null => out.push(0),
-            Self::Bool(value) => out.extend_from_slice(&[1, u8::from(*value)]),
-            Self::Int(value) => signed(2, *value),
-            Self::Real(value) => {
-                out.push(3);
-                out.extend_from_slice(&value.to_le_bytes());
-            }
-            Self::Text(text) => {
-                out.push(4);
-                varint::put_u64(out, text.len() as u64);
-                out.extend_from_slice(text.as_bytes());
-            }
-            Self::Time(at_us) => signed(5, *at_us),
-            Self::Date(day) => signed(6, i64::from(*day)),
-            Self::Texts(_) | Self::Ints(_) | Self::Reasons(_) => {
-                // Writing plain data into memory cannot fail.
+        match CellRef::from(self) {
+            // Writing plain data into memory cannot fail.
+            CellRef::List => {
                 *out = postcard::to_extend(self, std::mem::take(out)).unwrap_or_default();
             }
+            plain => plain.put(out),
         }
+    }
+
+    /// Becomes the cell that the bytes begin with, and gives those behind it. A text keeps its memory.
+    #[inline]
+    fn take<'a>(&mut self, bytes: &'a [u8]) -> Option<&'a [u8]> {
+        let mut at = 1;
+        match (bytes.first()?, &mut *self) {
+            (0, _) => *self = Self::Null,
+            (2, _) => *self = Self::Int(varint::take_signed(bytes, &mut at)?),
+            (4, Self::Text(text)) => {
+                let length = usize::try_from(varint::take_u64(bytes, &mut at)?).ok()?;
+                let (said, rest) = bytes.get(at..)?.split_at_checked(length)?;
+                std::str::from_utf8(said).ok()?.clone_into(text);
+                return Some(rest);
+            }
+            (5, _) => *self = Self::Time(varint::take_signed(bytes, &mut at)?),
+            _ => {
+                let rest;
+                (*self, rest) = postcard::take_from_bytes(bytes).ok()?;
+                return Some(rest);
+            }
+        }
+        bytes.get(at..)
     }
 
     /// About how much memory it takes.
@@ -228,10 +240,28 @@ fn put_cells(cells: &[Cell], mut out: Vec<u8>) -> Vec<u8> {
 
 /// The cells of [`encode_row`]'s bytes.
 pub fn decode_row(bytes: &[u8]) -> Result<Vec<Cell>, RowError> {
-    match bytes.split_first() {
-        Some((&ROW_VERSION, rest)) => postcard::from_bytes(rest).map_err(|_| RowError::Damaged),
-        _ => Err(RowError::Damaged),
-    }
+    let mut row = Vec::new();
+    decode_into(bytes, &mut row)?;
+    Ok(row)
+}
+
+/// The same in the place of another row: those of one table need no new memory.
+pub fn decode_into(bytes: &[u8], row: &mut Vec<Cell>) -> Result<(), RowError> {
+    let mut decode = || {
+        let (count, mut rest): (usize, _) =
+            postcard::take_from_bytes(bytes.strip_prefix(&[ROW_VERSION])?).ok()?;
+        row.truncate(count);
+        // Room for more than a table has is asked for as the cells come, not as is claimed.
+        row.reserve_exact(count.min(USUAL_CELLS).saturating_sub(row.len()));
+        for at in 0..count {
+            if at == row.len() {
+                row.push(Cell::Null);
+            }
+            rest = row[at].take(rest)?;
+        }
+        Some(())
+    };
+    decode().ok_or(RowError::Damaged)
 }
 
 #[cfg(test)]

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use arrow::{
     array::{
-        ArrayRef, BooleanArray, Date32Array, Float64Array, Float64Builder, Int64Array,
-        Int64Builder, ListBuilder, RecordBatch, RecordBatchOptions, StringArray, StringBuilder,
-        StructBuilder, TimestampMicrosecondArray,
+        ArrayRef, BooleanBuilder, Date32Builder, Float64Builder, Int64Builder, ListBuilder,
+        RecordBatch, RecordBatchOptions, StringBuilder, StructBuilder, TimestampMicrosecondBuilder,
     },
     datatypes::{DataType, Field, Fields, Schema, SchemaRef, TimeUnit},
 };
-use features::table::{Cell, ColumnType, Table};
+use features::{
+    EncodedRows,
+    table::{Cell, ColumnType, Table, decode_into},
+};
 
 use crate::{Error, cast::read_column};
 
@@ -53,98 +55,136 @@ pub fn table_schema(table: &Table) -> SchemaRef {
 
 /// Rows as one batch; a row that does not fit its table is refused.
 pub fn rows_to_batch(table: &Table, rows: &[Vec<Cell>]) -> Result<RecordBatch, Error> {
-    for row in rows {
-        table.check(row)?;
-    }
-    let options = RecordBatchOptions::new().with_row_count(Some(rows.len()));
-    Ok(RecordBatch::try_new_with_options(table_schema(table), columns(table, rows), &options)?)
+    let mut batch = BatchBuilder::new(table, rows.len());
+    rows.iter().try_for_each(|row| batch.push(row))?;
+    batch.finish()
 }
 
-/// The columns of rows that were checked before.
-pub(crate) fn columns(table: &Table, rows: &[Vec<Cell>]) -> Vec<ArrayRef> {
-    let column = |(at, kind)| {
-        let cells: Vec<&Cell> = rows.iter().map(|row| row.get(at).unwrap_or(&Cell::Null)).collect();
-        column_array(kind, &cells)
+/// The same in batches of so many rows.
+pub(crate) fn encoded_to_batches<'a>(
+    table: &'a Table,
+    rows: &'a EncodedRows,
+    batch_rows: usize,
+) -> impl Iterator<Item = Result<RecordBatch, Error>> {
+    let (mut all, mut row) = (rows.iter(), Vec::new());
+    (0..rows.len()).step_by(batch_rows).map(move |from| {
+        let mut batch = BatchBuilder::new(table, batch_rows.min(rows.len() - from));
+        for bytes in all.by_ref().take(batch_rows) {
+            decode_into(bytes, &mut row)?;
+            batch.push(&row)?;
+        }
+        batch.finish()
+    })
+}
+
+/// A batch that takes its rows one by one.
+pub(crate) struct BatchBuilder<'a> {
+    table: &'a Table,
+    columns: Vec<ColumnBuilder>,
+    rows: usize,
+}
+
+impl<'a> BatchBuilder<'a> {
+    pub(crate) fn new(table: &'a Table, rows: usize) -> Self {
+        let columns = table.columns.iter().map(|each| ColumnBuilder::new(each.kind, rows));
+        Self { table, columns: columns.collect(), rows: 0 }
+    }
+
+    pub(crate) fn push(&mut self, row: &[Cell]) -> Result<(), Error> {
+        self.table.check(row)?;
+        self.columns.iter_mut().zip(row).for_each(|(column, cell)| column.push(cell));
+        self.rows += 1;
+        Ok(())
+    }
+
+    pub(crate) fn columns(self) -> Vec<ArrayRef> {
+        self.columns.into_iter().map(ColumnBuilder::finish).collect()
+    }
+
+    fn finish(self) -> Result<RecordBatch, Error> {
+        let options = RecordBatchOptions::new().with_row_count(Some(self.rows));
+        Ok(RecordBatch::try_new_with_options(table_schema(self.table), self.columns(), &options)?)
+    }
+}
+
+enum ColumnBuilder {
+    Bool(BooleanBuilder),
+    Int(Int64Builder),
+    Real(Float64Builder),
+    Text(StringBuilder),
+    Time(TimestampMicrosecondBuilder),
+    Date(Date32Builder),
+    Texts(ListBuilder<StringBuilder>),
+    Ints(ListBuilder<Int64Builder>),
+    Reasons(ListBuilder<StructBuilder>),
+}
+
+/// The same is done with every kind of builder.
+macro_rules! each_kind {
+    ($column:expr, $builder:pat => $does:expr) => {
+        each_kind!($column, $builder => $does; Bool Int Real Text Time Date Texts Ints Reasons)
     };
-    table.columns.iter().map(|each| each.kind).enumerate().map(column).collect()
+    ($column:expr, $builder:pat => $does:expr; $($kind:ident)*) => {
+        match $column { $(ColumnBuilder::$kind($builder) => $does,)* }
+    };
 }
 
-fn column_array(kind: ColumnType, cells: &[&Cell]) -> ArrayRef {
-    macro_rules! collect {
-        ($array:ty, $variant:ident) => {
-            Arc::new(
-                cells
-                    .iter()
-                    .map(|cell| if let Cell::$variant(value) = cell { Some(*value) } else { None })
-                    .collect::<$array>(),
-            )
-        };
-    }
-    match kind {
-        ColumnType::Bool => collect!(BooleanArray, Bool),
-        ColumnType::Int => collect!(Int64Array, Int),
-        ColumnType::Real => collect!(Float64Array, Real),
-        ColumnType::Text => {
-            Arc::new(cells.iter().map(|cell| cell.as_text()).collect::<StringArray>())
-        }
-        ColumnType::Time => collect!(TimestampMicrosecondArray, Time),
-        ColumnType::Date => collect!(Date32Array, Date),
-        ColumnType::Texts => texts_array(cells),
-        ColumnType::Ints => ints_array(cells),
-        ColumnType::Reasons => reasons_array(cells),
-    }
-}
-
-fn texts_array(cells: &[&Cell]) -> ArrayRef {
-    let mut builder = ListBuilder::new(StringBuilder::new());
-    for cell in cells {
-        if let Cell::Texts(texts) = cell {
-            for text in texts {
-                builder.values().append_value(text);
+impl ColumnBuilder {
+    fn new(kind: ColumnType, rows: usize) -> Self {
+        const TEXT_BYTES: usize = 32;
+        match kind {
+            ColumnType::Bool => Self::Bool(BooleanBuilder::with_capacity(rows)),
+            ColumnType::Int => Self::Int(Int64Builder::with_capacity(rows)),
+            ColumnType::Real => Self::Real(Float64Builder::with_capacity(rows)),
+            ColumnType::Text => Self::Text(StringBuilder::with_capacity(rows, rows * TEXT_BYTES)),
+            ColumnType::Time => Self::Time(TimestampMicrosecondBuilder::with_capacity(rows)),
+            ColumnType::Date => Self::Date(Date32Builder::with_capacity(rows)),
+            ColumnType::Texts => Self::Texts(ListBuilder::new(StringBuilder::new())),
+            ColumnType::Ints => Self::Ints(ListBuilder::new(Int64Builder::new())),
+            ColumnType::Reasons => {
+                Self::Reasons(ListBuilder::new(StructBuilder::from_fields(reason_fields(), 0)))
             }
-            builder.append(true);
-        } else {
-            builder.append(false);
         }
     }
-    Arc::new(builder.finish())
+
+    /// A cell that fits the column.
+    #[inline]
+    fn push(&mut self, cell: &Cell) {
+        match (self, cell) {
+            (Self::Bool(column), Cell::Bool(value)) => column.append_value(*value),
+            (Self::Int(column), Cell::Int(value)) => column.append_value(*value),
+            (Self::Real(column), Cell::Real(value)) => column.append_value(*value),
+            (Self::Text(column), Cell::Text(text)) => column.append_value(text),
+            (Self::Time(column), Cell::Time(at_us)) => column.append_value(*at_us),
+            (Self::Date(column), Cell::Date(day)) => column.append_value(*day),
+            (Self::Texts(column), Cell::Texts(all)) => column.append_value(all.iter().map(Some)),
+            (Self::Ints(column), Cell::Ints(all)) => {
+                column.append_value(all.iter().copied().map(Some));
+            }
+            (Self::Reasons(column), Cell::Reasons(all)) => push_reasons(column, all),
+            (column, _) => each_kind!(column, builder => builder.append_null()),
+        }
+    }
+
+    fn finish(self) -> ArrayRef {
+        each_kind!(self, mut builder => Arc::new(builder.finish()))
+    }
 }
 
-fn ints_array(cells: &[&Cell]) -> ArrayRef {
-    let mut builder = ListBuilder::new(Int64Builder::new());
-    for cell in cells {
-        if let Cell::Ints(ints) = cell {
-            builder.values().append_slice(ints);
-            builder.append(true);
-        } else {
-            builder.append(false);
+fn push_reasons(column: &mut ListBuilder<StructBuilder>, reasons: &[(String, f64, f64)]) {
+    let values = column.values();
+    for (feature, value, contrib) in reasons {
+        if let Some(field) = values.field_builder::<StringBuilder>(0) {
+            field.append_value(feature);
         }
-    }
-    Arc::new(builder.finish())
-}
-
-fn reasons_array(cells: &[&Cell]) -> ArrayRef {
-    let mut builder = ListBuilder::new(StructBuilder::from_fields(reason_fields(), 0));
-    for cell in cells {
-        let Cell::Reasons(reasons) = cell else {
-            builder.append(false);
-            continue;
-        };
-        let values = builder.values();
-        for (feature, value, contrib) in reasons {
-            if let Some(field) = values.field_builder::<StringBuilder>(0) {
-                field.append_value(feature);
+        for (at, number) in [(1, value), (2, contrib)] {
+            if let Some(field) = values.field_builder::<Float64Builder>(at) {
+                field.append_value(*number);
             }
-            for (at, number) in [(1, value), (2, contrib)] {
-                if let Some(field) = values.field_builder::<Float64Builder>(at) {
-                    field.append_value(*number);
-                }
-            }
-            values.append(true);
         }
-        builder.append(true);
+        values.append(true);
     }
-    Arc::new(builder.finish())
+    column.append(true);
 }
 
 /// The rows of somebody's batch, by column name: a missing column is empty, an unknown one is

@@ -22,7 +22,7 @@ use features::{
 use super::{Indicator, Portrait, Reason};
 use crate::{
     Error, LOG_INDEX_KEY,
-    rows::{columns, list_of, table_fields},
+    rows::{BatchBuilder, list_of, table_fields},
 };
 
 /// A table that parts of a portrait are rows of, with its fields made once.
@@ -187,10 +187,9 @@ pub fn portrait_batch(portrait: Option<&Portrait>, log_index: u64) -> Result<Rec
 }
 
 fn rows_of(table: &Table, rows: &[Vec<Cell>]) -> Result<Vec<ArrayRef>, Error> {
-    for row in rows {
-        table.check(row)?;
-    }
-    Ok(columns(table, rows))
+    let mut batch = BatchBuilder::new(table, rows.len());
+    rows.iter().try_for_each(|row| batch.push(row))?;
+    Ok(batch.columns())
 }
 
 fn one_row(part: &Part, row: Option<&Vec<Cell>>) -> Result<ArrayRef, Error> {

@@ -20,6 +20,8 @@ use crate::{CATALOG, Error, MORE_OPTION, SCHEMA, nearest, rows::rows_of};
 /// What is proposed to the log at once.
 const PROPOSAL_ROWS_MAX: usize = 2048;
 const PROPOSAL_BYTES_MAX: usize = 1 << 20;
+/// The cells of so many rows stay in the caches, of the processor and of the allocator.
+const ROWS_AT_ONCE: usize = 128;
 /// How long the answer waits until this node's own tables show the rows. They are safe before.
 const SHOWN_WAIT_MAX: Duration = Duration::from_secs(10);
 /// A part of a load is answered once the tables are no more entries behind: the log goes on with the next part while
@@ -119,10 +121,16 @@ impl Load<'_> {
 fn encoded(table: &Table, batch: &RecordBatch) -> Result<Vec<Result<Vec<u8>, RowError>>, Error> {
     let encode = |row: Vec<_>| {
         table.check(&row)?;
-        table.key_of(&row)?;
+        table.check_key(&row)?;
         encode_row(&row)
     };
-    Ok(rows_of(table, batch)?.map(encode).collect())
+    let mut rows = Vec::with_capacity(batch.num_rows());
+    // Also a batch without rows has columns that may be wrong.
+    for from in (0..batch.num_rows().max(1)).step_by(ROWS_AT_ONCE) {
+        let part = batch.slice(from, ROWS_AT_ONCE.min(batch.num_rows() - from));
+        rows.extend(rows_of(table, &part)?.map(encode));
+    }
+    Ok(rows)
 }
 
 fn wanted_table(command: &CommandStatementIngest) -> Result<&'static Table, Status> {

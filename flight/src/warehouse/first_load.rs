@@ -9,10 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use features::{
-    hash_of,
-    table::{Cell, Table},
-};
+use features::{EncodedRows, hash_of, table::Table};
 use hashbrown::hash_table::{Entry, HashTable};
 
 use crate::Error;
@@ -37,7 +34,7 @@ impl FirstLoads {
     pub(super) fn are_new(
         &mut self,
         table: &'static Table,
-        rows: &[Vec<Cell>],
+        rows: &EncodedRows,
         is_empty: impl FnOnce() -> Result<bool, Error>,
     ) -> Result<bool, Error> {
         let is_load = rows.len() >= LOAD_ROWS;
@@ -48,7 +45,7 @@ impl FirstLoads {
         if is_load {
             keys.loaded = Instant::now();
         }
-        let hashes = rows.iter().map(|row| Ok(hash_of(&table.key_of(row)?)));
+        let hashes = rows.keys(table).map(|key| Ok(hash_of(key?)));
         let mut are_new = true;
         for hash in hashes.collect::<Result<Vec<u64>, Error>>()? {
             match keys.hashes.entry(hash, |each| *each == hash, |each| *each) {

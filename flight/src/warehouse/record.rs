@@ -1,15 +1,11 @@
 //! The one writer: what the log says, and the index it says it at, in one transaction.
 
-use std::{
-    borrow::Cow,
-    collections::{BTreeMap, BTreeSet},
-    path::Path,
-};
+use std::{borrow::Cow, collections::BTreeMap, path::Path};
 
 use arrow::array::RecordBatch;
 use duckdb::{Connection, params};
 use features::{
-    EventColumns, civil,
+    EncodedRows, EventColumns, civil,
     table::{Cell, Table},
 };
 
@@ -22,12 +18,10 @@ use super::{
     open::one_line,
     parquet::read_parquet_batches,
 };
-use crate::{
-    CATALOG, Error, SCHEMA, event_batch::event_batch, rows::columns, rows_to_batch, table_schema,
-};
+use crate::{CATALOG, Error, SCHEMA, event_batch::event_batch, rows::encoded_to_batches};
 
 /// Rows of one table.
-type Rows = (&'static Table, Vec<Vec<Cell>>);
+type Rows = (&'static Table, EncodedRows);
 
 /// What a stretch of the log did to the tables. Applied in the order of the fields, all or nothing.
 #[derive(Clone, Debug, Default)]
@@ -152,8 +146,9 @@ impl Writer {
         self.connection.execute_batch(sql).map_err(|error| broken(&error))
     }
 
-    fn append(&self, table: &Table, rows: &[Vec<Cell>]) -> Result<(), Error> {
-        self.append_to(CATALOG, SCHEMA, stored_name(table, self.has_lake), batches(table, rows))
+    fn append(&self, table: &Table, rows: &EncodedRows) -> Result<(), Error> {
+        let batches = encoded_to_batches(table, rows, CHUNK_ROWS);
+        self.append_to(CATALOG, SCHEMA, stored_name(table, self.has_lake), batches)
     }
 
     fn append_to(
@@ -177,7 +172,7 @@ impl Writer {
         appender.flush().map_err(|error| broken(&error))
     }
 
-    fn upsert(&mut self, table: &'static Table, rows: &[Vec<Cell>]) -> Result<(), Error> {
+    fn upsert(&mut self, table: &'static Table, rows: &EncodedRows) -> Result<(), Error> {
         let is_empty = || {
             let sql = format!("SELECT NOT EXISTS (FROM {})", full_name(table));
             self.connection.query_row(&sql, [], |row| row.get(0)).map_err(|error| broken(&error))
@@ -186,26 +181,12 @@ impl Writer {
             return self.append(table, rows);
         }
         let rows = last_by_key(table, rows)?;
-        self.delete_keys_of(table, &rows)?;
+        self.delete(table, &rows.only_keys(table)?)?;
         self.append(table, &rows)
     }
 
-    fn delete(&self, table: &Table, keys: &[Vec<Cell>]) -> Result<(), Error> {
-        for key in keys {
-            if key.len() != table.key {
-                let (want, got) = (table.key, key.len());
-                return Err(Error::Invalid(format!(
-                    "a key of {} has {want} cells, not {got}",
-                    table.name
-                )));
-            }
-            key_columns(table).check(key)?;
-        }
-        self.delete_keys_of(table, keys)
-    }
-
-    /// The keys of rows that were checked go into a temporary table, so that a join can find them.
-    fn delete_keys_of(&self, table: &Table, rows: &[Vec<Cell>]) -> Result<(), Error> {
+    /// The keys go into a temporary table, so that a join can find them.
+    fn delete(&self, table: &Table, rows: &EncodedRows) -> Result<(), Error> {
         if rows.is_empty() {
             return Ok(());
         }
@@ -215,8 +196,7 @@ impl Writer {
         self.run(&format!(
             "CREATE OR REPLACE TEMP TABLE {staged} AS SELECT {names} FROM {table} LIMIT 0"
         ))?;
-        let batch = |rows| Ok(RecordBatch::try_new(table_schema(&keys), columns(&keys, rows))?);
-        self.append_to("temp", "main", &name, rows.chunks(CHUNK_ROWS).map(batch))?;
+        self.append_to("temp", "main", &name, encoded_to_batches(&keys, rows, CHUNK_ROWS))?;
         let same = same_key(&keys);
         self.run(&format!("DELETE FROM {table} AS t USING temp.main.{staged} AS s WHERE {same}"))?;
         self.run(&format!("DROP TABLE temp.main.{staged}"))
@@ -230,7 +210,7 @@ impl Writer {
             }
         }
         self.next_query_id += notes.len() as i64;
-        self.append(table, &notes)
+        self.append(table, &notes.into())
     }
 
     pub(super) fn load_parquet(&mut self, table: &Table, path: &Path) -> Result<u64, Error> {
@@ -315,21 +295,12 @@ fn same_key(table: &Table) -> String {
         .join(" AND ")
 }
 
-/// Rows in batches of the size that DuckDB takes them in.
-fn batches(table: &Table, rows: &[Vec<Cell>]) -> impl Iterator<Item = Result<RecordBatch, Error>> {
-    rows.chunks(CHUNK_ROWS).map(move |chunk| rows_to_batch(table, chunk))
-}
-
-/// One row a key, the last, in the order of their last appearance's key.
-fn last_by_key<'a>(table: &Table, rows: &'a [Vec<Cell>]) -> Result<Cow<'a, [Vec<Cell>]>, Error> {
-    let mut places: BTreeMap<Vec<u8>, usize> = BTreeMap::new();
-    for (at, row) in rows.iter().enumerate() {
-        table.check(row)?;
-        places.insert(table.key_of(row)?, at);
-    }
-    if places.len() == rows.len() {
+/// One row a key, the last.
+fn last_by_key<'a>(table: &Table, rows: &'a EncodedRows) -> Result<Cow<'a, EncodedRows>, Error> {
+    let keys: Vec<&[u8]> = rows.keys(table).collect::<Result<_, _>>()?;
+    let last: BTreeMap<&[u8], usize> = keys.iter().copied().zip(0..).collect();
+    if last.len() == rows.len() {
         return Ok(Cow::Borrowed(rows));
     }
-    let kept: BTreeSet<usize> = places.into_values().collect();
-    Ok(kept.into_iter().filter_map(|at| rows.get(at).cloned()).collect())
+    Ok(Cow::Owned(rows.only(keys.iter().zip(0..).map(|(key, at)| last.get(key) == Some(&at)))))
 }

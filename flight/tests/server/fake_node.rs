@@ -64,8 +64,11 @@ impl FakeNode {
         let mut index = 0;
         self.recorded.send_modify(|recorded| {
             index = *recorded + 1;
-            let recording =
-                Recording { through: index, upserts: vec![(table, rows)], ..Recording::default() };
+            let recording = Recording {
+                through: index,
+                upserts: vec![(table, rows.into())],
+                ..Recording::default()
+            };
             self.warehouse.record(&recording).unwrap();
             *recorded = index;
         });

@@ -29,7 +29,7 @@ fn a_statement_is_described_or_refused() {
     let grid = table("grid");
     let recording = flight::Recording {
         through: 1,
-        upserts: vec![(grid, vec![row(grid, 1)])],
+        upserts: vec![(grid, vec![row(grid, 1)].into())],
         ..Default::default()
     };
     warehouse.record(&recording).unwrap();

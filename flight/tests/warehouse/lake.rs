@@ -66,8 +66,11 @@ fn seal(warehouse: &Warehouse, month: Month) -> Vec<LakeFile> {
     Seals::default()
         .seal(at, &Seal { month, after: 0, through, files: files.clone() }, &mut changes)
         .unwrap();
-    let row = |change| if let Change::Append { row, .. } = change { row } else { panic!("no row") };
-    let appends = vec![(table("lake_file"), changes.take().into_iter().map(row).collect())];
+    let rows = |change| match change {
+        Change::Append { table, rows } => (table, rows),
+        other => panic!("{other:?}"),
+    };
+    let appends = changes.take().into_iter().map(rows).collect();
     warehouse.record(&Recording { through: at.index, appends, ..Recording::default() }).unwrap();
     files
 }
@@ -146,7 +149,7 @@ async fn a_statement_sees_each_reading_once_while_rows_become_files() {
         }
     };
     assert!(warehouse.sealed().unwrap().iter().all(|sealed| sealed.place == Place::Folder));
-    let appends = vec![(table("sensor_event"), vec![reading(0)])];
+    let appends = vec![(table("sensor_event"), vec![reading(0)].into())];
     warehouse.record(&Recording { through: 99, appends, ..Recording::default() }).unwrap();
     assert_eq!(number(&warehouse, ALL).await, READINGS + 1);
 }
@@ -166,8 +169,10 @@ async fn readings_around_a_change_of_homes_keep_their_order() {
     let folder = tempfile::tempdir().unwrap();
     let warehouse = filled(folder.path(), (0..READINGS).rev());
     let moved = ["resident", "r1"].map(Cell::text).into_iter().chain([5, 0, 3].map(Cell::Int));
-    let appends =
-        vec![(table("register_history"), vec![moved.chain([Cell::Null, Cell::Null]).collect()])];
+    let appends = vec![(
+        table("register_history"),
+        vec![moved.chain([Cell::Null, Cell::Null]).collect()].into(),
+    )];
     warehouse.record(&Recording { through: 31, appends, ..Recording::default() }).unwrap();
     let in_order = "SELECT ts FROM internal.event_in_order WHERE log_index = 5 ORDER BY recorded";
     let before = (

@@ -53,7 +53,7 @@ fn history(warehouse: &Warehouse) {
         ),
         said("region", "x", (5, -1), Some(r#"{"code12":"x","name":"one"}"#)),
     ];
-    let appends = vec![(table("register_history"), rows)];
+    let appends = vec![(table("register_history"), rows.into())];
     warehouse.record(&Recording { through: 9, appends, ..Recording::default() }).unwrap();
 }
 

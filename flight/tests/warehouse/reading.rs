@@ -20,7 +20,7 @@ async fn only_reading_is_answered() {
     warehouse
         .record(&Recording {
             through: 1,
-            upserts: vec![(grid, vec![row(grid, 1)])],
+            upserts: vec![(grid, vec![row(grid, 1)].into())],
             ..Recording::default()
         })
         .unwrap();
@@ -156,7 +156,7 @@ async fn all_sets_of_parameters_see_one_state() {
     let warehouse = open(folder.path());
     let grid = table("grid");
     let record = |at: i64| {
-        let upserts = vec![(grid, vec![row(grid, at)])];
+        let upserts = vec![(grid, vec![row(grid, at)].into())];
         warehouse
             .record(&Recording { through: at as u64, upserts, ..Recording::default() })
             .unwrap();

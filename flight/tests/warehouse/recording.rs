@@ -24,8 +24,8 @@ async fn rows_of_every_table_come_back_as_they_went() {
         let count = if table.name == "risk_score" { 2100 } else { 40 };
         let rows: Vec<_> = (1..=count).map(|seed| row(table, seed)).collect();
         match table.mode {
-            Mode::History => recording.appends.push((table, rows)),
-            Mode::Reference | Mode::Current => recording.upserts.push((table, rows)),
+            Mode::History => recording.appends.push((table, rows.into())),
+            Mode::Reference | Mode::Current => recording.upserts.push((table, rows.into())),
         }
     }
     let expected = recording.clone();
@@ -39,6 +39,7 @@ async fn rows_of_every_table_come_back_as_they_went() {
         for batch in answer.collect().await.unwrap() {
             found.append(&mut batch_to_rows(table, &batch).unwrap());
         }
+        let rows: Vec<_> = rows.decoded().collect();
         assert!(found == rows, "{}", table.name);
         let batch = rows_to_batch(table, &rows).unwrap();
         assert!(batch_to_rows(table, &batch).unwrap() == rows, "{}", table.name);
@@ -63,8 +64,8 @@ async fn upserts_take_the_place_and_deletes_remove() {
     let second = vec![changed(2, 2.0), changed(11, 3.0), changed(2, 4.0)];
     let recording = Recording {
         through: 2,
-        deletes: vec![(relation, vec![key(1), key(99)])],
-        upserts: vec![(relation, second)],
+        deletes: vec![(relation, vec![key(1), key(99)].into())],
+        upserts: vec![(relation, second.into())],
         ..Recording::default()
     };
     warehouse.record(&recording).unwrap();
@@ -76,7 +77,7 @@ async fn upserts_take_the_place_and_deletes_remove() {
     let recording = Recording {
         through: 3,
         replaces: vec![relation],
-        upserts: vec![(relation, vec![changed(5, 7.0)])],
+        upserts: vec![(relation, vec![changed(5, 7.0)].into())],
         ..Recording::default()
     };
     warehouse.record(&recording).unwrap();
@@ -124,7 +125,7 @@ async fn what_was_recorded_is_skipped_and_survives_a_restart() {
     let events = table("sensor_event");
     let recording = |through: u64| Recording {
         through,
-        appends: vec![(events, vec![row(events, through as i64)])],
+        appends: vec![(events, vec![row(events, through as i64)].into())],
         ..Recording::default()
     };
     {
@@ -149,14 +150,17 @@ async fn a_recording_that_fails_leaves_nothing() {
     let (grid, region) = (table("grid"), table("region"));
     let recording = Recording {
         through: 9,
-        upserts: vec![(grid, vec![row(grid, 1)]), (region, vec![vec![Cell::Int(1)]])],
+        upserts: vec![(grid, vec![row(grid, 1)].into()), (region, vec![vec![Cell::Int(1)]].into())],
         ..Recording::default()
     };
     assert!(matches!(warehouse.record(&recording), Err(Error::Invalid(_))));
     assert_eq!(warehouse.recorded_index(), 0);
     assert_eq!(number(&warehouse, "SELECT count(*) FROM grid").await, 0);
-    let recording =
-        Recording { through: 9, upserts: vec![(grid, vec![row(grid, 1)])], ..Recording::default() };
+    let recording = Recording {
+        through: 9,
+        upserts: vec![(grid, vec![row(grid, 1)].into())],
+        ..Recording::default()
+    };
     warehouse.record(&recording).unwrap();
     assert_eq!(number(&warehouse, "SELECT count(*) FROM grid").await, 1);
 }
@@ -169,7 +173,7 @@ async fn history_is_exported_by_index() {
     for index in 1..=4_i64 {
         let mut event = row(events, index);
         *event.last_mut().unwrap() = Cell::Int(index);
-        let appends = vec![(events, vec![event])];
+        let appends = vec![(events, vec![event].into())];
         warehouse
             .record(&Recording { through: index as u64, appends, ..Recording::default() })
             .unwrap();
@@ -285,8 +289,11 @@ async fn a_first_load_leaves_one_row_a_key() {
         };
         keys.map(row).collect()
     };
-    let upsert =
-        |through, rows| Recording { through, upserts: vec![(grid, rows)], ..Recording::default() };
+    let upsert = |through, rows: Vec<Vec<Cell>>| Recording {
+        through,
+        upserts: vec![(grid, rows.into())],
+        ..Recording::default()
+    };
     // New ones; one twice; one that is there; some that came in another way.
     warehouse.record(&upsert(1, rows(0..2_000, 1))).unwrap();
     warehouse.record(&upsert(2, [rows(2_000..4_000, 1), rows(2_000..2_001, 2)].concat())).unwrap();
@@ -296,7 +303,7 @@ async fn a_first_load_leaves_one_row_a_key() {
     warehouse.record(&upsert(4, rows(4_000..6_000, 1))).unwrap();
     // The table is empty within a transaction that fails.
     let mut failing = Recording { replaces: vec![grid], ..upsert(5, rows(9_000..11_000, 9)) };
-    failing.appends.push((table("audit_log"), vec![vec![Cell::Null]]));
+    failing.appends.push((table("audit_log"), vec![vec![Cell::Null]].into()));
     warehouse.record(&failing).unwrap_err();
     warehouse.record(&upsert(5, rows(6..7, 2))).unwrap();
     drop(warehouse);

@@ -30,8 +30,11 @@ fn alert(id: &str, region: &str, raised_us: i64, cells: &[(&str, Cell)]) -> Vec<
 }
 
 fn record(warehouse: &Warehouse, rows: Vec<Vec<Cell>>) {
-    let recording =
-        Recording { through: 1, upserts: vec![(table("alert"), rows)], ..Recording::default() };
+    let recording = Recording {
+        through: 1,
+        upserts: vec![(table("alert"), rows.into())],
+        ..Recording::default()
+    };
     warehouse.record(&recording).unwrap();
 }
 

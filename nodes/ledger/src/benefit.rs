@@ -125,10 +125,12 @@ mod tests {
         assert_eq!((ledger.benefit("d"), ledger.decision("c1/1")), (None, None));
         let mut chain = Chain::after(0, ZERO);
         for change in changes.take() {
-            let Change::Append { table, row } = change else { panic!("{change:?}") };
-            let entry = entry_of(table.name, &row).unwrap();
-            let content = entry.content_digest();
-            chain.take(entry.seq, "", &content, &entry.previous_hash, &entry.hash).unwrap();
+            let Change::Append { table, rows } = change else { panic!("{change:?}") };
+            for row in rows.decoded() {
+                let entry = entry_of(table.name, &row).unwrap();
+                let content = entry.content_digest();
+                chain.take(entry.seq, "", &content, &entry.previous_hash, &entry.hash).unwrap();
+            }
         }
         chain.ends_at(2, &written.hash).unwrap();
     }

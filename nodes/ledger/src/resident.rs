@@ -263,12 +263,14 @@ mod tests {
         let (last, head) = book.ledger.head();
         let mut chain = Chain::after(0, ZERO);
         for change in book.changes.take() {
-            let features::Change::Append { table, row } = change else { continue };
-            let entry = entry_of(table.name, &row).unwrap();
-            let content = entry.content_digest();
-            chain
-                .take(entry.seq, &entry.name(), &content, &entry.previous_hash, &entry.hash)
-                .unwrap();
+            let features::Change::Append { table, rows } = change else { continue };
+            for row in rows.decoded() {
+                let entry = entry_of(table.name, &row).unwrap();
+                let content = entry.content_digest();
+                chain
+                    .take(entry.seq, &entry.name(), &content, &entry.previous_hash, &entry.hash)
+                    .unwrap();
+            }
         }
         chain.ends_at(last, &head).unwrap();
     }

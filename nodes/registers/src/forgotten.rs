@@ -82,7 +82,7 @@ impl Writer<'_> {
             self.announce_row(table, &row);
             if let Some(row) = self.registers.rows.blank(table, &row) {
                 self.learn_row(table, &row);
-                self.changes.upsert(table, row);
+                self.changes.upsert(table, &row);
             }
         }
         self.blank_letters(key);

@@ -3,11 +3,13 @@
 
 use crate::{Registers, Writer};
 use features::table::{Cell, ColumnType, Mode, Table};
-use features::{At, Changes, Chronicle, EntityKind, civil};
+use features::{At, CellRef, Changes, Chronicle, EntityKind, civil};
 use serde::{Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
+
+static HISTORY: LazyLock<Option<&Table>> = LazyLock::new(|| civil::table("register_history"));
 
 /// The registers that a feature can read: those found by an entity's key, and those that a row of
 /// one of them leads to.
@@ -107,22 +109,24 @@ pub fn keep_history(
     (table, key, row): (&Table, &str, Option<&[Cell]>),
 ) {
     let (place, events) = changes.next_register_row();
-    let history = vec![
-        Cell::text(table.name),
-        Cell::text(key),
-        Cell::Int(log_index as i64),
-        Cell::Int(i64::from(place)),
-        Cell::Int(i64::from(events)),
-        Cell::Time(time_us),
-        row.map_or(Cell::Null, |row| Cell::Text(cells(table, row))),
+    let Some(history) = *HISTORY else { return };
+    let cells = row.map(|row| cells(table, row));
+    let said = [
+        CellRef::Text(table.name),
+        CellRef::Text(key),
+        CellRef::Int(log_index as i64),
+        CellRef::Int(i64::from(place)),
+        CellRef::Int(i64::from(events)),
+        CellRef::Time(time_us),
+        cells.as_deref().map_or(CellRef::Null, CellRef::Text),
     ];
-    changes.append("register_history", history);
+    changes.append_plain(history, &said);
 }
 
 /// The cells that are not empty as a JSON object: times in microseconds and dates in days since 1970.
 /// A real number is written so that it leads back to its bits.
 fn cells(table: &Table, row: &[Cell]) -> String {
-    const USUAL_BYTES: usize = 256;
+    const USUAL_BYTES: usize = 512;
     let mut text = Vec::with_capacity(USUAL_BYTES);
     text.push(b'{');
     for (at, name) in BY_NAME.get(table.name).into_iter().flatten() {

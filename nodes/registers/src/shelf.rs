@@ -106,7 +106,9 @@ impl Shelf {
     }
 
     fn page_for(&self, key: &[u8]) -> Option<u32> {
-        self.order.get_prev(key).map(|(_, number)| *number)
+        // The last first: a load comes in the order of its keys.
+        let last = self.order.get_max().filter(|(first, _)| **first <= *key);
+        last.map(|(_, number)| *number).or_else(|| Some(*self.order.get_prev(key)?.1))
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<&[u8]> {

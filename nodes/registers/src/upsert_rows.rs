@@ -2,7 +2,7 @@
 
 use crate::Writer;
 use crate::history::key_text;
-use features::table::{Cell, Mode, RowError, Table, decode_row};
+use features::table::{Cell, Mode, RowError, Table, decode_into};
 use features::{Refusal, civil};
 
 impl Writer<'_> {
@@ -14,24 +14,24 @@ impl Writer<'_> {
             return Err(Refusal::Invalid(said));
         };
         // All or nothing: every row is checked before the first one moves.
-        let decoded: Result<Vec<_>, RowError> = rows
-            .iter()
-            .map(|bytes| {
-                let row = decode_row(bytes)?;
-                table.check(&row)?;
-                table.key_of(&row).map(|key| (key, row))
-            })
-            .collect();
-        let decoded = decoded.map_err(|error| Refusal::Invalid(error.to_string()))?;
+        let mut row = Vec::new();
+        let invalid = |error: RowError| Refusal::Invalid(error.to_string());
+        for bytes in rows {
+            decode_into(bytes, &mut row).map_err(invalid)?;
+            table.check(&row).and_then(|()| table.check_key(&row)).map_err(invalid)?;
+        }
         let mut changed = 0;
-        for (key, mut row) in decoded {
+        for bytes in rows {
+            // To decode a row again takes less than the memory to keep them all.
+            decode_into(bytes, &mut row).map_err(invalid)?;
+            let key = table.key_of(&row).map_err(invalid)?;
             self.registers.forgotten.blank(table, &mut row);
             self.announce_row(table, &row);
             let was_taken_back = self.put_back_by(table, &key);
             // Whoever writes past the feeds leaves their stamps: what is older stays older.
             if self.registers.rows.put(table, &row, &key, None).unwrap_or(false) || was_taken_back {
                 self.learn_row(table, &row);
-                self.changes.upsert(table, row);
+                self.changes.upsert(table, &row);
                 changed += 1;
             }
         }

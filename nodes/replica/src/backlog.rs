@@ -55,7 +55,7 @@ impl Recorded {
         }
     }
 
-    /// About how much memory it takes. Looks at every cell.
+    /// About how much memory it takes.
     fn bytes(&self) -> usize {
         let changes = match self {
             Self::Entry { changes, .. } => changes.iter().map(Change::bytes).sum(),
@@ -272,8 +272,8 @@ mod tests {
 
     fn entry(index: u64, bytes: usize) -> Recorded {
         let table = civil::table("grid").unwrap();
-        let row = vec![Cell::text("x".repeat(bytes))];
-        Recorded::Entry { index, changes: vec![Change::Upsert { table, row }] }
+        let rows = vec![vec![Cell::text("x".repeat(bytes))]].into();
+        Recorded::Entry { index, changes: vec![Change::Upsert { table, rows }] }
     }
 
     fn backlog() -> (Arc<Backlog>, tempfile::TempDir) {

@@ -1,9 +1,10 @@
 //! The rows of one transaction of the warehouse: how many it takes, and how long the next ones gather.
 
-use features::table::{Cell as Value, Table};
-use features::{Change, EventColumns};
+use features::table::Table;
+use features::{Change, EncodedRows, EventColumns};
 use flight::Recording;
 use std::collections::BTreeMap;
+use std::iter::repeat;
 use std::time::Duration;
 
 /// Rows in one transaction; more wait for the next.
@@ -28,9 +29,9 @@ const GATHER_BULK: Duration = Duration::from_secs(3);
 const BULK_PER_SECOND: i64 = 70_000;
 
 /// Rows of one table.
-pub(crate) type Rows = (&'static Table, Vec<Vec<Value>>);
+pub(crate) type Rows = (&'static Table, EncodedRows);
 /// Keys that went, each behind so many upserts of its table.
-type Gone = Vec<(usize, Vec<Value>)>;
+type Gone = Vec<(usize, EncodedRows)>;
 
 /// Rows on their way, by table.
 #[derive(Default)]
@@ -100,14 +101,14 @@ impl Batch {
             return;
         }
         for change in changes {
-            let (kind, table, row) = match change {
-                Change::Append { table, row } => (&mut self.appends, table, row),
-                Change::Upsert { table, row } => (&mut self.upserts, table, row),
-                Change::Delete { table, key } => {
+            let (kind, table, rows) = match change {
+                Change::Append { table, rows } => (&mut self.appends, table, rows),
+                Change::Upsert { table, rows } => (&mut self.upserts, table, rows),
+                Change::Delete { table, keys } => {
                     let before = self.upserts.get(table.name).map_or(0, |(_, rows)| rows.len());
                     let gone = self.deletes.entry(table.name).or_insert((table, Vec::new()));
-                    gone.1.push((before, key));
-                    self.rows += 1;
+                    self.rows += keys.len();
+                    gone.1.push((before, keys));
                     continue;
                 }
                 Change::BeginHistory { table, log_index, time_us } => {
@@ -124,8 +125,8 @@ impl Batch {
                     continue;
                 }
             };
-            self.rows += 1;
-            kind.entry(table.name).or_insert_with(|| (table, Vec::new())).1.push(row);
+            self.rows += rows.len();
+            kind.entry(table.name).or_insert((table, EncodedRows::default())).1.absorb(rows);
         }
     }
 
@@ -148,29 +149,31 @@ impl Batch {
 }
 
 /// Takes out what was written of a key before it went; gives the keys that went.
-fn let_go(
-    table: &Table,
-    gone: Vec<(usize, Vec<Value>)>,
-    upserts: Option<&mut Vec<Vec<Value>>>,
-) -> Vec<Vec<Value>> {
-    // The last time that each went.
-    let last: BTreeMap<Vec<u8>, usize> =
-        gone.iter().filter_map(|(before, key)| Some((table.key_of(key).ok()?, *before))).collect();
+fn let_go(table: &Table, gone: Gone, upserts: Option<&mut EncodedRows>) -> EncodedRows {
     if let Some(rows) = upserts {
-        let mut at = 0;
-        rows.retain(|row| {
-            let went = table.key_of(row).ok().and_then(|key| last.get(&key));
-            at += 1;
-            went.is_none_or(|before| at > *before)
-        });
+        // The last time that each went.
+        let each =
+            gone.iter().flat_map(|(before, keys)| keys.keys(table).flatten().zip(repeat(*before)));
+        let last: BTreeMap<&[u8], usize> = each.collect();
+        let went = rows.keys(table).map(|key| last.get(key.ok()?));
+        let stays = |(at, went): (usize, Option<&usize>)| went.is_none_or(|before| at >= *before);
+        let stay: Vec<bool> = went.enumerate().map(stays).collect();
+        if stay.contains(&false) {
+            *rows = rows.only(stay);
+        }
     }
-    gone.into_iter().map(|(_, key)| key).collect()
+    let mut all = EncodedRows::default();
+    for (_, keys) in gone {
+        all.absorb(keys);
+    }
+    all
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use features::civil;
+    use features::table::Cell as Value;
 
     #[test]
     fn rows_gather_longer_while_many_come_and_not_at_all_while_some_wait() {
@@ -209,8 +212,9 @@ mod tests {
         assert!(is_full(of_events(100_000, 1), 10, 19) && !is_full(of_events(100_000, 1), 10, 20));
         assert!(is_full(of_events(240_000, 1), 24, 999));
         let of_a_load = |rows: usize| {
-            let of =
-                |name| BTreeMap::from([(name, (civil::table(name).unwrap(), vec![vec![]; rows]))]);
+            let of = |name| {
+                BTreeMap::from([(name, (civil::table(name).unwrap(), vec![vec![]; rows].into()))])
+            };
             let (upserts, appends) = (of("grid"), of("register_history"));
             Batch { rows: 2 * rows, upserts, appends, ..Batch::default() }
         };
@@ -228,14 +232,17 @@ mod tests {
             (row[0], row[3]) = (Value::text(key), Value::Int(households));
             row
         };
-        let put = |key: &str, households| Change::Upsert { table, row: row(key, households) };
-        let go = |key: &str| Change::Delete { table, key: vec![Value::text(key)] };
+        let put = |key: &str, households| Change::Upsert {
+            table,
+            rows: vec![row(key, households)].into(),
+        };
+        let go = |key: &str| Change::Delete { table, keys: vec![vec![Value::text(key)]].into() };
         let mut batch = Batch::default();
         batch.take(0, 1, vec![put("a", 1), put("b", 1), go("a"), go("c")]);
         batch.take(0, 2, vec![put("a", 2), go("b"), put("d", 1)]);
         let recording = batch.into_recording();
-        assert_eq!(recording.upserts[0].1, [row("a", 2), row("d", 1)]);
+        assert!(recording.upserts[0].1.decoded().eq([row("a", 2), row("d", 1)]));
         let gone = ["a", "c", "b"].map(|key| vec![Value::text(key)]);
-        assert_eq!(recording.deletes[0].1, gone);
+        assert!(recording.deletes[0].1.decoded().eq(gone));
     }
 }

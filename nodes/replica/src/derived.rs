@@ -7,8 +7,8 @@ use crate::freshness::Freshness;
 use crate::machine::{CheckPoint, Machine};
 use crate::recorder::{History, Recorder};
 use crate::settings::Settings;
-use features::civil;
-use features::table::{Cell as Value, Mode, Table};
+use features::table::{Mode, Table};
+use features::{EncodedRows, civil};
 use flight::Warehouse;
 use futures::TryStreamExt as _;
 use parking_lot::Mutex;
@@ -131,12 +131,12 @@ async fn copy_history(
     address: &str,
     after: u64,
     through: u64,
-) -> Result<Vec<(&'static Table, Vec<Vec<Value>>)>, flight::Error> {
+) -> Result<Vec<(&'static Table, EncodedRows)>, flight::Error> {
     let mut client = flight::Client::reach(way, address).await?;
     let mut tables = Vec::new();
     for table in civil::TABLES.iter().filter(|table| is_history_of_the_log(table)) {
         let mut batches = pin!(client.history(table.name, after, through).await?);
-        let mut rows = Vec::new();
+        let mut rows = EncodedRows::default();
         while let Some(batch) = batches.try_next().await? {
             rows.extend(flight::batch_to_rows(table, &batch)?);
         }

@@ -8,8 +8,8 @@ use crate::batch::{Batch, GATHER, Rows};
 use crate::error::{End, Fatal};
 use crate::machine::Machine;
 use cases::Alert;
-use features::civil;
-use features::table::{Cell as Value, Mode};
+use features::table::Mode;
+use features::{EncodedRows, civil};
 use flight::{Recording, Warehouse};
 use state::State;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -191,14 +191,14 @@ impl Drop for Recorder {
 /// snapshot; the entries that moved it are recorded next and say the same again.
 pub(crate) fn add_current(recording: &mut Recording, state: &State) {
     for table in civil::TABLES {
-        let rows: Vec<Vec<Value>> = match (table.mode, table.name) {
+        let rows: EncodedRows = match (table.mode, table.name) {
             (Mode::Reference, name) => state.rows().scan(name).collect(),
             (Mode::Current, "alert") => state.cases().alerts.iter().map(Alert::to_row).collect(),
             (Mode::Current, "dead_letter") => state.registers().dead_letters.rows().collect(),
-            (Mode::Current, "model_version") => state.scoring().model_rows(),
-            (Mode::Current, "model_validation") => state.scoring().validation_rows(),
-            (Mode::Current, "model_shadow") => state.scoring().shadow_rows(),
-            (Mode::Current, "feature_view") => state.scoring().view_rows(),
+            (Mode::Current, "model_version") => state.scoring().model_rows().into(),
+            (Mode::Current, "model_validation") => state.scoring().validation_rows().into(),
+            (Mode::Current, "model_shadow") => state.scoring().shadow_rows().into(),
+            (Mode::Current, "feature_view") => state.scoring().view_rows().into(),
             _ => continue,
         };
         // Of closed alerts the state has the newest only; what the warehouse knows beside them stays.
@@ -220,6 +220,7 @@ fn rows_in(recording: &Recording) -> usize {
 mod tests {
     use super::*;
     use features::Changes;
+    use features::table::Cell as Value;
     use flight::{Settings, WAREHOUSE_FILE};
 
     #[test]
@@ -238,7 +239,7 @@ mod tests {
                     (format!("{index}-{at}"), vec![Value::Null; table.columns.len()]);
                 row[0] = Value::text(&key);
                 registers::keep_history(&mut changes, (index, 0), (table, &key, Some(&row)));
-                changes.upsert(table, row);
+                changes.upsert(table, &row);
             }
             backlog.put(Recorded::Entry { index, changes: changes.take() });
         }

@@ -34,7 +34,7 @@ pub enum Command {
     /// Rows of a reference table in the encoding of [`features::table::encode_row`].
     UpsertRows {
         table: String,
-        #[serde(with = "super::row_bytes")]
+        #[serde(with = "features::row_bytes")]
         rows: Vec<Vec<u8>>,
     },
     SetRules(Never),

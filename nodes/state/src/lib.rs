@@ -27,7 +27,6 @@ mod parts;
 mod reading;
 mod recent;
 mod rooms;
-mod row_bytes;
 mod scored;
 mod sha256;
 mod snapshot;

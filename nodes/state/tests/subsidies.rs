@@ -194,9 +194,11 @@ impl Office {
     }
 
     fn rows_of(&self, name: &str) -> usize {
-        let is_of =
-            |change: &&Change| matches!(change, Change::Append { table, .. } if table.name == name);
-        self.changes.iter().filter(is_of).count()
+        let rows = |change: &Change| match change {
+            Change::Append { table, rows } if table.name == name => rows.len(),
+            _ => 0,
+        };
+        self.changes.iter().map(rows).sum()
     }
 }
 

@@ -175,9 +175,11 @@ fn a_version_that_a_model_reads_stays() {
 fn the_table_lists_every_version() {
     let mut state = home();
     let rows = |state: &mut State| -> Vec<Vec<Cell>> {
-        let rows = state.take_changes().into_iter().filter_map(|change| match change {
-            Change::Upsert { table, row } if table.name == "feature_view" => Some(row),
-            _ => None,
+        let rows = state.take_changes().into_iter().flat_map(|change| match change {
+            Change::Upsert { table, rows } if table.name == "feature_view" => {
+                rows.decoded().collect()
+            }
+            _ => Vec::new(),
         });
         rows.collect()
     };

@@ -143,7 +143,11 @@ impl District {
             let known = table(name);
             let cells = |row: &Row| {
                 let cell = |column: &features::table::Column| row.get(column.name).cloned();
-                known.columns.iter().map(|column| cell(column).unwrap_or(Cell::Null)).collect()
+                known
+                    .columns
+                    .iter()
+                    .map(|column| cell(column).unwrap_or(Cell::Null))
+                    .collect::<Vec<_>>()
             };
             let rows = (known, rows.iter().map(cells).collect());
             match known.mode {

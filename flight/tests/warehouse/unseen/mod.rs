@@ -128,7 +128,7 @@ async fn a_move_takes_the_history_along() {
         features::table::Cell::text("household_id 1.0");
     let recording = flight::Recording {
         through: 8,
-        upserts: vec![(resident, vec![moved])],
+        upserts: vec![(resident, vec![moved].into())],
         ..flight::Recording::default()
     };
     warehouse.record(&recording).unwrap();

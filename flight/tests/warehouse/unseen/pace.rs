@@ -16,7 +16,7 @@ fn rows(
     name: &str,
     count: usize,
     on: (&str, &str, usize),
-) -> (&'static features::table::Table, Vec<Vec<Cell>>) {
+) -> (&'static features::table::Table, features::EncodedRows) {
     let table = table(name);
     let (column, start, others) = on;
     let column = table.position(column).unwrap();

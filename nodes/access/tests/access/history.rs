@@ -7,11 +7,11 @@ use features::{Change, Changes};
 use ledger::{Chain, Misfit, ZERO};
 
 fn rows(changes: &mut Changes) -> Vec<Vec<Cell>> {
-    let row = |change| match change {
-        Change::Append { table, row } if table.name == TABLE => row,
+    let rows = |change| match change {
+        Change::Append { table, rows } if table.name == TABLE => rows.decoded().collect::<Vec<_>>(),
         other => panic!("{other:?}"),
     };
-    changes.take().into_iter().map(row).collect()
+    changes.take().into_iter().flat_map(rows).collect()
 }
 
 fn follow(rows: &[Vec<Cell>]) -> Result<Chain, Misfit> {

@@ -138,8 +138,8 @@ fn every_decision_is_chained_and_made_again_bit_for_bit() {
 
     let mut chain = Chain::after(0, ZERO);
     for change in district.changes.take() {
-        let features::Change::Append { table, row } = change else { panic!("{change:?}") };
-        if table.name == "benefit_decision" {
+        let features::Change::Append { table, rows } = change else { panic!("{change:?}") };
+        for row in rows.decoded().filter(|_| table.name == "benefit_decision") {
             let entry = entry_of(table.name, &row).unwrap();
             let content = entry.content_digest();
             chain.take(entry.seq, "", &content, &entry.previous_hash, &entry.hash).unwrap();

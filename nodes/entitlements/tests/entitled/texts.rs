@@ -89,12 +89,12 @@ fn every_step_is_written_down_and_every_approved_text_stays() {
     assert_eq!(texts.text(&old.digest), Some(sample::old_age().as_str()));
     assert_eq!(texts.text(&new.digest), Some(newer.as_str()));
     assert_eq!((texts.text(&idea.digest), texts.in_force().count()), (None, 0));
-    let steps = changes.take().into_iter().map(|change| match change {
-        Change::Append { table, row } if table.name == "policy_text" => {
-            let text = |at: usize| row[at].as_text().unwrap().to_owned();
-            (row[1].clone(), text(4), text(5), text(7).len())
-        }
-        other => panic!("{other:?}"),
+    let [Change::Append { table, rows }] = &changes.take()[..] else { panic!("not one table") };
+    assert_eq!(table.name, "policy_text");
+    let rows: Vec<_> = rows.decoded().collect();
+    let steps = rows.iter().map(|row| {
+        let text = |at: usize| row[at].as_text().unwrap().to_owned();
+        (row[1].clone(), text(4), text(5), text(7).len())
     });
     let length = newer.len();
     let want = [

@@ -136,9 +136,9 @@ impl Desk {
 
     /// The rows of a table that came since the last look.
     pub(crate) fn rows(&mut self, name: &str) -> Vec<Vec<features::table::Cell>> {
-        let rows = self.changes.take().into_iter().filter_map(|change| match change {
-            Change::Append { table, row } if table.name == name => Some(row),
-            _ => None,
+        let rows = self.changes.take().into_iter().flat_map(|change| match change {
+            Change::Append { table, rows } if table.name == name => rows.decoded().collect(),
+            _ => Vec::new(),
         });
         rows.collect()
     }

@@ -209,15 +209,14 @@ impl Writer<'_> {
         {
             if let Some(before) = before {
                 self.forget_row(table, &before);
-                let key = before.into_iter().take(table.key).collect();
-                self.changes.delete(table, key);
+                self.changes.delete(table, before.get(..table.key).unwrap_or_default());
             }
             self.registers.tombstones.keep(table, &key, stored);
         } else if let Ok(Merged::Written { row, columns }) = &merged
             && *columns != 0
         {
             self.learn_row(table, row);
-            self.changes.upsert(table, row.clone());
+            self.changes.upsert(table, row);
         }
         merged.map_err(|error| error.to_string())
     }

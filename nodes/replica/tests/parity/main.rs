@@ -213,16 +213,18 @@ fn recording(through: u64, changes: Vec<features::Change>) -> Recording {
     let mut recording = Recording { through, ..Recording::default() };
     for change in changes {
         match change {
-            Change::Append { table, row } => recording.appends.push((table, vec![row])),
-            Change::Upsert { table, row } => recording.upserts.push((table, vec![row])),
-            Change::Delete { table, key } => {
+            Change::Append { table, rows } => recording.appends.push((table, rows)),
+            Change::Upsert { table, rows } => recording.upserts.push((table, rows)),
+            Change::Delete { table, keys } => {
                 // As the recorder does: what was written of it before goes, too.
                 for (other, rows) in &mut recording.upserts {
                     if other.name == table.name {
-                        rows.retain(|row| row[..table.key] != key);
+                        let stays =
+                            |row: &Vec<_>| keys.decoded().all(|key| row[..table.key] != key);
+                        *rows = rows.decoded().filter(stays).collect();
                     }
                 }
-                recording.deletes.push((table, vec![key]));
+                recording.deletes.push((table, keys));
             }
             Change::BeginHistory { table, log_index, time_us } => {
                 recording.histories.push((table, log_index, time_us));

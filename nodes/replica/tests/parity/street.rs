@@ -162,8 +162,9 @@ impl Street {
         let bytes: Vec<Vec<u8>> = commands.iter().map(Command::encode).collect();
         self.state.apply(at, &bytes).unwrap();
         let changes = self.state.take_changes();
-        let is_gone = |change: &&Change| matches!(change, Change::Delete { .. });
-        self.seen.gone += changes.iter().filter(is_gone).count();
+        let gone =
+            |change: &Change| if let Change::Delete { keys, .. } = change { keys.len() } else { 0 };
+        self.seen.gone += changes.iter().map(gone).sum::<usize>();
         let recording = crate::recording(at.index, changes);
         self.warehouse.record(&recording).unwrap();
     }
@@ -423,7 +424,7 @@ impl Street {
             row[table.position(name).unwrap()] = cell;
         }
         let mut recording = crate::recording(self.state.applied() + 1, Vec::new());
-        recording.appends.push((table, vec![row]));
+        recording.appends.push((table, vec![row].into()));
         self.warehouse.record(&recording).unwrap();
     }
 }

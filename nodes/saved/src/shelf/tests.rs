@@ -66,11 +66,8 @@ fn an_edition_is_due_once() {
     for time_us in [first_us - 1, first_us, first_us, first_us + 1, later_us + 5, later_us + 6] {
         shelf.fire_timers(at(time_us), &mut changes);
     }
-    let moment = |change: Change| match change {
-        Change::Append { row, .. } => row[1].clone(),
-        _ => Cell::Null,
-    };
-    let moments: Vec<Cell> = changes.take().into_iter().map(moment).collect();
+    let [Change::Append { rows, .. }] = &changes.take()[..] else { panic!("not one table") };
+    let moments: Vec<Cell> = rows.decoded().map(|row| row[1].clone()).collect();
     assert_eq!(moments, [Cell::Time(first_us), Cell::Time(later_us)]);
     assert_eq!(shelf.next_timer_us(), Some(later_us + DAY_US));
 }

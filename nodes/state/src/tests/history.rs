@@ -32,12 +32,13 @@ fn a_change_says_how_many_events_of_its_entry_came_before() {
     let told: Vec<(Cell, Cell, Cell)> = state
         .take_changes()
         .into_iter()
-        .filter_map(|change| match change {
-            Change::Append { table, row } if table.name == "register_history" => {
-                Some((row[3].clone(), row[4].clone(), row[6].clone()))
+        .flat_map(|change| match change {
+            Change::Append { table, rows } if table.name == "register_history" => {
+                rows.decoded().collect()
             }
-            _ => None,
+            _ => Vec::new(),
         })
+        .map(|row| (row[3].clone(), row[4].clone(), row[6].clone()))
         .collect();
     let said = |household: &str| {
         Cell::Text(format!(r#"{{"household_id":"{household}","resident_key":"r"}}"#))

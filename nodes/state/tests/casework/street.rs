@@ -107,8 +107,8 @@ impl Street {
         let at = At { index: self.index, term: 1, time_us: self.now_us };
         let replies = self.state.apply(at, &[command.encode()]).unwrap();
         for change in self.state.take_changes() {
-            if let Change::Append { table, row } | Change::Upsert { table, row } = change {
-                self.written.push((table.name, row));
+            if let Change::Append { table, rows } | Change::Upsert { table, rows } = change {
+                self.written.extend(rows.decoded().map(|row| (table.name, row)));
             }
         }
         Reply::decode(&replies[0]).unwrap()

@@ -193,23 +193,27 @@ impl Replica {
         let replies = self.state.apply(at, &[command.encode()]).unwrap();
         for change in self.state.take_changes() {
             match change {
-                Change::Append { table, row } if table.name == "supervision_event" => {
+                Change::Append { table, rows } if table.name == "supervision_event" => {
                     // Where in the log it came differs, what it says does not.
-                    self.history.push(row[..row.len() - 1].to_vec());
+                    self.history.extend(rows.decoded().map(|row| row[..row.len() - 1].to_vec()));
                 }
-                Change::Append { table, .. } if table.name == "row_provenance" => {
-                    self.provenance += 1;
+                Change::Append { table, rows } if table.name == "row_provenance" => {
+                    self.provenance += rows.len();
                 }
-                Change::Upsert { table, row } => {
+                Change::Upsert { table, rows: new } => {
                     let rows = self.warehouse.entry(table.name).or_default();
-                    rows.retain(|each| each[..table.key] != row[..table.key]);
-                    rows.push(row);
+                    for row in new.decoded() {
+                        rows.retain(|each| each[..table.key] != row[..table.key]);
+                        rows.push(row);
+                    }
                 }
-                Change::Delete { table, key } => {
+                Change::Delete { table, keys } => {
                     let rows = self.warehouse.entry(table.name).or_default();
-                    let before = rows.len();
-                    rows.retain(|each| each[..table.key] != key);
-                    assert_eq!(before, rows.len() + 1, "{} {key:?} was there", table.name);
+                    for key in keys.decoded() {
+                        let before = rows.len();
+                        rows.retain(|each| each[..table.key] != key);
+                        assert_eq!(before, rows.len() + 1, "{} {key:?} was there", table.name);
+                    }
                 }
                 _ => {}
             }

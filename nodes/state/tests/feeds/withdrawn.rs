@@ -385,15 +385,20 @@ fn the_record_of_what_was_there_ends_with_an_empty_row() {
     let mut told = Vec::new();
     for change in state.take_changes() {
         match change {
-            Change::Append { table, row } if table.name == "register_history" => {
+            Change::Append { table, rows } if table.name == "register_history" => {
                 let cells = table.position("cells").unwrap();
-                told.push(format!("history {:?} {:?}", row[1], row[cells]));
+                told.extend(
+                    rows.decoded().map(|row| format!("history {:?} {:?}", row[1], row[cells])),
+                );
             }
-            Change::Append { table, row } if table.name == "row_provenance" => {
+            Change::Append { table, rows } if table.name == "row_provenance" => {
                 let withdrawn = table.position("withdrawn").unwrap();
-                told.push(format!("provenance {:?} {:?}", row[1], row[withdrawn]));
+                let said = |row: Vec<Cell>| format!("provenance {:?} {:?}", row[1], row[withdrawn]);
+                told.extend(rows.decoded().map(said));
             }
-            Change::Delete { table, key } => told.push(format!("delete {} {key:?}", table.name)),
+            Change::Delete { table, keys } => {
+                told.extend(keys.decoded().map(|key| format!("delete {} {key:?}", table.name)));
+            }
             other => told.push(format!("{other:?}")),
         }
     }
