@@ -262,15 +262,18 @@ mod tests {
         assert_eq!(book.ledger.decision("d0"), None);
         let (last, head) = book.ledger.head();
         let mut chain = Chain::after(0, ZERO);
+        let mut entries = Vec::new();
         for change in book.changes.take() {
             let features::Change::Append { table, rows } = change else { continue };
-            for row in rows.decoded() {
-                let entry = entry_of(table.name, &row).unwrap();
-                let content = entry.content_digest();
-                chain
-                    .take(entry.seq, &entry.name(), &content, &entry.previous_hash, &entry.hash)
-                    .unwrap();
-            }
+            entries.extend(rows.decoded().map(|row| entry_of(table.name, &row).unwrap()));
+        }
+        // Decisions and reviews have a table each.
+        entries.sort_by_key(|entry| entry.seq);
+        for entry in entries {
+            let content = entry.content_digest();
+            chain
+                .take(entry.seq, &entry.name(), &content, &entry.previous_hash, &entry.hash)
+                .unwrap();
         }
         chain.ends_at(last, &head).unwrap();
     }

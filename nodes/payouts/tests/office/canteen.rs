@@ -43,7 +43,8 @@ fn a_meal_time_is_taken_once_in_all_canteens() {
     assert_eq!(till.tell(13, &meal("2", "west", 13), FINE), second);
     assert_eq!(till.tell(17, &meal("3", "west", 17), FINE).cause, None, "dinner");
     assert_eq!(till.tell(36, &meal("4", "west", 36), FINE).cause, None, "the next day");
-    assert_eq!(till.changes.take().len(), 4);
+    let changes = till.changes.take();
+    assert!(matches!(&changes[..], [features::Change::Append { rows, .. }] if rows.len() == 4));
 }
 
 #[test]
