@@ -41,7 +41,7 @@ const DECIDING: [&str; 14] = [
     "state",
 ];
 /// All that they use beside each other.
-const PURE_CRATES: [&str; 14] = [
+const PURE_CRATES: [&str; 15] = [
     "chrono",
     "hashbrown",
     "imbl",
@@ -56,6 +56,7 @@ const PURE_CRATES: [&str; 14] = [
     "thiserror",
     "toml",
     "triomphe",
+    "xxhash-rust",
 ];
 
 fn root() -> PathBuf {

@@ -1,10 +1,11 @@
 //! One log entry after another: the one exhaustive match, and what comes out of it.
 
+use super::chain::Link;
 use super::command::UnknownCommand;
 use super::ingest_bytes::Batch;
 use super::lookahead::{AHEAD, Lookahead};
 use super::subsidies::{Subsidies, reply};
-use super::{Checks, Command, Dedup, Level, Once, Recent, Reply, sha256};
+use super::{Checks, Command, Dedup, Level, Once, Recent, Reply};
 use access::Access;
 use cases::Cases;
 use features::lake::Seals;
@@ -95,9 +96,7 @@ impl State {
         self.watch_time(at);
         self.scoring.settle_models(at, &mut self.changes);
         self.saved.fire_timers(at, &mut self.changes);
-        let mut hash = sha256::begin();
-        hash.update(&self.hash);
-        hash.update(&at.index.to_le_bytes());
+        let mut link = Link::behind(&self.hash, at.index, self.level);
         let mut replies = Vec::with_capacity(commands.len());
         while let Some(bytes) = commands.get(replies.len()) {
             // Senders of single events are many: theirs are looked ahead at together.
@@ -115,14 +114,13 @@ impl State {
             for reply in said {
                 let reply = reply.encode();
                 if let Some(bytes) = commands.get(replies.len()) {
-                    hash.update(bytes.as_ref());
+                    link.take(bytes.as_ref(), &reply);
                 }
-                hash.update(&reply);
                 replies.push(reply);
             }
         }
         self.settle_subsidies(at);
-        self.hash = sha256::finish(hash);
+        self.hash = link.finish();
         Ok(replies)
     }
 

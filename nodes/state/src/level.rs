@@ -70,8 +70,10 @@ impl Level {
     pub const SAVED: Self = Self(5);
     /// Closed months of readings are sealed as files.
     pub const LAKE: Self = Self(6);
+    /// The chain over the entries takes a quick digest of a command for its bytes.
+    pub const DIGESTS: Self = Self(7);
     /// What this program understands.
-    pub const NEWEST: Self = Self(6);
+    pub const NEWEST: Self = Self(7);
 
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {

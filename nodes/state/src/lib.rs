@@ -14,6 +14,7 @@
 )]
 
 mod apply;
+mod chain;
 mod checks;
 mod command;
 mod dedup;
