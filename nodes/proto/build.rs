@@ -25,7 +25,7 @@ fn sent_events() -> manual::Service {
             .route_name(route)
             .input_type("crate::SentEvents")
             .output_type("crate::hearth::AppendResponse")
-            .codec_path("tonic_prost::ProstCodec")
+            .codec_path("crate::sent::SentCodec")
     };
     manual::Service::builder()
         .package("hearth.v1")

@@ -3,30 +3,89 @@
 use crate::hearth;
 use features::EventRef;
 use features::event::ATTRIBUTES_MAX;
-use prost::bytes::Bytes;
-use prost::{DecodeError, Message};
+use prost::bytes::{Buf as _, Bytes};
+use prost::encoding::{self, DecodeContext, WireType};
+use prost::{DecodeError, Message as _};
+use std::ops::Range;
+use tonic::Status;
+use tonic::codec::{Codec, DecodeBuf, Decoder};
+use tonic_prost::ProstEncoder;
 
 /// On the wire an [`hearth::AppendRequest`], with each event still in its bytes.
-#[derive(Clone, PartialEq, Eq, Message)]
+#[derive(Debug, Default)]
 pub struct SentEvents {
-    #[prost(bytes = "bytes", repeated, tag = "1")]
-    pub events: Vec<Bytes>,
-    #[prost(string, tag = "2")]
+    bytes: Bytes,
+    events: Vec<Range<usize>>,
     pub request_id: String,
 }
 
 impl SentEvents {
+    /// The numbers are those of `AppendRequest` in `hearth.proto`.
+    fn of(bytes: Bytes) -> Result<Self, DecodeError> {
+        let (mut rest, mut sent) = (&bytes[..], Self::default());
+        while !rest.is_empty() {
+            let (number, wire) = encoding::decode_key(&mut rest)?;
+            let (mut field, context) = (rest, DecodeContext::default());
+            if number == 2 {
+                encoding::string::merge(wire, &mut sent.request_id, &mut rest, context)?;
+                continue;
+            }
+            encoding::skip_field(wire, number, &mut rest, context)?;
+            if number == 1 {
+                encoding::check_wire_type(WireType::LengthDelimited, wire)?;
+                encoding::decode_varint(&mut field)?;
+                sent.events.push(bytes.len() - field.len()..bytes.len() - rest.len());
+            }
+        }
+        Ok(Self { bytes, ..sent })
+    }
+
+    /// How many events it has.
+    pub fn count(&self) -> usize {
+        self.events.len()
+    }
+
     /// Lends the events to `work`. What the quick way does not expect, such as a field of a later protocol, is left
     /// to prost, which has the last word.
     pub fn read<T>(&self, work: impl FnOnce(Vec<EventRef<'_>>) -> T) -> Result<T, DecodeError> {
-        let mut quick = Vec::with_capacity(self.events.len());
-        quick.extend(self.events.iter().map_while(|bytes| Fields(bytes).event()));
-        if quick.len() == self.events.len() {
+        let each = self.events.iter().map(|at| &self.bytes[at.clone()]);
+        let mut quick = Vec::with_capacity(self.count());
+        quick.extend(each.clone().map_while(|bytes| Fields(bytes).event()));
+        if quick.len() == self.count() {
             return Ok(work(quick));
         }
-        let messages = self.events.iter().map(|bytes| hearth::Event::decode(bytes.as_ref()));
-        let messages = messages.collect::<Result<Vec<_>, _>>()?;
+        let messages = each.map(hearth::Event::decode).collect::<Result<Vec<_>, _>>()?;
         Ok(work(messages.iter().map(EventRef::from).collect()))
+    }
+}
+
+/// Takes a request as one piece: prost would count a handle up and down for each event.
+#[derive(Debug, Default)]
+pub(crate) struct SentCodec;
+
+impl Codec for SentCodec {
+    type Encode = hearth::AppendResponse;
+    type Decode = SentEvents;
+    type Encoder = ProstEncoder<Self::Encode>;
+    type Decoder = Self;
+
+    fn encoder(&mut self) -> Self::Encoder {
+        ProstEncoder::default()
+    }
+
+    fn decoder(&mut self) -> Self {
+        Self
+    }
+}
+
+impl Decoder for SentCodec {
+    type Item = SentEvents;
+    type Error = Status;
+
+    fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<SentEvents>, Status> {
+        let sent = SentEvents::of(from.copy_to_bytes(from.remaining()));
+        // The code is the one that gRPC has for a message that cannot be read.
+        sent.map(Some).map_err(|error| Status::internal(error.to_string()))
     }
 }
 
@@ -96,7 +155,7 @@ impl<'a> Fields<'a> {
 
     #[inline]
     fn number(&mut self) -> Option<u64> {
-        prost::encoding::decode_varint(&mut self.0).ok()
+        encoding::decode_varint(&mut self.0).ok()
     }
 
     #[inline]
@@ -127,8 +186,9 @@ mod tests {
 
     /// As texts: a value that is no number equals none.
     fn read(bytes: &[u8]) -> Result<String, DecodeError> {
-        let events = vec![Bytes::new(), Bytes::copy_from_slice(bytes)];
-        SentEvents { events, ..SentEvents::default() }.read(|events| format!("{:?}", events[1]))
+        let (events, bytes) = (vec![0..0, 0..bytes.len()], Bytes::copy_from_slice(bytes));
+        SentEvents { bytes, events, ..SentEvents::default() }
+            .read(|events| format!("{:?}", events[1]))
     }
 
     fn event(input: &[u8]) -> Said {
@@ -156,13 +216,34 @@ mod tests {
         Target::new("an event by gRPC", event).taking(examples).run();
     }
 
+    fn request(input: &[u8]) -> Said {
+        let by_prost = hearth::AppendRequest::decode(input).map(|it| {
+            let events: Vec<_> = it.events.iter().map(EventRef::from).collect();
+            format!("{:?} {events:?}", it.request_id)
+        });
+        let sent = SentEvents::of(Bytes::copy_from_slice(input));
+        let read = sent.and_then(|it| it.read(|events| format!("{:?} {events:?}", it.request_id)));
+        assert_eq!(read.as_ref().ok(), by_prost.as_ref().ok());
+        read.map(drop).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn garbage_around_the_events_is_read_as_prost_reads_it() {
+        let events = vec![full(), hearth::Event::default()];
+        let one = hearth::AppendRequest { events, request_id: "请求".to_owned() }.encode_to_vec();
+        let of_a_later_protocol = [0x18, 0x07, 0x22, 0x01, 0x0a, 0x2b, 0x08, 0x01, 0x2c];
+        let examples = [[&one[..], &of_a_later_protocol, &one].concat(), one];
+        Target::new("a request of events by gRPC", request).taking(examples).run();
+    }
+
     #[test]
     fn a_request_with_every_field_is_read_the_quick_way() {
         let mut event = full();
         event.attributes.extend(["b", "a", "c"].map(|name| (name.to_owned(), String::new())));
         let request = hearth::AppendRequest { events: vec![event], request_id: "r".to_owned() };
-        let sent = SentEvents::decode(request.encode_to_vec().as_slice()).unwrap();
+        let sent = SentEvents::of(request.encode_to_vec().into()).unwrap();
         assert_eq!(sent.request_id, request.request_id);
-        assert_eq!(Fields(&sent.events[0]).event(), Some(EventRef::from(&request.events[0])));
+        let bytes = &sent.bytes[sent.events[0].clone()];
+        assert_eq!(Fields(bytes).event(), Some(EventRef::from(&request.events[0])));
     }
 }

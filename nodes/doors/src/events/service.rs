@@ -112,21 +112,21 @@ struct Admitted {
     _taken: Option<Taken>,
 }
 
-async fn admit_sent(doors: &Doors, sent: SentEvents, door: Door) -> Result<Admitted, Status> {
+async fn admit_sent(doors: &Doors, mut sent: SentEvents, door: Door) -> Result<Admitted, Status> {
     let begun = Instant::now();
     let Limits { events_per_request, .. } = doors.config.limits;
-    if sent.events.len() > events_per_request {
+    if sent.count() > events_per_request {
         let said = format!(
             "a request may hold {events_per_request} events, this one has {}: send it in parts",
-            sent.events.len()
+            sent.count()
         );
         return Err(Status::invalid_argument(said));
     }
     // The code is the one that gRPC has for a message that cannot be read.
     let checked = sent.read(|events| check(events, doors, door));
     let checked = checked.map_err(|error| Status::internal(error.to_string()))?;
-    let SentEvents { events, request_id } = sent;
-    drop(events);
+    let request_id = std::mem::take(&mut sent.request_id);
+    drop(sent);
     admit(doors, (begun, request_id), checked, door).await
 }
 
