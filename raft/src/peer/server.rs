@@ -36,6 +36,8 @@ use crate::space::Space;
 use crate::types::{Core, Snapshot, Types, Vote};
 use crate::{handover, read};
 
+/// The largest frame of HTTP/2 that a peer may send. Each costs it a call of the kernel.
+const HTTP2_FRAME_BYTES: u32 = 256 << 10;
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Calls open on one connection.
@@ -79,6 +81,7 @@ pub(crate) async fn serve(
         Ok(request)
     };
     let serving = tonic::transport::Server::builder()
+        .max_frame_size(HTTP2_FRAME_BYTES)
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
         .max_concurrent_streams(STREAMS_MAX)
