@@ -15,6 +15,7 @@ const HOMES: u32 = 3_334;
 const THREADS: [usize; 2] = [1, 2];
 /// Rows in one transaction and how many of these.
 const SIZES: [(usize, usize); 3] = [(500, 200), (5_000, 40), (50_000, 4)];
+const ENTRY_EVENTS: usize = 500;
 const REPETITIONS: usize = 3;
 /// The file that `summary` reads, in `CRITERION_HOME`.
 const TABLE: &str = "record.md";
@@ -47,7 +48,8 @@ fn measure(warehouse: &Warehouse, threads: usize, text: &mut String) -> anyhow::
             let recordings: Vec<_> = (0..transactions)
                 .map(|_| {
                     through += 1;
-                    Recording { through, events: columns(&mut feed, rows), ..Recording::default() }
+                    let events = (0..rows / ENTRY_EVENTS).map(|_| columns(&mut feed, ENTRY_EVENTS));
+                    Recording { through, events: events.collect(), ..Recording::default() }
                 })
                 .collect();
             let before = Usage::now(&[])?;

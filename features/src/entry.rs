@@ -104,7 +104,7 @@ impl Changes {
     pub fn take(&mut self) -> Vec<Change> {
         let mut changes = std::mem::take(&mut self.list);
         if !self.events.is_empty() {
-            changes.push(Change::Events(Box::new(std::mem::take(&mut self.events))));
+            changes.push(Change::Events(Box::new(std::mem::take(&mut self.events).trimmed())));
         }
         changes
     }

@@ -76,12 +76,9 @@ impl Texts {
         self.offsets.extend(other.offsets.iter().skip(1).map(|offset| base + offset));
     }
 
-    pub fn text(&self) -> &str {
-        &self.text
-    }
-
-    pub fn offsets(&self) -> &[i32] {
-        &self.offsets
+    /// The texts end to end, and their offsets.
+    pub fn into_parts(self) -> (String, Vec<i32>) {
+        (self.text, self.offsets)
     }
 
     pub fn get(&self, at: usize) -> Option<&str> {
@@ -91,9 +88,6 @@ impl Texts {
 }
 
 impl EventColumns {
-    /// The texts of one column have at most so many bytes; no offset is larger.
-    pub const BYTES_MAX: usize = 1 << 30;
-
     /// Room for so many usual rows.
     pub fn with_capacity(rows: usize) -> Self {
         Self {
@@ -112,6 +106,11 @@ impl EventColumns {
             seq: Vec::with_capacity(rows),
             log_index: Vec::with_capacity(rows),
         }
+    }
+
+    /// Without the room for rows that did not come, where most did not: [`EventColumns::bytes`] does not count it.
+    pub(crate) fn trimmed(self) -> Self {
+        if self.len() < self.value.capacity() / 2 { self.clone() } else { self }
     }
 
     pub fn len(&self) -> usize {
@@ -222,6 +221,15 @@ mod tests {
             log_index: 6,
         });
         columns
+    }
+
+    #[test]
+    fn one_new_event_among_many_repeats_keeps_no_room_for_them() {
+        let mut columns = EventColumns::with_capacity(10_000);
+        columns.absorb(&row("e-1", None));
+        let trimmed = columns.trimmed();
+        assert_eq!(trimmed, row("e-1", None));
+        assert!(trimmed.seq.capacity() + trimmed.event_id.text.capacity() < 100);
     }
 
     #[test]

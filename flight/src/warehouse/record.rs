@@ -18,7 +18,7 @@ use super::{
     open::one_line,
     parquet::read_parquet_batches,
 };
-use crate::{CATALOG, Error, SCHEMA, event_batch::event_batch, rows::encoded_to_batches};
+use crate::{CATALOG, Error, SCHEMA, event_batch::event_batches, rows::encoded_to_batches};
 
 /// Rows of one table.
 type Rows = (&'static Table, EncodedRows);
@@ -39,8 +39,8 @@ pub struct Recording {
     /// Tables whose history begins with the rows that stand there by then: the log entry by which it does, and
     /// its time.
     pub histories: Vec<(&'static Table, u64, i64)>,
-    /// Rows of `sensor_event` that are new.
-    pub events: EventColumns,
+    /// Rows of `sensor_event` that are new, in parts of any size.
+    pub events: Vec<EventColumns>,
 }
 
 pub(super) struct Writer {
@@ -127,11 +127,8 @@ impl Writer {
         {
             forget(self.recorded).try_for_each(|sql| self.run(&sql))?;
         }
-        if let Some(table) = civil::table("sensor_event").filter(|_| !recording.events.is_empty()) {
-            let events = &recording.events;
-            let parts = (0..events.len()).step_by(CHUNK_ROWS);
-            let parts = parts.map(|from| from..events.len().min(from + CHUNK_ROWS));
-            let batches = parts.map(|rows| event_batch(table, events, rows));
+        if let Some(table) = civil::table("sensor_event") {
+            let batches = event_batches(table, &recording.events);
             self.append_to(CATALOG, SCHEMA, stored_name(table, self.has_lake), batches)?;
         }
         self.append_notes(notes)?;

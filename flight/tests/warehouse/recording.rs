@@ -319,9 +319,10 @@ async fn a_bulk_of_events_survives_a_crash_in_its_order() {
     let (folder, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let warehouse = open(folder.path());
     for (through, numbers) in [(1, 0..10), (2, 10..240_010), (3, 240_010..240_020)] {
-        let mut recording = Recording { through, ..Recording::default() };
+        let events = vec![features::EventColumns::default(); 500];
+        let mut recording = Recording { through, events, ..Recording::default() };
         for seq in numbers {
-            recording.events.push(&EventRow {
+            recording.events[seq as usize / 500].push(&EventRow {
                 source: "g",
                 event_id: &format!("事件{seq}"),
                 device_id: "d",

@@ -47,7 +47,8 @@ pub(crate) struct Batch {
     upserts: BTreeMap<&'static str, Rows>,
     deletes: BTreeMap<&'static str, (&'static Table, Gone)>,
     histories: Vec<(&'static Table, u64, i64)>,
-    events: EventColumns,
+    events: Vec<EventColumns>,
+    event_rows: usize,
 }
 
 impl Batch {
@@ -63,9 +64,10 @@ impl Batch {
 
     /// By the log's clock, and for half a second at least.
     fn is_of_a_rush(&self) -> bool {
-        let times = &self.events.received_us;
-        let span_us = times.last().zip(times.first()).map_or(0, |(last, first)| last - first);
-        times.len() as i64 * 1_000_000 >= BULK_PER_SECOND * span_us.clamp(500_000, 3_600_000_000)
+        let mut times = self.events.iter().flat_map(|part| &part.received_us);
+        let span_us = times.next().zip(times.next_back()).map_or(0, |(first, last)| last - first);
+        self.event_rows as i64 * 1_000_000
+            >= BULK_PER_SECOND * span_us.clamp(500_000, 3_600_000_000)
     }
 
     pub(crate) fn is_full(&self) -> bool {
@@ -91,7 +93,7 @@ impl Batch {
 
     fn rows_of_largest(&self) -> usize {
         let tables = self.appends.values().chain(self.upserts.values());
-        tables.map(|(_, rows)| rows.len()).fold(self.events.len(), usize::max)
+        tables.map(|(_, rows)| rows.len()).fold(self.event_rows, usize::max)
     }
 
     pub(crate) fn take(&mut self, recorded: u64, index: u64, changes: Vec<Change>) {
@@ -117,11 +119,8 @@ impl Batch {
                 }
                 Change::Events(events) => {
                     self.rows += events.len();
-                    if self.events.is_empty() {
-                        self.events = *events;
-                    } else {
-                        self.events.absorb(&events);
-                    }
+                    self.event_rows += events.len();
+                    self.events.push(*events);
                     continue;
                 }
             };
@@ -188,9 +187,8 @@ mod tests {
     fn of_events(events: i64, step_us: i64) -> Batch {
         let received_us = (0..events).map(|at| at * step_us).collect();
         let rows = events as usize;
-        let events =
-            EventColumns { received_us, value: vec![0.0; rows], ..EventColumns::default() };
-        Batch { rows, events, ..Batch::default() }
+        let events = vec![EventColumns { received_us, ..EventColumns::default() }];
+        Batch { rows, events, event_rows: rows, ..Batch::default() }
     }
 
     #[test]

@@ -9,7 +9,7 @@ use crate::error::{End, Fatal};
 use crate::machine::Machine;
 use cases::Alert;
 use features::table::Mode;
-use features::{EncodedRows, civil};
+use features::{EncodedRows, EventColumns, civil};
 use flight::{Recording, Warehouse};
 use state::State;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -213,7 +213,7 @@ fn rows_in(recording: &Recording) -> usize {
     let tables = recording.appends.iter().chain(&recording.upserts).chain(&recording.deletes);
     tables.map(|(_, rows)| rows.len()).sum::<usize>()
         + recording.histories.len()
-        + recording.events.len()
+        + recording.events.iter().map(EventColumns::len).sum::<usize>()
 }
 
 #[cfg(test)]

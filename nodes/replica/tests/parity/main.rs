@@ -229,7 +229,7 @@ fn recording(through: u64, changes: Vec<features::Change>) -> Recording {
             Change::BeginHistory { table, log_index, time_us } => {
                 recording.histories.push((table, log_index, time_us));
             }
-            Change::Events(events) => recording.events = *events,
+            Change::Events(events) => recording.events.push(*events),
         }
     }
     recording
