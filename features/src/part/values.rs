@@ -90,15 +90,14 @@ impl TilePart for Tile {
             (_, 0) => UNIFORM,
             _ => SPREAD,
         };
-        let (unit, beyond) = in_unit(self.min, spread, beyond);
-        let scale = UNITS[unit];
+        let (unit, min, spread, beyond) = in_unit(self.min, spread, beyond);
         varint::put_u64(out, header | (1 + shape * UNITS.len() as u64 + unit as u64));
         if shape != SINGLE {
             varint::put_u64(out, u64::from(self.count));
         }
-        varint::put_signed(out, self.min / scale);
+        varint::put_signed(out, min);
         if shape == SPREAD {
-            varint::put_u64(out, spread / scale.unsigned_abs());
+            varint::put_u64(out, spread);
             varint::put(out, beyond);
         }
     }
@@ -208,16 +207,17 @@ pub(crate) fn of_version_4(bytes: &[u8]) -> Option<Vec<u8>> {
 
 /// A distance in minutes in the largest step that it is a multiple of.
 fn code_of(distance: u64) -> u64 {
-    let step = if !distance.is_multiple_of(5) {
-        0
-    } else if !distance.is_multiple_of(60) {
-        1
-    } else if !distance.is_multiple_of(360) {
-        2
+    // A division by a constant is a multiplication.
+    let in_steps = |step: usize| ((distance / STEPS_MIN[step] - STEPS_LEAST) << 2) | step as u64;
+    if !distance.is_multiple_of(STEPS_MIN[1]) {
+        in_steps(0)
+    } else if !distance.is_multiple_of(STEPS_MIN[2]) {
+        in_steps(1)
+    } else if !distance.is_multiple_of(STEPS_MIN[3]) {
+        in_steps(2)
     } else {
-        3
-    };
-    ((distance / STEPS_MIN[step] - STEPS_LEAST) << 2) | step as u64
+        in_steps(3)
+    }
 }
 
 /// What [`code_of`] was made of; nothing where starts would not fall.
@@ -228,8 +228,8 @@ fn distance_of(code: u64, steps_least: u64) -> Option<u64> {
     (distance > 0).then_some(distance)
 }
 
-/// The largest unit in which all three are whole, and the last one in it.
-fn in_unit(min: i64, spread: u64, beyond: u128) -> (usize, u128) {
+/// The largest unit in which all three are whole, and they in it.
+fn in_unit(min: i64, spread: u64, beyond: u128) -> (usize, i64, u64, u128) {
     // Nearly every sum is short, and a division of 128 bits costs as much as all else here.
     let short = u64::try_from(beyond).ok();
     for (unit, scale) in UNITS.iter().enumerate() {
@@ -237,13 +237,12 @@ fn in_unit(min: i64, spread: u64, beyond: u128) -> (usize, u128) {
         if min % scale != 0 || !spread.is_multiple_of(by) {
             continue;
         }
-        match short {
-            Some(short) if short.is_multiple_of(by) => return (unit, u128::from(short / by)),
-            None if beyond.is_multiple_of(u128::from(by)) => {
-                return (unit, beyond / u128::from(by));
-            }
-            _ => {}
-        }
+        let beyond = match short {
+            Some(short) if short.is_multiple_of(by) => u128::from(short / by),
+            None if beyond.is_multiple_of(u128::from(by)) => beyond / u128::from(by),
+            _ => continue,
+        };
+        return (unit, min / scale, spread / by, beyond);
     }
-    (UNITS.len() - 1, beyond)
+    (UNITS.len() - 1, min, spread, beyond)
 }

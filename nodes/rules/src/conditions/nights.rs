@@ -119,11 +119,11 @@ impl Nights {
 impl Conditions {
     /// A reading of the night.
     pub(super) fn count_night(&mut self, sight: &Sight<'_>) {
-        let plan = Arc::clone(&self.plan);
         let Some(home) = sight.place.as_home() else { return };
-        if !plan.hours.is_night(sight.at_us) {
+        if !self.plan.hours.is_night(sight.at_us) {
             return;
         }
+        let plan = Arc::clone(&self.plan);
         let dawn_us = plan.hours.dawn(sight.at_us);
         for (rule, night) in plan.nights.iter().enumerate() {
             if night.kind != sight.kind || dawn_us + GRACE_US <= sight.now_us {
@@ -134,7 +134,8 @@ impl Conditions {
                 continue;
             }
             let key = (home, rule as u8);
-            let mut nights = self.kept.nights.get(&key).map(Packed::get).unwrap_or_default();
+            let known = self.kept.nights.get_mut(&key);
+            let mut nights = known.as_deref().map(Packed::get).unwrap_or_default();
             if nights.dawn_us == 0 {
                 nights.dawn_us = dawn_us;
                 self.kept.timers.insert(dawn_us + GRACE_US, Timer::Night(home, rule as u8));
@@ -142,7 +143,11 @@ impl Conditions {
             if nights.dawn_us == dawn_us {
                 nights.see(night, (sight.value, counts), sight.at_us);
             }
-            self.kept.nights.insert(key, Packed::of(&nights));
+            // The tree is walked once: most readings of a night come here.
+            match known {
+                Some(known) => *known = Packed::of(&nights),
+                None => drop(self.kept.nights.insert(key, Packed::of(&nights))),
+            }
         }
     }
 
