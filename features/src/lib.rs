@@ -62,7 +62,7 @@ pub mod summary;
 pub mod table;
 mod topic;
 pub mod utc;
-mod varint;
+pub mod varint;
 pub mod vector;
 pub mod view;
 mod view_error;

@@ -27,7 +27,7 @@ pub(crate) fn put_signed(out: &mut Vec<u8>, value: i64) {
 /// The number at `*at`, which moves behind it; nothing where the bytes end too early or hold more
 /// than 64 bits.
 #[inline]
-pub(crate) fn take_u64(bytes: &[u8], at: &mut usize) -> Option<u64> {
+pub fn take_u64(bytes: &[u8], at: &mut usize) -> Option<u64> {
     match bytes.get(*at) {
         Some(byte) if *byte < 0x80 => {
             *at += 1;
@@ -88,7 +88,7 @@ pub(crate) fn take_u32(bytes: &[u8], at: &mut usize) -> Option<u32> {
 }
 
 #[inline]
-pub(crate) fn take_signed(bytes: &[u8], at: &mut usize) -> Option<i64> {
+pub fn take_signed(bytes: &[u8], at: &mut usize) -> Option<i64> {
     let folded = take_u64(bytes, at)?;
     Some((folded >> 1) as i64 ^ -((folded & 1) as i64))
 }

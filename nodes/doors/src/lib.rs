@@ -24,6 +24,7 @@ pub mod feeds;
 mod http;
 mod json;
 mod limits;
+mod message_head;
 pub mod notices;
 mod open_inference;
 mod outgoing;

@@ -3,7 +3,7 @@
 
 use super::State;
 use super::command::{COMMAND_VERSION, UnknownCommand};
-use features::EventRef;
+use features::{EventRef, varint};
 
 /// The place of `IngestEvents` in the list of commands.
 const INGEST_EVENTS: u8 = 0;
@@ -81,7 +81,7 @@ impl<'a> Reader<'a> {
     #[inline]
     fn event(&mut self) -> Option<EventRef<'a>> {
         let [event_id, device_id, kind] = self.texts()?;
-        let (event_time_us, value) = (self.signed()?, self.real()?);
+        let (event_time_us, value) = (self.by(varint::take_signed)?, self.real()?);
         let [unit, source] = self.texts()?;
         Some(EventRef {
             event_id,
@@ -139,33 +139,17 @@ impl<'a> Reader<'a> {
         std::str::from_utf8(text).ok()
     }
 
-    /// Seven bits a byte, the lowest first.
     #[inline]
     fn number(&mut self) -> Option<u64> {
-        let (first, rest) = self.bytes.split_first()?;
-        if *first < 0x80 {
-            self.bytes = rest;
-            return Some(u64::from(*first));
-        }
-        self.long_number()
-    }
-
-    fn long_number(&mut self) -> Option<u64> {
-        let mut number = 0;
-        for (at, byte) in self.bytes.iter().take(10).enumerate() {
-            number |= u64::from(byte & 0x7f) << (7 * at);
-            if *byte < 0x80 {
-                self.bytes = self.bytes.get(at + 1..)?;
-                return (at < 9 || *byte <= 1).then_some(number);
-            }
-        }
-        None
+        self.by(varint::take_u64)
     }
 
     #[inline]
-    fn signed(&mut self) -> Option<i64> {
-        let folded = self.number()?;
-        Some((folded >> 1) as i64 ^ -((folded & 1) as i64))
+    fn by<T>(&mut self, take: impl FnOnce(&[u8], &mut usize) -> Option<T>) -> Option<T> {
+        let mut at = 0;
+        let taken = take(self.bytes, &mut at)?;
+        self.bytes = self.bytes.get(at..)?;
+        Some(taken)
     }
 
     #[inline]

@@ -3,6 +3,7 @@
 
 use super::byte_budget::{ByteBudget, SMALL_BYTES, Taken};
 use crate::doors::Doors;
+use crate::message_head::{HEAD_BYTES, Head};
 use axum::body::BodyDataStream;
 use bytes::Bytes;
 use futures::StreamExt as _;
@@ -155,11 +156,10 @@ async fn take_bytes(budget: &ByteBudget, call: &Mutex<Call>, size: usize) -> Res
     Ok(())
 }
 
-/// Where a stream of messages stands: each has a byte that says whether it is compressed, four of its
-/// length, and itself.
+/// Where a stream of messages stands.
 #[derive(Debug, Default)]
 struct Frame {
-    head: [u8; 5],
+    head: [u8; HEAD_BYTES],
     head_bytes: usize,
     /// Bytes of the message that are still to come.
     left: usize,
@@ -180,7 +180,7 @@ impl Frame {
                 self.head_bytes += gone;
                 if self.head_bytes == self.head.len() {
                     self.head_bytes = 0;
-                    self.left = self.size();
+                    self.left = Head::read(self.head).length;
                 }
                 gone
             };
@@ -191,18 +191,13 @@ impl Frame {
         }
     }
 
-    fn size(&self) -> usize {
-        let [_, length @ ..] = self.head;
-        u32::from_be_bytes(length) as usize
-    }
-
     /// What the message takes that has begun, where it is large and has no room yet.
     fn wants_bytes(&self, most: usize) -> Option<usize> {
         if self.left == 0 || self.until.is_some() {
             return None;
         }
-        let is_packed = self.head[0] != 0;
-        let size = if is_packed { self.size().saturating_mul(PACKED) } else { self.size() };
+        let Head { is_packed, length } = Head::read(self.head);
+        let size = if is_packed { length.saturating_mul(PACKED) } else { length };
         (size > SMALL_BYTES).then_some(size.min(most))
     }
 }

@@ -4,6 +4,7 @@
 //! is not plain, or not right, goes there all the same, with every byte that it had: all refusals are tonic's.
 
 use crate::compression::ENCODING;
+use crate::message_head::{HEAD_BYTES, Head};
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue};
@@ -15,9 +16,6 @@ use std::task::{Context, Poll};
 use tonic::Status;
 use tonic::body::Body;
 use tonic::metadata::GRPC_CONTENT_TYPE;
-
-/// In front of a message: a byte that says whether it is compressed, and four of its length.
-const HEAD_BYTES: usize = 5;
 
 type Part = Result<Frame<Bytes>, Status>;
 
@@ -59,8 +57,9 @@ pub(super) async fn read<M: Message + Default>(
 
 /// The length of a message that is not compressed, and what has come behind its head.
 fn split(bytes: &[u8]) -> Option<(usize, &[u8])> {
-    let ([0, length @ ..], behind) = bytes.split_first_chunk::<HEAD_BYTES>()? else { return None };
-    Some((u32::from_be_bytes(*length) as usize, behind))
+    let (head, behind) = bytes.split_first_chunk()?;
+    let Head { is_packed, length } = Head::read(*head);
+    (!is_packed).then_some((length, behind))
 }
 
 /// The answer of one message.
