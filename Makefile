@@ -171,7 +171,7 @@ bench-peers: native ## Only durable events on three nodes, beside etcd and NATS 
 	@deploy/peers/fetch
 	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
 	@$(CARGO) build --release $(BENCHES) --bin hearth
-	$(call step,hearth beside its peers (three minutes))
+	$(call step,hearth beside its peers (six minutes))
 	@$(MEASURE) $(ONE_BENCH) peers
 
 bench-serving: native ## Only scores by entity, beside MLServer, Feast with Redis, and a service made by hand

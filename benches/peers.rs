@@ -1,5 +1,5 @@
-//! Events made durable on three nodes: hearth beside etcd and NATS JetStream, one after the other in one
-//! run, all processes and the one client on this machine, logs on one disk.
+//! Events made durable on three nodes: hearth beside etcd and NATS JetStream, one after the other and
+//! then in turns, all processes and the one client on this machine, logs on one disk.
 //!
 //! Every loop is closed: the next request begins when one is answered. A peer that is not on the PATH is
 //! left out, and the table says so. Any word but `peers` leaves all of it out.
@@ -8,6 +8,7 @@ mod cluster;
 mod disk;
 mod etcd;
 mod latency;
+mod leader;
 mod load;
 mod nats;
 mod servers;
@@ -16,23 +17,15 @@ mod stages;
 mod steady;
 mod usage;
 
-use anyhow::Context as _;
 use benches::Feed;
-use cluster::{Cluster, HOMES};
 use etcd::Etcd;
-use latency::{Taken, closed_loop};
+use leader::Hearth;
 use load::{Load, REPETITIONS, Row, System, measure, stream, table};
 use nats::{Flush, Nats};
-use proto::hearth::events_client::EventsClient;
-use proto::hearth::{AppendRequest, Event};
-use replica::UNFOLDED_BYTES;
 use stages::Stages;
-use std::cell::RefCell;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
-use tonic::transport::{Channel, Endpoint};
-use usage::Usage;
+use std::time::Instant;
 
 const NODES: usize = 3;
 /// Of the systems that take many events at once.
@@ -44,16 +37,11 @@ const NATS_IN_FLIGHT: usize = 500;
 /// More only wait longer where each one is flushed by itself.
 const NATS_FLUSHED_IN_FLIGHT: usize = 64;
 const OPAQUE_IN_FLIGHT: usize = 8;
-/// One run at half of the most.
-const HALF_RUN: Duration = Duration::from_secs(10);
-/// Longer than rows gather before they are written.
-const CALM: Duration = Duration::from_secs(4);
-const SETTLED_WITHIN: Duration = Duration::from_mins(1);
 /// What is wanted of hearth.
 const GOAL_EVENTS: f64 = 100_000.0;
 const GOAL_P99_US: f64 = 100_000.0;
-const GOAL_HALF_P99_MS: f64 = 50.0;
-const GOAL_BY_PEERS: [(&str, u32); 2] = [("etcd", 5), ("NATS", 2)];
+const GOAL_BY_ETCD: u32 = 5;
+const GOAL_BY_NATS: u32 = 2;
 /// Of all processors; with more of them somewhere else a run says little.
 const OTHERS_MAX: f64 = 0.1;
 const OPAQUE: &str = "500 events packed into one value, opaque to the server";
@@ -88,7 +76,13 @@ async fn compare(folder: &Path) -> anyhow::Result<String> {
             let _ = writeln!(text, "{peer} is left out or cut short: {error:#}.");
         }
     }
-    text += &ratios(&rows);
+    let nats = async |folder: &Path| Nats::start(folder, Flush::Later);
+    for said in [
+        in_turns(("etcd", GOAL_BY_ETCD), Etcd::start, &rows, folder).await,
+        in_turns(("NATS", GOAL_BY_NATS), nats, &rows, folder).await,
+    ] {
+        text += &said.unwrap_or_else(|error| format!("The turns are cut short: {error:#}.\n"));
+    }
     Ok(format!(
         "\nThe same events made durable on {NODES} nodes by one client on the same machine; least / \
          middle / most of {REPETITIONS} runs\n\n{}\n{text}\
@@ -107,13 +101,9 @@ fn room(folder: &Path, name: &str) -> anyhow::Result<PathBuf> {
 /// Also gives the table of processor time by stage, over all its runs, and what calls take at half of the most.
 async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<(Vec<Row>, String)> {
     let folder = room(folder, "hearth")?;
-    let cluster = Cluster::start(NODES, &folder)?;
-    cluster.fill(now_us).await?;
-    let address = format!("http://{}", cluster.grpc);
-    let leader = Endpoint::from_shared(address)?.tcp_nodelay(true).connect().await?;
-    let mut hearth =
-        Hearth { pids: cluster.pids.clone(), leader: EventsClient::new(leader), events: 0 };
-    let stages = || cluster.pids.iter().map(|pid| Stages::of(*pid)).collect::<Result<Vec<_>, _>>();
+    let mut hearth = Hearth::start(&folder, now_us).await?;
+    let pids = hearth.pids().to_vec();
+    let stages = || pids.iter().map(|pid| Stages::of(*pid)).collect::<Result<Vec<_>, _>>();
     let before = stages()?;
     let mut feed = stream(now_us);
     let mut rows = Vec::new();
@@ -128,31 +118,13 @@ async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<(Vec<Row>, String)
         };
         rows.push(measure(&mut hearth, &mut feed, load, &folder).await?);
     }
-    settle(&cluster).await?;
+    hearth.settle().await?;
     let by_stage = stages::table(&before, &stages()?, (hearth.events, "an event"));
     let most = rows.iter().map(|row| row.of(|run| run.events_per_second)[1]).fold(0.0, f64::max);
     let said = format!("{by_stage}\n{}", hearth.at_half_of(most).await?);
-    drop(cluster);
+    drop(hearth);
     std::fs::remove_dir_all(&folder)?;
     Ok((rows, said))
-}
-
-/// Waits until the warehouses have packed what they were given: that is a part of what an event costs.
-async fn settle(cluster: &Cluster) -> anyhow::Result<()> {
-    let is_folded = |node: usize| {
-        let log = cluster.data.join(format!("node{node}")).join("hearth.duckdb.wal");
-        std::fs::metadata(log).map_or(0, |log| log.len()) < UNFOLDED_BYTES
-    };
-    let begun = Instant::now();
-    loop {
-        anyhow::ensure!(begun.elapsed() < SETTLED_WITHIN, "the warehouses do not come to rest");
-        let before = Usage::now(&cluster.pids)?;
-        tokio::time::sleep(CALM).await;
-        let used_us: f64 = before.until(&Usage::now(&cluster.pids)?).own_us.iter().sum();
-        if used_us < CALM.as_micros() as f64 * OTHERS_MAX && (1..=NODES).all(is_folded) {
-            return Ok(());
-        }
-    }
 }
 
 async fn etcd(rows: &mut Vec<Row>, folder: &Path, now_us: i64) -> anyhow::Result<()> {
@@ -237,83 +209,44 @@ fn verdict(hearth: &[Row]) -> String {
     )
 }
 
-/// The most events a second of hearth by the most of each peer that sees single events.
-fn ratios(rows: &[Row]) -> String {
-    let most = |name: &str| {
+/// The events a second of hearth by those of a peer, both new, each asked for single events as it has taken the most.
+/// They take turns, since a machine's speed moves by a third within minutes. Nothing where the peer has no rows.
+async fn in_turns<S: System>(
+    (name, goal): (&str, u32),
+    start: impl AsyncFnOnce(&Path) -> anyhow::Result<S>,
+    rows: &[Row],
+    folder: &Path,
+) -> anyhow::Result<String> {
+    let best = |name: &str| {
         let own = rows.iter().filter(|row| !row.load.opaque && row.load.system.starts_with(name));
-        own.map(|row| row.of(|run| run.events_per_second)[1]).reduce(f64::max)
+        let rate = |row: &Row| row.of(|run| run.events_per_second)[1];
+        own.max_by(|one, other| rate(one).total_cmp(&rate(other))).map(|row| &row.load)
     };
-    let said = GOAL_BY_PEERS.into_iter().filter_map(|(peer, goal)| {
-        let ratio = most("hearth")? / most(peer)?;
-        Some(format!("hearth takes {ratio:.1} times the events of {peer}; the goal is {goal}.\n"))
-    });
-    said.collect()
+    let (Some(our_load), Some(their_load)) = (best("hearth"), best(name)) else {
+        return Ok(String::new());
+    };
+    let (room, now_us) = (tempfile::tempdir_in(folder)?, replica::clock::now_us());
+    let (mut peer, mut theirs) = (start(room.path()).await?, stream(now_us));
+    let (mut hearth, mut ours) = (Hearth::start(room.path(), now_us).await?, stream(now_us));
+    let mut turns = Vec::new();
+    for _ in 0..REPETITIONS {
+        // The peer does not share the processors with what the warehouses have left to do.
+        hearth.settle().await?;
+        let by_peer = turn(&mut peer, &mut theirs, their_load, folder).await?;
+        let by_hearth = turn(&mut hearth, &mut ours, our_load, folder).await?;
+        turns.push(format!("{:.1} ({by_hearth:.0} by {by_peer:.0} k/s)", by_hearth / by_peer));
+    }
+    let turns = turns.join(", ");
+    Ok(format!("In turns, hearth takes {turns} times the events of {name}; the goal is {goal}.\n"))
 }
 
-/// The built program, asked at its leader.
-#[derive(Debug)]
-struct Hearth {
-    pids: Vec<u32>,
-    leader: EventsClient<Channel>,
-    /// Sent so far.
-    events: usize,
-}
-
-impl Hearth {
-    /// An open loop of events that happen now: a call counts from when it should have been sent.
-    async fn at_half_of(&self, most: f64) -> anyhow::Result<String> {
-        let pace = (BATCH_EVENTS, Duration::from_secs_f64(2.0 * BATCH_EVENTS as f64 / most));
-        let append = |events| {
-            let (mut leader, request) =
-                (self.leader.clone(), AppendRequest { events, ..AppendRequest::default() });
-            async move { Ok(leader.append(request).await?.into_inner()) }
-        };
-        let feed = Feed::new(HOMES, replica::clock::now_us(), "half");
-        let mut feed = feed.every((2e6 / most) as i64);
-        let mut p99_ms = Vec::new();
-        for _ in 0..REPETITIONS {
-            let calls = steady::run(&mut feed, pace, Instant::now() + HALF_RUN, append).await?;
-            p99_ms.push(steady::quantiles(&calls)[1]);
-        }
-        p99_ms.sort_by(f64::total_cmp);
-        Ok(format!(
-            "At half of the most, {:.0} k events/s, the runs have a p99 of {p99_ms:.0?} ms; the goal is {GOAL_HALF_P99_MS}.\n",
-            most / 2_000.0
-        ))
-    }
-}
-
-impl System for Hearth {
-    type Request = AppendRequest;
-
-    fn pids(&self) -> &[u32] {
-        &self.pids
-    }
-
-    fn request(&self, events: Vec<Event>, _: &Load) -> AppendRequest {
-        AppendRequest { events, ..AppendRequest::default() }
-    }
-
-    async fn send(
-        &mut self,
-        requests: Vec<AppendRequest>,
-        in_flight: usize,
-    ) -> anyhow::Result<Taken> {
-        let calls = requests.len() / in_flight;
-        self.events += requests.iter().map(|request| request.events.len()).sum::<usize>();
-        let requests = RefCell::new(requests.into_iter());
-        let taken = closed_loop(in_flight, calls, |_| {
-            let mut leader = self.leader.clone();
-            let request = requests.borrow_mut().next();
-            async move {
-                let request = request.context("fewer requests than calls")?;
-                let answer = leader.append(request).await?.into_inner();
-                match answer.rejected.first() {
-                    Some(rejected) => anyhow::bail!("hearth rejected: {}", rejected.reason),
-                    None => Ok(()),
-                }
-            }
-        });
-        taken.await
-    }
+/// Thousands of events a second in the last of some runs, beside what the others have left to do.
+async fn turn<S: System>(
+    system: &mut S,
+    feed: &mut Feed,
+    load: &Load,
+    folder: &Path,
+) -> anyhow::Result<f64> {
+    let row = measure(system, feed, load.clone(), folder).await?;
+    Ok(row.runs.last().map_or(0.0, |run| run.events_per_second) / 1_000.0)
 }
