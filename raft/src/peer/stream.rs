@@ -1,7 +1,8 @@
 //! Appends to one other node, without waiting for each answer.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::task::Poll;
 use std::time::Duration;
 
 use futures::{Stream, StreamExt};
@@ -28,7 +29,7 @@ type Answer = Result<StreamAppendResult<Types>, RPCError<Types>>;
 struct Outstanding {
     link: LinkFacts,
     replies: Streaming<Frame>,
-    sent: Arc<AtomicU64>,
+    sent: Arc<Sent>,
     /// Lets the next request go.
     answered: Arc<Semaphore>,
     received: u64,
@@ -36,6 +37,14 @@ struct Outstanding {
     /// Ends the requests when the answers are dropped: the connection holds them for a while
     /// longer, and would draw what is meant for the stream after this one.
     _alive: oneshot::Sender<()>,
+}
+
+/// What has gone out on one stream.
+#[derive(Default)]
+struct Sent {
+    requests: AtomicU64,
+    /// No more will come. The core begins no other stream until the peer has ended this one, too.
+    is_last: AtomicBool,
 }
 
 struct LinkFacts {
@@ -68,11 +77,15 @@ where
     });
     let leader = first.vote;
     let input = futures::stream::once(futures::future::ready(first)).chain(next);
-    let sent = Arc::new(AtomicU64::new(0));
-    let counter = sent.clone();
+    let sent = Arc::new(Sent::default());
+    let (counter, ending) = (sent.clone(), sent.clone());
+    let input = input.chain(futures::stream::poll_fn(move |_| {
+        ending.is_last.store(true, Ordering::Relaxed);
+        Poll::Ready(None)
+    }));
     let (alive, gone) = oneshot::channel();
     let frames = input.take_until(gone).filter_map(move |request| {
-        counter.fetch_add(1, Ordering::Relaxed);
+        counter.requests.fetch_add(1, Ordering::Relaxed);
         // A request that cannot be written ends in a stall, and then in a new stream.
         futures::future::ready(pack(Kind::Append, &request).ok())
     });
@@ -119,7 +132,7 @@ where
     Ok(Box::pin(answers))
 }
 
-/// Waits without end while nothing is outstanding; otherwise an answer has to come in time.
+/// Waits without end while nothing is outstanding; otherwise an answer, or the end of them, has to come in time.
 async fn next_answer(state: &mut Outstanding) -> Option<Answer> {
     let mut was_waiting = false;
     loop {
@@ -129,7 +142,7 @@ async fn next_answer(state: &mut Outstanding) -> Option<Answer> {
                 state.answered.add_permits(1);
                 return Some(unpack(Kind::AppendStreamReply, frame).map_err(|s| broken(&s)));
             }
-            Ok(Ok(None)) if state.sent.load(Ordering::Relaxed) > state.received => {
+            Ok(Ok(None)) if state.sent.requests.load(Ordering::Relaxed) > state.received => {
                 return Some(Err(
                     NetworkError::from_string("a stream ended without answers").into()
                 ));
@@ -137,7 +150,8 @@ async fn next_answer(state: &mut Outstanding) -> Option<Answer> {
             Ok(Ok(None)) => return None,
             Ok(Err(status)) => return Some(Err(broken(&status))),
             Err(_) => {
-                let waiting = state.sent.load(Ordering::Relaxed) > state.received;
+                let waiting = state.sent.requests.load(Ordering::Relaxed) > state.received
+                    || state.sent.is_last.load(Ordering::Relaxed);
                 // Twice in a row: the question may have been sent just now.
                 if waiting && was_waiting {
                     return Some(Err(state.link.timed_out.clone().into()));
@@ -153,4 +167,39 @@ pub(super) async fn next_piece(frames: &mut Streaming<Frame>) -> Result<Option<F
     timeout(STALL, frames.message())
         .await
         .map_err(|_| Status::deadline_exceeded("a transfer made no progress"))?
+}
+
+#[cfg(all(test, not(feature = "sim")))]
+mod tests {
+    use tonic::codec::EncodeBody;
+    use tonic_prost::{ProstDecoder, ProstEncoder};
+
+    use super::*;
+
+    /// One flipped bit makes the frame that ends a stream one of an unknown type, which HTTP/2 passes over.
+    #[tokio::test]
+    async fn a_stream_whose_end_is_lost_is_given_up() {
+        let stall = Duration::from_millis(5);
+        let timed_out = openraft::errors::Timeout {
+            action: RPCTypes::AppendEntries,
+            id: 1,
+            target: 2,
+            timeout: stall,
+        };
+        let silence = futures::stream::pending::<Result<Frame, Status>>();
+        let body = EncodeBody::new_client(ProstEncoder::default(), silence, None, None);
+        let mut state = Outstanding {
+            link: LinkFacts { timed_out, stall },
+            replies: Streaming::new_request(ProstDecoder::<Frame>::default(), body, None, None),
+            sent: Arc::default(),
+            answered: Arc::new(Semaphore::new(0)),
+            received: 0,
+            over: false,
+            _alive: oneshot::channel().0,
+        };
+        assert!(timeout(10 * stall, next_answer(&mut state)).await.is_err(), "an idle one stays");
+        state.sent.is_last.store(true, Ordering::Relaxed);
+        let answer = timeout(STALL, next_answer(&mut state)).await;
+        assert!(matches!(answer, Ok(Some(Err(RPCError::Timeout(_))))), "{answer:?}");
+    }
 }
