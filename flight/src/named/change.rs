@@ -2,7 +2,7 @@
 
 use crate::{
     CATALOG, Error,
-    warehouse::lexer::{Token, tokens, without_tail},
+    warehouse::lexer::{Token, tokens, trimmed},
 };
 
 /// Where a name says no schema.
@@ -82,7 +82,7 @@ impl Change {
         if !all.first().is_some_and(|first| first.is_one_of(&["create", "alter", "drop"])) {
             return Ok(None);
         }
-        let sql = without_tail(sql);
+        let sql = trimmed(sql);
         let mut words = Words(&all[..all.partition_point(|word| word.start < sql.len())]);
         let verb = words.next(Token::name).unwrap_or_default();
         let replaces = words.take(&["or", "replace"]);

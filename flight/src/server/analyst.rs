@@ -31,7 +31,7 @@ use super::{
 };
 use crate::{
     Change, Checked, Definition, Error, Live, Reader, Warehouse, point_in_time,
-    warehouse::{SQL_BYTES_MAX, lexer::without_tail},
+    warehouse::{SQL_BYTES_MAX, lexer::trimmed},
     with_arguments, write_out,
 };
 
@@ -133,7 +133,7 @@ impl Analyst {
         sql: &str,
         statement: Checked,
     ) -> Result<Checked, Error> {
-        if self.reader(caller).is_for(&statement) && statement.sql() == without_tail(sql) {
+        if self.reader(caller).is_for(&statement) && statement.sql() == trimmed(sql) {
             return Ok(statement);
         }
         self.check(caller, sql).await

@@ -13,7 +13,7 @@ use super::{analyst::Analyst, portrait::after};
 use crate::{
     Checked, Error, Parameter, rows_to_batch,
     warehouse::{
-        lexer::{Token, tokens, without_tail},
+        lexer::{Token, tokens, trimmed},
         with_log_index,
     },
 };
@@ -49,7 +49,7 @@ pub(super) async fn answer(
 
 /// The same statement with a parameter for its key, and the key: one text for all keys is checked once.
 pub(super) fn with_parameter(sql: &str) -> Option<(String, Vec<Parameter>)> {
-    let sql = without_tail(sql);
+    let sql = trimmed(sql);
     let key = wanted(sql, &[])?.key;
     let before = &sql[..tokens(sql).last()?.start];
     Some((format!("{before}?"), vec![Cell::Text(key).into()]))

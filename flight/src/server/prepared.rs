@@ -25,7 +25,7 @@ use super::{
     portrait::{Asked, asked},
     session, statement,
 };
-use crate::{Change, Error, Parameter, portrait_schema, warehouse::lexer::without_tail};
+use crate::{Change, Error, Parameter, portrait_schema, warehouse::lexer::trimmed};
 
 pub(super) async fn create(
     analyst: &Analyst,
@@ -49,7 +49,7 @@ pub(super) async fn create(
                 let checked = analyst.check(&caller, &command.query).await?;
                 let described = analyst.reader(&caller).describe_checked(&checked, None).await?;
                 let (schema, types) = (described.schema, described.parameter_types);
-                let is_fixed = types.is_empty() && checked.sql() == without_tail(&command.query);
+                let is_fixed = types.is_empty() && checked.sql() == trimmed(&command.query);
                 let known = is_fixed.then(|| Arc::clone(&schema));
                 let text = Arc::from(command.query.as_str());
                 (Prepared::Statement(text, checked, known), schema, types)

@@ -10,7 +10,7 @@ use arrow::{
 
 use crate::{
     CATALOG, Error, SCHEMA,
-    warehouse::lexer::{Token, tokens, without_tail},
+    warehouse::lexer::{Token, tokens, trimmed},
 };
 
 /// Longer texts say something else; tools put comments of their own before the words.
@@ -46,7 +46,7 @@ pub(super) fn settles(sql: &str) -> Result<bool, Error> {
     if sql.len() > BYTES_MAX {
         return Ok(false);
     }
-    let words = tokens(without_tail(sql));
+    let words = tokens(trimmed(sql));
     let Some((first, rest)) = words.split_first() else { return Ok(false) };
     if first.is_one_of(&TRANSACTIONS) {
         return Ok(rest.iter().all(|word| word.is_one_of(&MODES)));

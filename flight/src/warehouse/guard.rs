@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use super::{
     Described,
     deep::too_deep,
-    lexer::{Token, tokens, without_tail},
+    lexer::{Token, tokens, trimmed},
     open::one_line,
     scoped::{Scoped, Touched},
 };
@@ -186,7 +186,7 @@ pub(super) fn check(connection: &Connection, sql: &str) -> Result<Checked, Error
             sql.len()
         )));
     }
-    let sql = without_tail(sql);
+    let sql = trimmed(sql);
     let words = tokens(sql);
     let Some(first) = words.first() else {
         return Err(Error::Query("the statement is empty".to_owned()));

@@ -48,10 +48,13 @@ pub(crate) fn tokens(sql: &str) -> Vec<Token<'_>> {
     found
 }
 
-/// The statement without what follows its last word: semicolons, blanks and comments.
-pub(crate) fn without_tail(sql: &str) -> &str {
-    let last = tokens(sql).into_iter().rev().find(|token| token.text != ";");
-    last.map_or("", |token| &sql[..token.end()])
+/// The statement without semicolons before its first word, and without all that follows its last: so it can be put
+/// into another.
+pub(crate) fn trimmed(sql: &str) -> &str {
+    let all = tokens(sql);
+    let start = all.iter().take_while(|token| token.text == ";").last().map_or(0, Token::end);
+    let last = all.iter().rfind(|token| token.text != ";");
+    last.map_or("", |token| &sql[start..token.end()])
 }
 
 fn blank_bytes(rest: &str) -> usize {
@@ -148,7 +151,8 @@ mod tests {
         check(r"select E'a\'b -- x', e'''' ;", &["select", r"E'a\'b -- x'", ",", "e''''", ";"]);
         check(r"select e'\\' from e", &["select", r"e'\\'", "from", "e"]);
         check("select 名 from \u{3000}t", &["select", "名", "from", "t"]);
-        assert_eq!(without_tail("select 1 ; -- end\n ;"), "select 1");
-        assert_eq!(without_tail(" -- nothing"), "");
+        assert_eq!(trimmed("select 1 ; -- end\n ;"), "select 1");
+        assert_eq!(trimmed("; /* ; */ ;select ';';"), "select ';'");
+        assert_eq!((trimmed(" -- nothing"), trimmed(";;")), ("", ""));
     }
 }

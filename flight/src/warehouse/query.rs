@@ -245,7 +245,8 @@ impl Run {
             let schema = first.get_or_insert_with(|| with_log_index(&own, log_index));
             let schema = Arc::clone(schema);
             self.tell(Head { schema: Arc::clone(&schema), log_index, parameter_types: Vec::new() });
-            while let Some(chunk) = statement.step().map_err(|error| classify(&error))? {
+            let stopped = |error| self.stopped(connection, checked, params, &error);
+            while let Some(chunk) = statement.step().map_err(stopped)? {
                 let options = RecordBatchOptions::new().with_row_count(Some(chunk.len()));
                 let columns = chunk.columns().iter().zip(schema.fields());
                 let columns =
@@ -285,6 +286,38 @@ impl Run {
             planned.map(drop).map_err(|error| classify(&error))
         });
         again.and_then(Result::err).unwrap_or_else(|| classify(error))
+    }
+
+    /// Why the rows of a statement stopped. A thread of DuckDB that fails ends the others by an interrupt, and a stream
+    /// may name that in place of the error. So after an interrupt that is not the watchdog's the statement runs again,
+    /// within the same time, as EXPLAIN ANALYZE: that keeps no rows, and has failed before a stream begins.
+    fn stopped(
+        &self,
+        connection: &Connection,
+        checked: &Checked,
+        params: &[Parameter],
+        error: &duckdb::Error,
+    ) -> Error {
+        let error = classify(error);
+        let is_watchdog = self.batches.is_closed() || self.time_over.load(Ordering::Acquire);
+        if is_watchdog || !matches!(error, Error::Cancelled) {
+            return error;
+        }
+        let again = || {
+            // The failure has ended the transaction, and the copies with it.
+            drop(connection.execute_batch("ROLLBACK"));
+            match checked.scoped() {
+                Some(scoped) => scoped.begin(connection, &self.pool, Some(&[params.to_vec()]))?,
+                None => begin(connection, &self.pool.recorded)?,
+            };
+            let sql = format!("EXPLAIN ANALYZE {}", checked.runs());
+            execute(&mut connection.prepare(&sql).map_err(|error| classify(&error))?, params, &sql)
+        };
+        again().err().unwrap_or_else(|| {
+            Error::Unavailable(
+                "the query failed midway, but not when tried again: ask again".into(),
+            )
+        })
     }
 
     /// Waits for the reader, but not beyond the query's time.

@@ -8,7 +8,7 @@ use arrow::{
     util::pretty::pretty_format_batches,
 };
 use features::table::Cell;
-use flight::{Error, Recording, Settings, WAREHOUSE_FILE, Warehouse, table_schema};
+use flight::{Error, Recording, Settings, Sight, WAREHOUSE_FILE, Warehouse, table_schema};
 
 use crate::folder::*;
 
@@ -238,13 +238,25 @@ async fn batches_are_worth_their_journey() {
     assert!(batches.len() <= 4, "{}", batches.len());
 }
 
+/// Which of DuckDB's threads meets the row is chance, so there are many of them, and many rounds.
 #[tokio::test]
 async fn an_error_midway_ends_the_stream_with_its_text() {
     let folder = tempfile::tempdir().unwrap();
-    let warehouse = open(folder.path());
-    let sql = "SELECT CASE WHEN range < 4000000 THEN '1' ELSE 'x' END::INT FROM range(5000000)";
-    let error = ask(&warehouse, sql).await.unwrap_err();
-    assert!(error.to_string().contains("Could not convert string 'x'"), "{error}");
+    let many = Settings { threads: 8, ..settings() };
+    let warehouse = Warehouse::open(&folder.path().join(WAREHOUSE_FILE), many).unwrap();
+    let sql = ";SELECT range FROM range(300000) WHERE NOT EXISTS (FROM resident) UNION ALL \
+         SELECT CASE WHEN range < ? THEN '1' ELSE 'x' END::INT FROM range(9000)";
+    let part = Sight { regions: Some(vec!["99".to_owned()]), ..Sight::all() };
+    for (reader, said) in [
+        (warehouse.reader(), "Conversion Error: Could not convert string 'x' to INT32"),
+        (warehouse.reader().seen_by(&part), "Conversion Error: a value cannot be read as the type"),
+    ] {
+        for round in 0..150 {
+            let whole = async { reader.query(sql, vec![Cell::Int(1_000)]).await?.collect().await };
+            let error = whole.await.unwrap_err();
+            assert!(error.to_string().starts_with(said), "round {round}: {error}");
+        }
+    }
 }
 
 #[tokio::test]
