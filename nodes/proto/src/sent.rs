@@ -47,14 +47,15 @@ impl SentEvents {
 
     /// Lends the events to `work`. What the quick way does not expect, such as a field of a later protocol, is left
     /// to prost, which has the last word.
-    pub fn read<T>(&self, work: impl FnOnce(Vec<EventRef<'_>>) -> T) -> Result<T, DecodeError> {
+    pub fn read<T>(&self, work: impl FnOnce(Vec<EventRef<'_>>) -> T) -> Result<T, Status> {
         let each = self.events.iter().map(|at| &self.bytes[at.clone()]);
         let mut quick = Vec::with_capacity(self.count());
         quick.extend(each.clone().map_while(|bytes| Fields(bytes).event()));
         if quick.len() == self.count() {
             return Ok(work(quick));
         }
-        let messages = each.map(hearth::Event::decode).collect::<Result<Vec<_>, _>>()?;
+        let messages: Result<Vec<_>, _> = each.map(hearth::Event::decode).collect();
+        let messages = messages.map_err(|error| unreadable(&error))?;
         Ok(work(messages.iter().map(EventRef::from).collect()))
     }
 }
@@ -84,9 +85,13 @@ impl Decoder for SentCodec {
 
     fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<SentEvents>, Status> {
         let sent = SentEvents::of(from.copy_to_bytes(from.remaining()));
-        // The code is the one that gRPC has for a message that cannot be read.
-        sent.map(Some).map_err(|error| Status::internal(error.to_string()))
+        sent.map(Some).map_err(|error| unreadable(&error))
     }
+}
+
+/// The code is the one that gRPC has for a message that cannot be read.
+fn unreadable(error: &DecodeError) -> Status {
+    Status::internal(error.to_string())
 }
 
 /// The wire types of Protocol Buffers.
@@ -185,16 +190,18 @@ mod tests {
     }
 
     /// As texts: a value that is no number equals none.
-    fn read(bytes: &[u8]) -> Result<String, DecodeError> {
+    fn read(bytes: &[u8]) -> Result<String, String> {
         let (events, bytes) = (vec![0..0, 0..bytes.len()], Bytes::copy_from_slice(bytes));
         SentEvents { bytes, events, ..SentEvents::default() }
             .read(|events| format!("{:?}", events[1]))
+            .map_err(|status| status.message().to_owned())
     }
 
     fn event(input: &[u8]) -> Said {
         let by_prost = hearth::Event::decode(input).map(|it| format!("{:?}", EventRef::from(&it)));
+        let by_prost = by_prost.map_err(|error| error.to_string());
         assert_eq!(read(input), by_prost);
-        by_prost.map(drop).map_err(|error| error.to_string())
+        by_prost.map(drop)
     }
 
     #[test]
@@ -221,7 +228,7 @@ mod tests {
             let events: Vec<_> = it.events.iter().map(EventRef::from).collect();
             format!("{:?} {events:?}", it.request_id)
         });
-        let sent = SentEvents::of(Bytes::copy_from_slice(input));
+        let sent = SentEvents::of(Bytes::copy_from_slice(input)).map_err(|it| unreadable(&it));
         let read = sent.and_then(|it| it.read(|events| format!("{:?} {events:?}", it.request_id)));
         assert_eq!(read.as_ref().ok(), by_prost.as_ref().ok());
         read.map(drop).map_err(|error| error.to_string())

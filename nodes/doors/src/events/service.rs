@@ -122,9 +122,7 @@ async fn admit_sent(doors: &Doors, mut sent: SentEvents, door: Door) -> Result<A
         );
         return Err(Status::invalid_argument(said));
     }
-    // The code is the one that gRPC has for a message that cannot be read.
-    let checked = sent.read(|events| check(events, doors, door));
-    let checked = checked.map_err(|error| Status::internal(error.to_string()))?;
+    let checked = sent.read(|events| check(events, doors, door))?;
     let request_id = std::mem::take(&mut sent.request_id);
     drop(sent);
     admit(doors, (begun, request_id), checked, door).await
