@@ -120,7 +120,7 @@ async fn hearth(folder: &Path, now_us: i64) -> anyhow::Result<(Vec<Row>, String)
     }
     hearth.settle().await?;
     let by_stage = stages::table(&before, &stages()?, (hearth.events, "an event"));
-    let most = rows.iter().map(|row| row.of(|run| run.events_per_second)[1]).fold(0.0, f64::max);
+    let most = best(&rows, "hearth").map_or(0.0, middle_rate);
     let said = format!("{by_stage}\n{}", hearth.at_half_of(most).await?);
     drop(hearth);
     std::fs::remove_dir_all(&folder)?;
@@ -182,6 +182,17 @@ async fn nats(rows: &mut Vec<Row>, folder: &Path, now_us: i64) -> anyhow::Result
     Ok(())
 }
 
+/// The row in which a system took the most single events.
+fn best<'a>(rows: &'a [Row], system: &str) -> Option<&'a Row> {
+    let own = rows.iter().filter(|row| !row.load.opaque && row.load.system.starts_with(system));
+    own.max_by(|one, other| middle_rate(one).total_cmp(&middle_rate(other)))
+}
+
+/// Events a second.
+fn middle_rate(row: &Row) -> f64 {
+    row.of(|run| run.events_per_second)[1]
+}
+
 /// Whether this run shows what is wanted of hearth.
 fn verdict(hearth: &[Row]) -> String {
     let good = |row: &Row| {
@@ -217,12 +228,8 @@ async fn in_turns<S: System>(
     rows: &[Row],
     folder: &Path,
 ) -> anyhow::Result<String> {
-    let best = |name: &str| {
-        let own = rows.iter().filter(|row| !row.load.opaque && row.load.system.starts_with(name));
-        let rate = |row: &Row| row.of(|run| run.events_per_second)[1];
-        own.max_by(|one, other| rate(one).total_cmp(&rate(other))).map(|row| &row.load)
-    };
-    let (Some(our_load), Some(their_load)) = (best("hearth"), best(name)) else {
+    let load = |name| best(rows, name).map(|row| &row.load);
+    let (Some(our_load), Some(their_load)) = (load("hearth"), load(name)) else {
         return Ok(String::new());
     };
     let (room, now_us) = (tempfile::tempdir_in(folder)?, replica::clock::now_us());
