@@ -305,11 +305,12 @@ impl Run {
         }
         let again = || {
             // The failure has ended the transaction, and the copies with it.
-            drop(connection.execute_batch("ROLLBACK"));
-            match checked.scoped() {
-                Some(scoped) => scoped.begin(connection, &self.pool, Some(&[params.to_vec()]))?,
-                None => begin(connection, &self.pool.recorded)?,
-            };
+            if let Some(scoped) = checked.scoped() {
+                scoped.begin(connection, &self.pool, Some(&[params.to_vec()]))?;
+            } else {
+                drop(connection.execute_batch("ROLLBACK"));
+                begin(connection, &self.pool.recorded)?;
+            }
             let sql = format!("EXPLAIN ANALYZE {}", checked.runs());
             execute(&mut connection.prepare(&sql).map_err(|error| classify(&error))?, params, &sql)
         };
