@@ -2,7 +2,7 @@
 //!
 //! A machine whose clock is an hour off must not carry the log's time away: it never runs back, so
 //! every timer would be wrong for an hour. Each node asks the other voters for their clocks and takes
-//! the middle of all of them and of the time that the log itself leads to expect.
+//! the middle. Where most of them do not agree, the time that the log leads to expect has a voice as well.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -77,6 +77,11 @@ impl LogClock {
         known.peers.get(&node).is_some_and(|(_, said)| said.elapsed() <= FRESH)
     }
 
+    /// Whether any other voter has told its time lately.
+    pub(crate) fn has_witness(&self) -> bool {
+        self.known.lock().peers.values().any(|(_, said)| said.elapsed() <= FRESH)
+    }
+
     /// Forgets who is no other voter any more.
     pub(crate) fn retain(&self, is_voter: impl Fn(u64) -> bool) {
         self.known.lock().peers.retain(|node, _| is_voter(*node));
@@ -110,16 +115,30 @@ impl LogClock {
     }
 }
 
-/// The own clock if it is near the middle of all, else the middle. Where there are two that differ,
-/// what the log leads to expect.
+/// The own clock if it is near the middle of all, else the middle.
+///
+/// The log has no voice against most of the clocks: after a stop it is behind, and with one clock that is
+/// behind as well it would outvote the right ones for good.
 fn agreed(own_us: i64, peers: &[i64], expected: Option<i64>) -> i64 {
-    let mut all: Vec<i64> = peers.iter().copied().chain([own_us]).chain(expected).collect();
-    all.sort_unstable();
-    let middle = match (all.len(), expected) {
-        (2, Some(expected)) => expected,
-        (count, _) => all[(count - 1) / 2],
+    let is_near = |a_us: i64, b_us: i64| a_us.abs_diff(b_us) <= TOLERANCE_US.unsigned_abs();
+    let mut all: Vec<i64> = peers.iter().copied().chain([own_us]).collect();
+    let of_clocks = middle(&mut all);
+    let alike = all.iter().filter(|time_us| is_near(**time_us, of_clocks)).count();
+    let group_us = match expected {
+        Some(expected) if peers.is_empty() => expected,
+        Some(expected) if 2 * alike <= all.len() => {
+            all.push(expected);
+            middle(&mut all)
+        }
+        _ => of_clocks,
     };
-    if own_us.abs_diff(middle) <= TOLERANCE_US.unsigned_abs() { own_us } else { middle }
+    if is_near(own_us, group_us) { own_us } else { group_us }
+}
+
+/// Of two the earlier: the log can catch up, and cannot go back.
+fn middle(times_us: &mut [i64]) -> i64 {
+    times_us.sort_unstable();
+    times_us[(times_us.len() - 1) / 2]
 }
 
 #[cfg(test)]
@@ -152,9 +171,20 @@ mod tests {
         let expected = Some(NOW_US - 48 * HOUR_US);
         assert_eq!(agreed(NOW_US, &[NOW_US + 5], expected), NOW_US);
         assert_eq!(agreed(NOW_US, &[NOW_US + 5, NOW_US - 5], expected), NOW_US);
-        // Until a peer has spoken, the log's time goes on.
+        // Nor does the log win with one clock that is behind, here or there.
+        let reset_us = 0;
+        assert_eq!(agreed(NOW_US, &[NOW_US + 5, reset_us], expected), NOW_US);
+        assert_eq!(agreed(reset_us, &[NOW_US + 5, NOW_US], expected), NOW_US);
+        // While no peer speaks, the log's time goes on.
         assert_eq!(agreed(NOW_US, &[], expected), NOW_US - 48 * HOUR_US);
         assert_eq!(agreed(NOW_US, &[], None), NOW_US);
+    }
+
+    #[test]
+    fn two_clocks_outvote_the_log_only_where_they_are_wrong_alike() {
+        let (ahead_us, expected) = (NOW_US + HOUR_US, Some(NOW_US - 5));
+        assert_eq!(agreed(NOW_US, &[ahead_us, ahead_us + 5], expected), ahead_us);
+        assert_eq!(agreed(NOW_US, &[ahead_us, ahead_us + HOUR_US], expected), NOW_US);
     }
 
     #[tokio::test(start_paused = true)]

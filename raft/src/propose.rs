@@ -8,6 +8,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::batch::Batch;
 use crate::clock::LogClock;
+use crate::clock_poll::other_voters;
 use crate::config::Config;
 use crate::forward::Forward;
 use crate::log::Pending;
@@ -61,11 +62,20 @@ impl Proposer {
         }
     }
 
+    /// A stamp that is ahead stays, so the own clock alone counts only where there is no other voter.
+    fn knows_the_time(&self) -> bool {
+        self.clock.has_witness() || other_voters(&self.core, self.config.node_id).is_empty()
+    }
+
     /// Hands the entry to the core in the order of the queue, and waits for it elsewhere.
     async fn write(&self, entry: Entry, permit: OwnedSemaphorePermit) {
         if let Some(free_bytes) = self.space.shortage() {
             let reserve_bytes = self.config.disk_reserve_bytes;
             return entry.fail(&Miss::DiskFull { free_bytes, reserve_bytes });
+        }
+        if !self.knows_the_time() {
+            // The callers try again. Held here, what they give up would fill the queue.
+            return entry.fail(&Miss::NoLeader);
         }
         let batch = Batch::new(self.clock.now().0, entry.commands());
         let (responder, outcome) = ProgressResponder::<Types, _>::complete_only();

@@ -187,6 +187,7 @@ fn spawn(
         core(),
         parts.peers.clone(),
         parts.progress.clock.clone(),
+        Duration::from_millis(parts.config.election_min_ms),
         stop.subscribe(),
     ));
     let calls = roll_call::run(core(), parts.peers.clone(), parts.roll.clone());

@@ -13,7 +13,8 @@ use std::time::{Duration, Instant};
 const NEARLY_FULL_BYTES: u64 = 64 << 20;
 /// A node looks at its disk every second.
 const DISK_IS_SEEN_WITHIN: Duration = Duration::from_millis(1_500);
-const HOUR_US: i64 = 3_600_000_000;
+const MINUTE_US: i64 = 60_000_000;
+const HOUR_US: i64 = 60 * MINUTE_US;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Fault {
@@ -231,19 +232,21 @@ pub(crate) async fn inject(
         Fault::BitRot => damage::rot(cluster.node(node), dice).await,
         Fault::LostDisk => damage::lose_disk(cluster, node).await,
         Fault::SyncFailsLeader => damage::fail_flush(cluster.node(node)).await,
-        _ => steer(fault, cluster.node(node).control.as_ref().unwrap()),
+        _ => steer(fault, node, cluster.node(node).control.as_ref().unwrap()),
     }
     Done { begun: Instant::now(), node, flipped_before, hits_before }
 }
 
-fn steer(fault: Fault, control: &Control) {
+fn steer(fault: Fault, node: u64, control: &Control) {
+    // What a clock said counts for some seconds after it is put right, and two that are wrong alike win.
+    let off_us = HOUR_US + node as i64 * MINUTE_US;
     match fault {
         Fault::HungSyncLeader | Fault::HungSyncFollower => control.hang(Scope::Everything),
         Fault::SyncFailsWarehouse => control.fail_one_sync(Scope::Others),
         Fault::FullLeader => control.fill(Scope::Raft),
         Fault::FullFollower => control.fill(Scope::Everything),
-        Fault::ClockAhead => control.shift_clock(HOUR_US),
-        Fault::ClockBehind => control.shift_clock(-HOUR_US),
+        Fault::ClockAhead => control.shift_clock(off_us),
+        Fault::ClockBehind => control.shift_clock(-off_us),
         other => unreachable!("{other:?} is not the shim's"),
     }
 }

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use raft::Role;
 use raft::sim::{Disk, Host, Speed};
+use raft::{Config, Role};
 use tempfile::TempDir;
 use turmoil::Sim;
 
@@ -28,7 +28,7 @@ pub(crate) struct Cluster {
 }
 
 /// A simulated network with a cluster on it.
-pub(crate) fn build(plan: &Plan) -> (Sim<'static>, Cluster) {
+pub(crate) fn build(plan: &Plan, adjust: fn(&mut Config)) -> (Sim<'static>, Cluster) {
     let mut sim = turmoil::Builder::new()
         .epoch(SystemTime::UNIX_EPOCH + Duration::from_secs(EPOCH_S))
         .rng_seed(plan.seed)
@@ -51,6 +51,7 @@ pub(crate) fn build(plan: &Plan) -> (Sim<'static>, Cluster) {
         config.snapshot_entries = plan.snapshot_entries;
         config.keep_entries = plan.keep_entries;
         config.snapshot_turn_ms = plan.snapshot_turn_ms;
+        adjust(&mut config);
         let node = Node {
             id,
             host,

@@ -63,6 +63,7 @@ impl StateMachine for Machine {
         self.note(Seen::Applied {
             index: at.index,
             term: at.term,
+            time_us: at.time_us,
             digest: digest((at.time_us, commands)),
         });
         let given: Vec<_> = commands.iter().map(|bytes| broken(at, bytes)).collect();

@@ -99,7 +99,7 @@ impl Run {
         if show {
             println!("{plan:?}");
         }
-        let (sim, cluster) = build(&plan);
+        let (sim, cluster) = build(&plan, |_| {});
         Self {
             seed,
             show,

@@ -18,6 +18,7 @@ pub(crate) enum Seen {
     Applied {
         index: u64,
         term: u64,
+        time_us: i64,
         digest: u64,
     },
     /// The state was replaced by a snapshot that reaches this index.

@@ -17,7 +17,7 @@ impl Law for StateMachineSafety {
     }
 
     fn judge(&mut self, sight: &Sight) -> Result<(), String> {
-        let Seen::Applied { index, term, digest } = sight.seen else { return Ok(()) };
+        let Seen::Applied { index, term, digest, .. } = sight.seen else { return Ok(()) };
         let known = *self.applied.entry(index).or_insert((term, digest));
         if known == (term, digest) {
             Ok(())
