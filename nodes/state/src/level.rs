@@ -21,7 +21,7 @@ pub struct Level(pub u32);
 /// How many commands of their list may be written from a level on. One that stands behind all of these is
 /// written by nobody. The agreement itself may stand in the log of any level: it is proposed once all nodes
 /// know it.
-const COMMANDS: [(Level, u32); 7] = [
+const COMMANDS: [(Level, u32); 8] = [
     (Level(0), 35),
     (Level::FEED_READINGS, 36),
     (Level::SUBSIDIES, 43),
@@ -29,6 +29,7 @@ const COMMANDS: [(Level, u32); 7] = [
     (Level::SAVED, 47),
     (Level::LAKE, 48),
     (Level::STREAM_SCORING, 54),
+    (Level::INTEGRITY, 54),
 ];
 
 /// The places of [`Command::PushRules`] and [`Command::PushView`].
@@ -75,8 +76,10 @@ impl Level {
     pub const DIGESTS: Self = Self(7);
     /// Entities of every type are scored as their inputs change, and views read samples, texts and cases.
     pub const STREAM_SCORING: Self = Self(8);
+    /// The cluster has an identity and site settings, and events and rows are checked more strictly.
+    pub const INTEGRITY: Self = Self(9);
     /// What this program understands.
-    pub const NEWEST: Self = Self(8);
+    pub const NEWEST: Self = Self(9);
 
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {
