@@ -59,10 +59,11 @@ pub use linfa::{
 pub use manifest::{Alert, Band, Format, GoldenRule, Input, Manifest, Missing, Output, Reason};
 pub use mlflow::{is_mlflow_folder, read_mlflow_onnx};
 pub use model::{Model, TensorSpec};
-pub use onnx::{OnnxModel, Runtime};
+pub use onnx::{OnnxModel, Runtime, check_score_meaning};
 pub use oversight::{Effect, WatchRules};
 pub use package::{CARD, PACKAGE_BYTES_MAX, PACKAGE_FILES_MAX, Package, VIEW};
 pub use repository::{Loaded, Repository, load_package};
+pub use score::unordered_classes;
 pub use scoring_policy::ScoringPolicy;
 pub use tensor::{Data, Datatype, TENSOR_BYTES_MAX, TENSOR_ELEMENTS_MAX, Tensor};
 pub use tree::{Forest, Tree, TreeNode};

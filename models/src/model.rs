@@ -63,6 +63,11 @@ pub trait Model: Send + Sync + Debug {
     /// Whether one number of this model has one meaning, and rows of numbers can be its input.
     fn has_score(&self) -> bool;
 
+    /// Why an output that looks like a score is not offered as one.
+    fn why_no_score(&self) -> Option<&str> {
+        None
+    }
+
     /// How many values a row has; 0 where the file leaves that open.
     fn features(&self) -> usize;
 

@@ -259,6 +259,14 @@ impl Package {
         }
     }
 
+    /// Whether it is left to hearth to find the score among the outputs of an ONNX file: neither `[output] score`
+    /// nor golden scores say which it is.
+    pub fn leaves_score_open(&self) -> bool {
+        self.manifest.format == Format::Onnx
+            && self.manifest.output.score.is_none()
+            && self.golden().is_ok_and(|golden| golden.is_none_or(|it| it.scores().is_empty()))
+    }
+
     /// The golden rows, where the package has some.
     pub fn golden(&self) -> Result<Option<Golden>, Error> {
         let Some((_, bytes)) = named(&self.files, GOLDEN) else { return Ok(None) };

@@ -190,7 +190,11 @@ pub fn load_package(runtime: &Runtime, package: &Package) -> Result<Loaded, Erro
     let layout = package.layout();
     let model: Arc<dyn Model> = match manifest.format {
         Format::Onnx => {
-            Arc::new(OnnxModel::load_with(runtime, package.model_bytes(), &layout, golden)?)
+            let mut model = OnnxModel::load_with(runtime, package.model_bytes(), &layout, golden)?;
+            if manifest.is_bare() && package.leaves_score_open() {
+                model.withhold_guessed_score(package.model_bytes());
+            }
+            Arc::new(model)
         }
         Format::Linfa if layout.has_payloads() || layout.channels_first.is_some() => {
             let said = "a linfa model reads numbers only: texts and sequences need an ONNX file";

@@ -37,6 +37,13 @@ pub(crate) fn is_classifier(outputs: &[TensorSpec], chosen: usize, classes: usiz
     classes == 2 || outputs.get(chosen).is_some_and(|spec| is_named_probability(&spec.name))
 }
 
+/// Two classes of which the second is not the positive one by convention, as 1, `true` and `yes` are.
+pub fn unordered_classes(classes: &[String]) -> Option<&[String; 2]> {
+    const POSITIVE: [&str; 8] = ["1", "1.0", "true", "yes", "y", "positive", "pos", "是"];
+    let pair: &[String; 2] = classes.try_into().ok()?;
+    (!POSITIVE.iter().any(|word| word.eq_ignore_ascii_case(&pair[1]))).then_some(pair)
+}
+
 /// The column of a class, a number a row.
 pub(crate) fn pick_column(shape: &[i64], data: &Data, column: usize) -> Option<Vec<f32>> {
     let [_, wide] = shape else { return None };

@@ -107,7 +107,8 @@ impl Explainer {
 
 fn choose(model: &dyn Model, batch: Batch<'_>, width: usize) -> Result<Way, Error> {
     let reference = batch.values();
-    if !model.has_score() || width == 0 {
+    // Decisions that were recorded with a score that is now withheld are replayed with their contributions.
+    if (!model.has_score() && model.why_no_score().is_none()) || width == 0 {
         return Err(Error::NoScore(
             "the model has no single score that contributions could add up to".into(),
         ));

@@ -3,7 +3,9 @@
 //! ONNX Runtime asks the system for `en_US.UTF-8` unless the node names another locale. `C.UTF-8` comes with
 //! the C library and maps the case of letters in the same way.
 
-use super::numbers::{ATTRIBUTE_GRAPH, ATTRIBUTE_NAME, GRAPH_NODE, NODE_ATTRIBUTE, NODE_OP_TYPE};
+use super::numbers::{
+    ATTRIBUTE_GRAPH, ATTRIBUTE_NAME, ATTRIBUTE_STRING, GRAPH_NODE, NODE_ATTRIBUTE, NODE_OP_TYPE,
+};
 use crate::wire::{Field, each_field, write_bytes, write_number};
 
 const LOCALE: &str = "locale";
@@ -11,7 +13,6 @@ const PORTABLE: &str = "C.UTF-8";
 /// Locales that are always there, and those that map the letter I in their own way.
 const KEPT: [&str; 4] = ["C", "POSIX", "tr", "az"];
 const NESTING_MAX: usize = 16;
-const ATTRIBUTE_STRING: u64 = 4;
 const ATTRIBUTE_TYPE: u64 = 20;
 const TYPE_STRING: u64 = 3;
 

@@ -12,6 +12,7 @@ mod labels;
 mod locale;
 mod node;
 mod numbers;
+mod origin;
 mod rewrite;
 mod tensors;
 mod trees;
@@ -23,6 +24,7 @@ use numbers::*;
 
 pub(crate) use external::inline_weights;
 pub(crate) use inputs::takes_plain_tables;
+pub(crate) use origin::origin_of;
 
 use crate::Error;
 use crate::wire::{Field, Value, each_field, fields};

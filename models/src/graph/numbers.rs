@@ -1,6 +1,7 @@
 //! Field numbers of onnx.proto.
 
 pub(super) const MODEL_IR_VERSION: u64 = 1;
+pub(super) const MODEL_PRODUCER: u64 = 2;
 pub(super) const MODEL_GRAPH: u64 = 7;
 pub(super) const MODEL_FUNCTIONS: u64 = 25;
 pub(super) const GRAPH_NODE: u64 = 1;
@@ -18,6 +19,7 @@ pub(super) const NODE_OP_TYPE: u64 = 4;
 pub(super) const NODE_ATTRIBUTE: u64 = 5;
 pub(super) const NODE_DOMAIN: u64 = 7;
 pub(super) const ATTRIBUTE_NAME: u64 = 1;
+pub(super) const ATTRIBUTE_STRING: u64 = 4;
 pub(super) const ATTRIBUTE_TENSOR: u64 = 5;
 pub(super) const ATTRIBUTE_GRAPH: u64 = 6;
 pub(super) const ATTRIBUTE_FLOATS: u64 = 7;

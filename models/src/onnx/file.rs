@@ -28,6 +28,8 @@ pub struct OnnxModel {
     pub(super) own_outputs: usize,
     pub(super) feed: Option<Feed>,
     pub(super) scored: Option<Scored>,
+    /// Why that output is not offered as `score`.
+    pub(super) withheld: Option<String>,
     pub(super) width: Option<usize>,
     /// Our own evaluator, where its bits are those of the runtime.
     pub(super) own: Option<Own>,
@@ -97,6 +99,7 @@ impl OnnxModel {
             outputs,
             feed,
             scored: None,
+            withheld: None,
             width,
             own: None,
             classes,
@@ -330,7 +333,11 @@ impl Model for OnnxModel {
     }
 
     fn has_score(&self) -> bool {
-        self.feed.is_some() && self.scored.is_some()
+        self.feed.is_some() && self.scored.is_some() && self.withheld.is_none()
+    }
+
+    fn why_no_score(&self) -> Option<&str> {
+        self.withheld.as_deref()
     }
 
     fn features(&self) -> usize {

@@ -5,6 +5,7 @@
 //! and the number of threads changes the bits of the sum.
 
 mod file;
+mod meaning;
 mod own;
 mod refusal;
 mod runtime;
@@ -14,4 +15,5 @@ mod value;
 
 pub use file::OnnxModel;
 pub(crate) use file::RUN_ROWS;
+pub use meaning::check_score_meaning;
 pub use runtime::Runtime;

@@ -96,7 +96,7 @@ impl OnnxModel {
         self.made_up(rows, 0.0)
     }
 
-    fn made_up(&self, rows: i64, value: f32) -> Option<Vec<Tensor>> {
+    pub(super) fn made_up(&self, rows: i64, value: f32) -> Option<Vec<Tensor>> {
         self.inputs
             .iter()
             .enumerate()
