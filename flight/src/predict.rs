@@ -3,7 +3,7 @@
 
 use std::{fmt::Debug, sync::Arc};
 
-use arrow::array::{ArrayRef, Float64Array, StringArray, StructArray};
+use arrow::array::{ArrayRef, BooleanArray, Float64Array, StringArray, StructArray};
 use arrow::datatypes::Field;
 
 use crate::{
@@ -39,6 +39,8 @@ pub struct Prediction {
     pub defaulted: String,
     /// Why there is no score.
     pub error: String,
+    /// Whether everybody whom the entity concerns has died or moved away; `None` without an entity.
+    pub departed: Option<bool>,
 }
 
 impl Prediction {
@@ -48,13 +50,14 @@ impl Prediction {
             let cells = rows.iter().map(|row| Some(of(row)).filter(|text| !text.is_empty()));
             Arc::new(cells.collect::<StringArray>())
         };
-        let columns: [(&str, ArrayRef); 6] = [
+        let columns: [(&str, ArrayRef); 7] = [
             ("score", Arc::new(rows.iter().map(|row| row.score).collect::<Float64Array>())),
             ("band", texts(|row| &row.band)),
             ("version", texts(|row| &row.version)),
             ("overridden", texts(|row| &row.overridden)),
             ("defaulted", texts(|row| &row.defaulted)),
             ("error", texts(|row| &row.error)),
+            ("departed", Arc::new(rows.iter().map(|row| row.departed).collect::<BooleanArray>())),
         ];
         let named = columns.map(|(name, column)| {
             (Arc::new(Field::new(name, column.data_type().clone(), true)), column)

@@ -85,6 +85,8 @@ pub struct Reason {
     /// The words of the model's manifest.
     pub zh: String,
     pub en: String,
+    /// The words state the value, so that the number is not shown beside them.
+    pub is_complete: bool,
 }
 
 /// The newest event of one kind in a resident's dwelling.

@@ -35,6 +35,12 @@ pub struct Raise {
 }
 
 impl Raise {
+    /// Makes a model's finding one about its whole dwelling, which is handled like a rule's. The stored form of a
+    /// case has no field for this, so it is kept as the first evidence.
+    pub fn concern_whole_home(&mut self) {
+        self.evidence.insert(0, self.dwelling.clone());
+    }
+
     /// That of the case which it becomes: [`Alert::subject`].
     pub(super) fn subject(&self) -> &str {
         let is_of_one = is_about_one_person(&self.model, &self.dwelling, &self.evidence);
@@ -42,8 +48,7 @@ impl Raise {
     }
 }
 
-/// Whether a case is a model's finding about one resident. A model's finding about a whole home has that home as
-/// its first evidence, and is handled like a rule's.
+/// Whether a case is a model's finding about one resident. See [`Raise::concern_whole_home`].
 pub(crate) fn is_about_one_person(model: &str, dwelling: &str, evidence: &[String]) -> bool {
     !model.is_empty() && model != RULES && evidence.first().is_none_or(|first| first != dwelling)
 }

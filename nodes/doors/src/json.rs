@@ -24,7 +24,7 @@ pub(crate) fn portrait(portrait: &Portrait) -> Value {
             "log_index": each.log_index,
             "reasons": each.reasons.iter().map(|reason| json!({
                 "feature": reason.feature, "value": reason.value, "contribution": reason.contribution,
-                "zh": reason.zh, "en": reason.en,
+                "zh": reason.zh, "en": reason.en, "complete": reason.is_complete,
             })).collect::<Vec<_>>(),
         })).collect::<Vec<_>>(),
         "alerts": rows("alert", &portrait.alerts),

@@ -74,10 +74,14 @@ fn request_of(
             "entity" => request.entities.extend(value.split(',').map(str::to_owned)),
             "band" => request.bands.extend(value.split(',').map(str::to_owned)),
             "from_log_index" => request.from_log_index = number(&name, &value)?,
+            "explain" => {
+                let wrong = |_| Status::invalid_argument("explain is true or false");
+                request.explain = value.parse::<bool>().map_err(wrong)?;
+            }
             "from_seq" => request.from_seq = number(&name, &value)?,
             _ => {
                 return Err(Status::invalid_argument(format!(
-                    "unknown parameter {name:?}: one of model, entity, region, band, from_log_index, from_seq"
+                    "unknown parameter {name:?}: one of model, entity, region, band, explain, from_log_index, from_seq"
                 )));
             }
         }

@@ -56,7 +56,7 @@ pub fn event(text: &str) -> Result<Event, String> {
     if !text.trim_start().starts_with('{') {
         return Err("an event is a JSON object".to_owned());
     }
-    serde_json::from_str(text).map(Event::filled).map_err(|error| error.to_string())
+    crate::json::read(text.as_bytes()).map(Event::filled)
 }
 
 /// A structured CloudEvent with an event as its data.
@@ -65,7 +65,7 @@ pub fn cloud_event(text: &[u8]) -> Result<Event, String> {
 }
 
 fn from_json<'a, T: Deserialize<'a>>(body: &'a [u8], what: &str) -> Result<T, String> {
-    serde_json::from_slice(body).map_err(|error| format!("the body is not {what}: {error}"))
+    crate::json::read(body).map_err(|error| format!("the body is not {what}: {error}"))
 }
 
 /// A CloudEvent in binary mode as MQTT 5 has it: attributes under their own names beside the event.
@@ -95,7 +95,7 @@ fn from_cloud(cloud: CloudEvent) -> Result<Event, String> {
         None => cloud.data,
         Some(text) => {
             let bytes = BASE64.decode(&text).map_err(|error| format!("data_base64: {error}"))?;
-            serde_json::from_slice(&bytes)
+            crate::json::read(&bytes)
                 .map_err(|error| format!("data_base64 is not an event: {error}"))?
         }
     };

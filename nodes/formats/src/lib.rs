@@ -24,6 +24,7 @@ mod feed_row;
 mod feed_unit;
 mod file_name;
 pub mod inference;
+pub mod json;
 mod keys;
 mod known_words;
 pub mod lines;

@@ -210,6 +210,7 @@ fn risks(indicators: &[Indicator]) -> Vec<PersonRisk> {
             value: of.value,
             zh: of.zh.clone(),
             en: of.en.clone(),
+            complete: of.is_complete,
         };
         risks.push(PersonRisk {
             model: model.clone(),

@@ -27,10 +27,19 @@ pub fn score_update(score: &crate::hearth::ScoreUpdate) -> Value {
         "entity_kind": score.entity_kind, "region": score.region, "score": score.score,
         "band": score.band, "scored_us": score.scored_us, "read_index": score.read_index,
         "log_index": score.log_index, "seq": score.seq,
-        "reasons": score.reasons.iter().map(|reason| json!({
-            "feature": reason.feature, "value": reason.value, "contribution": reason.contribution,
-        })).collect::<Vec<_>>(),
+        "reasons": score.reasons.iter().map(score_reason).collect::<Vec<_>>(),
     })
+}
+
+fn score_reason(reason: &crate::hearth::ScoreReason) -> Value {
+    let mut fields = json!({
+        "feature": reason.feature, "value": reason.value, "contribution": reason.contribution,
+    });
+    if !reason.en.is_empty() {
+        fields["zh"] = json!(reason.zh);
+        fields["en"] = json!(reason.en);
+    }
+    fields
 }
 
 pub fn alert(alert: &Alert) -> Value {
@@ -114,7 +123,7 @@ pub fn score(score: &ScoreResponse) -> Value {
         "base": score.base, "link": score.link, "log_index": score.log_index,
         "known_at_us": score.known_at_us, "readings": readings(&score.readings),
         "oldest_feature_us": score.oldest_feature_us, "missing_features": score.missing_features,
-        "stale_features": score.stale_features,
+        "stale_features": score.stale_features, "departed": score.departed,
         "decision_id": score.decision_id,
     })
 }

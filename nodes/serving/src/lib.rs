@@ -38,6 +38,7 @@ mod sweep;
 pub mod validator;
 mod view_columns;
 pub mod watch;
+mod wording;
 
 pub use ::models::Batch;
 pub use archive::Replayed;
@@ -59,3 +60,4 @@ pub use serving::{Serving, Settings};
 pub use shadow::Shadows;
 pub use shadow::{Asked, Beside};
 pub(crate) use view_columns::view_columns;
+pub use wording::Phrase;

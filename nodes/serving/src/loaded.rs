@@ -1,7 +1,8 @@
 //! One version of one model in memory.
 
 use crate::watch::Counter;
-use crate::{RowRules, Runs};
+use crate::wording::{Phrase, Wording};
+use crate::{NOT_MEASURED, RowRules, Runs};
 use features::{FeatureRows, FeatureView};
 use models::{Batch, Digests, Explainer, Explanation, Loaded as Package, Manifest, Method, Model};
 use std::sync::Arc;
@@ -14,6 +15,7 @@ pub struct Loaded {
     pub(crate) sha256: [u8; 32],
     pub(crate) sha256_hex: String,
     pub(crate) rules: RowRules,
+    pub(crate) wording: Wording,
     pub(crate) watch: Counter,
     pub runs: Runs,
 }
@@ -57,6 +59,23 @@ impl Loaded {
     /// What each feature of a row added to its score.
     pub fn explain(&self, row: Batch<'_>) -> Result<Explanation, models::Error> {
         self.package.explain(row)
+    }
+
+    /// One of the reasons of a score in words. Every place that shows a reason takes them from here.
+    pub fn phrase(&self, feature: &str, value: f64) -> Phrase {
+        match feature.strip_prefix(NOT_MEASURED) {
+            Some(features) => self.phrase_unmeasured(features),
+            None => self.wording.phrase(self.manifest(), feature, value),
+        }
+    }
+
+    /// The words for a feature whose default stood in.
+    pub fn phrase_unmeasured(&self, feature: &str) -> Phrase {
+        let words = self.manifest().reasons.get(feature);
+        let (zh, en) = words.map_or((feature, feature), |it| (it.zh.as_str(), it.en.as_str()));
+        Phrase {
+            zh: format!("未测量：{zh}"), en: format!("{NOT_MEASURED}{en}"), is_complete: true
+        }
     }
 
     /// Whether an explanation costs little beside the row's other work: exact ones do.

@@ -4,6 +4,7 @@ use crate::archive::Archive;
 use crate::rows::no_view;
 use crate::validator::{Validator, ValidatorLimits};
 use crate::watch::{self, Counter, Groups};
+use crate::wording::Wording;
 use crate::{Loaded, Row, RowRules, Runs, Scored, ServingError, Shadows};
 use bytes::Bytes;
 use features::{Asked, EntityKind, FeatureVector, FeatureView};
@@ -145,7 +146,8 @@ impl Models {
             return Err(ServingError::NotFor { model, entity, why });
         }
         let groups = self.groups.of(state, loaded, entity);
-        Ok(Row { entity: entity.to_owned(), vector, log_index: state.applied(), groups })
+        let departed = state.is_vacated(view.entity(), entity);
+        Ok(Row { entity: entity.to_owned(), vector, log_index: state.applied(), groups, departed })
     }
 
     pub fn score_row(
@@ -264,7 +266,17 @@ impl Models {
         let rules = view.as_ref().map(|view| RowRules::of(&package.manifest, view));
         let (sha256_hex, rules) = (package.digests.model.clone(), rules.unwrap_or_default());
         let watch = watch_of(files, &package);
-        Ok(Loaded { package, view, sha256, sha256_hex, rules, watch, runs: Runs::default() })
+        let wording = view.as_deref().map(Wording::of).unwrap_or_default();
+        Ok(Loaded {
+            package,
+            view,
+            sha256,
+            sha256_hex,
+            rules,
+            wording,
+            watch,
+            runs: Runs::default(),
+        })
     }
 
     /// What stays in memory ends with the calls that use it.

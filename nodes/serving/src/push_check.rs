@@ -105,9 +105,33 @@ pub fn of_defaults(serving: &Serving, loaded: &Loaded) -> Vec<String> {
     notes
 }
 
+/// Refuses a model with a view whose score would be a guess. It runs the file, so validate that first.
+pub async fn of_meaning(serving: &Serving, package: Package) -> Result<(), ServingError> {
+    if package.manifest().is_bare() || !package.leaves_score_open() {
+        return Ok(());
+    }
+    let runtime = serving.models.runtime()?.clone();
+    let check =
+        tokio::task::spawn_blocking(move || models::check_score_meaning(&runtime, &package));
+    let checked = check.await.map_err(|error| ServingError::Failed(error.to_string()))?;
+    checked.map_err(|error| ServingError::Invalid(error.to_string()))
+}
+
 /// What whoever approves a model should know of its score.
 pub fn of_score(loaded: &Loaded, golden: Option<&Golden>) -> Option<String> {
     let model = loaded.model();
+    if let Some(why) = model.why_no_score() {
+        return Some(format!("no score: {why}"));
+    }
+    if let Some([first, second]) = models::unordered_classes(model.classes())
+        && loaded.manifest().output.class.is_none()
+        && model.outputs().iter().any(|output| output.name == "score")
+    {
+        return Some(format!(
+            "its score is the probability of `{second}`, the second class; for `{first}`, name that in \
+             [output] class of manifest.toml"
+        ));
+    }
     if !model.has_score() {
         let outputs = model.outputs();
         // Of text columns, for which there are no rows to try.

@@ -19,6 +19,8 @@ pub struct Rows {
     pub unknown: Vec<usize>,
     /// Rows of entities for whom the model is not, by its manifest: not to be scored either.
     pub not_for: Vec<usize>,
+    /// Rows of entities whose people have all died or moved away. They are scored.
+    pub departed: Vec<usize>,
     /// The groups of each entity, for the rates by group.
     pub groups: Vec<Codes>,
     has_gaps: bool,
@@ -50,6 +52,9 @@ impl Models {
             let is_known = rows.add(state, loaded, (entity, sent.row(at)))?;
             rows.groups.push(self.groups().of(state, loaded, entity));
             if is_known {
+                if loaded.view().is_some_and(|view| state.is_vacated(view.entity(), entity)) {
+                    rows.departed.push(at);
+                }
                 if let Some(why) = rows.why_not_last(loaded) {
                     rows.not_for.push(at);
                     if count == 1 {

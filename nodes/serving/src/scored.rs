@@ -16,6 +16,8 @@ pub struct Row {
     pub log_index: u64,
     /// The groups of the entity, for the rates by group.
     pub groups: Codes,
+    /// Everybody whom the entity concerns has died or moved away.
+    pub departed: bool,
 }
 
 impl Row {

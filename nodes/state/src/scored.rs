@@ -77,7 +77,7 @@ impl State {
             let oldest = living
                 .min_by_key(|it| self.rows().text("resident", it, "birth_ym").unwrap_or("9999"));
             oldest.unwrap_or_default().clone_into(&mut raise.resident);
-            raise.evidence.push(dwelling.to_owned());
+            raise.concern_whole_home();
         } else if kind != EntityKind::Device {
             raise.resident = format!("{kind}:{key}");
         }
@@ -89,6 +89,9 @@ impl State {
 
     /// Whether an entity concerns residents, and all of them have died or moved away.
     pub fn is_vacated(&self, kind: EntityKind, key: &str) -> bool {
+        if kind == EntityKind::Resident {
+            return !self.lives_here(key);
+        }
         let residents = self.entities().residents(kind, key);
         !residents.is_empty() && !residents.iter().any(|it| self.lives_here(it))
     }

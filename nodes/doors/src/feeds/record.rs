@@ -53,7 +53,7 @@ pub(crate) fn parse(
     if !line.trim_start().starts_with('{') {
         return Err("a row is a JSON object with seq, time and row".to_owned());
     }
-    let line: Line = serde_json::from_str(line).map_err(|error| error.to_string())?;
+    let line: Line = formats::json::read(line.as_bytes())?;
     let is_own = line
         .exported_at(table)
         .is_some_and(|at_us| line.key(table).is_some_and(|key| standing(&key) == Some(at_us)));

@@ -1,4 +1,4 @@
-//! The body of a request that brings events or rows: plain or gzip, within its limits of size and time.
+//! The body of a request that brings events or rows: plain or compressed, within its limits of size and time.
 
 use super::byte_budget::SMALL_BYTES;
 use crate::doors::Doors;
@@ -9,7 +9,7 @@ use axum::http::header::{CONTENT_ENCODING, RETRY_AFTER};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use bytes::BytesMut;
-use flate2::read::MultiGzDecoder;
+use flate2::read::{MultiGzDecoder, ZlibDecoder};
 use formats::lines::without_mark;
 use futures::StreamExt as _;
 use serde_json::json;
@@ -74,20 +74,26 @@ async fn whole(
     let encoding = headers.get(CONTENT_ENCODING).map_or("", |name| name.to_str().unwrap_or("?"));
     match encoding.to_ascii_lowercase().as_str() {
         "" | "identity" => Ok((body, place)),
-        "gzip" => {
+        name @ ("gzip" | "deflate") => {
             let mut plain = Vec::new();
             // One byte over the limit tells a larger body from one that fits.
-            let mut unpacked = MultiGzDecoder::new(&*body).take(most as u64 + 1);
-            match unpacked.read_to_end(&mut plain) {
+            let limit = most as u64 + 1;
+            let unpacked = if name == "gzip" {
+                MultiGzDecoder::new(&*body).take(limit).read_to_end(&mut plain)
+            } else {
+                ZlibDecoder::new(&*body).take(limit).read_to_end(&mut plain)
+            };
+            match unpacked {
                 Ok(_) if plain.len() > most => Err(over()),
                 Ok(_) => Ok((plain.into(), place)),
-                Err(error) => {
-                    Err(refuse(&Status::invalid_argument(format!("the body is not gzip: {error}"))))
-                }
+                Err(error) => Err(refuse(&Status::invalid_argument(format!(
+                    "the body is not {name}: {error}"
+                )))),
             }
         }
         _ => {
-            let said = format!("content-encoding {encoding:?}: send the body plain or as gzip");
+            let said =
+                format!("content-encoding {encoding:?}: send the body plain or as gzip or deflate");
             let said = axum::Json(json!({ "error": said }));
             Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, said).into_response())
         }

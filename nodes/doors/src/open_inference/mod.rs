@@ -3,6 +3,7 @@
 mod body;
 mod extensions;
 mod message;
+mod settings;
 mod shared_memory;
 mod told;
 
@@ -56,6 +57,7 @@ pub(crate) fn routes(service: InferenceService) -> Router<Arc<Doors>> {
         .route("/v2/models/{model}/infer", post(infer))
         .route("/v2/models/{model}/versions/{version}/infer", post(infer))
         .merge(extensions::routes())
+        .merge(settings::routes())
         .merge(shared_memory::routes())
         .layer(Extension(service))
 }

@@ -17,7 +17,7 @@ use proto::hearth::{
 };
 use raft::ReadLevel;
 use scores::NewestScore;
-use serving::{NOT_MEASURED, reasons};
+use serving::{NOT_MEASURED, Phrase, reasons};
 use state::{Command, Reply, State};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
@@ -109,9 +109,8 @@ fn why(
         reasons(&loaded, (serving::Batch::of_vector(&vector), &vector.statuses)).into_iter();
     let raised = raised.filter(|(name, _, part)| *part > 0.0 && !name.starts_with(NOT_MEASURED));
     let reason = |(feature, value, contribution): (String, f64, f64)| {
-        let words = loaded.manifest().reasons.get(&feature);
-        let (zh, en) = words.map(|it| (it.zh.clone(), it.en.clone())).unwrap_or_default();
-        Reason { feature, value, contribution, zh, en }
+        let Phrase { zh, en, is_complete } = loaded.phrase(&feature, value);
+        Reason { feature, value, contribution, zh, en, is_complete }
     };
     Some(raised.map(reason).collect())
 }

@@ -1,8 +1,8 @@
 //! The gRPC and the Flight port: their connections, and what every call passes on its way to its service.
 
-use super::plain;
 use super::short::say_shortly;
 use super::turns::Turns;
+use super::{expiry, plain};
 use crate::access::guard::admit;
 use crate::cluster::out_of_service::check_in_service;
 use crate::compression::answer_as_asked;
@@ -24,9 +24,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
+use tonic::Status;
 use tonic::body::Body;
 use tonic::service::Routes;
-use tonic::{Status, TimeoutExpired};
 use tower::Service as _;
 
 const KEEPALIVE: Duration = Duration::from_secs(20);
@@ -119,14 +119,18 @@ struct Line {
 
 impl Line {
     async fn answer(self: Arc<Self>, call: Call) -> Answer {
-        let _place = self.calls.acquire().await;
         let timeout = call.headers().get(deadline::HEADER);
         let deadline = timeout.and_then(|timeout| deadline::after(timeout.to_str().ok()?));
+        let may_stream = call.uri().path() != INFER;
         let admitted = pin!(self.admit(call));
         let answer = match deadline {
-            Some(deadline) => tokio::time::timeout_at(deadline.into(), admitted)
-                .await
-                .unwrap_or_else(|_| Err(Status::cancelled(TimeoutExpired(()).to_string()))),
+            Some(deadline) => match tokio::time::timeout_at(deadline.into(), admitted).await {
+                Ok(Ok(answer)) if may_stream => {
+                    Ok(answer.map(|body| expiry::limit(body, deadline)))
+                }
+                Ok(answer) => answer,
+                Err(_) => Err(expiry::exceeded()),
+            },
             None => admitted.await,
         };
         say_shortly(say_exhausted(answer.unwrap_or_else(Status::into_http)))
@@ -134,6 +138,7 @@ impl Line {
 
     /// Finds out who calls, and lets in who may.
     async fn admit(&self, mut call: Call) -> Result<Answer, Status> {
+        let _place = self.calls.acquire().await;
         let doors = &self.services.doors;
         check_in_service(doors, call.uri().path())?;
         // By which services know where a call comes from.

@@ -34,7 +34,7 @@ pub(super) fn forecast(doors: &Doors, state: &State, claim: &Claim) -> Option<Fo
     let checks = reasons(&model, (row, &vector.statuses))
         .into_iter()
         .filter(|(name, _, effect)| *effect <= -EFFECT_MIN && !name.starts_with(NOT_MEASURED))
-        .map(|(name, ..)| manifest.reasons.get(&name).map_or(name, |words| words.zh.clone()))
+        .map(|(name, value, _)| model.phrase(&name, value).zh)
         .collect();
     Some(Forecast { probability, is_fast: manifest.band(probability) == Some(FAST_TRACK), checks })
 }

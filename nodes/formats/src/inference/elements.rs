@@ -88,12 +88,14 @@ enum Scalar<'a> {
 }
 
 impl Scalar<'_> {
-    /// JSON has no word for NaN: what is missing is null.
+    /// JSON has no word for NaN: what is missing is null. The words are those of protobuf's JSON.
     fn number(self) -> Option<f64> {
         match self {
             Self::Whole(number) => Some(number as f64),
             Self::Real(number) => Some(number),
-            Self::Nothing => Some(f64::NAN),
+            Self::Nothing | Self::Text("NaN") => Some(f64::NAN),
+            Self::Text("Infinity") => Some(f64::INFINITY),
+            Self::Text("-Infinity") => Some(f64::NEG_INFINITY),
             Self::Truth(_) | Self::Text(_) => None,
         }
     }
@@ -169,10 +171,24 @@ pub(super) fn to_json(datatype: &str, raw: &[u8]) -> Result<Box<RawValue>, Strin
         "UINT16" => list(raw, u16::from_le_bytes),
         "UINT32" => list(raw, u32::from_le_bytes),
         "UINT64" => list(raw, u64::from_le_bytes),
-        "FP32" => list(raw, f32::from_le_bytes),
-        "FP64" => list(raw, f64::from_le_bytes),
+        "FP32" => list(raw, |bytes: [u8; 4]| Real(f32::from_le_bytes(bytes))),
+        "FP64" => list(raw, |bytes: [u8; 8]| Real(f64::from_le_bytes(bytes))),
         "BYTES" => json(&texts(raw)?),
         _ => Err(format!("{datatype} has no form in JSON: ask with binary_data")),
+    }
+}
+
+/// An infinity is written as a word: serde would make it null, which stands for NaN.
+struct Real<T>(T);
+
+impl<T: Serialize + Copy + Into<f64>> Serialize for Real<T> {
+    fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let number: f64 = self.0.into();
+        if number.is_infinite() {
+            to.serialize_str(if number > 0.0 { "Infinity" } else { "-Infinity" })
+        } else {
+            self.0.serialize(to)
+        }
     }
 }
 
@@ -221,6 +237,7 @@ mod tests {
             ("UINT32", "[4294967295]"),
             ("UINT64", "[18446744073709551615]"),
             ("FP32", "[0.1,null,3.4028235e+38]"),
+            ("FP32", r#"["Infinity","-Infinity"]"#),
             ("FP64", "[0.1,1e+300]"),
             ("BYTES", r#"["王","","a\"b"]"#),
         ] {

@@ -1,6 +1,7 @@
 //! A request's body.
 
 use super::elements::Elements;
+use super::non_finite::to_strict_json;
 use super::{BINARY_SIZE, Parameters, REGION, parameters};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -83,7 +84,15 @@ impl Request {
         let (json, mut behind) = body.split_at_checked(size).ok_or_else(|| {
             format!("{size} bytes are to be JSON by the header, and the body has {}", body.len())
         })?;
-        let body: Body<'_> = serde_json::from_slice(json).map_err(|error| {
+        let strict;
+        let body = match serde_json::from_slice::<Body<'_>>(json) {
+            Err(error) if error.is_syntax() => {
+                strict = to_strict_json(json);
+                serde_json::from_slice(&strict)
+            }
+            read => read,
+        };
+        let body = body.map_err(|error| {
             format!(
                 "{error}; send {{\"inputs\": [{{\"name\": .., \"datatype\": .., \"shape\": [..], \"data\": [..]}}]}}"
             )

@@ -113,8 +113,13 @@ async fn subscribe(
     from_log_index: u64,
 ) -> anyhow::Result<Subscriber> {
     let (model, entities) = (model.to_owned(), vec![entity.to_owned()]);
-    let request =
-        WatchScoresRequest { model, entities, from_log_index, ..WatchScoresRequest::default() };
+    let request = WatchScoresRequest {
+        model,
+        entities,
+        from_log_index,
+        explain: true,
+        ..WatchScoresRequest::default()
+    };
     Ok(Subscriber::open(client, request).await?)
 }
 

@@ -41,6 +41,7 @@ pub(crate) async fn run(args: WatchArgs, remote: &Remote) -> anyhow::Result<()> 
         bands: args.band,
         from_log_index: args.from_log_index.map_or(0, |index| index.max(1)),
         from_seq: 0,
+        explain: true,
     };
     let mut subscriber = Subscriber::open(&remote.client()?, request).await?;
     for _ in 0..args.count.unwrap_or(u64::MAX) {
@@ -60,7 +61,8 @@ pub(crate) async fn run(args: WatchArgs, remote: &Remote) -> anyhow::Result<()> 
 /// A score with its strongest reason.
 pub(super) fn line(score: &ScoreUpdate) -> String {
     let ScoreUpdate { model, version, entity, band, log_index, .. } = score;
-    let reason = score.reasons.first().map(|it| format!(", mainly {} = {}", it.feature, it.value));
+    let reason = score.reasons.first().filter(|it| !it.en.is_empty());
+    let reason = reason.map(|it| format!(", mainly {}", it.en.replace(char::is_control, " ")));
     let (entity, reason) = (entity.escape_debug(), reason.unwrap_or_default());
     format!(
         "{model} {version} of {entity}: {:.4} {band}{reason}; log index {log_index}",

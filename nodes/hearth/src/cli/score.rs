@@ -10,7 +10,7 @@ use serde_json::json;
 use serving::UNMEASURED;
 use std::path::PathBuf;
 
-const HEADINGS: [&str; 11] = [
+const HEADINGS: [&str; 12] = [
     "entity",
     "model",
     "version",
@@ -22,6 +22,7 @@ const HEADINGS: [&str; 11] = [
     "stale",
     "model_sha256",
     "decision_id",
+    "note",
 ];
 
 #[derive(Debug, Args)]
@@ -117,6 +118,7 @@ pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
         json!(answer.stale_features.join(" ")),
         json!(features::hex::encode(&answer.model_sha256)),
         json!(answer.decision_id),
+        json!(if answer.departed { "deceased or moved away" } else { "" }),
     ];
     print_rows(args.remote.format, &HEADINGS, &[row]);
     if args.explain {

@@ -159,10 +159,17 @@ impl Scorer<'_> {
                 bytes = 0;
             }
         }
-        let own =
-            |proto::hearth::Prediction { score, band, version, overridden, defaulted, error }| {
-                Prediction { score, band, version, overridden, defaulted, error }
-            };
+        let own = |proto::hearth::Prediction {
+                       score,
+                       band,
+                       version,
+                       overridden,
+                       defaulted,
+                       error,
+                       departed,
+                   }| {
+            Prediction { score, band, version, overridden, defaulted, error, departed }
+        };
         Ok(predictions.into_iter().map(own).collect())
     }
 

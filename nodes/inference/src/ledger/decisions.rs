@@ -229,7 +229,7 @@ pub(crate) async fn tell(inference: &Arc<Inference>, entries: &[Arc<Entry>]) -> 
     let told = message.score.iter_mut().flat_map(|score| &mut score.contributions);
     for (at, (told, part)) in told.zip(&record.contributions).enumerate() {
         let status = loaded.rules().told(at, &told.status);
-        *told = contribution(part, status, Some(loaded.manifest()));
+        *told = contribution(part, status, Some(&*loaded));
     }
     message
 }

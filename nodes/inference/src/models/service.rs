@@ -170,7 +170,6 @@ pub(crate) async fn register(
     if !unread.is_empty() {
         notes.push(format!("nobody reads {} of the package", unread.join(", ")));
     }
-    drop(package);
     check_space(inference, &record)?;
     if let Some(required) = required {
         let known = inference.replica.until_level(|level| level >= required).await;
@@ -184,6 +183,8 @@ pub(crate) async fn register(
             return Err(from_serving(&ServingError::NotReady { said: verdict.said }));
         }
     }
+    let meaning = Box::pin(push_check::of_meaning(&inference.serving, package)).await;
+    meaning.map_err(|error| from_serving(&error))?;
     inference.replica.raft().put_blob(bytes).await.map_err(|error| from_raft(&error))?;
     if let Some(text) = new_view {
         // The model is bound to it when it is pushed.

@@ -125,6 +125,7 @@ impl Mapping {
         let is_entity = self.key.is_some()
             && state.features().read_overridden_into(view, &asked, &overrides, into);
         if is_entity {
+            prediction.departed = Some(state.is_vacated(view.entity(), key));
             prediction.overridden = self.names(overrides.iter().map(|it| it.feature));
         } else if self.key.is_none() || (self.key_is_optional && !overrides.is_empty()) {
             into.truncate(from);

@@ -181,8 +181,8 @@ pub(crate) async fn call(
     let positions =
         |numeric| used.iter().filter(|it| it.1 == numeric).map(|it| it.0 as u32).collect();
     let predictions = job.run(rows.into_iter().map(|row| row.cells).collect(), None).await?;
-    let message = |Prediction { score, band, version, overridden, defaulted, error }| {
-        proto::hearth::Prediction { score, band, version, overridden, defaulted, error }
+    let message = |Prediction { score, band, version, overridden, defaulted, error, departed }| {
+        proto::hearth::Prediction { score, band, version, overridden, defaulted, error, departed }
     };
     Ok(PredictResponse {
         predictions: predictions.into_iter().map(message).collect(),

@@ -158,6 +158,13 @@ fn stated(inference: &Inference, loaded: &Loaded) -> HashMap<String, ModelParame
     ];
     let card = inference.serving.models.document(loaded.name(), loaded.version(), CARD);
     stated.extend(card.map(|card| ("card", card)));
+    let model = loaded.model();
+    stated.extend(model.why_no_score().map(|why| ("no_score", why.to_owned())));
+    if model.outputs().iter().any(|spec| spec.name == "score") {
+        let second = model.classes().get(1).filter(|_| model.classes().len() == 2);
+        let class = manifest.output.class.as_ref().or(second);
+        stated.extend(class.map(|class| ("score_class", class.clone())));
+    }
     if let Some(view) = loaded.view() {
         let kind = &manifest.entity;
         stated.push(("feature_view", view.name().to_owned()));

@@ -19,6 +19,9 @@ pub(super) fn explained(
     batch: Batch<'_>,
     unknown: &[usize],
 ) -> Result<[Tensor; 2], ServingError> {
+    if let Some(why) = loaded.model().why_no_score() {
+        return Err(ServingError::Invalid(format!("there is no score to explain: {why}")));
+    }
     let (rows, width) = (batch.count(), batch.width());
     if rows > SAMPLED_ROWS_MAX && !loaded.explains_exactly() {
         return Err(ServingError::Invalid(format!(

@@ -1,27 +1,27 @@
 //! A score as callers see it.
 
 use ledger::Contribution as Part;
-use models::{Manifest, Reason};
 use proto::hearth::{Contribution, FeatureReading, ScoreResponse};
 use replica::shown;
 use serving::{Loaded, Scored, UNMEASURED};
 
 /// What a feature did, with the manifest's words for a person. Of what nobody measured they say just that.
-pub(crate) fn contribution(of: &Part, status: &str, manifest: Option<&Manifest>) -> Contribution {
-    let words = manifest.and_then(|manifest| manifest.reasons.get(&of.feature));
-    let (mut zh, mut en) =
-        words.map(|Reason { zh, en }| (zh.clone(), en.clone())).unwrap_or_default();
-    if status == UNMEASURED && manifest.is_some() {
-        let name = |word: &str| if word.is_empty() { of.feature.clone() } else { word.to_owned() };
-        (zh, en) = (format!("未测量：{}", name(&zh)), format!("not measured: {}", name(&en)));
-    }
+pub(crate) fn contribution(of: &Part, status: &str, loaded: Option<&Loaded>) -> Contribution {
+    let phrase = loaded.and_then(|loaded| {
+        if status == UNMEASURED {
+            return Some(loaded.phrase_unmeasured(&of.feature));
+        }
+        let has_label = loaded.manifest().reasons.contains_key(&of.feature);
+        has_label.then(|| loaded.phrase(&of.feature, of.value))
+    });
+    let phrase = phrase.unwrap_or_default();
     Contribution {
         feature: of.feature.clone(),
         value: shown(of.value as f32),
         contribution: of.contribution,
-        reason: if en.is_empty() { String::new() } else { format!("{zh} / {en}") },
-        reason_zh: zh,
-        reason_en: en,
+        reason: phrase.bilingual(),
+        reason_zh: phrase.zh,
+        reason_en: phrase.en,
         status: status.to_owned(),
     }
 }
@@ -41,7 +41,7 @@ pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
             .enumerate()
             .map(|(at, (part, status))| {
                 let status = loaded.rules().told(at, status.as_str());
-                contribution(part, status, Some(loaded.manifest()))
+                contribution(part, status, Some(loaded))
             })
             .collect(),
         base: scored.base,
@@ -52,6 +52,7 @@ pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
         oldest_feature_us: scored.row.vector.oldest_us().unwrap_or(0),
         missing_features: scored.row.vector.missing().map(str::to_owned).collect(),
         stale_features: scored.row.vector.stale().map(str::to_owned).collect(),
+        departed: scored.row.departed,
         decision_id: String::new(),
         error: String::new(),
     }

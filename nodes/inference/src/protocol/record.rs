@@ -264,6 +264,7 @@ fn given(loaded: &Loaded, batch: Batch<'_>, entity: &str) -> Vec<Row> {
         },
         log_index: 0,
         groups: Codes::default(),
+        departed: false,
     };
     batch.rows().map(Batch::to_rows).map(row).collect()
 }
@@ -300,6 +301,12 @@ fn describe(response: &mut ModelInferResponse, scored: &[&Scored], ids: &[String
     let parameter = |choice| InferParameter { parameter_choice: Some(choice) };
     let ids = parameter(ParameterChoice::StringParam(ids.join(",")));
     response.parameters.insert(DECISION_ID.to_owned(), ids);
+    let departed = (0..scored.len()).filter(|at| scored[*at].row.departed);
+    let departed: Vec<String> = departed.map(|at| at.to_string()).collect();
+    if !departed.is_empty() {
+        let rows = parameter(ParameterChoice::StringParam(departed.join(",")));
+        response.parameters.insert("departed_rows".to_owned(), rows);
+    }
     let log_index = scored.iter().map(|each| each.log_index).max().unwrap_or_default();
     if log_index > 0 {
         let oldest = scored.iter().filter_map(|each| each.row.vector.oldest_us()).min();

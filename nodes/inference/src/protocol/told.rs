@@ -33,6 +33,7 @@ pub(super) fn parameters(loaded: &Loaded, rows: &Rows) -> HashMap<String, InferP
         ("stale_features", stale),
         ("unknown_rows", unknown),
         ("not_for_rows", not_for),
+        ("departed_rows", list(&rows.departed)),
     ] {
         if !text.is_empty() {
             tell(name, ParameterChoice::StringParam(text));

@@ -210,7 +210,7 @@ fn both(rows: &[bool], name: &str, a: &str, b: &str) -> String {
     let words = |text: &str| -> Vec<String> {
         text.split(',').filter(|each| !each.is_empty()).map(str::to_owned).collect()
     };
-    if !["unknown_rows", "not_for_rows"].contains(&name) {
+    if !["unknown_rows", "not_for_rows", "departed_rows"].contains(&name) {
         let union: BTreeSet<String> = words(a).into_iter().chain(words(b)).collect();
         return union.into_iter().collect::<Vec<_>>().join(",");
     }

@@ -119,7 +119,12 @@ pub(super) fn update_of(row: Vec<Cell>) -> Option<ScoreUpdate> {
     };
     let text = |cell| if let Text(text) = cell { text } else { String::new() };
     let reasons = if let Reasons(reasons) = reasons { reasons } else { Vec::new() };
-    let reason = |(feature, value, contribution)| ScoreReason { feature, value, contribution };
+    let reason = |(feature, value, contribution)| ScoreReason {
+        feature,
+        value,
+        contribution,
+        ..ScoreReason::default()
+    };
     Some(ScoreUpdate {
         model: text(model),
         version: text(version),

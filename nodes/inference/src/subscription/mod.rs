@@ -73,9 +73,10 @@ pub async fn subscribe(
         .until_level(|level| level >= Level::STREAM_SCORING)
         .await
         .map_err(|error| from_raft(&error))?;
+    let explain = request.explain;
     let filter = Filter::new(inference, request)?;
     let (pages, received) = mpsc::channel(PAGES_QUEUED);
-    let mut cursor = Cursor { inference: Arc::clone(inference), filter, next, pages };
+    let mut cursor = Cursor { inference: Arc::clone(inference), filter, explain, next, pages };
     let task = tokio::spawn(async move {
         let _slot = slot;
         cursor.follow(&caller).await.map_err(|status| cursor.with_position(&status))
@@ -98,6 +99,7 @@ fn check_rights(caller: &Caller) -> Result<(), Status> {
 struct Cursor {
     inference: Arc<Inference>,
     filter: Filter,
+    explain: bool,
     /// Log index and `seq` of the first score that has not been queued yet.
     next: (u64, u32),
     pages: mpsc::Sender<Vec<ScoreUpdate>>,
@@ -187,6 +189,9 @@ impl Cursor {
         if page.is_empty() {
             return Ok(());
         }
+        if self.explain {
+            self.add_words(&mut page);
+        }
         if asked_about::is_known() {
             let entities: Vec<_> = page.iter().filter_map(entity).collect();
             asked_about::asked_about(
@@ -203,6 +208,17 @@ impl Cursor {
                 STALLED_AFTER.as_secs()
             ))
         })
+    }
+
+    fn add_words(&self, page: &mut [ScoreUpdate]) {
+        let models = &self.inference.serving.models;
+        for score in page {
+            let Some(model) = models.in_memory(&score.model, &score.version) else { continue };
+            for reason in &mut score.reasons {
+                let phrase = model.phrase(&reason.feature, reason.value).with_number(reason.value);
+                (reason.zh, reason.en) = (phrase.zh, phrase.en);
+            }
+        }
     }
 
     fn with_position(&self, status: &Status) -> Status {

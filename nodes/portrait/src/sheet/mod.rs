@@ -116,6 +116,7 @@ mod tests {
             value: 2.0,
             zh: "一年内跌倒过".to_owned(),
             en: "falls in a year".to_owned(),
+            complete: false,
         };
         let risk = PersonRisk {
             model: "fall_risk".to_owned(),

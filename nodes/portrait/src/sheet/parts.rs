@@ -242,7 +242,11 @@ impl Said<'_> {
                 Language::En => &reason.en,
             };
             let words = if words.is_empty() { &reason.feature } else { words };
-            format!("{words} ({})", rounded(reason.value))
+            if reason.complete {
+                words.clone()
+            } else {
+                format!("{words} ({})", rounded(reason.value))
+            }
         });
         let lacks = match (each.not_measured.len(), self.language) {
             (0, _) => String::new(),

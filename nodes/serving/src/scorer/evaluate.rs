@@ -301,7 +301,9 @@ impl Evaluation {
             .iter()
             .filter(|(name, _, part)| *part > 0.0 && !name.starts_with(crate::NOT_MEASURED));
         let words = raising.take(REASONS_IN_A_CASE).map(|(name, value, _)| {
-            manifest.reasons.get(name).map_or_else(|| format!("{name} {value}"), |it| it.en.clone())
+            let phrase = model.phrase(name, *value);
+            let has_label = manifest.reasons.contains_key(name);
+            if has_label { phrase.bilingual() } else { phrase.with_number(*value).bilingual() }
         });
         Some(Finding { event_us: event_us.min(self.now_us), reasons: words.collect() })
     }
