@@ -2,6 +2,7 @@
 
 use crate::words::Label;
 use crate::{Chart, Rendered};
+use std::collections::BTreeSet;
 
 /// The most positions along the axis; the rest are not drawn.
 const LABELS_MAX: usize = 40;
@@ -13,6 +14,8 @@ const SERIES_MAX: usize = 8;
 pub(crate) struct Plot {
     pub(crate) labels: Vec<String>,
     pub(crate) series: Vec<Series>,
+    /// Labels for which the axis had no room.
+    pub(crate) left_out: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -61,10 +64,12 @@ impl Plot {
         if let Some(at) = self.labels.iter().position(|label| label == text) {
             return Some(at);
         }
-        (self.labels.len() < LABELS_MAX).then(|| {
-            self.labels.push(text.to_owned());
-            self.labels.len() - 1
-        })
+        if self.labels.len() == LABELS_MAX {
+            self.left_out.insert(text.to_owned());
+            return None;
+        }
+        self.labels.push(text.to_owned());
+        Some(self.labels.len() - 1)
     }
 
     fn series_of(&mut self, name: String, rendered: &Rendered<'_>) -> usize {

@@ -17,10 +17,10 @@ impl Rendered<'_> {
                 row.iter().enumerate().map(|(at, value)| self.csv_cell(at, value)).collect();
             push_line(&mut out, &cells);
         }
-        if let Some(note) = self.note() {
+        if let Some(protected) = self.protected {
             let mut cells = vec![String::new(); self.answer.columns.len()];
             if let Some(first) = cells.first_mut() {
-                *first = quote_text(note);
+                *first = quote_text(&protected.note);
             }
             push_line(&mut out, &cells);
         }

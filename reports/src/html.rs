@@ -27,16 +27,21 @@ impl Rendered<'_> {
             if let Some(plot) = Plot::of(self, chart) {
                 let title = chart.title.of(self.language);
                 let picture = draw(chart.kind, title, &plot);
+                let more = match (plot.left_out.len(), self.language) {
+                    (0, _) => String::new(),
+                    (more, Language::Zh) => format!("（另有 {more} 项未画出，见下表）"),
+                    (more, Language::En) => format!(" ({more} more are only in the table)"),
+                };
                 let _ = writeln!(
                     out,
-                    "<figure><figcaption>{}</figcaption>\n{picture}</figure>",
+                    "<figure><figcaption>{}{more}</figcaption>\n{picture}</figure>",
                     escape(title)
                 );
             }
         }
         self.push_table(&mut out);
         if let Some(note) = self.note() {
-            let _ = writeln!(out, "<p class=\"note\">{}</p>", escape(note));
+            let _ = writeln!(out, "<p class=\"note\">{}</p>", escape(&note));
         }
         out + "</body></html>\n"
     }

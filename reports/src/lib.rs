@@ -20,6 +20,7 @@ mod error;
 mod html;
 mod lake;
 mod markdown;
+mod paging;
 mod past;
 mod regions;
 mod rendered;

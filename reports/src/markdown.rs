@@ -17,7 +17,7 @@ impl Rendered<'_> {
         out.push('\n');
         self.push_rows(&mut out);
         if let Some(note) = self.note() {
-            let _ = writeln!(out, "\n{}", escape(note));
+            let _ = writeln!(out, "\n{}", escape(&note));
         }
         out
     }

@@ -88,8 +88,11 @@ fn near(text: &str, known: &[(&str, &str)]) -> String {
 const HINTS_MAX: usize = 8;
 
 fn few<'a>(names: impl Iterator<Item = &'a str>) -> String {
-    let names: Vec<String> = names.take(HINTS_MAX).map(|name| format!("`{name}`")).collect();
-    names.join(", ")
+    let names: Vec<String> = names.map(|name| format!("`{name}`")).collect();
+    match names.len().saturating_sub(HINTS_MAX) {
+        0 => names.join(", "),
+        more => format!("{} and {more} more", names[..HINTS_MAX].join(", ")),
+    }
 }
 
 #[cfg(test)]

@@ -155,6 +155,10 @@ impl<'a> Rendered<'a> {
         let short = self.report.sha256.get(..12).unwrap_or_default();
         facts.push((Label::Definition.of(language), format!("{} @ {short}", self.report.id)));
         facts.push((Label::Rows.of(language), self.answer.rows.len().to_string()));
+        if let left_out @ 1.. = self.report.left_out(self.answer) {
+            let label = if language == Language::Zh { "未列出行数" } else { "Rows left out" };
+            facts.push((label, left_out.to_string()));
+        }
         facts
     }
 
@@ -175,9 +179,11 @@ impl<'a> Rendered<'a> {
             .then_some(totals)
     }
 
-    /// What stands below the rows where some numbers are not told.
-    pub(crate) fn note(&self) -> Option<&str> {
-        self.protected.map(|protected| protected.note.as_str())
+    /// What stands below the rows where some numbers are not told, or more rows follow.
+    pub(crate) fn note(&self) -> Option<String> {
+        let hidden = self.protected.map(|protected| protected.note.clone());
+        hidden
+            .or_else(|| crate::paging::note(self.report, self.binding, self.answer, self.language))
     }
 
     /// A cell as a person reads it.

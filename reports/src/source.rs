@@ -5,7 +5,7 @@ use crate::answer::MARK;
 use crate::disclosure::Figures;
 use crate::error::nearest_hint;
 use crate::report::{Chart, ChartKind, Column, Parameter, ParameterKind, Report};
-use crate::{Error, Words};
+use crate::{Error, Words, paging};
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -53,6 +53,9 @@ struct Definition {
     #[serde(default)]
     charts: Vec<Chart>,
     figures: Option<Figures>,
+    /// Its final `LIMIT $rows` was taken out of `sql`: see [`paging`].
+    #[serde(skip)]
+    is_paged: bool,
 }
 
 impl Report {
@@ -76,7 +79,7 @@ fn refused(report: &str, reason: String) -> Error {
 }
 
 impl Definition {
-    fn into_report(self, text: &str) -> Result<Report, String> {
+    fn into_report(mut self, text: &str) -> Result<Report, String> {
         if self.id.is_empty()
             || !self.id.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
         {
@@ -88,12 +91,20 @@ impl Definition {
         for chart in &self.charts {
             check_chart(chart, &self.columns)?;
         }
+        if let Some(unlimited) =
+            paging::without_limit(&self.sql, &self.parameters).map(str::to_owned)
+        {
+            self.sql = unlimited;
+            self.parameters.push(paging::offset_parameter());
+            self.is_paged = true;
+        }
+        let limit = if self.is_paged { "\nLIMIT $rows OFFSET $offset" } else { "" };
         let mut digest = Sha256::new();
         digest.update(text);
         let sql = self.settled(self.sql.trim(), &mut digest)?;
         let rows =
             self.with.as_ref().map(|with| format!("WITH {}\n", with.trim())).unwrap_or_default();
-        let rows_sql = with_shared(rows + self.sql.trim(), &mut Sha256::new());
+        let rows_sql = with_shared(rows + self.sql.trim() + limit, &mut Sha256::new());
         let figures_sql = match &self.figures {
             Some(figures) => {
                 figures
@@ -152,21 +163,22 @@ impl Definition {
     /// One statement for the rows and what is said of them, so that both are of one state. The facts come
     /// first in each row, under names that begin with [`MARK`]; without rows there is one that has nothing else.
     fn statement(&self, sql: &str) -> String {
-        match (&self.with, &self.about) {
-            (None, _) => sql.to_owned(),
-            (Some(with), None) => format!("WITH {}\n{sql}", with.trim()),
-            (Some(with), Some(about)) => {
-                let names: Vec<String> =
-                    self.facts.iter().map(|fact| format!("\"{MARK}{}\"", fact.name)).collect();
-                format!(
-                    "WITH {},\n\"rows\" AS (SELECT row_number() OVER () AS \"{MARK}\", * FROM (\n{sql}\n)),\n\
-                     about ({}) AS (\n{}\n)\n\
-                     SELECT about.*, \"rows\".* FROM about LEFT JOIN \"rows\" ON true ORDER BY \"{MARK}\"",
-                    with.trim(),
-                    names.join(", "),
-                    about.trim()
-                )
-            }
+        let Some(with) = self.with.as_deref().map(str::trim) else {
+            return if self.is_paged { paging::statement("", sql, None) } else { sql.to_owned() };
+        };
+        let about = self.about.as_ref().map(|about| {
+            let names: Vec<String> =
+                self.facts.iter().map(|fact| format!("\"{MARK}{}\"", fact.name)).collect();
+            format!("about ({}) AS (\n{}\n)", names.join(", "), about.trim())
+        });
+        match (about, self.is_paged) {
+            (None, false) => format!("WITH {with}\n{sql}"),
+            (Some(about), false) => format!(
+                "WITH {with},\n\"rows\" AS (SELECT row_number() OVER () AS \"{MARK}\", * FROM (\n{sql}\n)),\n\
+                 {about}\n\
+                 SELECT about.*, \"rows\".* FROM about LEFT JOIN \"rows\" ON true ORDER BY \"{MARK}\""
+            ),
+            (about, true) => paging::statement(&format!("{with}\n,"), sql, about.as_deref()),
         }
     }
 }

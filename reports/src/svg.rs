@@ -244,6 +244,7 @@ mod tests {
                 .iter()
                 .map(|values| Series { name: "甲&乙".into(), values: values.to_vec() })
                 .collect(),
+            ..Plot::default()
         }
     }
 
@@ -266,7 +267,7 @@ mod tests {
         assert_eq!(shorten("Willow Bridge", 9), "Willow B…");
         assert_eq!(shorten("高龄津贴八十岁", 9), "高龄津贴…");
         assert_eq!(shorten("高龄津贴", 8), "高龄津贴");
-        let many = Plot { labels: vec!["a".repeat(22); 20], series: Vec::new() };
+        let many = Plot { labels: vec!["a".repeat(22); 20], ..Plot::default() };
         assert!(draw(ChartKind::Bar, "t", &many).contains("0 0 760 355"));
     }
 

@@ -1,12 +1,10 @@
 //! A report as a table in SQL: its rows, with the values of its parameters written in.
 
 use crate::calendar::show_date;
+use crate::paging::ROWS;
 use crate::source::put_parameters;
 use crate::{Error, Report, Value};
 use std::collections::BTreeMap;
-
-/// The parameter that cuts a page's rows. A table has all of them, unless it is asked for fewer.
-const ROWS: &str = "rows";
 
 impl Report {
     /// What it is called in SQL, behind its schema.
@@ -14,7 +12,7 @@ impl Report {
         self.id.replace('-', "_")
     }
 
-    /// One SELECT without parameters, with the report's columns.
+    /// One SELECT without parameters, with the report's columns. It has all rows, unless `rows` is given.
     pub fn as_table(
         &self,
         given: &BTreeMap<String, String>,

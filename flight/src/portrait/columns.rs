@@ -120,6 +120,13 @@ static EVENT: LazyLock<Fields> = LazyLock::new(|| {
     ])
 });
 
+static LEFT_OUT: LazyLock<Fields> = LazyLock::new(|| {
+    Fields::from(vec![
+        Field::new("section", DataType::Utf8, true),
+        Field::new("count", DataType::Int64, true),
+    ])
+});
+
 static SCHEMA: LazyLock<SchemaRef> = LazyLock::new(|| {
     let parts = &*PARTS;
     let mut fields: Vec<Field> =
@@ -145,6 +152,7 @@ static SCHEMA: LazyLock<SchemaRef> = LazyLock::new(|| {
         ("services", rows_of(&parts.service)),
         ("meals", rows_of(&parts.meal)),
         ("actions", list_of(DataType::Struct(ACTION.clone()))),
+        ("left_out", list_of(DataType::Struct(LEFT_OUT.clone()))),
     ];
     fields.extend(more.into_iter().map(|(name, kind)| Field::new(name, kind, true)));
     Arc::new(Schema::new(fields))
@@ -182,8 +190,18 @@ pub fn portrait_batch(portrait: Option<&Portrait>, log_index: u64) -> Result<Rec
         all_rows(&parts.service, &portrait.services)?,
         all_rows(&parts.meal, &portrait.meals)?,
         actions(portrait)?,
+        left_out(portrait)?,
     ]);
     Ok(RecordBatch::try_new(schema, arrays)?)
+}
+
+fn left_out(portrait: &Portrait) -> Result<ArrayRef, Error> {
+    let counts = &portrait.left_out;
+    let arrays: Vec<ArrayRef> = vec![
+        Arc::new(StringArray::from_iter_values(counts.keys().copied())),
+        Arc::new(Int64Array::from_iter_values(counts.values().map(|count| *count as i64))),
+    ];
+    listed(LEFT_OUT.clone(), arrays, counts.len())
 }
 
 fn rows_of(table: &Table, rows: &[Vec<Cell>]) -> Result<Vec<ArrayRef>, Error> {

@@ -55,6 +55,8 @@ pub struct Portrait {
     pub actions: Vec<NextAction>,
     /// What the keys in it are called: regions, organisations, policies.
     pub names: BTreeMap<String, String>,
+    /// How many rows a list lacks, by the name of its field. Complete lists have no entry.
+    pub left_out: BTreeMap<&'static str, u64>,
 }
 
 /// One number that describes a resident: a feature, or a model's score.

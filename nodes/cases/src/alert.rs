@@ -342,8 +342,14 @@ impl Alerts {
 
     /// So many open alerts, the gravest first and the oldest of them first; then so many of those closed
     /// last. Where not even the critical ones have room, a quarter of it is for those opened last.
-    pub fn first_to_see(&self, open_max: usize, closed_max: usize) -> Vec<&Alert> {
+    pub fn first_to_see(
+        &self,
+        open_max: usize,
+        closed_max: usize,
+        is_visible: &dyn Fn(&Alert) -> bool,
+    ) -> Vec<&Alert> {
         let mut seen = self.gravest_first();
+        seen.retain(|alert| is_visible(alert));
         let critical = seen.partition_point(|alert| alert.severity == Severity::Critical);
         if critical > open_max {
             let newest = open_max / 4;
@@ -356,19 +362,18 @@ impl Alerts {
         }
         seen.truncate(open_max);
         let closed = self.closed.iter().rev().filter_map(|(_, id)| self.get(id));
-        seen.extend(closed.take(closed_max));
+        seen.extend(closed.filter(|alert| is_visible(alert)).take(closed_max));
         seen
     }
 
     /// The next open alerts after one of this id, open or not, the gravest first and the oldest of them
     /// first; from the first one on after an empty id. Nothing where no such alert is known.
-    pub fn open_after(&self, id: &str, max: usize) -> Option<Vec<&Alert>> {
+    pub fn open_after(&self, id: &str) -> Option<Vec<&Alert>> {
         let mut seen = self.gravest_first();
         if !id.is_empty() {
             let after = self.get(id)?.place_in_list();
             seen.drain(..seen.partition_point(|alert| alert.place_in_list() <= after));
         }
-        seen.truncate(max);
         Some(seen)
     }
 

@@ -10,6 +10,7 @@ use crate::doors::Doors;
 use crate::events::{mqtt, web};
 use crate::limits::connections::Port;
 use crate::open_inference as v2;
+use crate::paging::{self, Page};
 use crate::server::short::short;
 use crate::sql::rendering;
 use crate::{cockpit, feeds, json, notices};
@@ -243,16 +244,31 @@ async fn alerts(State(doors): Shared, Query(asked): Query<BTreeMap<String, Strin
     let listed = open_cases::listed(&doors.replica.machine().read(), &asked);
     match listed {
         Ok(listed) => {
-            let alerts: Value = listed.iter().map(open_cases::Listed::to_json).collect();
-            axum::Json(alerts).into_response()
+            let body = listed.alerts.iter().map(open_cases::Listed::to_json).collect();
+            let cursor = ("after", listed.after.as_str());
+            let mut response =
+                paging::http_page(body, listed.left_out, ("/v1/alerts", &asked), cursor);
+            if let Some(closed) = listed.closed_left_out {
+                response.headers_mut().insert("hearth-closed-left-out", closed.into());
+            }
+            response
         }
         Err(status) => refuse(&status),
     }
 }
 
-async fn silences(State(doors): Shared) -> axum::Json<Value> {
+async fn silences(State(doors): Shared, Query(asked): Query<BTreeMap<String, String>>) -> Response {
+    let limit = match paging::http_size(&asked, SILENCES_MAX, SILENCES_MAX) {
+        Ok(limit) => limit,
+        Err(status) => return refuse(&status),
+    };
+    // They come in the order of their ids.
     let listed = silences_of(&doors).silences;
-    axum::Json(listed.iter().take(SILENCES_MAX).map(messages::silence).collect())
+    let behind = asked.get("behind");
+    let page = Page::cut(listed.into_iter().filter(|each| Some(&each.silence_id) > behind), limit);
+    let next = page.next_cursor(|last| last.silence_id.clone());
+    let body = page.items.iter().map(messages::silence).collect();
+    paging::http_page(body, page.left_out, ("/v1/silences", &asked), ("behind", &next))
 }
 
 async fn act_on_alert(State(doors): Shared, body: Bytes) -> Response {
@@ -327,7 +343,15 @@ async fn report(
 ) -> Response {
     let format = asked.remove("format").unwrap_or_else(|| "html".to_owned());
     match rendering::from_warehouse(&doors, &id, &asked, &format).await {
-        Ok(file) => ([(header::CONTENT_TYPE, file.content_type)], file.bytes).into_response(),
+        Ok(rendering::File { name, content_type, bytes, left_out }) => {
+            let mut headers = vec![(paging::LEFT_OUT, left_out.to_string())];
+            // A CSV file has no place for a note, so a browser saves it under a name that says it.
+            if let Some(stem) = name.strip_suffix(".csv").filter(|_| left_out > 0) {
+                let saved = format!("attachment; filename=\"{stem}-{left_out}-rows-left-out.csv\"");
+                headers.push(("content-disposition", saved));
+            }
+            ([(header::CONTENT_TYPE, content_type)], AppendHeaders(headers), bytes).into_response()
+        }
         Err(status) => refuse(&status),
     }
 }

@@ -44,6 +44,7 @@ pub(crate) fn portrait(portrait: &Portrait) -> Value {
             "action": each.action, "due": each.due_us.map(features::utc::text), "what": each.what, "id": each.id,
         })).collect::<Vec<_>>(),
         "names": portrait.names,
+        "left_out": portrait.left_out,
     })
 }
 

@@ -28,6 +28,7 @@ mod message_head;
 pub mod notices;
 mod open_inference;
 mod outgoing;
+mod paging;
 mod people;
 mod rules;
 mod score_events;

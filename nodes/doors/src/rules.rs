@@ -96,7 +96,7 @@ impl Rules for RulesService {
         reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;
         let state = self.doors.replica.machine().read();
         let sets = state.monitor().history.iter().rev().map(message).collect();
-        Ok(Response::new(RulesHistory { sets }))
+        Ok(Response::new(RulesHistory { sets, is_full: state.monitor().history.is_full() }))
     }
 }
 

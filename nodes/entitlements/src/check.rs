@@ -36,7 +36,7 @@ pub(crate) fn check(text: &str) -> Result<(Policy, Vec<String>), Refusal> {
     Ok((policy, rows.into_iter().map(told).collect()))
 }
 
-fn refused(what: &str, mut said: Vec<String>) -> Refusal {
+pub(crate) fn refused(what: &str, mut said: Vec<String>) -> Refusal {
     let more = said.len().saturating_sub(FAULTS_TOLD);
     said.truncate(FAULTS_TOLD);
     if more > 0 {

@@ -90,8 +90,10 @@ impl Groups {
 impl Proposal {
     pub fn new(entitlements: &Entitlements, text: &str) -> Result<Self, Refusal> {
         let policy = Policy::parse(text).map_err(|faults| {
-            let faults: Vec<String> = faults.iter().take(5).map(ToString::to_string).collect();
-            Refusal::Invalid(faults.join("; "))
+            crate::check::refused(
+                "the text cannot be read",
+                faults.iter().map(ToString::to_string).collect(),
+            )
         })?;
         let old = entitlements.policies.get(&policy.id).map(|placed| Arc::clone(&placed.known));
         let new = Known::of("", text)

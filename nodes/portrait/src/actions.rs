@@ -12,7 +12,6 @@ use state::State;
 
 /// Words of `device.health` for a device that nobody has to look at.
 const HEALTHY: [&str; 5] = ["ok", "good", "online", "removed", "retired"];
-const ACTIONS_MAX: usize = 50;
 
 pub(crate) fn of(
     state: &State,
@@ -33,7 +32,6 @@ pub(crate) fn of(
         .collect();
     // What is due stands first, the oldest of it before the rest.
     actions.sort_by_key(|each| (each.due_us.is_none() || each.action != "visit", each.due_us));
-    actions.truncate(ACTIONS_MAX);
     actions
 }
 

@@ -1,14 +1,17 @@
 //! What was done for somebody lately: assessments, visits, services, meals.
 
+use crate::gather::cut;
 use crate::in_force::InForce;
 use crate::row::{Row, date, text};
 use features::calendar::LOCAL_OFFSET_US;
 use features::table::Cell;
 use features::window::DAY_US;
-use features::{Chronicle, EntityKind, Key, ROWS_READ_MAX, RowSource as _, Status, civil};
+use features::{
+    Chronicle, EntityKind, Key, ROWS_READ_MAX, RowFilter, RowQuery, RowSource as _, Status, civil,
+};
 use flight::Indicator;
 use state::State;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Rows of each kind that a portrait shows.
 const SHOWN_MAX: usize = 12;
@@ -21,19 +24,29 @@ pub(crate) struct Care {
     pub(crate) visits: Vec<Row>,
     pub(crate) services: Vec<Row>,
     pub(crate) meals: Vec<Row>,
+    pub(crate) left_out: BTreeMap<&'static str, u64>,
     /// As `v_indicators` names and counts them.
     pub(crate) counts: Vec<Indicator>,
 }
 
 pub(crate) fn of(state: &State, in_force: &InForce<'_>, resident: &str) -> Care {
     let now_us = state.clock_us();
-    let newest = |table: &str, since_us: i64| newest(state, table, resident, (since_us, now_us));
-    let shown = |table: &str| {
-        let keys = newest(table, 0).into_iter().take(SHOWN_MAX);
-        keys.filter_map(|(_, key)| state.rows().get(table, key.as_bytes())).collect::<Vec<_>>()
+    let mut left_out = BTreeMap::new();
+    let mut shown = |section: &'static str, table: &str| {
+        let mut all = newest(state, table, resident, (0, now_us), usize::MAX);
+        left_out.insert(section, cut(&mut all, SHOWN_MAX));
+        all.iter()
+            .filter_map(|(_, key)| state.rows().get(table, key.as_bytes()))
+            .collect::<Vec<_>>()
+    };
+    let visits = shown("visits", "visit");
+    let services = shown("services", "service_record");
+    let meals = shown("meals", "meal");
+    let assessed = newest(state, "assessment", resident, (0, now_us), usize::MAX).into_iter();
+    let newest = |table: &str, since_us: i64| {
+        newest(state, table, resident, (since_us, now_us), ROWS_READ_MAX)
     };
     let mut scales = BTreeSet::new();
-    let assessed = newest("assessment", 0).into_iter();
     let assessed = assessed.filter_map(|(_, key)| state.rows().get("assessment", key.as_bytes()));
     // Of each scale the newest counts, and an older one does not come back when that has run out.
     let assessments: Vec<Row> = assessed
@@ -76,21 +89,23 @@ pub(crate) fn of(state: &State, in_force: &InForce<'_>, resident: &str) -> Care 
         log_index: Some(state.applied()),
         ..Indicator::default()
     });
-    Care {
-        counts: counts.collect(),
-        visits: shown("visit"),
-        services: shown("service_record"),
-        meals: shown("meal"),
-        assessments,
-    }
+    Care { counts: counts.collect(), visits, services, meals, left_out, assessments }
 }
 
 /// When the newest rows of a resident happened, and their keys.
-fn newest(state: &State, table: &str, resident: &str, span_us: (i64, i64)) -> Vec<(i64, String)> {
+fn newest(
+    state: &State,
+    table: &str,
+    resident: &str,
+    span_us: (i64, i64),
+    limit: usize,
+) -> Vec<(i64, String)> {
     let of = civil::table(table).map_or_else(Vec::new, Chronicle::all_of);
     let of = of.into_iter().find(|(entity, _)| *entity == EntityKind::Resident);
     let Some((_, of)) = of else { return Vec::new() };
-    let rows = state.rows().newest(of, Key::of(resident), span_us);
+    let filter = &RowFilter::default();
+    let rows =
+        state.rows().select(&RowQuery { of, owner: Key::of(resident), span_us, filter, limit });
     let key = |(at_us, mut cells): (i64, features::Cells<'_>)| {
         Some((at_us, std::str::from_utf8(cells.next_text()?).ok()?.to_owned()))
     };

@@ -13,8 +13,6 @@ use std::collections::BTreeSet;
 pub const FOUND_MAX: usize = 50;
 /// Words of one question.
 const WORDS_MAX: usize = 8;
-/// Homes and people that are looked at after the first walk.
-const LIKELY_MAX: usize = 20_000;
 /// What stands behind the number of a building, of a staircase, and of a home.
 const BUILDING: [&str; 6] = ["号楼", "幢", "栋", "座", "楼", "building"];
 const UNIT: [&str; 2] = ["单元", "unit"];
@@ -41,14 +39,6 @@ pub struct Search {
     people: Vec<String>,
 }
 
-/// Some of those who were meant.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Found {
-    pub residents: Vec<String>,
-    /// There are more than these.
-    pub more: bool,
-}
-
 impl Search {
     /// Looks for everybody whom the words may mean. The error says what else to write.
     pub fn new(question: &str, rows: &FrozenRows) -> Result<Self, String> {
@@ -73,14 +63,20 @@ impl Search {
         Ok(search)
     }
 
-    /// Those of them who are where and who the words say, and whom the caller may see.
-    pub fn found(&self, state: &State, limit: usize, sees: &dyn Fn(&str) -> bool) -> Found {
+    /// The keys of the homes or people that may be meant. Pass them to [`Self::found`], in chunks if they are many.
+    pub fn candidates(&self) -> &[String] {
+        if self.homes.is_empty() { &self.people } else { &self.homes }
+    }
+
+    /// The residents among these candidates who are where and who the words say.
+    pub fn found(&self, state: &State, candidates: &[String]) -> Vec<String> {
         let homes = state.rows().homes();
-        let of_homes = self.homes.iter().flat_map(|home| homes.residents_of_dwelling(home));
-        let people = self.people.iter().map(String::as_str).chain(of_homes);
-        let mut found = people.filter(|key| self.is_meant(state, key) && sees(key));
-        let residents = found.by_ref().take(limit).map(str::to_owned).collect();
-        Found { residents, more: found.next().is_some() }
+        let people: Vec<&str> = if self.homes.is_empty() {
+            candidates.iter().map(String::as_str).collect()
+        } else {
+            candidates.iter().flat_map(|home| homes.residents_of_dwelling(home)).collect()
+        };
+        people.into_iter().filter(|key| self.is_meant(state, key)).map(str::to_owned).collect()
     }
 
     fn is_home(&self, dwelling: &Cells<'_>) -> bool {
@@ -219,13 +215,13 @@ fn text<'a>(cells: &Cells<'a>, table: &str, column: &str) -> &'a str {
     text.and_then(|text| std::str::from_utf8(text).ok()).unwrap_or_default()
 }
 
-/// The keys of the rows of a table that pass, the first ones.
+/// The keys of the rows of a table that pass.
 fn walk(rows: &FrozenRows, table: &str, passes: impl Fn(&Cells<'_>) -> bool) -> Vec<String> {
     let Some(place) = civil::TABLES.iter().position(|each| each.name == table) else {
         return Vec::new();
     };
     let is_meant = |key: &&str| rows.row(place, Key::of(key)).is_some_and(|cells| passes(&cells));
-    rows.keys(table).filter(is_meant).take(LIKELY_MAX).map(str::to_owned).collect()
+    rows.keys(table).filter(is_meant).map(str::to_owned).collect()
 }
 
 #[cfg(test)]
@@ -325,12 +321,10 @@ mod tests {
             ("李", &[]),
         ] {
             let search = Search::new(question, &state.rows().freeze()).unwrap();
-            assert_eq!(search.found(&state, 9, &|_| true).residents, want, "{question}");
+            assert_eq!(search.found(&state, search.candidates()), want, "{question}");
         }
         let search = Search::new("朱", &state.rows().freeze()).unwrap();
-        let one = search.found(&state, 1, &|_| true);
-        assert!(one.more && one.residents == ["r1"]);
-        assert_eq!(search.found(&state, 9, &|key| key != "r1").residents, ["r2"]);
+        assert_eq!(search.found(&state, &search.candidates()[1..]), ["r2"]);
     }
 
     #[test]

@@ -14,8 +14,7 @@ use std::collections::BTreeMap;
 
 /// Rows of one section at most.
 const SECTION_ROWS_MAX: usize = 200;
-/// Rows of a resident in one table that are looked through for those.
-const HELD_ROWS_MAX: usize = 16 * SECTION_ROWS_MAX;
+const ACTIONS_MAX: usize = 50;
 const NOT_MEASURED: &str = "not measured";
 
 /// What raised a score, by the model that made it.
@@ -75,7 +74,6 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
         relations: keyed(state, "relation", resident_key)
             .into_iter()
             .filter(|row| in_force.is_relation(row))
-            .take(SECTION_ROWS_MAX)
             .collect(),
         subsidies: rows
             .homes()
@@ -84,20 +82,36 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
             .filter(|row| in_force.is_grant(row))
             .collect(),
         indicators: indicators(state, resident_key, explain),
-        alerts: alerts.into_iter().take(SECTION_ROWS_MAX).map(Alert::to_row).collect(),
+        alerts: alerts.into_iter().map(Alert::to_row).collect(),
         events: last_events(state, resident_key),
         health: rows.get("health_summary", resident_key.as_bytes()),
         assessments: care.assessments,
         visits: care.visits,
         services: care.services,
         meals: care.meals,
+        left_out: care.left_out,
         ..head
     };
     portrait.indicators.extend(care.counts);
     portrait.actions = actions::of(state, &in_force, resident_key, &portrait);
+    portrait.left_out.extend([
+        ("tags", cut(&mut portrait.tags, SECTION_ROWS_MAX)),
+        ("devices", cut(&mut portrait.devices, SECTION_ROWS_MAX)),
+        ("relations", cut(&mut portrait.relations, SECTION_ROWS_MAX)),
+        ("alerts", cut(&mut portrait.alerts, SECTION_ROWS_MAX)),
+        ("actions", cut(&mut portrait.actions, ACTIONS_MAX)),
+    ]);
+    portrait.left_out.retain(|_, count| *count > 0);
     let called = called(state, &portrait);
     portrait.names.extend(called);
     Some(portrait)
+}
+
+/// Keeps the first items and returns how many it removed.
+pub(crate) fn cut<T>(items: &mut Vec<T>, max: usize) -> u64 {
+    let removed = items.len().saturating_sub(max);
+    items.truncate(max);
+    removed as u64
 }
 
 /// What the keys of organisations and policies are called.
@@ -129,7 +143,7 @@ fn called(state: &State, portrait: &Portrait) -> BTreeMap<String, String> {
 
 fn keyed(state: &State, table: &str, resident_key: &str) -> Vec<Row> {
     civil::table(table).map_or_else(Vec::new, |table: &Table| {
-        state.rows().with_first_key(table, resident_key, HELD_ROWS_MAX)
+        state.rows().with_first_key(table, resident_key, usize::MAX)
     })
 }
 
@@ -138,7 +152,6 @@ fn devices(state: &State, in_force: &InForce<'_>, dwelling: &str) -> Vec<Vec<Cel
     devices
         .filter_map(|id| state.rows().get("device", id.as_bytes()))
         .filter(|row| in_force.is_device(row))
-        .take(SECTION_ROWS_MAX)
         .collect()
 }
 

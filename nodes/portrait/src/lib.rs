@@ -22,7 +22,7 @@ mod pdf;
 mod row;
 mod sheet;
 
-pub use find::{FOUND_MAX, Found, Search};
+pub use find::{FOUND_MAX, Search};
 pub use gather::{Explain, age, head, of};
 pub use message::{message, person};
 pub use pdf::PDF;

@@ -1,5 +1,6 @@
 //! A portrait as programs read it, and as its sheet is drawn from.
 
+use crate::gather::cut;
 use crate::row::{Row, cell, date, text, time};
 use features::table::Cell;
 use features::utc;
@@ -92,6 +93,8 @@ pub fn message(portrait: &Portrait, (log_index, known_at_us): (u64, i64)) -> Per
     let visits = happened(portrait, "visit");
     let services = happened(portrait, "service");
     let meals = happened(portrait, "meal");
+    let mut timeline = timeline(portrait, [&visits, &services]);
+    let older = cut(&mut timeline, TIMELINE_MAX);
     PersonPortrait {
         person: Some(person(portrait)),
         born: resident.text("birth_ym"),
@@ -111,7 +114,8 @@ pub fn message(portrait: &Portrait, (log_index, known_at_us): (u64, i64)) -> Per
         cases: portrait.alerts.iter().map(case).collect(),
         benefits: portrait.subsidies.iter().map(|row| benefit(row, &portrait.names)).collect(),
         devices: portrait.devices.iter().map(device).collect(),
-        timeline: timeline(portrait, [&visits, &services]),
+        timeline,
+        left_out: left_out(portrait, older).collect(),
         visits,
         services,
         meals,
@@ -120,6 +124,19 @@ pub fn message(portrait: &Portrait, (log_index, known_at_us): (u64, i64)) -> Per
         known_at_us,
         source_newest: newest(portrait).map(day).unwrap_or_default(),
     }
+}
+
+/// The portrait's counts under the field names of the message. The timeline also lacks what its sources lack.
+fn left_out(portrait: &Portrait, cut_from_timeline: u64) -> impl Iterator<Item = (String, u64)> {
+    let sources = ["visits", "services", "alerts"].into_iter();
+    let lacking: u64 = sources.filter_map(|name| portrait.left_out.get(name)).sum();
+    let renamed = portrait.left_out.iter().map(|(name, count)| match *name {
+        "relations" => ("contacts", *count),
+        "alerts" => ("cases", *count),
+        name => (name, *count),
+    });
+    let all = renamed.chain([("timeline", cut_from_timeline + lacking)]);
+    all.filter(|(_, count)| *count > 0).map(|(name, count)| (name.to_owned(), count))
 }
 
 /// Who somebody is, and where.
@@ -317,7 +334,6 @@ fn timeline(portrait: &Portrait, known: [&Vec<Happening>; 2]) -> Vec<Happening> 
     let known = known.into_iter().flatten().cloned();
     let mut all: Vec<Happening> = known.chain(assessed).chain(raised).chain(paid).collect();
     all.sort_by_key(|each| Reverse(each.at_us));
-    all.truncate(TIMELINE_MAX);
     all
 }
 

@@ -4,6 +4,7 @@
 use crate::sheet::{Line, Part, Sheet};
 use pdf_writer::types::{CidFontType, FontFlags, SystemInfo};
 use pdf_writer::{Content, Finish as _, Name, Pdf, Rect, Ref, Str, TextStr};
+use reports::Language;
 
 /// The media type of what [`Sheet::pdf`] gives.
 pub const PDF: &str = "application/pdf";
@@ -74,6 +75,8 @@ fn wrap(text: &str, room: f32, size: f32) -> Vec<String> {
 /// A page that is written on from the top.
 struct Page {
     content: Content,
+    /// Lines of parts that had room.
+    written: usize,
 }
 
 impl Page {
@@ -126,6 +129,7 @@ impl Page {
             if y - lines * LEADING < MARGIN + LEADING {
                 break;
             }
+            self.written += 1;
             self.color([0.33; 3]);
             let below = self.flow(word, (x + 3.0, y), beside.max(1.0));
             self.color(if *is_urgent { [0.67, 0.07, 0.07] } else { [0.0; 3] });
@@ -138,7 +142,7 @@ impl Page {
 
 impl Sheet {
     pub fn pdf(&self) -> Vec<u8> {
-        let mut page = Page { content: Content::new() };
+        let mut page = Page { content: Content::new(), written: 0 };
         let room = WIDTH - 2.0 * MARGIN;
         let mut top = HEIGHT - MARGIN - TITLE_SIZE;
         page.write(&self.title, (MARGIN, top), TITLE_SIZE);
@@ -154,6 +158,14 @@ impl Sheet {
             }
         }
         page.color([0.33; 3]);
+        let lines: usize = self.columns.iter().flatten().map(|part| part.lines.len()).sum();
+        if let more @ 1.. = lines - page.written {
+            let note = match self.language {
+                Language::Zh => format!("另有 {more} 行未能排入本页，见 HTML 版"),
+                Language::En => format!("{more} more lines do not fit: see the HTML sheet"),
+            };
+            page.write(&note, (MARGIN, MARGIN + 2.0), SIZE);
+        }
         page.write(&self.foot, (MARGIN, MARGIN - 8.0), SIZE - 1.0);
         document(&self.title, &page.content.finish())
     }
@@ -199,7 +211,6 @@ fn document(title: &str, content: &[u8]) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use reports::Language;
 
     #[test]
     fn a_text_is_broken_where_people_would() {
@@ -234,5 +245,7 @@ mod tests {
         let lowest = text.lines().filter_map(|line| line.strip_suffix(" Td"));
         let lowest = lowest.filter_map(|at| at.rsplit(' ').next()?.parse::<f32>().ok());
         assert!(lowest.fold(f32::MAX, f32::min) >= MARGIN - 8.0);
+        let english = Sheet { language: Language::En, ..sheet }.pdf();
+        assert!(String::from_utf8_lossy(&english).contains("more lines do not fit"));
     }
 }

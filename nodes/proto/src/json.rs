@@ -43,6 +43,12 @@ fn score_reason(reason: &crate::hearth::ScoreReason) -> Value {
 }
 
 pub fn alert(alert: &Alert) -> Value {
+    let mut value = alert_fields(alert);
+    value["history_left_out"] = json!(alert.history_left_out);
+    value
+}
+
+fn alert_fields(alert: &Alert) -> Value {
     json!({
         "alert_id": alert.alert_id, "kind": alert.kind, "severity": alert.severity,
         "dwelling_id": alert.dwelling_id, "resident_key": alert.resident_key, "region": alert.region,

@@ -107,6 +107,11 @@ impl DeadLetters {
         self.kept.iter().rev().map(|(number, kept)| (*number, &**kept))
     }
 
+    /// How many letters made room for newer ones.
+    pub fn discarded(&self) -> u64 {
+        self.next.saturating_sub(KEPT)
+    }
+
     pub fn counts(&self) -> impl Iterator<Item = (&str, u64)> {
         self.counts.iter().map(|(door, count)| (door.as_str(), *count))
     }

@@ -233,7 +233,8 @@ async fn holds(id: &str) {
                 only(&got, &want),
                 only(&want, &got)
             );
-            assert_eq!(shown(&answer.facts), shown(&found.facts), "{id} {asking:?}, seed {seed}");
+            let facts = &answer.facts[..report.facts.len()];
+            assert_eq!(shown(facts), shown(&found.facts), "{id} {asking:?}, seed {seed}");
             let page = Rendered::new(report, &binding, &answer, Language::En).unwrap();
             let page = page.write(Output::Html).unwrap();
             assert!(page.starts_with(b"<!doctype html>"));
@@ -336,6 +337,7 @@ async fn a_list_that_is_cut_says_how_many_there_are() {
     };
     let (all, three) = (ask("50000").await, ask("3").await);
     assert_eq!(three.rows, all.rows[..3], "the gravest stay");
-    assert_eq!(three.facts, all.facts);
+    assert_eq!(three.facts[..report.facts.len()], all.facts[..report.facts.len()]);
+    assert_eq!((report.left_out(&three), report.left_out(&all)), (all.rows.len() as u64 - 3, 0));
     assert_eq!(all.facts[1], Value::Int(all.rows.len() as i64));
 }

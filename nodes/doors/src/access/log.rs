@@ -2,31 +2,31 @@
 
 use super::people::note;
 use crate::doors::Doors;
-use crate::sql::rendering::ask;
+use crate::paging::{self, number_at, text_at};
 use access::Seen;
 use features::table::Cell;
 use inference::caller::current;
 use proto::hearth::{AccessEntry, ReadAccessLogRequest, ReadAccessLogResponse};
 use reports::Value;
-use std::time::Duration;
 use tonic::Status;
 
 const ENTRIES_MAX: u32 = 1_000;
 const ENTRIES: u32 = 100;
-const RECORDED_WITHIN: Duration = Duration::from_secs(10);
 /// A whole region was seen by whoever saw an answer without keys of people in it.
 const SQL: &str = "
-    SELECT seq, ts, who, role, purpose, came_from, action, object, detail, len(people), region, \"rows\", reason
+    SELECT seq, ts, who, role, purpose, came_from, action, object, detail, len(people), region, \"rows\", reason,
+      count(*) OVER ()
     FROM hearth.civil.access_log
     WHERE ($1 = '' OR list_contains(people, $1) OR (region <> '' AND starts_with($2, region)))
-      AND ($3 = '' OR who = $3) AND ts >= $4
+      AND ($3 = '' OR who = $3) AND ts >= $4 AND seq < $6
     ORDER BY seq DESC LIMIT $5";
 
 pub(super) async fn read(
     doors: &Doors,
     asked: ReadAccessLogRequest,
 ) -> Result<ReadAccessLogResponse, Status> {
-    let ReadAccessLogRequest { resident_key, name, since_us, limit } = asked;
+    let ReadAccessLogRequest { resident_key, name, since_us, limit, behind } = asked;
+    let before_seq = paging::number_cursor::<i64>(&behind)?.unwrap_or(i64::MAX);
     let limit = if limit == 0 { ENTRIES } else { limit };
     if limit > ENTRIES_MAX {
         return Err(Status::invalid_argument(format!("limit is 1 to {ENTRIES_MAX}, not {limit}")));
@@ -38,37 +38,22 @@ pub(super) async fn read(
     let caller = current();
     let people = if resident_key.is_empty() { Vec::new() } else { vec![resident_key.clone()] };
     note(doors, &caller, Seen { people, ..caller.saw("read_access_log", &name) }).await?;
-    recorded(doors).await?;
     let params = vec![
         Cell::Text(resident_key),
         Cell::Text(region),
         Cell::Text(name),
         Cell::Time(since_us),
         Cell::Int(limit.into()),
+        Cell::Int(before_seq),
     ];
-    let answer = ask(doors, SQL, params, super::guard::now(doors)).await?;
-    Ok(ReadAccessLogResponse { entries: answer.rows.iter().map(|row| entry(row)).collect() })
-}
-
-/// The table is written a moment behind the log, and who asks wants the newest entry as well.
-async fn recorded(doors: &Doors) -> Result<(), Status> {
-    let index = doors.replica.machine().read().applied();
-    doors
-        .replica
-        .recorded(index, RECORDED_WITHIN)
-        .await
-        .ok_or_else(|| Status::unavailable("the newest entries are not recorded yet: ask again"))
+    let page = paging::query(doors, SQL, params, entry).await?;
+    let behind = page.next_cursor(|last| last.seq.to_string());
+    Ok(ReadAccessLogResponse { entries: page.items, behind, left_out: page.left_out })
 }
 
 fn entry(row: &[Value]) -> AccessEntry {
-    let text = |at: usize| match row.get(at) {
-        Some(Value::Text(text)) => text.clone(),
-        _ => String::new(),
-    };
-    let number = |at: usize| match row.get(at) {
-        Some(Value::Int(number) | Value::Time(number)) => *number,
-        _ => 0,
-    };
+    let text = |at: usize| text_at(row, at);
+    let number = |at: usize| number_at(row, at);
     AccessEntry {
         seq: number(0) as u64,
         at_us: number(1),

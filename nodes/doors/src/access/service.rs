@@ -148,8 +148,9 @@ impl Access for AccessService {
         let mut given: BTreeMap<String, String> = parameters.into_iter().collect();
         given.insert("language".to_owned(), language);
         let file = from_warehouse(&self.doors, &report_id, &given, &format).await?;
-        let name = FilePart { data: file.name.into_bytes() };
-        let parts = file.bytes.chunks(PART_BYTES).map(|part| FilePart { data: part.to_vec() });
+        let name = FilePart { data: file.name.into_bytes(), left_out: file.left_out };
+        let parts =
+            file.bytes.chunks(PART_BYTES).map(|part| FilePart { data: part.to_vec(), left_out: 0 });
         let parts: Vec<_> = std::iter::once(name).chain(parts).map(Ok).collect();
         Ok(Response::new(stream::iter(parts).boxed()))
     }

@@ -3,6 +3,7 @@
 use super::message::alert_message;
 use super::{casework, family_feed, silences};
 use crate::doors::Doors;
+use crate::paging::{self, Page};
 use cases::{Action, CaseStep, Work};
 use futures::stream::BoxStream;
 use inference::caller::{acting, current, within};
@@ -53,14 +54,10 @@ impl Alerts for AlertsService {
             let said = format!("unknown state {unknown:?}: one of {}", Work::WORDS.join(", "));
             return Err(Status::invalid_argument(said));
         }
-        let limit = match request.limit as usize {
-            0 => LIST_MAX,
-            limit => limit.min(LIST_MAX),
-        };
         let state = self.doors.replica.machine().read();
         let caller = current();
         // Newest first; the page is the id to go on below.
-        let mut found = state
+        let found = state
             .cases()
             .alerts
             .iter()
@@ -73,17 +70,15 @@ impl Alerts for AlertsService {
                 request.states.is_empty()
                     || request.states.iter().any(|word| word == alert.work.as_str())
             });
-        let mut alerts: Vec<Alert> = found.by_ref().take(limit).map(alert_message).collect();
-        let next_page = match (found.next(), alerts.last()) {
-            (Some(_), Some(last)) => last.alert_id.clone(),
-            _ => String::new(),
-        };
+        let page = Page::cut(found, paging::size(request.limit, LIST_MAX, LIST_MAX));
+        let next_page = page.next_cursor(|last| last.alert_id.clone());
+        let mut alerts: Vec<Alert> = page.items.into_iter().map(alert_message).collect();
         if !request.alert_id.is_empty() {
             for alert in &mut alerts {
                 casework::add_attempts(&state, alert);
             }
         }
-        Ok(Response::new(ListAlertsResponse { alerts, next_page }))
+        Ok(Response::new(ListAlertsResponse { alerts, next_page, left_out: page.left_out }))
     }
 
     type WatchStream = BoxStream<'static, Result<Alert, Status>>;
@@ -173,7 +168,7 @@ impl Alerts for AlertsService {
         request: Request<ListNoticesRequest>,
     ) -> Result<Response<ListNoticesResponse>, Status> {
         reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;
-        Ok(Response::new(casework::notices(&self.doors, &request.into_inner())))
+        casework::notices(&self.doors, &request.into_inner()).map(Response::new)
     }
 }
 

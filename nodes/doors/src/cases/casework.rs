@@ -1,7 +1,8 @@
 //! The configuration of casework as text, and the notices on their way.
 
 use crate::doors::Doors;
-use inference::caller::acting;
+use crate::paging::{self, Page};
+use inference::caller::{acting, current};
 use proto::hearth::{
     Alert, Linkage, ListNoticesRequest, ListNoticesResponse, ListRostersResponse, Notice, Roster,
     SetLinkageRequest, SetRosterRequest,
@@ -50,26 +51,40 @@ pub(super) async fn set_roster(doors: &Doors, request: SetRosterRequest) -> Resu
     roster_message(&doors.replica.machine().read(), &roster)
 }
 
-pub(super) fn notices(doors: &Doors, request: &ListNoticesRequest) -> ListNoticesResponse {
+/// The most urgent first, then the oldest. A retry does not move a notice, so it is on one page only.
+fn sort_key(notice: &cases::Notice) -> (u8, i64, &str) {
+    (notice.severity as u8, notice.at_us, &notice.notice_id)
+}
+
+pub(super) fn notices(
+    doors: &Doors,
+    request: &ListNoticesRequest,
+) -> Result<ListNoticesResponse, Status> {
+    let cursor = paging::key_cursor::<u8, i64>(&request.behind)?;
     let state = doors.replica.machine().read();
-    let outbox = &state.cases().casework.outbox;
-    let limit = match request.limit as usize {
-        0 => NOTICES_MAX,
-        limit => limit.min(NOTICES_MAX),
-    };
-    let notices = if request.alert_id.is_empty() {
-        outbox.ready(i64::MAX).take(limit).map(|notice| notice_message(notice)).collect()
+    let (outbox, caller) = (&state.cases().casework.outbox, current());
+    let mut found: Vec<&cases::Notice> = if request.alert_id.is_empty() {
+        outbox.ready(i64::MAX).map(AsRef::as_ref).collect()
     } else {
-        outbox.of_alert(&request.alert_id).take(limit).map(notice_message).collect()
+        outbox.of_alert(&request.alert_id).collect()
     };
-    ListNoticesResponse {
-        notices,
+    found.retain(|notice| caller.sees_region(&notice.region) && Some(sort_key(notice)) > cursor);
+    found.sort_by_key(|&notice| sort_key(notice));
+    let page = Page::cut(found, paging::size(request.limit, NOTICES_MAX, NOTICES_MAX));
+    let behind = page.next_cursor(|last| {
+        let (severity, at_us, id) = sort_key(last);
+        format!("{severity} {at_us} {id}")
+    });
+    Ok(ListNoticesResponse {
+        notices: page.items.into_iter().map(notice_message).collect(),
+        behind,
+        left_out: page.left_out,
         waiting: outbox.len() as u64,
         delivered: outbox.delivered,
         dead: outbox.dead,
         withdrawn: outbox.withdrawn,
         refused: outbox.refused,
-    }
+    })
 }
 
 fn check_actor(actor: &str) -> Result<(), Status> {

@@ -23,6 +23,7 @@ pub(crate) fn alert_message(alert: &cases::Alert) -> hearth::Alert {
         outcome: alert.outcome.clone(),
         log_index: alert.log_index,
         history: alert.history.iter().map(transition_message).collect(),
+        history_left_out: alert.transitions.saturating_sub(alert.history.len() as u32),
         turn: alert.turn,
         awaited: cases::awaited(alert.work).to_owned(),
         to_act: alert.to_act(),

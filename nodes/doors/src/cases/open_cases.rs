@@ -2,6 +2,7 @@
 
 use super::message::alert_message;
 use crate::access::people;
+use crate::paging::{self, Page};
 use cases::Alert;
 use inference::caller::current;
 use proto::hearth;
@@ -17,8 +18,6 @@ const OPEN_MAX: usize = 500;
 const CLOSED_MAX: usize = 50;
 /// People named beside an alert that is about a home.
 const PEOPLE_MAX: usize = 4;
-/// People to choose from who could be sent.
-const ON_DUTY_MAX: usize = 100;
 
 /// An alert with what the registers say of its place. Taken from the state while it is locked, written as
 /// JSON afterwards.
@@ -27,6 +26,19 @@ pub(crate) struct Listed {
     alert: hearth::Alert,
     place: Place,
     people: Vec<Person>,
+    people_left_out: u64,
+}
+
+/// One answer of `GET /v1/alerts`.
+#[derive(Debug)]
+pub(crate) struct Listing {
+    pub(crate) alerts: Vec<Listed>,
+    /// Open alerts that are not in it.
+    pub(crate) left_out: u64,
+    /// The cursor from which paging reaches all of those.
+    pub(crate) after: String,
+    /// Only the overview has closed alerts.
+    pub(crate) closed_left_out: Option<usize>,
 }
 
 #[derive(Debug, Default)]
@@ -48,31 +60,32 @@ struct Person {
 
 /// Without parameters what is to be seen first, and what was closed last. With `after`, an alert's id or
 /// nothing, the next `limit` open ones of the whole list.
-pub(crate) fn listed(
-    state: &State,
-    asked: &BTreeMap<String, String>,
-) -> Result<Vec<Listed>, Status> {
-    let alerts = match asked.get("after") {
-        None => state.cases().alerts.first_to_see(OPEN_MAX, CLOSED_MAX),
-        Some(after) => {
-            let limit = limit(asked.get("limit").map(String::as_str))?;
-            let found = state.cases().alerts.open_after(after, limit);
-            found.ok_or_else(|| {
-                let said = format!("no alert {after:?}: begin again with an empty `after`");
-                Status::not_found(said)
-            })?
-        }
+pub(crate) fn listed(state: &State, asked: &BTreeMap<String, String>) -> Result<Listing, Status> {
+    let limit = paging::http_size(asked, OPEN_MAX, OPEN_MAX)?;
+    let (all, caller) = (&state.cases().alerts, current());
+    let is_visible = |alert: &Alert| caller.sees_region(&alert.region);
+    let after = asked.get("after").map_or("", String::as_str);
+    let open = all.open_after(after).ok_or_else(|| {
+        Status::not_found(format!("no alert {after:?}: begin again with an empty `after`"))
+    })?;
+    let mut page = Page::cut(open.into_iter().filter(|alert| is_visible(alert)), limit);
+    let (shown, closed_left_out) = if asked.contains_key("after") {
+        (page.items.clone(), None)
+    } else {
+        let shown = all.first_to_see(limit, CLOSED_MAX, &is_visible);
+        // The overview may skip ahead to the newest critical alerts. Paging continues where it skipped.
+        let pairs = page.items.iter().zip(&shown);
+        let in_order = pairs.take_while(|(one, other)| one.alert_id == other.alert_id).count();
+        page.items.truncate(in_order);
+        let closed = all.iter().filter(|alert| !alert.is_open() && is_visible(alert)).count();
+        (shown, Some(closed.saturating_sub(CLOSED_MAX)))
     };
-    let caller = current();
-    let seen = alerts.into_iter().filter(|alert| caller.sees_region(&alert.region));
-    Ok(seen.map(|alert| with_place(state, alert)).collect())
-}
-
-fn limit(asked: Option<&str>) -> Result<usize, Status> {
-    let Some(text) = asked else { return Ok(OPEN_MAX) };
-    let number = text.parse().ok().filter(|number| (1..=OPEN_MAX).contains(number));
-    number
-        .ok_or_else(|| Status::invalid_argument(format!("limit is 1 to {OPEN_MAX}, not {text:?}")))
+    Ok(Listing {
+        alerts: shown.into_iter().map(|alert| with_place(state, alert)).collect(),
+        left_out: page.left_out,
+        after: page.next_cursor(|last| last.alert_id.clone()),
+        closed_left_out,
+    })
 }
 
 /// An alert as the list has it.
@@ -95,8 +108,9 @@ pub(crate) fn with_place(state: &State, alert: &Alert) -> Listed {
         "" => homes.residents_of_dwelling(home),
         key => vec![key],
     };
-    let people = keys.into_iter().take(PEOPLE_MAX).map(|key| person(state, key));
-    Listed { alert: alert_message(alert), place, people: people.collect() }
+    let page = Page::cut(keys, PEOPLE_MAX);
+    let people = page.items.iter().map(|key| person(state, key)).collect();
+    Listed { alert: alert_message(alert), place, people, people_left_out: page.left_out }
 }
 
 fn person(state: &State, key: &str) -> Person {
@@ -134,7 +148,7 @@ pub(crate) fn on_duty(state: &State, region: &str) -> Vec<Value> {
             move |person| json!({ "person": person, "level": roster.level, "region": roster.region }),
         )
     });
-    people.take(ON_DUTY_MAX).collect()
+    people.collect()
 }
 
 impl Person {
@@ -152,6 +166,7 @@ impl Listed {
             "street": street, "community": community, "building": building, "unit": unit, "room": room,
         });
         value["people"] = self.people.iter().map(Person::to_json).collect();
+        value["people_left_out"] = json!(self.people_left_out);
         value
     }
 }

@@ -3,6 +3,7 @@
 use super::door::answer_lines;
 use super::table::feed_rows;
 use crate::doors::Doors;
+use crate::paging::{self, Page};
 use formats::FeedReading;
 use inference::status::{from_raft, from_refusal};
 use proto::hearth::feeds_server::Feeds;
@@ -170,16 +171,24 @@ impl Feeds for FeedsService {
         &self,
         request: Request<ListDeadLettersRequest>,
     ) -> Result<Response<ListDeadLettersResponse>, Status> {
-        let ListDeadLettersRequest { limit, door } = request.into_inner();
-        let most = if limit == 0 { LETTERS_MAX } else { LETTERS_MAX.min(limit as usize) };
+        let ListDeadLettersRequest { limit, door, behind } = request.into_inner();
+        let before = paging::number_cursor::<u64>(&behind)?.unwrap_or(u64::MAX);
         let reached = reach_level(&self.doors.replica, ReadLevel::Linearizable).await;
         reached.map_err(|error| from_raft(&error))?;
         let state = self.doors.replica.machine().read();
-        let kept = state.registers().dead_letters.newest().map(|(_, kept)| kept);
-        let letters = kept.filter(|kept| door.is_empty() || kept.letter.door == door).take(most);
+        let letters = &state.registers().dead_letters;
+        let found = letters.newest().filter(|(number, kept)| {
+            *number < before && (door.is_empty() || kept.letter.door == door)
+        });
+        let page = Page::cut(found, paging::size(limit, LETTERS_MAX, LETTERS_MAX));
         Ok(Response::new(ListDeadLettersResponse {
-            letters: letters
-                .map(|kept| DeadLetter {
+            behind: page.next_cursor(|(number, _)| number.to_string()),
+            left_out: page.left_out,
+            discarded: letters.discarded(),
+            letters: page
+                .items
+                .iter()
+                .map(|(_, kept)| DeadLetter {
                     door: kept.letter.door.clone(),
                     source: kept.letter.source.clone(),
                     reason: kept.letter.reason.clone(),

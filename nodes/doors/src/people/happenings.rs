@@ -2,25 +2,42 @@
 
 use crate::access::people::{open, region_of};
 use crate::doors::Doors;
-use crate::sql::rendering::ask;
+use crate::paging::{self, number_at, text_at};
 use features::dictionary::class;
 use features::table::Cell;
 use proto::hearth::{Happening, ListHappeningsRequest, ListHappeningsResponse};
 use reports::Value;
 use tonic::Status;
 
-const LISTED: u32 = 50;
-const LISTED_MAX: u32 = 200;
-/// Behind the one that the page before ended with. Of one moment the greater kind and id come first.
-const SQL: &str = "SELECT epoch_us(ts) AS at, kind, id, what FROM v_timeline \
-    WHERE resident_key = $1 AND ts IS NOT NULL \
-      AND ($2 IS NULL OR (epoch_us(ts), kind, id) < ($2::BIGINT, $3::VARCHAR, $4::VARCHAR)) \
-    ORDER BY at DESC, kind DESC, id DESC LIMIT $5";
+const LISTED: usize = 50;
+const LISTED_MAX: usize = 200;
+const KINDS: [&str; 7] = ["assessment", "alert", "subsidy", "service", "visit", "death", "meal"];
+/// Meals are listed only on request: at two a day they would bury the rest. `$2` to `$4` are the cursor.
+const SQL: &str = "
+    SELECT epoch_us(t.ts) AS at_us, t.kind, t.id, t.what, coalesce(o.name, t.provider), count(*) OVER ()
+    FROM (
+        SELECT t.ts, t.kind, t.id, t.what, coalesce(s.org_id, v.worker) AS provider
+        FROM v_timeline t
+        LEFT JOIN service_record s ON t.kind = 'service' AND s.rec_id = t.id AND s.resident_key = $1
+        LEFT JOIN visit v ON t.kind = 'visit' AND v.visit_id = t.id AND v.resident_key = $1
+        WHERE t.resident_key = $1 AND $6::VARCHAR IN ('', t.kind) AND (t.kind <> 'subsidy' OR $7::BOOLEAN)
+        UNION ALL
+        SELECT ts, 'meal', meal_id, NULL, canteen_id FROM meal WHERE resident_key = $1 AND $6::VARCHAR = 'meal'
+    ) t
+    LEFT JOIN organisation o ON o.org_id = t.provider
+    WHERE t.ts IS NOT NULL AND (epoch_us(t.ts), t.kind, t.id) < ($2::BIGINT, $3::VARCHAR, $4::VARCHAR)
+    ORDER BY at_us DESC, t.kind DESC, t.id DESC LIMIT $5";
 
 pub(super) async fn list(
     doors: &Doors,
     asked: &ListHappeningsRequest,
 ) -> Result<ListHappeningsResponse, Status> {
+    if !asked.kind.is_empty() && !KINDS.contains(&asked.kind.as_str()) {
+        let said = format!("unknown kind {:?}: one of {}", asked.kind, KINDS.join(", "));
+        return Err(Status::invalid_argument(said));
+    }
+    let cursor = paging::key_cursor::<i64, String>(&asked.behind)?;
+    let (at_us, kind, id) = cursor.unwrap_or((i64::MAX, String::new(), ""));
     let resident = asked.resident_key.as_str();
     let (region, is_known) = {
         let state = doors.replica.machine().read();
@@ -28,36 +45,26 @@ pub(super) async fn list(
         (region_of(&state, resident).map(str::to_owned), is_known)
     };
     let most = open(doors, resident, region.as_deref(), is_known).await?;
-    let limit = if asked.limit == 0 { LISTED } else { asked.limit.min(LISTED_MAX) };
-    let behind = match asked.behind.as_str() {
-        "" => [Cell::Null, Cell::Null, Cell::Null],
-        behind => read(behind).ok_or_else(|| {
-            Status::invalid_argument("`behind` is what the page before this one said")
-        })?,
+    let sees_payments = class("subsidy", "paid_ts") <= most;
+    if asked.kind == "subsidy" && !sees_payments {
+        return Err(Status::permission_denied("your role does not see when subsidies were paid"));
+    }
+    let params = vec![
+        Cell::text(resident),
+        Cell::Int(at_us),
+        Cell::Text(kind),
+        Cell::text(id),
+        Cell::Int(paging::size(asked.limit, LISTED, LISTED_MAX) as i64),
+        Cell::Text(asked.kind.clone()),
+        Cell::Bool(sees_payments),
+    ];
+    let happening = |row: &[Value]| {
+        let kind = text_at(row, 1);
+        let source = if kind == "alert" { ("alert", "kind") } else { ("v_timeline", "what") };
+        let what = if class(source.0, source.1) <= most { text_at(row, 3) } else { String::new() };
+        Happening { at_us: number_at(row, 0), kind, id: text_at(row, 2), what, by: text_at(row, 4) }
     };
-    let [at, kind, id] = behind;
-    let params = vec![Cell::text(resident), at, kind, id, Cell::Int(i64::from(limit))];
-    let answer = ask(doors, SQL, params, replica::clock::now_us()).await?;
-    let shows = class("v_timeline", "what") <= most;
-    let happening = |row: &Vec<Value>| {
-        let [Value::Int(at_us), Value::Text(kind), Value::Text(id), what] = row.as_slice() else {
-            return None;
-        };
-        let what = match what {
-            Value::Text(what) if shows => what.clone(),
-            _ => String::new(),
-        };
-        let (kind, id) = (kind.clone(), id.clone());
-        Some(Happening { at_us: *at_us, kind, id, what, by: String::new() })
-    };
-    let happenings: Vec<Happening> = answer.rows.iter().filter_map(happening).collect();
-    let last = happenings.last().filter(|_| happenings.len() == limit as usize);
-    let behind = last.map(|last| format!("{} {} {}", last.at_us, last.kind, last.id));
-    Ok(ListHappeningsResponse { behind: behind.unwrap_or_default(), happenings })
-}
-
-fn read(behind: &str) -> Option<[Cell; 3]> {
-    let (at, rest) = behind.split_once(' ')?;
-    let (kind, id) = rest.split_once(' ')?;
-    Some([Cell::Int(at.parse().ok()?), Cell::text(kind), Cell::text(id)])
+    let page = paging::query(doors, SQL, params, happening).await?;
+    let behind = page.next_cursor(|last| format!("{} {} {}", last.at_us, last.kind, last.id));
+    Ok(ListHappeningsResponse { happenings: page.items, behind, left_out: page.left_out })
 }

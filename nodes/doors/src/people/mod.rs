@@ -6,6 +6,7 @@ mod pages;
 use crate::access::guard::carry_out;
 use crate::access::people::{self, portrait_of};
 use crate::doors::Doors;
+use crate::paging::{self, Page};
 use flight::{Portrait, Reason};
 use inference::caller::current;
 use inference::reading::reach;
@@ -26,6 +27,8 @@ pub(crate) use pages::{found, sheet};
 
 /// People in an answer where nobody says how many.
 const FOUND: usize = 20;
+/// Candidates of a search for which the state is locked at once.
+const CHECKED_AT_ONCE: usize = 2_000;
 const QUESTION_BYTES_MAX: usize = 256;
 const RECORDED_WITHIN: std::time::Duration = std::time::Duration::from_secs(3);
 
@@ -46,8 +49,10 @@ impl People for PeopleService {
         &self,
         request: Request<FindPeopleRequest>,
     ) -> Result<Response<FindPeopleResponse>, Status> {
-        let FindPeopleRequest { words, limit } = request.into_inner();
-        find(&self.doors, &words, limit as usize).await.map(Response::new)
+        let FindPeopleRequest { words, limit, behind } = request.into_inner();
+        find(&self.doors, &words, paging::size(limit, FOUND, FOUND_MAX), &behind)
+            .await
+            .map(Response::new)
     }
 
     async fn get_portrait(
@@ -125,13 +130,13 @@ pub(super) async fn find(
     doors: &Doors,
     words: &str,
     limit: usize,
+    behind: &str,
 ) -> Result<FindPeopleResponse, Status> {
     let words = words.trim();
     if words.len() > QUESTION_BYTES_MAX {
         let said = format!("a question has at most {QUESTION_BYTES_MAX} bytes");
         return Err(Status::invalid_argument(said));
     }
-    let limit = if limit == 0 { FOUND } else { limit.min(FOUND_MAX) };
     let (known, rows) = {
         let state = doors.replica.machine().read();
         let homes = state.rows().homes();
@@ -155,21 +160,33 @@ pub(super) async fn find(
             Some(walked.map_err(Status::invalid_argument)?)
         }
     };
-    let state = doors.replica.machine().read();
-    let sees = |key: &str| people::sees(&state, &caller, key);
-    let (keys, more) = if let Some(search) = search {
-        let found = search.found(&state, limit, &sees);
-        (found.residents, found.more)
-    } else {
-        let mut keys: Vec<String> = known.into_iter().filter(|key| sees(key)).collect();
-        let more = keys.len() > limit;
-        keys.truncate(limit);
-        (keys, more)
+    let mut keys: Vec<String> = Vec::new();
+    for chunk in
+        search.as_ref().map_or(known.as_slice(), Search::candidates).chunks(CHECKED_AT_ONCE)
+    {
+        {
+            let state = doors.replica.machine().read();
+            let found =
+                search.as_ref().map_or_else(|| chunk.to_vec(), |it| it.found(&state, chunk));
+            keys.extend(found.into_iter().filter(|key| people::sees(&state, &caller, key)));
+        }
+        tokio::task::yield_now().await;
+    }
+    let listed = match behind {
+        "" => 0,
+        last => 1 + keys.iter().position(|key| key == last).ok_or_else(paging::bad_cursor)?,
     };
+    let page = Page::cut(keys.into_iter().skip(listed), limit);
+    let state = doors.replica.machine().read();
     let person = |key: &String| -> Option<Person> {
         let mut head = portrait::head(&state, key)?;
         head.hide(caller.class);
         Some(portrait::person(&head))
     };
-    Ok(FindPeopleResponse { people: keys.iter().filter_map(person).collect(), more })
+    Ok(FindPeopleResponse {
+        people: page.items.iter().filter_map(person).collect(),
+        more: page.left_out > 0,
+        behind: page.next_cursor(String::clone),
+        left_out: page.left_out,
+    })
 }

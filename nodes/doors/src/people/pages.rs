@@ -2,9 +2,10 @@
 
 use crate::doors::Doors;
 use crate::http::refuse;
+use crate::paging;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
-use portrait::{PDF, Sheet};
+use portrait::{FOUND_MAX, PDF, Sheet};
 use proto::hearth::Person;
 use reports::Language;
 use serde_json::{Value, json};
@@ -14,10 +15,23 @@ use tonic::Status;
 /// Whoever is meant by the words `q`.
 pub(crate) async fn found(doors: &Doors, asked: &BTreeMap<String, String>) -> Response {
     let words = asked.get("q").map_or("", String::as_str);
-    match super::find(doors, words, 0).await {
+    let behind = asked.get("behind").map_or("", String::as_str);
+    let limit = match paging::http_size(asked, super::FOUND, FOUND_MAX) {
+        Ok(limit) => limit,
+        Err(status) => return refuse(&status),
+    };
+    match super::find(doors, words, limit, behind).await {
         Ok(found) => {
             let people: Vec<Value> = found.people.iter().map(person).collect();
-            axum::Json(json!({ "people": people, "more": found.more })).into_response()
+            let body = json!({
+                "people": people, "more": found.more, "left_out": found.left_out, "behind": found.behind,
+            });
+            paging::http_page(
+                body,
+                found.left_out,
+                ("/v1/people", asked),
+                ("behind", &found.behind),
+            )
         }
         Err(status) => refuse(&status),
     }

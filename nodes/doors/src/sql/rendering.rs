@@ -24,6 +24,8 @@ pub struct File {
     pub name: String,
     pub content_type: &'static str,
     pub bytes: Vec<u8>,
+    /// Rows after those in the file.
+    pub left_out: u64,
 }
 
 /// The catalogue for the cockpit.
@@ -103,7 +105,7 @@ pub(crate) async fn from_warehouse(
             seen.rows = 0;
         }
     }
-    Ok(File { name, content_type: media_type, bytes })
+    Ok(File { name, content_type: media_type, bytes, left_out: report.left_out(&answer) })
 }
 
 /// The keys of those whom the rows name, each once.
@@ -217,6 +219,7 @@ pub fn render(
         name: rendered.file_name(output),
         content_type: output.media_type(),
         bytes: rendered.write(output)?,
+        left_out: report.left_out(answer),
     })
 }
 

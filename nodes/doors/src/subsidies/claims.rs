@@ -4,6 +4,8 @@ use super::fast_track::{FAST_TRACK, annotate, forecast};
 use super::unexpected;
 use crate::access::guard::denied;
 use crate::doors::Doors;
+use crate::paging::{self, Page};
+use access::Caller;
 use claims::{
     Addition, Application, Calendar, Claim, ClaimStep, Deadlines, Difference, Grant, Outcome, Said,
     Term,
@@ -16,10 +18,13 @@ use proto::hearth::{
     SubsidyClaim,
 };
 use state::{Command, Reply, State};
+use std::cmp::Ordering;
 use tonic::Status;
 
 /// Applications in one answer.
 const CLAIMS_MAX: usize = 1_000;
+/// How a cursor into the waiting list begins.
+const QUEUE_CURSOR: &str = "queue ";
 /// The model whose scores say which application presses most. It decides nothing.
 const TRIAGE: &str = "subsidy_triage";
 
@@ -94,54 +99,82 @@ pub(super) fn list(
     doors: &Doors,
     request: &ListClaimsRequest,
 ) -> Result<ListClaimsResponse, Status> {
-    let state = doors.replica.machine().read();
-    let claims = &state.subsidies().claims;
-    let month = next_list(&state);
     let known =
         ["", "look", "waiting", "granted", "held", "refused", "stopped", "ended", FAST_TRACK];
     if !known.contains(&request.state.as_str()) {
         let said = format!("{:?}: an application is {}", request.state, known[1..].join(", "));
         return Err(Status::invalid_argument(said));
     }
-    let caller = current();
-    let is_asked = |claim: &&Claim| {
-        (request.policy_id.is_empty() || claim.policy == request.policy_id)
-            && (request.resident.is_empty() || claim.resident == request.resident)
-            && claim.id > request.behind
-            && sees(&state, &caller, &claim.resident)
-    };
-    let limit = match request.limit as usize {
-        0 => CLAIMS_MAX,
-        limit => limit.min(CLAIMS_MAX),
-    };
+    let limit = paging::size(request.limit, CLAIMS_MAX, CLAIMS_MAX);
     if request.state == "waiting" || request.state == FAST_TRACK {
-        // Applications to decide and objections to answer. Who needs it most comes first, then who has waited longest.
-        let mut waiting: Vec<&Claim> = claims.waiting().filter(is_asked).collect();
-        let presses = |claim: &Claim| score(&state, claim).filter(|score| !score.is_nan());
-        waiting.sort_by(|a, b| {
-            let by_need = presses(b).unwrap_or(0.0).total_cmp(&presses(a).unwrap_or(0.0));
-            by_need.then_with(|| (a.applied, &a.id).cmp(&(b.applied, &b.id)))
-        });
-        let claims = waiting
-            .into_iter()
-            .map(|claim| (claim, forecast(doors, &state, claim)))
-            .filter(|(_, forecast)| {
-                request.state != FAST_TRACK || forecast.as_ref().is_some_and(|it| it.is_fast)
-            })
-            .take(limit)
-            .map(|(claim, forecast)| annotate(message(&state, claim), forecast))
-            .collect();
-        return Ok(ListClaimsResponse { claims, behind: String::new() });
+        return queue(doors, request, limit);
     }
-    let found: Vec<&Claim> = if request.state == "look" {
-        claims.to_look_at().filter(is_asked).take(limit).collect()
-    } else {
-        let is_in = |claim: &&Claim| request.state.is_empty() || claim.word(month) == request.state;
-        claims.all().filter(is_in).filter(is_asked).take(limit).collect()
+    let state = doors.replica.machine().read();
+    let (month, caller) = (next_list(&state), current());
+    let claims = &state.subsidies().claims;
+    let mut found: Vec<&Claim> = match request.state.as_str() {
+        "" => claims.all().collect(),
+        "look" => claims.to_look_at().collect(),
+        word => claims.all().filter(|claim| claim.word(month) == word).collect(),
     };
-    let behind = found.last().filter(|_| found.len() == limit).map(|last| last.id.clone());
-    let claims = found.into_iter().map(|claim| message(&state, claim)).collect();
-    Ok(ListClaimsResponse { claims, behind: behind.unwrap_or_default() })
+    found.retain(|claim| claim.id > request.behind && is_asked(&state, &caller, request, claim));
+    let page = Page::cut(found, limit);
+    Ok(ListClaimsResponse {
+        claims: page.items.iter().map(|claim| message(&state, claim)).collect(),
+        behind: page.next_cursor(|last| last.id.clone()),
+        left_out: page.left_out,
+    })
+}
+
+fn is_asked(state: &State, caller: &Caller, request: &ListClaimsRequest, claim: &Claim) -> bool {
+    (request.policy_id.is_empty() || claim.policy == request.policy_id)
+        && (request.resident.is_empty() || claim.resident == request.resident)
+        && sees(state, caller, &claim.resident)
+}
+
+/// Applications to decide and objections to answer. Who needs it most comes first, then who has waited longest.
+fn queue(
+    doors: &Doors,
+    request: &ListClaimsRequest,
+    limit: usize,
+) -> Result<ListClaimsResponse, Status> {
+    // As in the other lists, `behind` may be a plain claim id: then only greater ids are listed.
+    let (cursor, above_id) = match request.behind.strip_prefix(QUEUE_CURSOR) {
+        Some(cursor) => (paging::key_cursor::<f64, i64>(cursor)?, ""),
+        None => (None, request.behind.as_str()),
+    };
+    let mut keys: Vec<(f64, i64, String)> = Vec::new();
+    {
+        let (state, caller) = (doors.replica.machine().read(), current());
+        let waiting = state.subsidies().claims.waiting();
+        for claim in waiting.filter(|claim| is_asked(&state, &caller, request, claim)) {
+            let need = score(&state, claim).filter(|score| !score.is_nan()).unwrap_or(0.0);
+            let key = (-need, claim.applied.number(), claim.id.as_str());
+            if Some(key) > cursor && key.2 > above_id {
+                keys.push((key.0, key.1, claim.id.clone()));
+            }
+        }
+    }
+    keys.sort_by(|a, b| a.partial_cmp(b).unwrap_or(Ordering::Equal));
+    // A forecast runs a model, so the state is locked for one claim at a time.
+    if request.state == FAST_TRACK {
+        keys.retain(|(.., id)| {
+            let state = doors.replica.machine().read();
+            let claim = state.subsidies().claims.get(id);
+            claim.and_then(|claim| forecast(doors, &state, claim)).is_some_and(|it| it.is_fast)
+        });
+    }
+    let page = Page::cut(keys, limit);
+    let claims = page.items.iter().filter_map(|(.., id)| {
+        let state = doors.replica.machine().read();
+        let claim = state.subsidies().claims.get(id)?;
+        Some(annotate(message(&state, claim), forecast(doors, &state, claim)))
+    });
+    Ok(ListClaimsResponse {
+        claims: claims.collect(),
+        behind: page.next_cursor(|(need, day, id)| format!("{QUEUE_CURSOR}{need} {day} {id}")),
+        left_out: page.left_out,
+    })
 }
 
 /// The first list that knows of all that was decided.

@@ -19,7 +19,7 @@ use tonic::Status;
 /// Bytes of a file in one message.
 const PART_BYTES: usize = 256 << 10;
 /// Odd lines that are told of one answer.
-const ODD_SHOWN: usize = 100;
+const ODD_SHOWN: usize = 10_000;
 /// Between two looks at a batch that is drafted over several entries. Each look lets it go on, too.
 const DRAFT_LOOK: Duration = Duration::from_millis(50);
 /// Longer than a whole district takes.
@@ -253,6 +253,7 @@ fn message(done: &Done) -> StepPayoutResponse {
             batch: None,
             taken: said.taken,
             known: said.known,
+            odd_left_out: said.odd.len().saturating_sub(ODD_SHOWN) as u64,
             odd: said
                 .odd
                 .iter()
@@ -305,10 +306,10 @@ pub(super) fn file(doors: &Doors, batch: &str) -> Result<Parts<FilePart>, Status
     let (mut parts, mut data) = (Vec::new(), Vec::with_capacity(PART_BYTES));
     for line in lines {
         if data.len() + line.len() > PART_BYTES {
-            parts.push(Ok(FilePart { data: std::mem::take(&mut data) }));
+            parts.push(Ok(FilePart { data: std::mem::take(&mut data), left_out: 0 }));
         }
         data.extend_from_slice(line.as_bytes());
     }
-    parts.push(Ok(FilePart { data }));
+    parts.push(Ok(FilePart { data, left_out: 0 }));
     Ok(Box::pin(tokio_stream::iter(parts)))
 }

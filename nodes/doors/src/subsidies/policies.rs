@@ -2,6 +2,7 @@
 
 use super::unexpected;
 use crate::doors::Doors;
+use crate::paging::{self, Page};
 use entitlements::{Due, Matched, PolicyText as Known};
 use features::dictionary::office;
 use inference::caller::{acting, check_sees, current, sees};
@@ -16,8 +17,9 @@ use tonic::Status;
 
 /// People for whom the state is held at once.
 const COUNTED_AT_ONCE: usize = 4_000;
-/// People in one answer.
-const MATCHES_MAX: usize = 1_000;
+/// People in one answer, by default and at most.
+const MATCHES: usize = 1_000;
+const MATCHES_MAX: usize = access::PEOPLE_MAX;
 /// Less than clients wait for a call.
 const MATCHED_WITHIN: std::time::Duration = std::time::Duration::from_secs(8);
 
@@ -159,7 +161,7 @@ pub(super) async fn matches(
     let mut applied = doors.replica.machine().watch_applied();
     let until = tokio::time::Instant::now() + MATCHED_WITHIN;
     loop {
-        let found = matches_now(doors, request);
+        let found = matches_now(doors, request).await;
         let is_early = request.resident.is_empty()
             && found.as_ref().is_err_and(|it| it.code() == tonic::Code::FailedPrecondition);
         if !is_early
@@ -170,16 +172,16 @@ pub(super) async fn matches(
     }
 }
 
-fn matches_now(doors: &Doors, request: &MatchRequest) -> Result<MatchResponse, Status> {
-    let state = doors.replica.machine().read();
+async fn matches_now(doors: &Doors, request: &MatchRequest) -> Result<MatchResponse, Status> {
     if !request.resident.is_empty() {
+        let state = doors.replica.machine().read();
         check_sees(&state, &request.resident)?;
         let all = state.answers().of(&request.resident).map_err(from_refusal)?;
         let asked = all
             .into_iter()
             .filter(|due| request.policy_id.is_empty() || due.policy == request.policy_id);
         let matches = asked.map(|due| of_one(&state, &request.resident, due)).collect();
-        return Ok(MatchResponse { matches, behind: String::new() });
+        return Ok(MatchResponse { matches, ..MatchResponse::default() });
     }
     let matched = match request.state.as_str() {
         "" | "full" => Matched::Full,
@@ -190,35 +192,32 @@ fn matches_now(doors: &Doors, request: &MatchRequest) -> Result<MatchResponse, S
             )));
         }
     };
-    let count = match request.limit as usize {
-        0 => MATCHES_MAX,
-        limit => limit.min(MATCHES_MAX),
-    };
-    let (policy, behind) = (request.policy_id.as_str(), request.behind.as_str());
-    let (caller, mut residents, mut behind) = (current(), Vec::new(), behind.to_owned());
-    // A page ends with somebody whom the caller sees: its end is a key, too.
+    let limit = paging::size(request.limit, MATCHES, MATCHES_MAX);
+    let (caller, mut page, mut from) = (current(), Page::<String>::empty(), request.behind.clone());
+    // Counting reads the whole register, so the state is locked for one chunk at a time.
     loop {
-        let page =
-            state.subsidies().entitlements.who((policy, matched), &behind, count, state.rows());
-        let page = page.map_err(from_refusal)?;
-        residents
-            .extend(page.residents.into_iter().filter(|resident| sees(&state, &caller, resident)));
-        behind = page.behind;
-        if behind.is_empty() || residents.len() >= count {
+        {
+            let state = doors.replica.machine().read();
+            let (entitlements, policy) =
+                (&state.subsidies().entitlements, request.policy_id.as_str());
+            let chunk = entitlements.who((policy, matched), &from, COUNTED_AT_ONCE, state.rows());
+            let chunk = chunk.map_err(from_refusal)?;
+            page.fill(chunk.residents.into_iter().filter(|key| sees(&state, &caller, key)), limit);
+            from = chunk.behind;
+        }
+        if from.is_empty() {
             break;
         }
+        tokio::task::yield_now().await;
     }
-    if residents.len() > count || !behind.is_empty() {
-        residents.truncate(count);
-        behind = residents.last().cloned().unwrap_or_default();
-    }
+    let (behind, left_out) = (page.next_cursor(String::clone), page.left_out);
     let match_of = |resident: String| PolicyMatch {
         resident,
         policy_id: request.policy_id.clone(),
         state: matched.as_str().to_owned(),
         ..PolicyMatch::default()
     };
-    Ok(MatchResponse { matches: residents.into_iter().map(match_of).collect(), behind })
+    Ok(MatchResponse { matches: page.items.into_iter().map(match_of).collect(), behind, left_out })
 }
 
 fn of_one(state: &State, resident: &str, due: Due) -> PolicyMatch {

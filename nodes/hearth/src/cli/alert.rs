@@ -2,6 +2,7 @@
 
 use super::args::Remote;
 use super::output::{Format, print_rows, time_text};
+use super::paging;
 use crate::client::{Client, alerts_client};
 use clap::{Args, Subcommand};
 use proto::hearth::{
@@ -31,6 +32,7 @@ pub(crate) enum AlertCommand {
         /// Only those of one alert
         #[arg(default_value = "")]
         alert_id: String,
+        /// So many at most; 0 for all
         #[arg(long, default_value_t = 100)]
         limit: u32,
     },
@@ -116,7 +118,7 @@ pub(crate) async fn run(command: AlertCommand, remote: &Remote) -> anyhow::Resul
             }
         }
         AlertCommand::Notices { alert_id, limit } => {
-            notices(&client, ListNoticesRequest { alert_id, limit }, remote).await?;
+            notices(&client, &alert_id, limit, remote).await?;
         }
         AlertCommand::Silence(args) => super::silence::begin(&client, args, remote).await?,
         AlertCommand::Unsilence(args) => super::silence::end(&client, args, remote).await?,
@@ -173,6 +175,9 @@ async fn show(client: &Client, alert_id: String, remote: &Remote) -> anyhow::Res
         })
         .collect();
     print_rows(remote.format, &headings, &rows);
+    if alert.history_left_out > 0 {
+        eprintln!("{} more steps are in the table alert_history", alert.history_left_out);
+    }
     println!("\npossible now: {}", alert.possible.join(", "));
     super::ways::note(client, remote).await;
     Ok(())
@@ -204,18 +209,23 @@ async fn act(client: &Client, args: ActArgs) -> anyhow::Result<Alert> {
 
 async fn notices(
     client: &Client,
-    request: ListNoticesRequest,
+    alert_id: &str,
+    limit: u32,
     remote: &Remote,
 ) -> anyhow::Result<()> {
-    let answer = client
-        .call(|channel| {
-            let request = request.clone();
-            async move { Ok(alerts_client(channel).list_notices(request).await?.into_inner()) }
+    let totals = &std::sync::OnceLock::new();
+    let (notices, left_out) =
+        paging::collect(client, limit, 1_000, |channel, behind, limit| async move {
+            let request = ListNoticesRequest { alert_id: alert_id.to_owned(), limit, behind };
+            let page = alerts_client(channel).list_notices(request).await?.into_inner();
+            totals.get_or_init(|| {
+                [page.waiting, page.delivered, page.dead, page.withdrawn, page.refused]
+            });
+            Ok((page.notices, page.behind, page.left_out))
         })
         .await?;
     let headings = ["notice_id", "level", "person", "role", "what", "attempts", "since", "next"];
-    let rows: Vec<Vec<Value>> = answer
-        .notices
+    let rows: Vec<Vec<Value>> = notices
         .iter()
         .map(|notice| {
             vec![
@@ -231,9 +241,10 @@ async fn notices(
         })
         .collect();
     print_rows(remote.format, &headings, &rows);
+    paging::say_left_out(left_out);
+    let [waiting, delivered, dead, withdrawn, refused] = totals.get().copied().unwrap_or_default();
     eprintln!(
-        "{} waiting, {} delivered, {} dead, {} withdrawn, {} refused",
-        answer.waiting, answer.delivered, answer.dead, answer.withdrawn, answer.refused
+        "{waiting} waiting, {delivered} delivered, {dead} dead, {withdrawn} withdrawn, {refused} refused"
     );
     super::ways::note(client, remote).await;
     Ok(())

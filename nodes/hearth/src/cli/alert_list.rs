@@ -55,9 +55,7 @@ pub(crate) async fn run(client: &Client, args: ListArgs, remote: &Remote) -> any
         request.page = answer.next_page;
     }
     print_alerts(&first, remote);
-    if left_out > 0 {
-        eprintln!("{left_out} more: --limit 0 lists them all");
-    }
+    super::paging::say_left_out(left_out as u64);
     super::ways::note(client, remote).await;
     Ok(())
 }

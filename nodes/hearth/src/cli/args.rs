@@ -20,6 +20,9 @@ use std::path::PathBuf;
 pub struct Cli {
     #[command(subcommand)]
     command: Command,
+    /// How many refused rows of a file are printed; 0 for all
+    #[arg(long, global = true, value_name = "N", default_value_t = super::paging::REFUSALS_SHOWN)]
+    show_refused: u64,
 }
 
 /// The gRPC port of a node on this machine.
@@ -270,6 +273,7 @@ pub fn run() -> i32 {
         Ok(cli) => cli,
         Err(error) => return super::usage::say(&error),
     };
+    super::paging::limit_refusals(cli.show_refused);
     if let Command::ValidateModel(args) = &cli.command {
         return validate::run(args);
     }

@@ -2,6 +2,7 @@
 
 use super::args::Remote;
 use super::output::{Failure, Format, print_rows};
+use super::paging;
 use super::policy_texts::yuan;
 use crate::client::{Client, subsidies_client};
 use clap::{Args, Subcommand};
@@ -49,6 +50,9 @@ pub(crate) enum ClaimCommand {
         resident: String,
         #[arg(long, default_value = "")]
         policy: String,
+        /// So many at most; 0 for all
+        #[arg(long, default_value_t = 0)]
+        limit: u32,
     },
     /// Makes a decision again from its record, and says what today's knowledge would change
     Again { decision: String },
@@ -141,11 +145,11 @@ pub(crate) async fn run(command: ClaimCommand, remote: &Remote) -> anyhow::Resul
             ..StepClaimRequest::default()
         },
         ClaimCommand::Do(args) => step(args)?,
-        ClaimCommand::List { state, resident, policy } => {
+        ClaimCommand::List { state, resident, policy, limit } => {
             let state = if state == "all" { String::new() } else { state };
             let asked =
                 ListClaimsRequest { state, resident, policy_id: policy, ..Default::default() };
-            return list(&client, asked, remote).await;
+            return list(&client, &asked, limit, remote).await;
         }
         ClaimCommand::Again { decision } => return again(&client, decision, remote).await,
         ClaimCommand::Letter { decision, to, office } => {
@@ -209,24 +213,19 @@ pub(super) fn fen(text: &str) -> Result<i64, Failure> {
 
 async fn list(
     client: &Client,
-    mut asked: ListClaimsRequest,
+    asked: &ListClaimsRequest,
+    limit: u32,
     remote: &Remote,
 ) -> anyhow::Result<()> {
-    let mut claims = Vec::new();
-    loop {
-        let page = client
-            .call(|channel| {
-                let asked = asked.clone();
-                async move { Ok(subsidies_client(channel).list_claims(asked).await?.into_inner()) }
-            })
-            .await?;
-        claims.extend(page.claims);
-        if page.behind.is_empty() {
-            break;
-        }
-        asked.behind = page.behind;
-    }
+    let (claims, left_out) =
+        paging::collect(client, limit, 1_000, |channel, behind, limit| async move {
+            let request = ListClaimsRequest { behind, limit, ..asked.clone() };
+            let page = subsidies_client(channel).list_claims(request).await?.into_inner();
+            Ok((page.claims, page.behind, page.left_out))
+        })
+        .await?;
     print(&claims, remote.format);
+    paging::say_left_out(left_out);
     Ok(())
 }
 

@@ -4,6 +4,7 @@ use super::args::Remote;
 use super::events::{EVENTS_PER_REQUEST, Sent, send};
 use super::feed::append;
 use super::output::{Failure, print_rows, time_text};
+use super::paging;
 use crate::client::{Client, feeds_client};
 use clap::Subcommand;
 use formats::events;
@@ -23,7 +24,7 @@ pub(crate) enum EventsCommand {
         /// Only what came in here
         #[arg(long, value_parser = ["mqtt", "http", "grpc", "feed"])]
         door: Option<String>,
-        /// Only the newest so many; if left out, 100 are listed and all are sent again
+        /// Only the newest so many, 0 for all; if left out, 100 are listed and all are sent again
         #[arg(long)]
         limit: Option<u32>,
         /// Sends again those that are whole events or rows by now: after an update, say, that knows a kind.
@@ -46,18 +47,23 @@ pub(crate) async fn run(command: EventsCommand, remote: &Remote) -> anyhow::Resu
     let EventsCommand::DeadLetters { door, limit, retry } = command;
     let client = remote.client()?;
     let limit = wanted(limit, retry);
-    let request = ListDeadLettersRequest { limit, door: door.unwrap_or_default() };
+    // One page can hold all letters that are kept.
+    let request =
+        ListDeadLettersRequest { limit, door: door.unwrap_or_default(), behind: String::new() };
     let answer = client
         .call(|channel| {
             let request = request.clone();
             async move { Ok(feeds_client(channel).dead_letters(request).await?.into_inner()) }
         })
         .await?;
-    if retry {
-        return Again::sort(&answer.letters).send(&client).await;
+    if !retry {
+        print_letters(&answer.letters, remote);
     }
-    print_letters(&answer.letters, remote);
-    Ok(())
+    paging::say_left_out(answer.left_out);
+    if answer.discarded > 0 {
+        eprintln!("{} older letters are no longer kept", answer.discarded);
+    }
+    if retry { Again::sort(&answer.letters).send(&client).await } else { Ok(()) }
 }
 
 /// What of the letters can be sent again, the oldest first, as they came.

@@ -7,6 +7,7 @@ use self::progress::Progress;
 use self::sensor_file::SensorFile;
 use super::args::Remote;
 use super::output::Failure;
+use super::paging::RefusalPrinter;
 use super::refused_lines::RefusedLines;
 use crate::client::Client;
 use anyhow::Context as _;
@@ -21,8 +22,6 @@ use std::time::{Duration, Instant};
 pub(crate) const EVENTS_PER_REQUEST: usize = 2_000;
 /// A request is sent once its events hold so many numbers in samples: a mebibyte.
 const SAMPLE_VALUES_PER_REQUEST: usize = 1 << 18;
-/// Rejections of one request that are printed; the rest are counted.
-const REJECTIONS_SHOWN: usize = 20;
 /// The longest stretch that is waited for at once, so that progress is seen.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
@@ -219,8 +218,9 @@ impl Sent {
 
     pub(crate) fn add(&mut self, answer: &AppendResponse) {
         self.count(answer);
-        for rejection in answer.rejected.iter().take(REJECTIONS_SHOWN) {
-            eprintln!("event {} of a request: {}", rejection.position, rejection.reason);
+        let mut printer = RefusalPrinter::default();
+        for each in &answer.rejected {
+            printer.print(format_args!("event {} of a request: {}", each.position, each.reason));
         }
     }
 }

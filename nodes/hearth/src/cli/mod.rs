@@ -36,6 +36,7 @@ mod model_show;
 mod model_watch;
 mod outcome_file;
 mod output;
+mod paging;
 mod payout;
 mod policy;
 mod policy_texts;

@@ -120,6 +120,9 @@ fn print_history(models: &[ModelVersion]) {
     println!("\nhistory of {}", model.name);
     let rows: Vec<Vec<Value>> = model.history.iter().map(history_row).collect();
     print_rows(Format::Table, &HISTORY, &rows);
+    if let Some(first) = model.history.first().filter(|first| first.seq > 1) {
+        eprintln!("{} earlier changes are in the table model_history", first.seq - 1);
+    }
 }
 
 const NODE: [&str; 8] =

@@ -2,6 +2,7 @@
 
 use super::feed_load::utc_offset_min;
 use super::harmless::on_a_line;
+use super::paging::RefusalPrinter;
 use super::progress::Progress;
 use super::table_input::TableInput;
 use crate::client::{Client, scores_client};
@@ -14,7 +15,6 @@ use std::path::Path;
 
 const ROWS_MAX: usize = 1_000_000;
 const ROWS_PER_CALL: usize = 500;
-const REFUSALS_SHOWN: usize = 20;
 
 /// The columns, each by the name of its option and by its other names.
 const COLUMNS: [&[&str]; 9] = [
@@ -41,6 +41,7 @@ pub(super) async fn run(client: &Client, file: &Path, defaults: &Outcome) -> any
     let mut input = TableInput::open(file, &is_heading)?;
     let outcomes = read(client, &mut input, defaults).await.context("no outcome was recorded")?;
     let (mut progress, mut sent, mut refused) = (Progress::start(), 0, 0);
+    let mut printer = RefusalPrinter::default();
     for part in outcomes.chunks(ROWS_PER_CALL) {
         let answer = client.call(|channel| async move {
             let outcomes = part.iter().map(|(_, outcome)| outcome.clone()).collect();
@@ -53,9 +54,7 @@ pub(super) async fn run(client: &Client, file: &Path, defaults: &Outcome) -> any
             answer.await.with_context(|| format!("stopped at {}", input.place(part[0].0)))?;
         for ((line, _), error) in part.iter().zip(answer.errors).filter(|(_, it)| !it.is_empty()) {
             refused += 1;
-            if refused <= REFUSALS_SHOWN {
-                eprintln!("hearth: {}: {}", input.place(*line), on_a_line(&error));
-            }
+            printer.print(format_args!("hearth: {}: {}", input.place(*line), on_a_line(&error)));
         }
         sent += part.len();
         if progress.is_due() {

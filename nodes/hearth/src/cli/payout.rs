@@ -287,9 +287,12 @@ fn say(done: &StepPayoutResponse, format: Format) {
             "{} lines taken, {} known already, {} odd",
             done.taken,
             done.known,
-            done.odd.len()
+            done.odd.len() as u64 + done.odd_left_out
         );
         done.odd.iter().for_each(|odd| eprintln!("{odd}"));
+        if done.odd_left_out > 0 {
+            eprintln!("{} more are odd: send the answer in parts to see them", done.odd_left_out);
+        }
     }
     if let Some(batch) = &done.batch {
         print(std::slice::from_ref(batch), format);

@@ -2,6 +2,7 @@
 
 use super::args::Remote;
 use super::output::{Failure, print_rows, time_text};
+use super::paging;
 use super::progress::Progress;
 use crate::client::{Client, subsidies_client};
 use clap::{Args, Subcommand};
@@ -203,26 +204,20 @@ async fn take_up(client: &Client, policy_id: String, remote: &Remote) -> anyhow:
 }
 
 async fn matches(client: &Client, args: MatchArgs, remote: &Remote) -> anyhow::Result<()> {
-    let mut request = MatchRequest {
+    let request = MatchRequest {
         resident: args.resident.unwrap_or_default(),
         policy_id: args.policy.unwrap_or_default(),
         state: if args.partial { "partial" } else { "full" }.to_owned(),
         ..MatchRequest::default()
     };
-    let mut found: Vec<PolicyMatch> = Vec::new();
-    loop {
-        let page = client
-            .call(|channel| {
-                let request = request.clone();
-                async move { Ok(subsidies_client(channel).r#match(request).await?.into_inner()) }
-            })
-            .await?;
-        found.extend(page.matches);
-        if page.behind.is_empty() {
-            break;
+    let (found, _) = paging::collect(client, 0, 10_000, |channel, behind, limit| {
+        let request = MatchRequest { behind, limit, ..request.clone() };
+        async move {
+            let page = subsidies_client(channel).r#match(request).await?.into_inner();
+            Ok((page.matches, page.behind, page.left_out))
         }
-        request.behind = page.behind;
-    }
+    })
+    .await?;
     if request.resident.is_empty() {
         let rows: Vec<Vec<Value>> = found.iter().map(|one| vec![json!(one.resident)]).collect();
         print_rows(remote.format, &["resident"], &rows);

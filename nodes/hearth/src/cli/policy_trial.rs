@@ -51,6 +51,11 @@ pub(super) fn print(result: &str, remote: &Remote) -> anyhow::Result<()> {
             let resident = cliff.get("resident").map(plain).unwrap_or_default();
             println!("  {resident}  {} yuan", yuan(fen(cliff, "fen")));
         }
+        let named = cliffs.get("deepest").and_then(Value::as_array).map_or(0, Vec::len);
+        if named > CLIFFS_SHOWN {
+            let more = fen(cliffs, "people") - CLIFFS_SHOWN as i64;
+            println!("  and {more} more: --format json names the first {named}");
+        }
     }
     println!();
     let mut rows = Vec::new();

@@ -3,11 +3,12 @@
 use super::args::Remote;
 use super::harmless::on_lines;
 use super::output::{Failure, print_rows};
+use super::paging;
 use super::report::write;
 use super::sql;
 use crate::client::{Client, people_client};
 use clap::{Args, ValueEnum};
-use portrait::Sheet;
+use portrait::{FOUND_MAX, Sheet};
 use proto::hearth::{FindPeopleRequest, GetPortraitRequest, Person, PersonHome};
 use reports::Language;
 use serde_json::{Value, json};
@@ -27,6 +28,9 @@ pub(crate) struct PortraitArgs {
     /// With --as: the file, - for standard output
     #[arg(long, short, default_value = "-", requires = "form")]
     out: PathBuf,
+    /// Where several people are meant, so many are listed at most; 0 for all
+    #[arg(long, default_value_t = 20)]
+    limit: u32,
     #[command(flatten)]
     remote: Remote,
 }
@@ -39,10 +43,10 @@ enum Form {
 }
 
 pub(crate) async fn run(args: PortraitArgs) -> anyhow::Result<()> {
-    let PortraitArgs { resident, form, language, out, remote } = args;
+    let PortraitArgs { resident, form, language, out, limit, remote } = args;
     let language: Language = language.parse()?;
     let client = remote.client()?;
-    let key = one(&client, &resident.join(" "), &remote).await?;
+    let key = one(&client, &resident.join(" "), limit, &remote).await?;
     let Some(form) = form else { return sql::portrait(&key, &remote).await };
     let sheet = sheet(&client, &key, language).await?;
     let bytes = match form {
@@ -65,16 +69,18 @@ pub(super) async fn sheet(client: &Client, key: &str, language: Language) -> any
 }
 
 /// The one who is meant. Where several are, they are listed.
-async fn one(client: &Client, words: &str, remote: &Remote) -> anyhow::Result<String> {
-    let found = client
-        .call(|channel| async move {
-            let request = FindPeopleRequest { words: words.to_owned(), limit: 0 };
-            Ok(people_client(channel).find(request).await?.into_inner())
+async fn one(client: &Client, words: &str, limit: u32, remote: &Remote) -> anyhow::Result<String> {
+    let (people, left_out) =
+        paging::collect(client, limit, FOUND_MAX as u32, |channel, behind, limit| async move {
+            let request = FindPeopleRequest { words: words.to_owned(), limit, behind };
+            let page = people_client(channel).find(request).await?.into_inner();
+            // An older node says only that there are more.
+            Ok((page.people, page.behind, page.left_out.max(u64::from(page.more))))
         })
         .await?;
-    match found.people.as_slice() {
+    match people.as_slice() {
         [] => Err(Failure::refused(format!("nobody is known by {words:?}")).into()),
-        [only] => Ok(only.resident_key.clone()),
+        [only] if left_out == 0 => Ok(only.resident_key.clone()),
         several => {
             let rows: Vec<Vec<Value>> = several.iter().map(row).collect();
             print_rows(
@@ -82,7 +88,10 @@ async fn one(client: &Client, words: &str, remote: &Remote) -> anyhow::Result<St
                 &["resident", "name", "age", "street", "building", "unit", "room"],
                 &rows,
             );
-            let more = if found.more { ", and there are more" } else { "" };
+            let more = match left_out {
+                0 => String::new(),
+                _ => format!(", and there are {left_out} more (--limit 0 lists them all)"),
+            };
             let said =
                 format!("{} people are meant{more}: say one key, or more of them", several.len());
             Err(Failure::refused(said).into())

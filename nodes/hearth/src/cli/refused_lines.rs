@@ -1,11 +1,10 @@
 //! What of a file was not taken: by its lines, the first of them in words, and by cause. How a command ends then.
 
 use super::output::Failure;
+use super::paging::RefusalPrinter;
 use formats::{CUT_OFF, LineError};
 use std::path::Path;
 
-/// Refused lines that are printed one by one; the rest are counted by their cause.
-const SHOWN: u64 = 20;
 /// Causes that are told apart, and those that are named.
 const CAUSES_MAX: usize = 100;
 const CAUSES_NAMED: usize = 5;
@@ -16,6 +15,7 @@ pub(super) struct RefusedLines {
     /// The file could not be read to its end.
     is_cut_off: bool,
     causes: Vec<Cause>,
+    printer: RefusalPrinter,
 }
 
 /// Lines that are wrong in the same way.
@@ -30,9 +30,7 @@ impl RefusedLines {
     pub(super) fn add(&mut self, file: &Path, error: &LineError) {
         self.count += 1;
         self.is_cut_off |= error.reason.ends_with(CUT_OFF);
-        if self.count <= SHOWN {
-            eprintln!("{} {error}", file.display());
-        }
+        self.printer.print(format_args!("{} {error}", file.display()));
         let kind = kind(&error.reason);
         if let Some(cause) = self.causes.iter_mut().find(|cause| cause.kind == kind) {
             cause.count += 1;

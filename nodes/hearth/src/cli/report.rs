@@ -77,6 +77,12 @@ pub(crate) async fn run(command: ReportCommand, remote: &Remote) -> anyhow::Resu
         ReportCommand::Render { id, params, output, language, out } => {
             let file = render(&id, &given(&id, &params)?, &output, &language, remote).await?;
             let place = out.unwrap_or_else(|| PathBuf::from(&file.name));
+            if file.left_out > 0 {
+                eprintln!(
+                    "{} more rows are left out: raise --param rows=N, or page with --param offset=N",
+                    file.left_out
+                );
+            }
             write(&place, &file.bytes)
         }
     }
@@ -168,13 +174,15 @@ async fn written(
             let request = request.clone();
             async move {
                 let answer = access_client(channel).render_report(request).await?.into_inner();
-                answer.map_ok(|part| part.data).try_collect::<Vec<_>>().await
+                answer.try_collect::<Vec<_>>().await
             }
         })
         .await?
         .into_iter();
-    let name = String::from_utf8(parts.next().unwrap_or_default())?;
-    Ok(rendering::File { name, content_type: "", bytes: parts.collect::<Vec<_>>().concat() })
+    let first = parts.next().unwrap_or_default();
+    let (name, left_out) = (String::from_utf8(first.data)?, first.left_out);
+    let bytes = parts.flat_map(|part| part.data).collect();
+    Ok(rendering::File { name, content_type: "", bytes, left_out })
 }
 
 /// Asks over Flight and renders here.

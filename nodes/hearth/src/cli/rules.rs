@@ -132,5 +132,8 @@ async fn history(remote: &Remote) -> anyhow::Result<()> {
         .collect();
     let headings = ["version", "in_force_from", "actor", "note", "log_index", "bytes"];
     print_rows(remote.format, &headings, &rows);
+    if answer.is_full {
+        eprintln!("only the newest {} versions are kept", rows.len());
+    }
     Ok(())
 }

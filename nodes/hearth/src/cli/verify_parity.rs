@@ -134,4 +134,7 @@ fn print(outcome: &Outcome, node: u64, begun: Instant, format: Format) {
     for each in &outcome.first {
         println!("{each}");
     }
+    if let more @ 1.. = differing.saturating_sub(outcome.first.len() as u64) {
+        println!("and {more} more");
+    }
 }

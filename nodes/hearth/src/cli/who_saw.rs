@@ -2,6 +2,7 @@
 
 use super::args::Remote;
 use super::output::print_rows;
+use super::paging;
 use crate::client::access_client;
 use clap::Args;
 use features::utc;
@@ -16,7 +17,7 @@ pub(crate) struct WhoSawArgs {
     /// Only what this account did
     #[arg(long)]
     by: Option<String>,
-    /// Entries at most, the newest first
+    /// Entries at most, the newest first; 0 for all
     #[arg(long, default_value_t = 100)]
     limit: u32,
 }
@@ -25,18 +26,20 @@ pub(crate) async fn run(args: WhoSawArgs, remote: &Remote) -> anyhow::Result<()>
     let request = ReadAccessLogRequest {
         resident_key: args.resident.unwrap_or_default(),
         name: args.by.unwrap_or_default(),
-        since_us: 0,
-        limit: args.limit,
+        ..ReadAccessLogRequest::default()
     };
-    let read = remote
-        .client()?
-        .call(|channel| {
-            let request = request.clone();
-            async move { Ok(access_client(channel).read_access_log(request).await?.into_inner()) }
+    let client = remote.client()?;
+    let (entries, left_out) =
+        paging::collect(&client, args.limit, 1_000, |channel, behind, limit| {
+            let request = ReadAccessLogRequest { limit, behind, ..request.clone() };
+            async move {
+                let page = access_client(channel).read_access_log(request).await?.into_inner();
+                Ok((page.entries, page.behind, page.left_out))
+            }
         })
         .await?;
     let headings = ["at", "who", "role", "purpose", "from", "action", "object", "people", "reason"];
-    let rows = read.entries.iter().map(|entry| {
+    let rows = entries.iter().map(|entry| {
         vec![
             json!(utc::text(entry.at_us)),
             json!(entry.name),
@@ -50,5 +53,6 @@ pub(crate) async fn run(args: WhoSawArgs, remote: &Remote) -> anyhow::Result<()>
         ]
     });
     print_rows(remote.format, &headings, &rows.collect::<Vec<_>>());
+    paging::say_left_out(left_out);
     Ok(())
 }

@@ -20,7 +20,10 @@ pub(super) fn apart(row: &Entry, memory: &Entry) -> String {
             fields.push(name.to_owned());
         }
     }
-    let more = if fields.len() > NAMED_MAX { " and others" } else { "" };
+    let more = match fields.len().saturating_sub(NAMED_MAX) {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
     fields.truncate(NAMED_MAX);
     format!("{}{more}", fields.join(", "))
 }

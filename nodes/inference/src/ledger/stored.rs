@@ -13,8 +13,6 @@ use tonic::Status;
 
 /// How long a read waits until the warehouse has what the state has.
 const RECORDED_WITHIN: Duration = Duration::from_secs(10);
-/// Entries of one decision that are shown.
-const FOLLOWERS_MAX: usize = 1_000;
 
 /// Waits until everything that this node has applied is in its warehouse.
 pub(super) async fn level(inference: &Inference) -> Result<(), Status> {
@@ -76,8 +74,8 @@ pub(crate) async fn entries_of(inference: &Inference, id: &str) -> Result<Vec<Ar
     level(inference).await?;
     let mut found = Vec::new();
     for name in ENTRY_TABLES {
-        let rest = format!("WHERE decision_id = ? ORDER BY seq LIMIT {FOLLOWERS_MAX}");
-        for row in rows(inference, table(name)?, &rest, vec![Cell::text(id)]).await? {
+        let rest = "WHERE decision_id = ? ORDER BY seq";
+        for row in rows(inference, table(name)?, rest, vec![Cell::text(id)]).await? {
             let entry = entry_of(name, &row).map_err(|said| {
                 Status::data_loss(format!(
                     "decision {id} is damaged on this node: {said}; run `hearth audit verify`"

@@ -56,7 +56,17 @@ impl Said<'_> {
 
     /// The first lines, and how many more there are.
     fn part(self, heading: &str, max: usize, lines: Vec<Line>) -> Part {
-        let more = lines.len().saturating_sub(max);
+        self.cut_part(0, heading, max, lines)
+    }
+
+    /// How many items the portrait itself lacks of one of its lists.
+    fn left_out(self, list: &str) -> usize {
+        self.of.left_out.get(list).map_or(0, |count| *count as usize)
+    }
+
+    /// [`Self::part`] for lines that lack `left_out` items already.
+    fn cut_part(self, left_out: usize, heading: &str, max: usize, lines: Vec<Line>) -> Part {
+        let more = left_out + lines.len().saturating_sub(max);
         let mut lines: Vec<Line> = lines.into_iter().take(max).collect();
         if more > 0 {
             let said = match self.language {
@@ -163,7 +173,12 @@ impl Said<'_> {
             let text = if text.is_empty() { each.what.clone() } else { text };
             Line { is_urgent: is_late, ..line(word, self.joined([text, due.unwrap_or_default()])) }
         });
-        self.part(self.say("下一步", "What to do next"), ACTIONS_MAX, lines.collect())
+        self.cut_part(
+            self.left_out("actions"),
+            self.say("下一步", "What to do next"),
+            ACTIONS_MAX,
+            lines.collect(),
+        )
     }
 
     pub(super) fn cases(self) -> Part {
@@ -178,7 +193,12 @@ impl Said<'_> {
                 )
             }
         });
-        self.part(self.say("未办结预警", "Open alerts"), CASES_MAX, lines.collect())
+        self.cut_part(
+            self.left_out("cases"),
+            self.say("未办结预警", "Open alerts"),
+            CASES_MAX,
+            lines.collect(),
+        )
     }
 
     pub(super) fn contacts(self) -> Part {
@@ -193,7 +213,12 @@ impl Said<'_> {
                 if each.telephone.is_empty() { each.key.clone() } else { each.telephone.clone() };
             line(self.word("relation", "kind", &each.kind), self.joined([telephone, far, consent]))
         });
-        self.part(self.say("联系人", "Whom to call"), CONTACTS_MAX, lines.collect())
+        self.cut_part(
+            self.left_out("contacts"),
+            self.say("联系人", "Whom to call"),
+            CONTACTS_MAX,
+            lines.collect(),
+        )
     }
 
     pub(super) fn health(self) -> Part {
@@ -271,7 +296,7 @@ impl Said<'_> {
         });
         let all = self.joined(words);
         let lines = if all.is_empty() { Vec::new() } else { vec![line("", all)] };
-        self.part(self.say("标签", "Tags"), 1, lines)
+        self.cut_part(self.left_out("tags"), self.say("标签", "Tags"), 1, lines)
     }
 
     pub(super) fn benefits(self) -> Part {
@@ -294,12 +319,16 @@ impl Said<'_> {
             (&self.of.services, self.say("服务", "service")),
             (&self.of.meals, self.say("用餐", "meal")),
         ];
+        let older = kinds.iter().map(|(all, _)| all.len().saturating_sub(CARE_MAX));
+        let lacking = ["visits", "services", "meals"].map(|list| self.left_out(list));
+        let left_out: usize = older.chain(lacking).sum();
         let lines = kinds.into_iter().flat_map(|(all, word)| {
             all.iter().take(CARE_MAX).map(move |each| {
                 line(word, self.joined([day(each.at_us), self.what(each), each.by.clone()]))
             })
         });
-        self.part(
+        self.cut_part(
+            left_out,
             self.say("探访、服务、用餐", "Visits, services, meals"),
             3 * CARE_MAX,
             lines.collect(),
@@ -325,7 +354,12 @@ impl Said<'_> {
             let is_urgent = !matches!(each.health.as_str(), "" | "ok" | "good" | "online");
             Line { is_urgent, ..line(self.word("device", "kind", &each.kind), text) }
         });
-        self.part(self.say("设备", "Devices"), DEVICES_MAX, lines.collect())
+        self.cut_part(
+            self.left_out("devices"),
+            self.say("设备", "Devices"),
+            DEVICES_MAX,
+            lines.collect(),
+        )
     }
 
     /// What is paid on one day is one line.
@@ -350,7 +384,12 @@ impl Said<'_> {
             lines.push((line(day(each.at_us), text), usize::from(is_paid)));
         }
         let lines = lines.into_iter().map(|(line, _)| line).collect();
-        self.part(self.say("近期经过", "What happened lately"), TIMELINE_MAX, lines)
+        self.cut_part(
+            self.left_out("timeline"),
+            self.say("近期经过", "What happened lately"),
+            TIMELINE_MAX,
+            lines,
+        )
     }
 
     pub(super) fn foot(self, person: &Person) -> String {

@@ -45,6 +45,11 @@ impl RuleHistory {
         self.versions.iter()
     }
 
+    /// Whether the next version discards the oldest.
+    pub fn is_full(&self) -> bool {
+        self.versions.len() >= VERSIONS_KEPT
+    }
+
     fn add(&mut self, version: RuleVersion) {
         self.versions.push_back(version);
         if self.versions.len() > VERSIONS_KEPT {

@@ -25,7 +25,7 @@ fn a_critical_case_is_not_lost_behind_hundreds_of_newer_ones() {
     for home in 0..600 {
         street.now(&format!("d{home}"), "tamper", 1.0);
     }
-    let listed = street.state.cases().alerts.first_to_see(500, 50);
+    let listed = street.state.cases().alerts.first_to_see(500, 50, &|_| true);
     let homes: Vec<&str> = listed.iter().map(|alert| alert.dwelling_id.as_str()).collect();
     assert_eq!((homes.len(), &homes[..2]), (501, &["w601", "w602"][..]));
     assert_eq!(homes[500], "w600", "closed ones come last");
@@ -55,16 +55,19 @@ fn every_open_case_is_listed_and_the_newest_critical_ones_are_always_among_the_f
         numbers.map(|home| format!("w{home:02}")).collect()
     };
     let first = [named(0..15), named(45..50)].concat();
-    assert_eq!(homes(alerts.first_to_see(20, 5)), first, "the last five came last");
-    assert_eq!(homes(alerts.first_to_see(55, 5)), named(0..55));
+    assert_eq!(homes(alerts.first_to_see(20, 5, &|_| true)), first, "the last five came last");
+    assert_eq!(homes(alerts.first_to_see(55, 5, &|_| true)), named(0..55));
+    let is_visible = |alert: &Alert| alert.dwelling_id == "w59";
+    assert_eq!(homes(alerts.first_to_see(20, 5, &is_visible)), ["w59"], "hidden ones take no room");
 
     let (mut walked, mut after) = (Vec::new(), String::new());
     loop {
-        let page = alerts.open_after(&after, 7).unwrap();
+        let mut page = alerts.open_after(&after).unwrap();
+        page.truncate(7);
         let Some(last) = page.last() else { break };
         after.clone_from(&last.alert_id);
         walked.extend(homes(page));
     }
     assert_eq!(walked, named(0..60));
-    assert!(alerts.open_after("a-nobody", 7).is_none());
+    assert!(alerts.open_after("a-nobody").is_none());
 }
