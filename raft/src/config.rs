@@ -74,7 +74,7 @@ pub struct Config {
     pub log_cache_bytes: usize,
     /// A leader whose log has waited longer than this for its disk hands over to another voter.
     pub flush_stall_ms: u64,
-    /// A leader with less free disk than this refuses commands.
+    /// A leader with less free disk than this takes urgent commands only.
     pub disk_reserve_bytes: u64,
     /// Most commands in one entry.
     pub batch_commands_max: usize,

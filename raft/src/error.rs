@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 pub enum Error {
     #[error("no leader is known; wait for an election or check that most voters are up")]
     NoLeader,
-    #[error("the deadline passed after {waited_ms} ms ({what}); the outcome is unknown, try again")]
+    #[error("{}", overdue(what, *waited_ms))]
     DeadlineExceeded { what: &'static str, waited_ms: u64 },
     #[error("too many commands are waiting (limit {limit}); slow down and try again")]
     Overloaded { limit: usize },
@@ -47,8 +47,19 @@ impl Error {
             Self::NoLeader
                 | Self::DeadlineExceeded { .. }
                 | Self::Overloaded { .. }
+                | Self::DiskFull { .. }
                 | Self::Unreachable(_)
         )
+    }
+
+    /// Recognises a leader's [`Self::DiskFull`] by its text, which is all that released programs send.
+    pub(crate) fn disk_full_in(text: &str) -> Option<Self> {
+        let (free, rest) = text.strip_prefix("the disk has ")?.split_once(" bytes left, ")?;
+        let reserve = rest.split_once(' ')?.0;
+        Some(Self::DiskFull {
+            free_bytes: free.parse().ok()?,
+            reserve_bytes: reserve.parse().ok()?,
+        })
     }
 
     pub(crate) fn io(what: impl Into<String>, source: std::io::Error) -> Self {
@@ -70,6 +81,20 @@ impl Error {
             Err(error) => Self::io(what, error),
         }
     }
+}
+
+/// What was waited for, where the deadline passed because most voters are gone.
+pub(crate) const A_MAJORITY: &str = "a majority";
+
+fn overdue(what: &str, waited_ms: u64) -> String {
+    if what == A_MAJORITY {
+        return format!(
+            "no majority of the nodes answers (waited {waited_ms} ms, the outcome is unknown): start \
+             those that are down and try again; if they are lost for good, stop this node and use \
+             hearth cluster backup --config FILE and hearth cluster recover"
+        );
+    }
+    format!("the deadline passed after {waited_ms} ms ({what}); the outcome is unknown, try again")
 }
 
 fn at_byte(offset: Option<u64>) -> String {

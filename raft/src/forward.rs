@@ -68,6 +68,9 @@ impl Forward {
         }
         outcome.map_err(|error| match error {
             Error::Overloaded { limit } => Miss::Overloaded(limit),
+            Error::DiskFull { free_bytes, reserve_bytes } => {
+                Miss::DiskFull { free_bytes, reserve_bytes }
+            }
             Error::Refused(why) => Miss::Refused(why),
             Error::Unreachable(why) => Miss::Unreachable(why),
             _ => Miss::NoLeader,

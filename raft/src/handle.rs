@@ -18,7 +18,7 @@ use crate::admission::Admission;
 use crate::blob::{self, BlobHead, BlobId, Blobs};
 use crate::change::{Change, Changes};
 use crate::config::Config;
-use crate::error::Error;
+use crate::error::{A_MAJORITY, Error};
 use crate::forward::Forward;
 use crate::log::LogHold;
 use crate::machine::StateMachine;
@@ -28,7 +28,7 @@ use crate::queue::{Done, Queue, Urgency, check_size};
 use crate::read::Confirmed;
 use crate::roll::Roll;
 use crate::running::Running;
-use crate::space::Space;
+use crate::space::{Disk, DiskState, Space};
 use crate::types::Core;
 use crate::{running, status};
 
@@ -202,6 +202,13 @@ impl Raft {
         status::of(&self.parts)
     }
 
+    /// Refuses where no majority has disks in a better state than `limit`. A leader checks only its own
+    /// disk, and would fill its followers' until they end.
+    pub fn check_majority_space(&self, limit: DiskState) -> Result<(), Error> {
+        let disk = *self.parts.space.majority.lock();
+        disk.filter(|disk| disk.state() >= limit).map_or(Ok(()), |disk| Err(disk.refusal()))
+    }
+
     pub fn is_leader(&self) -> bool {
         *self.parts.leader.borrow() == Some(self.parts.config.node_id)
     }
@@ -283,6 +290,11 @@ impl Raft {
     /// it on disk. The other nodes go on receiving it.
     pub async fn put_blob(&self, bytes: Bytes) -> Result<BlobId, Error> {
         let size = bytes.len() as u64;
+        let disks = [self.parts.space.disk(), *self.parts.space.majority.lock()];
+        let is_short = |disk: &Disk| disk.free.saturating_sub(size) < disk.reserve;
+        if let Some(disk) = disks.into_iter().flatten().find(is_short) {
+            return Err(disk.refusal());
+        }
         let id = self.parts.blobs.keep(bytes.clone()).await?;
         let head = BlobHead { id, size };
         let (voters, others) = self.others();
@@ -378,7 +390,7 @@ impl Raft {
         tokio::select! {
             outcome = tokio::time::timeout(timeout, trying) => outcome.unwrap_or_else(|_| {
                 Err(Error::DeadlineExceeded {
-                    what,
+                    what: if self.status().majority_lost_us > 0 { A_MAJORITY } else { what },
                     waited_ms: started.elapsed().as_millis() as u64,
                 })
             }),

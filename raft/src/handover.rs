@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use crate::clock::LogClock;
 use crate::config::Config;
 use crate::log::Pending;
+use crate::roll::Roll;
 use crate::space::Space;
 use crate::types::Core;
 
@@ -34,6 +35,7 @@ pub(crate) struct Office {
     pub(crate) core: Core,
     pub(crate) config: Arc<Config>,
     pub(crate) pending: Pending,
+    pub(crate) roll: Arc<Roll>,
     pub(crate) space: Arc<Space>,
     pub(crate) clock: Arc<LogClock>,
 }
@@ -55,7 +57,7 @@ pub(crate) async fn run(office: Office, mut stop: watch::Receiver<bool>) {
         let heirs = match index {
             Some(index) => heirs(&office, index, |_| true),
             None if office.space.shortage().is_some() => {
-                heirs(&office, committed(&office.core), |id| office.clock.could_lead(id))
+                heirs(&office, committed(&office.core), |id| has_more_room(&office, id))
             }
             None => continue,
         };
@@ -64,6 +66,12 @@ pub(crate) async fn run(office: Office, mut stop: watch::Receiver<bool>) {
             () = hand_over(&office, heirs) => {}
         }
     }
+}
+
+/// A voter that is down to its reserve still takes urgent commands, which a full leader does not.
+fn has_more_room(office: &Office, id: u64) -> bool {
+    let disks = office.roll.disk(id).zip(office.space.disk());
+    office.clock.could_lead(id) || disks.is_some_and(|(other, own)| other.state() < own.state())
 }
 
 fn committed(core: &Core) -> u64 {

@@ -29,6 +29,7 @@ mod keys;
 mod log;
 mod machine;
 mod member;
+mod offline;
 mod peer;
 mod propose;
 mod queue;
@@ -59,7 +60,9 @@ pub use keys::KeyUse;
 pub use log::LogFigures;
 pub use machine::{Frozen, Position, StateMachine};
 pub use member::{Member, MemberStatus, Role, Standing, Status};
+pub use offline::StoppedNode;
 pub use read::ReadLevel;
 /// A file that a node keeps, as it was written, whether it lies sealed on the disk or not.
 pub use sealing::Reader as KeptFile;
 pub use snapshot::StateFile;
+pub use space::{DISK_FLOOR_BYTES, Disk, DiskState};

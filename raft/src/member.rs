@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::log::LogFigures;
+use crate::space::Disk;
 use serde::{Deserialize, Serialize};
 
 /// A node as the others know it.
@@ -86,6 +87,8 @@ pub struct MemberStatus {
     pub heard_us: i64,
     /// Committed entries that it lacks.
     pub behind: u64,
+    /// Unknown while it is down, or runs a program that does not report it.
+    pub disk: Option<Disk>,
 }
 
 /// A node's view of itself and its group. Indexes start at 1; 0 means none.
@@ -108,7 +111,11 @@ pub struct Status {
     /// How far the group's time is ahead of this node's clock; 0 while the clock is good enough.
     pub clock_off_us: i64,
     pub log: LogFigures,
-    pub disk_free_bytes: u64,
+    pub disk: Option<Disk>,
+    /// The fullest disk that a majority cannot do without.
+    pub majority_disk: Option<Disk>,
+    /// For how long nothing was applied here: by the monotonic clock, and at most the last entry's age.
+    pub idle: std::time::Duration,
     /// Snapshots that could not be made since the start.
     pub snapshot_failures: u64,
     /// One above the highest id that ever was in the group, as far as this node has applied.

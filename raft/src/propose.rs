@@ -12,8 +12,8 @@ use crate::clock_poll::other_voters;
 use crate::config::Config;
 use crate::forward::Forward;
 use crate::log::Pending;
-use crate::queue::{Entry, Miss, Waiting};
-use crate::space::Space;
+use crate::queue::{Entry, Miss, Urgency, Waiting};
+use crate::space::{DiskState, Space};
 use crate::types::{Core, Types};
 
 /// Appends that may wait for the disk here. The log itself blocks at 1024.
@@ -68,10 +68,15 @@ impl Proposer {
     }
 
     /// Hands the entry to the core in the order of the queue, and waits for it elsewhere.
-    async fn write(&self, entry: Entry, permit: OwnedSemaphorePermit) {
-        if let Some(free_bytes) = self.space.shortage() {
-            let reserve_bytes = self.config.disk_reserve_bytes;
-            return entry.fail(&Miss::DiskFull { free_bytes, reserve_bytes });
+    async fn write(&self, mut entry: Entry, permit: OwnedSemaphorePermit) {
+        if let Some(disk) = self.space.shortage() {
+            let is_full = disk.state() == DiskState::Full;
+            let (refused, urgent) = entry.split(|group| is_full || group.urgency == Urgency::Usual);
+            refused.fail(&Miss::DiskFull { free_bytes: disk.free, reserve_bytes: disk.reserve });
+            if urgent.is_empty() {
+                return;
+            }
+            entry = urgent;
         }
         if !self.knows_the_time() {
             // The callers try again. Held here, what they give up would fill the queue.
@@ -95,7 +100,7 @@ impl Proposer {
     }
 
     fn send_on(&self, leader: u64, entry: Entry, permit: OwnedSemaphorePermit) {
-        let (forwarded, own) = entry.split();
+        let (forwarded, own) = entry.split(|group| group.forwarded);
         forwarded.fail(&Miss::NoLeader);
         if own.is_empty() {
             return;

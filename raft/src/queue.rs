@@ -208,10 +208,10 @@ impl Entry {
         }
     }
 
-    /// What came from elsewhere, and what was left here.
-    pub(crate) fn split(self) -> (Self, Self) {
-        let (forwarded, own) = self.0.into_iter().partition(|group| group.forwarded);
-        (Self(forwarded), Self(own))
+    /// The groups that match, and the others.
+    pub(crate) fn split(self, by: impl FnMut(&Group) -> bool) -> (Self, Self) {
+        let (matching, others) = self.0.into_iter().partition(by);
+        (Self(matching), Self(others))
     }
 
     pub(crate) fn succeed(self, index: u64, replies: Vec<Bytes>) {

@@ -11,7 +11,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::member::Standing;
-use crate::peer::proto::{Heard as HeardMessage, RollReply};
+use crate::peer::proto::{DiskSpace, Heard as HeardMessage, RollReply};
+use crate::space::Disk;
 use crate::types::{LogId, Types};
 
 /// Who has said nothing for so long has gone. An election and a busy machine take less, and every node
@@ -40,6 +41,10 @@ struct Known {
     heard: BTreeMap<u64, Heard>,
     /// What the program of each member understands, by its own word, and when it said so.
     levels: BTreeMap<u64, (u32, i64)>,
+    /// Each member's disk, as it last reported it.
+    disks: BTreeMap<u64, Option<Disk>>,
+    /// The last applied index, and when it was first seen.
+    applied: (u64, i64),
 }
 
 /// The last word of a member, said to this node or to another that has passed it on.
@@ -69,6 +74,26 @@ impl Roll {
         });
         let alone = is_all_there_is(now).then(|| self.now_us());
         self.saw(committed(now), acknowledged.max(alone));
+        let applied = now.last_applied.map_or(0, |id| id.index);
+        let mut known = self.known.lock();
+        if applied > known.applied.0 {
+            known.applied = (applied, self.now_us());
+        }
+    }
+
+    /// For how long no entry was applied here.
+    pub(crate) fn idle_us(&self) -> i64 {
+        self.now_us() - self.known.lock().applied.1
+    }
+
+    pub(crate) fn is_up(&self, node: u64) -> bool {
+        self.member(node, 0).1 != Standing::Down
+    }
+
+    /// The disk of another member that is up and reports it.
+    pub(crate) fn disk(&self, node: u64) -> Option<Disk> {
+        let disk = self.known.lock().disks.get(&node).copied().flatten();
+        disk.filter(|_| self.is_up(node))
     }
 
     fn saw(&self, committed: Option<u64>, majority_us: Option<i64>) {
@@ -101,7 +126,7 @@ impl Roll {
     }
 
     /// What this node answers who calls the roll.
-    pub(crate) fn reply(&self, now: &Metrics) -> RollReply {
+    pub(crate) fn reply(&self, now: &Metrics, disk: Option<Disk>) -> RollReply {
         self.look(now);
         let now_us = self.now_us();
         let ago = |at_us: i64| u64::try_from(now_us - at_us).unwrap_or(0);
@@ -117,6 +142,7 @@ impl Roll {
             last: now.last_log_index.unwrap_or(0),
             applied: now.last_applied.map_or(0, |id| id.index),
             majority_ago_us: known.majority_us.filter(|_| leads).map(ago),
+            disk: disk.map(|Disk { free, size, reserve }| DiskSpace { free, size, reserve }),
             heard: heard.collect(),
             level: self.level,
         }
@@ -147,6 +173,8 @@ impl Roll {
         });
         let mut known = self.known.lock();
         known.levels.insert(node, (reply.level, asked_us));
+        let disk = reply.disk.map(|DiskSpace { free, size, reserve }| Disk { free, size, reserve });
+        known.disks.insert(node, disk);
         for (node, heard) in told.chain([(node, own)]) {
             let newest = known.heard.entry(node).or_insert(heard);
             if heard.at_us > newest.at_us {
@@ -160,6 +188,7 @@ impl Roll {
     pub(crate) fn greeted(&self, node: u64, asked_us: i64) {
         let mut known = self.known.lock();
         known.heard.entry(node).or_default().at_us = asked_us;
+        known.disks.remove(&node);
         known.levels.insert(node, (0, asked_us));
     }
 
@@ -167,6 +196,7 @@ impl Roll {
     pub(crate) fn retain(&self, is_other: impl Fn(u64) -> bool) {
         let mut known = self.known.lock();
         known.heard.retain(|node, _| is_other(*node));
+        known.disks.retain(|node, _| is_other(*node));
         known.levels.retain(|node, _| is_other(*node));
     }
 

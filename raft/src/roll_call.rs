@@ -13,6 +13,7 @@ use crate::member::Member;
 use crate::peer::proto::RollReply;
 use crate::peer::{Kind, Lane, Peers, open, pack};
 use crate::roll::{Roll, committed};
+use crate::space::{Disk, Space, of_majority};
 use crate::types::Core;
 
 /// What a follower knows of a majority is so old when its leader dies, and an election has to come on top.
@@ -22,16 +23,27 @@ const EVERY_ALONE: Duration = Duration::from_millis(200);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 /// Never ends by itself.
-pub(crate) async fn run(core: Core, peers: Arc<Peers>, roll: Arc<Roll>) {
+pub(crate) async fn run(core: Core, peers: Arc<Peers>, roll: Arc<Roll>, space: Arc<Space>) {
     loop {
         let begun = Instant::now();
         let (others, committed) = others(&core, peers.node_id());
         roll.retain(|node| others.iter().any(|(id, _)| *id == node));
         join_all(others.iter().map(|(id, member)| ask(&peers, &roll, (*id, member), committed)))
             .await;
+        let disk = majority_disk(&core, &roll, space.disk());
+        *space.majority.lock() = disk;
         let every = if roll.has_majority() { EVERY } else { EVERY_ALONE };
         tokio::time::sleep_until(begun + every).await;
     }
+}
+
+fn majority_disk(core: &Core, roll: &Roll, own: Option<Disk>) -> Option<Disk> {
+    let metrics = core.metrics();
+    let now = metrics.borrow_watched();
+    let membership = now.membership_config.membership();
+    let answering = membership.voter_ids().filter(|id| *id == now.id || roll.is_up(*id));
+    let disks = answering.map(|id| if id == now.id { own } else { roll.disk(id) }).collect();
+    of_majority(disks, membership.voter_ids().count())
 }
 
 /// All members but this node, and what is committed.

@@ -171,6 +171,7 @@ fn spawn(
     let compaction =
         compaction::run(core(), parts.config.clone(), parts.progress.clone(), stop.subscribe());
     let office = handover::Office {
+        roll: parts.roll.clone(),
         core: core(),
         config: parts.config.clone(),
         pending: pending.clone(),
@@ -190,7 +191,8 @@ fn spawn(
         Duration::from_millis(parts.config.election_min_ms),
         stop.subscribe(),
     ));
-    let calls = roll_call::run(core(), parts.peers.clone(), parts.roll.clone());
+    let calls =
+        roll_call::run(core(), parts.peers.clone(), parts.roll.clone(), parts.space.clone());
     tasks.spawn(until(stop.subscribe(), calls));
     tasks.spawn(space::watch(parts.space.clone(), stop.subscribe()));
     tasks.spawn(end_core(core(), stop.subscribe()));

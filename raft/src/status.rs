@@ -20,6 +20,8 @@ pub(crate) fn of(parts: &Parts) -> Status {
     let clock = parts.progress.clock.now();
     let entry_us = parts.progress.time_us.load(Ordering::Relaxed);
     let leader_id = now.current_leader.filter(|_| parts.roll.has_majority());
+    let idle_us = parts.roll.idle_us().min(clock.0 - entry_us);
+    let majority_disk = *parts.space.majority.lock();
     let own = match now.state {
         ServerState::Leader if leader_id.is_some() => Role::Leader,
         // A leader that nobody follows seeks a majority like any other candidate.
@@ -58,7 +60,9 @@ pub(crate) fn of(parts: &Parts) -> Status {
         applied_time_us: entry_us,
         clock_off_us: clock.1,
         log: parts.hold.figures(),
-        disk_free_bytes: parts.space.free_bytes(),
+        disk: parts.space.disk(),
+        majority_disk,
+        idle: std::time::Duration::from_micros(u64::try_from(idle_us).unwrap_or(0)),
         snapshot_failures: parts.progress.snapshot_failures.load(Ordering::Relaxed),
         next_id,
         left_ids,
@@ -93,5 +97,6 @@ fn member_status(
         standing,
         heard_us,
         behind,
+        disk: if id == now.id { parts.space.disk() } else { parts.roll.disk(id) },
     }
 }

@@ -125,9 +125,14 @@ async fn only_in_service(State(doors): Shared, request: Request, next: Next) -> 
     }
 }
 
-async fn ready(State(doors): Shared) -> Response {
-    match doors.readiness() {
-        Ok(()) => "ready\n".into_response(),
+async fn ready(State(doors): Shared, Query(asked): Query<BTreeMap<String, String>>) -> Response {
+    let readiness = match asked.get("for").map(String::as_str) {
+        None => doors.readiness(),
+        Some("hazards") => doors.inference.readiness_for_hazards(),
+        Some(_) => return refuse(&Status::invalid_argument("the only value of for is hazards")),
+    };
+    match readiness {
+        Ok(()) => format!("ready\n{}", health::disk_warning(&doors)).into_response(),
         Err(why) => (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n")).into_response(),
     }
 }
@@ -192,7 +197,7 @@ async fn metrics(State(doors): Shared) -> Response {
         ("hearth_inferences_waiting", "Inferences that wait for their turn.", waiting as u64),
         ("hearth_inferences_in_flight", "Inferences that wait or are under way.", under_way as u64),
     ];
-    let figures = [&health::gauges(&status)[..], &figures[..]].concat();
+    let figures = [&health::gauges(&doors, &status)[..], &figures[..]].concat();
     let text = doors.replica.metrics().expose(doors.replica.group(), &figures) + &counted(&doors);
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text).into_response()
 }

@@ -168,6 +168,15 @@ impl Client {
             }
             match tokio::time::timeout(left, call(channel.clone())).await {
                 Ok(Ok(answer)) => return Ok(answer),
+                // How the transport reports a port's INADEQUATE_SECURITY.
+                Ok(Err(status))
+                    if status.code() == Code::PermissionDenied
+                        && status.message().starts_with("h2 protocol error") =>
+                {
+                    let addresses = self.addresses();
+                    let said = format!("{addresses} wants TLS: hearth login, or --ca and --token");
+                    return Err(ClientError::Login(said));
+                }
                 Ok(Err(status)) if is_passing(&status) => {
                     // What a node said came over the wire; what the transport says has its error inside.
                     reached |= status.source().is_none();

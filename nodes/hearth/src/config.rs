@@ -125,6 +125,12 @@ impl Config {
 
     fn check(&self) -> Result<(), String> {
         self.node.check(&self.cluster)?;
+        for (key, dir) in [("node.dir", Some(&self.node.dir)), ("lake.dir", self.lake.dir.as_ref())]
+        {
+            if let Some(dir) = dir {
+                crate::local_path::check(dir).map_err(|why| format!("{key}: {why}"))?;
+            }
+        }
         self.raft.check()?;
         self.watch.check()?;
         self.models.check()?;

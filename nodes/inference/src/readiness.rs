@@ -1,7 +1,8 @@
 //! Whether a node should get work.
 
 use crate::Inference;
-use features::utc;
+use replica::Writable;
+pub use replica::out_of_service;
 
 /// Applied entries that a ready node may be behind what it knows is committed.
 const LAG_MAX: u64 = 1_000;
@@ -9,16 +10,17 @@ const LAG_MAX: u64 = 1_000;
 impl Inference {
     /// Why this node should get no work, if it should not.
     pub fn readiness(&self) -> Result<(), String> {
-        if let Some(why) = self.replica.quarantined() {
-            return Err(out_of_service(why));
+        match self.replica.writable() {
+            Writable::All => self.readiness_for_hazards(),
+            Writable::Hazards(why) | Writable::Nothing(why) => Err(why),
         }
+    }
+
+    /// The same for whoever routes alarms and people on duty: a node on its disk reserve is still ready.
+    pub fn readiness_for_hazards(&self) -> Result<(), String> {
         let status = self.replica.raft().status();
-        if status.majority_lost_us > 0 {
-            let since = utc::text(status.majority_lost_us);
-            return Err(format!("no majority since {since}: no event and no alert can come in"));
-        }
-        if status.leader_id.is_none() {
-            return Err("no leader is known".to_owned());
+        if let Writable::Nothing(why) = Writable::of(&status, self.replica.quarantined()) {
+            return Err(why);
         }
         let behind = status.committed.saturating_sub(status.applied);
         if behind > LAG_MAX {
@@ -39,9 +41,4 @@ impl Inference {
         }
         Ok(())
     }
-}
-
-/// What a node that has stopped itself says.
-pub fn out_of_service(why: &str) -> String {
-    format!("this node is out of service, ask another: {why}")
 }

@@ -109,11 +109,12 @@ pub fn status(status: &StatusResponse) -> Value {
             "longest_us": each.longest_us, "within_goal": each.within_goal, "goal_us": each.goal_us,
         })).collect::<Vec<_>>(),
         "version": status.version, "group": status.group, "majority_lost_us": status.majority_lost_us,
-        "notices_go": status.notices_go,
+        "notices_go": status.notices_go, "writes": status.writes, "writes_refused": status.writes_refused,
         "members": status.members.iter().map(|member| json!({
             "id": member.id, "role": member.role, "grpc": member.grpc, "flight": member.flight,
             "raft": member.raft, "http": member.http, "matched_index": member.matched_index,
             "state": member.state, "last_heard_us": member.last_heard_us, "behind": member.behind,
+            "disk": member.disk, "disk_free_bytes": member.disk_free_bytes,
         })).collect::<Vec<_>>(),
     })
 }

@@ -72,6 +72,10 @@ pub struct Raft {
     pub keep_entries: u64,
     /// A leader whose disk takes longer than this for one flush hands over.
     pub flush_stall_ms: u64,
+    /// With less free disk only hazards are taken; 256 if not set. Not written unless set, as older
+    /// programs refuse keys that they do not know.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disk_reserve_mib: Option<u64>,
     /// How often the replicas compare their whole states, at the most often.
     pub check_seconds: u64,
     /// By which `host:port` this node reaches the raft port of a peer, by that port's address in the
@@ -93,6 +97,7 @@ impl Default for Raft {
             snapshot_mib_per_s: 64,
             keep_entries: 20_000,
             flush_stall_ms: 1_000,
+            disk_reserve_mib: None,
             check_seconds: 60,
             dial: BTreeMap::new(),
         }
@@ -136,6 +141,9 @@ impl Raft {
         }
         if self.check_seconds == 0 || self.flush_stall_ms == 0 {
             return Err("raft: check_seconds and flush_stall_ms must be 1 or more".to_owned());
+        }
+        if self.disk_reserve_mib.is_some_and(|mib| mib < 128) {
+            return Err("raft.disk_reserve_mib must be 128 or more".to_owned());
         }
         let is_address = |text: &str| {
             text.rsplit_once(':')

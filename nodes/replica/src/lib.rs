@@ -38,6 +38,7 @@ mod replica;
 mod settings;
 mod standing;
 mod tick;
+mod writable;
 
 pub use agree::NotYet;
 pub use checker::voters;
@@ -55,3 +56,4 @@ pub use recorder::UNFOLDED_BYTES;
 pub use replica::Replica;
 pub use settings::Settings;
 pub use standing::Standing;
+pub use writable::{Writable, out_of_service};

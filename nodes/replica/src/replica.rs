@@ -9,10 +9,11 @@ use crate::metrics::Metrics;
 use crate::quarantine::Quarantine;
 use crate::settings::Settings;
 use crate::tick::tick;
+use crate::writable::{Writable, may_use_reserve};
 use bytes::Bytes;
 use flight::Warehouse;
 use parking_lot::Mutex;
-use raft::Raft;
+use raft::{DiskState, Raft};
 use state::{Command, Reply};
 use std::hash::{BuildHasher as _, Hasher as _, RandomState};
 use std::sync::Arc;
@@ -93,7 +94,18 @@ impl Replica {
 
     /// Proposes a command on whichever node leads and waits for its answer.
     pub async fn propose(&self, command: &Command) -> Result<(u64, Reply), raft::Error> {
-        self.propose_bytes(self.encode(command)).await
+        let bytes = Bytes::from(self.encode(command));
+        match self.propose_bytes(bytes.clone()).await {
+            Err(raft::Error::DiskFull { .. }) if may_use_reserve(command) => {
+                Box::pin(self.propose_urgent(bytes)).await
+            }
+            outcome => outcome,
+        }
+    }
+
+    /// Which writes this node would take now.
+    pub fn writable(&self) -> Writable {
+        Writable::of(&self.raft.status(), self.quarantined())
     }
 
     /// [`Replica::propose`] for a command that is bytes already.
@@ -103,16 +115,18 @@ impl Replica {
     ) -> Result<(u64, Reply), raft::Error> {
         let command = command.into();
         self.until_all_know(&command).await?;
+        self.raft.check_majority_space(DiskState::Reserve)?;
         self.answered(self.raft.propose(command)).await
     }
 
-    /// The same for what a life may hang on: it passes everything that waits.
+    /// The same for what a life may hang on: it passes everything that waits, and may use the disk reserve.
     pub async fn propose_urgent(
         &self,
         command: impl Into<Bytes>,
     ) -> Result<(u64, Reply), raft::Error> {
         let command = command.into();
         self.until_all_know(&command).await?;
+        self.raft.check_majority_space(DiskState::Full)?;
         self.answered(self.raft.propose_urgent(command)).await
     }
 

@@ -41,6 +41,8 @@ impl Settings {
 
     /// A node that began anew runs under another id than the configured one.
     pub fn raft(&self, id: u64) -> raft::Config {
+        let usual = raft::Config::default();
+        let reserve = self.raft.disk_reserve_mib.map(|mib| mib.saturating_mul(1 << 20));
         raft::Config {
             node_id: id,
             group: self.node.group.clone(),
@@ -57,11 +59,12 @@ impl Settings {
             snapshot_bytes_per_s: self.raft.snapshot_mib_per_s << 20,
             keep_entries: self.raft.keep_entries,
             flush_stall_ms: self.raft.flush_stall_ms,
+            disk_reserve_bytes: reserve.unwrap_or(usual.disk_reserve_bytes),
             dial: self.raft.dial.clone(),
             empty_log_waits: true,
             tls: self.peers.clone(),
             keyring: self.keyring.clone(),
-            ..raft::Config::default()
+            ..usual
         }
     }
 }

@@ -96,10 +96,9 @@ impl From<Error> for Status {
         match error {
             Error::NoLeader | Error::Unreachable(_) | Error::Stopped => Self::unavailable(text),
             Error::DeadlineExceeded { .. } => Self::deadline_exceeded(text),
-            Error::Overloaded { .. } => Self::resource_exhausted(text),
+            Error::Overloaded { .. } | Error::DiskFull { .. } => Self::resource_exhausted(text),
             Error::TooLarge { .. } => Self::out_of_range(text),
             Error::Damaged { .. } => Self::data_loss(text),
-            Error::DiskFull { .. } => Self::failed_precondition(text),
             Error::Refused(why) => Self::invalid_argument(why),
             Error::Fatal(_) | Error::Io { .. } => Self::internal(text),
         }
@@ -108,6 +107,9 @@ impl From<Error> for Status {
 
 /// What a peer's answer means for the caller here.
 pub(crate) fn meaning(status: &Status, queue_limit: usize) -> Error {
+    if let Some(full) = Error::disk_full_in(status.message()) {
+        return full;
+    }
     match status.code() {
         tonic::Code::ResourceExhausted => Error::Overloaded { limit: queue_limit },
         tonic::Code::InvalidArgument

@@ -245,7 +245,7 @@ impl Peer for Service {
 
     async fn roll_call(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let () = unpack(Kind::RollCall, request.into_inner())?;
-        let reply = self.roll.reply(&self.core.metrics().borrow_watched());
+        let reply = self.roll.reply(&self.core.metrics().borrow_watched(), self.space.disk());
         Ok(Response::new(plain(Kind::RollReply, reply.encode_to_vec().into())))
     }
 

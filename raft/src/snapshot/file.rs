@@ -52,7 +52,7 @@ pub(super) fn write(
     let head = postcard::to_stdvec(head).map_err(io::Error::other)?;
     let sealing = Writer::new(Draft::create(dir)?, keyring, CONTEXT)?;
     let mut body = BlockWriter::new(BufWriter::with_capacity(BUFFER_BYTES, sealing), &head)?;
-    frozen(&mut body)?;
+    frozen(&mut crate::space::SpaceGuard::new(&mut body, dir))?;
     let sealing = body.finish()?.into_inner().map_err(io::IntoInnerError::into_error)?;
     let mut draft = sealing.finish()?;
     draft.sync()?;

@@ -20,4 +20,4 @@ pub(crate) use folder::Folder;
 pub(crate) use folder::paths;
 pub(crate) use partial::Partial;
 pub use state_file::StateFile;
-pub(crate) use state_file::origin;
+pub(crate) use state_file::{origin, save_state};

@@ -67,6 +67,10 @@ impl StateFile {
         &self.file.head().ids
     }
 
+    pub(crate) fn membership(&self) -> openraft::Membership<u64, crate::Member> {
+        self.file.head().meta.last_membership.membership().clone()
+    }
+
     /// Hands the state to a reader.
     pub fn read<T>(&self, with: impl FnOnce(&mut dyn Read) -> io::Result<T>) -> Result<T, Error> {
         let mut outcome = None;
@@ -88,17 +92,26 @@ impl Raft {
     /// Writes a state of this group, frozen after the entry `at`, into a file of its own, durably. Gives it
     /// back as it was written, however it lies on the disk. Blocks.
     pub fn save_state(&self, path: &Path, at: Position, frozen: Frozen) -> Result<Reader, Error> {
-        let meta = SnapshotMeta {
-            last_log_id: Some(origin(at)),
-            last_membership: StoredMembership::default(),
-        };
         let ids = self.parts.progress.ids.lock().clone();
-        let head = Head { meta, time_us: at.time_us, ids };
-        let dir = path.parent().unwrap_or(Path::new("."));
-        let keyring = self.parts.config.keyring.as_ref();
-        write(dir, keyring, &head, frozen)
-            .and_then(|draft| draft.keep(path))
-            .and_then(|()| Reader::open(File::open(path)?, keyring, CONTEXT))
-            .map_err(|e| Error::io(format!("cannot write {}", path.display()), e))
+        save_state(path, self.parts.config.keyring.as_ref(), at, ids, frozen)
     }
+}
+
+pub(crate) fn save_state(
+    path: &Path,
+    keyring: Option<&Keyring>,
+    at: Position,
+    ids: BTreeSet<u64>,
+    frozen: Frozen,
+) -> Result<Reader, Error> {
+    let meta = SnapshotMeta {
+        last_log_id: Some(origin(at)),
+        last_membership: StoredMembership::default(),
+    };
+    let head = Head { meta, time_us: at.time_us, ids };
+    let dir = path.parent().unwrap_or(Path::new("."));
+    write(dir, keyring, &head, frozen)
+        .and_then(|draft| draft.keep(path))
+        .and_then(|()| Reader::open(File::open(path)?, keyring, CONTEXT))
+        .map_err(|e| Error::io(format!("cannot write {}", path.display()), e))
 }

@@ -185,7 +185,13 @@ async fn a_leader_short_of_disk_refuses_and_stays_in_office() {
     assert!(matches!(refused, raft::Error::DiskFull { .. }), "{refused}");
     let follower = group.follower().await;
     let forwarded = group.raft(follower).propose(Bytes::from_static(b"d/1")).await.unwrap_err();
-    assert!(forwarded.to_string().contains("disk"), "{forwarded}");
+    assert!(matches!(forwarded, raft::Error::DiskFull { .. }), "{forwarded}");
+    assert!(forwarded.is_retryable());
+    for node in [leader, follower] {
+        group.raft(node).propose_urgent(Bytes::from(format!("u/{node}"))).await.unwrap();
+    }
+    let blob = group.raft(leader).put_blob(Bytes::from_static(b"model")).await;
+    assert!(matches!(blob, Err(raft::Error::DiskFull { .. })), "{blob:?}");
     group.raft(follower).linearize().await.unwrap();
     group.shutdown().await;
 }

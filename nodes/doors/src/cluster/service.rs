@@ -38,6 +38,7 @@ impl ClusterService {
 /// What this node knows of the cluster.
 pub(crate) fn status(doors: &Doors) -> StatusResponse {
     let status = doors.replica.raft().status();
+    let writable = replica::Writable::of(&status, doors.replica.quarantined());
     let can_finish_upgrade = doors.replica.can_finish_upgrade();
     let state = doors.replica.machine().read();
     let (checked_index, checked_hash) = state.checks().agreed().unwrap_or_default();
@@ -71,6 +72,8 @@ pub(crate) fn status(doors: &Doors) -> StatusResponse {
         ledger_seq: state.ledger().head().0,
         ledger_head: state.ledger().head().1.to_vec(),
         visible: visible(doors.replica.machine().freshness()),
+        writes: writable.as_str().to_owned(),
+        writes_refused: writable.refusal().unwrap_or_default().to_owned(),
         // A node out of service takes no part, and cannot tell.
         majority_lost_us: if doors.replica.quarantined().is_some() {
             0
@@ -119,6 +122,8 @@ pub(crate) fn member_message(member: &raft::MemberStatus) -> Member {
         state: member.standing.as_str().to_owned(),
         last_heard_us: member.heard_us,
         behind: member.behind,
+        disk: member.disk.map_or("", |disk| disk.state().as_str()).to_owned(),
+        disk_free_bytes: member.disk.map(|disk| disk.free),
     }
 }
 

@@ -1,11 +1,12 @@
-//! The history of the warehouse, from a node's Flight port into Parquet files.
+//! The history of the warehouse, from a node's Flight port or a stopped node's folder into Parquet files.
 
 use crate::login::Login;
 use arrow::array::RecordBatch;
 use features::civil;
 use features::table::Table;
-use futures::TryStreamExt as _;
-use replica::backup::{BackupError, Draft, FileEntry, Progress, RowsFile};
+use flight::{Warehouse, export_history};
+use futures::{Stream, TryStreamExt as _};
+use replica::backup::{BackupError, Draft, FileEntry, Progress, RowsFile, Tail};
 use replica::is_history_of_the_log;
 use std::pin::pin;
 
@@ -20,8 +21,38 @@ const ANSWER_BYTES_MAX: usize = 128 << 20;
 /// As the warehouse takes lists in.
 const ROWS_PER_BATCH: usize = 2_048;
 
-/// Where history comes from: the nodes' Flight addresses, the best first.
-pub(super) struct Source {
+/// Where history comes from.
+pub(super) enum Source<'a> {
+    Nodes(Box<Nodes>),
+    Stopped(&'a Warehouse, &'a Tail),
+}
+
+impl Source<'_> {
+    async fn rows(
+        &mut self,
+        table: &Table,
+        after: u64,
+        through: u64,
+    ) -> Result<Answer, BackupError> {
+        let (own, tail) = match self {
+            Self::Nodes(nodes) => return nodes.rows(table, after, through).await,
+            Self::Stopped(own, tail) => (*own, *tail),
+        };
+        let split = tail.after.clamp(after, through);
+        let mut batches = Vec::new();
+        for (warehouse, from, to) in [(own, after, split), (&tail.warehouse, split, through)] {
+            if from < to {
+                let rows = export_history(warehouse, table, from, to).await?;
+                let Some(rows) = collect(rows, to - from).await? else { return Ok(None) };
+                batches.extend(rows);
+            }
+        }
+        Ok(Some(batches))
+    }
+}
+
+/// The nodes' Flight addresses, the best first.
+pub(super) struct Nodes {
     addresses: Vec<String>,
     login: Login,
     client: Option<flight::Client>,
@@ -30,7 +61,7 @@ pub(super) struct Source {
 /// Rows of `after < log index <= through`, or nothing where they are too many at once.
 type Answer = Option<Vec<RecordBatch>>;
 
-impl Source {
+impl Nodes {
     pub(super) fn new(mut addresses: Vec<String>, login: &Login) -> Self {
         addresses.retain(|address| !address.is_empty());
         let mut seen = std::collections::BTreeSet::new();
@@ -78,23 +109,32 @@ impl Source {
                 none.insert(self.login.flight(address).await?)
             }
         };
-        let mut stream = pin!(client.history(table.name, after, through).await?);
-        let (mut batches, mut bytes) = (Vec::new(), 0);
-        while let Some(batch) = stream.try_next().await? {
-            bytes += batch.get_array_memory_size();
-            // One entry is bounded by its command, whatever its rows take.
-            if bytes > ANSWER_BYTES_MAX && through > after + 1 {
-                return Ok(None);
-            }
-            batches.push(batch);
-        }
-        Ok(Some(batches))
+        let rows = client.history(table.name, after, through).await?;
+        collect(rows, through - after).await
     }
+}
+
+/// The rows of so many entries.
+async fn collect(
+    rows: impl Stream<Item = Result<RecordBatch, flight::Error>>,
+    entries: u64,
+) -> Result<Answer, flight::Error> {
+    let mut stream = pin!(rows);
+    let (mut batches, mut bytes) = (Vec::new(), 0);
+    while let Some(batch) = stream.try_next().await? {
+        bytes += batch.get_array_memory_size();
+        // One entry is bounded by its command, whatever its rows take.
+        if bytes > ANSWER_BYTES_MAX && entries > 1 {
+            return Ok(None);
+        }
+        batches.push(batch);
+    }
+    Ok(Some(batches))
 }
 
 /// Copies every history table up to an index.
 pub(super) async fn copy(
-    source: &mut Source,
+    source: &mut Source<'_>,
     draft: &Draft,
     through: u64,
     progress: &Progress,
@@ -109,7 +149,7 @@ pub(super) async fn copy(
 }
 
 async fn copy_table(
-    source: &mut Source,
+    source: &mut Source<'_>,
     draft: &Draft,
     table: &'static Table,
     through: u64,

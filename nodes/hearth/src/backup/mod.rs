@@ -1,6 +1,8 @@
 //! The client's side of a backup: state, files and history from the nodes into a folder.
 
 mod history;
+mod new_config;
 mod take;
 
-pub(crate) use take::{TakeError, take};
+pub(crate) use new_config::NewConfig;
+pub(crate) use take::{TakeError, take, take_stopped};

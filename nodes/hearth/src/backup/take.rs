@@ -1,12 +1,14 @@
 //! The client's side of a backup: everything into a folder, which gets its name at the end.
 
-use super::history::{self, Source};
+use super::history::{self, Nodes, Source};
 use crate::client::{Client, ClientError, cluster_client};
 use crate::exit;
 use features::hex;
 use proto::hearth::backup_part::Part;
 use proto::hearth::{BackupFile, BackupHead, BackupPart, BackupRequest};
-use replica::backup::{BackupError, Draft, DraftFile, FileEntry, Manifest, Progress, STATE_FILE};
+use replica::backup::{
+    BackupError, Draft, DraftFile, FileEntry, Manifest, Progress, STATE_FILE, Survivor,
+};
 use sealing::Keyring;
 use std::path::Path;
 use tonic::{Code, Status, Streaming};
@@ -52,13 +54,28 @@ pub(crate) async fn take(
     Ok(manifest)
 }
 
+/// Takes a backup from the folder of a stopped node.
+pub(crate) async fn take_stopped(
+    survivor: &mut Survivor,
+    out: &Path,
+    keyring: Option<&Keyring>,
+) -> Result<Manifest, BackupError> {
+    let (draft, progress) = (Draft::begin(out, keyring)?, Progress::default());
+    let (head, mut files, tail) = Box::pin(survivor.export(&draft, &progress)).await?;
+    let mut source = Source::Stopped(&survivor.warehouse, &tail);
+    files.extend(history::copy(&mut source, &draft, head.log_index, &progress).await?);
+    let (manifest, text) = Manifest::of(head, files).seal()?;
+    draft.keep(&text)?;
+    Ok(manifest)
+}
+
 async fn fill(client: &Client, draft: &Draft) -> Result<Manifest, TakeError> {
     let progress = Progress::default();
     progress.say("waiting for the state");
     let (head, mut files) = state_and_files(client, draft, &progress).await?;
     let others = head.members.iter().map(|member| member.flight.clone());
     let addresses = std::iter::once(head.flight.clone()).chain(others).collect();
-    let mut source = Source::new(addresses, client.login());
+    let mut source = Source::Nodes(Box::new(Nodes::new(addresses, client.login())));
     files.extend(history::copy(&mut source, draft, head.log_index, &progress).await?);
     Ok(Manifest::of(head, files))
 }
@@ -81,7 +98,10 @@ async fn state_and_files(
         match outcome {
             Err(error) if error.exit_code() == exit::UNAVAILABLE => {
                 draft.clear_files()?;
-                last = Some(error);
+                // A node that answered knows why, such as that the majority is gone.
+                if !matches!(last, Some(TakeError::Client(ClientError::Refused(_)))) {
+                    last = Some(error);
+                }
             }
             outcome => return outcome,
         }

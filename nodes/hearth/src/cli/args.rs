@@ -11,7 +11,7 @@ use super::{
 use crate::client::Client;
 use crate::login::{Kept, Login, usual_file};
 use anyhow::Context as _;
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use std::path::PathBuf;
 
 /// A district's sensor events, features, risk models, alerts and analytics in one cluster.
@@ -267,9 +267,16 @@ enum Command {
     },
 }
 
+fn parse() -> Result<Cli, clap::Error> {
+    let matches = Cli::command().try_get_matches()?;
+    crate::local_path::check_arguments(&matches)
+        .map_err(|why| clap::Error::raw(clap::error::ErrorKind::ValueValidation, why))?;
+    Cli::from_arg_matches(&matches)
+}
+
 /// Runs what was typed; the number is the exit status.
 pub fn run() -> i32 {
-    let cli = match Cli::try_parse() {
+    let cli = match parse() {
         Ok(cli) => cli,
         Err(error) => return super::usage::say(&error),
     };

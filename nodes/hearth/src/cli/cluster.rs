@@ -2,7 +2,7 @@
 
 use super::args::Remote;
 use super::status::print_status;
-use super::{backup, ways};
+use super::{backup, recover, ways};
 use crate::client::cluster_client;
 use clap::Subcommand;
 use proto::hearth::{
@@ -41,7 +41,7 @@ pub(crate) enum ClusterCommand {
     Snapshot,
     /// Copies the state, the model files and the history, all up to one entry of the log, into a folder
     Backup {
-        /// A folder that is not there yet
+        /// A local folder that is not there yet
         #[arg(long)]
         out: PathBuf,
         /// The file with the cluster's keys, cluster.pem, that the backup is sealed with
@@ -50,6 +50,9 @@ pub(crate) enum ClusterCommand {
         /// Leaves it open: whoever has it reads everything about everybody
         #[arg(long, conflicts_with = "keys")]
         open: bool,
+        /// Reads the folder of this stopped node, which needs no majority and no sign-in
+        #[arg(long)]
+        config: Option<PathBuf>,
     },
     /// Reads a backup, or the data of a stopped node, against every checksum
     Verify {
@@ -63,7 +66,7 @@ pub(crate) enum ClusterCommand {
         #[arg(long, conflicts_with = "dir")]
         config: Option<PathBuf>,
     },
-    /// Makes the data folder of one node of a new cluster; run it for each of them with the same backup
+    /// Makes the data folder of one node of a new cluster from a backup
     Restore {
         /// A backup's folder
         dir: PathBuf,
@@ -73,6 +76,18 @@ pub(crate) enum ClusterCommand {
         /// The configuration of the new node
         #[arg(long)]
         config: PathBuf,
+        /// Rewrites the configuration: this node is the only member of a cluster of this name
+        #[arg(long, value_name = "NAME")]
+        new_cluster_id: Option<String>,
+    },
+    /// When most nodes are lost for good: a stopped node goes on as a new cluster. Says what may be missing
+    Recover {
+        /// The configuration of the surviving node; it is rewritten, and the old one kept beside it
+        #[arg(long)]
+        config: PathBuf,
+        /// The new cluster's name, which confirms that the others are lost. Without it nothing is changed
+        #[arg(long, value_name = "NAME")]
+        new_cluster_id: Option<String>,
     },
     /// Lets a restored cluster send notices to people again, and says what goes out
     ReleaseNotices(ways::ReleaseArgs),
@@ -83,7 +98,14 @@ pub(crate) async fn run(command: ClusterCommand, remote: &Remote) -> anyhow::Res
         ClusterCommand::TransferLeader { to } => transfer(to, remote).await,
         ClusterCommand::FinishUpgrade => finish_upgrade(remote).await,
         ClusterCommand::Snapshot => backup::snapshot(remote).await,
-        ClusterCommand::Backup { out, keys, open } => {
+        ClusterCommand::Backup { out, keys, open, config: Some(file) } => {
+            Box::pin(backup::take_stopped(&out, (keys.as_deref(), open), &file, remote.format))
+                .await
+        }
+        ClusterCommand::Recover { config, new_cluster_id } => {
+            Box::pin(recover::run(&config, new_cluster_id.as_deref(), remote.format)).await
+        }
+        ClusterCommand::Backup { out, keys, open, config: None } => {
             backup::take(&out, (keys.as_deref(), open), remote).await
         }
         ClusterCommand::Verify { dir: Some(dir), keys, .. } => {
@@ -92,8 +114,9 @@ pub(crate) async fn run(command: ClusterCommand, remote: &Remote) -> anyhow::Res
         ClusterCommand::Verify { dir: None, config, .. } => {
             backup::verify_node(&config.unwrap_or_default(), remote.format)
         }
-        ClusterCommand::Restore { dir, keys, config } => {
-            backup::restore(&dir, keys.as_deref(), &config, remote).await
+        ClusterCommand::Restore { dir, keys, config, new_cluster_id } => {
+            let new_id = new_cluster_id.as_deref();
+            Box::pin(backup::restore(&dir, keys.as_deref(), &config, new_id, remote)).await
         }
         ClusterCommand::ReleaseNotices(args) => ways::release(args, remote).await,
         change => change_membership(change, remote).await,

@@ -43,6 +43,7 @@ mod policy_texts;
 mod policy_trial;
 mod portrait;
 mod progress;
+mod recover;
 mod refused_lines;
 mod report;
 mod rules;

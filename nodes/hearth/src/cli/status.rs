@@ -27,6 +27,9 @@ pub(crate) async fn run(remote: &Remote) -> anyhow::Result<()> {
         let said = "no majority answers: no event and no alert can come in".to_owned();
         return Err(Failure { said, code: exit::UNAVAILABLE }.into());
     }
+    if status.quarantined.is_empty() && !status.writes_refused.is_empty() {
+        return Err(Failure { said: status.writes_refused, code: exit::UNAVAILABLE }.into());
+    }
     Ok(())
 }
 
@@ -70,8 +73,9 @@ fn verdict(status: &StatusResponse) -> String {
             status.node_id
         );
     }
-    let troubles: Vec<String> =
+    let mut troubles: Vec<String> =
         status.members.iter().filter_map(|member| trouble(status, member)).collect();
+    troubles.extend(status.members.iter().filter_map(disk_trouble));
     let troubles = troubles.join("; ");
     if status.leader_id == 0 {
         let since = match status.majority_lost_us {
@@ -81,9 +85,20 @@ fn verdict(status: &StatusResponse) -> String {
         let why = if troubles.is_empty() {
             "the nodes answer and elect none: see their logs".to_owned()
         } else {
-            format!("{troubles}: start what is down, or mend the network")
+            format!(
+                "{troubles}: start what is down, or mend the network; if they are lost for good: hearth cluster recover"
+            )
         };
         return format!("NO MAJORITY{since}: NO ALERT CAN COME IN; {why}");
+    }
+    if !status.writes_refused.is_empty() {
+        let what = if status.writes == "hazards" {
+            "ONLY HAZARDS COME IN"
+        } else {
+            "NO ALERT CAN COME IN"
+        };
+        let line = format!("{what}: {}; {troubles}", status.writes_refused);
+        return line.trim_end_matches("; ").to_owned();
     }
     if !troubles.is_empty() {
         return format!("alerts come in, but not all is well: {troubles}");
@@ -114,6 +129,12 @@ fn trouble(status: &StatusResponse, member: &Member) -> Option<String> {
         ("catching_up", _) => Some(format!("node {id} is catching up, {behind} entries behind")),
         _ => None,
     }
+}
+
+fn disk_trouble(member: &Member) -> Option<String> {
+    let free_mib = member.disk_free_bytes.filter(|_| member.disk != "ok")? >> 20;
+    let how = if member.disk == "low" { "low on" } else { "out of" };
+    Some(format!("node {} is {how} disk space ({free_mib} MiB free)", member.id))
 }
 
 /// How soon events could be read at the answering node, in the last minute.
@@ -164,6 +185,7 @@ pub(super) fn print_status(status: &StatusResponse, format: Format) {
             json!(member.state),
             time_text(member.last_heard_us),
             json!(member.behind),
+            json!(member.disk_free_bytes.map(|bytes| bytes >> 20)),
         ]
     };
     let rows: Vec<Vec<Value>> = status.members.iter().map(row).collect();
@@ -178,6 +200,7 @@ pub(super) fn print_status(status: &StatusResponse, format: Format) {
         "state",
         "last_heard",
         "behind",
+        "disk_free_mib",
     ];
     print_rows(format, &headings, &rows);
 }

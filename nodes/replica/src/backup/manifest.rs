@@ -145,6 +145,12 @@ impl Manifest {
         let file = dir.join(MANIFEST_FILE);
         let size = match file.metadata() {
             Ok(facts) => facts.len(),
+            Err(_) if dir.join("raft").is_dir() => {
+                return Err(BackupError::Refused(format!(
+                    "{} is a node's folder, not a backup: hearth cluster backup --config FILE makes one of it, hearth cluster recover goes on from it",
+                    dir.display()
+                )));
+            }
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 return Err(BackupError::Refused(format!(
                     "{} has no {MANIFEST_FILE}: it is no whole backup",

@@ -23,6 +23,7 @@ mod restore;
 mod rows;
 mod sealed;
 mod sums;
+mod survivor;
 mod verify;
 
 pub use draft::{Draft, DraftFile};
@@ -30,6 +31,7 @@ pub use error::BackupError;
 pub use manifest::{FileEntry, Manifest, STATE_FILE};
 pub use restore::{Restored, refuse_unfinished, restore};
 pub use rows::RowsFile;
+pub use survivor::{Survivor, Tail, finish_recovery, is_recovery_prepared};
 pub use verify::{NodeReport, verify_backup, verify_node};
 
 use std::io::{IsTerminal as _, Write as _};

@@ -22,11 +22,22 @@ use std::path::{Path, PathBuf};
 
 /// In a folder that is not whole yet.
 const MARK: &str = "restoring";
-/// Where `hearth dev` has a node's words go.
-const WORDS: &str = "node.log";
+/// What may lie in a new folder and is no data: a node's log, the owner's first password, what a new
+/// file system has, and keys and certificates.
+const NO_DATA: [&str; 6] = ["node.log", "first-password", "lost+found", ".pem", ".key", ".crt"];
 
-/// Why a node must not start from a folder, if a restore into it was cut off.
+/// Why a node must not start from a folder, if a restore or a recovery in it was cut off.
 pub fn refuse_unfinished(dir: &Path) -> Result<(), String> {
+    if super::survivor::is_half_recovered(dir) {
+        return Err(format!(
+            "a recovery of {} was cut off or is still running; repeat hearth cluster recover",
+            dir.display()
+        ));
+    }
+    refuse_half_restored(dir)
+}
+
+pub(super) fn refuse_half_restored(dir: &Path) -> Result<(), String> {
     if dir.join(MARK).exists() {
         return Err(format!(
             "a restore into {} was cut off or is still running; repeat hearth cluster restore",
@@ -121,7 +132,7 @@ fn agree(manifest: &Manifest, settings: &Settings) -> Result<(), BackupError> {
     }
     if own.cluster_id == manifest.cluster {
         return refuse(format!(
-            "the backup is of cluster {0:?} and the configuration says {0:?} too: a node of the old cluster that comes back must not be taken for one of the new; give node.cluster_id another name",
+            "the backup is of cluster {0:?} and the configuration says {0:?} too: a node of the old cluster that comes back must not be taken for one of the new; give node.cluster_id another name, by hand or with --new-cluster-id NAME",
             manifest.cluster
         ));
     }
@@ -218,14 +229,19 @@ impl Claimed {
     }
 }
 
-/// What lies in a folder beside the mark, the configuration and the node's words.
+/// What lies in a folder beside the mark, the configuration with its copies, and [`NO_DATA`].
 fn data_in(dir: &Path, config: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(dir)? {
         let path = entry?.path();
-        let is_named = |name: &str| path.file_name().is_some_and(|found| found == name);
-        let is_config = path.canonicalize().is_ok_and(|path| path == config);
-        if !is_named(MARK) && !is_named(WORDS) && !is_config {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let is_config = path.is_file()
+            && path.canonicalize().is_ok_and(|path| {
+                path.as_os_str()
+                    .as_encoded_bytes()
+                    .starts_with(config.as_os_str().as_encoded_bytes())
+            });
+        if name != MARK && !is_config && !NO_DATA.iter().any(|end| name.ends_with(end)) {
             found.push(path);
         }
     }

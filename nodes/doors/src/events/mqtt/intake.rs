@@ -25,6 +25,9 @@ const LETTERS_PER_COMMAND: usize = 256;
 /// Between two proposals of the same batch.
 const RETRY_MIN: Duration = Duration::from_millis(20);
 const RETRY_MAX: Duration = Duration::from_secs(1);
+/// A broker delivers in order, so a hazard would wait for ever behind refused messages. They use the disk
+/// reserve, too, until only so much is left for hazards that come by other ways.
+const RESERVE_LEFT_BYTES: u64 = 4 * raft::DISK_FLOOR_BYTES;
 /// How often it is said that a batch does not get into the log.
 const SAID_AGAIN: Duration = Duration::from_secs(30);
 
@@ -122,7 +125,14 @@ impl Intake {
             let answered = if is_critical {
                 self.doors.replica.propose_urgent(command.clone()).await
             } else {
-                self.doors.replica.propose_bytes(command.clone()).await
+                match self.doors.replica.propose_bytes(command.clone()).await {
+                    Err(raft::Error::DiskFull { free_bytes, .. })
+                        if free_bytes > RESERVE_LEFT_BYTES =>
+                    {
+                        Box::pin(self.doors.replica.propose_urgent(command.clone())).await
+                    }
+                    outcome => outcome,
+                }
             };
             let error = match answered {
                 Ok((_, reply)) => return Ok(reply),

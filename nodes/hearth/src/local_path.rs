@@ -1,0 +1,48 @@
+//! Refuses a URL or a remote address where a local path is expected. Taken as a path, `s3://bucket/x`
+//! would become a folder named `s3:`, and its owner would believe the data to be off site.
+
+use clap::ArgMatches;
+use std::path::{Path, PathBuf};
+
+pub(crate) fn check(path: &Path) -> Result<(), String> {
+    let text = path.to_string_lossy();
+    let (first, rest) = text.split_once('/').map_or((&*text, None), |(a, b)| (a, Some(b)));
+    // scheme://host/x, host:/x, user@host:x and \\server\share
+    let is_remote = (first.ends_with(':') && rest.is_some())
+        || first.split_once(':').is_some_and(|(host, _)| host.contains('@'))
+        || first.starts_with(r"\\");
+    if is_remote {
+        return Err(format!(
+            "{text} is a URL or remote address, and only a local path works here: use a local or \
+             mounted folder and copy from there (for a local name like this, put ./ before it)"
+        ));
+    }
+    Ok(())
+}
+
+/// Checks every path on a command line, so that no command can forget to.
+pub(crate) fn check_arguments(matches: &ArgMatches) -> Result<(), String> {
+    for id in matches.ids() {
+        if let Ok(Some(paths)) = matches.try_get_many::<PathBuf>(id.as_str()) {
+            for path in paths {
+                check(path)?;
+            }
+        }
+    }
+    matches.subcommand().map_or(Ok(()), |(_, inner)| check_arguments(inner))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_are_refused_and_local_names_are_not() {
+        for remote in ["s3://b/x", "OSS://b", "file:///x", "nas:/x", "me@nas:x", r"\\nas\x"] {
+            assert!(check(Path::new(remote)).unwrap_err().contains(remote));
+        }
+        for local in ["", "-", "x", "/b/s3://x", "./s3://x", "2026-11-22T03:00/x", "a@b/c:d"] {
+            assert_eq!(check(Path::new(local)), Ok(()));
+        }
+    }
+}
