@@ -113,7 +113,7 @@ spec:
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, failureThreshold: 120 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 10, failureThreshold: 6 }
           # Without a majority no node is ready. They find each other again by hearth-nodes, which lists all.
-          readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 5 }
+          readinessProbe: { httpGet: { path: "/readyz?for=hazards", port: http }, periodSeconds: 5 }
           resources: { requests: { cpu: "1", memory: 2Gi }, limits: { memory: 4Gi } }
           volumeMounts:
             - { name: config, mountPath: /etc/hearth }

@@ -11,6 +11,14 @@ groups:
           summary: "{{ $labels.group }}: most nodes are away; no event and no alarm can come in"
           description: "First run `hearth status` with the addresses of all nodes. Start those that are down, or mend the network between them."
 
+      - alert: HearthWritesRefused
+        expr: max by (group) (hearth_takes_writes) == 0 and max by (group) (hearth_has_majority) == 1
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.group }}: events are refused; the disks are full or hang"
+          description: "First run `hearth status`: it says whether hazards still come in, and names the nodes. Free disk space there."
+
       # What answered within the last day counts as a district.
       - alert: HearthSilent
         expr: count by (group) (count_over_time(hearth_has_majority[1d])) unless count by (group) (hearth_has_majority)
@@ -70,6 +78,14 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: a node is away; one more may end the majority"
           description: "First run `hearth status`, which names it, and start it. If its disk is lost, start it all the same: it begins anew from the others."
+
+      - alert: HearthDiskLow
+        expr: hearth_disk_free_bytes - hearth_disk_reserve_bytes < 0.2 * hearth_disk_size_bytes
+        for: 5m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: less than a fifth of the disk of {{ $labels.instance }} is left"
+          description: "First look at the other nodes: equal disks fill together. Enlarge the disks, delete `*.damaged-*`, or move closed months to the lake."
 
       - alert: HearthNodeDiffers
         expr: max by (group) (hearth_diverged_nodes) > 0 or max by (group) (hearth_quarantined) > 0

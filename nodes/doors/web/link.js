@@ -16,8 +16,8 @@ const PICTURE_MS = 12_000;
  *   state?: string, last_heard_us?: number, behind?: number}} Member
  * @typedef {{node_id?: number, leader_id?: number, cluster_id?: string, group?: string, quarantined?: string,
  *   committed_index?: number, applied_index?: number, recorded_index?: number, members?: Member[],
- *   diverged?: {id: number}[], majority_lost_us?: number, notices_go?: string}} Status
- * @typedef {"noNode" | "noMajority" | "quarantined"} TroubleKind
+ *   diverged?: {id: number}[], majority_lost_us?: number, notices_go?: string, writes?: string}} Status
+ * @typedef {"noNode" | "noMajority" | "quarantined" | "noWrites"} TroubleKind
  * @typedef {{kind: TroubleKind, sinceMs: number}} Trouble
  */
 
@@ -69,5 +69,6 @@ export function trouble() {
   if (status.quarantined) return {kind: "quarantined", sinceMs: 0};
   const lostMs = Number(status.majority_lost_us || 0) / 1000;
   if (lostMs > 0) return {kind: "noMajority", sinceMs: lostMs};
+  if (status.writes === "none" && status.leader_id) return {kind: "noWrites", sinceMs: 0};
   return now - movedMs > STILL_MS ? {kind: "noMajority", sinceMs: movedMs} : null;
 }

@@ -29,12 +29,13 @@ export function drawAlarms() {
   write(at("node"), `${word("node")} ${status.node_id ?? "?"}${leads ? ` · ${word("leader")}` : ""}`);
   at("node").className = wrong ? "" : "good";
   write(at("age"), link.picturedMs ? `${span(Date.now() - link.picturedMs)} ${word("ago")}` : "…");
-  const print = JSON.stringify([wrong, search.others, search.rounds > 0, status.notices_go, language.now]);
+  const print = JSON.stringify([wrong, search.others, search.rounds > 0, status.notices_go, status.writes, language.now]);
   const alarms = at("alarms");
   if (alarms.dataset.print === print) return;
   alarms.dataset.print = print;
   const silent = status.notices_go === "nowhere" || status.notices_go === "held" ? make("div.notices", {role: "status"}, `⚠ ${word(status.notices_go)}`) : "";
-  alarms.replaceChildren(...(wrong ? [cry(wrong), wayOut()] : []), silent);
+  const full = status.writes === "hazards" ? make("div.notices", {role: "status"}, `⚠ ${word("onlyHazards")}`) : "";
+  alarms.replaceChildren(...(wrong ? [cry(wrong), wayOut()] : []), silent, full);
 }
 
 /** @param {import("./link.js").Trouble} wrong */

@@ -22,6 +22,15 @@ SIGNS: dict[str, list[tuple[str, str, str]]] = {
         (f"hearth_has_majority{{{NODE}}}", "0x90", "0x90"),
         ('hearth_has_majority{group="a",instance="2"}', "0x90", "1x90"),
     ],
+    "HearthWritesRefused": [
+        (f"hearth_takes_writes{{{NODE}}}", "0x90", "1x90"),
+        (f"hearth_has_majority{{{NODE}}}", "1x90", "1x90"),
+    ],
+    "HearthDiskLow": [
+        (f"hearth_disk_free_bytes{{{NODE}}}", "205x90", "300x90"),
+        (f"hearth_disk_reserve_bytes{{{NODE}}}", "10x90", "10x90"),
+        (f"hearth_disk_size_bytes{{{NODE}}}", "1000x90", "1000x90"),
+    ],
     "HearthSilent": [(f"hearth_has_majority{{{NODE}}}", "1x30 _x60", "1x90")],
     "HearthNobodyIsTold": [(f'hearth_notices_go{{{NODE},where="out"}}', "0x90", "1x90")],
     "HearthNoticesLost": [(f'hearth_notices_settled_total{{{NODE},state="dead"}}', "0x85 1x5", "7x90")],

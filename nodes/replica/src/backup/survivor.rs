@@ -12,7 +12,6 @@ use features::{At, Change, hex};
 use flight::{Recording, WAREHOUSE_FILE, Warehouse};
 use proto::hearth::{BackupHead, Member};
 use raft::{Position, StoppedNode};
-use sha2::{Digest as _, Sha256};
 use state::{Digest, State};
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -74,7 +73,7 @@ impl Survivor {
         progress: &Progress,
     ) -> Result<State, BackupError> {
         let mut state = match &self.log.snapshot {
-            Some(file) => file.read(|from| State::from_reader(from))?,
+            Some(file) => file.read(State::from_reader)?,
             None => State::new(),
         };
         let (own, last) = (&self.warehouse, self.log.last.index);
@@ -136,8 +135,8 @@ impl Survivor {
             file.write(&content.map_err(BackupError::io(&dir))?)?;
             files.push(file.finish()?);
         }
-        let mut digest = Sha256::new();
-        state.freeze().write(&mut digest).map_err(BackupError::io(&dir))?;
+        let frozen = state.freeze();
+        let digest = crate::checker::digest(Box::new(move |to| frozen.write(to)));
         let head = BackupHead {
             cluster_id: self.settings.node.cluster_id.clone(),
             group: self.settings.node.group.clone(),
@@ -147,7 +146,7 @@ impl Survivor {
             term: at.term,
             time_us: at.time_us,
             state_hash: state.hash().to_vec(),
-            state_sha256: digest.finalize().to_vec(),
+            state_sha256: digest.map_err(BackupError::io(&dir))?.to_vec(),
             members: self.log.members.iter().map(|(id, member)| message(*id, member)).collect(),
             ..BackupHead::default()
         };
