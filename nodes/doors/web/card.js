@@ -2,7 +2,7 @@
 // The card of one case. Its facts are drawn anew when they change; what somebody writes in or aims at stays
 // the same element for as long as the card is there.
 
-import {clock, fill, make, span, table, write} from "./dom.js";
+import {clock, fill, folded, leftOut, make, span, table, write} from "./dom.js";
 import {draftOf} from "./drafts.js";
 import {ask} from "./link.js";
 import {deed, reason} from "./phrases.js";
@@ -130,7 +130,8 @@ export class Card {
     const resident = !people.length && isPerson ? make("button.person", {onclick: () => look(alert.resident_key)}, alert.resident_key) : null;
     const since = unansweredSinceMs(alert);
     return [make("span.badge.sev", {}, word(alert.severity)), make("span.kind", {}, word(alert.kind)), since ? make("span.waits", {"data-unanswered": since}) : null,
-      make("span.where", {}, place(alert)), people, resident];
+      make("span.where", {}, place(alert)), people, resident,
+      alert.people_left_out ? make("button.person", {onclick: () => look(alert.dwelling_id)}, leftOut(alert.people_left_out)) : null];
   }
 
   lines() {
@@ -234,8 +235,8 @@ export class Card {
       if (field instanceof HTMLInputElement) field.value = person;
     };
     ask(`/v1/duty?region=${encodeURIComponent(this.alert.region)}`).then(people => steadily(() => box.append(
-      ...people.slice(0, ON_DUTY_MAX).map((/** @type {{person: string, level: number}} */ each) => make("button", {type: "button", onclick: () => choose(each.person)},
-        `${each.person}（${word(ROLES[each.level] || "")}）`)))), () => {});
+      ...folded(people, ON_DUTY_MAX, some => some.map((/** @type {{person: string, level: number}} */ each) => make("button", {type: "button", onclick: () => choose(each.person)},
+        `${each.person}（${word(ROLES[each.level] || "")}）`))))), () => {});
     return box;
   }
 
@@ -249,6 +250,7 @@ export class Card {
       step.actor_role === "machine" ? word("machine") : step.actor_role ? `${step.actor}（${word(step.actor_role)}）` : step.actor,
       step.actor_role === "machine" ? reason(step.reason) : deed(step.reason)]);
     fill(this.history, people.length ? make("b", {}, word("told")) : null, table(people), table(steps),
+      alert.history_left_out ? make("p.soft", {}, `${leftOut(alert.history_left_out)}: alert_history`) : null,
       make("div.soft", {}, `${alert.alert_id} · ${word("evidence")}: ${(alert.evidence || []).join(", ")}`));
   }
 }

@@ -3,9 +3,9 @@
 // new is announced in sight.
 
 import {Card, isOpen, place, tick, unansweredSinceMs} from "./card.js";
-import {at, field, make, number, span, write} from "./dom.js";
+import {at, field, leftOut, make, number, span, write} from "./dom.js";
 import {mine} from "./drafts.js";
-import {ask} from "./link.js";
+import {askAll} from "./link.js";
 import {isHeld} from "./still.js";
 import {word} from "./words.js";
 
@@ -18,7 +18,8 @@ import {word} from "./words.js";
  *   evidence?: string[], outcome: string, log_index: number, history?: Step[], awaited: string, to_act?: string[], possible?: string[],
  *   assignee: string, closed_as: string, reference: string, missed?: string[], reopened: number, devices?: string[], silent_until_us: number,
  *   merged_into: string, suppressed_by: string, told?: Told[], unanswered_since_us?: number,
- *   place?: {street: string, community: string, building: string, unit: string, room: string}, people?: Person[]}} Alert
+ *   place?: {street: string, community: string, building: string, unit: string, room: string}, people?: Person[],
+ *   people_left_out?: number, history_left_out?: number}} Alert
  */
 
 const RANKS = ["critical", "major", "minor"];
@@ -36,6 +37,8 @@ const list = {
   /** Announced and not yet seen. @type {Set<string>} */
   news: new Set(),
   count: 0,
+  closedShown: CLOSED_SHOWN,
+  closedLeftOut: 0,
   wantsAll: false,
   restMs: 0,
   /** @type {Map<string, Alert>} */
@@ -53,8 +56,10 @@ function gravestFirst(one, other) {
 /** Critical cases that nobody has taken. */
 export const untaken = () => [...list.alerts.values()].filter(alert => alert.severity === "critical" && unansweredSinceMs(alert) > 0);
 
-/** Takes in what the node lists, and says what is new. @param {Alert[]} alerts @param {number} count open ones in all */
-export function takeIn(alerts, count) {
+/** Takes in what the node lists, and says what is new. @param {Alert[]} alerts @param {Headers} headers */
+export function takeIn(alerts, headers) {
+  const count = alerts.filter(isOpen).length + Number(headers.get("hearth-left-out"));
+  list.closedLeftOut = Number(headers.get("hearth-closed-left-out"));
   const isFirst = mine.seenUs === 0;
   // A step that was answered after this picture was taken is not taken back by it.
   const newest = (/** @type {Alert} */ alert) => {
@@ -76,15 +81,7 @@ export async function takeInRest() {
   const first = [...list.alerts.values()].filter(alert => isOpen(alert) && !list.rest.has(alert.alert_id)).length;
   if (!list.wantsAll || list.count <= first || Date.now() - list.restMs < REST_EVERY_MS) return;
   list.restMs = Date.now();
-  /** @type {Map<string, Alert>} */
-  const rest = new Map();
-  for (let after = ""; ;) {
-    const page = /** @type {Alert[]} */ (await ask(`/v1/alerts?after=${encodeURIComponent(after)}`));
-    for (const alert of page) rest.set(alert.alert_id, alert);
-    if (!page.length) break;
-    after = page[page.length - 1].alert_id;
-  }
-  list.rest = rest;
+  list.rest = new Map((await askAll("/v1/alerts?after=")).map(alert => [alert.alert_id, alert]));
 }
 
 /** A case as a step left it. @param {Alert} alert */
@@ -111,7 +108,7 @@ export function drawCases(anew = false) {
   // Whoever is at the list finds everything where it was, also a case that was closed meanwhile.
   const shown = isStill ? list.shown.filter(id => list.alerts.has(id)) : open.map(alert => alert.alert_id);
   const closed = [...list.alerts.values()].filter(alert => !isOpen(alert) && !shown.includes(alert.alert_id))
-    .sort((one, other) => Number(other.closed_us) - Number(one.closed_us)).slice(0, CLOSED_SHOWN).map(alert => alert.alert_id);
+    .sort((one, other) => Number(other.closed_us) - Number(one.closed_us)).map(alert => alert.alert_id);
   list.shown = shown;
   const known = list.cards;
   list.cards = new Map();
@@ -126,7 +123,11 @@ export function drawCases(anew = false) {
     return card.element;
   });
   arrange(at("alerts"), cards(shown));
-  arrange(at("closed"), cards(closed));
+  arrange(at("closed"), cards(closed.slice(0, list.closedShown)));
+  const folded = Math.max(0, closed.length - list.closedShown);
+  at("older").hidden = folded + list.closedLeftOut === 0;
+  field("older").disabled = folded === 0;
+  write(at("older"), leftOut(folded + list.closedLeftOut) + (folded ? "" : ": hearth alert list --state closed"));
   tick(document);
   drawCount(open.length);
   drawNews();
@@ -213,6 +214,7 @@ export function takeUpFocus() {
 /** @param {(change: () => void) => void} steadily */
 export function startCases(steadily) {
   at("news").addEventListener("click", () => showNews(steadily));
+  at("older").addEventListener("click", () => { list.closedShown = Infinity; steadily(() => drawCases(true)); });
   at("more").addEventListener("click", () => { list.wantsAll = true; list.restMs = 0; takeInRest().catch(() => {}); });
   for (const id of ["search", "mine", "critical"]) {
     at(id).addEventListener("input", () => {

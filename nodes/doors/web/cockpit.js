@@ -5,7 +5,7 @@ import {drawSound, sound, startSound} from "./alarm.js";
 import {drawCases, drawPeople, ofMine, put, startCases, takeIn, takeInRest, takeUpFocus, untaken, whenChanged} from "./cases.js";
 import {at, field} from "./dom.js";
 import {keep, mine, takeUp} from "./drafts.js";
-import {ask, link, lookAfterNode} from "./link.js";
+import {ask, askAll, link, lookAfterNode, request} from "./link.js";
 import {lookForNode} from "./nodes.js";
 import {drawAlarms, drawOverview, drawReports, movedHere, picture} from "./overview.js";
 import {directory, drawResident, startResident} from "./resident.js";
@@ -26,11 +26,11 @@ async function look() {
   isAsking = true;
   askedMs = Date.now();
   try {
-    const [alerts, summary, silences] = await Promise.all([ask("/v1/alerts"), ask("/v1/summary"), ask("/v1/silences")]);
+    const [alerts, summary, silences] = await Promise.all([request("/v1/alerts"), ask("/v1/summary"), askAll("/v1/silences")]);
     const isFirst = link.picturedMs === 0;
     Object.assign(picture, {summary, silences});
     directory.page = summary.directory || "";
-    arrived.push(...takeIn(alerts, Number(summary.alerts_open || 0)));
+    arrived.push(...takeIn(alerts.body, alerts.headers));
     link.picturedMs = Date.now();
     steadily(() => { drawCases(); drawOverview(); });
     drawPeople();

@@ -62,6 +62,16 @@ export function table(rows) {
 /** @param {unknown} value */
 export const number = value => Number(value || 0).toLocaleString("en-US");
 
+/** What a list says of the items that it does not show. @param {number} count */
+export const leftOut = count => word("leftOut").replace("{n}", number(count));
+
+/** The first items, and the others behind a count that opens.
+ * @template T @param {T[]} items @param {number} max @param {(items: T[]) => Child | Child[]} draw */
+export function folded(items, max, draw) {
+  const rest = items.length > max && make("details", {}, make("summary.soft", {}, leftOut(items.length - max)), draw(items.slice(max)));
+  return present([draw(items.slice(0, max)), rest]);
+}
+
 /** A time span in one unit. @param {number} ms */
 export function span(ms) {
   const s = Math.max(0, Math.round(ms / 1000));

@@ -40,6 +40,23 @@ export class Refusal extends Error {}
  * @returns {Promise<any>}
  */
 export async function ask(path, options = {}, withinMs = ANSWER_MS) {
+  return (await request(path, options, withinMs)).body;
+}
+
+/** Every page of a list. @param {string} path @returns {Promise<any[]>} */
+export async function askAll(path) {
+  const all = [];
+  for (let next = path; next;) {
+    const {body, headers} = await request(next);
+    all.push(...body);
+    next = /<(.+)>; rel="next"/.exec(headers.get("link") || "")?.[1] || "";
+  }
+  return all;
+}
+
+/** As `ask`, with the response's headers.
+ * @param {string} path @param {RequestInit} [options] @returns {Promise<{body: any, headers: Headers}>} */
+export async function request(path, options = {}, withinMs = ANSWER_MS) {
   const answer = await fetch(path, {...options, signal: AbortSignal.timeout(withinMs), cache: "no-store"});
   // The cluster wants to know who looks at this page.
   if (answer.status === 401) location.assign("/sign-in");
@@ -47,7 +64,7 @@ export async function ask(path, options = {}, withinMs = ANSWER_MS) {
   let body = null;
   try { body = JSON.parse(text); } catch { /* an error may come as plain text */ }
   if (!answer.ok) throw new Refusal((body && (body.error || body.message)) || text.slice(0, 300) || String(answer.status));
-  return body;
+  return {body, headers: answer.headers};
 }
 
 /** Asks how the node is; called every second. */

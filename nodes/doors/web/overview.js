@@ -1,13 +1,12 @@
 // @ts-check
 // What stands beside the cases: the district, the nodes, events, models, silences and reports.
 
-import {at, clock, fill, make, number, span, table, write} from "./dom.js";
+import {at, clock, fill, leftOut, make, number, span, table, write} from "./dom.js";
 import {mine} from "./drafts.js";
 import {link, trouble} from "./link.js";
 import {go, search} from "./nodes.js";
 import {language, word} from "./words.js";
 
-const SHOWN_MAX = 100;
 const EVENTS_MAX = 20;
 
 export const picture = {
@@ -58,24 +57,27 @@ export function drawOverview() {
   const {status} = link;
   const tile = (/** @type {string} */ key) => make("div.tile", {}, make("b", {}, key === "events_per_s" ? Number(summary[key] || 0).toFixed(1) : number(summary[key])), word(key));
   fill(at("tiles"), ["alerts_open", "residents", "dwellings", "devices", "events_total", "events_per_s", "alerts_closed"].map(tile));
-  fill(at("models"), table((summary.models || []).slice(0, SHOWN_MAX).map((/** @type {any} */ model) => [word(model.name), model.version, word(model.state)])));
-  fill(at("events"), table((summary.events_recent || []).slice(0, EVENTS_MAX).map((/** @type {any} */ event) => [clock(event.ts), event.device_id, word(event.kind), event.value])));
+  fill(at("models"), table((summary.models || []).map((/** @type {any} */ model) => [word(model.name), model.version, word(model.state)])));
+  const events = (summary.events_recent || []).slice(0, EVENTS_MAX);
+  const older = events.length ? summary.events_total - events.length : 0;
+  fill(at("events"), table(events.map((/** @type {any} */ event) => [clock(event.ts), event.device_id, word(event.kind), event.value])),
+    older > 0 && make("p.soft", {}, `${leftOut(older)}: sensor_event`));
   const out = new Set((status.diverged || []).map(found => found.id));
-  fill(at("members"), table((status.members || []).slice(0, SHOWN_MAX).map(member => [
+  fill(at("members"), table((status.members || []).map(member => [
     `${word("node")} ${member.id}`, member.id === status.leader_id ? word("leader") : word(member.role),
     member.state === "down" ? make("span.late", {}, `${word("down")} ${clock(member.last_heard_us)}`) : out.has(member.id) ? make("span.late", {}, word("quarantined")) : word(member.state),
     member.http])));
   const behind = Number(status.applied_index || 0) - Number(status.recorded_index || 0);
   write(at("lag"), behind > 1000 ? `${word("lag")} ${number(behind)}` : "");
   at("quiet").hidden = !silences.length;
-  fill(at("silences"), table(silences.slice(0, SHOWN_MAX).map(silence => [`${word(silence.scope)} ${silence.key}`, word(silence.mode),
+  fill(at("silences"), table(silences.map(silence => [`${word(silence.scope)} ${silence.key}`, word(silence.mode),
     (silence.kinds || []).map(word).join("、") || word("allKinds"), `${word("until")} ${clock(silence.until_us)}`,
     `${word("hazardsUntil")} ${clock(silence.hazards_until_us)}`, `${silence.actor}: ${silence.reason}`, `${word("recorded")} ${number(silence.cases)}`])));
 }
 
 export function drawReports() {
   const title = (/** @type {any} */ report) => (language.now === "zh" && report.title_zh) || report.title || report.id;
-  fill(at("reports"), table(picture.reports.slice(0, SHOWN_MAX).map(report => [String(title(report)),
+  fill(at("reports"), table(picture.reports.map(report => [String(title(report)),
     make("span", {}, ["html", "xlsx", "csv"].map(format => make("a.format", {target: "_blank", rel: "noopener",
       href: `/v1/reports/${encodeURIComponent(report.id)}?format=${format}&language=${language.now}`}, format)))])));
 }

@@ -1,12 +1,11 @@
 // @ts-check
 // One resident on one screen: who, where, whom to call, what is open. The rest is a press away.
 
-import {at, field, fill, make, table} from "./dom.js";
+import {at, field, fill, folded, leftOut, make, table} from "./dom.js";
 import {ask} from "./link.js";
 import {failure} from "./steps.js";
 import {word} from "./words.js";
 
-const SHOWN_MAX = 100;
 const FIGURES_MAX = 8;
 
 /** Where a person's telephone number is, `{key}` standing for the person; nothing where nobody said. */
@@ -21,7 +20,7 @@ export function number(key) {
 /** A value as it came: lists and objects as tables. @param {any} value @returns {Node | string} */
 function whole(value) {
   if (value === null || typeof value !== "object") return String(value ?? "");
-  if (Array.isArray(value) && value.some(each => each && typeof each === "object")) return make("div", {}, value.slice(0, SHOWN_MAX).map(each => make("div.row", {}, whole(each))));
+  if (Array.isArray(value) && value.some(each => each && typeof each === "object")) return make("div", {}, value.map(each => make("div.row", {}, whole(each))));
   if (Array.isArray(value)) return value.join(", ");
   return table(Object.entries(value).map(([key, each]) => [make("span.soft", {}, word(key)), whole(each)])) || "";
 }
@@ -39,20 +38,21 @@ function telephone(phone) {
 
 /** @param {any} portrait */
 function summary(portrait) {
-  const {resident = {}, dwelling = {}, relations = [], alerts = [], tags = [], indicators = [], events = []} = portrait;
+  const {resident = {}, dwelling = {}, relations = [], alerts = [], tags = [], indicators = [], events = [], left_out: lacking = {}} = portrait;
   const home = [dwelling.building_id && `${word("building")} ${dwelling.building_id}`, dwelling.unit_no && `${word("unit")} ${dwelling.unit_no}`,
     dwelling.room_no && `${word("room")} ${dwelling.room_no}`, dwelling.dwelling_id].filter(Boolean).join(" · ");
-  const section = (/** @type {string} */ name, /** @type {unknown[][]} */ rows) => rows.length ? [make("h3", {}, word(name)), table(rows)] : [];
-  const figures = indicators.filter((/** @type {any} */ each) => each.band).slice(0, FIGURES_MAX);
+  const section = (/** @type {string} */ name, /** @type {unknown[][]} */ rows, max = FIGURES_MAX, more = 0) => rows.length
+    ? [make("h3", {}, word(name)), ...folded(rows, max, table), more > 0 && make("p.soft", {}, leftOut(more))] : [];
+  const figures = indicators.filter((/** @type {any} */ each) => each.band);
   return [
     make("p.who", {}, make("b", {}, resident.name_mask || resident.resident_key), ` ${portrait.age ?? ""} ${word("age")} · ${word(resident.sex)} · ${word(resident.living)} `, number(resident.resident_key), " ", sheet(resident.resident_key)),
     make("p", {}, `${word("home")}: ${home}`),
     ...section("contacts", relations.map((/** @type {any} */ each) => [word(each.kind), telephone(String(each.phone_mask || "")), number(each.other_key) || each.other_key,
-      each.consent ? word("consent") : make("span.soft", {}, word("noConsent"))])),
-    ...section("openCases", alerts.slice(0, SHOWN_MAX).map((/** @type {any} */ each) => [word(each.severity), word(each.kind), word(each.state), local(each.raised_ts)])),
-    ...section("tags", tags.slice(0, FIGURES_MAX).map((/** @type {any} */ each) => [word(each.tag_code), word(each.value)])),
+      each.consent ? word("consent") : make("span.soft", {}, word("noConsent"))]), Infinity, lacking.relations),
+    ...section("openCases", alerts.map((/** @type {any} */ each) => [word(each.severity), word(each.kind), word(each.state), local(each.raised_ts)]), Infinity, lacking.alerts),
+    ...section("tags", tags.map((/** @type {any} */ each) => [word(each.tag_code), word(each.value)]), FIGURES_MAX, lacking.tags),
     ...section("health", figures.map((/** @type {any} */ each) => [word(each.name), typeof each.value === "number" ? Number(each.value.toPrecision(3)) : each.value, word(each.band)])),
-    ...section("events", events.slice(0, FIGURES_MAX).map((/** @type {any} */ each) => [word(each.kind), each.value, local(each.ts)])),
+    ...section("events", events.map((/** @type {any} */ each) => [word(each.kind), each.value, local(each.ts)])),
     make("details", {}, make("summary.soft", {}, word("fullRecord")), whole(portrait)),
   ];
 }
@@ -70,6 +70,13 @@ function choice(each) {
   return make("button", {onclick: () => look(each.resident_key)}, `${each.name || each.resident_key} ${each.age ?? ""}`, make("span.soft", {}, ` ${home}`));
 }
 
+/** One page of a search, and a button that adds the next. @param {string} path @param {any} page @returns {HTMLElement[]} */
+function choices(path, page) {
+  const next = make("button.page", {onclick: () => ask(`${path}&behind=${encodeURIComponent(page.behind)}`).then(
+    more => next.replaceWith(...choices(path, more)), error => next.after(make("span.late", {}, failure(error))))}, leftOut(page.left_out));
+  return [...page.people.map(choice), ...(page.left_out ? [next] : [])];
+}
+
 /** The sheet to print, in the page's language. @param {string} key */
 function sheet(key) {
   const language = document.documentElement.lang.startsWith("zh") ? "zh" : "en";
@@ -84,9 +91,11 @@ export async function look(key) {
   shown = null;
   fill(person, make("span.soft", {}, "…"));
   try {
-    const {people, more} = await ask(`/v1/people?q=${encodeURIComponent(key)}`);
+    const path = `/v1/people?q=${encodeURIComponent(key)}`;
+    const page = await ask(path);
+    const {people} = page;
     if (people.length !== 1) {
-      fill(person, make("p", {}, word(people.length ? "chooseResident" : "nobodyFound")), people.map(choice), more ? make("p.soft", {}, word("tellMore")) : "");
+      fill(person, make("p", {}, word(people.length ? "chooseResident" : "nobodyFound")), choices(path, page));
       return;
     }
     shown = await ask(`/v1/portrait/${encodeURIComponent(people[0].resident_key)}`);

@@ -42,7 +42,7 @@ const WORDS = {
     fall_risk: "跌倒风险", carbon_monoxide: "一氧化碳", smoke: "烟雾", sos: "紧急呼叫", fall: "跌倒", water_leak: "漏水", help: "求助", inactivity: "长时间无活动",
     gas: "燃气", co: "一氧化碳", door: "门磁", motion: "人体感应", respiration: "呼吸", heart_rate: "心率", bed: "床垫", water: "水浸", heartbeat: "心跳", battery: "电量", contact: "门窗", temperature: "温度", humidity: "湿度",
     role: "角色", active: "启用", approved: "已批准", validated: "已校验", retired: "已停用", voter: "投票", learner: "学习", follower: "从节点",
-    contacts: "联系人", call: "电话", tags: "标签", health: "近期指标", openCases: "未办结预警", fullRecord: "全部记录", sex: "性别", F: "女", M: "男", home: "住址", consent: "同意告知", noConsent: "不同意告知", chooseResident: "请选择：", nobodyFound: "没有找到", tellMore: "还有更多，请多写几个字", print: "打印", value: "数值", yes: "是", no: "否", age_80: "80岁以上", kit_complete: "设备齐全", no_child_near: "子女不在附近", subsidy_triage: "补贴审核优先", in_turn: "按序", first: "优先", gait_speed: "步速", steps: "步数", meal: "用餐", low: "低", medium: "中", high: "高", very_high: "极高",
+    contacts: "联系人", call: "电话", tags: "标签", health: "近期指标", openCases: "未办结预警", fullRecord: "全部记录", sex: "性别", F: "女", M: "男", home: "住址", consent: "同意告知", noConsent: "不同意告知", chooseResident: "请选择：", nobodyFound: "没有找到", leftOut: "另有 {n} 项", print: "打印", value: "数值", yes: "是", no: "否", age_80: "80岁以上", kit_complete: "设备齐全", no_child_near: "子女不在附近", subsidy_triage: "补贴审核优先", in_turn: "按序", first: "优先", gait_speed: "步速", steps: "步数", meal: "用餐", low: "低", medium: "中", high: "高", very_high: "极高",
   },
   en: {
     lang: "中文", actor: "You are", needActor: "First write who you are, top right", none: "none", ago: "ago", you: "you",
@@ -73,7 +73,7 @@ const WORDS = {
     l1_notified: "to be acknowledged", l1_ack: "acknowledged", en_route: "on the way", on_site: "on site", closed_s: "closed",
     awaits: "waits for", missed: "missed", told: "told", silent: "silent until", reference: "reference", suppressed: "nobody is told because of", allKinds: "all alerts", until: "until", hazardsUntil: "hazards until", recorded: "recorded", merged: "merged into", reopened: "reopened",
     firing: "still firing", sos: "SOS", co: "carbon monoxide",
-    contacts: "Contacts", call: "number", tags: "Tags", health: "Latest figures", openCases: "Open alerts", fullRecord: "Whole record", F: "female", M: "male", home: "Home", consent: "may be told", noConsent: "may not be told", chooseResident: "Who is meant?", nobodyFound: "nobody found", tellMore: "There are more: write another word", print: "print",
+    contacts: "Contacts", call: "number", tags: "Tags", health: "Latest figures", openCases: "Open alerts", fullRecord: "Whole record", F: "female", M: "male", home: "Home", consent: "may be told", noConsent: "may not be told", chooseResident: "Who is meant?", nobodyFound: "nobody found", leftOut: "{n} more", print: "print",
   },
 };
 

@@ -56,7 +56,7 @@ pub(super) fn limit_refusals(limit: u64) {
 #[derive(Debug, Default)]
 pub(super) struct RefusalPrinter {
     shown: u64,
-    left_out: u64,
+    left_out: AtomicU64,
 }
 
 impl RefusalPrinter {
@@ -65,15 +65,21 @@ impl RefusalPrinter {
             self.shown += 1;
             eprintln!("{line}");
         } else {
-            self.left_out += 1;
+            *self.left_out.get_mut() += 1;
+        }
+    }
+
+    /// Prints the count now, so that a summary can be the last line.
+    pub(super) fn flush(&self) {
+        let left_out = self.left_out.swap(0, Ordering::Relaxed);
+        if left_out > 0 {
+            eprintln!("{left_out} more were refused: --show-refused 0 lists them all");
         }
     }
 }
 
 impl Drop for RefusalPrinter {
     fn drop(&mut self) {
-        if self.left_out > 0 {
-            eprintln!("{} more were refused: --show-refused 0 lists them all", self.left_out);
-        }
+        self.flush();
     }
 }

@@ -54,6 +54,7 @@ impl RefusedLines {
     /// A file of which anything was refused is a failure: the one line says how much, and why. `what` ends with
     /// the verb: "rows were".
     pub(super) fn judge_whole(&self, file: &Path, all: u64, what: &str) -> Result<(), Failure> {
+        self.printer.flush();
         if self.count == 0 {
             return Ok(());
         }
