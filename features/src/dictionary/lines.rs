@@ -24,6 +24,7 @@ const TABLES: [&str; 9] = [
     include_str!("payouts.toml"),
     include_str!("benefits.toml"),
 ];
+const ALIASES: &str = include_str!("aliases.toml");
 const SHARED: &str = include_str!("shared.toml");
 
 #[derive(Default)]
@@ -65,6 +66,9 @@ pub(super) struct ColumnLine {
     month: bool,
     #[serde(default)]
     key: bool,
+    refers: Option<String>,
+    range: Option<(i32, i32)>,
+    levels: Option<(i32, i32)>,
     #[serde(default)]
     also: Vec<String>,
 }
@@ -76,6 +80,9 @@ pub(super) struct CodeList {
     #[serde(default)]
     open: bool,
     codes: Vec<CodeLine>,
+    /// Input spellings by code.
+    #[serde(skip)]
+    aliases: BTreeMap<String, Vec<String>>,
 }
 
 #[derive(Clone, Deserialize)]
@@ -97,7 +104,13 @@ pub(super) fn entries<T: DeserializeOwned>(files: &[&str]) -> BTreeMap<String, T
 }
 
 pub(super) fn code_lists() -> BTreeMap<String, CodeList> {
-    entries(&CODES)
+    let mut lists = entries::<CodeList>(&CODES);
+    for (name, aliases) in entries::<BTreeMap<String, Vec<String>>>(&[ALIASES]) {
+        if let Some(list) = lists.get_mut(&name) {
+            list.aliases = aliases;
+        }
+    }
+    lists
 }
 
 pub(super) fn read() -> Dictionary {
@@ -129,6 +142,10 @@ impl ColumnLine {
                 by_word.entry(plain(word)).or_insert(at);
             }
         }
+        let mut aliases = BTreeMap::new();
+        for (code, words) in &list.aliases {
+            aliases.extend(words.iter().map(|word| (plain(word), code.clone())));
+        }
         Described {
             words: Words { zh: self.zh, en: self.en },
             unit: self.unit,
@@ -138,7 +155,11 @@ impl ColumnLine {
             month: self.month,
             key: self.key,
             standard: list.standard,
+            refers: self.refers,
+            range: self.range.or(self.levels),
+            levels: self.levels,
             by_word,
+            aliases,
         }
     }
 }

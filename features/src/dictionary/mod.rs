@@ -58,6 +58,14 @@ pub struct Described {
     pub key: bool,
     /// The national standard that the codes follow.
     pub standard: Option<String>,
+    /// The table whose key it holds.
+    pub refers: Option<String>,
+    /// The smallest and the largest valid number.
+    pub range: Option<(i32, i32)>,
+    /// The first and the last level of an ordinal scale, which other systems may number differently.
+    pub levels: Option<(i32, i32)>,
+    /// Codes by the spellings of `aliases.toml`.
+    aliases: BTreeMap<String, String>,
     /// The codes by every word for them, as [`plain`] has it.
     by_word: BTreeMap<String, usize>,
 }
@@ -105,6 +113,21 @@ pub fn code_of(table: &str, name: &str, word: &str) -> Result<Option<&'static st
     let codes: Vec<String> =
         codes.map(|code| format!("{} {}", code.value, code.words.zh)).collect();
     Err(format!("{name} {word:?}: write one of {}", codes.join(", ")))
+}
+
+/// [`code_of`] for incoming rows: it also knows `aliases.toml`, and `81.0` as data frames write 81. Not for `apply`.
+pub fn input_code_of(table: &str, name: &str, word: &str) -> Result<Option<&'static str>, String> {
+    let word = word.strip_suffix(".0").filter(|whole| whole.parse::<u8>().is_ok()).unwrap_or(word);
+    match column(table, name).and_then(|known| known.aliases.get(&plain(word))) {
+        Some(code) => Ok(Some(code.as_str())),
+        None => code_of(table, name, word),
+    }
+}
+
+/// The table that a column refers to. A table's own key refers to nothing.
+pub fn referenced_table(table: &Table, at: usize) -> Option<&'static Table> {
+    let target = column(table.name, table.columns.get(at)?.name)?.refers.as_deref()?;
+    crate::civil::table(target).filter(|_| at > 0 || target != table.name)
 }
 
 /// Every spelling of the code that a word of a coded column stands for; empty where it stands for itself.

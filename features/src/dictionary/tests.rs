@@ -145,3 +145,31 @@ fn sql_says_it_in_one_line() {
     let peoples = column_remark("resident", "ethnic_code").unwrap();
     assert_eq!(peoples, "民族 · ethnic group (GB/T 3304-1991)");
 }
+
+#[test]
+fn aliases_name_codes_and_are_for_input_only() {
+    for known in DICTIONARY.tables.values().flat_map(|table| table.columns.values()) {
+        for (word, value) in &known.aliases {
+            assert!(known.codes.iter().any(|code| code.value == *value), "{word}");
+            assert!(known.code(word).is_none_or(|code| code.value == *value), "{word}");
+        }
+    }
+    let standard = (10..=23).chain(30..=33).chain(40..=49).chain(60..=63);
+    for number in standard.chain([28, 70, 71, 73, 80, 81, 83, 90]) {
+        assert!(input_code_of("resident", "edu", &format!("{number}.0")).is_ok(), "{number}");
+    }
+    assert_eq!(input_code_of("resident", "ethnic_code", "MG"), Ok(Some("02")));
+    assert!(code_of("resident", "edu", "81").is_err(), "stored rows are read as before");
+}
+
+#[test]
+fn every_documented_reference_of_a_register_is_declared() {
+    let documented = told();
+    for table in civil::TABLES.iter().filter(|table| table.position("src_dept").is_some()) {
+        for (columns, text) in &documented[table.name] {
+            let Some((_, target)) = text.split_once("→ ") else { continue };
+            let declared = referenced_table(table, table.position(columns[0]).unwrap());
+            assert_eq!(declared.map(|it| it.name), Some(ticked(target)[0]), "{}", table.name);
+        }
+    }
+}
