@@ -23,6 +23,7 @@ mod live_tables;
 mod open;
 mod parameter;
 mod parquet;
+mod paths;
 mod planning_functions;
 mod pool;
 pub(crate) mod predict_function;
@@ -44,8 +45,8 @@ pub(crate) use live_lists::{List, hold};
 pub use open::{Settings, WAREHOUSE_FILE, Warehouse};
 pub use parameter::Parameter;
 pub use parquet::{
-    ParquetWriter, describe_parquet, read_local_parquet, read_parquet, read_parquet_batches,
-    read_parquet_by_key, write_batches, write_parquet,
+    ParquetWriter, describe_parquet, has_utc_times, read_local_parquet, read_parquet,
+    read_parquet_batches, read_parquet_by_key, write_batches, write_parquet,
 };
 pub use query::Answer;
 pub use reader::{Described, Reader};

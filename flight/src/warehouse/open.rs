@@ -24,7 +24,7 @@ use super::{
     lake::{self, Lake},
     layout,
     live_tables::LiveTables,
-    planning_functions,
+    paths, planning_functions,
     pool::Pool,
     predict_function,
     reader::Reader,
@@ -98,12 +98,16 @@ impl Warehouse {
         let hold = Hold::take(file)?;
         let existed = file.exists();
         let classify = |error: &duckdb::Error| classify_opening(file, existed, error);
-        let connection =
-            Connection::open_with_flags(file, config(&settings).map_err(|error| classify(&error))?)
-                .map_err(|error| classify(&error))?;
+        let connection = Connection::open_with_flags(
+            paths::database(file)?,
+            config(&settings).map_err(|error| classify(&error))?,
+        )
+        .map_err(|error| classify(&error))?;
         let lake_dir = lake::folder(file, settings.lake_dir.as_deref())?;
         // Before anything in the file is bound. Only an open database takes a folder that it may read.
-        let allowed = literal(&format!("{}/", lake_dir.display()));
+        paths::check(&lake_dir)?;
+        let allowed = [lake_dir.display().to_string(), paths::pattern(&lake_dir)];
+        let allowed = allowed.map(|folder| literal(&format!("{folder}/"))).join(", ");
         connection
             .execute_batch(&format!(
                 "SET allowed_directories = [{allowed}]; SET enable_external_access = false"

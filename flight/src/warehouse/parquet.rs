@@ -17,6 +17,7 @@ use super::{
     held::CHUNK_ROWS,
     layout::{quoted, sql_type_of},
     open::one_line,
+    paths,
 };
 use crate::{Error, batch_to_rows, cast::at_place, rows_to_batch, table_schema};
 
@@ -135,10 +136,36 @@ fn batch_at_place(
     Ok(RecordBatch::try_new(Arc::new(Schema::new(fields)), columns)?)
 }
 
+/// Whether a file's times without a zone are UTC rather than local. That holds for files of any release of hearth,
+/// which have the table's exact columns and this writer's options; for hearth's answers that a client saved, which
+/// have `hearth.` metadata or a `log_index`; and for Spark's instants.
+pub fn has_utc_times(path: &Path, table: &Table) -> Result<bool, Error> {
+    let connection = private(path.parent().unwrap_or(Path::new(".")))?;
+    let (file, rows) = (paths::existing_file(path)?, scan(path, "")?);
+    let keys = format!("FROM parquet_kv_metadata({file}) WHERE key::VARCHAR");
+    let sql = format!(
+        "SELECT EXISTS (FROM parquet_file_metadata({file}) WHERE created_by LIKE 'DuckDB%') \
+         AND NOT EXISTS (FROM parquet_metadata({file}) WHERE compression <> 'ZSTD'), \
+         EXISTS ({keys} LIKE 'hearth.%') OR (EXISTS ({keys} = 'org.apache.spark.version') \
+         AND EXISTS (FROM parquet_schema({file}) WHERE type = 'INT96'))"
+    );
+    let inspect = || -> duckdb::Result<(SchemaRef, (bool, bool))> {
+        let schema =
+            connection.prepare(&format!("FROM {rows} LIMIT 0"))?.query_arrow([])?.get_schema();
+        Ok((schema, connection.query_row(&sql, [], |row| Ok((row.get(0)?, row.get(1)?)))?))
+    };
+    let (schema, (has_own_options, is_marked)) =
+        inspect().map_err(|error| unreadable(path, &error))?;
+    let fields = schema.fields();
+    let has_own_columns = [table.columns.len(), table.original_width()].contains(&fields.len())
+        && fields.iter().zip(table.columns).all(|(field, column)| field.name() == column.name);
+    Ok((has_own_options && has_own_columns) || is_marked || schema.index_of("log_index").is_ok())
+}
+
 /// A file's columns and its number of rows.
 pub fn describe_parquet(path: &Path) -> Result<(SchemaRef, u64), Error> {
     let connection = private(path.parent().unwrap_or(Path::new(".")))?;
-    let from = format!("FROM read_parquet({})", text(path));
+    let from = format!("FROM {}", scan(path, "")?);
     let describe = || {
         let schema = connection.prepare(&format!("{from} LIMIT 0"))?.query_arrow([])?.get_schema();
         Ok((
@@ -163,7 +190,7 @@ pub(super) fn select_of_parquet(
     (columns, test): (&str, &str),
     each: impl FnMut(RecordBatch) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    read(path, &format!("SELECT {columns} FROM read_parquet({}) WHERE {test}", text(path)), each)
+    read(path, &format!("SELECT {columns} FROM {} WHERE {test}", scan(path, "")?), each)
 }
 
 /// A table's file in the order of its keys; rows of one key stay in their order. So a node takes them fastest, and
@@ -171,9 +198,9 @@ pub(super) fn select_of_parquet(
 pub fn read_parquet_by_key(path: &Path, table: &Table) -> Result<Vec<RecordBatch>, Error> {
     let keys: Vec<&str> = table.columns.iter().take(table.key).map(|column| column.name).collect();
     let sql = format!(
-        "SELECT * EXCLUDE (file_row_number) FROM read_parquet({}, file_row_number = true) \
+        "SELECT * EXCLUDE (file_row_number) FROM {} \
          ORDER BY COLUMNS('^({}|file_row_number)$')",
-        text(path),
+        scan(path, ", file_row_number = true")?,
         keys.join("|")
     );
     let mut batches = Vec::new();
@@ -191,14 +218,16 @@ pub fn read_parquet_by_key(path: &Path, table: &Table) -> Result<Vec<RecordBatch
     Ok(batches)
 }
 
+/// The table function that reads one file, and no values from the names of its folders.
+fn scan(path: &Path, options: &str) -> Result<String, Error> {
+    Ok(format!("read_parquet({}, hive_partitioning = false{options})", paths::existing_file(path)?))
+}
+
 fn read(
     path: &Path,
     sql: &str,
     mut each: impl FnMut(RecordBatch) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    if !path.exists() {
-        return Err(Error::NotFound(format!("there is no file {}", path.display())));
-    }
     let connection = private(path.parent().unwrap_or(Path::new(".")))?;
     let damaged = |error: duckdb::Error| unreadable(path, &error);
     let mut statement = connection.prepare(sql).map_err(damaged)?;
@@ -215,13 +244,15 @@ fn private(spill: &Path) -> Result<Connection, Error> {
         .enable_autoload_extension(false)
         .and_then(|config| config.threads(1))
         .and_then(|config| config.max_memory(MEMORY))
-        .and_then(|config| config.with("temp_directory", spill.join(".spill").to_string_lossy()))
+        .and_then(|config| {
+            config.with("temp_directory", paths::absolute(&spill.join(".spill")).to_string_lossy())
+        })
         .map_err(internal)?;
     Connection::open_in_memory_with_flags(config).map_err(internal)
 }
 
 fn text(path: &Path) -> String {
-    crate::literal(&path.to_string_lossy())
+    crate::literal(&paths::absolute(path).to_string_lossy())
 }
 
 fn unwritten(path: &Path, error: &duckdb::Error) -> Error {
@@ -286,6 +317,25 @@ mod tests {
         assert!(read_parquet(&one, table).unwrap_err().to_string().contains("one.parquet"));
         let missing = read_parquet(&folder.path().join("none"), table);
         assert!(matches!(missing, Err(Error::NotFound(_))));
+    }
+
+    #[test]
+    fn a_path_names_one_file_and_no_value() {
+        let (folder, table) = (tempfile::tempdir().unwrap(), civil::table("grid").unwrap());
+        let names = ["d1/ab", "d[1]/ab", "d1/a*", "d1/a?", "grid_id=x/ab"];
+        let rows = |name: &str| {
+            let mut row = vec![Cell::Null; table.columns.len()];
+            row[0] = Cell::text(name);
+            vec![row]
+        };
+        for name in names {
+            let file = folder.path().join(name);
+            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+            write_parquet(&file, table, &rows(name)).unwrap();
+            assert_eq!(read_parquet(&file, table).unwrap(), rows(name));
+            assert!(has_utc_times(&file, table).unwrap());
+        }
+        assert!(read_parquet(&folder.path().join("d1"), table).is_err());
     }
 
     #[test]

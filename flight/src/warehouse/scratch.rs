@@ -36,7 +36,9 @@ impl Scratch {
                 .threads(i64::try_from(threads.max(1)).unwrap_or(1))
         };
         let connection = config()
-            .and_then(|config| Connection::open_with_flags(folder.join(FILE), config))
+            .and_then(|config| {
+                Connection::open_with_flags(super::paths::absolute(&folder.join(FILE)), config)
+            })
             .map_err(|error| broken(&error))?;
         let scratch = Self { connection };
         scratch.run("SET TimeZone = 'UTC'; CREATE SCHEMA hearth.civil; USE hearth.civil")?;

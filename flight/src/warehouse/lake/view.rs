@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, path::Path};
 use features::lake::{LakeFile, Month, SEALED_TABLE};
 
 use super::{far, slices::within};
+use crate::warehouse::paths::pattern;
 use crate::{literal, warehouse::layout::remarks_of_view};
 
 /// What the table is called once its name is that of the view.
@@ -79,7 +80,7 @@ pub(super) fn sql(dir: &Path, id: u64, moved: &BTreeMap<String, Moved>) -> Strin
 }
 
 fn near(dir: &Path, files: &[&Moved]) -> String {
-    let path = |each: &&Moved| literal(&dir.join(each.file.path()).to_string_lossy());
+    let path = |each: &&Moved| literal(&pattern(&dir.join(each.file.path())));
     let paths: Vec<String> = files.iter().map(path).collect();
     format!("read_parquet([{}], hive_partitioning = false)", paths.join(", "))
 }
