@@ -20,7 +20,7 @@ pub(crate) fn on_the_wall(text: &str) -> Option<NaiveDateTime> {
         return Some(time);
     }
     let (day, clock) = text.split_at(text.find([' ', 't']).unwrap_or(text.len()));
-    let day = day_of(day)?;
+    let Some(day) = day_of(day) else { return crate::database::oracle_time(text) };
     let clock = clock.trim_start_matches([' ', 't']);
     if clock.is_empty() {
         return day.and_hms_opt(0, 0, 0);

@@ -1,13 +1,13 @@
 //! A value of a feed as a cell, however the program or the person writes it that the row comes from.
 
-use features::dictionary::{self, Described, clean, code_of, plain};
+use features::dictionary::{self, Described, clean, input_code_of, plain};
 use features::table::{Cell, Column, ColumnType, Table};
 use serde_json::Value;
 
 pub use crate::calendar::exported;
 use crate::calendar::{month, on_the_wall};
 use crate::number::{digits, truth};
-use crate::word;
+use crate::{database, is_formula_error, word};
 
 const MINUTE_US: i64 = 60_000_000;
 
@@ -19,9 +19,9 @@ const TIMES_US: std::ops::Range<i64> = -2_208_988_800_000_000..7_258_118_400_000
 pub const COARSE_MAX: i64 = TIMES_US.end / 1_000;
 
 /// What people and programs write where there is nothing.
-const NOTHING: [&str; 20] = [
-    "", "null", "n/a", "na", "#n/a", "nan", "nil", "none", "unknown", "\\n", "无", "空", "暂无",
-    "不详", "未知", "-", "--", "—", "——", "/",
+const NOTHING: [&str; 22] = [
+    "", "null", "n/a", "na", "(null)", "<null>", "[null]", "nan", "nil", "none", "unknown", "\\n",
+    "无", "空", "暂无", "不详", "未知", "-", "--", "—", "——", "/",
 ];
 /// What parts a list whose values may have commas inside, and one of codes.
 const PARTS: [char; 3] = [';', '；', '\n'];
@@ -34,7 +34,29 @@ pub fn parse_time(text: &str, offset_min: i32) -> Option<i64> {
     if let Ok(time) = chrono::DateTime::parse_from_rfc3339(&text) {
         return Some(time.timestamp_micros());
     }
-    Some(on_the_wall(&text)?.and_utc().timestamp_micros() - i64::from(offset_min) * MINUTE_US)
+    let text = plain(&text);
+    let (local, offset_min) = database::split_offset(&text).unwrap_or((text.as_str(), offset_min));
+    Some(on_the_wall(local)?.and_utc().timestamp_micros() - i64::from(offset_min) * MINUTE_US)
+}
+
+/// The local day of a day or a time. PostgreSQL's `infinity` is the last day there is.
+fn parse_day(text: &str, offset_min: i32) -> Option<chrono::NaiveDate> {
+    let text = if text == "infinity" { "9999-12-31" } else { text };
+    let local_us = parse_time(text, offset_min)? + i64::from(offset_min) * MINUTE_US;
+    Some(chrono::DateTime::from_timestamp_micros(local_us)?.date_naive())
+}
+
+/// The twelve digits of a province, city, district or street that published lists write with 2, 4, 6 or 9.
+pub fn full_region_code(code: &str) -> String {
+    let is_short =
+        matches!(code.len(), 2 | 4 | 6 | 9) && code.bytes().all(|it| it.is_ascii_digit());
+    // The first province is 11.
+    if is_short && code >= "11" { format!("{code:0<12}") } else { code.to_owned() }
+}
+
+/// A key as it is written, not translated to a code and not padded.
+pub fn literal_key(text: &str) -> String {
+    as_registered(&bare(text))
 }
 
 /// A value as the cell of a column: words become their codes, months and keys have one form, and what stands for
@@ -50,12 +72,23 @@ pub fn cell_of(
     let place = Place { table, column, known, in_key: at < table.key };
     let found = match (column.kind, value) {
         (_, Value::Null) => Ok(Some(Cell::Null)),
-        (ColumnType::Text, _) => place.text(value),
+        (_, Value::String(text)) if is_formula_error(text) => {
+            Err(place.refuse(value, "a spreadsheet's error is no value; correct or empty the cell"))
+        }
+        (ColumnType::Text, _) => place.text(value, offset_min),
         (ColumnType::Texts, _) => place.texts(value),
         (_, Value::String(text)) => place.typed(text, offset_min),
         (kind, _) => Ok(to_cell(value, kind, offset_min)),
     };
-    found?.ok_or_else(|| place.refuse(value, advice(column.kind)))
+    let cell = found?.ok_or_else(|| place.refuse(value, advice(column.kind)))?;
+    if let Some((min, max)) = known.and_then(|known| known.range)
+        && cell.as_number().is_some_and(|it| !(f64::from(min)..=f64::from(max)).contains(&it))
+    {
+        let advice =
+            format!("write {min} to {max}; if the source counts otherwise, its other rows do too");
+        return Err(place.refuse(value, &advice));
+    }
+    Ok(cell)
 }
 
 /// What to write instead of a value that is not understood.
@@ -80,7 +113,7 @@ struct Place {
     table: &'static Table,
     column: &'static Column,
     known: Option<&'static Described>,
-    /// Part of the row's key: it keeps its words, since another key is another row.
+    /// Part of the row's key.
     in_key: bool,
 }
 
@@ -95,13 +128,14 @@ impl Place {
     }
 
     fn has_codes(&self) -> bool {
-        !self.in_key && self.known.is_some_and(|known| !known.codes.is_empty())
+        self.known.is_some_and(|known| !known.codes.is_empty())
     }
 
-    fn text(&self, value: &Value) -> Result<Option<Cell>, String> {
+    fn text(&self, value: &Value, offset_min: i32) -> Result<Option<Cell>, String> {
         if self.known.is_some_and(|known| known.month) {
             let written = value.as_str().map_or_else(|| value.to_string(), bare);
-            return match month(&written) {
+            let of_time = || Some(parse_day(&written, offset_min)?.format("%Y-%m").to_string());
+            return match month(&written).or_else(of_time) {
                 Some(month) => Ok(Some(Cell::Text(month))),
                 None if is_nothing(&written) => Ok(Some(Cell::Null)),
                 None => Err(self.refuse(value, "write year and month, as 1936-11")),
@@ -120,7 +154,7 @@ impl Place {
     /// A key or a code.
     fn exact(&self, text: &str) -> Result<Cell, String> {
         if self.has_codes() {
-            match code_of(self.table.name, self.column.name, text) {
+            match input_code_of(self.table.name, self.column.name, text) {
                 Ok(Some("")) => return Ok(Cell::Null),
                 Ok(Some(code)) => return Ok(Cell::text(code)),
                 Err(said) if !is_nothing(text) => return Err(said),
@@ -137,7 +171,17 @@ impl Place {
         }
         // A version may be 1.0, and only a key that names something is never a number.
         let is_name = self.known.is_some_and(|known| known.key);
-        Ok(if is_name { Cell::text(as_registered(text)) } else { Cell::text(text) })
+        Ok(if is_name { Cell::Text(self.padded(as_registered(text))) } else { Cell::text(text) })
+    }
+
+    /// A region's code with twelve digits. A place of registration is often a district's six, and stays so.
+    fn padded(&self, key: String) -> String {
+        let is_region = match self.column.name {
+            "code12" => true,
+            "hukou_code12" => key.len() == 9,
+            _ => self.known.is_some_and(|known| known.refers.as_deref() == Some("region")),
+        };
+        if is_region { full_region_code(&key) } else { key }
     }
 
     fn texts(&self, value: &Value) -> Result<Option<Cell>, String> {
@@ -167,7 +211,7 @@ impl Place {
             return Ok(Some(Cell::Bool(truth)));
         }
         let code = if self.has_codes() {
-            code_of(self.table.name, self.column.name, &text)?
+            input_code_of(self.table.name, self.column.name, &text)?
         } else {
             None
         };
@@ -175,8 +219,15 @@ impl Place {
         if is_nothing(text) {
             return Ok(Some(Cell::Null));
         }
-        let is_share = self.known.is_some_and(|known| known.unit.as_deref() == Some("%"));
-        let text = if is_share { text.trim_end_matches(['%', '％']) } else { text };
+        let unit = self.known.and_then(|known| known.unit.as_deref());
+        let text = match (text.strip_suffix(['%', '％']), unit) {
+            (Some(percent), Some("%")) => percent,
+            (Some(percent), None) if kind == ColumnType::Real => {
+                let fraction = Value::from(format!("{}e-2", percent.trim()));
+                return Ok(to_cell(&fraction, kind, offset_min));
+            }
+            _ => text,
+        };
         Ok(to_cell(&Value::from(text), kind, offset_min))
     }
 }
@@ -204,7 +255,7 @@ fn as_registered(key: &str) -> String {
 }
 
 fn is_nothing(text: &str) -> bool {
-    NOTHING.contains(&plain(text).as_str())
+    NOTHING.contains(&plain(text).as_str()) || database::is_zero_date(text)
 }
 
 /// `1.23457E+15`: what a spreadsheet leaves of a long row of digits.
@@ -242,7 +293,7 @@ pub fn to_cell(value: &Value, kind: ColumnType, offset_min: i32) -> Option<Cell>
             TIMES_US.contains(&time_us).then_some(Cell::Time(time_us))?
         }
         ColumnType::Date => {
-            let day = on_the_wall(text?)?.date();
+            let day = parse_day(text?, offset_min)?;
             Cell::Date(day.signed_duration_since(chrono::NaiveDate::default()).num_days() as i32)
         }
         ColumnType::Texts => {
@@ -272,11 +323,14 @@ fn whole(value: &Value) -> Option<i64> {
     })
 }
 
-/// A list: JSON, JSON in a text, or a text with signs between its parts.
+/// A list: JSON, JSON or a database's array in a text, or a text with signs between its parts.
 fn listed(value: &Value, signs: &[char]) -> Option<Vec<Value>> {
     let Value::String(text) = value else { return value.as_array().cloned() };
-    if text.trim_start().starts_with('[') {
-        return serde_json::from_str(text).ok();
+    if text.trim_start().starts_with(['[', '{']) {
+        let json: Option<Vec<Value>> = serde_json::from_str(text).ok();
+        return json.or_else(|| {
+            Some(database::array_items(text.trim())?.into_iter().map(Value::from).collect())
+        });
     }
     let parts = text.split(signs).map(str::trim).filter(|part| !part.is_empty());
     Some(parts.map(Value::from).collect())

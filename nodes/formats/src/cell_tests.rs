@@ -86,11 +86,7 @@ fn words_of_a_coded_column_become_its_codes() {
     let said = stored("resident", "living", "with a cat").unwrap_err();
     assert!(said.starts_with("living \"with a cat\": write one of alone 独居, couple"), "{said}");
     assert_eq!(stored("device", "kind", "摄像头 "), Ok(Cell::text("摄像头")));
-    assert_eq!(
-        stored("relation", "kind", "子女"),
-        Ok(Cell::text("子女")),
-        "another key is another row"
-    );
+    assert_eq!(stored("relation", "kind", "女儿"), Ok(Cell::text("child")));
     assert_eq!(
         stored("resident", "name_mask", " 王* "),
         Ok(Cell::text(" 王* ")),
@@ -189,4 +185,50 @@ fn a_refusal_says_what_to_write() {
     assert!(stored("resident", "name_mask", 5).unwrap_err().contains("in quotes"));
     assert_eq!(stored("device", "battery", "85%"), Ok(Cell::Real(85.0)));
     assert_eq!(stored("household", "income_pc", "2,633.50"), Ok(Cell::Real(2633.5)));
+}
+
+#[test]
+fn times_and_arrays_of_databases_are_read() {
+    let evening = parse_time("2026-11-08T20:05:00.25+08:00", 0);
+    for text in [
+        "2026-11-08 20:05:00.25+08",
+        "2026-11-08 07:05:00.25-05",
+        "2026-11-08 17:35:00.250+0530",
+        "2026-11-08 20:05:00.2500000 +08:00",
+        "2026-11-08 12:05:00.25 UTC",
+        "08-NOV-2026 08.05.00.250000 PM +08:00",
+        "08-11月-2026 01.05.00.250000 下午",
+    ] {
+        assert_eq!(parse_time(text, 60), evening, "{text}");
+    }
+    for text in ["08-NOV-26", "2026-11-08 20:05+25", "2026-11-08 20:05 CST", "2026-11-08 20:05+"] {
+        assert_eq!(parse_time(text, 480), None, "{text}");
+    }
+    assert_eq!(
+        read(ColumnType::Date, "2026-11-07 16:00:00+00"),
+        read(ColumnType::Date, "2026-11-08")
+    );
+    assert_eq!(stored("resident", "death_date", "0000-00-00 00:00:00"), Ok(Cell::Null));
+    let two = Cell::Texts(vec!["a".to_owned(), "b, \"c\"".to_owned()]);
+    for text in [r#"{a,NULL,"b, \"c\""}"#, r#"[a, 'b, "c"']"#] {
+        assert_eq!(read(ColumnType::Texts, text).as_ref(), Some(&two), "{text}");
+    }
+    assert_eq!(read(ColumnType::Ints, "{}"), Some(Cell::Ints(Vec::new())));
+    for text in ["{a", "{{a},{b}}", "{\"a}", "{\"a\":1}"] {
+        assert_eq!(read(ColumnType::Texts, text), None, "{text}");
+    }
+}
+
+#[test]
+fn errors_of_formulas_and_numbers_out_of_range_are_refused() {
+    for error in ["#REF!", "#N/A", "#NAME?", "Err:502", "########"] {
+        for column in ["resident_key", "name_mask", "sex", "birth_ym", "death_date"] {
+            assert!(stored("resident", column, error).unwrap_err().contains("error"), "{error}");
+        }
+    }
+    assert_eq!(stored("dwelling", "room_no", "#12"), Ok(Cell::text("#12")));
+    assert!(stored("assessment", "level1_5", 0).unwrap_err().contains("1 to 5"));
+    assert!(stored("building", "lat", "120.2").is_err());
+    assert_eq!(stored("tag", "score", "85%"), Ok(Cell::Real(0.85)));
+    assert_eq!(stored("organisation", "street", "330109002"), Ok(Cell::text("330109002000")));
 }

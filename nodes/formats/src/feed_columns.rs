@@ -114,6 +114,12 @@ impl FeedColumns {
         &self.notes
     }
 
+    /// The places of the columns that are read.
+    pub fn used(&self) -> Vec<usize> {
+        let time = if let Since::Column(at) = self.since { Some(at) } else { None };
+        self.stored.keys().copied().chain(time).chain(self.seq).chain(self.deleted).collect()
+    }
+
     /// Each heading of the file with what it becomes.
     pub fn listed(&self) -> Vec<(String, String)> {
         let becomes = |place: usize| {
@@ -140,7 +146,8 @@ impl FeedColumns {
         let mut row = Map::new();
         for (place, stored) in &self.stored {
             let text = cell(*place);
-            let digits = stored.is_number.then(|| number(text)).flatten();
+            // What a percentage means depends on the column's unit.
+            let digits = (stored.is_number && !text.ends_with('%')).then(|| number(text)).flatten();
             let value = match digits {
                 _ if text.is_empty() => Value::Null,
                 Some(digits) => Value::from(digits),

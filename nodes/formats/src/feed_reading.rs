@@ -12,7 +12,7 @@
 //! ```
 
 use crate::feed_unit::Factor;
-use features::dictionary::{code_of, plain};
+use features::dictionary::{input_code_of, plain};
 use features::table::{ColumnType, Table};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -105,7 +105,7 @@ impl FeedReading {
         for (name, words) in &self.codes {
             known_column(table, name).map_err(|said| format!("codes.{name}: {said}"))?;
             for (word, code) in words.iter().filter(|(_, code)| !code.is_empty()) {
-                let known = code_of(table.name, name, code);
+                let known = input_code_of(table.name, name, code);
                 known.map_err(|said| format!("codes.{name}.{word}: {said}"))?;
             }
         }

@@ -92,6 +92,14 @@ impl FeedWords {
         Ok(Cow::Owned(Value::Object(told).to_string()))
     }
 
+    /// The row of a line under the table's column names, if it can be read.
+    pub(crate) fn row(&mut self, line: &str) -> Option<Map<String, Value>> {
+        let mut line: Value = serde_json::from_str(line).ok()?;
+        let mut row = std::mem::take(line.get_mut("row")?.as_object_mut()?);
+        self.translate(&mut row).ok()?;
+        Some(row)
+    }
+
     /// Whether anything of the row was in other words than the table's.
     fn translate(&mut self, row: &mut Map<String, Value>) -> Result<bool, String> {
         let mut has_changed = false;

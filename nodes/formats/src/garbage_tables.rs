@@ -202,6 +202,9 @@ fn a_value_of_a_feed_is_read_or_refused() {
         "1780000000000000",
         "null",
         "{\"a\": 1}",
+        "{1,\"2\",NULL}",
+        "2026-11-22 08:05:00.123+08",
+        "22-NOV-2026 08.05.00.000000 PM +08:00",
     ];
     Target::new("a value", |input| value(input).map_err(at_the_door)).taking(examples).run();
 }

@@ -7,8 +7,9 @@ const NO: [&str; 12] = ["false", "0", "否", "无", "不是", "没有", "n", "no
 
 pub(crate) fn truth(text: &str) -> Option<bool> {
     let text = plain(text);
-    let is_yes = YES.contains(&text.as_str());
-    (is_yes || NO.contains(&text.as_str())).then_some(is_yes)
+    let text = crate::word::whole(&text);
+    let is_yes = YES.contains(&text);
+    (is_yes || NO.contains(&text)).then_some(is_yes)
 }
 
 /// A number in plain digits: `2,633.50` is 2633.50, and so is `2 633,50`, as it can be no other one. A comma before

@@ -141,7 +141,12 @@ impl Place {
                 let text = unguarded(&text);
                 match words.known(text) {
                     Some(word) => word.to_owned(),
-                    None if is_nothing(text) || is_rounded(text) => return None,
+                    None if is_nothing(text)
+                        || is_rounded(text)
+                        || crate::is_formula_error(text) =>
+                    {
+                        return None;
+                    }
                     None => whole(text).to_owned(),
                 }
             }

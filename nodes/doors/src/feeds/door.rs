@@ -1,10 +1,12 @@
 //! Lines of a feed into the log: checked one by one, made durable together.
 
-use super::lines::FeedLines;
+use super::lines::{FeedLines, check_keys};
 use super::record::standing_since;
+use super::references::unknown_keys;
 use super::repeats::refuse_others;
 use crate::doors::Doors;
 use features::table::Cell;
+use formats::KeyChecks;
 use formats::lines::NOT_UTF8;
 use inference::status::{from_raft, from_refusal};
 use proto::hearth::Rejection;
@@ -33,6 +35,8 @@ pub(crate) struct Answer {
     pub(crate) log_index: u64,
     pub(crate) fed: Fed,
     pub(crate) rejected: Vec<Rejection>,
+    /// Repeated keys and unknown references among the rows that were taken.
+    pub(crate) warnings: Vec<String>,
 }
 
 /// Takes lines of a sender who is told what was refused.
@@ -70,7 +74,12 @@ pub(crate) async fn take_lines(
         }
         tokio::time::sleep(LOOK_EVERY).await;
     };
-    commit_lines(doors, declared, lines, lines.len()).await
+    let answer = commit_lines(doors, declared, lines, lines.len()).await?;
+    for warning in &answer.warnings {
+        // The keys, which follow, may be personal and stay out of the log.
+        tracing::warn!(feed, "{}", warning.split([':', '(']).next().unwrap_or_default());
+    }
+    Ok(answer)
 }
 
 /// A feed's declaration, and what it says of other people's tables.
@@ -101,9 +110,11 @@ async fn commit_lines(
     refuse_others(doors, (spec.feed.as_str(), table), &mut rows).await?;
     let mut batch = Batch::default();
     let mut answer = Answer::default();
+    let mut checks = KeyChecks::new(table, "position");
     for (position, (line, told)) in lines.iter().zip(rows).enumerate() {
         match told {
             Ok(told) => {
+                check_keys(&mut checks, position as u64, &told);
                 batch.bytes += told.row.row.len() + size_of::<ToldRow>();
                 batch.rows.push(told);
             }
@@ -122,6 +133,11 @@ async fn commit_lines(
         }
     }
     batch.commit(doors, &spec.feed, &mut answer).await?;
+    for reference in checks.unresolved() {
+        let unknown = unknown_keys(doors, reference.target, reference.pending());
+        reference.resolve(unknown);
+    }
+    answer.warnings = checks.warnings();
     Ok(answer)
 }
 

@@ -3,7 +3,7 @@
 use super::record::{Now, cell_text, parse};
 use chrono::SecondsFormat;
 use features::table::{Cell, Table, decode_row};
-use formats::{FeedReading, FeedWords};
+use formats::{FeedReading, FeedWords, KeyChecks};
 use registers::ToldRow;
 use registers::feeds::{FeedSpec, bit};
 use serde_json::{Map, Value};
@@ -35,7 +35,7 @@ impl FeedLines {
         Ok(Self { spec, table, words, now: Now { us: now_us, offset_min } })
     }
 
-    pub(super) fn table(&self) -> &'static Table {
+    pub fn table(&self) -> &'static Table {
         self.table
     }
 
@@ -47,6 +47,13 @@ impl FeedLines {
     ) -> Result<ToldRow, String> {
         let line = self.words.line(line)?;
         parse(&self.spec, self.table, &line, self.now, standing)
+    }
+
+    /// Adds a line to the checks of its file, if it can be read.
+    pub fn add_to(&mut self, checks: &mut KeyChecks, number: u64, line: &str) {
+        if let Ok(row) = self.read(line, &|_| None) {
+            check_keys(checks, number, &row);
+        }
     }
 
     /// What a line would store, by columns: nothing is sent.
@@ -74,6 +81,15 @@ impl FeedLines {
         time.zip(offset).map_or(Value::Null, |(time, offset)| {
             Value::from(time.with_timezone(&offset).to_rfc3339_opts(SecondsFormat::AutoSi, false))
         })
+    }
+}
+
+/// A withdrawal has no values and refers to nothing.
+pub(super) fn check_keys(checks: &mut KeyChecks, number: u64, row: &ToldRow) {
+    if !row.gone
+        && let Ok(cells) = decode_row(&row.row.row)
+    {
+        checks.add(number, row.row.time_us, &cells);
     }
 }
 

@@ -4,6 +4,7 @@ mod door;
 mod expose;
 mod lines;
 mod record;
+mod references;
 mod repeats;
 mod service;
 mod table;

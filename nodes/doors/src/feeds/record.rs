@@ -2,7 +2,7 @@
 
 use features::event::{TIME_AHEAD_MAX_US, TIME_MIN_US};
 use features::table::{Cell, ColumnType, Mode, Table, encode_row};
-use formats::cell::{COARSE_MAX, cell_of, exported, parse_time};
+use formats::cell::{COARSE_MAX, cell_of, exported, literal_key, parse_time};
 use registers::feeds::{FeedSpec, NO_WAY_BACK, bit};
 use registers::{FeedRow, ToldRow};
 use serde::Deserialize;
@@ -78,7 +78,12 @@ pub(crate) fn parse(
             table.name
         ));
     }
-    let (cells, said) = read_row(spec, table, &line, offset_min)?;
+    let (mut cells, said) = read_row(spec, table, &line, offset_min)?;
+    formats::check_level(table, &cells)?;
+    if let Some(literal) = line.with_literal_key(table, &cells).filter(|it| standing(it).is_some())
+    {
+        cells = literal;
+    }
     let row = encode_row(table.trimmed(&cells)).map_err(|error| error.to_string())?;
     Ok(ToldRow { row: FeedRow { seq: line.seq, time_us, row }, said, gone: line.deleted })
 }
@@ -104,6 +109,20 @@ impl Line {
         let mut times = self.row.iter().filter(|(name, _)| is_time(name));
         let is_told = |text: &str| text.is_empty() || has_offset(text) || exported(text).is_some();
         times.all(|(_, value)| value.as_str().is_none_or(is_told)).then_some(at_us)
+    }
+
+    /// The row under its key as written, if that differs. Earlier releases and Flight store such keys: a relation
+    /// 女儿 must lose its consent rather than get a twin `child`, and a region of nine digits can be withdrawn.
+    fn with_literal_key(&self, table: &Table, cells: &[Cell]) -> Option<Vec<Cell>> {
+        let column = match table.name {
+            "relation" => "kind",
+            "region" if self.deleted => "code12",
+            _ => return None,
+        };
+        let mut row = cells.to_vec();
+        *row.get_mut(table.position(column)?)? =
+            Cell::Text(literal_key(self.row.get(column)?.as_str()?));
+        (row != cells).then_some(row)
     }
 
     /// A row with the cells of the key alone.

@@ -1,6 +1,7 @@
 //! The gRPC service of feeds and dead letters.
 
 use super::door::answer_lines;
+use super::references;
 use super::table::feed_rows;
 use crate::doors::Doors;
 use crate::paging::{self, Page};
@@ -8,8 +9,9 @@ use formats::FeedReading;
 use inference::status::{from_raft, from_refusal};
 use proto::hearth::feeds_server::Feeds;
 use proto::hearth::{
-    AppendRowsRequest, AppendRowsResponse, DeadLetter, FeedStatus, ListDeadLettersRequest,
-    ListDeadLettersResponse, ListFeedsRequest, ListFeedsResponse, PushFeedRequest,
+    AppendRowsRequest, AppendRowsResponse, DeadLetter, FeedStatus, FindUnknownKeysRequest,
+    FindUnknownKeysResponse, ListDeadLettersRequest, ListDeadLettersResponse, ListFeedsRequest,
+    ListFeedsResponse, PushFeedRequest,
 };
 use raft::ReadLevel;
 use registers::feeds::{Feed, FeedSpec, READING_BYTES_MAX};
@@ -20,6 +22,8 @@ use tonic::{Request, Response, Status};
 
 /// Letters in one answer.
 const LETTERS_MAX: usize = 4_096;
+/// Keys in one look-up.
+const KEYS_MAX: usize = 10_000;
 /// The longest declaration.
 const SPEC_BYTES_MAX: usize = 64 << 10;
 
@@ -164,7 +168,25 @@ impl Feeds for FeedsService {
             late: answer.fed.late,
             rejected: answer.rejected,
             withdrawn: answer.fed.withdrawn,
+            warnings: answer.warnings,
         }))
+    }
+
+    async fn find_unknown_keys(
+        &self,
+        request: Request<FindUnknownKeysRequest>,
+    ) -> Result<Response<FindUnknownKeysResponse>, Status> {
+        let FindUnknownKeysRequest { table, keys } = request.into_inner();
+        let Some(table) = references::target(&table) else {
+            return Err(Status::invalid_argument("name a table that rows refer to, as dwelling"));
+        };
+        if keys.len() > KEYS_MAX {
+            return Err(Status::invalid_argument(format!("a request may hold {KEYS_MAX} keys")));
+        }
+        let reached = reach_level(&self.doors.replica, ReadLevel::Linearizable).await;
+        reached.map_err(|error| from_raft(&error))?;
+        let keys = references::unknown_keys(&self.doors, table, keys);
+        Ok(Response::new(FindUnknownKeysResponse { keys }))
     }
 
     async fn dead_letters(

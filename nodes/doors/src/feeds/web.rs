@@ -33,7 +33,7 @@ fn message(answer: &Answer) -> Value {
     json!({
         "log_index": answer.log_index, "applied": answer.fed.applied,
         "superseded": answer.fed.superseded, "duplicates": answer.fed.duplicates,
-        "late": answer.fed.late, "withdrawn": answer.fed.withdrawn,
+        "late": answer.fed.late, "withdrawn": answer.fed.withdrawn, "warnings": answer.warnings,
         "rejected": answer.rejected.iter()
             .map(|each| json!({ "position": each.position, "reason": each.reason }))
             .collect::<Vec<_>>(),

@@ -45,6 +45,41 @@ pub fn is_nothing(text: &str) -> bool {
     text.len() <= LONGEST && NOTHING.contains(&text.to_lowercase().as_str())
 }
 
+/// Whether a text is what a spreadsheet shows, and saves to CSV, in place of a value: the error of a formula, or the
+/// `#####` of a number that it cannot display.
+pub fn is_formula_error(text: &str) -> bool {
+    const ERRORS: [&str; 20] = [
+        "N/A",
+        "REF!",
+        "VALUE!",
+        "NAME?",
+        "DIV/0!",
+        "NUM!",
+        "NULL!",
+        "SPILL!",
+        "CALC!",
+        "FIELD!",
+        "BLOCKED!",
+        "CONNECT!",
+        "BUSY!",
+        "UNKNOWN!",
+        "DATA!",
+        "GETTING_DATA",
+        "ERROR!",
+        "PYTHON!",
+        "TIMEOUT!",
+        "EXTERNAL!",
+    ];
+    let text = text.trim();
+    if let Some(name) = text.strip_prefix('#') {
+        return ERRORS.iter().any(|error| error.eq_ignore_ascii_case(name))
+            || (name.len() >= 4 && name.bytes().all(|byte| byte == b'#'));
+    }
+    // LibreOffice numbers its errors.
+    let number = text.strip_prefix("Err:").or_else(|| text.strip_prefix("错误:"));
+    number.is_some_and(|number| matches!(number.parse::<u16>(), Ok(500..600)))
+}
+
 /// Whether a spreadsheet has rounded a long number, so that nobody can say what it was: `9.90101E+17`, or a
 /// citizen's number whose last three digits are zeros and do not fit the rest. Ask it of keys and of codes
 /// made of digits, and refuse such a cell: two people may have become one.

@@ -2,8 +2,9 @@
 
 use super::SheetError;
 use super::cells::clean;
+use super::markup::Markup;
 use crate::LineError;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One row as it stands in the file.
 #[derive(Clone, Debug)]
@@ -22,7 +23,23 @@ pub(super) struct Table {
     pub(super) notes: Vec<String>,
     /// None in a workbook.
     pub(super) separator: Option<char>,
+    pub(super) flaws: Flaws,
+    pub(super) markup: Markup,
 }
+
+/// Why the text of a workbook's cell is not its value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum Flaw {
+    #[error("is struck through: delete it, or remove the strikethrough")]
+    Struck,
+    #[error("is a formula without a result: open the file in a spreadsheet and save it")]
+    NoResult,
+    #[error("is merged with a cell of another column: give each column its own value")]
+    Merged,
+}
+
+/// By line and column of the file.
+pub(super) type Flaws = BTreeMap<(u64, usize), Flaw>;
 
 /// A heading on one line, without the star of a cell that must be filled.
 pub(super) fn heading(text: &str) -> String {
@@ -140,9 +157,14 @@ impl Layout {
         Ok(cells)
     }
 
+    /// Which column of the file a heading has.
+    pub(super) fn place(&self, column: usize) -> Option<usize> {
+        self.columns.get(column).map(|column| column.at)
+    }
+
     /// The cell below a heading as the file has it.
     pub(super) fn written<'a>(&self, row: &'a Row, column: usize) -> Option<&'a String> {
-        row.cells.get(self.columns.get(column)?.at)
+        row.cells.get(self.place(column)?)
     }
 
     /// Whether something stands beyond the headings: a text with a separator in it has moved the cells.

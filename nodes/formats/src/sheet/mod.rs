@@ -6,20 +6,23 @@
 //! Nothing is asked of whoever made the file. What can have two meanings is refused or noted, not guessed in
 //! silence. A text of any length takes the same memory.
 
+mod cell_format;
 mod cells;
 mod error;
 mod layout;
+mod markup;
 mod numbers;
 mod passed;
 mod source;
 mod text;
 mod workbook;
 
-pub use cells::{is_nothing, is_rounded};
+pub use cells::{is_formula_error, is_nothing, is_rounded};
 pub use error::SheetError;
 
 use crate::{Encoding, LineError};
-use layout::{Layout, Row, Rows, Table, heading_rows};
+use layout::{Flaw, Flaws, Layout, Row, Rows, Table, heading_rows};
+use markup::Markup;
 use numbers::Comma;
 use passed::Passed;
 use source::Source;
@@ -67,6 +70,14 @@ pub struct Sheet {
     /// Rows with all cells, and with fewer.
     full_rows: u64,
     short_rows: u64,
+    is_workbook: bool,
+    flaws: Flaws,
+    markup: Markup,
+    /// The columns that the caller reads: a flaw elsewhere does no harm.
+    used: Vec<usize>,
+    /// Lines of records that are hidden, and of those with the error of a formula.
+    hidden: Vec<u64>,
+    with_errors: Vec<u64>,
 }
 
 impl fmt::Debug for Sheet {
@@ -95,7 +106,10 @@ pub(crate) fn workbook_text(file: &Path, between: char) -> Result<Option<String>
             text.push('\n');
             line += 1;
         }
-        let cells = row.cells.iter().map(|cell| quoted(cell, between));
+        let cells = row.cells.iter().enumerate().map(|(at, cell)| {
+            let is_struck = table.flaws.get(&(row.line, at)) == Some(&Flaw::Struck);
+            quoted(if is_struck { "" } else { cell }, between)
+        });
         text.push_str(&cells.collect::<Vec<_>>().join(between.encode_utf8(&mut [0; 4])));
         text.push('\n');
         line += 1;
@@ -142,7 +156,7 @@ impl Sheet {
         table: Table,
         is_heading: &dyn Fn(&str) -> bool,
     ) -> Result<Self, SheetError> {
-        let Table { mut rows, mut notes, separator } = table;
+        let Table { mut rows, mut notes, separator, flaws, markup } = table;
         let (mut ahead, mut bytes) = (Vec::new(), 0);
         while ahead.len() < ROWS_AHEAD && bytes < BYTES_AHEAD {
             let Some(row) = rows.next() else { break };
@@ -183,6 +197,8 @@ impl Sheet {
             Err(error) => error.line > end,
         };
         ahead.retain(is_below);
+        let used = (0..layout.headings.len()).filter(|at| is_heading(&layout.headings[*at]));
+        let used = used.collect();
         Ok(Self {
             layout,
             above,
@@ -195,6 +211,12 @@ impl Sheet {
             verbatim: Vec::new(),
             full_rows: 0,
             short_rows: 0,
+            is_workbook: separator.is_none(),
+            flaws,
+            markup,
+            used,
+            hidden: Vec::new(),
+            with_errors: Vec::new(),
         })
     }
 
@@ -208,6 +230,15 @@ impl Sheet {
         self.verbatim = columns;
     }
 
+    /// Says which columns are read, if not all with a wanted heading.
+    pub fn set_used(&mut self, columns: Vec<usize>) {
+        self.used = columns;
+    }
+
+    pub fn is_workbook(&self) -> bool {
+        self.is_workbook
+    }
+
     /// The lines above the headings, as a title and a day.
     pub fn above(&self) -> &[String] {
         &self.above
@@ -216,12 +247,55 @@ impl Sheet {
     /// What was passed over so far, one short line each. It is whole after the last row.
     pub fn notes(&self) -> Vec<String> {
         let passed = self.passed.iter().map(|(what, at)| format!("{}: {}", what.said(), lines(at)));
-        self.notes.iter().cloned().chain(passed).collect()
+        let mut notes: Vec<String> = self.notes.iter().cloned().chain(passed).collect();
+        if !self.hidden.is_empty() {
+            notes.push(format!("hidden or filtered rows are read too: {}", lines(&self.hidden)));
+        }
+        let runs = &self.markup.hidden_columns;
+        let hidden: Vec<&str> = self
+            .used_columns()
+            .filter(|(at, _)| runs.iter().any(|(first, last)| (*first..=*last).contains(&(at + 1))))
+            .map(|(_, heading)| heading)
+            .collect();
+        if !hidden.is_empty() {
+            notes.push(format!("hidden columns are read too: {}", hidden.join(", ")));
+        }
+        if !self.with_errors.is_empty() {
+            notes.push(format!("cells show errors of formulas: {}", lines(&self.with_errors)));
+        }
+        notes
+    }
+
+    /// The place in the file and the heading of each column that is read.
+    fn used_columns(&self) -> impl Iterator<Item = (usize, &str)> {
+        self.used.iter().filter_map(|column| {
+            Some((self.layout.place(*column)?, self.layout.headings.get(*column)?.as_str()))
+        })
+    }
+
+    /// Refuses a record with a flaw in a column that is read, and remembers what the notes say of it.
+    fn inspect(&mut self, line: u64, cells: &[String]) -> Result<(), String> {
+        for (at, heading) in self.used_columns() {
+            if let Some(flaw) = self.flaws.get(&(line, at)) {
+                let column = workbook::letters(at as u32);
+                return Err(format!("cell \"{column}{line}\" ({heading}) {flaw}"));
+            }
+        }
+        if self.markup.hidden_rows.binary_search(&line).is_ok() {
+            self.hidden.push(line);
+        }
+        if self.used.iter().filter_map(|at| cells.get(*at)).any(|cell| is_formula_error(cell)) {
+            self.with_errors.push(line);
+        }
+        Ok(())
     }
 
     /// A number as this file writes it, in plain digits; none where the text is no number or could be two.
     pub fn number(&self, text: &str) -> Option<String> {
-        self.comma.read(text)
+        match text.strip_suffix('%') {
+            Some(percent) if self.is_workbook => self.comma.read(&format!("{percent}e-2")),
+            _ => self.comma.read(text),
+        }
     }
 
     /// The cells of a record; nothing for a row that is none.
@@ -229,7 +303,10 @@ impl Sheet {
         let first = row.cells.iter().map(|cell| cells::clean(cell)).find(|cell| !cell.is_empty());
         let Some(first) = first else { return Ok(None) };
         // Nobody has said anything in a row of dashes, as some programs write one below the headings.
-        if row.cells.iter().all(|cell| is_nothing(&cells::clean(cell))) {
+        let is_blank = |cell: &str| {
+            (is_nothing(cell) && !is_formula_error(cell)) || crate::database::is_rule(cell)
+        };
+        if row.cells.iter().all(|cell| is_blank(&cells::clean(cell))) {
             return Ok(None);
         }
         let is_below_headings = !std::mem::replace(&mut self.has_begun, true);
@@ -260,6 +337,7 @@ impl Sheet {
         } else {
             self.short_rows += 1;
         }
+        self.inspect(row.line, &cells)?;
         Ok(Some(cells))
     }
 }

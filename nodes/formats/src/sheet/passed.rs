@@ -101,7 +101,8 @@ impl Passed {
         let begins = |word: &&str| {
             first.to_lowercase().strip_prefix(*word).is_some_and(|rest| rest.contains([':', '：']))
         };
-        if is_alone && REMARKS.iter().any(begins) {
+        let is_footer = filled().count() <= 1 && crate::database::is_footer(first);
+        if is_footer || (is_alone && REMARKS.iter().any(begins)) {
             return Some(Self::Remark);
         }
         let is_unit = |cell: &String| {

@@ -1,6 +1,7 @@
 //! Tables as text: what they are written in, and what stands between their cells.
 
-use super::layout::{Row, Rows, Table, heading, wanted};
+use super::layout::{Flaws, Row, Rows, Table, heading, wanted};
+use super::markup::Markup;
 use super::source::Source;
 use super::{Opening, SheetError};
 use crate::csv_rows::{CsvRows, Line};
@@ -55,7 +56,13 @@ pub(super) fn open(
             is_unended: cells.is_unended(),
         }))
     });
-    Ok(Table { rows: Box::new(rows) as Rows, notes, separator: Some(separator) })
+    Ok(Table {
+        rows: Box::new(rows) as Rows,
+        notes,
+        separator: Some(separator),
+        flaws: Flaws::new(),
+        markup: Markup::default(),
+    })
 }
 
 /// `sep=;` on a line of its own is meant for Excel, and is no row.

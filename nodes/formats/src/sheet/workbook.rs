@@ -1,11 +1,13 @@
 //! Workbooks of Excel: the sheet that is wanted, as rows of text.
 
-use super::layout::{Row, Table, heading, wanted};
+use super::cell_format::{CellFormat, UNIT};
+use super::layout::{Flaw, Flaws, Row, Table, heading, wanted};
+use super::markup::Markup;
 use super::source::{SAVE_AS, Source};
-use super::{Opening, SheetError};
-use calamine::{DataRef, Dimensions, ExcelDateTime, Reader as _, SheetVisible, Xlsx, XlsxError};
-use chrono::{Days, NaiveDate, TimeDelta};
+use super::{Opening, SheetError, is_nothing};
+use calamine::{DataRef, Dimensions, Reader as _, SheetVisible, Xlsx, XlsxError};
 use std::io::{self, BufRead, Cursor, Read as _};
+use std::sync::Arc;
 
 const MIB: u64 = 1 << 20;
 /// The file itself, and everything in it unpacked.
@@ -19,10 +21,8 @@ const MERGED_MAX: u64 = 10_000_000;
 const MEMORY_MAX: u64 = 2 * BYTES_MAX;
 /// Rows that show whether a sheet has the wanted headings.
 const ROWS_AHEAD: usize = 50;
-/// Between the cells of a row that waits to be read; no text has it.
-const UNIT: char = '\u{1f}';
 
-type Book = Xlsx<Cursor<Vec<u8>>>;
+type Book = Xlsx<Cursor<Arc<[u8]>>>;
 
 /// Why a sheet is read no further.
 #[derive(Debug, thiserror::Error)]
@@ -58,20 +58,25 @@ pub(super) fn open(
     if bytes.len() as u64 > PACKED_BYTES_MAX {
         return Err(too_large(source, PACKED_BYTES_MAX));
     }
-    let bytes = weigh(source, bytes, BYTES_MAX)?;
+    let bytes: Arc<[u8]> = weigh(source, bytes, BYTES_MAX)?.into();
     let damaged = |error: XlsxError| SheetError::Damaged {
         file: source.name.clone(),
         reason: format!("{error}; {SAVE_AS}").replace('\n', " "),
     };
-    let mut book = Book::new(Cursor::new(bytes)).map_err(damaged)?;
-    let (sheet, notes) = choose(source, &mut book, opening)?;
+    let mut book = Book::new(Cursor::new(Arc::clone(&bytes))).map_err(damaged)?;
+    let (sheet, mut notes) = choose(source, &mut book, opening)?;
+    let markup = Markup::read(&bytes, &sheet).unwrap_or_else(|| {
+        notes.push("whether rows or columns are hidden could not be read".to_owned());
+        Markup { has_formulas: true, ..Markup::default() }
+    });
     let read = rows(&mut book, &sheet, usize::MAX, Memory(MEMORY_MAX));
-    let (rows, has_empty) = read.map_err(|stop| match stop {
+    let (rows, mut flaws) = read.map_err(|stop| match stop {
         Stop::Damaged(error) => damaged(error),
         Stop::TooLarge => too_large(source, MEMORY_MAX),
     })?;
-    let first = if has_empty { not_reckoned(&mut book, &sheet).map_err(damaged)? } else { None };
-    if let Some(cell) = first {
+    if markup.has_formulas
+        && let Some(cell) = not_reckoned(&mut book, &sheet, &markup, &mut flaws).map_err(damaged)?
+    {
         return Err(SheetError::NotReckoned { file: source.name.clone(), cell });
     }
     if let Some(row) = rows.iter().find(|row| row.cells.len() > COLUMNS_MAX) {
@@ -89,7 +94,7 @@ pub(super) fn open(
     let rows = rows.into_iter().map(|(line, cells)| {
         Ok(Row { line, cells: cells.split(UNIT).map(str::to_owned).collect(), is_unended: false })
     });
-    Ok(Table { rows: Box::new(rows), notes, separator: None })
+    Ok(Table { rows: Box::new(rows), notes, separator: None, flaws, markup })
 }
 
 fn too_large(source: &Source, limit: u64) -> SheetError {
@@ -133,6 +138,7 @@ fn weigh(source: &Source, bytes: Vec<u8>, limit: u64) -> Result<Vec<u8>, SheetEr
 }
 
 /// The sheet that was named, or the first with most of the wanted headings. Others that have them too are told.
+/// A hidden sheet is read only if no visible one has a table with such headings.
 fn choose(
     source: &Source,
     book: &mut Book,
@@ -160,44 +166,44 @@ fn choose(
         worths.push(((rows.iter().map(worth).max(), is_visible), name));
     }
     // Of equal ones the last is taken, hence from behind.
-    let best = worths.iter().rev().max_by_key(|(worth, _)| *worth).cloned();
+    let best = worths.iter().rev().max_by_key(|(worth, _)| (worth.1 && worth.0 > Some(1), *worth));
+    let best = best.cloned();
     let Some((worth, sheet)) = best else {
         return Err(SheetError::Empty { file: source.name.clone() });
     };
     let is_like = |(other, name): &&((Option<usize>, bool), String)| {
-        other.0 > Some(0) && *other == worth && *name != sheet
+        other.0 > Some(0) && other.0 >= worth.0.min(Some(2)) && *name != sheet
     };
     let others: Vec<&str> = worths.iter().filter(is_like).map(|(_, name)| name.as_str()).collect();
-    let notes = if others.is_empty() {
+    let mut notes = if others.is_empty() {
         Vec::new()
     } else {
         vec![format!("sheet {sheet} is read; these have its headings too: {}", others.join(", "))]
     };
+    if !worth.1 {
+        notes.push(format!("sheet {sheet} is read, although it is hidden"));
+    }
     Ok((sheet, notes))
 }
 
-/// The first rows of a sheet; all of them with merged cells filled. And whether cells without a value are there.
+/// The first rows of a sheet; all of them with merged cells filled. And the cells whose text does not count.
 fn rows(
     book: &mut Book,
     sheet: &str,
     most: usize,
     mut memory: Memory,
-) -> Result<(Vec<Row>, bool), Stop> {
+) -> Result<(Vec<Row>, Flaws), Stop> {
     let is_1904 = book.has_1904_epoch();
     // They stand behind all cells, which is far to read for a look at the first ones.
     let merged =
         if most == usize::MAX { book.merge_cells_by_sheet_name(sheet)? } else { Vec::new() };
     let mut cells = book.worksheet_cells_reader(sheet)?;
-    let formats = cells.styles();
-    let padding: Vec<usize> = formats
-        .iter()
-        .map(|style| style.number_format.as_ref().map_or(0, |format| zeros(&format.format_code)))
-        .collect();
-    let (mut rows, mut has_empty): (Vec<Row>, bool) = (Vec::new(), false);
+    let formats: Vec<CellFormat> = cells.styles().iter().map(CellFormat::of).collect();
+    let (mut rows, mut flaws) = (Vec::<Row>::new(), Flaws::new());
     while let Some((cell, style)) = cells.next_cell_with_style_id()? {
         let (row, column) = cell.get_position();
-        let text = text_of(cell.get_value(), is_1904, padding.get(style).copied().unwrap_or(0));
-        has_empty |= matches!(cell.get_value(), DataRef::Empty);
+        let format = formats.get(style).copied().unwrap_or_default();
+        let text = format.text(cell.get_value(), is_1904);
         // Cells without a value have a colour or a frame only, or a formula that nobody reckoned.
         if text.is_empty() {
             continue;
@@ -218,40 +224,62 @@ fn rows(
             last.cells.resize(cells, String::new());
         }
         memory.take(1, text.len())?;
+        if format.is_struck {
+            memory.take(1, 0)?;
+            flaws.insert((line, column), Flaw::Struck);
+        }
         if let Some(place) = last.cells.get_mut(column) {
             *place = text;
         }
     }
-    fill(&mut rows, &merged, &mut memory)?;
-    Ok((rows, has_empty))
+    fill(&mut rows, &merged, &mut flaws, &mut memory)?;
+    Ok((rows, flaws))
 }
 
-/// The first formula of a sheet where none has a result: their cells would be read as empty.
-fn not_reckoned(book: &mut Book, sheet: &str) -> Result<Option<String>, XlsxError> {
+/// The first formula of a sheet where none has a result. Where only some have none, their cells become flaws.
+fn not_reckoned(
+    book: &mut Book,
+    sheet: &str,
+    markup: &Markup,
+    flaws: &mut Flaws,
+) -> Result<Option<String>, XlsxError> {
     let mut cells = book.worksheet_cells_reader(sheet)?;
-    let mut first = None;
+    let (mut first, mut has_result) = (None, false);
     while let Some(cell) = cells.next_cell_with_formula_metadata()? {
         if cell.formula.is_none() {
             continue;
         }
-        // A result may be an empty text.
-        if !matches!(cell.value, DataRef::Empty) {
-            return Ok(None);
+        let (line, column) = (u64::from(cell.pos.0) + 1, cell.pos.1);
+        first = first.or(Some((line, column)));
+        // A result may be an empty text. Some libraries write 0 for every formula, and ask for a calculation.
+        match cell.value {
+            DataRef::Empty => {
+                flaws.insert((line, column as usize), Flaw::NoResult);
+            }
+            DataRef::Float(number) => has_result |= number != 0.0 || !markup.wants_calculation,
+            DataRef::DateTime(time) => {
+                has_result |= time.as_f64() != 0.0 || !markup.wants_calculation
+            }
+            _ => has_result = true,
         }
-        first = first.or(Some(cell.pos));
     }
-    Ok(first.map(|(row, column)| format!("{}{}", letters(column), row + 1)))
+    Ok(first.filter(|_| !has_result).map(|(line, column)| format!("{}{line}", letters(column))))
 }
 
 /// A column as spreadsheets call it: A to Z, then AA.
-fn letters(column: u32) -> String {
+pub(super) fn letters(column: u32) -> String {
     let last = char::from(b'A' + (column % 26) as u8);
     let before = if column < 26 { String::new() } else { letters(column / 26 - 1) };
     format!("{before}{last}")
 }
 
 /// A merged cell counts for each that it covers: a street over three rows is the street of all three.
-fn fill(rows: &mut [Row], merged: &[Dimensions], memory: &mut Memory) -> Result<(), Stop> {
+fn fill(
+    rows: &mut [Row],
+    merged: &[Dimensions],
+    flaws: &mut Flaws,
+    memory: &mut Memory,
+) -> Result<(), Stop> {
     let mut left = MERGED_MAX;
     for area in merged {
         let before = |line: u64| rows.partition_point(|row| row.line < line);
@@ -259,11 +287,17 @@ fn fill(rows: &mut [Row], merged: &[Dimensions], memory: &mut Memory) -> Result<
         let (first, last) = (area.start.1 as usize, (area.end.1 as usize).min(COLUMNS_MAX - 1));
         let top = rows.get(from).filter(|row| row.line == u64::from(area.start.0) + 1);
         let Some(text) = top.and_then(|row| row.cells.get(first)).cloned() else { continue };
+        let flaw = flaws.get(&(u64::from(area.start.0) + 1, first)).copied();
         for row in rows.get_mut(from..to).unwrap_or_default() {
             let cells = 1 + last.saturating_sub(first);
             let Some(rest) = left.checked_sub(cells as u64) else { return Ok(()) };
             left = rest;
             memory.take(cells, text.len())?;
+            let line = row.line;
+            flaws.extend(flaw.map(|flaw| ((line, first), flaw)));
+            if !is_nothing(&text) {
+                flaws.extend((first + 1..=last).map(|column| ((line, column), Flaw::Merged)));
+            }
             if row.cells.len() <= last {
                 row.cells.resize(last + 1, String::new());
             }
@@ -275,69 +309,10 @@ fn fill(rows: &mut [Row], merged: &[Dimensions], memory: &mut Memory) -> Result<
     Ok(())
 }
 
-/// How many digits a format like `000000` shows at least: such numbers are codes.
-fn zeros(format: &str) -> usize {
-    let is_code = format.len() > 1 && format.bytes().all(|byte| byte == b'0');
-    if is_code { format.len().min(40) } else { 0 }
-}
-
-fn text_of(value: &DataRef<'_>, is_1904: bool, padding: usize) -> String {
-    match value {
-        DataRef::Empty => String::new(),
-        DataRef::Int(number) => format!("{number:0padding$}"),
-        DataRef::Float(number) => number_text(*number, padding),
-        DataRef::String(text) => text.replace(UNIT, " "),
-        DataRef::SharedString(text) => text.replace(UNIT, " "),
-        DataRef::Bool(truth) => truth.to_string(),
-        DataRef::DateTime(time) => time_text(time, is_1904),
-        DataRef::DateTimeIso(time) => time.replace('T', " "),
-        DataRef::DurationIso(time) => time.clone(),
-        DataRef::Error(error) => error.to_string(),
-    }
-}
-
-/// With the 15 digits that Excel keeps. A longer whole number has lost some, and is written as Excel shows it, so
-/// that `is_rounded` knows it.
-fn number_text(number: f64, padding: usize) -> String {
-    const DIGITS: i32 = 15;
-    if number.abs() >= 10_f64.powi(DIGITS) {
-        return format!("{number:.14e}").replace('e', "E+");
-    }
-    if number.fract() == 0.0 {
-        return format!("{number:0padding$.0}");
-    }
-    let rounded: f64 = format!("{number:.14e}").parse().unwrap_or(number);
-    rounded.to_string()
-}
-
-/// Days since the eve of 1900, which Excel takes for a leap year, or since 1904.
-fn time_text(time: &ExcelDateTime, is_1904: bool) -> String {
-    const DAY_S: i64 = 86_400;
-    let seconds = (time.as_f64() * DAY_S as f64).round() as i64;
-    let (day, second) = (seconds.div_euclid(DAY_S), seconds.rem_euclid(DAY_S));
-    let clock = |hours: i64| format!("{hours:02}:{:02}:{:02}", second / 60 % 60, second % 60);
-    if time.is_duration() {
-        return clock(seconds.div_euclid(3_600));
-    }
-    if day == 0 && !is_1904 {
-        return clock(second / 3_600);
-    }
-    let first = if is_1904 {
-        NaiveDate::from_ymd_opt(1904, 1, 1)
-    } else {
-        NaiveDate::from_ymd_opt(1899, 12, if day < 60 { 31 } else { 30 })
-    };
-    let date = first.and_then(|first| first.checked_add_days(Days::new(u64::try_from(day).ok()?)));
-    let Some(date) = date else { return time.as_f64().to_string() };
-    let time = date.and_time(chrono::NaiveTime::MIN) + TimeDelta::seconds(second);
-    time.format(if second == 0 { "%Y-%m-%d" } else { "%Y-%m-%d %H:%M:%S" }).to_string()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::sheet::{Sheet, is_rounded};
-    use calamine::ExcelDateTimeType;
     use rust_xlsxwriter::{Format, Formula, Workbook};
 
     fn is_heading(text: &str) -> bool {
@@ -408,6 +383,44 @@ mod tests {
         assert!(cut.to_string().contains("damaged or cut off"), "{cut}");
     }
 
+    #[test]
+    fn formats_of_cells_and_rows_count() {
+        let mut book = Workbook::new();
+        let sheet = book.add_worksheet();
+        sheet.write_row(0, 0, ["name", "beds", "remark"]).unwrap();
+        sheet.write_column(1, 0, ["a", "b", "c", "d"]).unwrap();
+        let struck = Format::new().set_font_strikethrough();
+        for (row, number, code) in [(1, 0.85, "0%"), (2, 1940.1, "0.00"), (3, 85.0, "0\"%\"")] {
+            let format = Format::new().set_num_format(code);
+            sheet.write_number_with_format(row, 1, number, &format).unwrap();
+        }
+        sheet.write_string_with_format(1, 2, "not read", &struck).unwrap();
+        sheet.write_number_with_format(4, 1, 7, &struck).unwrap();
+        sheet.merge_range(5, 0, 5, 1, "moved away", &Format::new()).unwrap();
+        sheet.set_row_hidden(2).unwrap().set_column_hidden(1).unwrap();
+        let bytes = book.save_to_buffer().unwrap();
+        let mut sheet = Sheet::read("a.xlsx", &bytes, &opening(None)).unwrap();
+        let rows: Vec<String> = sheet
+            .by_ref()
+            .map(|row| row.map_or_else(|error| error.reason, |(_, cells)| cells[1].clone()))
+            .collect();
+        assert_eq!(rows[..3], ["85%", "1940.10", "85"]);
+        assert!(rows[3].contains("\"B5\" (beds) is struck through"), "{rows:?}");
+        assert!(rows[4].contains("\"B6\" (beds) is merged"), "{rows:?}");
+        assert_eq!(sheet.number("85%").as_deref(), Some("0.85"));
+        let notes = sheet.notes();
+        assert!(notes[0].ends_with("line 3") && notes[1].ends_with("beds"), "{notes:?}");
+    }
+
+    #[test]
+    fn the_zero_of_a_formula_that_was_never_calculated_is_no_result() {
+        let mut book = Workbook::new();
+        let sheet = book.add_worksheet();
+        sheet.write_string(0, 0, "beds").unwrap().write_formula(1, 0, "=40+20").unwrap();
+        let read = Sheet::read("a.xlsx", &book.save_to_buffer().unwrap(), &opening(None));
+        assert!(matches!(read, Err(SheetError::NotReckoned { .. })));
+    }
+
     /// As libraries write it that reckon nothing.
     fn without_results(bytes: Vec<u8>) -> Vec<u8> {
         let mut from = zip::ZipArchive::new(Cursor::new(bytes)).unwrap();
@@ -431,21 +444,6 @@ mod tests {
         assert_eq!([0, 25, 26, 701, 702].map(letters), ["A", "Z", "AA", "ZZ", "AAA"]);
     }
 
-    #[test]
-    fn both_calendars_of_excel_give_the_same_day() {
-        let text = |value: f64, is_1904: bool| {
-            let time = ExcelDateTime::new(value, ExcelDateTimeType::DateTime, is_1904);
-            time_text(&time, is_1904)
-        };
-        assert_eq!(text(46_358.0, false), "2026-12-02");
-        assert_eq!(text(44_896.0, true), "2026-12-02");
-        assert_eq!(
-            (text(1.0, false), text(61.0, false)),
-            ("1900-01-01".into(), "1900-03-01".into())
-        );
-        assert_eq!(text(0.5, false), "12:00:00");
-    }
-
     /// A kilobyte that asks for gigabytes: one long text in every cell, or a row that has its last cell only.
     #[test]
     fn what_a_few_bytes_show_in_many_cells_counts_as_often() {
@@ -458,7 +456,7 @@ mod tests {
         let bytes = book.save_to_buffer().unwrap();
         assert!(bytes.len() < 20_000, "{}", bytes.len());
         let read = |memory: u64| {
-            let mut book = Book::new(Cursor::new(bytes.clone())).unwrap();
+            let mut book = Book::new(Cursor::new(bytes.as_slice().into())).unwrap();
             rows(&mut book, "Sheet1", usize::MAX, Memory(memory))
         };
         for memory in [MIB, 10 * MIB] {

@@ -1,7 +1,11 @@
 //! A file of hearth's own events: NDJSON in the protocol's field names, or Parquet as `sensor_event`.
 
+use super::feed_load::utc_offset_min;
 use super::output::Failure;
 use super::sql::failure;
+use crate::client::Client;
+use anyhow::Context as _;
+use arrow::datatypes::DataType;
 use features::civil;
 use features::event::Event;
 use features::table::{Cell, Table};
@@ -13,11 +17,33 @@ use std::path::Path;
 
 pub(crate) type Events = Box<dyn Iterator<Item = Result<(u64, Event), LineError>> + Send>;
 
+/// How far from UTC the times without a zone in a Parquet file of events are. The cluster is asked only if needed.
+pub(crate) async fn parquet_offset_min(file: &Path, client: &Client) -> anyhow::Result<i32> {
+    if file.extension().is_none_or(|extension| extension != "parquet") {
+        return Ok(0);
+    }
+    let table = civil::table("sensor_event").context("there is no table sensor_event")?;
+    let is_utc = flight::has_utc_times(file, table).map_err(|error| failure(&error))?;
+    let (schema, _) = flight::describe_parquet(file)?;
+    let has_zone = schema
+        .field_with_name("ts")
+        .is_ok_and(|field| matches!(field.data_type(), DataType::Timestamp(_, Some(_))));
+    if has_zone || is_utc {
+        return Ok(0);
+    }
+    eprintln!("{}: times without a zone are read as local time", file.display());
+    utc_offset_min(client).await.context("give ts a zone, since the local offset cannot be asked")
+}
+
 /// The events of a file with their lines, one after the other; what is none is said by its line or row.
-pub(crate) fn own_events(file: &Path, encoding: Option<Encoding>) -> anyhow::Result<Events> {
+pub(crate) fn own_events(
+    file: &Path,
+    encoding: Option<Encoding>,
+    offset_min: i32,
+) -> anyhow::Result<Events> {
     let is_a = |extension: &str| file.extension().is_some_and(|each| each == extension);
     if is_a("parquet") {
-        return parquet(file);
+        return parquet(file, offset_min);
     }
     let is_filled = |line: &Result<(u64, String), LineError>| {
         line.as_ref().map_or(true, |(_, text)| !text.trim().is_empty())
@@ -51,11 +77,12 @@ fn begins_a_list(line: &str) -> bool {
     behind.is_some_and(|behind| behind.is_empty() || behind.starts_with('{'))
 }
 
-fn parquet(file: &Path) -> anyhow::Result<Events> {
+fn parquet(file: &Path, offset_min: i32) -> anyhow::Result<Events> {
     let Some(table) = civil::table("sensor_event") else {
         return Err(Failure::refused("there is no table sensor_event").into());
     };
-    let rows = flight::read_parquet(file, table).map_err(|error| failure(&error))?;
+    let rows =
+        flight::read_local_parquet(file, table, offset_min).map_err(|error| failure(&error))?;
     Ok(Box::new(rows.into_iter().zip(1_u64..).map(move |(row, line)| {
         let event = event_of(table, &row).map(|event| (line, event));
         event.ok_or_else(|| LineError { line, reason: "the row has no time".to_owned() })
@@ -108,7 +135,7 @@ mod tests {
         let lines = folder.path().join("e.ndjson");
         let text = serde_json::to_string(&event).unwrap();
         std::fs::write(&lines, format!("{text}\n\n{{}}\nnothing\n")).unwrap();
-        let read: Vec<_> = own_events(&lines, None).unwrap().collect();
+        let read: Vec<_> = own_events(&lines, None, 0).unwrap().collect();
         assert_eq!(read[0], Ok((1, event.clone())));
         assert_eq!((read.len(), read[2].clone().unwrap_err().line), (3, 4));
 
@@ -131,7 +158,7 @@ mod tests {
         let mut writer = ParquetWriter::new(&file, &table_schema(table)).unwrap();
         writer.append(rows_to_batch(table, &[row]).unwrap()).unwrap();
         writer.finish().unwrap();
-        let read: Vec<_> = own_events(&file, None).unwrap().collect();
+        let read: Vec<_> = own_events(&file, None, 0).unwrap().collect();
         assert_eq!(read, [Ok((1, event))]);
     }
 
@@ -141,10 +168,10 @@ mod tests {
         let file = folder.path().join("e.json");
         for text in ["[{\"event_id\":\"1\"}]", "\n [\n {\"event_id\":\"1\"}\n]\n"] {
             std::fs::write(&file, text).unwrap();
-            let said = own_events(&file, None).err().unwrap().to_string();
+            let said = own_events(&file, None, 0).err().unwrap().to_string();
             assert!(said.contains("one event a line"), "{said}");
         }
         std::fs::write(&file, "[2026] begun\n{}\n").unwrap();
-        assert_eq!(own_events(&file, None).unwrap().count(), 2);
+        assert_eq!(own_events(&file, None, 0).unwrap().count(), 2);
     }
 }

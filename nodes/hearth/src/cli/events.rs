@@ -60,9 +60,10 @@ pub(crate) async fn replay(args: ReplayArgs) -> anyhow::Result<()> {
     if !args.speed.is_finite() || args.speed < 0.0 {
         return Err(Failure::usage("--speed takes 0 or more").into());
     }
-    let (mut file, lines) = SensorFile::open(&args)?;
-    let mut progress = Progress::new(&args.file, lines);
     let client = args.remote.client()?;
+    let offset_min = super::event_file::parquet_offset_min(&args.file, &client).await?;
+    let (mut file, lines) = SensorFile::open(&args, offset_min)?;
+    let mut progress = Progress::new(&args.file, lines);
     let mut pace = Pace::new(args.speed);
     let (mut replayed, mut batch) = (Replayed::new(&args.file), Vec::new());
     for outcome in file.by_ref() {

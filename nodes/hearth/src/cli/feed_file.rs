@@ -1,16 +1,14 @@
 //! A file of a feed's rows, whatever it is written as, as the lines that the doors take.
 
 use super::event_file::to_replay;
+use super::feed_parquet::ParquetRows;
 use super::output::Failure;
-use super::sql::failure;
-use doors::feeds::cell_text;
-use features::table::{Cell, Mode, Table};
+use features::table::{Mode, Table};
 use formats::{
     Around, Encoding, FeedColumns, FeedReading, FeedWords, LineError, Meaning, Opening, Sheet,
     TextLines, Told,
 };
 use registers::FeedSpec;
-use serde_json::{Map, Value, json};
 use std::path::Path;
 
 /// How a file is read: what its feed says, and what whoever loads it adds.
@@ -37,10 +35,15 @@ enum Rows {
     Other(Box<dyn Iterator<Item = Row>>),
 }
 
-/// Rows of a spreadsheet or a text with columns.
+/// Rows of a file with columns.
 struct TableRows {
-    sheet: Sheet,
+    source: Source,
     columns: FeedColumns,
+}
+
+enum Source {
+    Sheet(Box<Sheet>),
+    Parquet(Box<ParquetRows>),
 }
 
 /// Rows for one request; nothing at all at the end of the file.
@@ -68,11 +71,27 @@ impl Iterator for TableRows {
     type Item = Row;
 
     fn next(&mut self) -> Option<Row> {
-        let (line, cells) = match self.sheet.next()? {
+        let row = match &mut self.source {
+            Source::Sheet(sheet) => sheet.next()?,
+            Source::Parquet(rows) => rows.next()?,
+        };
+        let (line, mut cells) = match row {
             Ok(row) => row,
             Err(error) => return Some(Err(error)),
         };
-        let told = self.columns.line(&cells, |text| self.sheet.number(text));
+        let told = match &self.source {
+            Source::Sheet(sheet) => {
+                // A database's export has these in columns of free text too.
+                if !sheet.is_workbook() {
+                    cells
+                        .iter_mut()
+                        .filter(|it| matches!(it.as_str(), "NULL" | "\\N"))
+                        .for_each(String::clear);
+                }
+                self.columns.line(&cells, |text| sheet.number(text))
+            }
+            Source::Parquet(_) => self.columns.line(&cells, |_| None),
+        };
         Some(told.map(|told| (line, told)).map_err(|reason| LineError { line, reason }))
     }
 }
@@ -92,14 +111,10 @@ impl Lines {
                 let lines = TextLines::open(file, options.encoding)?;
                 Rows::Other(Box::new(lines.filter(is_filled)))
             }
-            "parquet" if plain == name && table.mode == Mode::Reference => {
-                Rows::Other(Box::new(parquet(file, (spec, table))?))
+            "parquet" if plain != name => {
+                return Err(Failure::usage(format!("{}: unpack it first", file.display())).into());
             }
-            "parquet" => {
-                let said = format!("{}: give .ndjson or a table with --seq", file.display());
-                return Err(Failure::usage(said).into());
-            }
-            _ => Rows::Table(Box::new(sheet(file, table, options)?)),
+            extension => Rows::Table(Box::new(table_rows(file, extension, table, options)?)),
         };
         Ok(Self { rows, kept: None })
     }
@@ -116,7 +131,11 @@ impl Lines {
     pub(crate) fn notes(&self) -> Vec<String> {
         match &self.rows {
             Rows::Table(table) => {
-                table.columns.notes().iter().cloned().chain(table.sheet.notes()).collect()
+                let of_file = match &table.source {
+                    Source::Sheet(sheet) => sheet.notes(),
+                    Source::Parquet(rows) => rows.notes(),
+                };
+                table.columns.notes().iter().cloned().chain(of_file).collect()
             }
             Rows::Other(_) => Vec::new(),
         }
@@ -152,7 +171,12 @@ impl Lines {
 }
 
 /// The columns of a table, found among its headings.
-fn sheet(file: &Path, table: &'static Table, options: &Options<'_>) -> anyhow::Result<TableRows> {
+fn table_rows(
+    file: &Path,
+    extension: &str,
+    table: &'static Table,
+    options: &Options<'_>,
+) -> anyhow::Result<TableRows> {
     let (spec, reading, told) = (options.spec, options.reading, options.told);
     // A history row is known by its number only, and the next file's rows would have the same ones.
     if table.mode == Mode::History && told.seq.is_none() {
@@ -167,46 +191,32 @@ fn sheet(file: &Path, table: &'static Table, options: &Options<'_>) -> anyhow::R
     };
     let opening =
         Opening { encoding: options.encoding, sheet: options.sheet, is_heading: &is_heading };
-    let sheet = Sheet::open(file, &opening)?;
+    let (headings, above, mut source) = if extension == "parquet" {
+        let rows = ParquetRows::open(file, table)?;
+        (rows.headings(), Vec::new(), Source::Parquet(Box::new(rows)))
+    } else {
+        let sheet = Sheet::open(file, &opening)?;
+        (sheet.headings().to_vec(), sheet.above().to_vec(), Source::Sheet(Box::new(sheet)))
+    };
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let takes = |at: usize| spec.takes(table, at);
-    let around = Around { name: &name, above: sheet.above() };
-    let columns = FeedColumns::find(sheet.headings(), (table, reading), takes, (told, around));
+    let around = Around { name: &name, above: &above };
+    let columns = FeedColumns::find(&headings, (table, reading), takes, (told, around));
     let columns = columns.map_err(|said| {
         // A register of devices may have a column of times, too.
         let other = if table.name == "device" { None } else { to_replay(file) };
         Failure::usage(other.unwrap_or_else(|| format!("{}: {said}", file.display())))
     })?;
-    Ok(TableRows { sheet, columns })
-}
-
-/// Rows of a table's own layout; `as_of` says when.
-fn parquet(
-    file: &Path,
-    (spec, table): (&FeedSpec, &'static Table),
-) -> anyhow::Result<impl Iterator<Item = Row> + Send + use<>> {
-    let rows = flight::read_parquet(file, table).map_err(|error| failure(&error))?;
-    let as_of = table.position("as_of");
-    let owned: Vec<bool> = (0..table.columns.len()).map(|at| spec.takes(table, at)).collect();
-    let kept = ["src_dept", "as_of", "log_index"];
-    Ok(rows.into_iter().zip(1_u64..).map(move |(cells, line)| {
-        let Some(Cell::Time(time_us)) = as_of.and_then(|at| cells.get(at)) else {
-            return Err(LineError { line, reason: "the row has no as_of".to_owned() });
-        };
-        let named = table.columns.iter().zip(&cells).zip(&owned);
-        let row: Map<String, Value> = named
-            .filter(|((column, cell), owned)| {
-                !kept.contains(&column.name) && (**owned || **cell != Cell::Null)
-            })
-            .map(|((column, cell), _)| (column.name.to_owned(), cell_text(cell)))
-            .collect();
-        Ok((line, json!({ "time_us": time_us, "row": row }).to_string()))
-    }))
+    if let Source::Sheet(sheet) = &mut source {
+        sheet.set_used(columns.used());
+    }
+    Ok(TableRows { source, columns })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::{Value, json};
 
     /// The rows of a file, what cannot be read of it, and what was passed over.
     fn read(

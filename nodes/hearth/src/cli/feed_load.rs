@@ -2,6 +2,7 @@
 
 use super::feed::{append, listed};
 use super::feed_file::{Lines, Options, Part};
+use super::key_warnings::KeyWarnings;
 use super::output::{Failure, Format, print_rows};
 use super::progress::Progress;
 use super::refused_lines::RefusedLines;
@@ -10,7 +11,7 @@ use anyhow::Context as _;
 use clap::Args;
 use doors::feeds::FeedLines;
 use formats::cell::parse_time;
-use formats::{Encoding, FeedReading, LineError, Told};
+use formats::{Encoding, FeedReading, LineError, Numbering, Told};
 use proto::hearth::{AppendRowsResponse, FeedStatus, GetLinkageRequest};
 use registers::FeedSpec;
 use replica::clock::now_us;
@@ -28,6 +29,7 @@ const ROWS_SHOWN: usize = 5;
 #[derive(Debug, Args)]
 pub(crate) struct LoadArgs {
     feed: String,
+    /// A table, Parquet or NDJSON; - reads a table from standard input
     file: PathBuf,
     /// Sends nothing: shows what becomes of each column, the first rows as they would be stored, and what would
     /// be refused
@@ -86,11 +88,84 @@ pub(super) async fn load(client: &Client, args: &LoadArgs, format: Format) -> an
         encoding: args.encoding,
         sheet: args.sheet.as_deref(),
     };
-    let lines = Lines::open(args.file.as_path(), &options)?;
+    let file =
+        if args.file == Path::new("-") { Path::new("/dev/stdin") } else { args.file.as_path() };
+    let lines = Lines::open(file, &options)?;
+    let clock = (now_us(), utc_offset_min(client).await?);
+    let parser = FeedLines::new(Arc::new(feed.spec.clone()), &feed.status.reading, clock)
+        .map_err(Failure::refused)?;
+    let numbering = Numbering::new(parser.table(), &feed.reading);
+    let keys = KeyWarnings::new(parser.table(), "line");
+    let can_scan = file.is_file();
+    let mut input = Input { file, options: &options, lines, parser, numbering, keys, can_scan };
     if args.check {
-        return check(client, &feed, (lines, args.file.as_path()), format).await;
+        return check(client, &mut input, format).await;
     }
-    send(client, lines, (args.file.as_path(), &options)).await
+    send(client, &mut input).await
+}
+
+/// A file part by part, with the checks that need more than one row.
+struct Input<'a> {
+    file: &'a Path,
+    options: &'a Options<'a>,
+    lines: Lines,
+    parser: FeedLines,
+    numbering: Numbering,
+    keys: KeyWarnings,
+    /// The file can be read once more to decide on its numbering.
+    can_scan: bool,
+}
+
+impl Input<'_> {
+    async fn next_part(&mut self, client: &Client) -> anyhow::Result<Option<Part>> {
+        let Part { rows, places, bad } = self.lines.take(ROWS_PER_REQUEST, BYTES_PER_REQUEST);
+        if rows.is_empty() && bad.is_empty() {
+            return Ok(None);
+        }
+        for row in &rows {
+            self.numbering.observe(row);
+        }
+        if self.numbering.is_undecided() && std::mem::take(&mut self.can_scan) {
+            self.scan_numbering()?;
+        }
+        let mut part = Part { bad, ..Part::default() };
+        for (row, line) in rows.into_iter().zip(places) {
+            if let Some(reason) = self.numbering.refusal(&row) {
+                part.bad.push(LineError { line, reason });
+            } else {
+                self.parser.add_to(&mut self.keys.checks, line, &row);
+                part.rows.push(row);
+                part.places.push(line);
+            }
+        }
+        self.keys.look_up(client).await?;
+        Ok(Some(part))
+    }
+
+    /// The 0 that shows another numbering may be in the last row.
+    fn scan_numbering(&mut self) -> anyhow::Result<()> {
+        let (mut lines, mut progress) = (Lines::open(self.file, self.options)?, Progress::start());
+        while self.numbering.is_undecided() {
+            let part = lines.take(ROWS_PER_REQUEST, BYTES_PER_REQUEST);
+            if part.rows.is_empty() && part.bad.is_empty() {
+                break;
+            }
+            for row in &part.rows {
+                self.numbering.observe(row);
+            }
+            if let Some(line) = part.places.last().filter(|_| progress.is_due()) {
+                progress.say(&format!("numbering checked up to line {line}"), (0, 0));
+            }
+        }
+        Ok(())
+    }
+
+    fn print_notes(&self) {
+        for note in self.lines.notes() {
+            eprintln!("{}: {note}", self.file.display());
+        }
+        self.keys.print(self.file);
+    }
 }
 
 async fn declared(client: &Client, name: &str) -> anyhow::Result<Feed> {
@@ -102,25 +177,19 @@ async fn declared(client: &Client, name: &str) -> anyhow::Result<Feed> {
     Ok(Feed { spec, status, reading })
 }
 
-async fn send(
-    client: &Client,
-    mut lines: Lines,
-    (file, options): (&Path, &Options<'_>),
-) -> anyhow::Result<()> {
+async fn send(client: &Client, input: &mut Input<'_>) -> anyhow::Result<()> {
+    let (file, options) = (input.file, input.options);
+    let stopped = |last: u64| {
+        format!("{} is in up to line {last}, load it again for the rest", file.display())
+    };
     let (mut loaded, mut last) = (Loaded::default(), 0);
     let (mut progress, mut all) = (Progress::start(), None);
-    loop {
-        let part = lines.take(ROWS_PER_REQUEST, BYTES_PER_REQUEST);
-        if part.rows.is_empty() && part.bad.is_empty() {
-            break;
-        }
+    while let Some(part) = input.next_part(client).await.with_context(|| stopped(last))? {
         loaded.read(file, &part);
         if !part.rows.is_empty() {
-            let answer =
-                append(client, &options.spec.feed, part.rows).await.with_context(|| {
-                    let file = file.display();
-                    format!("{file} is in up to line {last}, load it again for the rest")
-                })?;
+            let answer = append(client, &options.spec.feed, part.rows)
+                .await
+                .with_context(|| stopped(last))?;
             loaded.add(file, &part.places, answer);
         }
         last = part.places.last().copied().unwrap_or(last);
@@ -131,7 +200,7 @@ async fn send(
             progress.say(&said, (loaded.rows, all));
         }
     }
-    say_notes(file, &lines);
+    input.print_notes();
     loaded.tell(file)
 }
 
@@ -141,37 +210,18 @@ fn rows_of(file: &Path, options: &Options<'_>) -> u64 {
     lines.map_or(0, Lines::count_rows)
 }
 
-fn say_notes(file: &Path, lines: &Lines) {
-    for note in lines.notes() {
-        eprintln!("{}: {note}", file.display());
-    }
-}
-
 /// Reads the whole file as the doors would, and says what would become of it.
-async fn check(
-    client: &Client,
-    feed: &Feed,
-    (mut lines, file): (Lines, &Path),
-    format: Format,
-) -> anyhow::Result<()> {
-    let clock = (now_us(), utc_offset_min(client).await?);
-    let spec = Arc::new(feed.spec.clone());
-    let mut feed_lines =
-        FeedLines::new(spec, &feed.status.reading, clock).map_err(Failure::refused)?;
-    let columns = lines.columns();
+async fn check(client: &Client, input: &mut Input<'_>, format: Format) -> anyhow::Result<()> {
+    let (file, columns) = (input.file, input.lines.columns());
     if !columns.is_empty() {
         let rows: Vec<_> = columns.iter().map(|(name, is)| vec![json!(name), json!(is)]).collect();
         print_rows(format, &["column", "becomes"], &rows);
     }
     let (mut loaded, mut shown) = (Loaded::default(), 0);
-    loop {
-        let part = lines.take(ROWS_PER_REQUEST, BYTES_PER_REQUEST);
-        if part.rows.is_empty() && part.bad.is_empty() {
-            break;
-        }
+    while let Some(part) = input.next_part(client).await? {
         loaded.read(file, &part);
         for (row, line) in part.rows.iter().zip(&part.places) {
-            match feed_lines.would_store(row) {
+            match input.parser.would_store(row) {
                 Ok(row) if shown < ROWS_SHOWN => {
                     println!("{}", json!(row));
                     shown += 1;
@@ -181,7 +231,7 @@ async fn check(
             }
         }
     }
-    say_notes(file, &lines);
+    input.print_notes();
     let Loaded { rows, refused, .. } = &loaded;
     let good = rows - refused.count;
     println!("{rows} rows: {good} can be taken, {} cannot; nothing was sent", refused.count);

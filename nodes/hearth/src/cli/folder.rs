@@ -147,6 +147,12 @@ impl Sink for Folder {
     }
 }
 
+/// Whether a file of a district is unchanged since the simulator wrote it.
+pub(super) fn is_as_written(district: &Path, file: &Path) -> bool {
+    let sums = std::fs::read_to_string(district.join("SHA256SUMS"));
+    sums.is_ok_and(|sums| sha256_of(file).is_ok_and(|sum| sums.contains(&sum)))
+}
+
 fn sha256_of(path: &Path) -> anyhow::Result<String> {
     let mut file = File::open(path)?;
     let mut hash = Sha256::new();

@@ -127,6 +127,10 @@ fn parse(
     defaults: &Outcome,
     offset_min: i32,
 ) -> anyhow::Result<Option<Outcome>> {
+    let mut cells = [entity, decision, model, version, source, id, at, when].into_iter();
+    if let Some(error) = cells.find(|cell| formats::is_formula_error(cell)) {
+        bail!("{error} is a spreadsheet's error: correct or empty the cell");
+    }
     // Opposite 有 it means that nothing happened.
     let observed = if observed == "无" { "0" } else { observed };
     if is_nothing(observed) {

@@ -3,7 +3,8 @@
 use super::args::Remote;
 use super::event_file::to_replay;
 use super::events::{EVENTS_PER_REQUEST, Sent};
-use super::folder::{Folder, PAST};
+use super::folder::{Folder, PAST, is_as_written};
+use super::key_warnings::warn_of_parquet;
 use super::output::Failure;
 use super::progress::Progress;
 use super::sql::{connect, failure};
@@ -158,12 +159,17 @@ pub(crate) async fn load_district(dir: &Path, remote: &Remote) -> anyhow::Result
         })
     };
     // The next file is read while one is sent.
-    let mut files = stream::iter(tables).map(read).buffered(2);
+    let mut files = stream::iter(tables.clone()).map(read).buffered(2);
     while let Some((table, bytes, batches)) = files.try_next().await? {
         let batches = batches.map_err(|error| failure(&error))?;
         load_table(table, (&batches, bytes), remote, (&mut loaded, &mut course)).await?;
     }
     let client = remote.client()?;
+    for (table, file) in &tables {
+        if file.starts_with(dir.join("tables")) && !is_as_written(dir, file) {
+            Box::pin(warn_of_parquet(&client, file, table)).await?;
+        }
+    }
     for file in &days {
         let loading = load_events(file, &client, (&mut loaded, &mut course)).await;
         loading.with_context(|| file.display().to_string())?;

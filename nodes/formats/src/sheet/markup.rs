@@ -1,0 +1,95 @@
+//! What calamine does not report of a workbook's XML: hidden rows and columns, and whether formulas were calculated.
+
+use quick_xml::events::{BytesStart, Event};
+use std::io::{BufReader, Cursor};
+
+/// As many as a sheet has.
+const ROWS_MAX: usize = 1 << 20;
+const COLUMNS_MAX: usize = 1 << 14;
+
+type Archive<'a> = zip::ZipArchive<Cursor<&'a [u8]>>;
+
+#[derive(Debug, Default)]
+pub(super) struct Markup {
+    /// Hidden by hand, by a filter or by a collapsed group; sorted.
+    pub(super) hidden_rows: Vec<u64>,
+    /// The first and last of each run, from 1.
+    pub(super) hidden_columns: Vec<(usize, usize)>,
+    pub(super) has_formulas: bool,
+    /// The writer leaves the calculation to whoever opens the workbook.
+    pub(super) wants_calculation: bool,
+}
+
+impl Markup {
+    /// `None` if the sheet's XML cannot be found or read.
+    pub(super) fn read(workbook: &[u8], sheet: &str) -> Option<Self> {
+        let mut archive = Archive::new(Cursor::new(workbook)).ok()?;
+        let (mut markup, mut id, mut target) = (Self::default(), None, None);
+        visit(&mut archive, "xl/workbook.xml", |name, element| match name {
+            "sheet" if attribute(element, "name").as_deref() == Some(sheet) => {
+                id = attribute(element, "id");
+            }
+            "calcPr" => markup.wants_calculation = is_set(element, "fullCalcOnLoad"),
+            _ => {}
+        })?;
+        visit(&mut archive, "xl/_rels/workbook.xml.rels", |name, element| {
+            if name == "Relationship" && attribute(element, "Id") == id {
+                target = attribute(element, "Target");
+            }
+        })?;
+        let part = format!("xl/{}", target?.trim_start_matches('/').trim_start_matches("xl/"));
+        let mut row = 0_usize;
+        visit(&mut archive, &part, |name, element| {
+            let number = |key: &str| attribute(element, key)?.parse::<usize>().ok();
+            match name {
+                "row" => {
+                    row = number("r").unwrap_or(row.saturating_add(1));
+                    let is_hidden = is_set(element, "hidden") || number("ht") == Some(0);
+                    if is_hidden && markup.hidden_rows.len() < ROWS_MAX {
+                        markup.hidden_rows.push(row as u64);
+                    }
+                }
+                "col" if is_set(element, "hidden") && markup.hidden_columns.len() < COLUMNS_MAX => {
+                    markup.hidden_columns.extend(number("min").zip(number("max")));
+                }
+                "f" => markup.has_formulas = true,
+                _ => {}
+            }
+        })?;
+        markup.hidden_rows.sort_unstable();
+        Some(markup)
+    }
+}
+
+/// Calls `each` with the local name of every element of a part.
+fn visit(
+    archive: &mut Archive<'_>,
+    part: &str,
+    mut each: impl FnMut(&str, &BytesStart<'_>),
+) -> Option<()> {
+    let at = archive.file_names().position(|name| {
+        name.is_ok_and(|name| name.replace('\\', "/").eq_ignore_ascii_case(part))
+    })?;
+    let mut reader = quick_xml::Reader::from_reader(BufReader::new(archive.by_index(at).ok()?));
+    let mut buffer = Vec::new();
+    loop {
+        match reader.read_event_into(&mut buffer).ok()? {
+            Event::Start(element) | Event::Empty(element) => {
+                each(element.local_name().as_ref(), &element);
+            }
+            Event::Eof => return Some(()),
+            _ => {}
+        }
+        buffer.clear();
+    }
+}
+
+fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
+    let mut attributes = element.attributes().map_while(Result::ok);
+    let found = attributes.find(|each| each.key.local_name().as_ref() == name)?;
+    Some(quick_xml::escape::unescape(&found.value).ok()?.into_owned())
+}
+
+fn is_set(element: &BytesStart<'_>, name: &str) -> bool {
+    matches!(attribute(element, name).as_deref(), Some("1" | "true"))
+}
