@@ -90,7 +90,9 @@ impl Writer<'_> {
             for row in self.rows.with_first_key(table, resident, RELATIONS_MAX) {
                 let text = |at: usize| row.get(at).and_then(Cell::as_text).unwrap_or_default();
                 // The grid worker is of level 2.
-                if text(kind) != "grid_worker" {
+                let code = features::dictionary::code_of(table.name, "kind", text(kind));
+                let code = code.ok().flatten().filter(|_| self.reads_relation_words);
+                if code.unwrap_or(text(kind)) != "grid_worker" {
                     see(text(other), text(kind), row.get(consent) == Some(&Cell::Bool(true)));
                 }
             }

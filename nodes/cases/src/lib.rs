@@ -68,6 +68,8 @@ pub struct Cases {
     pub presses: bool,
     /// The history of the registers has every case, too.
     pub keeps_history: bool,
+    /// A relation that is stored as 网格员 is a grid worker, like one with the code.
+    pub reads_relation_words: bool,
 }
 
 /// How people work on cases.

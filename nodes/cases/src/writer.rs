@@ -29,6 +29,7 @@ pub struct Writer<'a> {
     pub casework: &'a mut Casework,
     pub(crate) presses: bool,
     pub(crate) keeps_history: bool,
+    pub(crate) reads_relation_words: bool,
     pub(crate) rows: &'a Rows,
     pub(crate) features: &'a Store,
     /// How long people may silence what they work on.
@@ -54,7 +55,8 @@ impl Cases {
         watchers: &'a mut dyn Watchers,
         changes: &'a mut Changes,
     ) -> Writer<'a> {
-        let Self { alerts, alerts_total, casework, presses, keeps_history } = self;
+        let Self { alerts, alerts_total, casework, presses, keeps_history, reads_relation_words } =
+            self;
         let Directory { rows, store: features } = registers;
         Writer {
             alerts,
@@ -62,6 +64,7 @@ impl Cases {
             casework,
             presses: *presses,
             keeps_history: *keeps_history,
+            reads_relation_words: *reads_relation_words,
             rows,
             features,
             maintenance,

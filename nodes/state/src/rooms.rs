@@ -74,6 +74,7 @@ impl State {
         self.level = self.level.max(level);
         super::samples::advance(self, at);
         self.cases.presses = self.level >= Level::PRESSING;
+        self.cases.reads_relation_words = self.level >= Level::INTEGRITY;
         if self.level >= Level::STREAM_SCORING {
             self.scoring.scores.migrate();
         }

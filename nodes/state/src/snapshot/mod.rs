@@ -407,6 +407,7 @@ impl State {
                 casework: parts.casework,
                 presses: level >= Level::PRESSING,
                 keeps_history: level >= Level::HISTORIES,
+                reads_relation_words: level >= Level::INTEGRITY,
             },
             scoring: Scoring {
                 registry: parts.registry,
