@@ -117,6 +117,10 @@ pub enum EventError {
     Attributes { got: usize },
     #[error("the attributes have {got} bytes together: send at most {ATTRIBUTES_BYTES_MAX}")]
     AttributesLong { got: usize },
+    #[error(
+        "running totals are accepted once the upgrade is finished: `hearth cluster finish-upgrade`"
+    )]
+    TotalsDuringUpgrade,
 }
 
 impl Event {

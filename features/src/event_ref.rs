@@ -32,6 +32,17 @@ pub struct EventRef<'a> {
 }
 
 impl EventRef<'_> {
+    #[inline]
+    pub fn attribute(&self, name: &str) -> Option<&str> {
+        self.attributes.iter().find(|(each, _)| *each == name).map(|(_, value)| *value)
+    }
+
+    /// Whether it has an attribute of this name.
+    #[inline]
+    pub fn has(&self, name: &str) -> bool {
+        self.attribute(name).is_some()
+    }
+
     /// Checks the event and puts its value into the unit of its kind; says what it is about, or why it is
     /// refused. Every door does so before the log, so that what is stored can be compared.
     pub fn settle(&mut self, now_us: i64, kinds: &Kinds) -> Result<Kind, EventError> {
@@ -91,7 +102,7 @@ impl EventRef<'_> {
         Ok(())
     }
 
-    fn check_attributes(&self) -> Result<(), EventError> {
+    pub fn check_attributes(&self) -> Result<(), EventError> {
         if self.attributes.len() > ATTRIBUTES_MAX {
             return Err(EventError::Attributes { got: self.attributes.len() });
         }

@@ -46,6 +46,7 @@ mod keyed;
 pub mod kind;
 mod kinds;
 pub mod lake;
+pub mod marks;
 pub mod measure;
 mod nearest;
 mod packed;

@@ -17,6 +17,7 @@ mod alert;
 mod closing;
 mod consent;
 mod deadlines;
+mod doubt;
 mod duty;
 mod ended;
 #[cfg(test)]
@@ -42,6 +43,7 @@ mod written;
 pub use alert::{Alert, Alerts, StepTimes, Told, Transition, Work};
 pub use consent::hears_the_minimum;
 pub use deadlines::awaited;
+pub use doubt::{doubt_in, doubt_of, with_doubt};
 pub use kinds::unknown_kinds;
 pub use linkage::{Band, Delivering, Linkage, LinkageError, Policy, StepDeadlines};
 pub use moment::{Minute, Moment};

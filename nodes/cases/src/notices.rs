@@ -101,7 +101,7 @@ impl Writer<'_> {
             dwelling_id: alert.dwelling_id.clone(),
             region: alert.region.clone(),
             devices: if alert.is_nowhere() { alert.devices.clone() } else { Vec::new() },
-            reason: telling.reason.to_owned(),
+            reason: crate::with_doubt(telling.reason, crate::doubt_of(alert)),
             raised_us: alert.raised_us,
             due_us: alert.due_us,
             at_us: now_us,

@@ -129,7 +129,8 @@ export class Card {
     const isPerson = alert.resident_key && !(alert.devices || []).includes(alert.resident_key);
     const resident = !people.length && isPerson ? make("button.person", {onclick: () => look(alert.resident_key)}, alert.resident_key) : null;
     const since = unansweredSinceMs(alert);
-    return [make("span.badge.sev", {}, word(alert.severity)), make("span.kind", {}, word(alert.kind)), since ? make("span.waits", {"data-unanswered": since}) : null,
+    return [make("span.badge.sev", {}, word(alert.severity)), make("span.kind", {}, word(alert.kind)),
+      alert.doubt ? make("span.badge.doubt", {}, `${word("doubtful")}: ${reason(alert.doubt)}`) : null, since ? make("span.waits", {"data-unanswered": since}) : null,
       make("span.where", {}, place(alert)), people, resident,
       alert.people_left_out ? make("button.person", {onclick: () => look(alert.dwelling_id)}, leftOut(alert.people_left_out)) : null];
   }

@@ -17,7 +17,7 @@ import {word} from "./words.js";
  *   condition: string, work: string, level: number, raised_us: number, opened_us: number, due_us: number, closed_us: number,
  *   evidence?: string[], outcome: string, log_index: number, history?: Step[], awaited: string, to_act?: string[], possible?: string[],
  *   assignee: string, closed_as: string, reference: string, missed?: string[], reopened: number, devices?: string[], silent_until_us: number,
- *   merged_into: string, suppressed_by: string, told?: Told[], unanswered_since_us?: number,
+ *   merged_into: string, suppressed_by: string, doubt?: string, told?: Told[], unanswered_since_us?: number,
  *   place?: {street: string, community: string, building: string, unit: string, room: string}, people?: Person[],
  *   people_left_out?: number, history_left_out?: number}} Alert
  */

@@ -2,14 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use features::event::{ATTRIBUTES_BYTES_MAX, ATTRIBUTES_MAX, Event, REPLAY};
+use features::event::{Event, REPLAY};
 use features::kind::Kind;
+use features::marks;
 use features::window::MINUTE_US;
 use sha2::{Digest, Sha256};
 use toml::Value;
 
 use super::clock::Clock;
 use super::condition::Condition;
+use super::envelope::{doubt, mark};
 use super::keys::{Keys, wrong};
 use super::mapping::MappingError;
 use super::place::{Field, PLACES, Place};
@@ -28,6 +30,9 @@ const KNOWN: &[&str] = &[
     "boot_id",
     "seq",
     "attributes",
+    "each",
+    "only_changes",
+    "cumulative",
 ];
 /// File names up to this length stand in an event's id as they are, longer ones as a hash.
 const FILE_NAME_BYTES_MAX: usize = 48;
@@ -51,6 +56,10 @@ pub(super) struct Spot<'a> {
     /// The line as it was read.
     pub(super) text: &'a str,
     pub(super) receipt: Receipt,
+    /// The row is probably not from before this time, which decides a local time that comes twice.
+    pub(super) from_us: i64,
+    /// An id, time or counter that cannot be read is left empty and noted as a doubt.
+    pub(super) is_lenient: bool,
 }
 
 /// How a message came; nothing of it for a line.
@@ -112,6 +121,10 @@ pub(super) struct Block {
     boot_id: Field,
     seq: Field,
     attributes: BTreeMap<String, Field>,
+    /// The JSON pointer of a list of readings.
+    pub(super) each: Option<String>,
+    /// The attribute that has the cluster compare the value with the device's previous one.
+    comparison: Option<&'static str>,
 }
 
 impl Block {
@@ -155,6 +168,8 @@ impl Block {
             }
         }
         Ok(Self {
+            each: keys.text("each")?,
+            comparison: comparison(&mut keys, &kind)?,
             number,
             when,
             event_id,
@@ -256,29 +271,52 @@ impl Block {
                 attributes.insert(name.clone(), text);
             }
         }
-        if self.is_timed_on_receipt() && spot.receipt.is_retained {
-            mark_replay(&mut attributes);
+        if self.is_timed_on_receipt() {
+            mark(&mut attributes, marks::RECEIVED, "");
+            if spot.receipt.is_retained {
+                mark_replay(&mut attributes);
+            }
         }
-        Ok(Event {
-            event_id: self.identify(row, spot, &source)?,
+        if let Some(comparison) = self.comparison {
+            mark(&mut attributes, comparison, "");
+        }
+        let mut event = Event {
             device_id: match self.device_id.text(row, line) {
                 Ok(None) => return Err(NO_DEVICE.to_owned()),
                 found => need("device_id", found)?,
             },
             kind,
-            event_time_us: self.event_time.read(row, spot)?,
-            value: need("value", value)?,
-            unit: self
-                .unit
-                .text(row, line)
-                .map_err(|reason| format!("unit: {reason}"))?
-                .unwrap_or_default(),
             source,
-            boot_id: whole("boot_id", self.boot_id.text(row, line))?,
-            seq: whole("seq", self.seq.text(row, line))?,
             attributes,
             ..Event::default()
-        })
+        };
+        self.read_envelope(row, spot, &mut event)?;
+        event.value = need("value", value)?;
+        let unit = self.unit.text(row, line).map_err(|reason| format!("unit: {reason}"))?;
+        event.unit = unit.unwrap_or_default();
+        let has_time = !self.is_timed_on_receipt() && event.event_time_us != 0;
+        if self.each.is_some() && has_time && !matches!(self.event_id, Identity::Field(_)) {
+            // Gateways repeat their last readings in the next list.
+            let reading = format!("{} {} {}", event.event_time_us, event.value, event.seq);
+            event.event_id = content_id(&[&event.device_id, &event.kind, &reading]);
+        }
+        Ok(event)
+    }
+
+    fn read_envelope(&self, row: &Row, spot: Spot<'_>, event: &mut Event) -> Result<(), String> {
+        let id = self.identify(row, spot, &event.source).map(|id| event.event_id = id);
+        let time = self.event_time.read(row, spot).map(|at_us| event.event_time_us = at_us);
+        let boot = whole("boot_id", self.boot_id.text(row, spot.line)).map(|it| event.boot_id = it);
+        let seq = whole("seq", self.seq.text(row, spot.line)).map(|it| event.seq = it);
+        for (field, read) in
+            [("event_id", id), ("event_time_us", time), ("boot_id", boot), ("seq", seq)]
+        {
+            match read {
+                Err(_) if spot.is_lenient => doubt(event, field),
+                other => other?,
+            }
+        }
+        Ok(())
     }
 
     fn identify(&self, row: &Row, spot: Spot<'_>, source: &str) -> Result<String, String> {
@@ -350,12 +388,25 @@ impl When {
     fn read(&self, row: &Row, spot: Spot<'_>) -> Result<i64, String> {
         let Self::Told { place, clock, plus_s } = self else { return Ok(spot.receipt.at_us) };
         let text = need("event_time", Ok(place.read(row, spot.line)))?;
-        let at_us = clock.read(&text);
+        let at_us = clock.read_from(&text, spot.from_us);
         let at_us = at_us.ok_or_else(|| format!("event_time: {}", clock.refuse(&text)))?;
         let Some(plus_s) = plus_s else { return Ok(at_us) };
         let plus_s = need("event_time.plus_s", plus_s.number(row, spot.line))?;
         Ok(at_us.saturating_add((plus_s * 1e6).round() as i64))
     }
+}
+
+fn comparison(keys: &mut Keys, kind: &Field) -> Result<Option<&'static str>, MappingError> {
+    let only_changes = keys.truth("only_changes")? == Some(true);
+    if keys.truth("cumulative")? != Some(true) {
+        return Ok(only_changes.then_some(marks::ONLY_CHANGES));
+    }
+    let mut built_in = kind.possible().filter_map(|name| name.parse::<Kind>().ok());
+    if built_in.all(|kind| matches!(kind, Kind::Steps | Kind::Water)) {
+        return Ok(Some(marks::CUMULATIVE));
+    }
+    let reason = "only steps, water and declared kinds can be running totals".to_owned();
+    Err(MappingError::Layout { path: keys.path("cumulative"), reason })
 }
 
 fn field(keys: &mut Keys, key: &str, default: Option<Field>) -> Result<Field, MappingError> {
@@ -392,24 +443,9 @@ fn whole<T: std::str::FromStr>(
         .map_err(|_| format!("{name}: {text:?} is not a whole number of 0 or more"))
 }
 
-/// Marks an event of which nobody knows how old it is: it is recorded, and nobody is woken for it. Where
-/// its attributes have no room left the mark takes the place of the last; one with too many stays as it is,
-/// and is refused.
+/// Marks an event of which nobody knows how old it is: it is recorded, and nobody is woken for it.
 pub fn mark_replay(attributes: &mut BTreeMap<String, String>) {
-    const MARK: &str = "1";
-    let bytes = |all: &BTreeMap<String, String>| -> usize {
-        all.iter().map(|(name, value)| name.len() + value.len()).sum()
-    };
-    if attributes.len() > ATTRIBUTES_MAX || bytes(attributes) > ATTRIBUTES_BYTES_MAX {
-        return;
-    }
-    attributes.remove(REPLAY);
-    while attributes.len() >= ATTRIBUTES_MAX
-        || bytes(attributes) + REPLAY.len() + MARK.len() > ATTRIBUTES_BYTES_MAX
-    {
-        attributes.pop_last();
-    }
-    attributes.insert(REPLAY.to_owned(), MARK.to_owned());
+    mark(attributes, REPLAY, "1");
 }
 
 /// The whole minute that a time is in: what comes twice within one is told from nothing else.
@@ -429,26 +465,4 @@ pub fn content_id(parts: &[&str]) -> String {
         hex.extend([byte >> 4, byte & 15].map(|half| char::from(HEX[usize::from(half)])));
     }
     hex
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_mark_always_fits_and_hides_no_fault() {
-        let all = |count: usize, bytes: usize| -> BTreeMap<String, String> {
-            (0..count).map(|at| (format!("a{at:02}"), "x".repeat(bytes))).collect()
-        };
-        for mut full in [all(ATTRIBUTES_MAX, 1), all(4, ATTRIBUTES_BYTES_MAX / 4 - 3)] {
-            let before = full.len();
-            mark_replay(&mut full);
-            mark_replay(&mut full);
-            assert!(full.contains_key(REPLAY) && full.contains_key("a00"));
-            assert_eq!(full.len(), before);
-        }
-        let mut many = all(ATTRIBUTES_MAX + 1, 1);
-        mark_replay(&mut many);
-        assert_eq!(many.len(), ATTRIBUTES_MAX + 1);
-    }
 }

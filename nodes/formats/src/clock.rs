@@ -1,9 +1,10 @@
 //! How a file writes time, and how that becomes microseconds since 1970.
 
 use chrono::format::{Item, StrftimeItems};
-use chrono::{DateTime, FixedOffset, NaiveDate, NaiveDateTime};
+use chrono::{DateTime, NaiveDate, NaiveDateTime};
 
 use super::mapping::MappingError;
+use super::zone::Zone;
 
 /// How the text of an event's time is read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,10 +14,10 @@ pub(super) enum Clock {
         unit_ns: Option<i64>,
     },
     Rfc3339,
-    /// A strftime-like pattern; a time without its own offset is at `offset_s` from UTC.
+    /// A strftime-like pattern; a time without its own offset is in `zone`.
     Pattern {
         pattern: String,
-        offset_s: i32,
+        zone: Zone,
         has_offset: bool,
     },
 }
@@ -50,9 +51,13 @@ impl Clock {
                         "a pattern without %z needs offset = \"+08:00\"".to_owned(),
                     ));
                 }
-                let offset_s = offset_s(offset.unwrap_or("Z"))
-                    .ok_or_else(|| refuse("an offset is written +08:00, -05:00 or Z".to_owned()))?;
-                return Ok(Self::Pattern { pattern: pattern.to_owned(), offset_s, has_offset });
+                let name = offset.unwrap_or("Z");
+                let Some(zone) = Zone::parse(name) else {
+                    return Err(refuse(format!(
+                        "offset {name:?} is unknown: write +08:00, Z or a zone such as Europe/Berlin"
+                    )));
+                };
+                return Ok(Self::Pattern { pattern: pattern.to_owned(), zone, has_offset });
             }
             other => match UNITS.iter().find(|(name, ..)| *name == other) {
                 Some((_, unit_ns, _)) => Self::Unix { unit_ns: Some(*unit_ns) },
@@ -72,19 +77,39 @@ impl Clock {
 
     /// Microseconds since 1970, UTC.
     pub(super) fn read(&self, text: &str) -> Option<i64> {
+        self.read_from(text, i64::MIN)
+    }
+
+    /// The same. A local time that comes twice is the first one, unless that is before `from_us`.
+    pub(super) fn read_from(&self, text: &str, from_us: i64) -> Option<i64> {
         match self {
             Self::Unix { unit_ns } => unix_us(text, *unit_ns),
             Self::Rfc3339 => Some(DateTime::parse_from_rfc3339(text).ok()?.timestamp_micros()),
-            Self::Pattern { pattern, offset_s, has_offset } => {
-                let zone = (!has_offset).then_some(*offset_s);
-                by_pattern(text, pattern, zone)
-                    .or_else(|| by_pattern(&with_signs_of(pattern, text)?, pattern, zone))
+            Self::Pattern { pattern, zone, has_offset } => {
+                let zone = (!has_offset).then_some(*zone);
+                let (first_us, last_us) = by_pattern(text, pattern, zone)
+                    .or_else(|| by_pattern(&with_signs_of(pattern, text)?, pattern, zone))?;
+                Some(if first_us < from_us { last_us } else { first_us })
             }
         }
     }
 
+    /// Whether a text is a local time that its zone skips.
+    fn is_skipped(&self, text: &str) -> bool {
+        let Self::Pattern { pattern, has_offset: false, .. } = self else { return false };
+        let in_utc = || Self::Pattern {
+            pattern: pattern.clone(),
+            zone: Zone::Named(chrono_tz::UTC),
+            has_offset: false,
+        };
+        self.read(text).is_none() && in_utc().read(text).is_some()
+    }
+
     /// Why a text that cannot be read is none.
     pub(super) fn refuse(&self, text: &str) -> String {
+        if self.is_skipped(text) {
+            return format!("{text:?} does not exist in this zone: clocks were put forward then");
+        }
         if let Some(reason) = self.swapped(text) {
             return reason;
         }
@@ -101,11 +126,10 @@ impl Clock {
     /// Says so where a text is a time only if day and month change places. What writes one day so writes all
     /// so, also those up to the 12th, which can be read either way.
     pub(super) fn swapped(&self, text: &str) -> Option<String> {
-        let Self::Pattern { pattern, offset_s, has_offset } = self else { return None };
+        let Self::Pattern { pattern, zone, has_offset } = self else { return None };
         let swapped = with_day_and_month_swapped(pattern)?;
-        let other =
-            Self::Pattern { pattern: swapped, offset_s: *offset_s, has_offset: *has_offset };
-        if self.read(text).is_some() || other.read(text).is_none() {
+        let other = Self::Pattern { pattern: swapped, zone: *zone, has_offset: *has_offset };
+        if self.read(text).is_some() || other.read(text).is_none() || self.is_skipped(text) {
             return None;
         }
         let Self::Pattern { pattern: swapped, .. } = other else { return None };
@@ -115,16 +139,16 @@ impl Clock {
     }
 }
 
-/// A text without an offset of its own is so many seconds from UTC.
-fn by_pattern(text: &str, pattern: &str, offset_s: Option<i32>) -> Option<i64> {
-    let Some(offset_s) = offset_s else {
-        return Some(DateTime::parse_from_str(text, pattern).ok()?.timestamp_micros());
+/// As [`Zone::instants`]. Without a zone the text has an offset of its own.
+fn by_pattern(text: &str, pattern: &str, zone: Option<Zone>) -> Option<(i64, i64)> {
+    let Some(zone) = zone else {
+        let at_us = DateTime::parse_from_str(text, pattern).ok()?.timestamp_micros();
+        return Some((at_us, at_us));
     };
     let local = NaiveDateTime::parse_from_str(text, pattern).ok();
     let local =
         local.or_else(|| NaiveDate::parse_from_str(text, pattern).ok()?.and_hms_opt(0, 0, 0))?;
-    let zone = FixedOffset::east_opt(offset_s)?;
-    Some(local.and_local_timezone(zone).single()?.timestamp_micros())
+    zone.instants(local)
 }
 
 /// A text with the pattern's own signs in its day, as another program writes them when it saves the file:
@@ -205,24 +229,6 @@ fn unix_us(text: &str, unit_ns: Option<i64>) -> Option<i64> {
     let part = if whole.starts_with('-') { -part } else { part };
     let all_ns = i128::from(base) * i128::from(unit_ns) + i128::from(part);
     i64::try_from(all_ns / 1_000).ok()
-}
-
-fn offset_s(text: &str) -> Option<i32> {
-    if text == "Z" {
-        return Some(0);
-    }
-    let sign = match text.as_bytes().first()? {
-        b'+' => 1,
-        b'-' => -1,
-        _ => return None,
-    };
-    let (hours, minutes) = text.get(1..)?.split_once(':')?;
-    if hours.len() != 2 || minutes.len() != 2 {
-        return None;
-    }
-    let (hours, minutes) = (hours.parse::<u8>().ok()?, minutes.parse::<u8>().ok()?);
-    (hours <= 14 && minutes < 60)
-        .then(|| sign * (i32::from(hours) * 3_600 + i32::from(minutes) * 60))
 }
 
 #[cfg(test)]

@@ -16,7 +16,9 @@ mod clock;
 mod condition;
 mod csv_rows;
 mod database;
+mod each;
 mod encoding;
+pub mod envelope;
 pub mod events;
 mod feed_columns;
 mod feed_day;
@@ -45,6 +47,7 @@ mod sheet;
 mod text_lines;
 mod topic;
 mod word;
+pub mod zone;
 
 pub use block::{Receipt, Refusal, content_id, mark_replay, minute};
 pub use builtin::{BUILTIN, builtin};

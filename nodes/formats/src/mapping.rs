@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use features::kind::UnknownKind;
+use features::window::MINUTE_US;
 use toml::{Table, Value};
 
 use super::block::{Block, Outcome, Receipt, Refusal, Spot};
@@ -29,6 +30,7 @@ const KNOWN: &[&str] = &[
     "topic",
     "source",
     "declared_kinds",
+    "ignore_unmatched",
     "event",
 ];
 
@@ -78,6 +80,8 @@ pub struct Mapping {
     pub(super) header: bool,
     /// Whether the mapping says what stands between cells.
     has_delimiter: bool,
+    /// A message that no block takes is no dead letter.
+    ignore_unmatched: bool,
     comments: Vec<String>,
     blocks: Vec<Block>,
 }
@@ -125,13 +129,35 @@ impl Mapping {
             )?);
         }
         let blocks = parsed;
-        let mut mapping = Self { layout, skip_lines, header, has_delimiter, comments, blocks };
+        let ignore_unmatched = keys.truth("ignore_unmatched")?.unwrap_or(false);
+        let mut mapping =
+            Self { layout, skip_lines, header, has_delimiter, ignore_unmatched, comments, blocks };
+        mapping.check_lists()?;
         mapping.check_places()?;
         share(&mut mapping.blocks);
         if !mapping.is_for_messages() {
             name_devices(&mut mapping.blocks)?;
         }
         Ok(mapping)
+    }
+
+    /// `each` is for JSON, and a block with it reads the element.
+    fn check_lists(&mut self) -> Result<(), MappingError> {
+        for (at, block) in self.blocks.iter_mut().enumerate() {
+            let Some(each) = &block.each else { continue };
+            let element = format!("{each}/*");
+            let is_outside =
+                |leaf: &Place| !matches!(leaf, Place::Pointer(to) if to.starts_with(&element));
+            if block.places().iter().all(|place| place.all(&is_outside)) {
+                let reason =
+                    format!("no pointer reads the list's elements, as \"{element}/value\" would");
+                return Err(MappingError::Layout {
+                    path: format!("event[{}].each", at + 1),
+                    reason,
+                });
+            }
+        }
+        Ok(())
     }
 
     /// Columns are for delimited files, names need a header, pointers are for JSON.
@@ -146,6 +172,12 @@ impl Mapping {
         };
         if json && self.header {
             return Err(refuse("header", "a file of JSON lines has none"));
+        }
+        if self.ignore_unmatched {
+            return Err(refuse(
+                "ignore_unmatched",
+                "it is for messages; such rows of a file are counted",
+            ));
         }
         let named = self.header;
         for (at, block) in self.blocks.iter_mut().enumerate() {
@@ -245,6 +277,16 @@ impl Mapping {
         payload: &str,
         receipt: Receipt,
     ) -> Result<Vec<Outcome>, String> {
+        self.read_message(topic, payload, receipt, false)
+    }
+
+    pub(super) fn read_message(
+        &self,
+        topic: &str,
+        payload: &str,
+        receipt: Receipt,
+        is_lenient: bool,
+    ) -> Result<Vec<Outcome>, String> {
         let Layout::Message(template) = &self.layout else {
             return Err("the mapping is for files".to_owned());
         };
@@ -252,8 +294,10 @@ impl Mapping {
         let value = serde_json::from_str(payload)
             .unwrap_or_else(|_| serde_json::Value::String(payload.trim().to_owned()));
         let row = Row::Message { payload: value, levels: template.cut(topic)? };
-        let outcomes = self.made_of(&row, Spot { file: topic, line: 0, text: payload, receipt });
-        if outcomes.is_empty() {
+        let from_us = receipt.at_us.saturating_sub(30 * MINUTE_US);
+        let spot = Spot { file: topic, line: 0, text: payload, receipt, from_us, is_lenient };
+        let outcomes = self.made_of(&row, spot);
+        if outcomes.is_empty() && !self.ignore_unmatched {
             return Err("no block of the mapping takes the message".to_owned());
         }
         Ok(outcomes)
@@ -279,10 +323,10 @@ impl Mapping {
     /// In the order of the blocks. One bad value costs its own event and no other.
     fn made_of(&self, row: &Row, spot: Spot<'_>) -> Vec<Outcome> {
         let mut seen = BTreeSet::new();
-        let outcomes = self.blocks.iter().filter_map(|block| block.event(row, spot));
+        let outcomes = self.blocks.iter().flat_map(|block| super::each::outcomes(block, row, spot));
         let checked = outcomes.map(|outcome| {
             let event = outcome?;
-            if seen.insert((event.source.clone(), event.event_id.clone())) {
+            if spot.is_lenient || seen.insert((event.source.clone(), event.event_id.clone())) {
                 return Ok(event);
             }
             let reason = "another event of this row has the same event_id".to_owned();

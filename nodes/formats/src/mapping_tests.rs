@@ -47,7 +47,7 @@ fn a_message_is_read_by_topic_and_payload() {
     // One that the broker kept is the same at any time, and wakes nobody.
     let kept = |at_us| status(Receipt { at_us, is_retained: true })[0].clone().unwrap();
     assert_eq!(kept(now_us).event_id, kept(now_us + 3_600_000_000).event_id);
-    assert_eq!((kept(now_us).attributes.len(), will(now_us).attributes.len()), (1, 0));
+    assert_eq!((kept(now_us).attributes.len(), will(now_us).attributes.len()), (2, 1));
     assert!(kept(now_us).attributes.contains_key(REPLAY));
     let said = |topic: &str, payload: &str| mapping.message(topic, payload, came(0)).unwrap_err();
     assert!(said("hz/s/d1", "{}").contains("is not as"));
@@ -113,4 +113,20 @@ fn a_mapping_that_cannot_work_says_why() {
     let timed = format!("{level}event_time = 'received'\ndevice_id = {{ level = 'home' }}\n");
     assert!(Mapping::parse(&timed).is_ok());
     assert!(refused(&timed.replace("level = 'home'", "level = 'room'")).contains("(home)"));
+}
+
+#[test]
+fn a_message_takes_the_ambiguous_local_time_nearest_to_its_receipt() {
+    /// 2026-10-25T00:30:00Z.
+    const FIRST_US: i64 = 1_792_888_200_000_000;
+    let mapping = Mapping::parse(
+        "format = 'message'\nsource = 's'\n[[event]]\ndevice_id = 'd'\nkind = 'door'\n\
+         event_time = { pointer = '', format = '%Y-%m-%d %H:%M', offset = 'Europe/Berlin' }",
+    )
+    .unwrap();
+    for time_us in [FIRST_US, FIRST_US + 60 * MINUTE_US] {
+        let receipt = Receipt { at_us: time_us + MINUTE_US, is_retained: false };
+        let read = mapping.message("t", "2026-10-25 02:30", receipt).unwrap();
+        assert_eq!(read[0].as_ref().unwrap().event_time_us, time_us);
+    }
 }

@@ -80,6 +80,36 @@ impl Reader {
         self.auto(message.topic, text, receipt, kinds)
     }
 
+    pub fn has_mapping(&self) -> bool {
+        self.mapping.is_some()
+    }
+
+    /// For each refusal in `read`, at its position, the event without the envelope fields that cannot be read.
+    pub fn salvage(&self, message: Message<'_>, now_us: i64, read: &[Read]) -> Vec<Option<Event>> {
+        if read.iter().all(Result::is_ok) {
+            return Vec::new();
+        }
+        if let Some(mapping) = &self.mapping {
+            let receipt = Receipt { at_us: now_us, is_retained: message.is_retained };
+            let text = String::from_utf8_lossy(without_mark(message.payload));
+            let outcomes = mapping.read_message(message.topic, &text, receipt, true);
+            return outcomes.unwrap_or_default().into_iter().map(Result::ok).collect();
+        }
+        let header = |name: &str| {
+            let named = message.attributes.iter().find(|(each, _)| each == name);
+            named.map(|(_, value)| value.clone())
+        };
+        let one = |outcome: &Read| {
+            let (_, text) = outcome.as_ref().err()?;
+            let mut event = crate::envelope::salvage(text.as_bytes(), header)?;
+            if event.source.is_empty() {
+                event.source.clone_from(&self.source);
+            }
+            Some(event)
+        };
+        read.iter().map(one).collect()
+    }
+
     /// The events of a payload of which some lines are no text: those cost no other.
     fn lines(&self, message: Message<'_>, payload: &[u8]) -> Option<Vec<Read>> {
         let is_plain = self.mapping.is_none() && message.attributes.is_empty();

@@ -39,6 +39,8 @@ pub struct Reader {
     file: String,
     mapping: Mapping,
     line: u64,
+    /// The time of the previous row.
+    previous_us: i64,
     seen: Seen,
     text: Vec<u8>,
     ready: VecDeque<Result<Event, LineError>>,
@@ -86,6 +88,7 @@ impl Reader {
             file: file.to_owned(),
             mapping: mapping.clone(),
             line: 0,
+            previous_us: i64::MIN,
             seen: Seen::default(),
             text: Vec::new(),
             ready: VecDeque::new(),
@@ -156,8 +159,14 @@ impl Reader {
                 line: self.line,
                 text: &text,
                 receipt: Receipt::default(),
+                // Rows of several devices are not strictly in order.
+                from_us: self.previous_us.saturating_sub(features::window::MINUTE_US),
+                is_lenient: false,
             };
             let outcomes = self.mapping.events(spot).map_err(|reason| self.refuse(&reason))?;
+            if let Some(Ok(event)) = outcomes.first() {
+                self.previous_us = event.event_time_us;
+            }
             let line = self.line;
             let events = outcomes.iter().filter(|outcome| outcome.is_ok()).count();
             self.seen.events += events as u64;

@@ -18,7 +18,7 @@ pub(super) struct Cut {
 }
 
 /// What a mapping's places are looked up in.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Row {
     Cells {
         cells: Vec<String>,
@@ -52,6 +52,11 @@ impl Row {
     pub(super) fn level(&self, name: &str) -> Option<&str> {
         let Self::Message { levels, .. } = self else { return None };
         levels.iter().find(|(each, _)| each == name).map(|(_, level)| level.as_str())
+    }
+
+    pub(super) fn pointer_mut(&mut self, pointer: &str) -> Option<&mut Value> {
+        let (Self::Json(value) | Self::Message { payload: value, .. }) = self else { return None };
+        value.pointer_mut(pointer)
     }
 
     /// A text, number or truth at a JSON pointer; anything else counts as missing.

@@ -95,6 +95,9 @@ impl<'a> Pack<'a> {
                 format!("retained{after_us}")
             }
         };
+        if !is_absolute {
+            crate::envelope::mark(&mut event.attributes, features::marks::RECEIVED, "");
+        }
         let number = format!("{when}:{}", value.to_bits());
         event.event_id = content_id(&[self.source, self.topic, &name, &number]);
         Ok(event)

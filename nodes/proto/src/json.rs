@@ -66,7 +66,7 @@ fn alert_fields(alert: &Alert) -> Value {
         "reference": alert.reference, "missed": alert.missed, "escalations": alert.escalations,
         "reopened": alert.reopened, "event_us": alert.event_us, "opened_us": alert.opened_us,
         "silent_until_us": alert.silent_until_us, "merged_into": alert.merged_into,
-        "suppressed_by": alert.suppressed_by,
+        "suppressed_by": alert.suppressed_by, "doubt": alert.doubt,
         "told": alert.told.iter().map(told).collect::<Vec<_>>(),
         "devices": alert.devices, "unanswered_since_us": alert.unanswered_since_us,
     })

@@ -9,6 +9,7 @@ use state::{Level, State};
 pub struct EventCheck {
     pub kinds: Kinds,
     takes_samples: bool,
+    takes_totals: bool,
 }
 
 impl EventCheck {
@@ -16,7 +17,8 @@ impl EventCheck {
         // A new cluster agrees on its level within a second, and a proposal waits for that.
         let is_new = state.level() == Level::default() && state.events_total() == 0;
         let takes_samples = is_new || state.level() >= Level::STREAM_SCORING;
-        Self { kinds: state.features().kinds().clone(), takes_samples }
+        let takes_totals = state.level() >= Level::INTEGRITY;
+        Self { kinds: state.features().kinds().clone(), takes_samples, takes_totals }
     }
 
     /// As [`EventRef::settle`]. During an upgrade samples are rejected one by one, so that they do not hold up the
@@ -25,6 +27,9 @@ impl EventCheck {
     pub fn settle(&self, event: &mut EventRef<'_>, now_us: i64) -> Result<(), EventError> {
         if event.samples.is_some() && !self.takes_samples {
             return Err(SamplesError::Upgrading.into());
+        }
+        if !self.takes_totals && event.has(features::marks::CUMULATIVE) {
+            return Err(EventError::TotalsDuringUpgrade);
         }
         event.settle(now_us, &self.kinds).map(drop)
     }

@@ -155,6 +155,11 @@ impl Machine {
         kinds.any(|(kind, value)| kind.is_some_and(|kind| plan.is_critical(kind, value)))
     }
 
+    /// The rules in force.
+    pub fn plan(&self) -> Arc<Plan> {
+        Arc::clone(&self.plan.read())
+    }
+
     /// From which age on an event raises nothing.
     pub fn paging_age_us(&self) -> i64 {
         self.plan.read().paging_age_us

@@ -7,6 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 #[derive(Debug, Default)]
 pub struct Metrics {
     events_rejected: AtomicU64,
+    id_conflicts: AtomicU64,
+    doubtful_alarms: AtomicU64,
     inferences: AtomicU64,
     inference_failures: AtomicU64,
     commands: AtomicU64,
@@ -16,6 +18,11 @@ pub struct Metrics {
 impl Metrics {
     pub fn rejected(&self, events: usize) {
         self.events_rejected.fetch_add(events as u64, Ordering::Relaxed);
+    }
+
+    pub fn ingested(&self, counts: &state::IngestCounts) {
+        self.id_conflicts.fetch_add(u64::from(counts.id_conflicts), Ordering::Relaxed);
+        self.doubtful_alarms.fetch_add(u64::from(counts.doubtful), Ordering::Relaxed);
     }
 
     pub fn inferred(&self, good: bool) {
@@ -37,6 +44,16 @@ impl Metrics {
                 "hearth_events_rejected_total",
                 "Events refused at this node's door.",
                 &self.events_rejected,
+            ),
+            (
+                "hearth_event_id_conflicts_total",
+                "Events sent to this node with a known id and other content.",
+                &self.id_conflicts,
+            ),
+            (
+                "hearth_doubtful_alarms_total",
+                "Alarms sent to this node with a wrong id or time.",
+                &self.doubtful_alarms,
             ),
             ("hearth_inferences_total", "Scores answered by this node.", &self.inferences),
             (

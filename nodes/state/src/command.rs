@@ -226,6 +226,8 @@ pub enum Reply {
     Payout(Box<Done>),
     Meal(Box<MealOutcome>),
     Access(Stepped),
+    /// In place of `Ingested` where an id was used again or an alarm is doubtful.
+    IngestedWithFaults(crate::IngestCounts),
 }
 
 impl From<()> for Reply {

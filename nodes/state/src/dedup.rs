@@ -1,4 +1,5 @@
-//! Which events were counted already, by a 128-bit hash of (source, event id).
+//! Which events were counted already, by a key of 128 bits: 96 of a hash of (source, event id), by which it is
+//! found, and 32 of a hash of the content. Keys from before level 9 have 128 bits of the first hash.
 //!
 //! The memory is bounded: the newest [`Dedup::HORIZON_EVENTS`] accepted events are remembered. A sender
 //! that repeats an event after that many others is counted again; the horizon is stated in README.md.
@@ -14,6 +15,8 @@ use triomphe::Arc;
 const PARTS: usize = 1400;
 /// Keys in one stretch of the order.
 const STRETCH: usize = 4096;
+const ID_BITS: u32 = 96;
+const ID_MASK: u128 = (1 << ID_BITS) - 1;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(from = "Vec<u128>", into = "Vec<u128>")]
@@ -63,17 +66,21 @@ impl Part {
         all.fold(0, |bits, (at, place)| bits | u32::from(test(*place)) << at)
     }
 
-    /// Whether the key of a number that may be this one is.
+    /// The stored key with the same id.
     #[inline]
-    fn holds(&self, key: u128, is_it: impl Fn(u32) -> bool) -> bool {
+    fn find(&self, key: u128, order: &Order) -> Option<u128> {
         let tag = tag_of(key);
         let has_tag = |place: u32| place >> NUMBER_BITS == tag;
-        let is_here = |at: usize| {
-            self.places(at, has_tag) != 0
-                && self.buckets[at].iter().any(|it| has_tag(*it) && is_it(it & NUMBER_MASK))
+        let here = |at: usize| {
+            if self.places(at, has_tag) == 0 {
+                return None;
+            }
+            let tagged = self.buckets[at].iter().filter(|it| has_tag(**it));
+            let mut keys = tagged.filter_map(|it| order.get(it & NUMBER_MASK));
+            keys.find(|known| known & ID_MASK == key & ID_MASK)
         };
         let [one, other] = self.buckets_of(key);
-        is_here(one) || is_here(other)
+        here(one).or_else(|| here(other))
     }
 
     /// Puts a key that is not there in its place; false where there is no room.
@@ -212,8 +219,13 @@ impl Dedup {
 
     /// [`Dedup::admit`] by the event's [`fingerprint`].
     pub fn admit_key(&mut self, key: u128) -> bool {
-        if !self.remember(key) {
-            return false;
+        self.known_or_admit(key).is_none()
+    }
+
+    /// The stored key with the same id. Where there is none, this key is stored.
+    pub(crate) fn known_or_admit(&mut self, key: u128) -> Option<u128> {
+        if let Some(known) = self.remember(key) {
+            return Some(known);
         }
         let number = self.order.first;
         if self.order.len > Self::HORIZON_EVENTS
@@ -222,18 +234,18 @@ impl Dedup {
         {
             part.take(oldest, number);
         }
-        true
+        None
     }
 
-    fn remember(&mut self, key: u128) -> bool {
+    fn remember(&mut self, key: u128) -> Option<u128> {
         let Self { seen, order } = self;
-        let Some(part) = seen.get_mut(part_of(key)) else { return false };
-        if part.holds(key, |number| order.get(number) == Some(key)) {
-            return false;
+        let part = &mut seen[part_of(key)];
+        let known = part.find(key, order);
+        if known.is_none() {
+            part.put_growing(key, order.next(), order);
+            order.push(key);
         }
-        part.put_growing(key, order.next(), order);
-        order.push(key);
-        true
+        known
     }
 
     /// Asks for where a key would stand, and where the one stands that goes after `accepted` more, so
@@ -248,10 +260,8 @@ impl Dedup {
         }
     }
 
-    #[cfg(test)]
-    fn holds(&self, key: u128) -> bool {
-        let part = self.seen.get(part_of(key));
-        part.is_some_and(|part| part.holds(key, |number| self.order.get(number) == Some(key)))
+    pub(crate) fn holds(&self, key: u128) -> bool {
+        self.seen[part_of(key)].find(key, &self.order).is_some()
     }
 
     /// The keys in their order, which says all there is; as cheap as a copy of a thousand handles.
@@ -270,7 +280,12 @@ impl Dedup {
 
 /// By the upper half: the lower one places the key within its part. Keys are random already.
 fn part_of(key: u128) -> usize {
-    (key >> 64) as usize % PARTS
+    ((key & ID_MASK) >> 64) as usize % PARTS
+}
+
+/// The key of an event with this [`fingerprint`] and this hash of its content.
+pub(crate) fn with_content(fingerprint: u128, content: u64) -> u128 {
+    (fingerprint & ID_MASK) | (u128::from(content as u32) << ID_BITS)
 }
 
 /// 128 bits of SHA-256, since senders are not trusted: whoever could make two events collide would
@@ -364,8 +379,9 @@ mod tests {
             order.push(key);
             if turn >= full {
                 let number = order.first;
+                let found = part.find(order.get(number).unwrap(), &order);
                 let oldest = order.pop().unwrap();
-                assert!(part.holds(oldest, |each| each == number & NUMBER_MASK));
+                assert_eq!(found, Some(oldest));
                 part.take(oldest, number);
             }
         }

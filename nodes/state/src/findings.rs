@@ -61,12 +61,14 @@ impl State {
     }
 
     /// Lets the rules see that an event was old when it came. True where it is a critical hazard of now
-    /// all the same, by a clock that is known to be behind, and has been held against the rules as that.
+    /// all the same, by a clock that is known to be behind or as `is_live` says, and has been held against the
+    /// rules as that.
     pub(crate) fn watch_clock(
         &mut self,
         at: At,
         (event, kind): (&EventRef<'_>, Kind),
         from: SeenFrom,
+        is_live: bool,
     ) -> bool {
         if is_replay(event) {
             return false;
@@ -74,13 +76,15 @@ impl State {
         let behind_us = self.clock_us - event.event_time_us;
         let as_of_now = self.sight_of((event, kind, self.clock_us), from);
         let conditions = &mut self.monitor.conditions;
-        let hazard = as_of_now.filter(|sight| conditions.is_hazard(sight, behind_us));
-        let behind = (behind_us, hazard.is_some());
+        let hazard = as_of_now.filter(|sight| {
+            conditions.is_hazard(sight, behind_us) || (is_live && !conditions.plan().asks_bed(kind))
+        });
+        let behind = (behind_us, hazard.is_some() && !is_live);
         if let Some(verdict) = conditions.see_behind(from.device, behind, event.event_id) {
             self.take_findings(at, vec![verdict]);
         }
         let conditions = &mut self.monitor.conditions;
-        let known = hazard.filter(|_| conditions.is_behind_by(from.device, behind_us));
+        let known = hazard.filter(|_| is_live || conditions.is_behind_by(from.device, behind_us));
         let Some(sight) = known else { return false };
         let mut verdicts = Vec::new();
         conditions.see_hazard(&sight, &mut verdicts);
@@ -196,6 +200,9 @@ impl State {
         else {
             return;
         };
+        let doubt = self.monitor.conditions.kept().previous.doubt(&devices, &evidence);
+        let is_of_reading = matches!(verdict.spot, Spot::Place(_));
+        let reason = cases::with_doubt(&reason, doubt.filter(|_| is_of_reading));
         let mut devices = self.device_names(&devices);
         match &verdict.spot {
             Spot::Device(slot) => {

@@ -1,14 +1,43 @@
 //! Events: deduplicated, folded into the features of device, dwelling and residents, and held
 //! against the alert rules. The safety rules fire here, in the event's own log entry, without a model.
 
+use super::admission::{Admission, admit};
+use super::doubts::{self, Compared, Doubt};
 use super::findings::SeenFrom;
 use super::lookahead::{AHEAD, Coming};
-use super::{Recent, Reply, State, Touch};
+use super::{Level, Recent, Reply, State, Touch};
 use features::{At, EntityKind, EventRef, EventRow, Kind, Quality, Store, effective_time_us};
 use registers::Hung;
-use rules::is_replay;
+use rules::{Novelty, is_replay, is_undated};
+use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use std::sync::Arc;
+
+/// What became of the events of one command.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IngestCounts {
+    pub accepted: u32,
+    pub duplicates: u32,
+    /// Accepted events whose id was known with other content.
+    pub id_conflicts: u32,
+    /// Accepted alarms with a wrong envelope.
+    pub doubtful: u32,
+    /// Those of them that count at their receipt although their time is too old to raise a case.
+    pub clock_behind: u32,
+}
+
+impl IngestCounts {
+    /// `None` for the reply to another command.
+    pub fn of(reply: &Reply) -> Option<Self> {
+        match *reply {
+            Reply::Ingested { accepted, duplicates } => {
+                Some(Self { accepted, duplicates, ..Self::default() })
+            }
+            Reply::IngestedWithFaults(counts) => Some(counts),
+            _ => None,
+        }
+    }
+}
 
 /// An event with what the log says of it.
 struct Received<'a> {
@@ -56,7 +85,7 @@ impl State {
         positions: Range<usize>,
         coming: &mut Vec<Coming>,
     ) -> Reply {
-        let (mut accepted, mut duplicates) = (0, 0);
+        let mut counts = IngestCounts::default();
         let shown_from = events.len().saturating_sub(Recent::EVENTS_KEPT);
         for position in positions {
             let Some(event) = events.get(position) else { break };
@@ -64,38 +93,110 @@ impl State {
                 let next = events.get(position..).unwrap_or_default();
                 self.look_ahead(next.get(..AHEAD).unwrap_or(next), coming);
             }
-            let Some(Coming { kind, key, device }) = coming.get(position % AHEAD).copied() else {
-                continue;
-            };
+            let Some(known) = coming.get(position % AHEAD).copied() else { continue };
             // Checked at the door; an event that slipped past an older door is left out everywhere.
-            let Some(kind) = kind else { continue };
-            if !self.dedup.admit_key(key) {
-                duplicates += 1;
-                continue;
-            }
-            accepted += 1;
-            let (at_us, quality) = effective_time_us(event.event_time_us, self.clock_us);
-            let is_past = self.monitor.conditions.is_past(at_us, self.clock_us);
-            let is_live = !is_past && !is_replay(event);
-            let received = Received { event, kind, device, at_us, is_live };
-            let (hangs, from) = self.fold(at, &received);
-            if let Some(from) = from {
-                let is_of_now = is_past && self.watch_clock(at, (event, kind), from);
-                if !is_of_now && quality != Quality::Backfill {
-                    self.watch_event(at, (event, kind, at_us), from);
+            let Some(kind) = known.kind else { continue };
+            let doubt = match admit(self, event, kind, known) {
+                Admission::Duplicate => {
+                    counts.duplicates += 1;
+                    continue;
                 }
-            }
-            if let Some(samples) = &event.samples {
-                super::samples::record(self, at, event, samples);
-            }
+                Admission::New => self.compare_event(at, (event, kind), known.device, false),
+                Admission::Conflict(id) => {
+                    counts.id_conflicts += 1;
+                    let renamed = EventRef { event_id: &id, ..event.clone() };
+                    self.compare_event(at, (&renamed, kind), known.device, true)
+                }
+            };
+            counts.accepted += 1;
+            counts.doubtful += u32::from(doubt != Doubt::Absent);
+            counts.clock_behind += u32::from(doubt == Doubt::ClockBehind);
             if position >= shown_from {
                 self.recent.show(event);
             }
-            self.write_down(at, event, quality, &hangs);
         }
+        let IngestCounts { accepted, duplicates, .. } = counts;
         self.recent.count(self.clock_us, u64::from(accepted));
         self.events_total += u64::from(accepted);
+        if counts.id_conflicts + counts.doubtful > 0 {
+            return Reply::IngestedWithFaults(counts);
+        }
         Reply::Ingested { accepted, duplicates }
+    }
+
+    /// Counts a new event: a state or a running total by how it differs from the previous one.
+    #[inline]
+    fn compare_event(
+        &mut self,
+        at: At,
+        (event, kind): (&EventRef<'_>, Kind),
+        device: Option<usize>,
+        is_conflict: bool,
+    ) -> Doubt {
+        let mut novelty = Novelty::AsSent;
+        if !event.attributes.is_empty()
+            && event.samples.is_none()
+            && self.level >= Level::INTEGRITY
+            && let Some(slot) =
+                device.or_else(|| self.features.slot(EntityKind::Device, event.device_id))
+        {
+            let (at_us, _) = effective_time_us(event.event_time_us, self.clock_us);
+            novelty =
+                self.monitor.conditions.previous_mut().compare(slot as u32, kind, event, at_us);
+        }
+        let compared = Compared { is_conflict, is_unchanged: novelty == Novelty::NoChange };
+        match novelty {
+            Novelty::NoChange if !self.monitor.conditions.plan().is_alarm_state(kind, event) => {
+                let beat = EventRef { kind: Kind::Heartbeat.as_str(), unit: "", ..event.clone() };
+                self.count_event(at, (&beat, Kind::Heartbeat), device, compared)
+            }
+            Novelty::Increase(value) => {
+                self.count_event(at, (&EventRef { value, ..event.clone() }, kind), device, compared)
+            }
+            Novelty::AsSent | Novelty::NoChange => {
+                self.count_event(at, (event, kind), device, compared)
+            }
+        }
+    }
+
+    fn count_event(
+        &mut self,
+        at: At,
+        (event, kind): (&EventRef<'_>, Kind),
+        device: Option<usize>,
+        compared: Compared,
+    ) -> Doubt {
+        let (at_us, quality) = effective_time_us(event.event_time_us, self.clock_us);
+        let is_past = self.monitor.conditions.is_past(at_us, self.clock_us);
+        let is_live = !is_past && !is_replay(event);
+        let (hangs, from) = self.fold(at, &Received { event, kind, device, at_us, is_live });
+        let mut doubt = Doubt::Absent;
+        if let Some(from) = from {
+            let mut seen_as = kind;
+            if self.level >= Level::INTEGRITY {
+                doubt = doubts::assess(self, (event, kind), from.device, compared);
+                if is_undated(event) && self.monitor.conditions.plan().is_movement(kind) {
+                    seen_as = Kind::Heartbeat;
+                }
+            }
+            let is_of_now =
+                is_past && self.watch_clock(at, (event, kind), from, doubt == Doubt::ClockBehind);
+            if !is_of_now && quality != Quality::Backfill {
+                self.watch_event(at, (event, seen_as, at_us), from);
+            }
+        }
+        if let Some(samples) = &event.samples {
+            super::samples::record(self, at, event, samples);
+        }
+        let quality = match quality {
+            Quality::Good | Quality::Backfill if doubt != Doubt::Absent => "doubtful",
+            _ if compared.is_unchanged && kind == Kind::Heartbeat => "no_change",
+            _ if compared.is_conflict => "id_conflict",
+            Quality::Good if matches!(hangs, Hangs::Nowhere) => "unknown_device",
+            other => other.as_str(),
+        };
+        self.write_down(at, event, quality, &hangs);
+        doubt
     }
 
     /// Updates the features of all that the event concerns; says which dwelling it came from, and the
@@ -103,7 +204,7 @@ impl State {
     fn fold(&mut self, at: At, received: &Received<'_>) -> (Hangs, Option<SeenFrom>) {
         let (hangs, from) = self.fold_people(at, received);
         // A view may be pushed while a reading waits for its time, and a backfill leaves such readings out.
-        let waits = received.at_us > self.clock_us && self.level >= super::Level::STREAM_SCORING;
+        let waits = received.at_us > self.clock_us && self.level >= Level::STREAM_SCORING;
         if !self.features.wants(EntityKind::Dwelling) && !waits {
             return (hangs, from);
         }
@@ -163,12 +264,8 @@ impl State {
         (Hangs::Named(dwelling.into()), from.map(|from| SeenFrom { home, ..from }))
     }
 
-    fn write_down(&mut self, at: At, event: &EventRef<'_>, quality: Quality, hangs: &Hangs) {
+    fn write_down(&mut self, at: At, event: &EventRef<'_>, quality: &str, hangs: &Hangs) {
         let dwelling = name_of(&self.features, hangs);
-        let quality = match (dwelling, quality) {
-            (None, Quality::Good) => "unknown_device",
-            (_, quality) => quality.as_str(),
-        };
         self.changes.event(&EventRow {
             source: event.source,
             event_id: event.event_id,

@@ -13,12 +13,14 @@
     )
 )]
 
+mod admission;
 mod apply;
 mod chain;
 mod checks;
 mod command;
 mod dedup;
 mod derived_rows;
+mod doubts;
 mod entities;
 mod findings;
 pub mod ingest_bytes;
@@ -44,6 +46,7 @@ pub use checks::{Checks, Digest, Divergence};
 pub use command::{Command, Never, Reply, UnknownCommand};
 pub use dedup::Dedup;
 pub use entities::{Affected, Cursor, Entities, Place};
+pub use ingest_events::IngestCounts;
 pub use level::Level;
 pub use once::Once;
 pub use recent::Recent;

@@ -73,6 +73,9 @@ impl State {
     pub(crate) fn agree_on(&mut self, at: At, level: Level) {
         self.level = self.level.max(level);
         super::samples::advance(self, at);
+        if self.level >= Level::INTEGRITY {
+            self.monitor.conditions.previous_mut().since_us.get_or_insert(at.time_us);
+        }
         self.cases.presses = self.level >= Level::PRESSING;
         self.cases.reads_relation_words = self.level >= Level::INTEGRITY;
         if self.level >= Level::STREAM_SCORING {

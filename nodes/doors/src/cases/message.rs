@@ -39,6 +39,7 @@ pub(crate) fn alert_message(alert: &cases::Alert) -> hearth::Alert {
         silent_until_us: alert.silent_until_us,
         merged_into: alert.merged_into.clone(),
         suppressed_by: alert.suppressed_by.clone(),
+        doubt: cases::doubt_of(alert).unwrap_or_default().to_owned(),
         told: alert.told.iter().map(told_message).collect(),
         devices: alert.devices.clone(),
         unanswered_since_us: alert.unanswered_since_us(),

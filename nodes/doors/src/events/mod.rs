@@ -1,6 +1,8 @@
 //! Events in: by gRPC, by HTTP, and from MQTT brokers.
 
+mod alarms;
 pub(crate) mod kinds;
 pub mod mqtt;
+mod notes;
 pub(crate) mod service;
 pub mod web;

@@ -1,9 +1,10 @@
 //! Events in: checked one by one, made durable together.
 
+use super::alarms::Alarms;
+use super::notes;
 use crate::config::Limits;
 use crate::doors::Doors;
 use crate::limits::byte_budget::{SMALL_BYTES, Taken};
-use features::window::HOUR_US;
 use features::{Event, EventRef};
 use futures::stream::{BoxStream, StreamExt as _};
 use inference::reading::APPLY_WITHIN;
@@ -15,7 +16,7 @@ use proto::sent_events::events_server::Events;
 use registers::DeadLetter;
 use replica::Machine;
 use replica::Since;
-use state::{Reply, ingest_bytes};
+use state::{IngestCounts, Reply, ingest_bytes};
 use std::sync::Arc;
 use std::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
@@ -151,12 +152,28 @@ async fn admit(
 impl Admitted {
     async fn commit(self, doors: &Doors) -> Result<AppendResponse, Status> {
         let Self { begun, request_id, checked, _taken } = self;
-        let note = checked.note(doors.replica.machine().paging_age_us());
-        let Checked { command, is_critical, rejected, too_old } = checked;
+        let paging_age_us = doors.replica.machine().paging_age_us();
+        let Checked { command, is_critical, rejected, too_old, remarks } = checked;
+        let answer = move |log_index, counts: IngestCounts| {
+            let IngestCounts { accepted, duplicates, id_conflicts, doubtful, clock_behind } =
+                counts;
+            let too_old = too_old.saturating_sub(clock_behind);
+            let answer = AppendResponse {
+                log_index,
+                accepted,
+                duplicates,
+                rejected,
+                request_id,
+                too_old,
+                id_conflicts,
+                doubtful,
+                ..AppendResponse::default()
+            };
+            AppendResponse { note: notes::of(&answer, paging_age_us, remarks), ..answer }
+        };
         let Some(command) = command else {
             let log_index = doors.replica.machine().read().applied();
-            let nothing = AppendResponse::default();
-            return Ok(AppendResponse { log_index, rejected, request_id, note, ..nothing });
+            return Ok(answer(log_index, IngestCounts::default()));
         };
         let answered = if is_critical {
             doors.replica.propose_urgent(command).await
@@ -164,13 +181,12 @@ impl Admitted {
             doors.replica.propose_bytes(command).await
         };
         let (log_index, reply) = answered.map_err(|error| from_raft(&error))?;
+        if let Some(counts) = IngestCounts::of(&reply) {
+            count_visible(doors, begun, log_index, counts.accepted);
+            doors.replica.metrics().ingested(&counts);
+            return Ok(answer(log_index, counts));
+        }
         match reply {
-            Reply::Ingested { accepted, duplicates } => {
-                count_visible(doors, begun, log_index, accepted);
-                let answer =
-                    AppendResponse { log_index, accepted, duplicates, ..Default::default() };
-                Ok(AppendResponse { rejected, request_id, too_old, note, ..answer })
-            }
             Reply::Refused(refusal) => Err(from_refusal(refusal)),
             _ => Err(Status::internal("the log answered something else than an append")),
         }
@@ -212,50 +228,69 @@ struct Checked {
     rejected: Vec<Rejection>,
     /// Good ones that raise no alert, whatever they say.
     too_old: u32,
-}
-
-impl Checked {
-    /// What is easily overlooked in an answer that says that all is well.
-    fn note(&self, paging_age_us: i64) -> String {
-        let Self { command, rejected, too_old, .. } = self;
-        if command.is_none() && !rejected.is_empty() {
-            return "no event was taken: rejected says why".to_owned();
-        }
-        if *too_old == 0 {
-            return String::new();
-        }
-        let hours = paging_age_us as f64 / HOUR_US as f64;
-        let asked = "is event_time_us the time of now?";
-        format!("events older than {hours} h raise no alert, and {too_old} of these are: {asked}")
-    }
+    /// For the answer's note.
+    remarks: Vec<String>,
 }
 
 /// From the message straight to the bytes of the log.
 fn check(mut events: Vec<EventRef<'_>>, doors: &Doors, door: Door) -> Checked {
-    let now_us = doors.replica.raft().now_us();
-    let oldest_us = now_us - doors.replica.machine().paging_age_us();
-    let (mut rejected, mut too_old, mut next) = (Vec::new(), 0, 0);
+    let alarms = Alarms::new(doors);
+    let mut remarks = notes::on_samples(doors, &events);
     let check = doors.replica.machine().event_check();
-    events.retain_mut(|event| {
-        let (position, as_sent) = (next, (event.value, event.unit));
-        next += 1;
-        let Err(error) = check.settle(event, now_us) else {
-            too_old += u32::from(event.event_time_us < oldest_us);
-            return true;
-        };
-        let reason = error.to_string();
-        if rejected.len() < LETTERS_PER_REQUEST {
+    let mut invalid = Vec::new();
+    for (position, event) in events.iter_mut().enumerate() {
+        let as_sent = (event.value, event.unit);
+        if let Err(error) = check.settle(event, alarms.now_us) {
             (event.value, event.unit) = as_sent;
+            invalid.push((position, error.to_string()));
+        }
+    }
+    let (mut rejected, mut rescued) = (Vec::new(), Vec::new());
+    for (position, reason) in invalid {
+        let event = &events[position];
+        let alarm = alarms.rescue(event.to_event(), position);
+        if let Some(alarm) = alarm.filter(|_| !alarms.is_backlog(event, &events)) {
+            if rescued.is_empty() {
+                remarks
+                    .push(format!("the alarm at position {position} was taken although {reason}"));
+            }
+            rescued.push((position, alarm));
+            continue;
+        }
+        if rejected.len() < LETTERS_PER_REQUEST {
             leave_letter(doors, door, event, &reason);
         }
-        rejected.push(Rejection { position, reason });
-        false
-    });
+        rejected.push(Rejection { position: position as u32, reason });
+    }
+    let mut events = replaced(events, &rescued, &rejected);
+    let too_old =
+        events.iter().filter(|event| event.event_time_us < alarms.oldest_us).count() as u32;
+    if too_old > 0 {
+        alarms.mark_backlog(&mut events);
+    }
     doors.replica.metrics().rejected(rejected.len());
     Checked {
         command: (!events.is_empty()).then(|| ingest_bytes::encode(&events)),
         is_critical: doors.replica.machine().are_critical(&events),
         rejected,
         too_old,
+        remarks,
     }
+}
+
+/// The events of a request with the rescued ones in their places, and without the rejected ones.
+fn replaced<'a>(
+    mut events: Vec<EventRef<'a>>,
+    rescued: &'a [(usize, Event)],
+    rejected: &[Rejection],
+) -> Vec<EventRef<'a>> {
+    for (position, alarm) in rescued {
+        events[*position] = EventRef::from(alarm);
+    }
+    let (mut rejected, mut next) = (rejected.iter().peekable(), 0);
+    events.retain(|_| {
+        next += 1;
+        rejected.next_if(|each| each.position + 1 == next).is_none()
+    });
+    events
 }

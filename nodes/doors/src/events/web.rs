@@ -1,6 +1,7 @@
 //! Events over HTTP: NDJSON in the field names of the protocol, and CloudEvents 1.0 in structured,
 //! batched and binary mode.
 
+use super::alarms::Alarms;
 use super::service::append_posted;
 use crate::doors::Doors;
 use crate::http::refuse;
@@ -10,6 +11,7 @@ use axum::extract::{Query, State};
 use axum::http::HeaderMap;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
+use formats::envelope::salvage;
 use formats::events::{Parsed, cloud_event, cloud_event_of, cloud_events, lines};
 use proto::hearth::{AppendResponse, Rejection};
 use registers::DeadLetter;
@@ -49,7 +51,7 @@ pub(crate) async fn events(
         Ok(asked) => asked,
         Err(error) => return refuse(&Status::invalid_argument(error.body_text())),
     };
-    let parsed = match parse(&posted.headers, &posted.body) {
+    let parsed = match parse_keeping_alarms(&doors, &posted.headers, &posted.body) {
         Ok(parsed) => parsed,
         Err(said) => return refuse(&Status::invalid_argument(said)),
     };
@@ -99,13 +101,39 @@ fn accepted(answer: AppendResponse, positions: &[u32], bad: Vec<Rejection>) -> V
             .map(|each| json!({ "position": each.position, "reason": each.reason }))
             .collect::<Vec<_>>(),
     });
-    if answer.too_old > 0 {
-        said["too_old"] = json!(answer.too_old);
+    let counts = [
+        ("too_old", answer.too_old),
+        ("id_conflicts", answer.id_conflicts),
+        ("doubtful", answer.doubtful),
+    ];
+    for (name, count) in counts {
+        if count > 0 {
+            said[name] = json!(count);
+        }
     }
     if !answer.note.is_empty() {
         said["note"] = json!(answer.note);
     }
     said
+}
+
+/// As [`parse`], and an alarm is read even if its envelope cannot be.
+fn parse_keeping_alarms(
+    doors: &Doors,
+    headers: &HeaderMap,
+    body: &[u8],
+) -> Result<Vec<Parsed>, String> {
+    let alarms = Alarms::new(doors);
+    let header = |name: &str| unescaped(headers.get(format!("ce-{name}"))?.as_bytes());
+    // It is repaired with the rest of the request, which may show that it is history.
+    let alarm = |text: &[u8]| {
+        salvage(text, header).filter(|event| alarms.rescue(event.clone(), 0).is_some())
+    };
+    let again = |outcome: Parsed| outcome.or_else(|bad| alarm(bad.1.as_bytes()).ok_or(bad));
+    match parse(headers, body) {
+        Ok(parsed) => Ok(parsed.into_iter().map(again).collect()),
+        Err(reason) => Ok(vec![Ok(alarm(body).ok_or(reason)?)]),
+    }
 }
 
 /// The events of a request body, each for itself; the error is one line about all of it.

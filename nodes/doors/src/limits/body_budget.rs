@@ -118,7 +118,7 @@ impl Incoming {
                 return Some(Err(status.into()));
             }
             self.frame.until = Some(Instant::now() + self.within);
-        } else if self.frame.left == 0 {
+        } else if self.frame.until.is_none() {
             // The service asks for more, so it has done with what came before.
             let mut call = self.call.lock();
             if call.is_answered {
@@ -136,8 +136,11 @@ impl Incoming {
                 part
             }
         };
-        if let Some(Ok(part)) = &part {
-            self.frame.follow(part);
+        let whole = if let Some(Ok(part)) = &part { self.frame.follow(part) } else { 0 };
+        if whole > 0
+            && let Err(status) = take_bytes(&self.budget, &self.call, whole.min(self.most)).await
+        {
+            return Some(Err(status.into()));
         }
         part.map(|part| part.map_err(Into::into))
     }
@@ -168,11 +171,16 @@ struct Frame {
 }
 
 impl Frame {
-    fn follow(&mut self, mut bytes: &[u8]) {
+    /// Returns the size of the large messages that came whole in these bytes, and so were not charged yet.
+    fn follow(&mut self, mut bytes: &[u8]) -> usize {
+        let mut uncharged = 0;
         while !bytes.is_empty() {
             let gone = if self.left > 0 {
                 let gone = self.left.min(bytes.len());
                 self.left -= gone;
+                if self.left == 0 && self.until.is_none() {
+                    uncharged += self.large_size().unwrap_or(0);
+                }
                 gone
             } else {
                 let gone = (self.head.len() - self.head_bytes).min(bytes.len());
@@ -189,6 +197,7 @@ impl Frame {
             }
             bytes = &bytes[gone..];
         }
+        uncharged
     }
 
     /// What the message takes that has begun, where it is large and has no room yet.
@@ -196,9 +205,14 @@ impl Frame {
         if self.left == 0 || self.until.is_some() {
             return None;
         }
+        self.large_size().map(|size| size.min(most))
+    }
+
+    /// What the present message takes in memory, if it is large.
+    fn large_size(&self) -> Option<usize> {
         let Head { is_packed, length } = Head::read(self.head);
         let size = if is_packed { length.saturating_mul(PACKED) } else { length };
-        (size > SMALL_BYTES).then_some(size.min(most))
+        (size > SMALL_BYTES).then_some(size)
     }
 }
 
@@ -230,6 +244,26 @@ mod tests {
             assert_eq!((frame.left, frame.head_bytes, frame.until), (0, 0, None));
         }
     }
+
+    #[tokio::test]
+    async fn a_compressed_message_in_one_frame_is_charged() {
+        for (flag, is_charged) in [(1, true), (0, false)] {
+            let budget = Arc::new(ByteBudget::new(1));
+            let mut incoming = Incoming {
+                parts: axum::body::Body::from(message(flag, 12_000)).into_data_stream(),
+                frame: Frame::default(),
+                budget: Arc::clone(&budget),
+                most: 1 << 20,
+                within: MESSAGE_WITHIN,
+                call: Arc::default(),
+            };
+            assert_eq!(incoming.next().await.unwrap().unwrap().len(), 12_005);
+            assert_eq!(budget.taken_bytes() >= 96_000, is_charged);
+            drop(incoming);
+            assert_eq!(budget.taken_bytes(), 0);
+        }
+    }
+
     #[tokio::test]
     async fn a_message_that_stops_half_way_gives_its_room_back() {
         let budget = Arc::new(ByteBudget::new(1));

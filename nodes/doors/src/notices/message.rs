@@ -33,6 +33,9 @@ pub(super) fn body(notice: &Notice) -> String {
     put("resident_key", json!(notice.resident_key));
     put("raised", json!(text(notice.raised_us)));
     put("at", json!(text(notice.at_us)));
+    if cases::doubt_in(&notice.reason).is_some() {
+        put("doubtful", json!(true));
+    }
     if !hears_the_minimum(&notice.role, notice.level) {
         put("dwelling_id", json!(notice.dwelling_id));
         put("region", json!(notice.region));

@@ -300,6 +300,7 @@ pub(super) fn print_alerts(alerts: &[Alert], remote: &Remote) {
         "outcome",
         "reached",
         "unanswered",
+        "note",
     ];
     let rows: Vec<Vec<Value>> = alerts
         .iter()
@@ -319,8 +320,13 @@ pub(super) fn print_alerts(alerts: &[Alert], remote: &Remote) {
                 json!(alert.outcome),
                 json!(super::told::reached(alert)),
                 json!(super::told::unanswered(alert, replica::clock::now_us())),
+                json!(doubt_note(alert)),
             ]
         })
         .collect();
     print_rows(remote.format, &headings, &rows);
+}
+
+fn doubt_note(alert: &Alert) -> String {
+    if alert.doubt.is_empty() { String::new() } else { format!("doubtful: {}", alert.doubt) }
 }

@@ -52,6 +52,7 @@ pub(crate) struct ReplayArgs {
 pub(crate) struct Sent {
     pub(crate) accepted: u64,
     pub(crate) duplicates: u64,
+    pub(crate) id_conflicts: u64,
     pub(crate) rejected: u64,
     pub(crate) log_index: u64,
 }
@@ -154,6 +155,12 @@ impl<'a> Replayed<'a> {
             "{} accepted, {} duplicates, {} rejected, {bad_lines} bad lines{without}; all of it at log index {}",
             sent.accepted, sent.duplicates, sent.rejected, sent.log_index
         );
+        if sent.id_conflicts > 0 {
+            eprintln!(
+                "{} events have a known id and other content, and were taken as new",
+                sent.id_conflicts
+            );
+        }
         let taken = sent.accepted + sent.duplicates;
         if let Some(reason) = seen.and_then(Seen::refusal) {
             let said = format!("{}: {reason}; {taken} events before it are in", file.display());
@@ -213,6 +220,7 @@ impl Sent {
     fn count(&mut self, answer: &AppendResponse) {
         self.accepted += u64::from(answer.accepted);
         self.duplicates += u64::from(answer.duplicates);
+        self.id_conflicts += u64::from(answer.id_conflicts);
         self.rejected += answer.rejected.len() as u64;
         self.log_index = self.log_index.max(answer.log_index);
     }

@@ -237,9 +237,18 @@ async fn load_events(
     Ok(())
 }
 
+/// Keeps an old alarm from being taken for a live one with a wrong clock.
+fn as_history(mut event: features::Event, plan: &rules::Plan) -> Event {
+    if plan.kinds.find(&event.kind).is_some_and(|kind| plan.is_alarm(kind, event.value)) {
+        formats::envelope::mark(&mut event.attributes, features::marks::BACKLOG, "");
+    }
+    event.into()
+}
+
 /// The events of a file, request by request, with the bytes that they take in it.
 fn batches(file: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<(Vec<Event>, u64)>>> {
     let mut lines = BufReader::new(File::open(file)?).lines();
+    let built_in = std::sync::Arc::clone(rules::Conditions::default().plan());
     Ok(std::iter::from_fn(move || {
         let (mut batch, mut bytes) = (Vec::with_capacity(EVENTS_PER_REQUEST), 0);
         while batch.len() < EVENTS_PER_REQUEST
@@ -249,7 +258,7 @@ fn batches(file: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<(V
                 bytes += line.len() as u64 + 1;
                 events::ndjson(line.as_bytes())
             }) {
-                Ok(events) => batch.extend(events.into_iter().map(Into::into)),
+                Ok(events) => batch.extend(events.into_iter().map(|it| as_history(it, &built_in))),
                 Err(said) => return Some(Err(Failure::refused(said).into())),
             }
         }

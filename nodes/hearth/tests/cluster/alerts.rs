@@ -58,9 +58,10 @@ async fn three_readings_make_one_alert_that_is_worked_on_to_its_end() {
         })
         .collect();
     assert_eq!(client.append(old).await.unwrap().accepted, 5);
-    for (id, alerts) in [("g1", 0), ("g2", 0), ("g2", 0), ("g3", 1), ("g3", 1)] {
-        let index = client.append(vec![gas(id, "gas1")]).await.unwrap().log_index;
-        assert_eq!(alike(&cluster, index).await.len(), alerts, "after {id}");
+    let [g1, g2, g3] = ["g1", "g2", "g3"].map(|id| gas(id, "gas1"));
+    for (event, alerts) in [(&g1, 0), (&g2, 0), (&g2, 0), (&g3, 1), (&g3, 1)] {
+        let index = client.append(vec![event.clone()]).await.unwrap().log_index;
+        assert_eq!(alike(&cluster, index).await.len(), alerts, "after {event:?}");
     }
     let index = cluster.nodes[cluster.leader().await].status().await.unwrap().applied_index;
     let raised = alike(&cluster, index).await.remove(0);

@@ -1,6 +1,7 @@
 //! Events as senders make them.
 
 use proto::hearth::Event;
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 
 pub(crate) const SECOND_US: i64 = 1_000_000;
@@ -13,6 +14,12 @@ fn a_minute_ago_us() -> i64 {
     let later = |last_us: i64| Some(at_us.max(last_us + 1));
     let last_us = LAST_US.fetch_update(Ordering::Relaxed, Ordering::Relaxed, later);
     at_us.max(last_us.unwrap_or_default() + 1)
+}
+
+/// The time of a numbered event: a retry must have the same one.
+pub(crate) fn time_of(number: u64) -> i64 {
+    static FIRST_US: LazyLock<i64> = LazyLock::new(a_minute_ago_us);
+    *FIRST_US + number as i64
 }
 
 /// A reading of a device, a minute old.
@@ -33,7 +40,8 @@ pub(crate) fn motions(source: &str, numbers: std::ops::Range<u64>) -> Vec<Event>
     numbers
         .map(|number| {
             let device = format!("pir-{}", number % 17);
-            reading(source, &format!("{source}-{number:06}"), &device, "motion", 1.0)
+            let event = reading(source, &format!("{source}-{number:06}"), &device, "motion", 1.0);
+            Event { event_time_us: time_of(number), ..event }
         })
         .collect()
 }

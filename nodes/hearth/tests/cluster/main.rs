@@ -32,6 +32,7 @@ mod measured;
 mod models;
 mod mosquitto;
 mod mqtt;
+mod mqtt_alarms;
 mod notifier;
 mod outbox;
 mod parity;

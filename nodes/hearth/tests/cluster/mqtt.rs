@@ -23,7 +23,7 @@ pub(crate) fn broker(text: &str, address: &str) -> Mqtt {
 }
 
 pub(crate) fn reading(source: &str, number: u64) -> String {
-    let time_us = replica::clock::now_us() - 60 * SECOND_US + number as i64;
+    let time_us = crate::gather::time_of(number);
     format!(
         r#"{{"event_id":"{number}","source":"{source}","device_id":"pir-{}","kind":"motion","event_time_us":{time_us},"value":1}}"#,
         number % 17

@@ -54,7 +54,7 @@ pub(crate) async fn post(
 }
 
 fn lines(from: u64, count: u64) -> String {
-    let time_us = replica::clock::now_us() - 60_000_000;
+    let time_us = crate::gather::time_of(0);
     let line = |number: u64| {
         format!(
             "{{\"event_id\":\"{number}\",\"source\":\"http\",\"device_id\":\"d\",\"kind\":\"motion\",\"event_time_us\":{time_us},\"value\":1}}\n"

@@ -146,7 +146,7 @@ def test_ndjson(http):
     status, answer = post(http, body, "application/x-ndjson")
     assert (status, answer["accepted"], answer["duplicates"], answer["rejected"]) == (200, 2, 0, [])
     status, again = post(http, body, "application/x-ndjson")
-    assert (status, again["accepted"], again["duplicates"]) == (200, 0, 2), "a repeat is known by its source and id"
+    assert (status, again["accepted"], again["duplicates"]) == (200, 0, 2), "a repeat has the same source, id and content"
     assert answer["log_index"] > 0
 
 

@@ -34,7 +34,7 @@ const CENTRE: u32 = 3;
 /// Whether an event says that it is from a recording.
 #[inline]
 pub fn is_replay(event: &EventRef<'_>) -> bool {
-    event.attributes.iter().any(|(name, _)| *name == REPLAY)
+    event.has(REPLAY)
 }
 
 impl Conditions {
@@ -64,6 +64,22 @@ impl Conditions {
         })
     }
 
+    /// Whether a device is sending what it has stored: a moment ago it sent an event from hours or days earlier.
+    pub fn is_catching_up(&self, device: u32, behind_us: i64) -> bool {
+        self.kept.flaps.get((device, CLOCK)).is_some_and(|clock| {
+            (APART_US..7 * DAY_US).contains(&(clock.last_us - behind_us))
+                && clock.changes.last().is_some_and(|last_us| self.kept.now_us - last_us < APART_US)
+        })
+    }
+
+    /// Whether a boot id is neither that of the device's newest event nor one of those just before it.
+    pub fn has_restarted(&self, device: u32, boot_id: u32) -> bool {
+        const EARLIER_BOOTS: u16 = 16;
+        let known = self.kept.devices.get(device as usize).filter(|known| known.seen != 0);
+        boot_id != 0
+            && known.is_some_and(|known| known.boot.wrapping_sub(boot_id as u16) > EARLIER_BOOTS)
+    }
+
     /// Whether a device has said a later time than that clock could, since it first went by it. Then its
     /// clock is good, and somebody sends again what it said before.
     fn is_heard_in_time(&self, device: u32, clock: &Flap) -> bool {
@@ -78,7 +94,7 @@ impl Conditions {
     pub fn see_hazard(&mut self, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
         let is_muted = self.plan.flap(sight.kind).is_some() && self.flaps(sight, out);
         if !is_muted {
-            self.hold(sight, false, out);
+            self.hold(sight, false, false, out);
         }
     }
 

@@ -8,6 +8,7 @@ use super::kept::{Kept, Timer};
 use super::outage::NotBefore;
 use super::outings;
 use super::plan::{ClassPlan, Plan};
+use super::previous::Previous;
 use super::sight::{PlaceId, Sight};
 use super::tick;
 use super::verdict::{Spot, Verdict, What};
@@ -76,6 +77,10 @@ impl Conditions {
     /// What of it is stored; copies share what is large.
     pub fn kept(&self) -> &Kept {
         &self.kept
+    }
+
+    pub fn previous_mut(&mut self) -> &mut Previous {
+        &mut self.kept.previous
     }
 
     /// The engine as it was when this was kept.
@@ -194,9 +199,13 @@ impl Conditions {
             Kind::Respiration if self.plan.has_breath => self.breathed(sight),
             _ => {}
         }
-        let is_movement = self.plan.is_movement(sight.kind);
+        let is_repeat = self.kept.previous.is_repeat(sight);
+        let is_movement = self.plan.is_movement(sight.kind) && !is_repeat;
         if is_of_now && self.may_matter(sight, is_movement) {
-            self.hold(sight, restarted, out);
+            // A detector that restarts in a fire may send one reading only.
+            let is_urgent =
+                restarted && self.kept.previous.since_us.is_some() && self.is_hazard(sight, 0);
+            self.hold(sight, restarted && !is_urgent, is_repeat, out);
         }
         if is_of_now && self.plan.asks_bed(sight.kind) {
             self.wait_for_bed(sight);
@@ -233,6 +242,7 @@ impl Conditions {
     #[inline]
     pub fn prefetch_device(&self, slot: usize) {
         self.kept.devices.prefetch(slot);
+        self.kept.previous.prefetch(slot);
         self.kept.flaps.prefetch(slot as u32);
     }
 

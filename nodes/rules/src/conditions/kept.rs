@@ -8,6 +8,7 @@ use super::idle::Idle;
 use super::judge::Seen;
 use super::nights::Nights;
 use super::packed::Packed;
+use super::previous::Previous;
 use super::sight::PlaceId;
 use super::timers::Timers;
 use super::watch::Watch;
@@ -73,4 +74,7 @@ pub struct Kept {
     pub worn: OrdSet<Arc<str>>,
     /// The device of the register whose age was looked at last.
     pub aged: Arc<str>,
+    /// Stored in a section of its own.
+    #[serde(skip)]
+    pub previous: Previous,
 }

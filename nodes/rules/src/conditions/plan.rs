@@ -319,6 +319,18 @@ impl Plan {
         })
     }
 
+    /// Whether a life may depend on a reading: a critical rule counts it, or it is a call for help or a fall.
+    #[inline]
+    pub fn is_alarm(&self, kind: Kind, value: f64) -> bool {
+        (matches!(kind, Kind::Sos | Kind::Help | Kind::Fall) && value > 0.0)
+            || (!self.of_kind(kind).is_empty() && self.is_critical(kind, value))
+    }
+
+    /// Whether an event counts even if its value has not changed. A running total says nothing by its size.
+    pub fn is_alarm_state(&self, kind: Kind, event: &features::EventRef<'_>) -> bool {
+        !event.has(features::marks::CUMULATIVE) && self.is_alarm(kind, event.value)
+    }
+
     #[inline]
     pub fn has_nights(&self, kind: Kind) -> bool {
         self.nights.iter().any(|night| night.kind == kind)

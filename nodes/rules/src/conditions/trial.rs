@@ -3,13 +3,16 @@
 
 use super::engine::Conditions;
 use super::kept::Kept;
+use super::previous::Novelty;
 use super::sight::{PlaceId, Sight};
 use super::verdict::{Spot, Verdict, What};
 use crate::set::Rules;
 use features::Severity;
 use features::event::REPLAY;
 use features::table::{Cell, RowError, Table};
-use features::{EntityKind, Event, Kinds, Quality, Store, effective_time_us, fixed};
+use features::{
+    EntityKind, Event, EventRef, Kind, Kinds, Quality, Store, effective_time_us, fixed,
+};
 use registers::Directory;
 use registers::Rows;
 use std::collections::BTreeMap;
@@ -62,7 +65,8 @@ impl Trial {
         let (rows, mut store) = (Rows::default(), Store::default());
         *store.kinds_mut() = kinds;
         let registers = Directory { rows: &rows, store: &store };
-        let conditions = Conditions::restore(Kept::default(), rules, registers);
+        let mut conditions = Conditions::restore(Kept::default(), rules, registers);
+        conditions.previous_mut().since_us = Some(0);
         let (open, found) = (BTreeMap::new(), Vec::new());
         let same_hazard = Vec::new();
         Self { conditions, rows, store, now_us: 0, open, found, handled_us, same_hazard }
@@ -89,6 +93,15 @@ impl Trial {
         if quality == Quality::Backfill {
             return;
         }
+        let borrowed = EventRef::from(event);
+        let novelty = self.conditions.previous_mut().compare(slot as u32, kind, &borrowed, at_us);
+        let (kind, value) = match novelty {
+            Novelty::NoChange if !self.conditions.plan().is_alarm_state(kind, &borrowed) => {
+                (Kind::Heartbeat, value)
+            }
+            Novelty::Increase(increase) => (kind, fixed::to_micros(increase).unwrap_or(0)),
+            Novelty::AsSent | Novelty::NoChange => (kind, value),
+        };
         let dwelling = self.rows.homes().dwelling_of_device(&event.device_id);
         let home = dwelling.and_then(|name| self.store.slot(EntityKind::Dwelling, name));
         let sight = Sight {

@@ -10,16 +10,30 @@ use super::tick;
 use super::verdict::{Spot, Verdict, What};
 use super::watch::{Judgement, Look, Phase, Watch};
 use crate::set::When;
+use features::Severity;
 use std::sync::Arc;
 
 impl Conditions {
     /// Holds an event against the rules that name its kind.
-    pub(super) fn hold(&mut self, sight: &Sight<'_>, restarted: bool, out: &mut Vec<Verdict>) {
+    pub(super) fn hold(
+        &mut self,
+        sight: &Sight<'_>,
+        restarted: bool,
+        is_repeat: bool,
+        out: &mut Vec<Verdict>,
+    ) {
         let plan = Arc::clone(&self.plan);
         let is_busy = self.is_busy(sight.place);
         for (rule, part) in plan.of_kind(sight.kind) {
             let Some(judge) = plan.judge(*rule) else { continue };
             let Some(about) = judge.parts.get(usize::from(*part)) else { continue };
+            // A door that stays open was opened once.
+            if is_repeat
+                && matches!(judge.test, Test::Within { count: 2.., .. })
+                && judge.severity != Severity::Critical
+            {
+                continue;
+            }
             let applies = about.counts(sight.value) && self.applies(judge.when, sight);
             let is_watched = is_busy && self.kept.watches.contains_key(&(sight.place, *rule));
             if !applies && !is_watched {
@@ -30,7 +44,7 @@ impl Conditions {
             seen.is_first = restarted;
             self.feed(sight, (*rule, judge), Look { seen: &seen, clears }, out);
         }
-        if is_busy && plan.is_movement(sight.kind) {
+        if is_busy && !is_repeat && plan.is_movement(sight.kind) {
             for (rule, part) in &plan.presence {
                 if let Some(judge) = plan.judge(*rule)
                     && self.kept.watches.contains_key(&(sight.place, *rule))

@@ -126,6 +126,9 @@ impl FrozenState {
         put("features", &|to| self.write_features(to))?;
         put("rules", &|to| encode(&(&parts.rules.to_text(), &parts.rule_history), to))?;
         put("conditions", &|to| encode(&parts.conditions, to))?;
+        if *level >= Level::INTEGRITY {
+            put("previous_readings", &|to| encode(&parts.conditions.previous, to))?;
+        }
         put("alerts", &|to| encode(&(&parts.alerts, parts.alerts_total), to))?;
         put("casework", &|to| encode(&parts.casework, to))?;
         put("models", &|to| encode(&(&parts.registry, &parts.models, &parts.model_indexes), to))?;
@@ -252,6 +255,7 @@ impl Content {
                 parts.rule_history = history;
             }
             ("conditions", 1) => parts.conditions = decode(bytes, name)?,
+            ("previous_readings", 1) => parts.conditions.previous = decode(bytes, name)?,
             ("alerts", 1) => (parts.alerts, parts.alerts_total) = decode(bytes, name)?,
             ("casework", 1) => parts.casework = decode(bytes, name)?,
             ("models", 1) => {

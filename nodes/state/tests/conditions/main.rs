@@ -21,6 +21,7 @@ mod readings;
 mod real_homes;
 mod recorded_flats;
 mod replays;
+mod restarts;
 mod rule_sets;
 mod same_bits;
 mod still;

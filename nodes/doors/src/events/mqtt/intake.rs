@@ -4,6 +4,7 @@ use super::config::{Mqtt, PayloadFormat};
 use super::figures::{Figure, add};
 use super::wire::Message;
 use crate::doors::Doors;
+use crate::events::alarms::Alarms;
 use crate::feeds::take_lines;
 use bytes::Bytes;
 use features::{Event, EventRef, Kinds};
@@ -11,7 +12,7 @@ use formats::lines::{numbered, without_mark};
 use formats::payload::{self, Reader};
 use proto::json::event as event_json;
 use registers::DeadLetter;
-use state::{Command, Reply, ingest_bytes};
+use state::{Command, IngestCounts, Reply, ingest_bytes};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tonic::{Code, Status};
@@ -65,7 +66,7 @@ impl Intake {
     fn read(
         &self,
         message: &Message,
-        now_us: i64,
+        alarms: &Alarms,
         kinds: &Kinds,
     ) -> Result<Vec<payload::Read>, String> {
         if let Some(bytes) = message.over {
@@ -75,34 +76,52 @@ impl Intake {
         }
         let Message { topic, payload, is_retained, attributes, .. } = message;
         let message = payload::Message { topic, payload, is_retained: *is_retained, attributes };
-        self.reader.read(message, now_us, kinds)
+        let mut read = self.reader.read(message, alarms.now_us, kinds)?;
+        let salvaged = self.reader.salvage(message, alarms.now_us, &read);
+        for (outcome, event) in read.iter_mut().zip(salvaged) {
+            if outcome.is_err()
+                && let Some(event) = event
+                && alarms.rescue(event.clone(), 0).is_some()
+            {
+                *outcome = Ok(event);
+            }
+        }
+        if *is_retained {
+            // A retained message with an old or invalid time is not from a wrong clock of now.
+            let recent = alarms.oldest_us..=alarms.now_us + features::event::EVENT_AHEAD_MAX_US;
+            for event in read.iter_mut().flatten().filter(|it| !recent.contains(&it.event_time_us))
+            {
+                formats::mark_replay(&mut event.attributes);
+            }
+        }
+        Ok(read)
     }
 
     /// What can be read of the messages, as events and as dead letters.
-    fn sort(&self, batch: &[Message]) -> (Vec<Event>, Vec<DeadLetter>) {
-        let now_us = self.doors.replica.raft().now_us();
+    fn sort(&self, batch: &[Message], alarms: &Alarms) -> (Vec<Event>, Vec<DeadLetter>) {
         let (mut events, mut letters) = (Vec::new(), Vec::new());
         let check = self.doors.replica.machine().event_check();
         for message in batch {
-            let read = match self.read(message, now_us, &check.kinds) {
+            let read = match self.read(message, alarms, &check.kinds) {
                 Ok(read) => read,
                 Err(reason) => {
                     letters.push(whole_letter(message, &reason));
                     continue;
                 }
             };
-            if read.is_empty() {
+            if read.is_empty() && !self.reader.has_mapping() {
                 letters.push(whole_letter(message, "there is no event in it"));
             }
             for outcome in read {
                 let refused = outcome.and_then(|mut event| {
-                    match event.settle_with(|it| check.settle(it, now_us)) {
-                        Ok(()) => {
-                            events.push(event);
-                            Ok(())
-                        }
-                        Err(error) => Err((error.to_string(), text_of(event))),
+                    if let Err(error) = event.settle_with(|it| check.settle(it, alarms.now_us)) {
+                        let Some(alarm) = alarms.rescue(event.clone(), events.len()) else {
+                            return Err((error.to_string(), text_of(event)));
+                        };
+                        event = alarm;
                     }
+                    events.push(event);
+                    Ok(())
                 });
                 if let Err((reason, text)) = refused {
                     letters.push(DeadLetter::new("mqtt", &message.topic, &reason, text.as_bytes()));
@@ -161,20 +180,28 @@ impl Intake {
         }
     }
 
+    fn count(&self, reply: &Reply) {
+        let Some(counts) = IngestCounts::of(reply) else {
+            tracing::error!(?reply, "the log answered something else");
+            return;
+        };
+        add(&self.figure.events, u64::from(counts.accepted));
+        add(&self.figure.duplicates, u64::from(counts.duplicates));
+        self.doors.replica.metrics().ingested(&counts);
+    }
+
     async fn take_events(&self, batch: &[Message]) {
-        let (events, mut letters) = self.sort(batch);
+        let alarms = Alarms::new(&self.doors);
+        let (events, mut letters) = self.sort(batch, &alarms);
         let mut rest = &events[..];
         while !rest.is_empty() {
             let (part, behind) = rest.split_at(how_many(rest));
             rest = behind;
-            let refs: Vec<EventRef<'_>> = part.iter().map(EventRef::from).collect();
+            let mut refs: Vec<EventRef<'_>> = part.iter().map(EventRef::from).collect();
+            alarms.mark_backlog(&mut refs);
             let is_critical = self.doors.replica.machine().are_critical(&refs);
             match self.propose(ingest_bytes::encode(&refs), is_critical).await {
-                Ok(Reply::Ingested { accepted, duplicates }) => {
-                    add(&self.figure.events, u64::from(accepted));
-                    add(&self.figure.duplicates, u64::from(duplicates));
-                }
-                Ok(other) => tracing::error!(?other, "the log answered something else"),
+                Ok(reply) => self.count(&reply),
                 Err(error) => letters.extend(part.iter().map(|event| {
                     let text = text_of(event.clone());
                     DeadLetter::new("mqtt", &event.source, &error.to_string(), text.as_bytes())

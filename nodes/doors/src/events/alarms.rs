@@ -1,0 +1,78 @@
+//! Alarms at the entry points: accepted despite a wrong envelope, and told apart from uploads of history.
+
+use crate::doors::Doors;
+use features::event::{BACKFILL_US, REPLAY};
+use features::window::MINUTE_US;
+use features::{Event, EventRef, marks};
+use formats::envelope::{likely_time_us, repair};
+use rules::Plan;
+use std::sync::Arc;
+
+/// Live events of one request are closer in time than this, whatever their clock shows.
+const APART_US: i64 = 10 * MINUTE_US;
+/// So many old events from other times make a request an upload of history, whichever devices they are of.
+const BULK_EVENTS: usize = 64;
+
+pub(super) struct Alarms {
+    plan: Arc<Plan>,
+    pub(super) now_us: i64,
+    /// Events from before raise no case by their own time.
+    pub(super) oldest_us: i64,
+}
+
+impl Alarms {
+    pub(super) fn new(doors: &Doors) -> Self {
+        let (plan, now_us) = (doors.replica.machine().plan(), doors.replica.raft().now_us());
+        Self { oldest_us: now_us - plan.paging_age_us, plan, now_us }
+    }
+
+    /// A valid event in place of a rejected one, if that is a live alarm and only its envelope is wrong.
+    pub(super) fn rescue(&self, mut event: Event, position: usize) -> Option<Event> {
+        let excluded = [REPLAY, marks::BACKLOG, marks::CUMULATIVE];
+        if !event.values.is_empty()
+            || excluded.iter().any(|name| event.attributes.contains_key(*name))
+        {
+            return None;
+        }
+        // Rules take readings of one device and one time for one reading.
+        repair(&mut event, self.now_us + position as i64, self.oldest_us);
+        let kind = event.settle(self.now_us, &self.plan.kinds).ok()?;
+        self.plan.is_alarm(kind, event.value).then_some(event)
+    }
+
+    /// Whether an event is old and came with old events from the hours or days around it.
+    pub(super) fn is_backlog(&self, event: &EventRef<'_>, request: &[EventRef<'_>]) -> bool {
+        let time_us = likely_time_us(event.event_time_us, self.now_us);
+        let is_around = |other: &&EventRef<'_>| {
+            let other_us = likely_time_us(other.event_time_us, self.now_us);
+            let apart_us = other_us.saturating_sub(time_us).saturating_abs();
+            other_us < self.oldest_us && (APART_US..BACKFILL_US).contains(&apart_us)
+        };
+        let proves = |(before, other): (usize, &EventRef<'_>)| {
+            before + 1 >= BULK_EVENTS
+                || (other.device_id, other.boot_id) == (event.device_id, event.boot_id)
+        };
+        time_us < self.oldest_us && request.iter().filter(is_around).enumerate().any(proves)
+    }
+
+    /// Marks the old alarms of an upload of history, so that they are not taken for a wrong clock.
+    pub(super) fn mark_backlog(&self, events: &mut [EventRef<'_>]) {
+        let is_old_alarm = |event: &EventRef<'_>| {
+            event.event_time_us < self.oldest_us
+                && !event.has(REPLAY)
+                && !event.has(marks::BACKLOG)
+                && self
+                    .plan
+                    .kinds
+                    .find(event.kind)
+                    .is_some_and(|kind| self.plan.is_alarm(kind, event.value))
+        };
+        let is_history =
+            |at: &usize| is_old_alarm(&events[*at]) && self.is_backlog(&events[*at], events);
+        let found: Vec<usize> = (0..events.len()).filter(is_history).collect();
+        for at in found {
+            events[at].attributes.push((marks::BACKLOG, ""));
+            events[at].attributes.sort_unstable();
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! What each device reported before, to tell a new reading from state that a bridge sends again.
+
+use super::sight::Sight;
+use super::tick;
+use features::event::REPLAY;
+use features::fixed::{self, MICROS};
+use features::{EventRef, Kind, Paged, marks};
+use imbl::OrdMap;
+use serde::{Deserialize, Serialize};
+
+/// Devices whose newest doubtful alarm is remembered.
+const DOUBTS_MAX: usize = 10_000;
+
+/// The on/off states of one device, a bit for each kind.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Switches {
+    /// The tick of the newest change.
+    changed: u32,
+    /// Kinds of which it reports both states.
+    known: u8,
+    on: u8,
+}
+
+/// How an event counts, given the previous value of its device.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Novelty {
+    AsSent,
+    /// Only as a sign of life.
+    NoChange,
+    /// With this value in place of a running total.
+    Increase(f64),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Previous {
+    /// The log time from which readings are compared; `None` until all nodes can do so.
+    pub since_us: Option<i64>,
+    /// By device slot.
+    switches: Paged<Switches>,
+    /// Time and value by device slot and kind, of events that ask for the comparison.
+    values: OrdMap<(u32, u8), (i64, i64)>,
+    /// Event id and reason by device slot. A rule may fire on an alarm long after it came.
+    doubts: OrdMap<u32, (String, String)>,
+}
+
+impl Previous {
+    #[inline]
+    pub(super) fn prefetch(&self, device: usize) {
+        self.switches.prefetch(device);
+    }
+
+    /// Whether a reading repeats its sensor's state. A sensor that has never reported 0 sends a 1 for each
+    /// movement, so it repeats nothing.
+    #[inline]
+    pub(super) fn is_repeat(&mut self, sight: &Sight<'_>) -> bool {
+        if self.since_us.is_none() {
+            return false;
+        }
+        let bit: u8 = match sight.kind {
+            Kind::Door => 1,
+            Kind::Contact => 2,
+            Kind::Motion => 4,
+            Kind::Bed => 8,
+            Kind::Pressure => 16,
+            Kind::Water => 32,
+            _ => return false,
+        };
+        let slot = sight.device as usize;
+        let before = self.switches.get(slot).copied().unwrap_or_default();
+        let (is_known, is_on) = (before.known & bit != 0, sight.value > 0);
+        let changed = tick::floor(sight.at_us.min(sight.now_us));
+        if (!is_known && is_on && sight.kind != Kind::Bed) || changed < before.changed {
+            return false;
+        }
+        if is_known && is_on == (before.on & bit != 0) {
+            // Other values are counts or durations.
+            return sight.value == 0 || sight.value == MICROS;
+        }
+        while self.switches.len() <= slot {
+            self.switches.push(Switches::default());
+        }
+        if let Some(switches) = self.switches.get_mut(slot) {
+            let on = if is_on { before.on | bit } else { before.on & !bit };
+            *switches = Switches { changed, known: before.known | bit, on };
+        }
+        false
+    }
+
+    /// Compares an event that is marked as a state or as a running total with the one before it.
+    pub fn compare(
+        &mut self,
+        device: u32,
+        kind: Kind,
+        event: &EventRef<'_>,
+        at_us: i64,
+    ) -> Novelty {
+        let is_total = event.has(marks::CUMULATIVE);
+        let is_asked = is_total || event.has(marks::ONLY_CHANGES);
+        let Some(value) = fixed::to_micros(event.value).filter(|_| is_asked) else {
+            return Novelty::AsSent;
+        };
+        let key = (device, kind.code());
+        let before = self.values.get(&key).copied();
+        if before.is_some_and(|(before_us, _)| at_us < before_us || is_undated(event)) {
+            // The increase of a late total was counted with the newer one.
+            return if is_total { Novelty::NoChange } else { Novelty::AsSent };
+        }
+        self.values.insert(key, (at_us, value));
+        match before {
+            Some((_, before)) if before == value => Novelty::NoChange,
+            _ if !is_total => Novelty::AsSent,
+            None => Novelty::NoChange,
+            Some((_, before)) => {
+                // A total that falls has begun again at 0.
+                let increase = if value > before { value - before } else { value };
+                // Of water, 1 says that it ran and 2 is a leak.
+                let is_flow = kind == Kind::Water && increase > 0;
+                Novelty::Increase(if is_flow { 1.0 } else { fixed::from_micros(increase) })
+            }
+        }
+    }
+
+    pub fn note_doubt(&mut self, device: u32, event_id: &str, reason: String) {
+        if self.doubts.len() >= DOUBTS_MAX && !self.doubts.contains_key(&device) {
+            self.doubts = self.doubts.without_min().1;
+        }
+        self.doubts.insert(device, (event_id.to_owned(), reason));
+    }
+
+    /// Why one of these events of these devices is doubtful.
+    pub fn doubt(&self, devices: &[u32], evidence: &[String]) -> Option<&str> {
+        let mut doubts = devices.iter().filter_map(|device| self.doubts.get(device));
+        doubts.find(|(id, _)| evidence.contains(id)).map(|(_, reason)| reason.as_str())
+    }
+}
+
+/// Whether an event is a retained message without a time of its own, so that its age is unknown.
+#[inline]
+pub fn is_undated(event: &EventRef<'_>) -> bool {
+    event.has(marks::RECEIVED) && event.has(REPLAY)
+}

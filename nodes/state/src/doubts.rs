@@ -1,0 +1,74 @@
+//! Alarms whose envelope is wrong: why they are doubtful, and whether an old time is a wrong clock.
+
+use super::State;
+use features::event::{BACKFILL_US, CLOCK_AHEAD_US};
+use features::window::DAY_US;
+use features::{EventRef, Kind, marks, utc};
+use rules::is_replay;
+
+/// A clock that is so far behind was never set.
+pub(crate) const UNSET_CLOCK_US: i64 = 365 * DAY_US;
+/// Of a reason that came with the event.
+const REASON_CHARS_MAX: usize = 200;
+
+/// What comparing an event with earlier ones has shown.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Compared {
+    pub(crate) is_conflict: bool,
+    pub(crate) is_unchanged: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    Absent,
+    /// A case that rests on the event is marked.
+    Noted,
+    /// The same, and the event is taken for live although its time is too old to raise a case.
+    ClockBehind,
+}
+
+/// Remembers what is doubtful about an alarm. Called before the rules see it.
+#[inline]
+pub(crate) fn assess(
+    state: &mut State,
+    (event, kind): (&EventRef<'_>, Kind),
+    device: u32,
+    compared: Compared,
+) -> Doubt {
+    let conditions = &mut state.monitor.conditions;
+    if !conditions.plan().is_alarm(kind, event.value)
+        || is_replay(event)
+        || event.has(marks::BACKLOG)
+    {
+        return Doubt::Absent;
+    }
+    let behind_us = state.clock_us.saturating_sub(event.event_time_us);
+    let is_past = conditions.is_past(event.event_time_us, state.clock_us);
+    let has_restarted = compared.is_conflict || conditions.has_restarted(device, event.boot_id);
+    if is_past && !has_restarted && !conditions.is_behind_by(device, behind_us) {
+        let is_history = (BACKFILL_US..UNSET_CLOCK_US).contains(&behind_us);
+        if is_history || conditions.is_catching_up(device, behind_us) {
+            return Doubt::Absent;
+        }
+    }
+    let mut reasons: Vec<String> = Vec::new();
+    if let Some(reason) = event.attribute(marks::DOUBT) {
+        reasons.push(reason.chars().filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect());
+    }
+    if compared.is_conflict {
+        reasons.push("its id was used before".to_owned());
+    } else if has_restarted && kind == Kind::Smoke {
+        reasons.push("it is the first reading after a restart".to_owned());
+    }
+    if compared.is_unchanged {
+        reasons.push("it repeats the device's last state".to_owned());
+    }
+    if is_past || behind_us < -CLOCK_AHEAD_US || (has_restarted && behind_us > CLOCK_AHEAD_US) {
+        reasons.push(format!("the device's clock says {}", utc::text(event.event_time_us)));
+    }
+    if reasons.is_empty() {
+        return Doubt::Absent;
+    }
+    conditions.previous_mut().note_doubt(device, event.event_id, reasons.join(", "));
+    if is_past { Doubt::ClockBehind } else { Doubt::Noted }
+}
