@@ -31,6 +31,9 @@ const INDEX_ALONE: Duration = Duration::from_secs(5);
 /// Pause before a transaction that failed is tried again.
 const RETRY: Duration = Duration::from_millis(500);
 
+/// Small tables in which older programs leave stale rows. The first recording after a start rebuilds them.
+const REPAIRED: [&str; 3] = ["feature_view", "model_validation", "model_shadow"];
+
 /// Copies the history of `after < log index <= through` from a peer.
 pub(crate) type History = Box<dyn Fn(u64, u64) -> Result<Vec<Rows>, String> + Send>;
 
@@ -53,6 +56,7 @@ impl Recorder {
     /// Runs until the backlog is closed, which the machine does when it goes; call on a thread of its own.
     pub(crate) fn run(mut self, machine: &Weak<Machine>) {
         let mut pause = GATHER;
+        let mut needs_repair = self.recorded.load(Ordering::Acquire) > 0;
         while let Some(first) = self.readable(self.backlog.wait()) {
             let (bytes, restored) = match first.recorded {
                 Recorded::Entry { index, changes } => {
@@ -64,7 +68,17 @@ impl Recorder {
                     let restored = self.fill(&mut batch, recorded);
                     let bytes = batch.bytes;
                     pause = batch.pause_behind();
-                    self.keep(&batch.into_recording());
+                    let mut recording = batch.into_recording();
+                    if needs_repair
+                        && recording.through > recorded
+                        && let Some(machine) = machine.upgrade()
+                    {
+                        replace_tables(&mut recording, &machine.read(), |name| {
+                            REPAIRED.contains(&name)
+                        });
+                        needs_repair = false;
+                    }
+                    self.keep(&recording);
                     (bytes, restored)
                 }
                 Recorded::Restored { index } => (first.bytes, Some(index)),
@@ -191,7 +205,11 @@ impl Drop for Recorder {
 /// snapshot; the entries that moved it are recorded next and say the same again.
 pub(crate) fn add_current(recording: &mut Recording, state: &State) {
     recording.samples_before_us = Some(state.features().samples().expired_before_us());
-    for table in civil::TABLES {
+    replace_tables(recording, state, |_| true);
+}
+
+fn replace_tables(recording: &mut Recording, state: &State, is_wanted: impl Fn(&str) -> bool) {
+    for table in civil::TABLES.iter().filter(|table| is_wanted(table.name)) {
         let rows: EncodedRows = match (table.mode, table.name) {
             (Mode::Reference, name) => state.rows().scan(name).collect(),
             (Mode::Current, "alert") => state.cases().alerts.iter().map(Alert::to_row).collect(),

@@ -2,7 +2,7 @@
 
 use crate::Scoring;
 use features::table::Cell;
-use features::{At, Changes};
+use features::{At, Changes, civil};
 use registry::{Change, Status, Verdict, Version};
 use std::collections::BTreeSet;
 
@@ -30,17 +30,33 @@ impl Scoring {
         }
     }
 
-    pub(crate) fn write_validation(
+    /// The nodes whose verdict on a version is kept.
+    pub(crate) fn reporters(&self, name: &str, version: &str) -> BTreeSet<u64> {
+        let known = self.registry.version(name, version).into_iter();
+        known.flat_map(|known| known.verdicts.keys().copied()).collect()
+    }
+
+    /// Writes the verdicts of these nodes, and deletes those that are no longer kept.
+    pub(crate) fn write_validations(
         &self,
         name: &str,
         version: &str,
-        node: u64,
+        nodes: BTreeSet<u64>,
         changes: &mut Changes,
     ) {
         let known = self.registry.version(name, version).ok();
-        let verdict = known.and_then(|known| known.verdicts.get(&node));
-        if let Some(row) = verdict.map(|verdict| validation_row(name, version, node, verdict)) {
-            changes.upsert_current("model_validation", row);
+        for node in nodes {
+            if let Some(verdict) = known.and_then(|known| known.verdicts.get(&node)) {
+                changes.upsert_current(
+                    "model_validation",
+                    validation_row(name, version, node, verdict),
+                );
+            } else if let Some(table) = civil::table("model_validation") {
+                changes.delete(
+                    table,
+                    &[Cell::text(name), Cell::text(version), Cell::Int(node as i64)],
+                );
+            }
         }
     }
 
@@ -48,6 +64,8 @@ impl Scoring {
         let known = self.registry.version(name, version).ok().filter(|known| was_shadow(known));
         if let Some(row) = known.map(|known| shadow_row(name, known)) {
             changes.upsert_current("model_shadow", row);
+        } else if let Some(table) = civil::table("model_shadow") {
+            changes.delete(table, &[Cell::text(name), Cell::text(version)]);
         }
     }
 

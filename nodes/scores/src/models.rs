@@ -95,10 +95,16 @@ impl Scoring {
         let before = self.registry.changes_total(&name);
         let by =
             By { actor: "", reason: "", forced: false, now_us: at.time_us, log_index: at.index };
+        let reporters = self.reporters(&name, &version);
         let is_new = self.registry.register(&name, push, &by)?;
         if is_new {
-            self.models.insert((name.clone(), version.clone()), Arc::new(record.clone()));
+            let refused =
+                self.models.insert((name.clone(), version.clone()), Arc::new(record.clone()));
             self.bind_view(&record, changes);
+            if refused.is_some() {
+                self.write_views(changes);
+                self.write_validations(&name, &version, reporters, changes);
+            }
             self.write_changes(at, &name, before, changes);
         }
         Ok(is_new)
@@ -116,10 +122,12 @@ impl Scoring {
         }
         let before = self.registry.changes_total(&name);
         let by = hearth(at);
+        let mut reporters = self.reporters(&name, &version);
+        reporters.insert(node);
         if let Err(error) = self.registry.report(&name, &version, (node, verdict), voters, &by) {
             return Err(refuse(&error));
         }
-        self.write_validation(&name, &version, node, changes);
+        self.write_validations(&name, &version, reporters, changes);
         self.write_changes(at, &name, before, changes);
         Ok(())
     }

@@ -61,7 +61,7 @@ impl Scoring {
         }
         self.views.all.insert((name.clone(), version), Arc::new(known));
         self.serve_views(store);
-        self.write_view(&name, version, changes);
+        self.write_view(&name, changes);
         Ok(())
     }
 
@@ -90,7 +90,7 @@ impl Scoring {
         let retired = KnownView { record, view: Arc::clone(&known.view) };
         self.views.all.insert((name.to_owned(), version), Arc::new(retired));
         self.serve_views(store);
-        self.write_view(name, version, changes);
+        self.write_view(name, changes);
         Ok(())
     }
 
@@ -119,7 +119,7 @@ impl Scoring {
         let view = self.views.fitting(&record.view, &record.entity, &record.features);
         let Some(bound) = view.map(|view| view.version()) else { return };
         self.views.bound.insert((record.name.clone(), record.version.clone()), bound);
-        self.write_view(&record.view, bound, changes);
+        self.write_view(&record.view, changes);
     }
 
     /// From this entry on, what is kept of readings is what the views in force ask for.

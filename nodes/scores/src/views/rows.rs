@@ -6,9 +6,10 @@ use features::Changes;
 use features::table::Cell;
 
 impl Scoring {
-    pub(super) fn write_view(&self, name: &str, version: u32, changes: &mut Changes) {
-        if let Some(row) = self.views.get(name, version).map(|known| self.view_row(known)) {
-            changes.upsert_current("feature_view", row);
+    /// Writes every version: which one is `current` depends on the others.
+    pub(super) fn write_view(&self, name: &str, changes: &mut Changes) {
+        for known in self.views.versions(name) {
+            changes.upsert_current("feature_view", self.view_row(known));
         }
     }
 
