@@ -2,8 +2,8 @@
 
 use crate::gather::cut;
 use crate::row::{Row, cell, date, text, time};
+use crate::sheet::day;
 use features::table::Cell;
-use features::utc;
 use flight::{Indicator, NextAction, Portrait};
 use proto::hearth::{
     Happening, Person, PersonAbility, PersonAction, PersonBenefit, PersonCase, PersonContact,
@@ -55,10 +55,6 @@ impl Of<'_> {
     fn day(self, column: &str) -> String {
         self.day_us(column).map(day).unwrap_or_default()
     }
-}
-
-fn day(at_us: i64) -> String {
-    utc::text(at_us).chars().take("2026-12-21".len()).collect()
 }
 
 /// The portrait in the words of the protocol.

@@ -130,6 +130,11 @@ impl State {
 
     /// Whether somebody is alive and lives in the district. Who has no row is not known to be gone.
     pub fn lives_here(&self, resident: &str) -> bool {
-        self.registers.lives_here(resident, self.clock_us)
+        self.registers.lives_here(resident, self.clock_us.saturating_add(self.day_offset_us()))
+    }
+
+    /// What is added to a time to compare it with a day of death. Older programs compare the day in UTC.
+    pub(crate) fn day_offset_us(&self) -> i64 {
+        if self.level >= Level::INTEGRITY { features::calendar::LOCAL_OFFSET_US } else { 0 }
     }
 }

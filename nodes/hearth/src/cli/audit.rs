@@ -60,7 +60,7 @@ pub(crate) enum AuditCommand {
 pub(crate) struct ExportArgs {
     #[arg(long)]
     out: PathBuf,
-    /// The first: an entry's number, a date, or a time as 2026-01-31T08:00:00Z
+    /// The first: an entry's number, a date (UTC), or a time as 2026-01-31T08:00:00Z
     #[arg(long)]
     from: Option<String>,
     /// The end: the last entry's number, or a date or time that all entries are before

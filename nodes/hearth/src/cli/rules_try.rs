@@ -37,7 +37,7 @@ const REGISTERS: [(&str, &[&str]); 6] = [
 pub(crate) struct TryArgs {
     /// The new set; without one only the set in force is tried
     file: Option<PathBuf>,
-    /// Events received from this time on, such as 2026-11-01 or 2026-11-01T06:00:00Z
+    /// Events received from this time on, such as 2026-11-01 (UTC) or 2026-11-01T06:00:00Z
     #[arg(long)]
     from: Option<String>,
     /// And before this one; now, where it is left out

@@ -87,7 +87,7 @@ fn moment(at_us: i64) -> String {
 }
 
 /// Its day.
-fn day(at_us: i64) -> String {
+pub(crate) fn day(at_us: i64) -> String {
     moment(at_us).chars().take("2026-12-21".len()).collect()
 }
 

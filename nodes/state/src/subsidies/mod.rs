@@ -186,7 +186,7 @@ impl State {
         }
         let own = self.subsidies.entitlements.district().unwrap_or_default();
         let home = rows.text("resident", resident, "hukou_code12").unwrap_or_default();
-        let died = death_of(rows, resident, self.clock_us);
+        let died = death_of(rows, resident, self.clock_us, self.day_offset_us());
         let policy = &self.subsidies.canteen.rules().policy;
         let entitled = policy.is_empty()
             || self.subsidies.entitlements.matched(policy, resident) == Matched::Full;
@@ -235,7 +235,7 @@ impl State {
         if rows.get("resident", resident.as_bytes()).is_none() {
             return;
         }
-        let died = death_of(rows, resident, self.clock_us)
+        let died = death_of(rows, resident, self.clock_us, self.day_offset_us())
             .map(|(day, _)| Date::of_days(day).unwrap_or(Date::LAST));
         let claims: Vec<(String, u32)> = self
             .subsidies
@@ -279,11 +279,13 @@ impl State {
 
 /// The day of somebody's death in days since 1970, and since when the register has known of it. Where it has no day,
 /// the death counts from the day of its row.
-fn death_of(rows: &Rows, resident: &str, now_us: i64) -> Option<(i32, i64)> {
+fn death_of(rows: &Rows, resident: &str, now_us: i64, offset_us: i64) -> Option<(i32, i64)> {
     let table = civil::TABLES.iter().position(|table| table.name == "resident")?;
     let columns = civil::TABLES.get(table)?;
     let row = rows.row(table, Key::of(resident))?;
-    let day_of = |time_us: i64| i32::try_from(time_us.div_euclid(DAY_US)).unwrap_or(i32::MAX);
+    let day_of = |time_us: i64| {
+        i32::try_from(time_us.saturating_add(offset_us).div_euclid(DAY_US)).unwrap_or(i32::MAX)
+    };
     if !has_died(&row, day_of(now_us).into()) {
         return None;
     }

@@ -52,3 +52,16 @@ fn who_has_died_or_left_is_not_here() {
     let found: Vec<&str> = all.into_iter().filter(here).collect();
     assert_eq!(found, ["here", "unsaid", "mistyped", "unknown"]);
 }
+
+#[test]
+fn a_day_of_death_begins_at_local_midnight_once_all_nodes_agree() {
+    let mut state = State::new();
+    register(&mut state, "r1", &[("death_date", Cell::Date(20_001))]);
+    state.clock_us = 20_001 * DAY_US - features::calendar::LOCAL_OFFSET_US;
+    state.level = crate::Level::STREAM_SCORING;
+    assert!(state.lives_here("r1"));
+    state.level = crate::Level::INTEGRITY;
+    assert!(!state.lives_here("r1"));
+    state.clock_us -= 1;
+    assert!(state.lives_here("r1"));
+}
