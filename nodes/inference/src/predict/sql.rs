@@ -22,7 +22,13 @@ struct SqlModel {
 /// `name` or `name@version`, with the rights of the present caller.
 pub fn predictor(inference: &Arc<Inference>, model: &str) -> Result<Box<dyn Predictor>, Error> {
     let caller = current();
-    caller.may(Right::Score).map_err(|why| Error::Denied(format!("predict: {why}")))?;
+    // Free SQL includes it: regions and class decide what each row is told, as they do for the table `score`.
+    let right = if caller.free_sql && caller.may(Right::Score).is_err() {
+        Right::SeeFigures
+    } else {
+        Right::Score
+    };
+    caller.may(right).map_err(|why| Error::Denied(format!("predict: {why}")))?;
     let (routed, runtime) = (route(inference, model)?, Handle::current());
     Ok(Box::new(SqlModel { inference: Arc::clone(inference), routed, caller, runtime }))
 }
