@@ -7,10 +7,10 @@ use arrow::array::{ArrayRef, BooleanArray, Float64Array, StringArray, StructArra
 use arrow::datatypes::Field;
 
 use crate::{
-    Error, Live,
+    Error,
     point_in_time::call::{CALLS_MAX, arguments, qualifiers, table},
     warehouse::{
-        lexer::{Token, tokens},
+        lexer::{Token, string_value, tokens},
         moment_of,
         predict_function::{FUNCTION, Registered},
     },
@@ -66,20 +66,27 @@ impl Prediction {
     }
 }
 
+/// How a model is found by `name` or `name@version`.
+type Models<'a> = &'a dyn Fn(&str) -> Result<Box<dyn Predictor>, Error>;
+
 /// The statement with its calls rewritten, and the models that must stay registered while it runs.
-pub(crate) fn expand(sql: &str, live: &dyn Live) -> Result<(String, Vec<Registered>), Error> {
+pub(crate) fn expand(sql: &str, find: Models<'_>) -> Result<(String, Vec<Registered>), Error> {
     let (mut sql, mut models) = (sql.to_owned(), Vec::new());
     loop {
         let words = tokens(&sql);
         // A handle carries its caller's rights, and `query_log` shows it.
         let is_internal =
             |word: &Token<'_>| word.text.trim_matches('"').eq_ignore_ascii_case(FUNCTION);
-        if models.is_empty() && words.iter().any(is_internal) {
+        // What a Unicode space separates depends on the text before it, which is still to be rewritten.
+        let may_be_internal = || !sql.is_ascii() && sql.to_ascii_lowercase().contains(FUNCTION);
+        if models.is_empty() && (words.iter().any(is_internal) || may_be_internal()) {
             return Err(Error::Query(format!("{FUNCTION} is internal; {USAGE}")));
         }
         // Without the quotation mark it may be a name with columns, as in `WITH predict(a) AS`.
         let is_call = |it: &[Token<'_>]| {
-            it[0].is("predict") && it[1].text == "(" && it[2].text.starts_with(['\'', '?', '$'])
+            it[0].is("predict")
+                && it[1].text == "("
+                && (it[2].quoted().is_some() || it[2].parameter().is_some())
         };
         let Some(at) = words.windows(3).rposition(is_call) else { return Ok((sql, models)) };
         let wrong = |what: &str| Error::Query(format!("predict: {what}; {USAGE}"));
@@ -94,9 +101,9 @@ pub(crate) fn expand(sql: &str, live: &dyn Live) -> Result<(String, Vec<Register
         let (given, end) =
             arguments(&sql, &words[at + 2..]).ok_or_else(|| wrong("a bracket is open"))?;
         let [model, input] = given[..] else { return Err(wrong("it takes a model and a table")) };
-        let model = model.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\''));
-        let model = model.ok_or_else(|| wrong("the model comes first, in quotation marks"))?;
-        let registered = Registered::new(live.predictor(model)?);
+        let model = string_value(model)
+            .ok_or_else(|| wrong("the model comes first, in quotation marks"))?;
+        let registered = Registered::new(find(&model)?);
         let rewritten = format!(
             "(SELECT * EXCLUDE (hearth_prediction), unnest(hearth_prediction) FROM (SELECT *, {FUNCTION}('{}', \
              list_value(UNPACK(alias(COLUMNS(*)))), list_value(UNPACK(COLUMNS(*)::VARCHAR))) \

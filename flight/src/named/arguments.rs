@@ -69,10 +69,10 @@ fn value<'a, 'b>(words: Words<'a, 'b>) -> Option<(String, String, Words<'a, 'b>)
         words.iter().position(|word| [",", "]"].contains(&word.text)).unwrap_or(words.len());
     let (value, rest) = words.split_at(length);
     let (text, sql) = match value {
-        [kind, text] if kind.is_one_of(&["date", "timestamp", "interval"]) => {
+        [kind, text] if kind.is_one_of(&["date", "timestamp", "timestamptz", "interval"]) => {
             (text.quoted()?, format!("{} {}", kind.text, text.text))
         }
-        [text] if text.text.starts_with('\'') => (text.quoted()?, text.text.to_owned()),
+        [text] if text.quoted().is_some() => (text.quoted()?, text.text.to_owned()),
         [word] if word.is_one_of(&["true", "false", "null"]) => {
             (word.text.to_lowercase(), word.text.to_owned())
         }
@@ -90,10 +90,8 @@ pub fn with_arguments(sql: &str, arguments: Option<&[Argument]>) -> Result<Strin
     let (mut out, mut copied) = (String::new(), 0);
     let mut wanted = Vec::new();
     for word in tokens(sql) {
-        let name = word.text.strip_prefix('$').filter(|name| !name.contains('$'));
-        if word.text == "?"
-            || name.is_some_and(|name| !name.starts_with(|sign: char| !sign.is_numeric()))
-        {
+        let name = word.parameter();
+        if name.is_some_and(|name| !name.starts_with(|sign: char| !sign.is_numeric())) {
             return Err(Error::Query(
                 "parameters of a view have names, such as $street".to_owned(),
             ));

@@ -97,8 +97,7 @@ pub(super) fn tables(words: &[Token<'_>]) -> Vec<Name> {
                 false
             }
             "," => {
-                level.lists_tables
-                    || (before(3, &["predict"]) && words[at - 1].text.starts_with('\''))
+                level.lists_tables || (before(3, &["predict"]) && words[at - 1].quoted().is_some())
             }
             // A column that is called like a word of SQL.
             _ if before(1, &["."]) => false,

@@ -78,9 +78,7 @@ impl Apart {
 fn list_of(sql: &str, call: &Call<'_>) -> Result<String, Error> {
     let known = call.known_at.map_or_else(String::new, |at| format!(", ({at}\n) AS {KNOWN}"));
     let list = format!("SELECT *{known} FROM {}", call.list);
-    let is_parameter = |word: &Token<'_>| {
-        word.text == "?" || word.text.starts_with('$') && !word.text.ends_with('$')
-    };
+    let is_parameter = |word: &Token<'_>| word.parameter().is_some();
     if tokens(&list).iter().any(is_parameter) {
         return Err(Error::Query(
             "features_at: write the values of its list, or send a list; a parameter cannot stand there"

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     Error,
-    warehouse::lexer::{Token, tokens},
+    warehouse::lexer::{Token, string_value, tokens},
 };
 
 const NAME: &str = "features_at";
@@ -77,11 +77,9 @@ fn read<'a>(
     let [name, list, options @ ..] = arguments.as_slice() else {
         return Err(wrong("it takes a view and a list"));
     };
-    let name = name
-        .strip_prefix('\'')
-        .and_then(|rest| rest.strip_suffix('\''))
-        .ok_or_else(|| wrong("the view comes first, in quotation marks"))?;
-    let view = view(name)?;
+    let name =
+        string_value(name).ok_or_else(|| wrong("the view comes first, in quotation marks"))?;
+    let view = view(&name)?;
     if Worked::of(&view).depth() > DEPTH_MAX {
         return Err(Error::Query(format!(
             "{NAME}: view {} has more than {DEPTH_MAX} expressions that each read the one before",
@@ -129,20 +127,22 @@ pub(crate) fn qualifiers(words: &[Token<'_>], at: usize) -> usize {
 /// What stands between the commas of the brackets, and where they end.
 pub(crate) fn arguments<'a>(sql: &'a str, words: &[Token<'a>]) -> Option<(Vec<&'a str>, usize)> {
     let mut depth = 0_usize;
-    let mut from = words.first()?.start;
-    let mut found = Vec::new();
-    for word in words {
+    let (mut from, mut found) = (0, Vec::new());
+    for (at, word) in words.iter().enumerate() {
         match word.text {
             "(" | "[" | "{" => depth += 1,
-            ")" if depth == 0 => {
-                found.push(sql[from..word.start].trim());
-                return Some((found, word.start + 1));
+            "," | ")" if depth == 0 => {
+                found.push(if from < at {
+                    &sql[words[from].start..words[at - 1].end()]
+                } else {
+                    ""
+                });
+                if word.text == ")" {
+                    return Some((found, word.end()));
+                }
+                from = at + 1;
             }
             ")" | "]" | "}" => depth = depth.checked_sub(1)?,
-            "," if depth == 0 => {
-                found.push(sql[from..word.start].trim());
-                from = word.start + 1;
-            }
             _ => {}
         }
     }

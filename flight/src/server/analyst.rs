@@ -111,7 +111,7 @@ impl Analyst {
 
     /// As [`Self::check`], of a text without names and open pivots.
     pub(super) async fn check_written(&self, caller: &Caller, sql: &str) -> Result<Checked, Error> {
-        let (sql, models) = predict::expand(sql, &*self.live)?;
+        let (sql, models) = predict::expand(sql, &|model| self.live.predictor(model))?;
         let sql = self.lists.name_in(&caller.session, &sql);
         let view = |name: &str| self.live.feature_view(name);
         let checked = if caller.visitor.sight.is_all() {

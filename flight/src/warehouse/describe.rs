@@ -10,14 +10,14 @@ use super::{
     pool::Pool,
     query::{Head, begin, classify, execute},
     scoped::{Scoped, without_values},
-    shown::with_log_index,
+    shown::{renamed, with_log_index},
 };
 use crate::Error;
 
 /// Statements with more parameters of which one needs a value are rare.
 const GUESSED_ALONE_MAX: usize = 8;
 /// DuckDB's own plan says which type it takes each parameter for.
-const PLAN: &str = "SELECT json_serialize_plan(?::VARCHAR)::VARCHAR";
+pub(super) const PLAN: &str = "SELECT json_serialize_plan(?::VARCHAR)::VARCHAR";
 
 /// Describes a statement by the values that its parameters got, or by the first guess that it takes.
 pub(super) fn describe_at(
@@ -199,14 +199,24 @@ fn with_own_names(
     if !may_be_numbered(&schema) {
         return schema;
     }
-    match own_names(connection, statement, params) {
-        Some(names) if names.len() == schema.fields().len() => {
-            let fields = schema.fields().iter().zip(names);
-            let fields = fields.map(|(field, name)| field.as_ref().clone().with_name(name));
-            Schema::new(fields.collect::<Vec<_>>())
-        }
-        _ => schema,
+    renamed(schema, &own_names(connection, statement, params).unwrap_or_default())
+}
+
+/// The names that a statement is described with; none for EXPLAIN. Call it in the statement's transaction.
+pub(super) fn column_names(
+    connection: &Connection,
+    statement: &Checked,
+    params: &[Parameter],
+) -> Result<Vec<String>, Error> {
+    if statement.explains() {
+        return Ok(Vec::new());
     }
+    let mut prepared =
+        connection.prepare(&without_rows(statement)).map_err(|error| classify(&error))?;
+    let schema = execute(&mut prepared, params, statement.runs())?;
+    drop(prepared);
+    let schema = with_own_names(connection, statement, params, schema);
+    Ok(schema.fields().iter().map(|field| field.name().clone()).collect())
 }
 
 /// A subquery numbers columns that share a name: `a`, `a` are `a`, `a_1` outside. The statement may have

@@ -200,6 +200,9 @@ pub(super) fn check(connection: &Connection, sql: &str) -> Result<Checked, Error
             sql.len()
         )));
     }
+    if sql.contains('\0') {
+        return Err(Error::Query("the statement has a NUL character; write chr(0)".to_owned()));
+    }
     let sql = trimmed(sql);
     let words = tokens(sql);
     let Some(first) = words.first() else {
@@ -247,7 +250,7 @@ pub(super) fn check(connection: &Connection, sql: &str) -> Result<Checked, Error
 }
 
 /// Where the statement begins that an EXPLAIN is about.
-fn explained_at(words: &[Token<'_>], end: usize) -> usize {
+pub(super) fn explained_at(words: &[Token<'_>], end: usize) -> usize {
     let mut rest = words
         .iter()
         .skip(1)
@@ -389,6 +392,8 @@ mod tests {
             ("select (select count(*) from glob('/*'))", "glob"),
             ("select * from force_checkpoint()", "force_checkpoint"),
             ("selec 1", "syntax error"),
+            ("select 1 /* where", "unterminated"),
+            ("select 1 -- \0\n where false", "NUL"),
             ("", "empty"),
             ("explain", "0 statements"),
         ] {

@@ -32,12 +32,13 @@ use tokio::{
 use super::{
     Described, Parameter,
     deep::{spawn_deep, too_deep},
-    describe::describe_at,
+    describe::{column_names, describe_at},
     guard::Checked,
+    offsets,
     open::one_line,
     pool::Pool,
     scoped::without_values,
-    shown::{shown_column, shown_schema, with_log_index},
+    shown::{renamed, shown_column, shown_schema, with_log_index},
 };
 use crate::{Error, point_in_time::of_the_list};
 
@@ -237,12 +238,20 @@ impl Run {
         let mut statement = connection
             .prepare(checked.runs())
             .map_err(|error| self.refused(connection, checked, &error))?;
+        let rewritten = offsets::rewritten(connection, checked.runs(), sets)?;
+        let mut names = Vec::new();
+        if let (Some(sql), Some(params)) = (&rewritten, sets.first()) {
+            statement = connection.prepare(sql).map_err(|error| classify(&error))?;
+            // A column without an alias is named after its expression as the caller wrote it.
+            names = column_names(connection, checked, params)?;
+        }
         let mut first: Option<SchemaRef> = None;
         let mut ready = Vec::new();
         let (mut rows, mut bytes, mut sent_bytes) = (0, 0, 0_u64);
         for params in sets {
             let own = execute(&mut statement, params, checked.runs())?;
-            let schema = first.get_or_insert_with(|| with_log_index(&own, log_index));
+            let schema =
+                first.get_or_insert_with(|| with_log_index(&renamed(own, &names), log_index));
             let schema = Arc::clone(schema);
             self.tell(Head { schema: Arc::clone(&schema), log_index, parameter_types: Vec::new() });
             let stopped = |error| self.stopped(connection, checked, params, &error);

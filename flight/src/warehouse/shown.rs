@@ -43,6 +43,17 @@ pub(super) fn shown_schema(statement: &Statement<'_>, sql: &str) -> Schema {
     Schema::new(schema.fields().iter().enumerate().map(field).collect::<Vec<_>>())
 }
 
+/// The schema with these names, if there is one for each column.
+pub(super) fn renamed(schema: Schema, names: &[String]) -> Schema {
+    if names.len() != schema.fields().len() {
+        return schema;
+    }
+    let fields = schema.fields().iter().zip(names);
+    Schema::new(
+        fields.map(|(field, name)| field.as_ref().clone().with_name(name)).collect::<Vec<_>>(),
+    )
+}
+
 fn speaks_of_months(sql: &str) -> bool {
     let words = tokens(sql);
     words

@@ -51,16 +51,24 @@ fn filled(folder: &Path, numbers: impl Iterator<Item = i64>) -> Warehouse {
 /// Writes a month's files into the folder and records their seal.
 fn seal(warehouse: &Warehouse, month: Month) -> Vec<LakeFile> {
     let through = warehouse.recorded_index();
-    let write = |slice| {
+    let write = |(slice, times)| {
         let next = warehouse.file().with_extension("next");
-        let file = warehouse.write_slice(&slice, &next).unwrap();
+        let file = warehouse.write_slice(&slice, times, &next).unwrap();
         let place = warehouse.lake_dir().join(file.path());
         std::fs::create_dir_all(place.parent().unwrap()).unwrap();
         std::fs::rename(next, place).unwrap();
         file
     };
-    let files: Vec<_> =
-        warehouse.slices(month, (0, through), 2_500).unwrap().into_iter().map(write).collect();
+    // Every test reads both formats together, as after an upgrade.
+    let formats = [flight::LakeTimes::Utc, flight::LakeTimes::Zoneless].into_iter().cycle();
+    let formats = formats.skip(usize::from(month != march()));
+    let files: Vec<_> = warehouse
+        .slices(month, (0, through), 2_500)
+        .unwrap()
+        .into_iter()
+        .zip(formats)
+        .map(write)
+        .collect();
     let (at, mut changes) =
         (At { index: through + 1, term: 1, time_us: i64::MAX / 2 }, Changes::default());
     Seals::default()

@@ -22,7 +22,7 @@ use duckdb::{
 use features::{
     civil,
     lake::{LakeFile, SEALED_TABLE},
-    table::Table,
+    table::{ColumnType, Table},
 };
 use parking_lot::{Mutex, RwLock};
 
@@ -229,6 +229,7 @@ fn begin(
     output: &DataChunkHandle,
 ) -> Result<Receiver<Chunk>, Failure> {
     let column = |(place, at): (usize, &usize)| match bound.table.columns.get(*at) {
+        Some(column) if column.kind == ColumnType::Time => super::stored_time(column.name),
         Some(column) => quoted(column.name),
         // Where rows are only counted DuckDB asks for a column that is not there.
         None if output.flat_vector(place).logical_type().id() == LogicalTypeId::Boolean => {

@@ -20,8 +20,9 @@ use std::{
 
 use duckdb::{Connection, params};
 use features::{
-    hex,
+    civil, hex,
     lake::{LakeFile, SEALED_TABLE, Slice},
+    table::ColumnType,
 };
 use parking_lot::RwLock;
 use sha2::{Digest, Sha256};
@@ -31,6 +32,7 @@ use super::{Warehouse, layout::LAKE_FORMAT_VERSION, open::one_line};
 use crate::Error;
 
 pub use far::Bucket;
+pub use slices::LakeTimes;
 pub(crate) use view::{EVENTS_OF, IN_ORDER, MIXED, in_order};
 pub(super) use view::{OPEN_TABLE, has_readings};
 
@@ -76,6 +78,22 @@ pub(super) fn folder(file: &Path, said: Option<&Path>) -> Result<PathBuf, Error>
             said.unwrap_or(file).display()
         ))
     })
+}
+
+/// All columns of a reading for a SELECT, with an expression in the place of each time.
+fn with_times(expression: impl Fn(&str) -> String) -> String {
+    let columns = civil::table(SEALED_TABLE).into_iter().flat_map(|table| table.columns);
+    let times = columns.filter(|column| column.kind == ColumnType::Time);
+    let times: Vec<_> = times.map(|it| format!("{} AS {}", expression(it.name), it.name)).collect();
+    format!("* REPLACE ({})", times.join(", "))
+}
+
+/// A time column of a file of either [`LakeTimes`] as `TIMESTAMP`. A cast from `TIMESTAMPTZ` would depend on the
+/// session's zone and take ten times as long. The CASE is decided when the statement is planned.
+fn stored_time(name: &str) -> String {
+    format!(
+        "CASE WHEN typeof({name}) = 'TIMESTAMP' THEN {name}::TIMESTAMP ELSE make_timestamp(epoch_us({name})) END"
+    )
 }
 
 /// A file's size and SHA-256.

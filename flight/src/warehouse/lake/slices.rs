@@ -9,11 +9,20 @@ use features::{
     lake::{LakeFile, Month, SEALED_TABLE, Slice},
 };
 
-use super::{broken, measure};
-use crate::{Error, ParquetWriter, Warehouse, table_schema, warehouse::layout::quoted};
+use super::{broken, measure, with_times};
+use crate::{Error, ParquetWriter, Warehouse, warehouse::layout::quoted};
 
 /// No slice is cut within a minute.
 const MINUTE_US: i64 = 60_000_000;
+
+/// How a file declares its time columns. The numbers in them are UTC either way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LakeTimes {
+    /// `isAdjustedToUTC = true`.
+    Utc,
+    /// As programs before level 9 write them.
+    Zoneless,
+}
 
 pub(super) fn within(times: &Range<i64>, first_index: u64, last_index: u64) -> String {
     format!(
@@ -83,13 +92,22 @@ impl Warehouse {
     }
 
     /// Writes the rows of a slice, by device and time. Blocks.
-    pub fn write_slice(&self, slice: &Slice, to: &Path) -> Result<LakeFile, Error> {
+    pub fn write_slice(
+        &self,
+        slice: &Slice,
+        times: LakeTimes,
+        to: &Path,
+    ) -> Result<LakeFile, Error> {
         let table =
             civil::table(SEALED_TABLE).ok_or_else(|| Error::Internal(SEALED_TABLE.to_owned()))?;
         // Every column is in the order, so that no two nodes differ in it.
         let columns: Vec<String> = table.columns.iter().map(|column| quoted(column.name)).collect();
+        let select = match times {
+            LakeTimes::Utc => with_times(|name| format!("make_timestamptz(epoch_us({name}))")),
+            LakeTimes::Zoneless => "*".to_owned(),
+        };
         let sql = format!(
-            "FROM {} WHERE {} ORDER BY device_id, ts, {}",
+            "SELECT {select} FROM {} WHERE {} ORDER BY device_id, ts, {}",
             self.lake.open_table(),
             test(slice),
             columns.join(", ")
@@ -97,7 +115,7 @@ impl Warehouse {
         let connection = self.reader().pool().apart()?;
         let mut statement = connection.prepare(&sql).map_err(|error| broken(&error))?;
         drop(statement.stream_arrow([]).map_err(|error| broken(&error))?);
-        let (mut writer, mut rows) = (ParquetWriter::new(to, &table_schema(table))?, 0);
+        let (mut writer, mut rows) = (ParquetWriter::new(to, &statement.schema())?, 0);
         while let Some(chunk) = statement.step().map_err(|error| broken(&error))? {
             let batch = RecordBatch::from(&chunk);
             rows += batch.num_rows() as u64;

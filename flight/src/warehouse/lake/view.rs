@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::Path};
 
 use features::lake::{LakeFile, Month, SEALED_TABLE};
 
-use super::{far, slices::within};
+use super::{far, slices::within, stored_time, with_times};
 use crate::warehouse::paths::pattern;
 use crate::{literal, warehouse::layout::remarks_of_view};
 
@@ -81,8 +81,15 @@ pub(super) fn sql(dir: &Path, id: u64, moved: &BTreeMap<String, Moved>) -> Strin
 
 fn near(dir: &Path, files: &[&Moved]) -> String {
     let path = |each: &&Moved| literal(&pattern(&dir.join(each.file.path())));
+    // Files are cast to the types of the first, so a file of late readings should not lead.
+    let mut files = files.to_vec();
+    files.sort_by_key(|each| each.file.slice.first_index);
     let paths: Vec<String> = files.iter().map(path).collect();
-    format!("read_parquet([{}], hive_partitioning = false)", paths.join(", "))
+    let columns = with_times(stored_time);
+    format!(
+        "(SELECT {columns} FROM read_parquet([{}], hive_partitioning = false))",
+        paths.join(", ")
+    )
 }
 
 fn far(id: u64, files: &[&Moved], bounds: &str) -> String {

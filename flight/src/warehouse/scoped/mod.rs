@@ -31,7 +31,7 @@ use self::{
     functions::{DESCRIPTIONS, PORTRAIT},
     names::of_copies,
     places::Keys,
-    tree::{Found, tree_of},
+    tree::Found,
     views::definition,
 };
 use super::{
@@ -48,6 +48,7 @@ pub(super) use places::{Places, are_changed_by};
 pub(super) use portraits::find as find_portrait;
 pub(super) use told::without_values;
 pub use touched::Touched;
+pub(super) use tree::{json_of, tree_of};
 
 const PAST: &str =
     "portrait() is of now, and features_at has its own times: neither is asked AS OF a moment";

@@ -31,15 +31,14 @@ const CAME: [&str; 4] = ["recv_ts", "recorded_ts", "decided_ts", "ts"];
 /// The statement that is asked about a moment, and the moment in UTC's microseconds since 1970.
 pub(crate) fn moment_of(sql: &str) -> Result<Option<(&str, i64)>, Error> {
     // Most statements end with something else.
-    if !sql.contains('\'') {
+    if !sql.contains(['\'', '$']) {
         return Ok(None);
     }
     let mut words: Vec<Token<'_>> = tokens(sql);
     while words.last().is_some_and(|last| last.text == ";") {
         words.pop();
     }
-    let Some(text) = words.pop().and_then(|last| last.text.strip_prefix('\'')?.strip_suffix('\''))
-    else {
+    let Some(text) = words.pop().as_ref().and_then(Token::quoted) else {
         return Ok(None);
     };
     let is_kind =
@@ -52,7 +51,7 @@ pub(crate) fn moment_of(sql: &str) -> Result<Option<(&str, i64)>, Error> {
         return Ok(None);
     }
     let sql = &sql[..before.start];
-    read(text).map(|at_us| Some((sql, at_us)))
+    read(&text).map(|at_us| Some((sql, at_us)))
 }
 
 /// `2026-12-01`, `2026-12-01 08:00`, with seconds or an offset: UTC where none is said.

@@ -11,7 +11,7 @@ use crate::Parameter;
 use serde_json::Value;
 
 use super::tree::{Node, has_items, part, text};
-use crate::warehouse::layout::quoted;
+use crate::warehouse::{layout::quoted, offsets::has_offset};
 
 /// The last microsecond that is a time everywhere: of the year 9999.
 const TIME_US_MAX: i64 = 253_402_300_799_999_999;
@@ -196,7 +196,12 @@ impl Operand {
     fn sql(&self, kind: &DataType, bound: Option<&[Parameter]>) -> Option<String> {
         let text = crate::literal;
         // A moment that is none is empty: no row has it.
-        let moment = |value: &str, kind: &str| format!("TRY_CAST({} AS {kind})", text(value));
+        let moment = |value: &str, kind: &str| match kind {
+            "TIMESTAMP" if has_offset(value) => {
+                format!("TRY_CAST({} AS TIMESTAMPTZ)::TIMESTAMP", text(value))
+            }
+            _ => format!("TRY_CAST({} AS {kind})", text(value)),
+        };
         match (self, kind) {
             (Self::Parameter(place), _) => cell(bound?.get(*place)?.cell()?).sql(kind, None),
             (Self::Text(value), DataType::Utf8) => Some(text(value)),

@@ -100,8 +100,17 @@ pub(super) struct Found {
 }
 
 /// The tree of a statement that the guard let through. Call it on a deep stack.
-pub(super) fn tree_of(connection: &Connection, sql: &str) -> Result<Value, Error> {
-    let parsed: duckdb::Result<String> = connection.query_row(PARSE, [sql], |row| row.get(0));
+pub(in crate::warehouse) fn tree_of(connection: &Connection, sql: &str) -> Result<Value, Error> {
+    json_of(connection, PARSE, sql)
+}
+
+/// What a query of `json_serialize_sql` or `json_serialize_plan` gives for a statement.
+pub(in crate::warehouse) fn json_of(
+    connection: &Connection,
+    query: &str,
+    sql: &str,
+) -> Result<Value, Error> {
+    let parsed: duckdb::Result<String> = connection.query_row(query, [sql], |row| row.get(0));
     let parsed = parsed.map_err(|error| Error::Query(one_line(&error)))?;
     let mut reader = Deserializer::from_str(&parsed);
     reader.disable_recursion_limit();

@@ -7,6 +7,7 @@ use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
 use clap::Args;
 use features::lake::{Month, SEALED_TABLE};
+use features::table::ColumnType;
 use flight::{Answered, Client, literal};
 use reports::LakeAnalysis;
 use serde_json::json;
@@ -135,8 +136,22 @@ async fn reach(address: &str, location: &str) -> Result<Client, flight::Error> {
     let mut engine = Client::connect(&format!("http://{address}")).await?;
     engine.sign_in("hearth", "").await?;
     let files = literal(&format!("{}/{SEALED_TABLE}/", location.trim_end_matches('/')));
+    // DataFusion infers no schema from files of which only some declare their times as UTC.
+    let columns = features::civil::table(SEALED_TABLE).into_iter().flat_map(|table| table.columns);
+    let columns = columns.map(|column| {
+        let kind = match column.kind {
+            ColumnType::Time => "TIMESTAMP(6)",
+            ColumnType::Int => "BIGINT",
+            ColumnType::Real => "DOUBLE",
+            _ => "VARCHAR",
+        };
+        format!("\"{}\" {kind}", column.name)
+    });
+    let columns = columns.collect::<Vec<_>>().join(", ");
     engine
-        .query(&format!("CREATE EXTERNAL TABLE {SEALED_TABLE} STORED AS PARQUET LOCATION {files}"))
+        .query(&format!(
+            "CREATE EXTERNAL TABLE {SEALED_TABLE} ({columns}) STORED AS PARQUET LOCATION {files}"
+        ))
         .await?;
     Ok(engine)
 }

@@ -103,12 +103,8 @@ impl Lake {
         }
         let is_known_to_differ =
             self.known.lock().differ.get(&path).is_some_and(|at| at.elapsed() < MAKE_AGAIN);
-        if !is_known_to_differ && !is_whole(&self.made(file), file) {
-            let made = self.make(&file.slice)?;
-            if made != *file {
-                drop(std::fs::remove_file(self.made(&made)));
-                self.known.lock().differ.insert(path.clone(), Instant::now());
-            }
+        if !is_known_to_differ && !is_whole(&self.made(file), file) && !self.reproduce(file)? {
+            self.known.lock().differ.insert(path.clone(), Instant::now());
         }
         match &self.bucket {
             _ if self.made(file).exists() => self.publish(&self.made(file), file),

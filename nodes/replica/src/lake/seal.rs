@@ -5,7 +5,7 @@ use crate::reading::reach_level;
 use features::Refusal;
 use features::lake::{LakeFile, Month, SEAL_FILES_MAX, Seal, Slice};
 use features::window::DAY_US;
-use flight::Place;
+use flight::{LakeTimes, Place};
 use raft::ReadLevel;
 use state::{Command, Level, Reply};
 use std::path::PathBuf;
@@ -70,9 +70,10 @@ impl Lake {
         let (through, slices) = self.in_turn(move |lake| lake.slices(month, after, last)).await?;
         let (mut files, mut done) = (Vec::new(), 0);
         let all = slices.iter().map(|slice| slice.rows).sum();
+        let [times, _] = self.file_formats();
         let sealed = async {
             for slice in slices {
-                let file = self.in_turn(move |lake| lake.make(&slice)).await?;
+                let file = self.in_turn(move |lake| lake.make(&slice, times)).await?;
                 done += slice.rows;
                 tell(&file, (done, all));
                 files.push(file);
@@ -133,10 +134,32 @@ impl Lake {
         self.work().join(features::hex::encode(&file.sha256))
     }
 
+    /// The format of new files, which every node must be able to reproduce, and then the other one.
+    fn file_formats(&self) -> [LakeTimes; 2] {
+        if self.replica.machine().read().level() >= Level::INTEGRITY {
+            [LakeTimes::Utc, LakeTimes::Zoneless]
+        } else {
+            [LakeTimes::Zoneless, LakeTimes::Utc]
+        }
+    }
+
+    /// Makes a sealed file from this node's rows; false if they give other bytes. Only its hash says which format
+    /// the file has.
+    pub(super) fn reproduce(&self, file: &LakeFile) -> Result<bool, LakeError> {
+        for times in self.file_formats() {
+            let made = self.make(&file.slice, times)?;
+            if made == *file {
+                return Ok(true);
+            }
+            drop(std::fs::remove_file(self.made(&made)));
+        }
+        Ok(false)
+    }
+
     /// Writes a slice of this node's rows to where [`Self::made`] says.
-    pub(super) fn make(&self, slice: &Slice) -> Result<LakeFile, LakeError> {
+    fn make(&self, slice: &Slice, times: LakeTimes) -> Result<LakeFile, LakeError> {
         let path = self.scratch()?;
-        let file = self.replica.warehouse().write_slice(slice, &path)?;
+        let file = self.replica.warehouse().write_slice(slice, times, &path)?;
         std::fs::rename(&path, self.made(&file)).map_err(disk(&path))?;
         Ok(file)
     }
