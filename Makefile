@@ -83,7 +83,7 @@ test-rust: native ## The Rust tests; ARGS names some of them
 
 faults: native ## Kills, cuts, slow disks and wrong clocks for three minutes; SEED=n repeats an order
 	$(call step,fault suite of 180 s)
-	@HEARTH_FAULTS_S=180 SEED=$(SEED) $(CARGO) test --workspace $(LEAN) --test faults -- --ignored --nocapture fault_after_fault
+	@HEARTH_FAULTS_S=180 SEED=$(SEED) $(CARGO) test --workspace $(LEAN) --test faults -- --ignored --nocapture --test-threads 1 fault_after_fault
 
 faults-long: native ## The same for half an hour, and then the leader is killed 200 times
 	$(call step,fault suite of 1800 s and 200 kills)

@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use crate::batch::Replies;
 use crate::clock::LogClock;
 use crate::config::Config;
+use crate::lineage::Lineage;
 use crate::machine::{Frozen, Position, StateMachine};
 use crate::snapshot::{Folder, Head, SnapshotFile};
 use crate::types::{LogId, Payload, Snapshot, SnapshotMeta, StoredMembership, Types};
@@ -38,6 +39,7 @@ pub(crate) struct Progress {
     since_us: AtomicI64,
     pub(crate) snapshot_failures: AtomicU64,
     pub(crate) clock: Arc<LogClock>,
+    pub(crate) lineage: Arc<Lineage>,
     /// Every id that ever was in an applied membership. Ids are never used again.
     pub(crate) ids: Mutex<BTreeSet<u64>>,
     /// Those in the newest one.
@@ -54,6 +56,7 @@ impl Progress {
             since_us: AtomicI64::new(0),
             snapshot_failures: AtomicU64::new(0),
             clock: Arc::new(LogClock::new(config)),
+            lineage: Arc::new(Lineage::new(config.node_id)),
             ids: Mutex::default(),
             members: Mutex::default(),
         }
@@ -76,6 +79,8 @@ impl Progress {
 
     /// Before their ids are known as ever used, so that nobody who joins seems to have left.
     fn joined(&self, membership: &StoredMembership) {
+        let nodes = membership.membership().nodes();
+        self.lineage.adopt(&nodes.map(|(id, member)| (*id, member.clone())).collect());
         *self.members.lock() = membership.membership().nodes().map(|(id, _)| *id).collect();
     }
 
@@ -269,6 +274,7 @@ impl RaftStateMachine<Types> for Adapter {
         self.membership = meta.last_membership.clone();
         self.time_us = time_us;
         self.progress.joined(&self.membership);
+        machine.set_gaps(self.progress.lineage.gaps());
         self.progress.ids.lock().clone_from(&file.head().ids);
         crate::background::in_background("restore", move || {
             // On disk first: once this call returns, the log before it may be purged.

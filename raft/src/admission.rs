@@ -4,31 +4,43 @@
 //! gave and the entries that it confirmed. The log cannot tell which; the owner of the node has to find
 //! out, and until then the node answers none of its peers.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use parking_lot::Mutex;
 use tonic::Status;
 
 use crate::error::Error;
 use crate::handle::Raft;
 
+const CALLERS_MAX: usize = 64;
+
 #[derive(Debug, Clone)]
-pub(crate) struct Admission(Arc<AtomicBool>);
+pub(crate) struct Admission {
+    is_given: Arc<AtomicBool>,
+    callers: Arc<Mutex<BTreeSet<String>>>,
+}
 
 impl Admission {
     pub(crate) fn new(waits: bool) -> Self {
-        Self(Arc::new(AtomicBool::new(!waits)))
+        Self { is_given: Arc::new(AtomicBool::new(!waits)), callers: Arc::default() }
     }
 
     fn is_given(&self) -> bool {
-        self.0.load(Ordering::Acquire)
+        self.is_given.load(Ordering::Acquire)
     }
 
-    pub(crate) fn check(&self) -> Result<(), Status> {
+    /// Refuses a call before the admission, and remembers the caller's contact.
+    pub(crate) fn check(&self, contact: &str) -> Result<(), Status> {
         if self.is_given() {
             return Ok(());
         }
-        Err(Status::failed_precondition(
+        let mut callers = self.callers.lock();
+        if callers.len() < CALLERS_MAX {
+            callers.insert(contact.to_owned());
+        }
+        Err(Status::unavailable(
             "the log of this node is empty, and it does not know yet whether it always was",
         ))
     }
@@ -41,13 +53,19 @@ impl Raft {
         !self.parts.admission.is_given()
     }
 
+    /// The [`crate::Config::contact`] of each peer that has called while this node waited: their group has
+    /// a member at this address. An older program's contact is empty.
+    pub fn callers(&self) -> BTreeSet<String> {
+        self.parts.admission.callers.lock().clone()
+    }
+
     /// Says that the empty log is a new node's. That is on its disk when this returns, in the log itself:
     /// who loses the log loses this word as well.
     pub async fn admit(&self) -> Result<(), Error> {
         if self.waits_for_admission() {
             let begun = self.parts.hold.begin(self.id()).await;
             begun.map_err(|e| Error::io("cannot begin the log", e))?;
-            self.parts.admission.0.store(true, Ordering::Release);
+            self.parts.admission.is_given.store(true, Ordering::Release);
         }
         Ok(())
     }

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 
 use crate::adapter::Progress;
 use crate::error::Error;
+use crate::lineage;
 use crate::member::Member;
 use crate::read;
 use crate::types::{Core, Types};
@@ -29,6 +30,8 @@ pub(crate) enum Change {
         old: u64,
         new: u64,
     },
+    /// Gives the group an identity, if it has none.
+    Identify,
 }
 
 /// A learner may lack so many entries at most when it takes the place of a voter.
@@ -104,7 +107,26 @@ async fn perform(core: &Core, progress: &Progress, change: Change) -> Result<(),
         Change::Remove(id) => remove(core, id).await,
         Change::Transfer(to) => transfer(core, to).await,
         Change::Replace { old, new } => replace(core, old, new).await,
+        Change::Identify => identify(core, progress).await,
     }
+}
+
+/// A new leader may not have applied yet what earlier ones have committed.
+async fn catch_up(core: &Core, progress: &Progress) -> Result<(), Error> {
+    let index = read::confirm(core).await?;
+    let mut applied = progress.applied.subscribe();
+    applied.wait_for(|now| *now >= index).await.map_err(|_| Error::Stopped)?;
+    Ok(())
+}
+
+async fn identify(core: &Core, progress: &Progress) -> Result<(), Error> {
+    catch_up(core, progress).await?;
+    let (mut known, _) = members(core);
+    if progress.lineage.identity().is_some() || lineage::identity_of(known.values()).is_some() {
+        return Ok(());
+    }
+    lineage::assign(&mut known, progress.clock.own_us());
+    apply(core, ChangeMembers::SetNodes(known), true).await
 }
 
 /// A leader that died between the two steps of a change has left the second to us.
@@ -151,8 +173,9 @@ async fn add_learner(
     member: Member,
 ) -> Result<(), Error> {
     let (known, _) = members(core);
+    let member = lineage::inherit(member, &known);
     if let Some(there) = known.get(&id) {
-        return if *there == member {
+        return if lineage::inherit(there.clone(), &known) == member {
             Ok(())
         } else {
             Err(Error::Refused(format!(
@@ -160,10 +183,7 @@ async fn add_learner(
             )))
         };
     }
-    // A new leader may not have applied yet what earlier ones have committed.
-    let index = read::confirm(core).await?;
-    let mut applied = progress.applied.subscribe();
-    applied.wait_for(|now| *now >= index).await.map_err(|_| Error::Stopped)?;
+    catch_up(core, progress).await?;
     if progress.ids.lock().contains(&id) {
         return Err(Error::Refused(format!(
             "id {id} belonged to a node that was removed, and ids are never used again; \

@@ -42,6 +42,9 @@ pub struct Config {
     /// By which `host:port` this node reaches a peer, by the peer's address in the membership, where
     /// the two differ: behind an address translation, or with other names inside than outside.
     pub dial: BTreeMap<String, String>,
+    /// Sent with every call, so that a peer with an empty disk learns where to ask about its group:
+    /// see [`crate::Raft::callers`].
+    pub contact: String,
     /// How the nodes prove to each other who they are. Without it they talk in plain text, as a simulation
     /// always does.
     pub tls: Option<Arc<tls::Peers>>,
@@ -105,6 +108,7 @@ impl Default for Config {
             dir: PathBuf::from("data/raft"),
             listen: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)),
             dial: BTreeMap::new(),
+            contact: String::new(),
             tls: None,
             heartbeat_ms: 100,
             election_min_ms: 400,

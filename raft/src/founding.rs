@@ -14,6 +14,7 @@ use tokio::time::Instant;
 use crate::blob::Blobs;
 use crate::config::Config;
 use crate::error::Error;
+use crate::gaps::Gaps;
 use crate::identity;
 use crate::log::LogStore;
 use crate::machine::{Frozen, Position};
@@ -28,6 +29,8 @@ const RELEASE_POLL: Duration = Duration::from_millis(5);
 /// What a group begins with.
 pub struct Origin {
     pub at: Position,
+    /// The indexes up to `at` that never had an entry.
+    pub gaps: Gaps,
     pub state: Frozen,
     /// Ids that a node which joins later must not have.
     pub ids: BTreeSet<u64>,
@@ -45,11 +48,11 @@ impl std::fmt::Debug for Origin {
 /// from the same origin with the same members.
 pub async fn found(
     config: &Config,
-    members: BTreeMap<u64, Member>,
+    mut members: BTreeMap<u64, Member>,
     origin: Origin,
 ) -> Result<(), Error> {
     config.check()?;
-    let Origin { at, state, mut ids, blobs } = origin;
+    let Origin { at, gaps, state, mut ids, blobs } = origin;
     if !members.contains_key(&config.node_id) {
         let own = config.node_id;
         return Err(Error::Refused(format!("node {own} is not one of the members")));
@@ -63,6 +66,9 @@ pub async fn found(
     for blob in blobs {
         let bytes = blob.map_err(|e| Error::io("cannot read a file of the state", e))?;
         files.keep(Bytes::from(bytes)).await?;
+    }
+    for member in members.values_mut() {
+        gaps.store_in(member);
     }
     ids.extend(members.keys());
     let voters: BTreeSet<u64> = members.keys().copied().collect();

@@ -20,6 +20,7 @@ use crate::change::{Change, Changes};
 use crate::config::Config;
 use crate::error::{A_MAJORITY, Error};
 use crate::forward::Forward;
+use crate::gaps::Gaps;
 use crate::log::LogHold;
 use crate::machine::StateMachine;
 use crate::member::{Member, Status};
@@ -30,7 +31,7 @@ use crate::roll::Roll;
 use crate::running::Running;
 use crate::space::{Disk, DiskState, Space};
 use crate::types::Core;
-use crate::{running, status};
+use crate::{lineage, running, status};
 
 /// Pause before asking again while there is no leader.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
@@ -88,12 +89,22 @@ impl Raft {
 
     /// Founds the group. Every founder may call this with the same members; a node that is in a
     /// group already does nothing, and so does one that was started over: its group is there.
-    pub async fn bootstrap(&self, members: BTreeMap<u64, Member>) -> Result<(), Error> {
+    pub async fn bootstrap(&self, mut members: BTreeMap<u64, Member>) -> Result<(), Error> {
         if self.parts.started_over {
             return Ok(());
         }
+        let Progress { lineage: own, clock, .. } = &*self.parts.progress;
+        let identity = lineage::assign(&mut members, clock.own_us());
+        // Of several founders the first leader's identity counts. A sole one has it before any call.
+        if members.len() == 1 && matches!(self.parts.core.is_initialized().await, Ok(false)) {
+            own.adopt(&members);
+        }
         self.admit().await?;
-        match self.parts.core.initialize(members).await {
+        let outcome = self.parts.core.initialize(members).await;
+        if outcome.is_err() {
+            own.withdraw(&identity);
+        }
+        match outcome {
             Ok(()) => {
                 self.parts.has_founded.store(true, Ordering::Relaxed);
                 Ok(())
@@ -102,6 +113,22 @@ impl Raft {
             Err(RaftError::APIError(e)) => Err(Error::Refused(e.to_string())),
             Err(RaftError::Fatal(e)) => Err(Error::Fatal(e.to_string())),
         }
+    }
+
+    /// Says that every member's program knows identities: peers that do not are refused from now on. On
+    /// the leader, it also gives an identity to a group that was restored, or founded by an older program.
+    pub async fn require_identity(&self) -> Result<(), Error> {
+        let own = &self.parts.progress.lineage;
+        own.require();
+        if own.identity().is_some() || !self.is_leader() {
+            return Ok(());
+        }
+        self.change(Change::Identify).await
+    }
+
+    /// The log indexes that restores have skipped.
+    pub fn gaps(&self) -> Gaps {
+        self.parts.progress.lineage.gaps()
     }
 
     /// Whether the group began with this very process, or with others like it at the same time.

@@ -122,5 +122,9 @@ pub struct Status {
     pub next_id: u64,
     /// Ids of nodes that have left the group.
     pub left_ids: Vec<u64>,
+    /// Drawn at random once for the group.
+    pub identity: Option<String>,
+    /// Nodes of another group of the same name that have called or answered in the last seconds.
+    pub foreign_ids: Vec<u64>,
     pub members: Vec<MemberStatus>,
 }

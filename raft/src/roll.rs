@@ -181,7 +181,10 @@ impl Roll {
                 *newest = heard;
             }
         }
-        known.majority_us = known.majority_us.max(reply.majority_ago_us.map(before));
+        // A leader has every committed entry. One that lacks some leads another group.
+        if reply.last >= committed {
+            known.majority_us = known.majority_us.max(reply.majority_ago_us.map(before));
+        }
     }
 
     /// A member is there that does not know how to answer.
@@ -300,6 +303,8 @@ mod tests {
         assert!(!roll.has_majority(), "a follower's word says nothing of a majority");
         roll.answered(1, roll.now_us(), 9, &says(9, Some(30_000_000)));
         assert!(!roll.has_majority(), "a leader that was cut off half a minute ago");
+        roll.answered(1, roll.now_us(), 9, &says(2, Some(0)));
+        assert!(!roll.has_majority(), "a leader that lacks committed entries");
         roll.answered(1, roll.now_us(), 9, &says(9, Some(100_000)));
         assert!(roll.has_majority());
     }

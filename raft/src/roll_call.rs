@@ -9,6 +9,7 @@ use prost::Message as _;
 use tokio::time::Instant;
 use tonic::Code;
 
+use crate::change::Changes;
 use crate::member::Member;
 use crate::peer::proto::RollReply;
 use crate::peer::{Kind, Lane, Peers, open, pack};
@@ -21,6 +22,36 @@ const EVERY: Duration = Duration::from_millis(500);
 /// Without a majority it is asked for more often, so that its return is known at once.
 const EVERY_ALONE: Duration = Duration::from_millis(200);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+/// A member that has not answered for so long is also called by former ids, the lowest ones.
+const SILENT_US: i64 = 1_000_000;
+const FORMER_IDS_MAX: usize = 16;
+
+/// A machine that was rebuilt before and loses its disk again starts under its configured id, and takes
+/// calls for that id only. These calls tell it that its group exists; their answers count for nothing.
+pub(crate) async fn call_former_ids(
+    core: Core,
+    peers: Arc<Peers>,
+    roll: Arc<Roll>,
+    changes: Changes,
+) {
+    let Ok(frame) = pack(Kind::RollCall, &()) else { return };
+    loop {
+        tokio::time::sleep(ANSWER_WITHIN).await;
+        let mut calls = Vec::new();
+        for (id, member) in others(&core, peers.node_id()).0 {
+            if roll.member(id, 0).0.is_some_and(|(_, ago_us)| ago_us < SILENT_US) {
+                continue;
+            }
+            for former in changes.left_ids().into_iter().take(FORMER_IDS_MAX) {
+                if let Ok(mut client) = peers.client(former, &member.raft, Lane::Pulse) {
+                    let frame = frame.clone();
+                    calls.push(async move { client.roll_call(frame).await.is_ok() });
+                }
+            }
+        }
+        drop(tokio::time::timeout(ANSWER_WITHIN, join_all(calls)).await);
+    }
+}
 
 /// Never ends by itself.
 pub(crate) async fn run(core: Core, peers: Arc<Peers>, roll: Arc<Roll>, space: Arc<Space>) {

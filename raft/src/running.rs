@@ -76,14 +76,14 @@ impl Running {
 pub(crate) async fn start(config: Config, machine: Arc<dyn StateMachine>) -> Result<Raft, Error> {
     config.check()?;
     let consensus = Arc::new(config.consensus()?);
-    let peers = Arc::new(Peers::new(&config)?);
+    let progress = Arc::new(Progress::new(&config));
+    let peers = Arc::new(Peers::new(&config, progress.lineage.clone())?);
     let config = Arc::new(config);
     let stored = open(config.clone()).await?;
     let hold = stored.log.hold();
     let level = machine.level();
     let admission = Admission::new(config.empty_log_waits && stored.log.is_empty());
     let incoming = Incoming::new(stored.folder.clone());
-    let progress = Arc::new(Progress::new(&config));
     let stop = watch::Sender::new(false);
     let adapter =
         Adapter::new(machine, stored.folder, stored.snapshot, progress.clone(), stop.subscribe());
@@ -167,6 +167,7 @@ fn spawn(
         incoming,
         pending: pending.clone(),
         admission: parts.admission.clone(),
+        lineage: parts.progress.lineage.clone(),
     };
     let compaction =
         compaction::run(core(), parts.config.clone(), parts.progress.clone(), stop.subscribe());
@@ -193,6 +194,9 @@ fn spawn(
     ));
     let calls =
         roll_call::run(core(), parts.peers.clone(), parts.roll.clone(), parts.space.clone());
+    tasks.spawn(until(stop.subscribe(), calls));
+    let (peers, roll) = (parts.peers.clone(), parts.roll.clone());
+    let calls = roll_call::call_former_ids(core(), peers, roll, parts.changes.clone());
     tasks.spawn(until(stop.subscribe(), calls));
     tasks.spawn(space::watch(parts.space.clone(), stop.subscribe()));
     tasks.spawn(end_core(core(), stop.subscribe()));

@@ -66,6 +66,8 @@ pub(crate) fn of(parts: &Parts) -> Status {
         snapshot_failures: parts.progress.snapshot_failures.load(Ordering::Relaxed),
         next_id,
         left_ids,
+        identity: parts.progress.lineage.identity(),
+        foreign_ids: parts.progress.lineage.foreign_ids(),
         members: members.collect(),
     }
 }

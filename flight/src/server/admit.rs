@@ -62,7 +62,7 @@ impl Analyst {
             |name: &str| metadata.get(name).map(|header| header.to_str().unwrap_or_default());
         let index = match (text(READ_HEADER), text(MIN_LOG_INDEX_HEADER)) {
             // What the tables hold is what is recorded here, however little that is.
-            (Some("local"), _) | (None, None) => return Ok(()),
+            (Some("local"), _) | (None, None) => 0,
             (Some(level), _) => self.live.read_index(level).await?,
             (None, Some(index)) => index.trim().parse().map_err(|_| {
                 Status::invalid_argument(format!(
@@ -70,6 +70,16 @@ impl Analyst {
                 ))
             })?,
         };
+        self.wait_recorded(index).await?;
+        // The node refuses an index from a history that a restore has left behind.
+        let kept: Option<u64> = text(MIN_LOG_INDEX_HEADER).and_then(|it| it.trim().parse().ok());
+        if let Some(kept) = kept.filter(|kept| *kept <= self.warehouse.recorded_index()) {
+            self.live.read_index(&format!("index={kept}")).await?;
+        }
+        Ok(())
+    }
+
+    async fn wait_recorded(&self, index: u64) -> Result<(), Status> {
         if index <= self.warehouse.recorded_index() {
             return Ok(());
         }

@@ -23,6 +23,13 @@ pub(crate) async fn settle_in(replica: Arc<Replica>) {
         let status = replica.raft().status();
         let learners = status.members.iter().filter(|member| member.role == Role::Learner).count();
         let own = status.members.iter().find(|member| member.id == status.node_id);
+        let at_own_address = |other: &&raft::MemberStatus| {
+            own.is_some_and(|own| own.member.raft == other.member.raft)
+        };
+        // Its former self is about to be replaced, and must not count as another machine.
+        if status.members.iter().filter(at_own_address).count() > 1 {
+            continue;
+        }
         match own.map(|own| own.role) {
             None => {}
             Some(Role::Learner) => {

@@ -20,6 +20,7 @@ mod divergence_tests;
 pub mod exit;
 mod joined;
 mod keys;
+mod known_peers;
 mod local_path;
 mod logging;
 pub mod login;

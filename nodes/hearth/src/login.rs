@@ -95,7 +95,7 @@ impl Login {
         header.strip_prefix("Bearer ")
     }
 
-    pub(crate) fn bearer(&self) -> Bearer {
+    pub fn bearer(&self) -> Bearer {
         self.bearer.clone()
     }
 

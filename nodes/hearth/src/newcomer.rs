@@ -4,14 +4,21 @@
 //! That a cluster is new can be told by all its members together only: any one of them may hold the data
 //! of the old one. So each waits until all have answered that they have none, notes that in its log, and
 //! the one with the lowest id founds the cluster once all have noted it.
+//!
+//! A configuration that names no peer proves nothing: machines may have joined since. Such a node waits for
+//! their calls, and one that `hearth new` has set up founds at its first start only.
 
 use crate::client::{Client, ClientError};
 use crate::config::{Config, Member};
+use crate::known_peers::{self, PEERS_MAX};
 use crate::login::Login;
 use crate::node::{Node, NodeError};
 use proto::hearth::StatusResponse;
 use raft::{Raft, Role};
 use replica::Standing;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tls::Way;
@@ -20,6 +27,25 @@ use tls::Way;
 const ASK_EVERY: Duration = Duration::from_millis(100);
 /// How often it is said what this node waits for.
 const SAY_EVERY: Duration = Duration::from_secs(5);
+/// Running peers call a silent member within this time.
+const LISTEN_FOR: Duration = Duration::from_secs(2);
+/// In the data folder from `hearth new` until the cluster is founded.
+const FOUNDING: &str = "founding";
+
+/// Lets the next start of a sole member found a cluster at once.
+pub(crate) fn allow_founding(dir: &Path) -> std::io::Result<()> {
+    std::fs::write(dir.join(FOUNDING), "")
+}
+
+fn end_founding(dir: &Path) -> Result<(), NodeError> {
+    let marker = dir.join(FOUNDING);
+    match std::fs::remove_file(&marker) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+            Err(NodeError::Start(format!("{}: {error}", marker.display())))
+        }
+        _ => Ok(()),
+    }
+}
 
 /// What the answers of the peers mean for a node that belongs to no cluster.
 #[derive(Debug, PartialEq, Eq)]
@@ -37,7 +63,11 @@ enum Advice {
 #[derive(Debug)]
 pub(crate) struct Newcomer {
     config: Config,
+    login: Login,
     peers: Vec<Client>,
+    /// Peers that the configuration does not name, by address.
+    discovered: BTreeMap<String, Client>,
+    begun: Instant,
 }
 
 /// Goes into the cluster as far as the peers' answers allow now. Where they do not say enough, the newcomer
@@ -48,11 +78,19 @@ pub(crate) async fn enter(
     raft: &Raft,
 ) -> Result<Option<Newcomer>, NodeError> {
     if !raft.status().members.is_empty() {
-        return Ok(None);
+        return end_founding(&config.node.dir).map(|()| None);
     }
-    let newcomer =
+    let mut newcomer =
         Newcomer::new(config, way).map_err(|error| NodeError::Start(error.to_string()))?;
-    Ok(newcomer.advance(raft).await?.map(|_| newcomer))
+    newcomer.discover(known_peers::read(&config.node.dir));
+    loop {
+        let is_listening = newcomer.peers.is_empty() && newcomer.begun.elapsed() < LISTEN_FOR;
+        match newcomer.advance(raft).await? {
+            None => return Ok(None),
+            Some(_) if is_listening => tokio::time::sleep(ASK_EVERY).await,
+            Some(_) => return Ok(Some(newcomer)),
+        }
+    }
 }
 
 impl Newcomer {
@@ -61,11 +99,44 @@ impl Newcomer {
         let peers = config.cluster.members.iter().filter(|member| member.id != config.node.id);
         let peers =
             peers.map(|member| Client::by(&login, &member.grpc)).collect::<Result<_, _>>()?;
-        Ok(Self { config: config.clone(), peers })
+        let (discovered, begun) = (BTreeMap::new(), Instant::now());
+        Ok(Self { config: config.clone(), login, peers, discovered, begun })
+    }
+
+    /// Adds peers to ask, and saves them for a rebuild. True if any of them is new.
+    fn discover(&mut self, addresses: impl IntoIterator<Item = String>) -> bool {
+        let before = self.discovered.len();
+        for address in addresses {
+            if self.discovered.len() < PEERS_MAX
+                && self.config.cluster.members.iter().all(|member| member.grpc != address)
+                && let Entry::Vacant(entry) = self.discovered.entry(address)
+                && let Ok(client) = Client::by(&self.login, entry.key())
+            {
+                entry.insert(client);
+            }
+        }
+        let has_grown = self.discovered.len() > before;
+        if has_grown {
+            known_peers::write(&self.config.node.dir, self.discovered.keys());
+        }
+        has_grown
+    }
+
+    fn advice(&self, raft: &Raft, answers: &[Option<StatusResponse>]) -> Advice {
+        let config = &self.config;
+        let is_alone = config.cluster.members.len() == 1 && raft.id() == config.node.id;
+        if !is_alone || answers.iter().flatten().any(is_group) {
+            return advise(config, raft.id(), raft.waits_for_admission(), answers);
+        }
+        if config.node.dir.join(FOUNDING).exists() {
+            return Advice::Found;
+        }
+        let has_peers = !self.discovered.is_empty() || !raft.callers().is_empty();
+        advise_sole_member(config, has_peers, self.begun.elapsed())
     }
 
     /// Asks on until this node belongs to a cluster, or is known to have lost its disk.
-    pub(crate) async fn settle(self, node: Arc<Node>) {
+    pub(crate) async fn settle(mut self, node: Arc<Node>) {
         let mut said = Instant::now();
         loop {
             tokio::time::sleep(ASK_EVERY).await;
@@ -82,14 +153,21 @@ impl Newcomer {
     }
 
     /// Gives what has to be waited for, if anything.
-    async fn advance(&self, raft: &Raft) -> Result<Option<String>, NodeError> {
+    async fn advance(&mut self, raft: &Raft) -> Result<Option<String>, NodeError> {
         loop {
             if !raft.status().members.is_empty() {
                 return Ok(None);
             }
-            let answers = futures::future::join_all(self.peers.iter().map(|peer| self.ask(peer)));
-            let answers = answers.await;
-            match advise(&self.config, raft.id(), raft.waits_for_admission(), &answers) {
+            self.discover(raft.callers());
+            let mut asked = Vec::new();
+            for peer in self.peers.iter().chain(self.discovered.values()) {
+                asked.push(self.ask(peer));
+            }
+            let answers = futures::future::join_all(asked).await;
+            if self.discover(addresses_in(&answers)) {
+                continue;
+            }
+            match self.advice(raft, &answers) {
                 Advice::Wait(why) => return Ok(Some(why)),
                 Advice::Enter => raft.admit().await.map_err(replica::Error::from)?,
                 Advice::Found => {
@@ -97,7 +175,7 @@ impl Newcomer {
                     raft.bootstrap(members.map(|member| (member.id, member.to_raft())).collect())
                         .await
                         .map_err(replica::Error::from)?;
-                    return Ok(None);
+                    return end_founding(&self.config.node.dir).map(|()| None);
                 }
                 Advice::Lost(known) => {
                     let dir = self.config.node.dir.display();
@@ -118,12 +196,44 @@ impl Newcomer {
     }
 }
 
-/// `own` is the id that the node runs under; the answers are in the order of the other members.
+fn addresses_in(answers: &[Option<StatusResponse>]) -> Vec<String> {
+    let members = answers.iter().flatten().flat_map(|answer| &answer.members);
+    members.map(|member| member.grpc.clone()).collect()
+}
+
+/// The first entry names the founders; where there is no other, a cluster is about to be founded.
+fn is_group(answer: &StatusResponse) -> bool {
+    !answer.members.is_empty() && answer.last_log_index > 0
+}
+
+/// The configuration names this node alone, and no peer has answered.
+fn advise_sole_member(config: &Config, has_peers: bool, waited: Duration) -> Advice {
+    let why = if has_peers {
+        "this node has peers, but none can be asked: start them, or add one to cluster.members"
+    } else if !config.cluster.bootstrap || is_written_by_new(config) {
+        "its data folder is empty, and it waits for its cluster's other members to call: start them; \
+         if there are none, use hearth cluster restore, or hearth new for an empty cluster"
+    } else if waited < LISTEN_FOR {
+        "it listens for the members of an existing cluster"
+    } else {
+        return Advice::Found;
+    };
+    Advice::Wait(why.to_owned())
+}
+
+/// The `hearth new` of 5e8836c left `bootstrap = true` in the file, although it founded the cluster itself.
+fn is_written_by_new(config: &Config) -> bool {
+    let security = &config.security;
+    security.is_closed()
+        && security.seal
+        && security.site.is_none()
+        && !security.names.is_empty()
+        && config.native.onnxruntime.is_some()
+}
+
+/// `own` is the id that the node runs under. The answers of the configured members come first, in order.
 fn advise(config: &Config, own: u64, is_empty: bool, answers: &[Option<StatusResponse>]) -> Advice {
-    // The first entry names the founders; where there is no other, a cluster is about to be founded.
-    let is_group =
-        |answer: &&StatusResponse| !answer.members.is_empty() && answer.last_log_index > 0;
-    let groups = || answers.iter().flatten().filter(is_group);
+    let groups = || answers.iter().flatten().filter(|answer| is_group(answer));
     if groups().next().is_none() {
         return advise_founder(config, own, is_empty, answers);
     }
@@ -189,7 +299,11 @@ fn advise_founder(
             silent.join(", ")
         ));
     }
-    if is_empty {
+    // A node that joined later may only know peers that have lost their disks, too.
+    let is_founding = config.cluster.bootstrap
+        || members.is_empty()
+        || answers.iter().flatten().any(|peer| peer.standing != Standing::New.as_str());
+    if is_empty && is_founding {
         return Advice::Enter;
     }
     let first = members.iter().map(|member| member.id).min();

@@ -135,3 +135,22 @@ fn a_node_that_joins_later_enters_as_a_learner() {
     // It has entered, and waits for the leader.
     assert!(waits(&advise(&config, 3, false, &seen(&[(3, "follower", "node3:3", 0)]))));
 }
+
+#[test]
+fn a_sole_member_founds_nothing_where_a_cluster_may_exist() {
+    let mut config = config();
+    config.cluster.members.retain(|member| member.id == 3);
+    assert_eq!(advise_sole_member(&config, false, LISTEN_FOR), Advice::Found);
+    assert!(waits(&advise_sole_member(&config, false, Duration::ZERO)));
+    assert!(waits(&advise_sole_member(&config, true, LISTEN_FOR)));
+    config.cluster.bootstrap = false;
+    assert!(waits(&advise_sole_member(&config, false, LISTEN_FOR)));
+}
+
+#[test]
+fn a_node_that_joined_does_not_vote_because_the_peers_it_knows_are_empty() {
+    let mut config = config();
+    config.cluster.bootstrap = false;
+    assert!(waits(&advise(&config, 3, true, &[alone("new"), alone("new")])));
+    assert_eq!(advise(&config, 3, true, &[alone("ready"), alone("new")]), Advice::Enter);
+}

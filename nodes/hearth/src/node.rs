@@ -3,7 +3,7 @@
 use crate::config::Config;
 use crate::joined;
 use crate::keys::Keys;
-use crate::{exit, newcomer, rebuild};
+use crate::{exit, known_peers, newcomer, rebuild};
 use doors::Doors;
 use doors::config::S3;
 use doors::notices::{Hold, Webhook};
@@ -70,7 +70,7 @@ impl Node {
         let settings = config.replica(&keys).map_err(NodeError::Start)?;
         let way = settings.way.clone();
         let replica = Replica::start(settings, exit::end).await?;
-        let newcomer = match newcomer::enter(&config, &way, replica.raft()).await {
+        let newcomer = match Box::pin(newcomer::enter(&config, &way, replica.raft())).await {
             Ok(newcomer) => newcomer,
             Err(error) => {
                 replica.give_up().await;
@@ -82,6 +82,7 @@ impl Node {
         let serving = Arc::new(serving.map_err(NodeError::Start)?);
         let mut tasks = replica.work();
         tasks.extend(serving.work());
+        tasks.push(tokio::spawn(known_peers::follow(Arc::clone(&replica))));
         let bucket = bucket.map(|bucket| Arc::new(bucket) as Arc<dyn flight::Bucket>);
         let lake = Lake::new(Arc::clone(&replica), config.lake.clone(), bucket);
         tasks.push(tokio::spawn(Arc::clone(&lake).run()));

@@ -2,11 +2,13 @@
 //! id that nobody ever had, gets everything from its peers, and then takes the place of its old self.
 
 use crate::client::{Client, ClientError, cluster_client};
-use crate::config::{Config, Member as Addresses};
+use crate::config::Config;
+use crate::joined::JOINING;
 use crate::keys::Keys;
+use crate::known_peers;
 use crate::login::Login;
 use crate::node::NodeError;
-use proto::hearth::{ChangeMembershipRequest, Member};
+use proto::hearth::{ChangeMembershipRequest, Member, StatusResponse};
 use replica::Replica;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,7 +19,9 @@ const ASK_AGAIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RebuildError {
-    #[error("there is no other member in the configuration to rebuild this node from")]
+    #[error(
+        "there is no other member in the configuration to rebuild this node from: add one to cluster.members"
+    )]
     NoPeers,
     #[error(
         "the peers cannot take this node in anew: {0}; where most disks are lost, only a backup helps: hearth cluster restore"
@@ -83,24 +87,34 @@ pub(crate) async fn begin(config: &Config, damage: Damage) -> Result<(), Rebuild
 
 /// Has the peers take this node in as a learner under an id that nobody ever had.
 async fn join(config: &Config, settings: &replica::Settings) -> Result<u64, RebuildError> {
-    let is_own = |member: &&Addresses| member.id == config.node.id;
-    let members = &config.cluster.members;
-    let (Some(own), peers) = (
-        members.iter().find(is_own),
-        members.iter().filter(|member| !is_own(member)).map(|member| member.grpc.as_str()),
-    ) else {
-        return Err(RebuildError::NoPeers);
+    let own = config.cluster.members.iter().find(|member| member.id == config.node.id);
+    let peers: Vec<String> = known_peers::all(config).into_iter().collect();
+    let own = own.filter(|_| !peers.is_empty()).ok_or(RebuildError::NoPeers)?;
+    let login = Login::of_way(settings.way.clone());
+    let mut client = Client::by(&login, &peers.join(","))?;
+    // A peer may be as empty as this node, or have founded a cluster of its own.
+    let knows_this_node = |status: &StatusResponse| {
+        status.cluster_id == config.node.cluster_id
+            && (status.left_node_ids.contains(&own.id)
+                || status.members.iter().any(|known| known.id == own.id || known.raft == own.raft))
     };
-    let peers = peers.collect::<Vec<_>>().join(",");
-    if peers.is_empty() {
-        return Err(RebuildError::NoPeers);
-    }
-    let client = Client::by(&Login::of_way(settings.way.clone()), &peers)?;
-    let mut next_id = client.status().await?.next_node_id;
-    // The one that answered may be as empty as this one.
+    let (mut next_id, mut members) = (0, Vec::new());
     for peer in client.each() {
-        let status = peer.status_once().await;
-        next_id = next_id.max(status.map_or(0, |status| status.next_node_id));
+        if let Some(status) = peer.status_once().await.ok().filter(knows_this_node) {
+            next_id = next_id.max(status.next_node_id);
+            members.push(peer.addresses());
+        }
+    }
+    if !members.is_empty() {
+        client = Client::by(&login, &members.join(","))?;
+    }
+    let status = client.status().await?;
+    let next_id = next_id.max(status.next_node_id);
+    // The second machine of `hearth join` still has to vote once there is a third.
+    let voters = status.members.iter().filter(|known| known.role != raft::Role::Learner.as_str());
+    if voters.count() == 1 && !config.cluster.bootstrap && config.security.is_closed() {
+        let path = config.node.dir.join(JOINING);
+        std::fs::write(&path, "").map_err(|source| RebuildError::Io { path, source })?;
     }
     // An id that was configured and never joined is new to the peers, and not to this node.
     let had = settings.resolve_id();

@@ -27,10 +27,31 @@ pub async fn reach(
         })?,
         (None, None) => default,
     };
+    // A position from another history is refused even where another level wins over it.
+    let in_header: Option<u64> = text(MIN_LOG_INDEX_HEADER).and_then(|it| it.trim().parse().ok());
+    let in_request = if let ReadLevel::AtLeast(index) = default { Some(index) } else { None };
+    for index in in_header.into_iter().chain(in_request) {
+        replica.raft().gaps().check(index).map_err(|error| from_raft(&error))?;
+    }
     if level == ReadLevel::Local {
         return Ok(replica.machine().applied());
     }
     Box::pin(reach_by(replica, level, deadline::of(metadata)))
         .await
         .map_err(|error| from_raft(&error))
+}
+
+/// Refuses to resume a stream after a log index that this cluster's history does not have.
+pub async fn check_resumed(replica: &Replica, seen: u64) -> Result<(), Status> {
+    // This node may be a moment behind the one that the caller spoke to last.
+    if seen > replica.machine().applied() {
+        let end = reach(replica, &MetadataMap::new(), ReadLevel::Linearizable).await?;
+        if seen > end {
+            return Err(Status::out_of_range(format!(
+                "this log index is beyond the end of this cluster's log, which is {end}: it belongs \
+                 to another history, as after a restore; begin anew without a position"
+            )));
+        }
+    }
+    replica.raft().gaps().check(seen).map_err(|error| Status::out_of_range(error.to_string()))
 }

@@ -90,6 +90,12 @@ pub fn silence(silence: &Silence) -> Value {
 }
 
 pub fn status(status: &StatusResponse) -> Value {
+    let members = status.members.iter().map(|member| json!({
+        "id": member.id, "role": member.role, "grpc": member.grpc, "flight": member.flight,
+        "raft": member.raft, "http": member.http, "matched_index": member.matched_index,
+        "state": member.state, "last_heard_us": member.last_heard_us, "behind": member.behind,
+        "disk": member.disk, "disk_free_bytes": member.disk_free_bytes,
+    })).collect::<Vec<_>>();
     json!({
         "cluster_id": status.cluster_id, "node_id": status.node_id, "leader_id": status.leader_id,
         "term": status.term, "last_log_index": status.last_log_index,
@@ -98,6 +104,7 @@ pub fn status(status: &StatusResponse) -> Value {
         "scored_index": status.scored_index, "state_hash": features::hex::encode(&status.state_hash),
         "state_hash_index": status.state_hash_index, "checked_index": status.checked_index,
         "checked_hash": features::hex::encode(&status.checked_hash), "quarantined": status.quarantined,
+        "identity": status.identity, "foreign_node_ids": status.foreign_node_ids,
         "next_node_id": status.next_node_id, "left_node_ids": status.left_node_ids,
         "standing": status.standing, "can_finish_upgrade": status.can_finish_upgrade, "ledger_seq": status.ledger_seq,
         "ledger_head": features::hex::encode(&status.ledger_head),
@@ -110,12 +117,7 @@ pub fn status(status: &StatusResponse) -> Value {
         })).collect::<Vec<_>>(),
         "version": status.version, "group": status.group, "majority_lost_us": status.majority_lost_us,
         "notices_go": status.notices_go, "writes": status.writes, "writes_refused": status.writes_refused,
-        "members": status.members.iter().map(|member| json!({
-            "id": member.id, "role": member.role, "grpc": member.grpc, "flight": member.flight,
-            "raft": member.raft, "http": member.http, "matched_index": member.matched_index,
-            "state": member.state, "last_heard_us": member.last_heard_us, "behind": member.behind,
-            "disk": member.disk, "disk_free_bytes": member.disk_free_bytes,
-        })).collect::<Vec<_>>(),
+        "members": members,
     })
 }
 

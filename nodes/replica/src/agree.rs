@@ -33,6 +33,12 @@ pub enum NotYet {
 pub(crate) async fn agree(replica: Arc<Replica>) {
     let mut since = None;
     loop {
+        let level = replica.machine().read().level();
+        if level >= Level::INTEGRITY
+            && let Err(error) = Box::pin(replica.raft().require_identity()).await
+        {
+            tracing::debug!(%error, "the cluster has no identity yet");
+        }
         tokio::time::sleep(LOOK).await;
         let Some(understood) = replica.next_level().filter(|_| replica.raft().is_leader()) else {
             since = None;

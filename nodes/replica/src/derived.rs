@@ -88,8 +88,10 @@ fn open_warehouse(settings: &Settings) -> Result<Warehouse, Error> {
 
 /// Keeps the peers' Flight addresses in step with the membership.
 pub(crate) async fn follow_members(raft: Raft, peers: Arc<Mutex<Vec<String>>>) {
-    let mut leadership = raft.leadership();
-    while leadership.changed().await.is_ok() {
+    // A rebuilt node knows its leader before it knows the members, so a change of leaders is no signal.
+    let mut every = tokio::time::interval(std::time::Duration::from_millis(500));
+    loop {
+        every.tick().await;
         let status = raft.status();
         let others = status.members.iter().filter(|member| member.id != status.node_id);
         let known: Vec<String> =

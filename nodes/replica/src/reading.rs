@@ -26,7 +26,9 @@ pub async fn reach_by(
     let applied = replica.machine().applied();
     match level {
         ReadLevel::Local => return Ok(applied),
-        ReadLevel::AtLeast(index) if index <= applied => return Ok(applied),
+        ReadLevel::AtLeast(index) if index <= applied => {
+            return replica.raft().gaps().check(index).map(|()| applied);
+        }
         _ => {}
     }
     let left = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));

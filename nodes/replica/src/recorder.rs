@@ -162,7 +162,8 @@ impl Recorder {
             if index <= already {
                 return;
             }
-            let through = index.min(already + HISTORY_ENTRIES);
+            let from = machine.upgrade().map_or(already, |it| it.gaps.lock().pass(already));
+            let through = index.min(from + HISTORY_ENTRIES);
             let appends = self.copy_history(already, through);
             let mut recording = Recording { through, appends, ..Recording::default() };
             if through == index {

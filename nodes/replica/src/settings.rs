@@ -43,6 +43,7 @@ impl Settings {
     pub fn raft(&self, id: u64) -> raft::Config {
         let usual = raft::Config::default();
         let reserve = self.raft.disk_reserve_mib.map(|mib| mib.saturating_mul(1 << 20));
+        let own = self.cluster.members.iter().find(|member| member.id == self.node.id);
         raft::Config {
             node_id: id,
             group: self.node.group.clone(),
@@ -61,6 +62,7 @@ impl Settings {
             flush_stall_ms: self.raft.flush_stall_ms,
             disk_reserve_bytes: reserve.unwrap_or(usual.disk_reserve_bytes),
             dial: self.raft.dial.clone(),
+            contact: own.map(|own| own.grpc.clone()).unwrap_or_default(),
             empty_log_waits: true,
             tls: self.peers.clone(),
             keyring: self.keyring.clone(),

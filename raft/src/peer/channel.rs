@@ -16,6 +16,7 @@ use super::net;
 use super::proto::peer_client::PeerClient;
 use crate::config::{Config, MESSAGE_MAX_BYTES};
 use crate::error::Error;
+use crate::lineage::{self, Lineage};
 
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -29,6 +30,7 @@ const GROUP: &str = "hearth-group";
 const NODE: &str = "hearth-node";
 /// The caller's own id.
 const FROM: &str = "hearth-from";
+const CONTACT: &str = "hearth-contact";
 
 pub(crate) type Client = PeerClient<InterceptedService<Line, Stamp>>;
 
@@ -49,6 +51,8 @@ pub(crate) enum Lane {
 pub(crate) struct Peers {
     cluster: MetadataValue<Ascii>,
     group: MetadataValue<Ascii>,
+    contact: MetadataValue<Ascii>,
+    lineage: Arc<Lineage>,
     node_id: u64,
     connect_timeout: Duration,
     /// Addresses that count here instead of the membership's.
@@ -60,7 +64,7 @@ pub(crate) struct Peers {
 }
 
 impl Peers {
-    pub(crate) fn new(config: &Config) -> Result<Self, Error> {
+    pub(crate) fn new(config: &Config, lineage: Arc<Lineage>) -> Result<Self, Error> {
         let value = |text: &str| {
             MetadataValue::try_from(text)
                 .map_err(|_| Error::Refused(format!("raft config: {text:?} cannot be a header")))
@@ -72,6 +76,8 @@ impl Peers {
             tls: tls.map_err(|e| Error::Refused(format!("tls between nodes: {e}")))?,
             cluster: value(&config.cluster_id)?,
             group: value(&config.group)?,
+            contact: value(&config.contact)?,
+            lineage,
             node_id: config.node_id,
             connect_timeout: Duration::from_millis(config.connect_timeout_ms),
             dial: config.dial.clone(),
@@ -90,6 +96,7 @@ impl Peers {
             from: MetadataValue::from(self.node_id),
             cluster: self.cluster.clone(),
             group: self.group.clone(),
+            contact: self.contact.clone(),
             node: MetadataValue::from(node),
         };
         Ok(PeerClient::with_interceptor(channel, stamp)
@@ -128,7 +135,8 @@ impl Peers {
             .keep_alive_while_idle(true)
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
-        let channel = Line::new(net::connect(&endpoint, self.tls.as_ref().map(|own| own.to(node))));
+        let channel = net::connect(&endpoint, self.tls.as_ref().map(|own| own.to(node)));
+        let channel = Line::new(channel, node, self.lineage.clone());
         if channels.len() >= CHANNELS_MAX {
             channels.clear();
         }
@@ -163,11 +171,24 @@ impl Peers {
         else {
             return Ok(());
         };
-        let says: Option<u64> =
-            request.metadata().get(FROM).and_then(|id| id.to_str().ok()?.parse().ok());
+        let says = caller_id(request.metadata());
         own.check(caller, says, says.is_some_and(has_left))
             .map_err(|e| Status::failed_precondition(e.to_string()))
     }
+
+    /// Refuses a caller from another founding of this group.
+    pub(super) fn check_identity(&self, metadata: &MetadataMap) -> Result<(), Status> {
+        let header = metadata.get(lineage::HEADER).map(MetadataValue::<Ascii>::as_bytes);
+        self.lineage.check_request(caller_id(metadata).unwrap_or(0), header)
+    }
+}
+
+fn caller_id(metadata: &MetadataMap) -> Option<u64> {
+    metadata.get(FROM)?.to_str().ok()?.parse().ok()
+}
+
+pub(super) fn contact(metadata: &MetadataMap) -> &str {
+    metadata.get(CONTACT).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
 /// Marks every call with whom it is for, and whose it is.
@@ -177,6 +198,7 @@ pub(crate) struct Stamp {
     group: MetadataValue<Ascii>,
     node: MetadataValue<Ascii>,
     from: MetadataValue<Ascii>,
+    contact: MetadataValue<Ascii>,
 }
 
 impl Interceptor for Stamp {
@@ -186,6 +208,7 @@ impl Interceptor for Stamp {
         metadata.insert(GROUP, self.group.clone());
         metadata.insert(NODE, self.node.clone());
         metadata.insert(FROM, self.from.clone());
+        metadata.insert(CONTACT, self.contact.clone());
         Ok(request)
     }
 }

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use tonic::service::interceptor::InterceptedService;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::channel::{CONNECTION_WINDOW_BYTES, Peers, STREAM_WINDOW_BYTES};
+use super::channel::{CONNECTION_WINDOW_BYTES, Peers, STREAM_WINDOW_BYTES, contact};
 use super::frame::{Kind, open, pack, plain, unpack};
 use super::incoming::Incoming;
 use super::link::{BallotReply, BallotRequest};
@@ -28,6 +28,7 @@ use crate::change::{Change, Changes};
 use crate::clock::LogClock;
 use crate::config::{Config, MESSAGE_MAX_BYTES};
 use crate::error::Error;
+use crate::lineage::{self, Lineage};
 use crate::log::Pending;
 use crate::queue::{Queue, Urgency, check_size};
 use crate::roll::Roll;
@@ -58,6 +59,17 @@ pub(crate) struct Service {
     pub(crate) incoming: Arc<Incoming>,
     pub(crate) pending: Pending,
     pub(crate) admission: Admission,
+    pub(crate) lineage: Arc<Lineage>,
+}
+
+impl Service {
+    fn reply<T>(&self, body: T) -> Response<T> {
+        let mut reply = Response::new(body);
+        if let Ok(identity) = self.lineage.header().parse() {
+            reply.metadata_mut().insert(lineage::HEADER, identity);
+        }
+        reply
+    }
 }
 
 /// Serves until told to stop. Calls for another cluster, group or node are refused.
@@ -77,7 +89,8 @@ pub(crate) async fn serve(
     let gate = move |request: Request<()>| {
         peers.check(request.metadata())?;
         peers.check_caller(&request, |node| changes.has_left(node))?;
-        admission.check()?;
+        admission.check(contact(request.metadata()))?;
+        peers.check_identity(request.metadata())?;
         Ok(request)
     };
     let serving = tonic::transport::Server::builder()
@@ -134,7 +147,7 @@ impl Peer for Service {
     async fn append(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let rpc = unpack_append(request.into_inner())?;
         let reply = self.core.append_entries(rpc).await.map_err(stopped)?;
-        Ok(Response::new(pack(Kind::AppendReply, &reply)?))
+        Ok(self.reply(pack(Kind::AppendReply, &reply)?))
     }
 
     async fn append_stream(
@@ -159,7 +172,7 @@ impl Peer for Service {
             let reply: StreamAppendResult<Types> = reply.map_err(stopped)?;
             pack(Kind::AppendStreamReply, &reply)
         });
-        Ok(Response::new(Box::pin(replies)))
+        Ok(self.reply::<Frames>(Box::pin(replies)))
     }
 
     async fn ballot(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
@@ -179,7 +192,7 @@ impl Peer for Service {
                 BallotReply::Transfer(self.core.handle_transfer_leader(rpc).await.map_err(stopped)?)
             }
         };
-        Ok(Response::new(pack(Kind::BallotReply, &reply)?))
+        Ok(self.reply(pack(Kind::BallotReply, &reply)?))
     }
 
     async fn snapshot_held(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
@@ -188,7 +201,7 @@ impl Peer for Service {
             return Err(Status::aborted("a later leader is known here"));
         }
         let held = self.incoming.held(name).await?;
-        Ok(Response::new(pack(Kind::SnapshotHeld, &held)?))
+        Ok(self.reply(pack(Kind::SnapshotHeld, &held)?))
     }
 
     async fn snapshot(
@@ -209,7 +222,7 @@ impl Peer for Service {
             core.install_full_snapshot(vote, snapshot).await.map_err(stopped)
         });
         let reply = installing.await.map_err(|e| Status::internal(e.to_string()))??;
-        Ok(Response::new(pack(Kind::SnapshotReply, &reply)?))
+        Ok(self.reply(pack(Kind::SnapshotReply, &reply)?))
     }
 
     async fn propose(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
@@ -226,18 +239,18 @@ impl Peer for Service {
         let commands = Batch::from_bytes(body).open().map_err(Status::invalid_argument)?.commands;
         check_size(&commands, &self.config)?;
         let done = self.queue.submit(commands, urgency, true).await?;
-        Ok(Response::new(pack(Kind::CommandsReply, &done)?))
+        Ok(self.reply(pack(Kind::CommandsReply, &done)?))
     }
 
     async fn read_index(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let () = unpack(Kind::ReadIndex, request.into_inner())?;
         let index = read::confirm(&self.core).await?;
-        Ok(Response::new(pack(Kind::ReadIndexReply, &index)?))
+        Ok(self.reply(pack(Kind::ReadIndexReply, &index)?))
     }
 
     async fn clock(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let () = unpack(Kind::Clock, request.into_inner())?;
-        Ok(Response::new(pack(
+        Ok(self.reply(pack(
             Kind::ClockReply,
             &(self.clock.own_us(), self.space.shortage().is_some()),
         )?))
@@ -246,7 +259,7 @@ impl Peer for Service {
     async fn roll_call(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let () = unpack(Kind::RollCall, request.into_inner())?;
         let reply = self.roll.reply(&self.core.metrics().borrow_watched(), self.space.disk());
-        Ok(Response::new(plain(Kind::RollReply, reply.encode_to_vec().into())))
+        Ok(self.reply(plain(Kind::RollReply, reply.encode_to_vec().into())))
     }
 
     async fn change(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
@@ -255,7 +268,7 @@ impl Peer for Service {
             return Err(Error::NoLeader.into());
         }
         self.changes.run(change, self.config.propose_timeout()).await?;
-        Ok(Response::new(pack(Kind::ChangeReply, &())?))
+        Ok(self.reply(pack(Kind::ChangeReply, &())?))
     }
 
     async fn put_blob(
@@ -265,7 +278,7 @@ impl Peer for Service {
         let mut frames = request.into_inner();
         let head: BlobHead = unpack(Kind::BlobHead, first(&mut frames).await?)?;
         self.blobs.receive(head, &mut frames).await?;
-        Ok(Response::new(pack(Kind::BlobReply, &())?))
+        Ok(self.reply(pack(Kind::BlobReply, &())?))
     }
 
     async fn get_blob(&self, request: Request<Frame>) -> Result<Response<Frames>, Status> {
@@ -278,6 +291,6 @@ impl Peer for Service {
         let head = pack(Kind::BlobHead, &BlobHead { id, size: file.size() })?;
         let pieces = blob_pieces(file).map(|piece| piece.map(|bytes| plain(Kind::Piece, bytes)));
         let frames = futures::stream::once(futures::future::ready(Ok(head))).chain(pieces);
-        Ok(Response::new(Box::pin(frames)))
+        Ok(self.reply::<Frames>(Box::pin(frames)))
     }
 }

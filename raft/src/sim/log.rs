@@ -91,9 +91,8 @@ impl LogStore {
         self.disk.read(|image| image.purged.map(|id| id.index))
     }
 
-    #[expect(clippy::unused_self, reason = "a simulated disk is never exchanged")]
     pub(crate) fn is_empty(&self) -> bool {
-        false
+        self.life == 0 && self.disk.read(|image| image.vote.is_none())
     }
 
     fn write(&self, writes: impl IntoIterator<Item = Write>) -> io::Result<u64> {

@@ -19,10 +19,12 @@ pub enum Mutation {
     SkipRestore,
     /// The state machine takes a repeated event for a new one.
     CountRepeats,
+    /// Nodes take another group of the same name for their own.
+    IgnoreIdentity,
 }
 
 impl Mutation {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::AckBeforeFlush,
         Self::ForgetVote,
         Self::KeepConflict,
@@ -30,6 +32,7 @@ impl Mutation {
         Self::ApplyTwice,
         Self::SkipRestore,
         Self::CountRepeats,
+        Self::IgnoreIdentity,
     ];
 }
 

@@ -14,6 +14,8 @@ pub(crate) use turmoil::net::TcpListener;
 use turmoil::net::TcpStream;
 
 pub(crate) fn connect(endpoint: &Endpoint, _: Option<tls::ToNode>) -> Channel {
+    // h2 forgets a reset stream by the real clock, and then answers its late frames differently.
+    let endpoint = endpoint.clone().http2_reset_stream_duration(std::time::Duration::MAX);
     endpoint.connect_with_connector_lazy(tower::service_fn(|uri: Uri| async move {
         let host = uri.host().unwrap_or_default();
         let stream = TcpStream::connect((host, uri.port_u16().unwrap_or_default())).await?;

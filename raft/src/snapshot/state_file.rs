@@ -1,6 +1,6 @@
 //! A state outside a group: the file of a snapshot, under any name, without a membership.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
@@ -11,6 +11,7 @@ use sealing::{Keyring, Reader};
 use super::file::{Head, SnapshotFile, write};
 use super::walk::{CONTEXT, Raw};
 use crate::error::Error;
+use crate::gaps::Gaps;
 use crate::handle::Raft;
 use crate::machine::{Frozen, Position};
 use crate::types::{LeaderId, LogId, SnapshotMeta, StoredMembership};
@@ -71,6 +72,12 @@ impl StateFile {
         self.file.head().meta.last_membership.membership().clone()
     }
 
+    /// The indexes that earlier restores have skipped.
+    pub fn gaps(&self) -> Gaps {
+        let nodes = self.file.head().meta.last_membership.membership().nodes();
+        Gaps::of(nodes.map(|(_, member)| member))
+    }
+
     /// Hands the state to a reader.
     pub fn read<T>(&self, with: impl FnOnce(&mut dyn Read) -> io::Result<T>) -> Result<T, Error> {
         let mut outcome = None;
@@ -93,7 +100,7 @@ impl Raft {
     /// back as it was written, however it lies on the disk. Blocks.
     pub fn save_state(&self, path: &Path, at: Position, frozen: Frozen) -> Result<Reader, Error> {
         let ids = self.parts.progress.ids.lock().clone();
-        save_state(path, self.parts.config.keyring.as_ref(), at, ids, frozen)
+        save_state(path, self.parts.config.keyring.as_ref(), at, ids, &self.gaps(), frozen)
     }
 }
 
@@ -102,16 +109,26 @@ pub(crate) fn save_state(
     keyring: Option<&Keyring>,
     at: Position,
     ids: BTreeSet<u64>,
+    gaps: &Gaps,
     frozen: Frozen,
 ) -> Result<Reader, Error> {
-    let meta = SnapshotMeta {
-        last_log_id: Some(origin(at)),
-        last_membership: StoredMembership::default(),
-    };
+    let meta = SnapshotMeta { last_log_id: Some(origin(at)), last_membership: carrying(gaps) };
     let head = Head { meta, time_us: at.time_us, ids };
     let dir = path.parent().unwrap_or(Path::new("."));
     write(dir, keyring, &head, frozen)
         .and_then(|draft| draft.keep(path))
         .and_then(|()| Reader::open(File::open(path)?, keyring, CONTEXT))
         .map_err(|e| Error::io(format!("cannot write {}", path.display()), e))
+}
+
+/// Gaps are stored with the members, so a placeholder carries them where there are any.
+fn carrying(gaps: &Gaps) -> StoredMembership {
+    let mut placeholder = crate::Member::default();
+    gaps.store_in(&mut placeholder);
+    if placeholder.meta.is_empty() {
+        return StoredMembership::default();
+    }
+    let nodes = BTreeMap::from([(NOBODY, placeholder)]);
+    let membership = openraft::Membership::new(vec![BTreeSet::from([NOBODY])], nodes);
+    StoredMembership::new(None, membership.unwrap_or_default())
 }

@@ -38,6 +38,7 @@ fn origin(dir: &Path, blobs: &[&str]) -> Origin {
     let blobs: Vec<_> = blobs.iter().map(|name| dir.join(name)).collect();
     Origin {
         at: file.position(),
+        gaps: file.gaps(),
         ids: file.ids().clone(),
         blobs: Box::new(blobs.into_iter().map(std::fs::read)),
         state: Box::new(move |to| {
@@ -90,6 +91,12 @@ async fn a_new_group_goes_on_from_the_state_of_an_old_one() {
         assert_eq!(std::fs::read(node.raft.blob_path(&blob).unwrap()).unwrap(), content);
     }
     assert!(group.raft(leader).status().term > at.term);
+    assert_eq!(group.raft(leader).status().identity, None, "the old one is not inherited");
+    group.raft(leader).require_identity().await.unwrap();
+    group.settle().await;
+    let identity = group.raft(leader).status().identity;
+    assert!(identity.is_some());
+    assert!(group.nodes.values().all(|node| node.raft.status().identity == identity));
     // A repeat changes nothing, and what is new comes after what is old.
     let repeated = group.raft(leader).propose(Bytes::from_static(b"a/3")).await.unwrap();
     assert!(repeated.index > at.index && repeated.reply == "40", "{repeated:?}");

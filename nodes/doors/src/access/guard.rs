@@ -102,7 +102,7 @@ pub(crate) async fn admit(
     if guard.is_open() {
         return Ok(anybody());
     }
-    if let Some(node) = node_of(doors, end) {
+    if let Some(node) = node_of(doors, call, end) {
         return Ok(Arc::new(Caller::node(node)));
     }
     // Health and signing in are for everybody, also for a browser whose cookie has ended.
@@ -146,9 +146,23 @@ fn within_area(caller: &Caller, call: &str) -> Result<(), Status> {
 /// Whoever bears this token.
 pub(crate) fn find(doors: &Doors, asked: &Asked<'_>) -> Result<Caller, Status> {
     let found = doors.replica.machine().read().access().caller(asked);
-    let caller = found.map_err(|why| Status::unauthenticated(why.to_string()))?;
+    let caller = found.map_err(|why| unknown_token(doors, why.to_string()))?;
     doors.guard.uses.note(&caller);
     Ok(caller)
+}
+
+/// A node that is being rebuilt cannot tell that a token is wrong, and a sender must try again.
+fn unknown_token(doors: &Doors, why: String) -> Status {
+    let status = doors.replica.raft().status();
+    let own = status.members.iter().find(|member| member.id == status.node_id);
+    let is_current = own.is_some_and(|own| match own.role {
+        raft::Role::Learner => status.applied >= status.committed && own.behind == 0,
+        _ => own.standing == raft::Standing::Up,
+    });
+    if is_current && !doors.replica.machine().read().access().is_empty() {
+        return Status::unauthenticated(why);
+    }
+    Status::unavailable("this node has not received the cluster's accounts yet: ask another one")
 }
 
 pub(crate) fn now(doors: &Doors) -> i64 {
@@ -167,14 +181,25 @@ fn nobody() -> Status {
     )
 }
 
+const REJOINING: [&str; 2] = ["/hearth.v1.Cluster/Status", "/hearth.v1.Cluster/ChangeMembership"];
+
 /// The id of a member that has shown its certificate.
-fn node_of(doors: &Doors, end: &End) -> Option<u64> {
+fn node_of(doors: &Doors, call: &str, end: &End) -> Option<u64> {
     let node = doors.guard.node.as_ref()?;
     end.certificates.as_ref()?;
-    let members = doors.replica.raft().status().members;
+    let raft::Status { members, left_ids, .. } = doors.replica.raft().status();
+    // A machine that loses its disk a second time asks under an id that has left. With the cluster's own
+    // authority it could make a certificate for any id, so this opens nothing to it.
+    let may_rejoin = doors.guard.security.site.is_none() && REJOINING.contains(&call);
+    let former = left_ids.into_iter().filter(|_| may_rejoin);
     // Before a cluster is founded its members are known from the configuration alone.
     let configured = doors.replica.settings().cluster.members.iter().map(|member| member.id);
-    members.iter().map(|member| member.id).chain(configured).find(|id| node.knows(end, *id))
+    members
+        .iter()
+        .map(|member| member.id)
+        .chain(configured)
+        .chain(former)
+        .find(|id| node.knows(end, *id))
 }
 
 /// The token that the header `authorization` brings. A name and a password, or an ID token, are signed in for it, once.

@@ -62,6 +62,8 @@ pub(crate) fn status(doors: &Doors) -> StatusResponse {
         next_node_id: status.next_id,
         standing: Standing::of(doors.replica.raft(), &status).as_str().to_owned(),
         left_node_ids: status.left_ids.clone(),
+        identity: status.identity.clone().unwrap_or_default(),
+        foreign_node_ids: status.foreign_ids.clone(),
         can_finish_upgrade,
         checked_index,
         checked_hash: checked_hash.to_vec(),

@@ -169,6 +169,9 @@ impl Live for LiveTables {
         let level = reading::parse(level).map_err(Error::Invalid)?;
         reading::reach_level(&self.doors.replica, level).await.map_err(|error| match error {
             raft::Error::DeadlineExceeded { .. } => Error::Late(error.to_string()),
+            raft::Error::Refused(why) if matches!(level, raft::ReadLevel::AtLeast(_)) => {
+                Error::Invalid(why)
+            }
             _ => Error::Unavailable(error.to_string()),
         })
     }

@@ -313,6 +313,9 @@ fn write_config(
 ) -> anyhow::Result<PathBuf> {
     let home = dir.join(format!("node{}", member.id));
     std::fs::create_dir_all(&home)?;
+    if members.len() == 1 {
+        crate::newcomer::allow_founding(&home)?;
+    }
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     let config = Config {
         node: Node {

@@ -134,7 +134,7 @@ impl Place {
                 insecure: false,
             },
             listen: self.listen(),
-            cluster: Cluster { bootstrap: members.len() == 1, members },
+            cluster: Cluster { members, bootstrap: false },
             native: Native {
                 onnxruntime: Some(serving::native::onnxruntime(None)),
                 ..Native::default()
@@ -179,6 +179,7 @@ pub(crate) async fn new(args: NewArgs) -> anyhow::Result<i32> {
     let own = place.member(1)?;
     let keys = Authority::create(&cluster_id)?;
     let file = place.write((1, "main", &cluster_id), vec![own], &keys)?;
+    crate::newcomer::allow_founding(&place.dir)?;
     Box::pin(serve::run_and(&file, false, true)).await
 }
 

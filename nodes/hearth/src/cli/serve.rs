@@ -8,7 +8,9 @@ use crate::node::{Node, NodeError};
 use crate::rebuild::{self, Damage};
 use doors::{Invitation, server};
 use std::io::IsTerminal as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::Path;
+use std::process::Command;
 use std::sync::Arc;
 
 /// Set by `hearth dev`: the node stops when its standard input closes, so that it never outlives dev.
@@ -42,8 +44,11 @@ pub(crate) async fn run_and(file: &Path, rebuilds: bool, invites: bool) -> anyho
         }
         // Started again by whoever watches over it, the node begins anew.
         () = node.out_of_service(), if rebuilds => exit::DAMAGED,
-        // The disk was lost; started again with --rebuild, the node begins anew.
         error = node.given_up() => {
+            if rebuilds && matches!(error, NodeError::Lost(_)) {
+                let error = restart_to_rebuild(file);
+                tracing::warn!(%error, "this process cannot restart itself");
+            }
             let (said, code) = (error.to_string(), error.exit_code());
             return Err(Failure { said, code }.into());
         }
@@ -56,6 +61,16 @@ pub(crate) async fn run_and(file: &Path, rebuilds: bool, invites: bool) -> anyho
         Arc::clone(&node).close().await;
     }
     Ok(code)
+}
+
+/// Replaces this process by a new start, which finds the loss at once. Returns only if that fails.
+fn restart_to_rebuild(file: &Path) -> std::io::Error {
+    match std::env::current_exe() {
+        Ok(program) => {
+            Command::new(program).args(["serve", "--rebuild", "--config"]).arg(file).exec()
+        }
+        Err(error) => error,
+    }
 }
 
 /// What stands on the terminal of whoever has founded a cluster.

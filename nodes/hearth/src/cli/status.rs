@@ -41,7 +41,7 @@ async fn best(client: &Client) -> Result<StatusResponse, ClientError> {
         let mut known: Option<StatusResponse> = None;
         while let Some(answer) = answers.next().await {
             let Ok(answer) = answer else { continue };
-            if answer.leader_id > 0 {
+            if answer.leader_id > 0 && lagging_leader(&answer).is_none() {
                 return Ok(answer);
             }
             if known.as_ref().is_none_or(|known| !known.quarantined.is_empty()) {
@@ -76,6 +76,13 @@ fn verdict(status: &StatusResponse) -> String {
     let mut troubles: Vec<String> =
         status.members.iter().filter_map(|member| trouble(status, member)).collect();
     troubles.extend(status.members.iter().filter_map(disk_trouble));
+    troubles.extend(lagging_leader(status));
+    troubles.extend(status.foreign_node_ids.iter().map(|id| {
+        format!(
+            "nodes {id} and {} belong to DIFFERENT CLUSTERS of the same name: stop the one that was founded by mistake",
+            status.node_id
+        )
+    }));
     let troubles = troubles.join("; ");
     if status.leader_id == 0 {
         let since = match status.majority_lost_us {
@@ -113,6 +120,14 @@ fn verdict(status: &StatusResponse) -> String {
         ""
     };
     format!("all is well: {nodes}, node {} leads{upgrade}", status.leader_id)
+}
+
+/// A leader has every committed entry. Only for a moment after an election may a peer not know that yet.
+fn lagging_leader(status: &StatusResponse) -> Option<String> {
+    let Member { id, behind, state, .. } =
+        status.members.iter().find(|member| member.id == status.leader_id)?;
+    (*behind > 0 && state == "up")
+        .then(|| format!("node {id} leads but lacks {behind} committed entries: stop it"))
 }
 
 fn trouble(status: &StatusResponse, member: &Member) -> Option<String> {
@@ -265,6 +280,16 @@ mod tests {
         let said = verdict(&lost);
         assert!(said.starts_with("NO MAJORITY since 2000-02-29T00:00:00Z: NO ALERT"), "{said}");
         assert!(said.contains("node 2 is down since") && said.contains("node 3 is down"), "{said}");
+    }
+
+    #[test]
+    fn a_leader_that_is_behind_or_foreign_is_not_well() {
+        let up = |id, behind| member(id, "up", TIME_US, behind);
+        let said = verdict(&status(2, vec![up(1, 0), up(2, 734)]));
+        assert!(said.contains("not all is well: node 2 leads but lacks 734"), "{said}");
+        assert!(verdict(&status(1, vec![up(1, 0), up(2, 734)])).starts_with("all is well"));
+        let alone = StatusResponse { foreign_node_ids: vec![2], ..status(1, vec![up(1, 0)]) };
+        assert!(verdict(&alone).contains("not all is well: nodes 2 and 1 belong to DIFFERENT"));
     }
 
     #[test]

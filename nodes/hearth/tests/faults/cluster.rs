@@ -3,6 +3,7 @@
 use crate::ground::Ground;
 use crate::process::{DATA, Process};
 use crate::proxy::Net;
+use crate::secure;
 use crate::shim::{self, Control};
 use crate::volume::{self, Volume};
 use hearth::config::{
@@ -21,7 +22,15 @@ use tokio::task::JoinHandle;
 pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
 const PAUSE: Duration = Duration::from_millis(20);
 const SUPERVISE_EVERY: Duration = Duration::from_millis(20);
-const PROGRAM: &str = env!("CARGO_BIN_EXE_hearth");
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_hearth");
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Setup {
+    /// Open, and every configuration names all members.
+    Configured,
+    /// By `hearth new` and `hearth join`, with TLS and sign-in, on loopback.
+    Joined,
+}
 
 /// Fields go in this order: processes, then wires, then the ground they stand on.
 #[derive(Debug)]
@@ -50,8 +59,9 @@ impl Drop for Cluster {
 }
 
 impl Cluster {
-    pub(crate) async fn start(count: u64, seed: u64, raft: &Raft) -> Self {
-        let ground = Ground::prepare(count);
+    pub(crate) async fn start(count: u64, seed: u64, raft: &Raft, setup: Setup) -> Self {
+        let is_joined = setup == Setup::Joined;
+        let ground = if is_joined { Ground::Loopback } else { Ground::prepare(count) };
         println!("net: {}", ground.name());
         volume::sweep();
         let prefix = format!("{}{}-", volume::FOLDER, std::process::id());
@@ -59,7 +69,7 @@ impl Cluster {
         let shim = shim::compile(dir.path());
         let members: Vec<(Member, [SocketAddr; 4])> = (1..=count)
             .map(|id| {
-                let ports = ground.ports(id);
+                let ports = if is_joined { secure::ports(id) } else { ground.ports(id) };
                 let [grpc, flight, raft, http] = ports.map(|port| port.to_string());
                 (Member { id, grpc, flight, raft, http }, ports)
             })
@@ -67,7 +77,7 @@ impl Cluster {
         let targets: BTreeMap<u64, SocketAddr> =
             members.iter().map(|(member, ports)| (member.id, ports[2])).collect();
         let net = Net::between(ground.host(), &targets, seed).await;
-        let nodes = members
+        let mut nodes: Vec<Process> = members
             .iter()
             .map(|member| {
                 let dial = doors(&net, member.0.id, &targets);
@@ -75,7 +85,13 @@ impl Cluster {
                 lay_out(dir.path(), member, &members, raft, &ground, shim.as_deref())
             })
             .collect();
-        let nodes: Arc<Vec<Process>> = Arc::new(nodes);
+        if is_joined {
+            let login = Box::pin(secure::set_up(&nodes)).await;
+            for (node, (member, _)) in nodes.iter_mut().zip(&members) {
+                node.sign_in(member, login.clone());
+            }
+        }
+        let nodes = Arc::new(nodes);
         for node in nodes.iter() {
             node.start();
         }

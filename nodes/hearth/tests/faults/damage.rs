@@ -142,18 +142,32 @@ async fn refuse(node: &Process, why: &str) {
     node.add_word(REBUILD);
 }
 
+/// Until a rebuilt node has replaced its former self, one more lost disk would end the majority.
+async fn all_vote(node: &Process) {
+    until("three nodes vote", node, async || {
+        let status = node.status().await?;
+        let is_member = status.members.iter().any(|member| member.id == status.node_id);
+        let votes = status.members.iter().all(|member| member.role != "learner");
+        (is_member && votes && status.members.len() == 3).then_some(())
+    })
+    .await;
+}
+
 /// Gives a node an empty disk. It must neither go on under its id nor end one of the others.
 pub(crate) async fn lose_disk(cluster: &Cluster, place: u64) {
     let node = cluster.node(place);
     let others = || cluster.others(place).into_iter().map(|id| cluster.node(id).exits().len());
     let before: Vec<usize> = others().collect();
+    all_vote(node).await;
     let old = node.status().await.map(|status| status.node_id);
     node.kill();
     std::fs::remove_dir_all(node.data()).unwrap();
     std::fs::create_dir(node.data()).unwrap();
+    crate::secure::put_keys_back(node);
     refuse(node, "an empty disk").await;
     node.start();
     let new = follows(node).await;
     assert_ne!(Some(new), old, "it goes on under the id of the lost disk");
+    all_vote(node).await;
     assert!(others().eq(before), "another node has ended: {:?}", cluster.exits());
 }

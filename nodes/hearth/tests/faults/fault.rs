@@ -45,10 +45,11 @@ pub(crate) enum Fault {
     PowerCut,
     BitRot,
     LostDisk,
+    FounderLost,
 }
 
 /// In the order of the table.
-pub(crate) const ALL: [Fault; 27] = [
+pub(crate) const ALL: [Fault; 28] = [
     Fault::KillLeader,
     Fault::KillFollower,
     Fault::KillAll,
@@ -76,6 +77,7 @@ pub(crate) const ALL: [Fault; 27] = [
     Fault::PowerCut,
     Fault::BitRot,
     Fault::LostDisk,
+    Fault::FounderLost,
 ];
 
 impl Fault {
@@ -108,6 +110,7 @@ impl Fault {
             Self::PowerCut => "leader's power cut, unsynced bytes lost",
             Self::BitRot => "a bit of a follower's log flipped",
             Self::LostDisk => "a follower's disk exchanged for an empty one",
+            Self::FounderLost => "the founder's disk exchanged for an empty one",
         }
     }
 
@@ -129,7 +132,7 @@ impl Fault {
             Self::Cable if !cluster.ground.cable(1, true) => {
                 Some("there are no cables on loopback")
             }
-            Self::BitRot | Self::LostDisk if !damage::can_rebuild() => {
+            Self::BitRot | Self::LostDisk | Self::FounderLost if !damage::can_rebuild() => {
                 Some("serve has no --rebuild")
             }
             Self::ShortLeader | Self::FilledLeader if cluster.nodes[0].volume.is_none() => {
@@ -151,6 +154,7 @@ impl Fault {
             | Self::PowerCut
             | Self::BitRot
             | Self::LostDisk
+            | Self::FounderLost
             | Self::SyncFailsLeader => between(dice, 0, 300),
             // From a hiccup to long after everybody else has gone on; short pauses more often.
             Self::PauseLeader | Self::PauseFollower => {
@@ -190,6 +194,7 @@ pub(crate) async fn inject(
         | Fault::FullFollower
         | Fault::BitRot
         | Fault::LostDisk => follower,
+        Fault::FounderLost => 1,
         _ => leader,
     };
     let hits_before = cluster.node(node).control.as_ref().map_or(0, Control::hits);
@@ -230,7 +235,7 @@ pub(crate) async fn inject(
         Fault::FilledLeader => squeeze(cluster, node, 0),
         Fault::PowerCut => damage::cut_power(cluster.node(node)).await,
         Fault::BitRot => damage::rot(cluster.node(node), dice).await,
-        Fault::LostDisk => damage::lose_disk(cluster, node).await,
+        Fault::LostDisk | Fault::FounderLost => damage::lose_disk(cluster, node).await,
         Fault::SyncFailsLeader => damage::fail_flush(cluster.node(node)).await,
         _ => steer(fault, node, cluster.node(node).control.as_ref().unwrap()),
     }

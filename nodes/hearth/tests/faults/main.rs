@@ -27,11 +27,13 @@ mod process;
 mod proxy;
 mod registers;
 mod run;
+mod secure;
 mod shim;
 mod table;
 mod volume;
 mod watch;
 
+use cluster::Setup;
 use fault::Fault;
 use plan::Plan;
 use run::Run;
@@ -75,7 +77,8 @@ fn faults(run: &Run) -> Vec<Fault> {
 async fn fault_after_fault_loses_nothing() {
     let seed = seed();
     let wanted = Duration::from_secs(setting("HEARTH_FAULTS_S").unwrap_or(SHORT_S));
-    let mut run = Run::start(seed, wanted > Duration::from_secs(2 * SHORT_S)).await;
+    let mut run =
+        Run::start(seed, wanted > Duration::from_secs(2 * SHORT_S), Setup::Configured).await;
     let mut plan = Plan::new(faults(&run), &mut run.dice);
     while !plan.is_through() || run.elapsed() < wanted {
         let fault = plan.next(&mut run.dice);
@@ -97,12 +100,35 @@ async fn fault_after_fault_loses_nothing() {
     assert!(run.table.idle().is_empty(), "SEED={seed}: without effect: {:?}", run.table.idle());
 }
 
+/// The faults in which the set-up matters; every fault in a long run, or those asked for by name.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "most of a minute: make faults"]
+async fn fault_after_fault_on_a_cluster_made_by_new_and_join() {
+    use Fault::{BitRot, FounderLost, IsolateLeader, KillAll, KillLeader, LostDisk};
+    let seed = seed();
+    let mut run = Run::start(seed, false, Setup::Joined).await;
+    let is_long = setting("HEARTH_FAULTS_S").is_some_and(|seconds| seconds > 2 * SHORT_S);
+    let chosen = if is_long || std::env::var_os("HEARTH_FAULTS_ONLY").is_some() {
+        faults(&run)
+    } else {
+        vec![FounderLost, KillLeader, BitRot, LostDisk, IsolateLeader, KillAll, FounderLost]
+    };
+    for fault in chosen {
+        if !run.round(fault).await {
+            break;
+        }
+    }
+    let wrong = run.finish().await;
+    table::publish("joined.md", &run.table.markdown());
+    assert!(wrong.is_empty(), "SEED={seed}: {wrong:#?}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "ten minutes: make faults-long"]
 async fn the_leader_is_killed_200_times() {
     let seed = seed();
     let kills = setting("HEARTH_KILLS").unwrap_or(KILLS);
-    let mut run = Run::start(seed, false).await;
+    let mut run = Run::start(seed, false, Setup::Configured).await;
     for _ in 0..kills {
         if !run.round(Fault::KillLeader).await {
             break;

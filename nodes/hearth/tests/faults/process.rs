@@ -4,6 +4,7 @@ use crate::shim::Control;
 use crate::volume::Volume;
 use hearth::client::cluster_client;
 use hearth::config::Member;
+use hearth::login::Login;
 use parking_lot::Mutex;
 use proto::hearth::{StatusRequest, StatusResponse};
 use rustix::process::{Pid, Signal, kill_process};
@@ -11,7 +12,7 @@ use std::fs::OpenOptions;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 
 /// A supervisor starts a process that ended by itself anew after this time.
 const RESTART_AFTER: Duration = Duration::from_millis(200);
@@ -40,6 +41,12 @@ pub(crate) struct Process {
     life: Mutex<Life>,
     channel: Channel,
     flight: Channel,
+    login: Login,
+}
+
+fn connect(login: &Login, address: &str) -> Channel {
+    let endpoint = login.way.endpoint(address).unwrap();
+    login.way.lazily(&endpoint.connect_timeout(Duration::from_millis(500)).tcp_nodelay(true))
 }
 
 impl Drop for Process {
@@ -56,14 +63,12 @@ impl Process {
         volume: Option<Volume>,
         command: Command,
     ) -> Self {
-        let lazy = |address: &str| {
-            let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
-            endpoint.connect_timeout(Duration::from_millis(500)).tcp_nodelay(true).connect_lazy()
-        };
+        let login = Login::default();
         Self {
             id: member.id,
-            channel: lazy(&member.grpc),
-            flight: lazy(&member.flight),
+            channel: connect(&login, &member.grpc),
+            flight: connect(&login, &member.flight),
+            login,
             home,
             control,
             volume,
@@ -72,12 +77,22 @@ impl Process {
         }
     }
 
-    pub(crate) fn channel(&self) -> Channel {
-        self.channel.clone()
+    pub(crate) fn sign_in(&mut self, member: &Member, login: Login) {
+        self.channel = connect(&login, &member.grpc);
+        self.flight = connect(&login, &member.flight);
+        self.login = login;
+    }
+
+    pub(crate) fn channel(&self) -> hearth::client::Channel {
+        hearth::client::Channel::new(self.channel.clone(), self.login.bearer())
     }
 
     pub(crate) fn flight(&self) -> flight::Client {
-        flight::Client::from_channel(self.flight.clone())
+        let mut client = flight::Client::from_channel(self.flight.clone());
+        if let Some(token) = self.login.token() {
+            client.set_token(token);
+        }
+        client
     }
 
     pub(crate) fn data(&self) -> PathBuf {

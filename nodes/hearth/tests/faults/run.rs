@@ -1,6 +1,6 @@
 //! One run: a cluster under load, fault after fault, and everything checked on the way and at the end.
 
-use crate::cluster::{Cluster, PATIENCE};
+use crate::cluster::{Cluster, PATIENCE, Setup};
 use crate::fault::{self, Fault};
 use crate::load::{self, Book};
 use crate::oracle::Wrong;
@@ -50,8 +50,8 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    pub(crate) async fn start(seed: u64, is_long: bool) -> Self {
-        let cluster = Arc::new(Cluster::start(NODES, seed, &settings()).await);
+    pub(crate) async fn start(seed: u64, is_long: bool, setup: Setup) -> Self {
+        let cluster = Arc::new(Cluster::start(NODES, seed, &settings(), setup).await);
         let book = Book::new();
         let mut dice = ChaCha8Rng::seed_from_u64(seed);
         let mut load = Vec::new();

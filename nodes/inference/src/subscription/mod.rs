@@ -55,19 +55,11 @@ pub async fn subscribe(
         (0, _) => return Err(Status::invalid_argument("from_seq needs from_log_index")),
         position => position,
     };
-    // This node may be a moment behind the one that the caller spoke to last.
-    if next.0 > replica.machine().applied() + 1
-        || filter::check_model(inference, &request.model).is_err()
-    {
+    crate::reading::check_resumed(replica, next.0 - u64::from(next.1 == 0)).await?;
+    // The model may have been pushed through another node a moment ago.
+    if filter::check_model(inference, &request.model).is_err() {
         let headers = tonic::metadata::MetadataMap::new();
-        let end = crate::reading::reach(replica, &headers, raft::ReadLevel::Linearizable).await?;
-        if next.0 > end + 1 {
-            let said = format!(
-                "log index {} is beyond the end of this cluster's log, which is {end}",
-                next.0
-            );
-            return Err(Status::out_of_range(said));
-        }
+        crate::reading::reach(replica, &headers, raft::ReadLevel::Linearizable).await?;
     }
     replica
         .until_level(|level| level >= Level::STREAM_SCORING)

@@ -1,8 +1,8 @@
 //! The folder of one node of a new cluster, from a backup.
 //!
 //! Every node of the new cluster is made from the same backup. Each then stands as if it had
-//! compacted its log up to the backup's index: the state as a snapshot, the log empty behind it, the
-//! members those of the configuration, and the warehouse filled.
+//! compacted its log up to an index far above the backup's (see [`raft::Gaps`]): the state as a snapshot,
+//! the log empty behind it, the members those of the configuration, and the warehouse filled.
 
 use super::Progress;
 use super::draft::lock;
@@ -77,14 +77,17 @@ pub async fn restore(
         }
     };
     state.begin_anew();
-    fill_warehouse(dir, keyring, settings, &manifest, &state, &progress)?;
+    let (mut gaps, founders) = (file.gaps(), settings.cluster.members.len());
+    let index = gaps.skip(manifest.index, 0, &settings.node.cluster_id, founders);
+    fill_warehouse(dir, keyring, settings, &manifest, (&state, index), &progress)?;
     progress.say("writing log and state");
     let members =
         settings.cluster.members.iter().map(|member| (member.id, member.to_raft())).collect();
     let notices = state.cases().casework.outbox.len();
     let frozen = state.freeze();
     let origin = raft::Origin {
-        at: file.position(),
+        at: raft::Position { index, ..file.position() },
+        gaps,
         ids: file.ids().clone(),
         blobs: Box::new(packages(dir, keyring, &manifest, &state)),
         state: Box::new(move |to| frozen.write(to)),
@@ -144,7 +147,7 @@ fn fill_warehouse(
     keyring: Option<&Keyring>,
     settings: &Settings,
     manifest: &Manifest,
-    state: &State,
+    (state, through): (&State, u64),
     progress: &Progress,
 ) -> Result<(), BackupError> {
     let file = settings.node.dir.join(WAREHOUSE_FILE);
@@ -164,7 +167,7 @@ fn fill_warehouse(
         }
     }
     progress.say("filling the tables that are kept current");
-    let mut recording = Recording { through: manifest.index, ..Recording::default() };
+    let mut recording = Recording { through, ..Recording::default() };
     add_current(&mut recording, state);
     warehouse.record(&recording)?;
     warehouse.checkpoint()?;

@@ -24,7 +24,7 @@ pub(crate) struct Cluster {
     next_number: u64,
     answers: Answers,
     pub(crate) journal: Journal,
-    _dir: TempDir,
+    dir: TempDir,
 }
 
 /// A simulated network with a cluster on it.
@@ -57,6 +57,7 @@ pub(crate) fn build(plan: &Plan, adjust: fn(&mut Config)) -> (Sim<'static>, Clus
             host,
             door: Arc::default(),
             config,
+            empty_disk: Arc::default(),
             founders: if id <= plan.founders { founders.clone() } else { BTreeMap::new() },
             answers: answers.clone(),
             journal: journal.clone(),
@@ -71,7 +72,7 @@ pub(crate) fn build(plan: &Plan, adjust: fn(&mut Config)) -> (Sim<'static>, Clus
         next_number: 0,
         answers,
         journal,
-        _dir: dir,
+        dir,
     };
     (sim, cluster)
 }
@@ -106,8 +107,23 @@ impl Cluster {
         true
     }
 
+    /// Until its next start, a node's machine has an empty disk and has founded a group of the same name.
+    pub(crate) fn found_second_group(&mut self, node: u64, sim: &mut Sim<'_>) -> bool {
+        if !self.crash(node, sim) {
+            return false;
+        }
+        self.did(format!("{node} founds a second group"));
+        let dir = self.dir.path().join(format!("empty-{node}-{}", sim.elapsed().as_millis()));
+        *self.nodes[&node].empty_disk.lock() = Some(dir);
+        sim.bounce(name(node));
+        true
+    }
+
     pub(crate) fn start(&mut self, node: u64, sim: &mut Sim<'_>) {
         if self.down.remove(&node) {
+            if self.nodes[&node].empty_disk.lock().take().is_some() {
+                sim.crash(name(node));
+            }
             sim.bounce(name(node));
         }
     }
@@ -140,7 +156,7 @@ impl Cluster {
     /// Voters and learners as a node sees them.
     pub(crate) fn members(&self, node: u64) -> Option<(Vec<u64>, Vec<u64>)> {
         let door = self.nodes[&node].door.lock();
-        let members = door.as_ref()?.raft.status().members;
+        let members = door.as_ref()?.status().members;
         let (learners, voters): (Vec<_>, Vec<_>) =
             members.into_iter().partition(|member| member.role == Role::Learner);
         let ids = |members: Vec<raft::MemberStatus>| members.into_iter().map(|m| m.id).collect();
@@ -161,7 +177,7 @@ impl Cluster {
             .values()
             .filter_map(|node| {
                 let door = node.door.lock();
-                let status = door.as_ref()?.raft.status();
+                let status = door.as_ref()?.status();
                 (status.role == Role::Leader).then_some((status.term, node.id))
             })
             .max()
@@ -169,7 +185,7 @@ impl Cluster {
     }
 
     pub(crate) fn applied(&self, node: u64) -> u64 {
-        self.nodes[&node].door.lock().as_ref().map_or(0, |door| door.raft.status().applied)
+        self.nodes[&node].door.lock().as_ref().map_or(0, |door| door.status().applied)
     }
 
     /// Shows the laws a node's whole state.
@@ -182,7 +198,7 @@ impl Cluster {
     pub(crate) fn look_at_status(&self) {
         for (id, node) in &self.nodes {
             if let Some(door) = &*node.door.lock() {
-                let now = door.raft.status();
+                let now = door.status();
                 self.journal.note(
                     *id,
                     Seen::Status {

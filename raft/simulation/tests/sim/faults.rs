@@ -28,10 +28,11 @@ enum Fault {
     Snapshot,
     Transfer,
     Membership,
+    SecondGroup,
 }
 
 /// How often each comes.
-const WEIGHTS: [(Fault, u32); 13] = [
+const WEIGHTS: [(Fault, u32); 14] = [
     (Fault::Crash, 20),
     (Fault::CrashAll, 3),
     (Fault::Isolate, 6),
@@ -45,6 +46,7 @@ const WEIGHTS: [(Fault, u32); 13] = [
     (Fault::Snapshot, 6),
     (Fault::Transfer, 10),
     (Fault::Membership, 14),
+    (Fault::SecondGroup, 5),
 ];
 /// A clock may be wrong by so much.
 const SKEW_MAX_US: i64 = 3_600_000_000;
@@ -185,6 +187,12 @@ impl Faults {
             }
             Fault::Snapshot => drop(cluster.ask(node, Question::Snapshot)),
             Fault::Transfer => drop(cluster.ask(node, Question::Transfer(nodes[1]))),
+            Fault::SecondGroup => {
+                let node = cluster.leader().unwrap_or(node);
+                if cluster.found_second_group(node, sim) {
+                    self.undo.push((until, Undo::Start(node)));
+                }
+            }
             Fault::Membership => self.change_members(node, cluster),
         }
     }

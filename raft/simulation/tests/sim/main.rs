@@ -21,6 +21,7 @@ mod node;
 mod plan;
 mod process;
 mod run;
+mod second_group;
 mod seen;
 
 use std::time::Instant;

@@ -39,9 +39,19 @@ pub(crate) type Answers = Arc<Mutex<Vec<(u64, Answer)>>>;
 /// The way in to a running node.
 #[derive(Debug)]
 pub(crate) struct Door {
-    pub(crate) raft: Raft,
+    raft: Raft,
+    runtime: tokio::runtime::Handle,
     pub(crate) machine: Arc<Machine>,
     pub(crate) questions: mpsc::UnboundedSender<(u64, Question)>,
+}
+
+impl Door {
+    /// Asked within the host's runtime: outside it, Tokio's clock is the real one, and a leader would
+    /// seem to have lost its majority whenever the simulation runs slower than real time.
+    pub(crate) fn status(&self) -> raft::Status {
+        let _clock = self.runtime.enter();
+        self.raft.status()
+    }
 }
 
 /// What a node keeps across crashes, and shares with the simulation.
@@ -51,6 +61,8 @@ pub(crate) struct Node {
     pub(crate) host: Host,
     pub(crate) door: Arc<Mutex<Option<Door>>>,
     pub(crate) config: Config,
+    /// While set, the host runs on an empty disk, in this folder, as a group of its own.
+    pub(crate) empty_disk: Arc<Mutex<Option<PathBuf>>>,
     /// Empty for a node that joins later.
     pub(crate) founders: BTreeMap<u64, Member>,
     pub(crate) answers: Answers,
@@ -83,8 +95,20 @@ pub(crate) fn config(id: u64, dir: PathBuf, host: &Host) -> Config {
 }
 
 impl Node {
+    /// No client asks this node and no law sees it: whatever it acknowledges to a peer is lost.
+    async fn found_second_group(self, dir: PathBuf) -> turmoil::Result {
+        let config = Config { dir, empty_log_waits: true, sim: Host::default(), ..self.config };
+        let raft = Raft::start(config, Arc::new(Machine::new(self.id, Journal::default()))).await?;
+        raft.bootstrap([(self.id, member(self.id))].into()).await?;
+        Err(raft.failed().await.into())
+    }
+
     /// Runs until it is crashed.
     pub(crate) async fn run(self) -> turmoil::Result {
+        let empty_disk = self.empty_disk.lock().clone();
+        if let Some(dir) = empty_disk {
+            return Box::pin(self.found_second_group(dir)).await;
+        }
         let machine = Arc::new(Machine::new(self.id, self.journal.clone()));
         let raft = match Raft::start(self.config.clone(), machine.clone()).await {
             Ok(raft) => raft,
@@ -99,7 +123,8 @@ impl Node {
             drop(raft.bootstrap(self.founders.clone()).await);
         }
         let (questions, mut asked) = mpsc::unbounded_channel();
-        *self.door.lock() = Some(Door { raft: raft.clone(), machine, questions });
+        let runtime = tokio::runtime::Handle::current();
+        *self.door.lock() = Some(Door { raft: raft.clone(), runtime, machine, questions });
         loop {
             tokio::select! {
                 biased;
