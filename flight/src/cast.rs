@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use arrow::{
-    array::{Array, ArrayRef, AsArray, OffsetSizeTrait, new_null_array},
+    array::{Array, ArrayRef, AsArray, OffsetSizeTrait, StringArray, new_null_array},
     compute::{CastOptions, cast_with_options},
     datatypes::{DataType, Date32Type, Float64Type, Int64Type, TimeUnit, TimestampMicrosecondType},
 };
@@ -192,8 +192,16 @@ fn read_dates(array: &ArrayRef) -> Result<Vec<Cell>, String> {
     if !(is_time(kind) || is_text(kind) || kind == &DataType::Null) {
         return Err(refused(array, "a date"));
     }
-    let array = convert(array, &DataType::Date32)?;
-    Ok(array
+    let mut days = convert(array, &DataType::Date32)?;
+    if is_text(kind) {
+        // Arrow takes the day in UTC of a time with an offset; the day that is written is meant.
+        let texts = convert(array, &DataType::Utf8)?;
+        let written =
+            texts.as_string::<i32>().iter().map(|text| text?.split(['T', 't', ' ']).next());
+        let written: ArrayRef = Arc::new(written.collect::<StringArray>());
+        days = convert(&written, &DataType::Date32)?;
+    }
+    Ok(days
         .as_primitive::<Date32Type>()
         .iter()
         .map(|each| each.map_or(Cell::Null, Cell::Date))

@@ -18,7 +18,7 @@ use crate::Error;
 
 /// Whether a text has a time with a numeric offset, or is an offset that may be appended to a time. DuckDB itself
 /// refuses to cast a named zone, or an offset without seconds before it, to `TIMESTAMP`.
-pub(super) fn has_offset(text: &str) -> bool {
+fn has_offset(text: &str) -> bool {
     text.match_indices(['+', '-']).any(|(at, sign)| {
         let clock = text[..at].bytes().rev().take_while(|it| b"0123456789:.".contains(it));
         let is_alone = at == 0 && text.len() <= "+08:00".len() && (sign == "+" || text.len() > 3);

@@ -11,7 +11,7 @@ use crate::Parameter;
 use serde_json::Value;
 
 use super::tree::{Node, has_items, part, text};
-use crate::warehouse::{layout::quoted, offsets::has_offset};
+use crate::warehouse::layout::quoted;
 
 /// The last microsecond that is a time everywhere: of the year 9999.
 const TIME_US_MAX: i64 = 253_402_300_799_999_999;
@@ -197,7 +197,8 @@ impl Operand {
         let text = crate::literal;
         // A moment that is none is empty: no row has it.
         let moment = |value: &str, kind: &str| match kind {
-            "TIMESTAMP" if has_offset(value) => {
+            // As in the statement itself, an offset counts.
+            "TIMESTAMP" => {
                 format!("TRY_CAST({} AS TIMESTAMPTZ)::TIMESTAMP", text(value))
             }
             _ => format!("TRY_CAST({} AS {kind})", text(value)),
@@ -264,7 +265,7 @@ mod tests {
             ("FROM t WHERE k IN ('a', 'b')", "t: \"k\" IN ('a', 'b')"),
             (
                 "FROM t WHERE ts BETWEEN '2026-01-01' AND DATE '2026-02-01'",
-                "t: \"ts\" >= TRY_CAST('2026-01-01' AS TIMESTAMP) | t: \"ts\" <= TRY_CAST('2026-02-01' AS DATE)",
+                "t: \"ts\" >= TRY_CAST('2026-01-01' AS TIMESTAMPTZ)::TIMESTAMP | t: \"ts\" <= TRY_CAST('2026-02-01' AS DATE)",
             ),
             ("FROM t WHERE k = ? AND floor = $2 AND due > $3", "t: \"k\" = 'x'"),
         ] {

@@ -7,6 +7,7 @@ import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -55,7 +56,8 @@ def test_datafusion_answers_alike(sealed, name):
     text, rows, printed = answers[name]
     context = SessionContext()
     context.sql(f"CREATE EXTERNAL TABLE sensor_event STORED AS PARQUET LOCATION '{cluster.lake()}/sensor_event/'")
-    assert [tuple(row.values()) for row in context.sql(text).to_pylist()] == rows != []
+    in_utc = [tuple(cell.replace(tzinfo=UTC) if isinstance(cell, datetime) else cell for cell in row) for row in rows]
+    assert [tuple(row.values()) for row in context.sql(text).to_pylist()] == in_utc != []
     assert done(cluster.run("lake", "ask", name, "--format", "csv")) == printed
 
 

@@ -112,12 +112,28 @@ def test_a_caller_scores_their_own_region_and_it_is_logged(secure, elders):
     secure.done("sql", "CREATE VIEW own.keys AS SELECT resident_key FROM resident")
     secure.done("sql", "CREATE VIEW own.scored AS SELECT count(score) AS n FROM predict('frail', own.keys)")
     assert 0 < secure.sql("FROM own.scored", local)[0]["n"] < secure.sql("FROM own.scored")[0]["n"]
-    assert "may not" in secure.run("sql", "FROM own.scored", login=secure.person("ana", "analyst")).stderr
     file = secure.folder / "two.csv"
     file.write_text(f"entity,observed\n{near},1\n{far},1\n")
     scored = csv.DictReader(secure.done("score", "frail", "--file", file, "--out", "-", login=local).splitlines())
     assert [bool(row["score"]) for row in scored] == [True, False]
     assert "whole district" in secure.run("audit", "outcome", "--model", "frail", "--file", file, login=local).stderr
+
+
+def test_an_analyst_scores_what_they_supply_and_learns_nothing_of_a_person(secure, elders):
+    ana, key = secure.person("ana", "analyst"), elders[0]["key"]
+    given = "90 AS age, 0 AS speed, 30 AS over"
+    for columns in (given, f"'{key}' AS id, {given}"):
+        assert secure.sql(f"SELECT score FROM predict('frail', (SELECT {columns}))", ana) == [{"score": approx(0.3)}]
+    keys = f"(SELECT unnest(['{key}', 'nobody']) AS key, 90 AS age)"
+    known, unknown = secure.sql(f"SELECT * EXCLUDE (key, age) FROM predict('frail', {keys})", ana)
+    assert known == unknown and "hidden" in known.pop("error") and not any(known.values())
+    assert "may not" in secure.run("score", "frail", key, login=ana).stderr
+
+
+def test_a_shadow_that_compared_nothing_leaves_no_row(secure):
+    for share, rows in ((1, [{"version": "2"}]), (0, [])):
+        secure.done("model", "shadow", "frail", 2, "--share", share)
+        assert secure.sql("SELECT version FROM model_shadow WHERE rows = 0") == rows
 
 
 def test_a_file_from_an_office_is_scored(secure, elders, tmp_path):

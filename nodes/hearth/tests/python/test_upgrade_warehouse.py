@@ -1,0 +1,67 @@
+"""What an older program left in the lake and in `feature_view`, during and after an upgrade."""
+
+import re
+from datetime import datetime
+
+import pyarrow.parquet as parquet
+import pytest
+from conftest import HEARTH, REPOSITORY
+from datafusion import SessionContext
+from lakes import Nodes
+from node import until
+from test_cli import done
+from test_lake import late
+from test_upgrade import NONE_HERE, OLDER, SETTLED_WITHIN_S, founded
+from test_upgrade_columns import restart
+
+VIEW = 'name = "v"\nentity = "dwelling"\nversion = %d\nfeature = [{ name = "n", kind = "gas", aggregate = "last" }]'
+READ_AT = datetime.fromisoformat("2026-01-09T23:06:40")
+
+
+@pytest.mark.parametrize("older", OLDER[:1] or [NONE_HERE])
+def test_old_and_new_files_read_together_and_views_are_put_right(tmp_path, older, monkeypatch):
+    def push(version):
+        (tmp_path / "v.toml").write_text(VIEW % version)
+        done(nodes.run("view", "push", tmp_path / "v.toml"))
+
+    def current():
+        return nodes.rows("SELECT version FROM feature_view WHERE view = 'v' AND state = 'current'")
+
+    def seal(name):
+        late(nodes, tmp_path, name)
+        done(nodes.run("lake", "seal"))
+        until(lambda: nodes.files(0) == nodes.files(1) == nodes.files(2), "all made the files", SETTLED_WITHIN_S)
+        return {parquet.read_schema(nodes.lake() / file).field("ts").type.tz for file in nodes.files()}
+
+    # The machine's zone must not matter.
+    monkeypatch.setenv("TZ", "Asia/Shanghai")
+    with founded(tmp_path / "nodes", older, lambda _: None, "--bare") as cluster:
+        nodes = Nodes(cluster.nodes)
+        push(1)
+        push(2)
+        restart(cluster.nodes[0], HEARTH)
+        until(lambda: current() == [(2,)], "the table is repaired", SETTLED_WITHIN_S)
+        push(3)
+        assert current() == [(3,)]
+        done(nodes.run("view", "retire", "v", 3))
+        assert current() == [(2,)]
+        assert seal("mixed") == {None}
+
+        for node in cluster.nodes[1:]:
+            restart(node, HEARTH)
+        until(lambda: nodes.run("cluster", "finish-upgrade").returncode == 0, "it is finished", SETTLED_WITHIN_S)
+        assert seal("upgraded") == {None, "UTC"}
+        # A rebuilt warehouse has to make both kinds of file again.
+        cluster.nodes[2].stop()
+        for file in [*nodes.lake(2).parent.glob("hearth.duckdb*"), *nodes.lake(2).rglob("*.parquet")]:
+            file.unlink()
+        cluster.nodes[2].start(HEARTH)
+        cluster.nodes[2].wait_ready()
+        until(lambda: nodes.files(2) == nodes.files(0), "the files are made again", SETTLED_WITHIN_S)
+        for at in range(3):
+            assert nodes.rows("SELECT ts FROM sensor_event WHERE ts = '2026-01-10 07:06:40+08'", at) == [(READ_AT,)] * 2
+
+        [create] = re.findall(r"CREATE EXTERNAL TABLE[^`]+", (REPOSITORY / "docs/lake.md").read_text("utf-8"))
+        engine = SessionContext()
+        engine.sql(create.replace("'lake/", f"'{nodes.lake()}/"))
+        assert engine.sql("SELECT ts FROM sensor_event").to_pylist() == [{"ts": READ_AT}] * 2
