@@ -1,0 +1,141 @@
+"""A cluster is founded once, and positions from before a restore are refused."""
+
+import json
+import os
+import shutil
+import subprocess
+
+import adbc_driver_flightsql.dbapi as flightsql
+import pytest
+from conftest import HEARTH, REPOSITORY
+from machines import Machines, event, until
+from secure_cluster import TLS_ROOTS, token_of
+
+RELEASED = REPOSITORY / ".native/older/5e8836c/hearth"
+
+
+def lose_disk(site, node):
+    if node in site.running:
+        site.kill(node)
+    for path in site.dir(node).iterdir():
+        if path.name not in ("node.toml", "cluster.pem"):
+            shutil.rmtree(path) if path.is_dir() else path.unlink()
+
+
+def rebuild(site, node, voters):
+    site.start(node, "serve", "--config", "node.toml", "--rebuild")
+
+    def has_voters():
+        members = site.status(node).get("members", [])
+        return [each["id"] for each in members] == voters and all(each["role"] != "learner" for each in members)
+
+    until(has_voters)
+    assert not (site.dir(node) / "first-password").exists()
+
+
+def events_at(site, node, index):
+    options = {
+        TLS_ROOTS: site.at(node).authority,
+        "adbc.flight.sql.authorization_header": f"Bearer {token_of(site.at(node).owner)}",
+        "adbc.flight.sql.rpc.call_header.hearth-min-log-index": str(index),
+    }
+    with (flightsql.connect(f"grpc+tls://127.0.0.1:{site.port(node) + 1}", db_kwargs=options, autocommit=True) as link,
+          link.cursor() as cursor):
+        cursor.execute("SELECT event_id FROM sensor_event ORDER BY 1")
+        return [name for name, in cursor.fetchall()]
+
+
+def send(site, node, name, kind="motion"):
+    code, answer = site.get(node, "/v1/events", event(name, kind))
+    assert code == 200, answer
+    return json.loads(answer)["log_index"]
+
+
+def test_a_second_cluster_with_the_same_name_and_keys_is_refused(tmp_path):
+    with Machines(tmp_path) as site:
+        site.found()
+        site.join(2, 3)
+        identity = site.status(2)["identity"]
+        send(site, 2, "before")
+        lose_disk(site, 1)
+        (site.dir(1) / "founding").touch()
+        site.start(1)
+        until(lambda: site.status(2)["foreign_node_ids"] == [1])
+        send(site, 2, "during")
+        verdict = site.at(2).done("status", "--addr", site.at(2).cluster.grpc[0]).splitlines()[0]
+        assert "not all is well" in verdict and "DIFFERENT CLUSTERS" in verdict
+
+        lose_disk(site, 1)
+        rebuild(site, 1, [2, 3, 4])
+        # The second time, no peer has node 3 in its configuration or among its members.
+        for new in (5, 6):
+            lose_disk(site, 3)
+            rebuild(site, 3, [2, 4, new])
+        index = send(site, 1, "last")
+        for node in (1, 2, 3):
+            assert events_at(site, node, index) == ["before", "during", "last"]
+            assert site.status(node)["identity"] == identity != ""
+
+
+@pytest.mark.skipif(not RELEASED.exists(), reason="`make older` builds the released program")
+def test_an_upgraded_cluster_gets_an_identity_and_its_founder_recovers(tmp_path, monkeypatch):
+    with Machines(tmp_path) as site:
+        with monkeypatch.context() as released:
+            released.setattr("machines.HEARTH", RELEASED)
+            site.found()
+            site.join(2, 3)
+        for node in (3, 2, 1):
+            site.kill(node)
+            site.start(node)
+            site.ready(node)
+        assert site.status(2)["identity"] == ""
+        until(lambda: site.at(1).run("cluster", "finish-upgrade").returncode == 0)
+        identity = until(lambda: site.status(2)["identity"])
+        index = send(site, 2, "kept")
+
+        # The founder is back before any peer, with the `bootstrap = true` that the released program wrote.
+        site.kill(2, 3)
+        lose_disk(site, 1)
+        site.start(1, "serve", "--config", "node.toml", "--rebuild")
+        assert until(lambda: site.post(1, event("refused"))) == 503
+        site.start(2)
+        site.start(3)
+        until(lambda: site.status(1).get("identity") == identity)
+        assert events_at(site, 1, index) == ["kept"]
+
+
+def test_positions_from_a_lost_history_are_refused(tmp_path):
+    with Machines(tmp_path) as site:
+        site.found()
+        cli, keys, kept, lost = site.at(1), site.dir(1) / "cluster.pem", [], []
+        for name in ("second", "third"):
+            kept.append(send(site, 1, f"before-{name}"))
+            cli.done("cluster", "backup", "--out", tmp_path / name, "--keys", keys)
+            send(site, 1, "lost")
+            lost.append(send(site, 1, "lost-alarm", "sos"))
+            lose_disk(site, 1)
+            cli.done("cluster", "restore", tmp_path / name, "--config", site.dir(1) / "node.toml",
+                     "--new-cluster-id", name)
+            site.start(1)
+            site.ready(1)
+        newest = send(site, 1, "new", "sos")
+        assert newest > max(lost)
+        # Nodes that join later know the same, and copy the history across the skipped indexes.
+        site.join(2, 3)
+        for index in (newest, *kept):
+            assert events_at(site, 3, index) == ["before-second", "before-third", "new"]
+        for index in lost:
+            for command in ("alert watch --from-log-index", "score fall_risk r1 --min-log-index"):
+                ended = cli.run(*command.split(), index)
+                assert ended.returncode == 3 and "another history" in ended.stderr, ended
+            for path in (f"/v1/scores/watch?from_log_index={index}", f"/v1/alerts?page=a{index:012}-1"):
+                assert "another history" in site.get(3, path)[1]
+            with pytest.raises(flightsql.Error, match="another history"):
+                events_at(site, 3, index)
+        assert "beyond the end" in cli.run("alert", "watch", "--from-log-index", newest + 10**6).stderr
+        resume = [HEARTH, "alert", "watch", "--from-log-index", str(kept[0] + 1)]
+        with subprocess.Popen(resume, env={**os.environ, "HEARTH_LOGIN": cli.owner}, stdout=subprocess.PIPE) as watch:
+            try:
+                assert b"d-new" in watch.stdout.readline()
+            finally:
+                watch.kill()
