@@ -1,0 +1,143 @@
+"""A gRPC and HTTP client for a secure test cluster that records which calls succeeded, and a small district."""
+
+import http.client
+import json
+import ssl
+import time
+from pathlib import Path
+from typing import Any
+
+import adbc_driver_flightsql.dbapi as flightsql
+import grpc
+import pyarrow as pa
+from adbc_driver_flightsql import DatabaseOptions
+from google.protobuf import descriptor_pool, empty_pb2, message_factory, unknown_fields
+from secure_cluster import TLS_ROOTS, Secure, token_of
+
+EAST, WEST = "990201001001", "990201002001"
+POLICY = """
+id = "old_age"
+name = { zh = "高龄津贴", en = "Old-age allowance" }
+for = "person"
+engine = 1
+life = { starts = "month_met", ends = "month_after_event", arrears_months = 0, pays = "month" }
+case = [
+  { on = "2026-06", given = { "出生" = 1946-06-30 }, gives = "100元" },
+  { on = "2026-06", given = { "出生" = 1990-01-01 }, gives = "0元" },
+]
+[[version]]
+from = 2020-01-01
+known_from = 2020-01-01
+basis = { document = "区民〔2019〕30号" }
+need = [{ if = "年龄 >= 80", clause = "2", say = "年满80周岁" }]
+amount = { give = "100元", clause = "3" }
+"""
+
+
+def field(number: int, data: bytes) -> bytes:
+    """One length-delimited protobuf field of less than 128 bytes."""
+    return bytes([number << 3 | 2, len(data)]) + data
+
+
+def fields(message: bytes, number: int) -> list[Any]:
+    """The values of one field of a message whose type is not at hand."""
+    found = unknown_fields.UnknownFieldSet(empty_pb2.Empty.FromString(message))
+    return [each.data for each in found if each.field_number == number]
+
+
+class Api:
+    """Message types come from server reflection. `succeeded` names calls as `rights.toml` does."""
+
+    def __init__(self, secure: Secure, login: Path | None = None):
+        self.secure, self.login, self.token = secure, login, token_of(login or secure.owner)
+        self.succeeded: set[str] = set()
+        trust, options = grpc.ssl_channel_credentials(secure.authority.encode()), [("grpc.enable_http_proxy", 0)]
+        self.grpc = grpc.secure_channel(secure.cluster.grpc[0], trust, options)
+        self.flight = grpc.secure_channel(secure.cluster.flight[0], trust, options)
+        pool = descriptor_pool.DescriptorPool()
+        names = [fields(each, 1)[0] for each in self.reflect(field(7, b"*"), 6)]
+        for name in names:
+            self.learn(pool, field(4, name))
+        services = [pool.FindServiceByName(name.decode()) for name in names]
+        self.methods = {f"/{each.full_name}/{method.name}": method for each in services for method in each.methods}
+
+    def reflect(self, request: bytes, response_field: int, version: str = "v1") -> list[bytes]:
+        (answer,) = self.raw(f"/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo", request)
+        return fields(fields(answer, response_field)[0], 1)
+
+    def learn(self, pool: descriptor_pool.DescriptorPool, request: bytes) -> None:
+        for file in self.reflect(request, 4):
+            for imported in fields(file, 3):
+                self.learn(pool, field(3, imported))
+            try:
+                pool.FindFileByName(fields(file, 1)[0].decode())
+            except KeyError:
+                pool.AddSerializedFile(file)
+
+    def raw(self, path: str, *requests: bytes, authorization: str = "") -> list[bytes]:
+        """All responses; of a subscription, which never ends, the first."""
+        channel = self.flight if path.startswith("/arrow.") else self.grpc
+        metadata = [("authorization", authorization or f"Bearer {self.token}")]
+        call = channel.stream_stream(path)(iter(requests), timeout=30, metadata=metadata)
+        answers = [next(call)] if path.endswith(("/Watch", "/FamilyFeed")) else list(call)
+        call.cancel()
+        self.succeeded.add(path)
+        return answers
+
+    def __call__(self, rpc: str, /, **request: Any) -> Any:
+        """`api("People/Find", words="王")`. A response stream comes as a list."""
+        path = next((path for path in self.methods if path.endswith((f".{rpc}", f"/{rpc}"))), None)
+        assert path, f"the node has no {rpc}"
+        method = self.methods[path]
+        asked, answer = map(message_factory.GetMessageClass, (method.input_type, method.output_type))
+        answers = [answer.FromString(each) for each in self.raw(path, asked(**request).SerializeToString())]
+        return answers if method.server_streaming else answers[0]
+
+    def http(self, route: str, body: Any = None, headers: Any = None, status: int = 200, **values: str) -> Any:
+        """`api.http("GET /v1/people/{key}", key="r1")`: the body, parsed if it is JSON, and the headers."""
+        method, path = route.format(**values).split(" ")
+        context = ssl.create_default_context(cadata=self.secure.authority)
+        connection = http.client.HTTPSConnection(self.secure.cluster.http[0], timeout=30, context=context)
+        sent = {"authorization": f"Bearer {self.token}", "content-type": "application/json", **(headers or {})}
+        try:
+            connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body, sent)
+            answer = connection.getresponse()
+            kind = answer.headers.get_content_type()
+            text = (answer.readline() if kind == "text/event-stream" else answer.read()).decode("utf-8-sig")
+        finally:
+            connection.close()
+        assert answer.status == status, f"{route}: {answer.status} {text}"
+        if status < 400:
+            self.succeeded.add(route.partition("?")[0])
+        return json.loads(text) if kind == "application/json" else text, answer.headers
+
+    def load(self, **tables: list[dict[str, Any]]) -> None:
+        options = {TLS_ROOTS: self.secure.authority, DatabaseOptions.AUTHORIZATION_HEADER.value: f"Bearer {self.token}"}
+        address = f"grpc+tls://{self.secure.cluster.flight[0]}"
+        with flightsql.connect(address, db_kwargs=options, autocommit=True) as connection:
+            with connection.cursor() as cursor:
+                for table, rows in tables.items():
+                    cursor.adbc_ingest(table, pa.Table.from_pylist(rows), mode="append")
+
+
+def load_district(api: Api, east: int, west: int) -> None:
+    """Very old residents r00, r01, ... who live alone in w00, ... with a button d00, ...; those of EAST first."""
+    homes = {f"{at:02}": EAST if at < east else WEST for at in range(east + west)}
+    api.load(
+        region=[{"code12": code, "level1_5": 5, "name": code, "type": "community"} for code in (EAST, WEST)],
+        grid=[{"grid_id": f"g{code}", "community": code, "leader_key": f"worker{code}"} for code in (EAST, WEST)],
+        building=[{"building_id": f"b{code}", "grid_id": f"g{code}"} for code in (EAST, WEST)],
+        dwelling=[{"dwelling_id": f"w{at}", "building_id": f"b{code}"} for at, code in homes.items()],
+        household=[{"household_id": f"h{at}", "dwelling_id": f"w{at}", "size": 1} for at in homes],
+        resident=[{"resident_key": f"r{at}", "name_mask": "王**", "sex": "F", "birth_ym": "1935-03", "living": "alone",
+                   "household_id": f"h{at}", "hukou_code12": code, "status": "living"} for at, code in homes.items()],
+        device=[{"device_id": f"d{at}", "dwelling_id": f"w{at}", "kind": "sos"} for at in homes],
+        relation=[{"resident_key": f"r{at}", "other_key": f"son{at}", "kind": "child", "consent": True}
+                  for at in homes],
+    )
+
+
+def sos(device: str) -> dict[str, Any]:
+    now_ns = time.time_ns()
+    return {"event_id": f"{device}-{now_ns}", "device_id": device, "kind": "sos", "value": 1, "source": "hall",
+            "event_time_us": now_ns // 1000}

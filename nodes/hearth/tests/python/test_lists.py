@@ -1,0 +1,183 @@
+"""Every list with a limit counts what it left out of what the caller may see, and its pages add up to the whole."""
+
+import json
+import re
+from datetime import datetime, timedelta
+
+import grpc
+import pytest
+from api_client import EAST, POLICY, WEST, Api, load_district, sos
+from secure_cluster import secure_cluster
+from test_cockpit import BROWSER, DRIVER, Page, driver, until  # noqa: F401
+
+IN_EAST, IN_WEST, MEALS, VISITS = 18, 7, 70, 15
+DAY = datetime(2026, 1, 1, 4)
+# The request, the response's list, and what tells its items apart.
+LISTS = {
+    "Alerts/List": ({}, "alerts", "alert_id"),
+    "Alerts/ListNotices": ({}, "notices", "notice_id"),
+    "Feeds/DeadLetters": ({"door": "grpc"}, "letters", "payload"),
+    "Subsidies/Match": ({"policy_id": "old_age"}, "matches", "resident"),
+    "Subsidies/ListClaims": ({"state": "waiting"}, "claims", "claim_id"),
+    "Access/ReadAccessLog": ({"name": "li"}, "entries", "seq"),
+    "People/Find": ({"words": "王"}, "people", "resident_key"),
+    "People/ListHappenings": ({"resident_key": "r24"}, "happenings", "id"),
+}
+
+
+@pytest.fixture(scope="module")
+def owner(tmp_path_factory):
+    with secure_cluster(tmp_path_factory.mktemp("lists"), flags=("--bare",)) as secure:
+        api, officer = Api(secure), Api(secure, secure.person("li", "policy_officer"))
+        load_district(api, IN_EAST, IN_WEST)
+        api.load(
+            meal=[{"meal_id": f"m{at}", "resident_key": "r24", "ts": DAY - timedelta(at)} for at in range(MEALS)],
+            # All at one moment, so that a cursor of the time alone would lose some.
+            visit=[{"visit_id": f"v {at}", "resident_key": "r24", "done_ts": DAY} for at in range(VISITS)],
+            subsidy=[{"grant_id": "g1", "resident_key": "r24", "policy_id": "old", "paid_ts": DAY}])
+        digest = api("Subsidies/PushPolicy", text=POLICY).digest
+        officer("Subsidies/ChangePolicy", policy_id="old_age", digest=digest, action="approve")
+        for at in range(IN_EAST + IN_WEST):
+            api("Subsidies/StepClaim", claim_id=f"a{at}", action="open", resident=f"r{at:02}", policy_id="old_age")
+        api("Events/Append", events=[sos(f"d{at:02}") for at in range(IN_EAST + IN_WEST)])
+        api("Events/Append", events=[{**sos(f"x{at}"), "kind": "moton"} for at in range(7)])
+        for at in range(5):
+            api("Alerts/BeginSilence", scope="dwelling", key=f"w0{at}", kinds=["tamper"], mode="test", for_s=900,
+                reason="fitting")
+        # A case that nobody takes would escalate, and add notices while they are counted.
+        for alert in api("Alerts/List").alerts:
+            api("Alerts/Act", alert_id=alert.alert_id, action="ack")
+            api("Alerts/Act", alert_id=alert.alert_id, action="dispatch", assignee="ma")
+        until(lambda: len(api("Feeds/DeadLetters").letters) == 7, "the mistyped events are kept")
+        yield api
+
+
+@pytest.fixture(scope="module")
+def clerk(owner):
+    """A caseworker of the community that comes last in every list."""
+    return Api(owner.secure, owner.secure.person("zhao", f"caseworker@{WEST}"))
+
+
+def walk(api, rpc, limit, **changed):
+    request, items, key = LISTS[rpc]
+    sent, received = ("page", "next_page") if rpc == "Alerts/List" else ("behind", "behind")
+    found, totals, cursor = [], set(), ""
+    while True:
+        page = api(rpc, limit=limit, **{**request, **changed, sent: cursor})
+        assert 0 < len(getattr(page, items)) <= limit
+        found += [getattr(item, key) for item in getattr(page, items)]
+        totals.add(len(found) + page.left_out)
+        if not (cursor := getattr(page, received)):
+            assert totals == {len(found)} == {len(set(found))}
+            return found
+
+
+def test_every_rpc_with_a_limit_is_tested_here(owner):
+    limited = {path for path, method in owner.methods.items() if "limit" in method.input_type.fields_by_name}
+    assert limited == {f"/hearth.v1.{rpc}" for rpc in LISTS}
+
+
+@pytest.mark.parametrize("rpc", LISTS)
+def test_pages_add_up_to_the_list(owner, rpc):
+    whole = walk(owner, rpc, 1_000)
+    assert len(whole) > 2 and walk(owner, rpc, 2) == whole == walk(owner, rpc, len(whole))
+
+
+def test_what_is_hidden_is_not_counted(owner, clerk):
+    for rpc in ("Alerts/List", "Subsidies/Match", "Subsidies/ListClaims", "People/Find"):
+        assert len(walk(clerk, rpc, 3)) == IN_WEST, rpc
+    assert len(walk(clerk, "Subsidies/ListClaims", 3, state="")) == IN_WEST
+    theirs = tuple(f"{alert}." for alert in walk(clerk, "Alerts/List", 9))
+    assert all(notice.startswith(theirs) for notice in walk(clerk, "Alerts/ListNotices", 3))
+    assert set(walk(owner, "People/ListHappenings", 9)) - set(walk(clerk, "People/ListHappenings", 9)) == {"g1"}
+
+
+@pytest.mark.parametrize("rpc", ["Alerts/ListNotices", "Feeds/DeadLetters", "People/Find", "People/ListHappenings"])
+def test_a_mistyped_cursor_is_refused(owner, rpc):
+    with pytest.raises(grpc.RpcError, match="no position in this list"):
+        owner(rpc, **LISTS[rpc][0], behind="page two")
+
+
+def test_http_links_to_the_next_page(owner, clerk):
+    for api, path, key, total in [(clerk, "/v1/alerts?limit=3", "alert_id", IN_WEST),
+                                  (clerk, "/v1/people?q=%E7%8E%8B&limit=3", "resident_key", IN_WEST),
+                                  (owner, "/v1/silences?limit=2", "silence_id", 5)]:
+        found, links = [], [path]
+        while links:
+            body, headers = api.http(f"GET {links[0]}")
+            found += [item[key] for item in (body["people"] if isinstance(body, dict) else body)]
+            assert len(found) + int(headers["hearth-left-out"]) == total
+            links = re.findall('<(.+)>; rel="next"', headers.get("link", ""))
+        assert len(set(found)) == total
+
+
+@pytest.mark.parametrize("command", ["alert list", "alert notices", "events dead-letters", "claim list",
+                                     "audit who-saw --by li", "portrait 王"])
+def test_a_command_says_how_many_more_there_are(owner, command):
+    one, whole = (owner.secure.run(*command.split(), "--limit", limit, "--format", "json") for limit in (1, 0))
+    assert len(json.loads(one.stdout)) == 1 and "--limit" not in whole.stderr
+    assert re.search(rf"\b{len(json.loads(whole.stdout)) - 1} more", one.stderr)
+
+
+def test_refused_lines_are_counted_and_can_all_be_seen(owner, tmp_path):
+    owner("Feeds/Push", spec='feed = "health"\nversion = 1\ndepartment = "卫健局"\ntable = "health_summary"')
+    file = tmp_path / "health.csv"
+    rows = "".join(f"r{at:02},{'many' if at else 1},2026-01-01\n" for at in range(24))
+    file.write_text("resident_key,drugs_n,as_of\n" + rows, "utf-8")
+    some = owner.secure.run("feed", "load", "health", file, "--check").stderr
+    assert "3 more were refused" in some and "line 25" not in some
+    assert "line 25" in owner.secure.run("feed", "load", "health", file, "--check", "--show-refused", 0).stderr
+
+
+def test_a_portrait_counts_its_older_rows(owner):
+    counts = {"meals": MEALS - 12, "visits": VISITS - 12}
+    assert owner.http("GET /v1/portrait/r24")[0]["left_out"] == counts
+    assert dict(owner("People/GetPortrait", resident_key="r24").left_out) == {**counts, "timeline": VISITS - 12}
+    rows = owner.secure.sql("SELECT unnest(left_out, recursive := true) FROM portrait('r24')")
+    assert {row["section"]: row["count"] for row in rows} == counts
+    assert f"and {MEALS + VISITS - 6} more" in owner.http("GET /v1/portrait/r24?format=text&language=en")[0]
+    assert walk(owner, "People/ListHappenings", 30, kind="meal") == [f"m{at}" for at in range(MEALS)]
+
+
+def test_a_report_pages_in_every_form(owner, clerk):
+    whole, rows = clerk.http("GET /v1/reports/evacuation?format=csv")[0].splitlines()[1:], []
+    for offset in (0, 3, 6, 9):
+        text, headers = clerk.http(f"GET /v1/reports/evacuation?format=csv&rows=3&offset={offset}")
+        rows += text.splitlines()[1:]
+        assert len(rows) + int(headers["hearth-left-out"]) == IN_WEST
+    assert rows == whole
+    for form in ("html", "md"):
+        page = clerk.http(f"GET /v1/reports/evacuation?format={form}&rows=2&offset=1&language=en")[0]
+        assert "4 more rows are left out; next page: offset=3" in page
+    table = f"SELECT resident_key FROM planning.evacuation(region := '{EAST}', rows := 1, offset := 2)"
+    assert owner.secure.sql(table) == [{"resident_key": "r02"}]
+
+
+def test_an_analysts_own_report_pages_and_its_chart_counts(owner, tmp_path):
+    words = "{ zh = '餐', en = 'Meals' }"
+    (tmp_path / "meals.toml").write_text(f"""
+        id = "meals"\ntitle = {words}\nquestion = {words}\ndomain = "care"
+        sql = "SELECT meal_id, 1 AS n FROM meal ORDER BY ts LIMIT $rows"
+        parameters = [{{ name = "rows", type = "int", default = "45", help = {words} }}]
+        columns = [{{ name = "meal_id", title = {words} }}, {{ name = "n", title = {words} }}]
+        charts = [{{ kind = "bar", title = {words}, x = "meal_id", y = ["n"] }}]""", "utf-8")
+    owner.secure.done("report", "push", tmp_path / "meals.toml")
+    rendered = owner.secure.run("report", "render", "own.meals", "--language", "en", "--out", "-")
+    assert "25 more rows are left out" in rendered.stderr and "5 more are only in the table" in rendered.stdout
+
+
+@pytest.mark.skipif(not (BROWSER and DRIVER), reason="no browser here")
+def test_the_cockpit_loads_the_rest_of_a_search(owner, driver):  # noqa: F811
+    # The browser does not know the test cluster's authority.
+    driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
+    driver.execute_cdp_cmd("Network.enable", {})
+    driver.execute_cdp_cmd("Network.setExtraHTTPHeaders", {"headers": {"authorization": f"Bearer {owner.token}"}})
+    driver.get(f"https://{owner.secure.cluster.http[0]}/")
+    page = Page(driver)
+    until(lambda: page.text("#count") == "25" and len(page.all("#silences tr")) == 5, "cases and silences are drawn")
+    page.write("#key", "王\n")
+    assert "5" in page.one("#person .page").text
+    page.click("#person .page")
+    until(lambda: len(page.all("#person button")) == 25 and not page.all("#person .page"), "everybody is listed")
+    page.all("#person button")[-1].click()
+    until(lambda: "w24" in page.text("#person"), "the last one's portrait is drawn")
