@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use arrow::error::ArrowError;
 use tonic::{Code, Status};
 
+use crate::{FileError, FileFault};
+
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The statement is wrong; the text is the database's own, in one line.
@@ -28,6 +30,8 @@ pub enum Error {
     /// Trying again later, or at another node, can succeed.
     #[error("{0}")]
     Unavailable(String),
+    #[error(transparent)]
+    Lake(#[from] FileError),
     #[error("the query was cancelled")]
     Cancelled,
     #[error(
@@ -43,7 +47,7 @@ pub enum Error {
 impl Error {
     /// True where the same request may succeed later.
     pub fn is_retryable(&self) -> bool {
-        matches!(self, Self::Unavailable(_) | Self::Late(_) | Self::TooMuch(_))
+        matches!(self.code(), Code::Unavailable | Code::DeadlineExceeded | Code::ResourceExhausted)
     }
 
     /// True where DuckDB has given its file up after a failed write or flush: only opening it anew,
@@ -61,6 +65,12 @@ impl Error {
             Self::TooMuch(_) => Code::ResourceExhausted,
             Self::Late(_) => Code::DeadlineExceeded,
             Self::Unavailable(_) => Code::Unavailable,
+            Self::Lake(error) => match error.fault {
+                FileFault::Unreachable => Code::Unavailable,
+                FileFault::Forbidden => Code::PermissionDenied,
+                FileFault::Absent => Code::NotFound,
+                FileFault::Damaged => Code::DataLoss,
+            },
             Self::Cancelled => Code::Cancelled,
             Self::Damaged { .. } | Self::Newer { .. } => Code::DataLoss,
             Self::Internal(_) => Code::Internal,
@@ -76,6 +86,9 @@ impl From<Error> for Status {
 
 impl From<Status> for Error {
     fn from(status: Status) -> Self {
+        if let Some(error) = FileError::from_message(status.message()) {
+            return Self::Lake(error);
+        }
         let text = status.message().to_owned();
         match status.code() {
             Code::InvalidArgument | Code::FailedPrecondition => Self::Invalid(text),

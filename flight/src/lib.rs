@@ -47,10 +47,11 @@ pub use server::{
 };
 pub use sight::{Seen, Sight, Visitor};
 pub use warehouse::{
-    Answer, Bucket, Checked, Described, LakeTimes, Parameter, ParquetWriter, Place, Reader,
-    Recording, Relation, Scratch, Sealed, Settings, Touched, WAREHOUSE_FILE, Warehouse,
-    describe_parquet, has_utc_times, is_whole, literal, on_deep_stack, read_local_parquet,
-    read_parquet, read_parquet_batches, read_parquet_by_key, write_batches, write_parquet,
+    Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, Parameter, ParquetWriter,
+    Place, Reader, Recording, Relation, Scratch, Sealed, Settings, Touched, WAREHOUSE_FILE,
+    Warehouse, describe_parquet, has_utc_times, is_whole, literal, on_deep_stack,
+    read_local_parquet, read_parquet, read_parquet_batches, read_parquet_by_key, write_batches,
+    write_parquet,
 };
 
 /// The key of every result's schema metadata that says which log index was read.

@@ -39,7 +39,7 @@ mod watch_sources;
 pub use deep::on_deep_stack;
 pub use guard::Checked;
 pub(crate) use guard::{SQL_BYTES_MAX, WRITTEN_OUT_BYTES_MAX};
-pub use lake::{Bucket, LakeTimes, Place, Sealed, is_whole};
+pub use lake::{Bucket, FileError, FileFault, LakeTimes, Place, Sealed, is_whole};
 pub(crate) use layout::quoted;
 pub use layout::{Relation, literal};
 pub(crate) use live_lists::{List, hold};

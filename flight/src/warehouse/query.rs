@@ -396,6 +396,10 @@ pub(super) fn classify(error: &duckdb::Error) -> Error {
         Error::Cancelled
     } else if let Some(why) = text.strip_prefix("Invalid Input Error: predict: ") {
         Error::Query(format!("predict: {why}"))
+    } else if let Some(error) =
+        text.strip_prefix("Invalid Input Error: ").and_then(crate::FileError::from_message)
+    {
+        Error::Lake(error)
     } else if starts("Out of Memory") {
         let (reason, _advice) = text.split_once(" Possible solutions").unwrap_or((&text, ""));
         Error::TooMuch(format!("the query needs too much memory; narrow it down ({reason})"))

@@ -14,7 +14,9 @@ use features::{
     lake::{LakeFile, Month, Seal, Seals},
     table::Cell,
 };
-use flight::{Bucket, Place, Recording, Warehouse, batch_to_rows, export_history};
+use flight::{
+    Bucket, FileError, FileFault, Place, Recording, Warehouse, batch_to_rows, export_history,
+};
 
 use crate::folder::*;
 
@@ -88,17 +90,17 @@ fn seal(warehouse: &Warehouse, month: Month) -> Vec<LakeFile> {
 struct Elsewhere(PathBuf, AtomicUsize);
 
 impl Bucket for Elsewhere {
-    fn size(&self, _: &str) -> Result<Option<u64>, String> {
-        Err("the warehouse only fetches".to_owned())
+    fn size(&self, _: &str) -> Result<u64, FileError> {
+        Err(FileFault::Forbidden.with("the warehouse only fetches".to_owned()))
     }
 
-    fn get(&self, path: &str, to: &Path, _: u64) -> Result<(), String> {
+    fn get(&self, path: &str, _: u64) -> Result<Vec<u8>, FileError> {
         self.1.fetch_add(1, Ordering::Relaxed);
-        std::fs::copy(self.0.join(path), to).map(drop).map_err(|error| error.to_string())
+        std::fs::read(self.0.join(path)).map_err(|error| FileFault::Absent.with(error.to_string()))
     }
 
-    fn put(&self, _: &str, _: &Path) -> Result<(), String> {
-        Err("the warehouse only fetches".to_owned())
+    fn put(&self, path: &str, _: Vec<u8>) -> Result<(), FileError> {
+        self.size(path).map(drop)
     }
 }
 

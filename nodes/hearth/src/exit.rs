@@ -1,6 +1,7 @@
 //! What the process says when it ends. The errors of the rooms say their kind; the numbers are here alone.
 
 use crate::client::ClientError;
+use flight::{FileError, FileFault};
 use replica::Fatal;
 use replica::backup::BackupError;
 use tonic::Code;
@@ -15,6 +16,8 @@ pub const REFUSED: i32 = 3;
 pub const UNAVAILABLE: i32 = 4;
 /// Data on disk is damaged.
 pub const DAMAGED: i32 = 5;
+/// The bucket does not have a file of the lake.
+pub const ABSENT: i32 = 6;
 /// The consensus core died; start the process again.
 pub const CORE_DIED: i32 = 70;
 
@@ -38,7 +41,21 @@ pub(crate) fn of_replica(error: &replica::Error) -> i32 {
     }
 }
 
+pub(crate) fn of_lake(fault: FileFault) -> i32 {
+    match fault {
+        FileFault::Unreachable => UNAVAILABLE,
+        FileFault::Forbidden => REFUSED,
+        FileFault::Absent => ABSENT,
+        FileFault::Damaged => DAMAGED,
+    }
+}
+
 pub(crate) fn of_client(error: &ClientError) -> i32 {
+    if let ClientError::Refused(status) = error
+        && let Some(error) = FileError::from_message(status.message())
+    {
+        return of_lake(error.fault);
+    }
     match error {
         ClientError::Address(_) => USAGE,
         ClientError::Login(_) => REFUSED,
@@ -54,6 +71,7 @@ pub(crate) fn of_client(error: &ClientError) -> i32 {
 
 pub(crate) fn of_backup(error: &BackupError) -> i32 {
     match error {
+        BackupError::Warehouse(flight::Error::Lake(error)) => of_lake(error.fault),
         BackupError::Damaged { .. }
         | BackupError::Node { .. }
         | BackupError::Raft(raft::Error::Damaged { .. })

@@ -3,7 +3,7 @@
 
 use std::{
     collections::{BTreeMap, VecDeque},
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{
         Arc, OnceLock,
         mpsc::{Receiver, SyncSender, sync_channel},
@@ -26,7 +26,7 @@ use features::{
 };
 use parking_lot::{Mutex, RwLock};
 
-use super::is_whole;
+use super::{Bucket, FileFault, is_whole};
 use crate::{
     Error, table_schema,
     warehouse::{
@@ -42,15 +42,6 @@ const FETCHED_MAX: usize = 8;
 const CHUNKS_AHEAD: usize = 16;
 
 static LAKES: Held<u64, Far> = Held::new();
-
-/// A store of files by their paths that several machines reach. Its calls block; errors are one line.
-pub trait Bucket: std::fmt::Debug + Send + Sync {
-    /// Nothing where there is no such file.
-    fn size(&self, path: &str) -> Result<Option<u64>, String>;
-    /// Writes at most `bytes_max` of it.
-    fn get(&self, path: &str, to: &Path, bytes_max: u64) -> Result<(), String>;
-    fn put(&self, path: &str, from: &Path) -> Result<(), String>;
-}
 
 #[derive(Debug)]
 pub(super) struct Far {
@@ -104,22 +95,22 @@ impl Far {
         self.files.write().insert(file.path(), *file);
     }
 
-    fn fetch(&self, file: &LakeFile) -> Result<Arc<Fetched>, String> {
+    fn fetch(&self, file: &LakeFile) -> Result<Arc<Fetched>, Error> {
         if let Some(fetched) = self.fetched.lock().iter().find(|each| each.sha256 == file.sha256) {
             return Ok(Arc::clone(fetched));
         }
         let path = file.path();
         let bucket = self.bucket.get().ok_or_else(|| {
-            format!("{path} is missing or damaged in this node's lake; copy it from another node, or ask that one")
+            let advice = "copy it from another node, or ask that one";
+            FileFault::Damaged
+                .with(format!("{path} is missing or damaged in this node's lake; {advice}"))
         })?;
-        std::fs::create_dir_all(&self.cache)
-            .map_err(|error| format!("{}: {error}", self.cache.display()))?;
+        let content = bucket.get_checked(file)?;
         let fetched =
             Arc::new(Fetched { sha256: file.sha256, path: self.cache.join(random_handle()) });
-        bucket.get(&path, &fetched.path, file.bytes)?;
-        if !is_whole(&fetched.path, file) {
-            return Err(format!("{path} in the bucket is not the file that was sealed"));
-        }
+        std::fs::create_dir_all(&self.cache)
+            .and_then(|()| std::fs::write(&fetched.path, content))
+            .map_err(|error| Error::Unavailable(format!("{}: {error}", self.cache.display())))?;
         let mut kept = self.fetched.lock();
         kept.truncate(FETCHED_MAX - 1);
         kept.push_front(Arc::clone(&fetched));
@@ -129,10 +120,7 @@ impl Far {
     /// Sends the rows of one file, until nobody takes them.
     fn read(&self, file: &LakeFile, select: (&str, &str), to: &Chunks) -> Result<(), Error> {
         let own = self.dir.join(file.path());
-        let fetched = (!is_whole(&own, file))
-            .then(|| self.fetch(file))
-            .transpose()
-            .map_err(Error::Unavailable)?;
+        let fetched = (!is_whole(&own, file)).then(|| self.fetch(file)).transpose()?;
         let path = fetched.as_ref().map_or(&own, |fetched| &fetched.path);
         select_of_parquet(path, select, |batch| {
             to.send(Ok(Some(batch))).map_err(|_| Error::Cancelled)

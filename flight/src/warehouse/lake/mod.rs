@@ -7,6 +7,7 @@
 //! Rows are deleted and their file joins the view in one transaction, so a statement sees each reading once. Until
 //! the first file does, `sensor_event` is a plain table that every program can open.
 
+mod bucket;
 mod far;
 mod slices;
 mod view;
@@ -31,7 +32,7 @@ use self::{far::Far, view::Moved};
 use super::{Warehouse, layout::LAKE_FORMAT_VERSION, open::one_line};
 use crate::Error;
 
-pub use far::Bucket;
+pub use bucket::{Bucket, FileError, FileFault};
 pub use slices::LakeTimes;
 pub(crate) use view::{EVENTS_OF, IN_ORDER, MIXED, in_order};
 pub(super) use view::{OPEN_TABLE, has_readings};

@@ -22,6 +22,7 @@ fn status(error: LakeError) -> Status {
     match error {
         LakeError::Raft(error) => from_raft(&error),
         LakeError::Warehouse(error) => error.into(),
+        LakeError::File(error) => flight::Error::Lake(error).into(),
         LakeError::Refused(refusal) => from_refusal(refusal),
         other => Status::failed_precondition(other.to_string()),
     }
@@ -61,7 +62,7 @@ pub(super) fn verify(doors: &Doors) -> Result<Steps, Status> {
                 Found::Whole => ("whole", String::new()),
                 Found::Mended(how) => ("mended", how.to_owned()),
                 Found::Waiting(why) => ("waiting", why),
-                Found::Damaged(why) => ("damaged", why),
+                Found::Failed(error) => (error.fault.name(), error.detail),
             };
             drop(to.send(Ok(step(file, state, detail, so_far))));
         };

@@ -6,7 +6,9 @@ use super::output::{Failure, print_rows};
 use super::progress::Progress;
 use super::sql;
 use crate::client::{Client, ClientError, cluster_client};
+use crate::exit;
 use clap::Subcommand;
+use flight::FileFault;
 use proto::hearth::{LakeStep, SealMonthsRequest, VerifyLakeRequest};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -83,6 +85,7 @@ async fn seal(month: String, remote: &Remote) -> anyhow::Result<()> {
 async fn verify(remote: &Remote) -> anyhow::Result<()> {
     let client = remote.client()?;
     let (mut rows, mut wrong) = (Vec::new(), 0);
+    let (mut worst, mut not_asked) = (None, exit::UNAVAILABLE);
     for member in client.members().await? {
         let asked = async {
             let node = Client::by(client.login(), &member.grpc)?;
@@ -99,6 +102,7 @@ async fn verify(remote: &Remote) -> anyhow::Result<()> {
             Err(error) => {
                 rows.push(row("not asked", 0, &error.to_string()));
                 wrong += 1;
+                not_asked = exit::of_client(&error);
                 continue;
             }
         };
@@ -106,7 +110,11 @@ async fn verify(remote: &Remote) -> anyhow::Result<()> {
             steps.into_iter().partition(|step| step.state == "whole");
         rows.push(row("whole", whole.len(), ""));
         for step in others {
-            wrong += usize::from(step.state != "mended");
+            if step.state != "mended" {
+                wrong += 1;
+                worst = worst
+                    .max(Some(FileFault::from_name(&step.state).unwrap_or(FileFault::Damaged)));
+            }
             let is_named = step.detail.contains(&step.path);
             rows.push(row(
                 &step.state,
@@ -118,7 +126,7 @@ async fn verify(remote: &Remote) -> anyhow::Result<()> {
     print_rows(remote.format, &["node", "state", "files", "detail"], &rows);
     if wrong > 0 {
         let said = format!("the lake is not known to be whole: see {wrong} of the lines above");
-        return Err(Failure { said, code: crate::exit::DAMAGED }.into());
+        return Err(Failure { said, code: worst.map_or(not_asked, exit::of_lake) }.into());
     }
     Ok(())
 }

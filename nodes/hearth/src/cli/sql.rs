@@ -32,7 +32,11 @@ pub(crate) async fn connect(remote: &Remote) -> anyhow::Result<flight::Client> {
 
 /// A refusal of the Flight port with its exit status.
 pub(crate) fn failure(error: &flight::Error) -> Failure {
-    let code = if error.is_retryable() { crate::exit::UNAVAILABLE } else { crate::exit::REFUSED };
+    let code = match error {
+        flight::Error::Lake(error) => crate::exit::of_lake(error.fault),
+        _ if error.is_retryable() => crate::exit::UNAVAILABLE,
+        _ => crate::exit::REFUSED,
+    };
     Failure { said: error.to_string(), code }
 }
 

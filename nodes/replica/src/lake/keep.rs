@@ -6,7 +6,7 @@
 use super::scrub::{ROUND_BYTES, Scrubbed};
 use super::{Lake, LakeError, disk};
 use features::lake::LakeFile;
-use flight::{Bucket, Place, Sealed, is_whole};
+use flight::{Bucket, FileError, FileFault, Place, Sealed, is_whole};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::Path;
@@ -19,12 +19,14 @@ const MAKE_AGAIN: Duration = Duration::from_hours(1);
 #[derive(Debug, Default)]
 pub(super) struct Known {
     /// The bucket has them.
-    offered: BTreeSet<String>,
+    pub(super) offered: BTreeSet<String>,
     /// Since when no new statement reads them in the folder.
     leaving: BTreeMap<String, Instant>,
     differ: BTreeMap<String, Instant>,
     pub(super) scrubbed: BTreeMap<String, Scrubbed>,
     pub(super) troubles: BTreeMap<String, String>,
+    /// Why the last round could not give a file of the folder to the bucket.
+    pub(super) failed_upload: Option<FileError>,
 }
 
 impl Lake {
@@ -34,11 +36,20 @@ impl Lake {
         let (mut near, mut troubles) = (BTreeSet::new(), BTreeMap::new());
         // A bucket that is away would be waited for once for each file.
         let (mut away, mut bytes_left) = (None, ROUND_BYTES);
+        let mut failed_upload = None;
         for Sealed { file, place } in &all {
             let path = file.path();
             self.scrub_if_due(file, &mut bytes_left);
-            let kept = self.keep_one(file, *place, &mut away);
+            let kept = self.keep_one(file, *place, away.as_ref());
             let is_there = self.is_there(file);
+            if let Err(LakeError::File(error)) = &kept {
+                if error.fault == FileFault::Unreachable {
+                    away = Some(error.clone());
+                }
+                if is_there {
+                    failed_upload = Some(error.clone());
+                }
+            }
             if is_there && !self.known.lock().leaving.contains_key(&path) {
                 near.insert(path.clone());
             }
@@ -53,6 +64,7 @@ impl Lake {
                     .map(|said| (path.clone(), said)),
             );
         }
+        self.known.lock().failed_upload = failed_upload;
         let before = std::mem::replace(&mut self.known.lock().troubles, troubles.clone());
         if let Some(error) = troubles.values().next().filter(|_| before != troubles) {
             tracing::warn!(
@@ -70,16 +82,15 @@ impl Lake {
         &self,
         file: &LakeFile,
         place: Place,
-        away: &mut Option<String>,
+        away: Option<&FileError>,
     ) -> Result<(), LakeError> {
         let is_new = place == Place::Warehouse;
         if is_new {
             self.put_in_place(file)?;
         }
-        let shared = match (&self.bucket, &away) {
-            (None, _) => Ok(false),
-            (_, Some(said)) => Err(LakeError::Bucket(said.clone())),
-            (Some(bucket), None) => self.share(bucket.as_ref(), file, away),
+        let shared = match &self.bucket {
+            None => Ok(false),
+            Some(bucket) => self.share(bucket.as_ref(), file, away),
         };
         let goes = matches!(shared, Ok(true));
         if is_new {
@@ -118,7 +129,7 @@ impl Lake {
         &self,
         bucket: &dyn Bucket,
         file: &LakeFile,
-        away: &mut Option<String>,
+        away: Option<&FileError>,
     ) -> Result<bool, LakeError> {
         let (path, is_there, is_old) = (file.path(), self.is_there(file), self.is_old(file));
         let is_settled = {
@@ -129,18 +140,25 @@ impl Lake {
         if is_settled {
             return Ok(false);
         }
-        let size = bucket
-            .size(&path)
-            .inspect_err(|said| *away = Some(said.clone()))
-            .map_err(LakeError::Bucket)?;
-        match (is_there, size == Some(file.bytes)) {
+        if let Some(error) = away {
+            return Err(error.clone().into());
+        }
+        let has_size = match bucket.size(&path) {
+            Ok(size) => size == file.bytes,
+            Err(error) if is_there && upload_may_help(&error) => false,
+            Err(error) => return Err(error.into()),
+        };
+        match (is_there, has_size) {
             (true, false) => self.upload(bucket, file)?,
-            (true, true) if is_old => {
-                self.download(bucket, file).map(drop).or_else(|_| self.upload(bucket, file))?;
-            }
+            (true, true) if is_old => match bucket.get_checked(file) {
+                Ok(_) => (),
+                Err(error) if upload_may_help(&error) => self.upload(bucket, file)?,
+                Err(error) => return Err(error.into()),
+            },
             (false, true) if !is_old => self.fetch(bucket, file)?,
             (false, false) => {
-                return Err(LakeError::Bucket(format!("{path} is neither here nor in the bucket")));
+                let detail = format!("{path} in the bucket has another size than was sealed");
+                return Err(FileFault::Damaged.with(detail).into());
             }
             _ => (),
         }
@@ -151,30 +169,19 @@ impl Lake {
     pub(super) fn upload(&self, bucket: &dyn Bucket, file: &LakeFile) -> Result<(), LakeError> {
         let (path, own) = (file.path(), self.place_of(file));
         if !is_whole(&own, file) {
-            return Err(LakeError::Bucket(format!(
-                "{path} is whole neither here nor in the bucket"
-            )));
+            let detail = format!("{path} in this node's folder is not the file that was sealed");
+            return Err(FileFault::Damaged.with(detail).into());
         }
-        bucket.put(&path, &own).map_err(LakeError::Bucket)?;
-        self.download(bucket, file).map(drop)
-    }
-
-    /// The bucket's copy, if it is whole; it goes when it is dropped.
-    pub(super) fn download(
-        &self,
-        bucket: &dyn Bucket,
-        file: &LakeFile,
-    ) -> Result<tempfile::TempPath, LakeError> {
-        let (path, scratch) = (file.path(), self.scratch()?);
-        let copy = tempfile::TempPath::try_from_path(&scratch).map_err(disk(&scratch))?;
-        bucket.get(&path, &copy, file.bytes).map_err(LakeError::Bucket)?;
-        let other =
-            || LakeError::Bucket(format!("{path} in the bucket is not the file that was sealed"));
-        is_whole(&copy, file).then_some(copy).ok_or_else(other)
+        bucket.put(&path, std::fs::read(&own).map_err(disk(&own))?)?;
+        bucket.get_checked(file)?;
+        Ok(())
     }
 
     pub(super) fn fetch(&self, bucket: &dyn Bucket, file: &LakeFile) -> Result<(), LakeError> {
-        self.publish(&self.download(bucket, file)?, file)
+        let scratch = self.scratch()?;
+        let copy = tempfile::TempPath::try_from_path(&scratch).map_err(disk(&scratch))?;
+        std::fs::write(&copy, bucket.get_checked(file)?).map_err(disk(&scratch))?;
+        self.publish(&copy, file)
     }
 
     /// A file appears whole: engines read whatever lies in its month's folder.
@@ -200,6 +207,11 @@ impl Lake {
             }
         }
     }
+}
+
+/// This includes "forbidden": S3 answers 403 for a missing object to a key that may not list the bucket.
+pub(super) fn upload_may_help(error: &FileError) -> bool {
+    error.fault != FileFault::Unreachable
 }
 
 /// A file, its month, its table, the lake, and the folder that has the lake.

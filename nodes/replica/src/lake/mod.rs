@@ -56,7 +56,8 @@ pub struct BucketConfig {
     #[serde(default)]
     pub prefix: String,
     pub region: String,
-    /// The access key's id in the first line, its secret in the second.
+    /// The access key's id in the first line, its secret in the second, a session token in the third. Read for each
+    /// request.
     pub key_file: PathBuf,
     /// The bucket is a part of the host's name, not of the path.
     #[serde(default)]
@@ -106,8 +107,8 @@ pub enum LakeError {
     Refused(#[from] features::Refusal),
     #[error("{}: {source}", path.display())]
     Disk { path: PathBuf, source: std::io::Error },
-    #[error("{0}")]
-    Bucket(String),
+    #[error(transparent)]
+    File(#[from] flight::FileError),
     #[error(
         "this node's rows give another file than {0}: copy that from the node which sealed it into the same place here"
     )]
@@ -165,7 +166,7 @@ impl Lake {
             if let Some(days) = self.config.seal_after_days.filter(|_| is_due) {
                 sealed_at = Some(Instant::now());
                 if let Err(error) = self.seal(None, days, |_, _| ()).await {
-                    tracing::warn!(%error, "closed months were not sealed");
+                    tracing::warn!(%error, "sealing of closed months did not finish");
                 }
             }
         }

@@ -33,14 +33,22 @@ impl Lake {
         }
         let months =
             self.in_turn(move |lake| Ok(lake.replica.warehouse().months_before(open)?)).await?;
+        let mut is_kept = false;
         for (month, last) in
             months.into_iter().filter(|(month, _)| only.is_none_or(|only| only == *month))
         {
             // Readings that come meanwhile wait for the next time.
             let last = last.min(through);
-            while self.sealed_through(month) < last && self.seal_some(month, last, &tell).await? {}
+            while self.sealed_through(month) < last && self.seal_some(month, last, &tell).await? {
+                is_kept = true;
+            }
         }
-        Ok(())
+        if !is_kept && self.bucket.is_some() {
+            self.in_turn(Self::keep).await?;
+        }
+        let Some(mut error) = self.known.lock().failed_upload.clone() else { return Ok(()) };
+        error.detail.push_str(" (sealed, but not uploaded: the file stays on the nodes)");
+        Err(error.into())
     }
 
     fn sealed_through(&self, month: Month) -> u64 {

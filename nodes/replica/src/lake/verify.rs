@@ -1,9 +1,13 @@
 //! Every byte of every file against its hash, in the folder and in the bucket; one copy mends the other.
 
+use super::keep::upload_may_help;
 use super::{Lake, LakeError};
 use features::lake::LakeFile;
-use flight::{Place, Sealed};
+use flight::{FileError, FileFault, Place, Sealed};
 use std::sync::Arc;
+
+/// After so many unreachable files in a row the bucket is not asked for the rest: each costs all retries.
+const UNREACHABLE_MAX: u32 = 3;
 
 /// How a file stands on this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,7 +17,7 @@ pub enum Found {
     Mended(&'static str),
     /// Its rows are still in the warehouse, and why.
     Waiting(String),
-    Damaged(String),
+    Failed(FileError),
 }
 
 impl Lake {
@@ -31,38 +35,62 @@ impl Lake {
             lake.keep().and_then(|_| Ok(lake.replica.warehouse().sealed()?))
         };
         let all = self.in_turn(sealed).await?;
+        let mut unreachable = 0;
         for (done, sealed) in (1..).zip(all.iter().copied()) {
-            let found = self.in_turn(move |lake| Ok(lake.look_at(&sealed))).await?;
+            let is_away = unreachable >= UNREACHABLE_MAX;
+            let found = self.in_turn(move |lake| lake.look_at(&sealed, is_away)).await?;
+            unreachable = match &found {
+                Found::Failed(error) if error.fault == FileFault::Unreachable => unreachable + 1,
+                _ => 0,
+            };
             tell(&sealed.file, found, (done, all.len() as u64));
         }
         self.in_turn(Self::keep).await.map(drop)
     }
 
-    fn look_at(&self, Sealed { file, place }: &Sealed) -> Found {
+    fn look_at(&self, Sealed { file, place }: &Sealed, is_away: bool) -> Result<Found, LakeError> {
+        let path = file.path();
         if *place == Place::Warehouse {
-            return Found::Waiting(
-                self.known.lock().troubles.get(&file.path()).cloned().unwrap_or_default(),
-            );
+            let why = self.known.lock().troubles.get(&path).cloned();
+            return Ok(Found::Waiting(why.unwrap_or_default()));
         }
         let is_here = self.scrub(file);
         let Some(bucket) = self.bucket.as_deref() else {
-            let lost =
-                || Found::Damaged("missing or damaged: copy it from another node".to_owned());
-            return if is_here { Found::Whole } else { lost() };
+            let lost = format!("{path}: missing or damaged: copy it from another node");
+            return Ok(if is_here {
+                Found::Whole
+            } else {
+                Found::Failed(FileFault::Damaged.with(lost))
+            });
         };
-        let mended = match (is_here, self.download(bucket, file).map(drop)) {
-            (true, Ok(())) => Ok(Found::Whole),
-            (false, Ok(())) if self.is_old(file) && !self.place_of(file).exists() => {
-                Ok(Found::Whole)
-            }
-            (false, Ok(())) => {
+        let in_bucket = if is_away {
+            Err(FileFault::Unreachable
+                .with(format!("{path}: skipped, as the bucket keeps failing")))
+        } else {
+            bucket.get_checked(file).map(drop)
+        };
+        let exists = self.place_of(file).exists();
+        let mended = match (is_here, in_bucket) {
+            (_, Ok(())) if is_here || (self.is_old(file) && !exists) => Ok(Found::Whole),
+            (_, Ok(())) => {
                 self.fetch(bucket, file).map(|()| Found::Mended("taken from the bucket"))
             }
-            (true, Err(_)) => {
+            (true, Err(error)) if upload_may_help(&error) => {
                 self.upload(bucket, file).map(|()| Found::Mended("given to the bucket"))
             }
-            (false, Err(error)) => Err(error),
+            (false, Err(error)) if exists => {
+                let detail = format!("this node's copy is damaged; {}", error.detail);
+                Err(FileFault::Damaged.with(detail).into())
+            }
+            (_, Err(error)) => Err(error.into()),
         };
-        mended.unwrap_or_else(|error| Found::Damaged(error.to_string()))
+        match mended {
+            Err(LakeError::File(error)) => {
+                tracing::warn!(%error, "a file of the lake was not verified");
+                self.known.lock().offered.remove(&path);
+                Ok(Found::Failed(error))
+            }
+            other => other,
+        }
     }
 }

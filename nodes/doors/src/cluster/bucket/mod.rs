@@ -1,0 +1,183 @@
+//! The lake's S3 bucket. `object_store` signs and retries the requests.
+
+mod crypto;
+mod failure;
+mod transport;
+
+use self::failure::Failure;
+use self::transport::Transport;
+use crate::outgoing;
+use bytes::Bytes;
+use flight::{FileError, FileFault};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AwsCredential};
+use object_store::path::Path as Key;
+use object_store::{BackoffConfig, ObjectStoreExt as _, RetryConfig, StaticCredentialProvider};
+use replica::lake::BucketConfig;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use ureq::Agent;
+use url::Url;
+
+/// For one attempt, including the transfer of its file.
+const TIMEOUT: Duration = Duration::from_mins(5);
+/// Short, because a statement may be waiting. A failed upload is repeated a minute later anyway.
+const RETRY: RetryConfig = RetryConfig {
+    backoff: BackoffConfig {
+        init_backoff: Duration::from_millis(100),
+        max_backoff: Duration::from_secs(2),
+        base: 3.0,
+    },
+    max_retries: 6,
+    retry_timeout: Duration::from_secs(25),
+};
+
+#[derive(Debug)]
+pub struct S3 {
+    agent: Agent,
+    config: BucketConfig,
+    /// With a virtual host, this includes the bucket's name.
+    endpoint: String,
+}
+
+impl S3 {
+    /// Calls nobody yet. The error is one line for whoever configured it.
+    pub fn open(config: &BucketConfig, insecure: bool) -> Result<Self, String> {
+        let BucketConfig { endpoint, name, prefix, region, key_file, ca_file, .. } = config;
+        let content = "readings of people's homes";
+        outgoing::check_address("lake.bucket.endpoint", endpoint, content, insecure)?;
+        for (key, value) in [("name", name), ("region", region)] {
+            if !value.chars().all(|c| c.is_ascii_alphanumeric() || "-_.:".contains(c)) {
+                return Err(format!("lake.bucket.{key} {value:?}: use letters, digits and -_.:"));
+            }
+        }
+        object_key(prefix, "").map_err(|error| format!("lake.bucket.prefix: {error}"))?;
+        read_credential(key_file)?;
+        Ok(Self {
+            agent: outgoing::agent(ca_file.as_deref(), TIMEOUT)
+                .map_err(|why| format!("lake.bucket.ca_file {why}"))?,
+            config: config.clone(),
+            endpoint: endpoint_of(config)
+                .map_err(|why| format!("lake.bucket.endpoint {endpoint}: {why}"))?,
+        })
+    }
+
+    /// Runs one request with its retries on the calling thread, and reads at most `body_max` bytes of the response.
+    ///
+    /// The client is built anew from the key file, so that rotated credentials apply at once. Because it is always
+    /// given credentials, it never looks for any at an instance metadata address.
+    fn request<T, F: Future<Output = object_store::Result<T>>>(
+        &self,
+        path: &str,
+        body_max: u64,
+        send: impl FnOnce(AmazonS3, Key) -> F,
+    ) -> Result<T, Failure> {
+        let config = &self.config;
+        let credential = read_credential(&config.key_file).map_err(Failure::Credential)?;
+        let transport = Transport::new(self.agent.clone(), body_max);
+        let builder = AmazonS3Builder::new()
+            .with_endpoint(self.endpoint.as_str())
+            .with_bucket_name(config.name.as_str())
+            .with_region(config.region.as_str())
+            .with_virtual_hosted_style_request(config.virtual_host)
+            .with_credentials(Arc::new(StaticCredentialProvider::new(credential)))
+            .with_crypto_provider(Arc::new(crypto::Sha256Only))
+            .with_http_connector(transport.clone())
+            .with_retry(RETRY);
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build();
+        let runtime = runtime.map_err(|error| Failure::Transport(error.to_string()))?;
+        let result = builder.build().and_then(|store| {
+            let key = object_key(&config.prefix, path)?;
+            runtime.block_on(send(store, key))
+        });
+        result.map_err(|error| {
+            transport.take_failure().unwrap_or_else(|| Failure::Transport(error.to_string()))
+        })
+    }
+
+    fn error(&self, path: &str, failure: &Failure) -> FileError {
+        failure.fault().with(format!("{path}: the bucket {} {failure}", self.config.name))
+    }
+}
+
+impl flight::Bucket for S3 {
+    fn size(&self, path: &str) -> Result<u64, FileError> {
+        let head = self.request(path, 0, |store, key| async move { store.head(&key).await });
+        head.map(|object| object.size).or_else(|failure| {
+            if matches!(failure, Failure::Response { .. }) && failure.fault() != FileFault::Absent {
+                // A response to HEAD has no body. One to GET has the server's reason.
+                self.get(path, 0)?;
+            }
+            Err(self.error(path, &failure))
+        })
+    }
+
+    fn get(&self, path: &str, bytes_max: u64) -> Result<Vec<u8>, FileError> {
+        let get = |store: AmazonS3, key: Key| async move { store.get(&key).await?.bytes().await };
+        let body: Result<Bytes, Failure> = self.request(path, bytes_max, get);
+        body.map(Vec::from).map_err(|failure| self.error(path, &failure))
+    }
+
+    fn put(&self, path: &str, content: Vec<u8>) -> Result<(), FileError> {
+        let put = |store: AmazonS3, key: Key| async move { store.put(&key, content.into()).await };
+        self.request(path, 0, put).map(drop).map_err(|failure| self.error(path, &failure))
+    }
+}
+
+fn endpoint_of(config: &BucketConfig) -> Result<String, url::ParseError> {
+    let mut url = Url::parse(&config.endpoint)?;
+    if config.virtual_host {
+        let host = format!("{}.{}", config.name, url.host_str().unwrap_or_default());
+        url.set_host(Some(&host))?;
+    }
+    // As in a relative link, a last segment without a slash is replaced. Stored objects rely on it.
+    Ok(url.join("./")?.as_str().trim_end_matches('/').to_owned())
+}
+
+fn object_key(prefix: &str, path: &str) -> object_store::Result<Key> {
+    let parts = prefix.split('/').chain([path]).filter(|part| !part.is_empty());
+    Ok(Key::parse(parts.collect::<Vec<_>>().join("/"))?)
+}
+
+fn read_credential(file: &Path) -> Result<AwsCredential, String> {
+    let wrong = |why: &str| format!("lake.bucket.key_file {}: {why}", file.display());
+    let text = std::fs::read_to_string(file).map_err(|error| wrong(&error.to_string()))?;
+    let usage = "write the key's id into the first line and its secret into the second; \
+                 a session token goes into the third";
+    parse_credential(&text).ok_or_else(|| wrong(usage))
+}
+
+fn parse_credential(text: &str) -> Option<AwsCredential> {
+    let mut words = text.trim_start_matches('\u{feff}').split_whitespace().map(str::to_owned);
+    let (key_id, secret_key, token) = (words.next()?, words.next()?, words.next());
+    let fits_header = |word: &str| word.bytes().all(|byte| byte.is_ascii_graphic());
+    let is_other_format = key_id.contains(['[', '{', '=']) || words.next().is_some();
+    let is_valid =
+        !is_other_format && fits_header(&key_id) && token.as_deref().is_none_or(fits_header);
+    is_valid.then_some(AwsCredential { key_id, secret_key, token })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_file_has_two_or_three_lines() {
+        let token = |text: &str| parse_credential(text).map(|credential| credential.token);
+        assert_eq!(token("\u{feff}id\r\nsecret\r\n"), Some(None));
+        assert_eq!(token("id\nsecret\ntoken==\n"), Some(Some("token==".to_owned())));
+        for wrong in ["", "id", "a b c d", "[default]\nid=a\nsecret=b", "a\u{1} b", "a b 令牌"] {
+            assert_eq!(token(wrong), None, "{wrong:?}");
+        }
+    }
+
+    #[test]
+    fn addresses_follow_the_configuration() {
+        let text = "endpoint = 'https://localhost:9000'\nname = 'b'\nregion = 'r'\nkey_file = 'k'";
+        let mut config: BucketConfig = toml::from_str(text).unwrap();
+        assert_eq!(endpoint_of(&config).unwrap(), "https://localhost:9000");
+        config.virtual_host = true;
+        assert_eq!(endpoint_of(&config).unwrap(), "https://b.localhost:9000");
+        assert_eq!(object_key("/民政//a/", "month=1/f").unwrap().to_string(), "民政/a/month=1/f");
+    }
+}
