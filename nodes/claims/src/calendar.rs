@@ -1,9 +1,13 @@
 //! Working days, with the days that the State Council takes from weekends and gives to holidays.
 
 use policies::Date;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
+use toml::Value;
+
+const FILE_BYTES_MAX: usize = 65_536;
+const NOTICE_CHARS_MAX: usize = 200;
 
 static SHIPPED: LazyLock<Calendar> =
     LazyLock::new(|| Calendar::parse(include_str!("holidays.toml")).unwrap_or_default());
@@ -17,6 +21,8 @@ pub enum Fault {
     Day(String),
     #[error("{day} stands in the list of {year}")]
     Year { year: i32, day: Date },
+    #[error("{0}")]
+    Invalid(String),
 }
 
 #[derive(Deserialize)]
@@ -30,22 +36,74 @@ struct File {
 struct YearText {
     year: i32,
     /// The document, for people.
-    #[serde(rename = "notice")]
-    _notice: String,
+    notice: String,
     /// First and last day of each holiday.
-    off: Vec<(String, String)>,
+    off: Vec<Vec<Value>>,
     /// Days of a weekend on which people work.
-    work: Vec<String>,
+    work: Vec<Value>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+impl YearText {
+    /// A day of this year, with or without quotes.
+    fn day(&self, value: &Value) -> Result<Date, Fault> {
+        let text = match value {
+            Value::String(text) => text.clone(),
+            Value::Datetime(day) => day.to_string(),
+            other => other.type_str().to_owned(),
+        };
+        let day = Date::parse(&text).ok_or_else(|| Fault::Day(text.chars().take(40).collect()))?;
+        let year = self.year;
+        if day.month().year() == year { Ok(day) } else { Err(Fault::Year { year, day }) }
+    }
+
+    fn check(&self) -> Result<Year, Fault> {
+        let invalid = |why: &str| Fault::Invalid(format!("year {}: {why}", self.year));
+        if !(2000..2100).contains(&self.year) || self.off.is_empty() {
+            return Err(invalid("give a year from 2000 to 2099 with all of its holidays"));
+        }
+        if self.notice.chars().count() > NOTICE_CHARS_MAX {
+            return Err(invalid(&format!("the notice has over {NOTICE_CHARS_MAX} characters")));
+        }
+        let mut year = Year { notice: self.notice.clone(), ..Year::default() };
+        for range in &self.off {
+            let [first, last] = range.as_slice() else {
+                return Err(invalid("write a holiday as [first day, last day]"));
+            };
+            let (first, last) = (self.day(first)?, self.day(last)?);
+            if last < first {
+                return Err(invalid(&format!("the holiday from {first} ends before it begins")));
+            }
+            year.off.extend(first.days()..=last.days());
+        }
+        for value in &self.work {
+            let day = self.day(value)?;
+            if year.off.contains(&day.days()) {
+                return Err(invalid(&format!("{day} is both in off and in work")));
+            }
+            if !is_weekend(day) {
+                return Err(invalid(&format!("{day} in work is no Saturday or Sunday")));
+            }
+            year.work.insert(day.days());
+        }
+        Ok(year)
+    }
+}
+
+fn is_weekend(day: Date) -> bool {
+    // 1970-01-01 was a Thursday.
+    matches!((day.days() + 3).rem_euclid(7), 5 | 6)
+}
+
+/// Days count from 1970-01-01. Commands and snapshots store this form.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Year {
-    off: BTreeSet<Date>,
-    work: BTreeSet<Date>,
+    notice: String,
+    off: BTreeSet<i32>,
+    work: BTreeSet<i32>,
 }
 
 /// The working days of the years whose notice is out.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Calendar {
     years: BTreeMap<i32, Year>,
 }
@@ -66,23 +124,41 @@ impl Calendar {
 
     /// Reads a file of the form of `holidays.toml`.
     pub fn parse(text: &str) -> Result<Self, Fault> {
-        let file: File = toml::from_str(text).map_err(|error| Fault::Toml(error.to_string()))?;
+        if text.len() > FILE_BYTES_MAX {
+            return Err(Fault::Invalid(format!("holidays may take {FILE_BYTES_MAX} bytes")));
+        }
+        let file = toml::from_str::<File>(text).map_err(|error| {
+            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+            let why: String =
+                error.message().chars().filter(|c| !c.is_control()).take(200).collect();
+            Fault::Toml(format!("line {}: {why}", before.split('\n').count()))
+        })?;
         let mut years = BTreeMap::new();
         for each in file.year {
-            let read = |text: &String| {
-                let day = Date::parse(text).ok_or_else(|| Fault::Day(text.clone()))?;
-                let is_of_year = day.month().year() == each.year;
-                if is_of_year { Ok(day) } else { Err(Fault::Year { year: each.year, day }) }
-            };
-            let mut year = Year::default();
-            for (first, last) in &each.off {
-                let (first, last) = (read(first)?.days(), read(last)?.days());
-                year.off.extend((first..=last).filter_map(Date::of_days));
+            if years.insert(each.year, each.check()?).is_some() {
+                return Err(Fault::Invalid(format!("year {} is in the file twice", each.year)));
             }
-            year.work = each.work.iter().map(read).collect::<Result<_, _>>()?;
-            years.insert(each.year, year);
+        }
+        if years.is_empty() {
+            return Err(Fault::Invalid("the file has no [[year]]".to_owned()));
         }
         Ok(Self { years })
+    }
+
+    /// Adds the years of another calendar, in place of the same years of this one.
+    pub fn replace_years(&mut self, other: Self) {
+        self.years.extend(other.years);
+    }
+
+    pub fn years(&self) -> impl Iterator<Item = i32> {
+        self.years.keys().copied()
+    }
+
+    /// A year's notice and its counts of days, in one line.
+    pub fn describe(&self, year: i32) -> String {
+        self.years.get(&year).map_or_else(String::new, |Year { notice, off, work }| {
+            format!("{notice}: {} days off, {} at work on weekends", off.len(), work.len())
+        })
     }
 
     /// Whether the notice for a day's year is out.
@@ -91,10 +167,11 @@ impl Calendar {
     }
 
     pub fn is_working(&self, day: Date) -> bool {
-        // 1970-01-01 was a Thursday.
-        let is_weekend = matches!((day.days() + 3).rem_euclid(7), 5 | 6);
+        let (is_weekend, number) = (is_weekend(day), day.days());
         match self.years.get(&day.month().year()) {
-            Some(year) => year.work.contains(&day) || (!is_weekend && !year.off.contains(&day)),
+            Some(year) => {
+                year.work.contains(&number) || (!is_weekend && !year.off.contains(&number))
+            }
             None => !is_weekend,
         }
     }
@@ -154,8 +231,9 @@ mod tests {
 
     #[test]
     fn over_a_year_that_is_not_announced_a_deadline_is_provisional() {
-        assert_eq!(after("2026-12-30", 1), ("2026-12-31".to_owned(), false));
-        assert_eq!(after("2026-12-30", 2), ("2027-01-01".to_owned(), true));
+        assert_eq!(after("2026-12-27", 30), ("2027-02-14".to_owned(), false));
+        assert_eq!(after("2027-12-30", 1), ("2027-12-31".to_owned(), false));
+        assert_eq!(after("2027-12-30", 2), ("2028-01-03".to_owned(), true));
     }
 
     #[test]
@@ -182,5 +260,16 @@ mod tests {
             said(r#"[["2026-12-31", "2027-01-01"]]"#),
             "2026-12-31 stands in the list of 2027"
         );
+        assert!(said("[[2027-01-03, 2027-01-01]]").ends_with("ends before it begins"));
+        assert!(said("[[2027-01-01, 2027-01-02, 2027-01-03]]").ends_with("[first day, last day]"));
+        assert!(said("7").starts_with("line 5: "));
+        let good = file("[[2027-01-01, 2027-01-03]]\n");
+        for (text, cause) in [
+            (good.repeat(2), "twice"),
+            (good.replace("[]", "[2027-01-02]"), "both in off and in work"),
+            (good.replace("[]", "[2027-01-04]"), "no Saturday or Sunday"),
+        ] {
+            assert!(Calendar::parse(&text).unwrap_err().to_string().ends_with(cause), "{cause}");
+        }
     }
 }

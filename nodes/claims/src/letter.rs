@@ -184,11 +184,14 @@ impl Letter<'_> {
         paper.say("您可以申请行政复议。");
         paper.say(format!("收到信后，有{days}天时间。"));
         let since = self.delivered.unwrap_or(self.decided);
-        let last = deadlines.of(Term::Objection, policy, since, calendar).day;
+        let last = deadlines.of(Term::Objection, policy, since, calendar);
         if self.delivered.is_none() {
             paper.say(format!("如果{}收到，", day(since)));
         }
-        paper.say(format!("最晚是{}。", day(last)));
+        paper.say(format!("最晚是{}。", day(last.day)));
+        if last.is_provisional {
+            paper.say("这一天可能随放假安排调整。");
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! The texts, and who matches them: followed row by row, and made anew where a text or a day changes much.
 
+use crate::district::DistrictSource;
 use crate::income::Money;
 use crate::layout::Register;
 use crate::marks::{Everybody, Matched};
@@ -8,7 +9,7 @@ use crate::moment::Moment;
 use crate::policies_in_force::PoliciesInForce;
 use crate::sweep::{Matching, Sweep};
 use crate::texts::{PolicyText, PolicyTexts, TEXT_BYTES_MAX};
-use features::table::{Cell, Table};
+use features::table::Table;
 use features::{At, Cells, Changes, Key, Refusal, RowSource as _};
 use policies::{Date, Month, Policy, Together};
 use registers::Rows;
@@ -60,6 +61,7 @@ pub struct Entitlements {
     pub(crate) policies: Arc<PoliciesInForce>,
     /// How the codes of regions in the district begin.
     pub(crate) district: Option<String>,
+    district_source: DistrictSource,
     pub(crate) is_joined: bool,
     /// How everybody matches, since all were looked at last.
     pub(crate) shown: Matches,
@@ -88,9 +90,11 @@ impl Entitlements {
         texts: PolicyTexts,
         matching: Option<&Matching>,
         (now_us, is_joined): (i64, bool),
+        district_source: DistrictSource,
         records: Records<'_>,
     ) -> Self {
-        let mut restored = Self { texts, is_joined, has_new_texts: true, ..Self::default() };
+        let mut restored =
+            Self { texts, district_source, is_joined, has_new_texts: true, ..Self::default() };
         let Some(stored) = matching else {
             let pace = Pace { people: usize::MAX, is_joined };
             restored.settle(now_us, records, pace, &mut |_| {});
@@ -106,6 +110,12 @@ impl Entitlements {
         let view = restored.view(on(stored.new_day));
         restored.sweep = Some(Sweep::restore(view, stored, records, &restored.shown));
         restored
+    }
+
+    /// Takes effect with the next [`Self::settle`].
+    pub fn set_district_source(&mut self, source: DistrictSource) {
+        self.has_new_regions |= source != self.district_source;
+        self.district_source = source;
     }
 
     /// What the policies in force are to each other; nothing before all nodes know it.
@@ -203,7 +213,7 @@ impl Entitlements {
     }
 
     fn mark_row(&mut self, table: &Table, key: &str, rows: &Rows) {
-        if table.name == "region" {
+        if self.district_source.reads(table.name) {
             self.has_new_regions = true;
         }
         if self.has_no_policies() {
@@ -250,7 +260,7 @@ impl Entitlements {
         is_so(&self.policies) || is_so(&self.shown.view.policies)
     }
 
-    fn has_no_policies(&self) -> bool {
+    pub fn has_no_policies(&self) -> bool {
         !self.ask(|policies| !policies.is_empty())
     }
 
@@ -289,7 +299,7 @@ impl Entitlements {
         }
         let mut is_new = has_new_texts;
         if std::mem::take(&mut self.has_new_regions) || has_new_texts {
-            let district = district_of(rows);
+            let district = self.district_source.resolve(rows);
             is_new |= district != self.district;
             self.district = district;
         }
@@ -329,18 +339,6 @@ impl Entitlements {
 
 pub(crate) fn key_of<'a>(resident: &Cells<'a>) -> Option<&'a str> {
     std::str::from_utf8(resident.clone().next_text()?).ok()
-}
-
-/// How the codes of the regions in the district begin: the first six digits of a code are a district's, and end
-/// with 00 above it. Nothing where the register has regions of several districts, or none.
-fn district_of(rows: &Rows) -> Option<String> {
-    let codes = rows.scan("region").filter_map(|row| row.into_iter().next());
-    let districts = codes.filter_map(|code| match code {
-        Cell::Text(code) => code.get(..6).filter(|code| !code.ends_with("00")).map(str::to_owned),
-        _ => None,
-    });
-    let districts: BTreeSet<String> = districts.collect();
-    districts.first().filter(|_| districts.len() == 1).cloned()
 }
 
 pub(crate) fn row_of<'a>(rows: &'a Rows, resident: &str) -> Option<Cells<'a>> {

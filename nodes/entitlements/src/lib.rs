@@ -15,6 +15,7 @@
 mod answered;
 mod assessments;
 mod check;
+mod district;
 mod entitlements;
 mod help;
 mod income;
@@ -34,6 +35,7 @@ mod take_up;
 mod texts;
 
 pub use answered::{Answered, Asked};
+pub use district::DistrictSource;
 pub use entitlements::{Entitlements, Pace, Records, Transition};
 pub use income::Money;
 pub use inputs::{Input, Of};

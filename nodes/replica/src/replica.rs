@@ -183,6 +183,7 @@ impl Replica {
             | Command::StepPayout(_)
             | Command::DecideMeal(_)
             | Command::SetCanteenRules { .. }
+            | Command::ChangeSetting { .. }
             | Command::StepAccess(_)
             | Command::NoteSeen(_)
             | Command::Forget { .. }

@@ -273,6 +273,9 @@ impl State {
             Command::SetCanteenRules { rules, .. } => {
                 self.subsidies.canteen.set_rules(*rules).into()
             }
+            Command::ChangeSetting { change, actor } => {
+                self.subsidies.settings.change(at, change, actor, &self.registers.rows).into()
+            }
             Command::StepAccess(step) => self.access.step(at, &step, changes).into(),
             Command::NoteSeen(seen) => self.access.note(at, seen, changes).into(),
             Command::Forget { keys, even_unknown, actor, reason } => {

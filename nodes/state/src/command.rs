@@ -202,6 +202,11 @@ pub enum Command {
     RecordServed(Vec<scores::ServedScore>),
     /// Scores of entities of any type. It replaces [`Self::RecordScores`].
     StoreScores(Box<scores::ScoreBatch>),
+    /// Sets the own district, or loads holidays.
+    ChangeSetting {
+        change: crate::SettingChange,
+        actor: String,
+    },
 }
 
 /// What a command answers.

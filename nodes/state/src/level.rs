@@ -29,7 +29,7 @@ const COMMANDS: [(Level, u32); 8] = [
     (Level::SAVED, 47),
     (Level::LAKE, 48),
     (Level::STREAM_SCORING, 54),
-    (Level::INTEGRITY, 54),
+    (Level::INTEGRITY, 55),
 ];
 
 /// The places of [`Command::PushRules`] and [`Command::PushView`].

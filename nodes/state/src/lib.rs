@@ -51,5 +51,5 @@ pub use level::Level;
 pub use once::Once;
 pub use recent::Recent;
 pub use snapshot::FrozenState;
-pub use subsidies::{Answers, Subsidies};
+pub use subsidies::{Answers, SetBy, SettingChange, Settings, Subsidies};
 pub use touches::Touch;

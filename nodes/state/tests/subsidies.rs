@@ -6,6 +6,9 @@
     reason = "a test may stop at once"
 )]
 
+#[path = "subsidies/settings.rs"]
+mod settings;
+
 use claims::{Application, ClaimStep, Grant, Said, State as ClaimState};
 use features::table::{Cell, encode_row};
 use features::{At, Change, civil};

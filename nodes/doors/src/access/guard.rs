@@ -126,8 +126,8 @@ pub(crate) async fn admit(
 
 /// What these rights open knows no regions, so it is for those who see the whole district.
 const OF_ALL_REGIONS: [Right; 3] = [Right::TellFamilies, Right::Pay, Right::RunFeeds];
-/// And so are the calls with these words: outcomes change the district's figures, shared memory is the node's.
-const OF_THE_WHOLE: [&str; 3] = ["RecordOutcome", "SharedMemory", "sharedmemory/"];
+/// And so are the calls with these words: outcomes and settings are the district's, shared memory is the node's.
+const OF_THE_WHOLE: [&str; 4] = ["RecordOutcome", "ChangeSetting", "SharedMemory", "sharedmemory/"];
 
 fn within_area(caller: &Caller, call: &str) -> Result<(), Status> {
     let is_of_all = || {

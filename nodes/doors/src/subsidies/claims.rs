@@ -7,8 +7,7 @@ use crate::doors::Doors;
 use crate::paging::{self, Page};
 use access::Caller;
 use claims::{
-    Addition, Application, Calendar, Claim, ClaimStep, Deadlines, Difference, Grant, Outcome, Said,
-    Term,
+    Addition, Application, Claim, ClaimStep, Deadlines, Difference, Grant, Outcome, Said, Term,
 };
 use inference::caller::{acting, check_sees, current, sees};
 use inference::status::from_refusal;
@@ -207,8 +206,8 @@ fn score(state: &State, claim: &Claim) -> Option<f64> {
 }
 
 /// The next deadline, as `decide by 2027-01-04`.
-fn due(claim: &Claim) -> String {
-    let running = Deadlines::shipped().running(claim, Calendar::shipped());
+fn due(state: &State, claim: &Claim) -> String {
+    let running = Deadlines::shipped().running(claim, &state.subsidies().settings.calendar());
     let next = running.iter().min_by_key(|(_, deadline)| deadline.day);
     next.map_or_else(String::new, |(term, deadline)| {
         let what = match term {
@@ -273,7 +272,7 @@ fn message(state: &State, claim: &Claim) -> SubsidyClaim {
         decided: day(claim.decided),
         delivered: day(claim.delivered),
         objections: objections.collect(),
-        due: due(claim),
+        due: due(state, claim),
         look: look.unwrap_or_default(),
         overpaid_fen: subsidies.overpaid_fen(&claim.id),
         score: score(state, claim).unwrap_or(f64::NAN),

@@ -6,6 +6,7 @@ mod meals;
 mod papers;
 mod payouts;
 mod policies;
+mod settings;
 mod trial;
 
 use crate::doors::Doors;
@@ -13,12 +14,13 @@ use inference::caller::note_people;
 use inference::reading::reach;
 use proto::hearth::subsidies_server::Subsidies;
 use proto::hearth::{
-    ChangePolicyRequest, CheckDecisionRequest, CountTakeUpRequest, DecideMealRequest,
-    DecisionCheck, FilePart, GetPaperRequest, ListBatchesRequest, ListBatchesResponse,
-    ListClaimsRequest, ListClaimsResponse, ListPoliciesRequest, ListPoliciesResponse, MatchRequest,
-    MatchResponse, MealDecision, Paper, PolicyText, PushPolicyRequest, ReadBatchFileRequest,
-    StepClaimRequest, StepPayoutRequest, StepPayoutResponse, SubsidyClaim, TakeUpCounts,
-    TryPolicyRequest, TryPolicyResponse,
+    ChangePolicyRequest, ChangeSettingRequest, CheckDecisionRequest, CountTakeUpRequest,
+    DecideMealRequest, DecisionCheck, DistrictSettings, FilePart, GetPaperRequest,
+    GetSettingsRequest, ListBatchesRequest, ListBatchesResponse, ListClaimsRequest,
+    ListClaimsResponse, ListPoliciesRequest, ListPoliciesResponse, MatchRequest, MatchResponse,
+    MealDecision, Paper, PolicyText, PushPolicyRequest, ReadBatchFileRequest, StepClaimRequest,
+    StepPayoutRequest, StepPayoutResponse, SubsidyClaim, TakeUpCounts, TryPolicyRequest,
+    TryPolicyResponse,
 };
 use raft::ReadLevel;
 use std::collections::BTreeSet;
@@ -147,6 +149,20 @@ impl Subsidies for SubsidiesService {
     ) -> Answer<Parts<FilePart>> {
         let request = self.reach(request).await?;
         payouts::file(&self.doors, &request.batch_id).map(Response::new)
+    }
+
+    async fn get_settings(&self, request: Request<GetSettingsRequest>) -> Answer<DistrictSettings> {
+        self.reach(request).await?;
+        Ok(Response::new(settings::list(&self.doors)))
+    }
+
+    async fn change_setting(
+        &self,
+        request: Request<ChangeSettingRequest>,
+    ) -> Answer<DistrictSettings> {
+        settings::change(&self.doors, request.into_inner()).await?;
+        self.reach(Request::new(())).await?;
+        Ok(Response::new(settings::list(&self.doors)))
     }
 
     async fn decide_meal(&self, request: Request<DecideMealRequest>) -> Answer<MealDecision> {

@@ -1,7 +1,7 @@
 //! What people get on paper: the letter about a decision, and a household's year.
 
 use crate::doors::Doors;
-use claims::{Calendar, Could, Deadlines, Letter, Member, Office, Paid, statement};
+use claims::{Could, Deadlines, Letter, Member, Office, Paid, statement};
 use entitlements::Matched;
 use inference::caller::check_sees;
 use policies::{Date, Month};
@@ -57,7 +57,8 @@ fn letter(
         delivered: newest.and_then(|claim| claim.delivered),
         office,
     };
-    Ok((letter.write(Deadlines::shipped(), Calendar::shipped()), vec![record.entity.clone()]))
+    let calendar = state.subsidies().settings.calendar();
+    Ok((letter.write(Deadlines::shipped(), &calendar), vec![record.entity.clone()]))
 }
 
 /// What the bank paid somebody for the months of a year.

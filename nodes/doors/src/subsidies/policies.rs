@@ -1,5 +1,6 @@
 //! Texts of policies, and who matches them.
 
+use super::settings::district_warning;
 use super::unexpected;
 use crate::doors::Doors;
 use crate::paging::{self, Page};
@@ -25,7 +26,7 @@ const MATCHED_WITHIN: std::time::Duration = std::time::Duration::from_secs(8);
 
 pub(super) async fn push(doors: &Doors, request: PushPolicyRequest) -> Result<PolicyText, Status> {
     let command = Command::PushPolicy { text: request.text, author: acting(&request.author) };
-    answer(doors.propose(&command).await?)
+    answer(doors, doors.propose(&command).await?)
 }
 
 pub(super) async fn change(
@@ -43,7 +44,7 @@ pub(super) async fn change(
             return Err(Status::invalid_argument(said));
         }
     };
-    answer(doors.propose(&command).await?)
+    answer(doors, doors.propose(&command).await?)
 }
 
 /// The one text that a digest's beginning means; without any, the newest that the action can be about.
@@ -67,12 +68,12 @@ fn find(doors: &Doors, policy: &str, digest: &str, action: &str) -> Result<Strin
     }
 }
 
-fn answer(reply: Reply) -> Result<PolicyText, Status> {
+fn answer(doors: &Doors, reply: Reply) -> Result<PolicyText, Status> {
     let Reply::Policy(known) = reply else { return Err(unexpected()) };
-    Ok(message(&known))
+    Ok(message(&doors.replica.machine().read(), &known))
 }
 
-fn message(known: &Known) -> PolicyText {
+fn message(state: &State, known: &Known) -> PolicyText {
     PolicyText {
         policy_id: known.policy_id.clone(),
         digest: known.digest.clone(),
@@ -83,6 +84,7 @@ fn message(known: &Known) -> PolicyText {
         changed_us: known.changed_us,
         log_index: known.log_index,
         warnings: known.warnings.clone(),
+        missing_setting: district_warning(state, &known.digest).unwrap_or_default(),
         ..PolicyText::default()
     }
 }
@@ -110,7 +112,7 @@ pub(super) fn list(
             let (entitled, open) = counted.copied().unwrap_or_default();
             let text = entitlements.texts().text(&known.digest).filter(|_| !one.is_empty());
             let text = text.unwrap_or_default().to_owned();
-            let mut said = PolicyText { text, entitled, open, ..message(known) };
+            let mut said = PolicyText { text, entitled, open, ..message(&state, known) };
             if known.slot.is_some() && counted.is_none() && is_matching {
                 said.warnings.push("everybody is being matched with it".to_owned());
             }

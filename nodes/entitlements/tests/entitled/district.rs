@@ -105,7 +105,8 @@ impl District {
             self.money.get(resident).cloned().unwrap_or_default()
         };
         let records = Records { money: &money, ..records(&self.registers.rows) };
-        Entitlements::restore(texts, matching.as_ref(), (self.now_us, true), records)
+        let source = entitlements::DistrictSource::Regions;
+        Entitlements::restore(texts, matching.as_ref(), (self.now_us, true), source, records)
     }
 }
 

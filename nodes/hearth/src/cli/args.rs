@@ -244,6 +244,13 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// The district's own code and its holidays: show, set, load
+    Settings {
+        #[command(subcommand)]
+        command: super::settings::SettingsCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Subsidy policies: check files, push and approve them, see who is entitled
     Policy {
         #[command(subcommand)]
@@ -354,6 +361,7 @@ async fn dispatch(command: Command) -> anyhow::Result<i32> {
         Command::Scale(args) => scale::run(&args)?,
         Command::Alert { command, remote } => alert::run(command, &remote).await?,
         Command::Rules { command, remote } => rules::run(command, &remote).await?,
+        Command::Settings { command, remote } => super::settings::run(command, &remote).await?,
         Command::Policy { command, remote } => policy::run(command, &remote).await?,
         Command::Claim { command, remote } => claim::run(command, &remote).await?,
         Command::Payout { command, remote } => payout::run(command, &remote).await?,

@@ -54,6 +54,7 @@ mod scale;
 mod score;
 mod score_file;
 mod serve;
+mod settings;
 mod signals;
 mod silence;
 mod simulate;

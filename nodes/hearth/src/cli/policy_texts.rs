@@ -124,6 +124,14 @@ async fn push(client: &Client, files: &[PathBuf], author: &str) -> anyhow::Resul
 fn say(known: &PolicyText) {
     let digest = known.digest.get(..12).unwrap_or_default();
     println!("{} {}: {} ({digest})", known.policy_id, known.name, known.state.replace('_', " "));
+    warn_of_missing_setting(std::slice::from_ref(known));
+}
+
+fn warn_of_missing_setting(texts: &[PolicyText]) {
+    let mut in_force = texts.iter().filter(|text| text.state == "in_force");
+    if let Some(text) = in_force.find(|text| !text.missing_setting.is_empty()) {
+        eprintln!("{}: {}", text.policy_id, text.missing_setting);
+    }
 }
 
 async fn change(client: &Client, args: ChangeArgs, action: &str) -> anyhow::Result<()> {
@@ -156,6 +164,7 @@ async fn listed(client: &Client, request: ListPoliciesRequest) -> anyhow::Result
             async move { Ok(subsidies_client(channel).list_policies(request).await?.into_inner()) }
         })
         .await?;
+    warn_of_missing_setting(&answer.policies);
     Ok(answer.policies)
 }
 

@@ -171,6 +171,9 @@ impl FrozenState {
         if *level >= Level::LAKE {
             put("lake", &|to| encode(&self.seals, to))?;
         }
+        if *level >= Level::INTEGRITY {
+            put("settings", &|to| encode(&self.underway.settings, to))?;
+        }
         if let Some((job, side)) = &self.backfill {
             let mut bytes = Vec::new();
             side.write(&mut bytes);
@@ -283,6 +286,7 @@ impl Content {
             ("canteen", 1) => self.canteen = decode(bytes, name)?,
             ("access", 1) => self.access = decode(bytes, name)?,
             ("subsidies_underway", 1) => self.underway = decode(bytes, name)?,
+            ("settings", 1) => self.underway.settings = decode(bytes, name)?,
             _ => {
                 return Err(damaged(format!(
                     "section {name:?} of version {version} is of a newer program: update this node"

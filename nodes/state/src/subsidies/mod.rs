@@ -3,8 +3,10 @@
 
 mod answers;
 mod drafting;
+mod settings;
 
 pub use answers::Answers;
+pub use settings::{SetBy, SettingChange, Settings};
 
 use super::{Level, Reply, State};
 use claims::{Books, Claim, ClaimStep, Claims, Lists};
@@ -33,6 +35,7 @@ pub struct Subsidies {
     pub claims: Claims,
     pub payouts: Payouts,
     pub canteen: Canteen,
+    pub settings: Settings,
     /// People with applications whose row in the register has changed.
     pub(crate) moved: BTreeSet<String>,
     /// Waiting claims whose facts the entry may have changed.
@@ -50,6 +53,9 @@ pub(crate) struct Underway {
     lists: Lists,
     kept: Kept,
     drafting: Option<Drafting>,
+    /// Stored in a later section of its own.
+    #[serde(skip)]
+    pub(crate) settings: Settings,
 }
 
 impl Subsidies {
@@ -57,7 +63,7 @@ impl Subsidies {
     pub(crate) fn restore(
         texts: PolicyTexts,
         (claims, payouts, canteen): (Claims, Payouts, Canteen),
-        Underway { matching, lists, kept, drafting }: Underway,
+        Underway { matching, lists, kept, drafting, settings }: Underway,
         (now_us, level, rows): (i64, Level, &Rows),
     ) -> Self {
         let (claims, payouts) = (claims.with_lists(lists), payouts.with_kept(kept));
@@ -67,10 +73,20 @@ impl Subsidies {
             money_of(&claims, resident, (month, together))
         };
         let records = Records { rows, helped: &helped, money: &money };
-        let now = (now_us, is_joined);
-        let entitlements = Entitlements::restore(texts, matching.as_ref(), now, records);
+        let (now, district) = ((now_us, is_joined), settings.district_source(level));
+        let entitlements = Entitlements::restore(texts, matching.as_ref(), now, district, records);
         let (moved, claims_to_match) = (BTreeSet::new(), BTreeSet::new());
-        Self { entitlements, claims, payouts, canteen, moved, claims_to_match, drafting, is_joined }
+        Self {
+            entitlements,
+            claims,
+            payouts,
+            canteen,
+            settings,
+            moved,
+            claims_to_match,
+            drafting,
+            is_joined,
+        }
     }
 
     pub(crate) fn underway(&self) -> Underway {
@@ -79,6 +95,7 @@ impl Subsidies {
             lists: self.claims.lists().clone(),
             kept: self.payouts.kept().clone(),
             drafting: self.drafting.clone(),
+            settings: self.settings.clone(),
         }
     }
 
@@ -175,8 +192,14 @@ impl State {
 
     /// A meal at a canteen, by what the register knows of who eats.
     pub(crate) fn decide_meal(&mut self, at: At, meal: &Meal) -> Result<MealOutcome, Refusal> {
+        self.adopt_district(at);
         let diner = self.diner(&meal.resident);
         self.subsidies.canteen.meal(at, meal, diner, &mut self.changes)
+    }
+
+    fn adopt_district(&mut self, at: At) {
+        let Subsidies { entitlements, settings, .. } = &mut self.subsidies;
+        settings.adopt_district(at, self.level, entitlements.district(), &self.registers.rows);
     }
 
     fn diner(&self, resident: &str) -> Diner {
@@ -201,6 +224,8 @@ impl State {
         for resident in std::mem::take(&mut self.subsidies.moved) {
             self.settle_death(at, &resident);
         }
+        let district = self.subsidies.settings.district_source(self.level);
+        self.subsidies.entitlements.set_district_source(district);
         let is_joined = self.level >= Level::TOGETHER;
         let Self { registers, subsidies, ledger, changes, clock_us, .. } = self;
         if is_joined {
@@ -226,6 +251,9 @@ impl State {
             ];
             changes.append("entitlement", row);
         });
+        if !entitlements.has_no_policies() {
+            self.adopt_district(at);
+        }
     }
 
     /// The register says of somebody with applications that they died, or no longer says so.

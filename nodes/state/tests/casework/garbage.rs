@@ -75,6 +75,18 @@ fn policy(input: &[u8]) -> Said {
     Ok(())
 }
 
+fn holidays(input: &[u8]) -> Said {
+    let calendar = claims::Calendar::parse(text(input)?).map_err(at_the_door)?;
+    let change = state::SettingChange::Holidays(calendar);
+    taken(&street().done(&Command::ChangeSetting { change, actor: "w".to_owned() }))
+}
+
+#[test]
+fn holidays_are_loaded_or_refused() {
+    let shipped = [file("nodes/claims/src/holidays.toml")];
+    Target::new("holidays", holidays).with_memory(64 << 20).taking(shipped).run();
+}
+
 /// Bytes that stand in the log: read as a command and carried out, or refused as a whole.
 fn command(input: &[u8]) -> Said {
     let mut street = street();

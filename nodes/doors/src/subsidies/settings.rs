@@ -1,0 +1,62 @@
+//! The district's settings: its code and its holidays.
+
+use crate::doors::Doors;
+use claims::Calendar;
+use inference::caller::acting;
+use policies::Date;
+use proto::hearth::change_setting_request::Value;
+use proto::hearth::{ChangeSettingRequest, DistrictSetting, DistrictSettings};
+use state::{Command, SetBy, SettingChange, State};
+use tonic::Status;
+
+const NO_DISTRICT: &str = "the district is not set, so 户籍区 is unknown for everybody: run `hearth settings district CODE`";
+
+pub(super) async fn change(doors: &Doors, request: ChangeSettingRequest) -> Result<(), Status> {
+    let ChangeSettingRequest { value, replace, actor } = request;
+    let change = match value {
+        Some(Value::District(code)) => SettingChange::District { code, replace },
+        Some(Value::Holidays(text)) => SettingChange::Holidays(
+            Calendar::parse(&text).map_err(|fault| Status::invalid_argument(fault.to_string()))?,
+        ),
+        None => return Err(Status::invalid_argument("give a district or holidays")),
+    };
+    let command = Command::ChangeSetting { change, actor: acting(&actor) };
+    doors.propose(&command).await.map(drop)
+}
+
+pub(super) fn list(doors: &Doors) -> DistrictSettings {
+    let state = doors.replica.machine().read();
+    let stored = &state.subsidies().settings;
+    let row = |name: String, value: String, by: Option<&SetBy>| DistrictSetting {
+        name,
+        value,
+        set_by: by.map(|by| by.actor.clone()).unwrap_or_default(),
+        set_us: by.map_or(0, |by| by.time_us),
+    };
+    let district = state.subsidies().entitlements.district().unwrap_or_default();
+    let by = stored.district.as_ref().map(|(_, by)| by);
+    let mut settings = vec![row("district".to_owned(), district.to_owned(), by)];
+    let calendar = stored.calendar();
+    settings.extend(calendar.years().map(|year| {
+        row(format!("holidays {year}"), calendar.describe(year), stored.holidays_by.get(&year))
+    }));
+    let mut warnings = Vec::new();
+    if district.is_empty() {
+        warnings.push(NO_DISTRICT.to_owned());
+    }
+    let year = Date::at(state.clock_us()).month().plus(1).year();
+    if !calendar.years().any(|known| known == year) {
+        warnings.push(format!(
+            "deadlines in {year} are provisional: run `hearth settings holidays FILE`"
+        ));
+    }
+    DistrictSettings { settings, warnings }
+}
+
+/// A warning for the text of a policy that needs the district, while that is unknown.
+pub(super) fn district_warning(state: &State, digest: &str) -> Option<String> {
+    let entitlements = &state.subsidies().entitlements;
+    let is_missing =
+        entitlements.district().is_none() && entitlements.texts().text(digest)?.contains("户籍区");
+    is_missing.then(|| NO_DISTRICT.to_owned())
+}

@@ -1,0 +1,119 @@
+//! Settings that hold for the whole district: which district it is, and its holidays.
+
+use super::MACHINE;
+use crate::Level;
+use claims::Calendar;
+use entitlements::DistrictSource;
+use features::table::Cell;
+use features::{At, Refusal};
+use registers::Rows;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+const ACTOR_BYTES_MAX: usize = 256;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SettingChange {
+    /// `replace` confirms that it takes the place of another district.
+    District { code: String, replace: bool },
+    /// Each year replaces what was known of that year.
+    Holidays(Calendar),
+}
+
+/// Who made a setting, and when.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SetBy {
+    pub actor: String,
+    pub time_us: i64,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Settings {
+    /// The six digits of the own district.
+    pub district: Option<(String, SetBy)>,
+    /// Only the loaded years: those that ship differ between programs.
+    holidays: Calendar,
+    pub holidays_by: BTreeMap<i32, SetBy>,
+}
+
+impl Settings {
+    /// The shipped years and the loaded ones. `apply` must not use it, as it depends on the program.
+    pub fn calendar(&self) -> Calendar {
+        let mut calendar = Calendar::shipped().clone();
+        calendar.replace_years(self.holidays.clone());
+        calendar
+    }
+
+    pub(super) fn district_source(&self, level: Level) -> DistrictSource {
+        match &self.district {
+            Some((code, _)) => DistrictSource::Setting(code.clone()),
+            None if level >= Level::INTEGRITY => DistrictSource::RegionsOrGrids,
+            None => DistrictSource::Regions,
+        }
+    }
+
+    /// Where nobody has set a district, stores the one that a decision first relies on, so that no later row of a
+    /// register changes it.
+    pub(super) fn adopt_district(&mut self, at: At, level: Level, code: Option<&str>, rows: &Rows) {
+        if let Some(code) = code
+            && level >= Level::INTEGRITY
+            && self.district.is_none()
+            && rows.scan("resident").next().is_some()
+        {
+            let by = SetBy { actor: MACHINE.to_owned(), time_us: at.time_us };
+            self.district = Some((code.to_owned(), by));
+        }
+    }
+
+    pub(crate) fn change(
+        &mut self,
+        at: At,
+        change: SettingChange,
+        actor: String,
+        rows: &Rows,
+    ) -> Result<(), Refusal> {
+        if actor.trim().is_empty() || actor.len() > ACTOR_BYTES_MAX {
+            return Err(Refusal::Invalid(format!(
+                "name the actor in 1 to {ACTOR_BYTES_MAX} bytes"
+            )));
+        }
+        let by = SetBy { actor, time_us: at.time_us };
+        match change {
+            SettingChange::District { code, replace } => {
+                let code = check_district(&code, rows)?;
+                if let Some((old, _)) = &self.district
+                    && old != code
+                    && !replace
+                {
+                    return Err(Refusal::Precondition(format!(
+                        "the district is {old}, and {code} changes who is entitled: confirm with --replace"
+                    )));
+                }
+                self.district = Some((code.to_owned(), by));
+            }
+            SettingChange::Holidays(calendar) => {
+                self.holidays_by.extend(calendar.years().map(|year| (year, by.clone())));
+                self.holidays.replace_years(calendar);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The six digits of a district that the register knows, unless that is still empty.
+fn check_district<'a>(text: &'a str, rows: &Rows) -> Result<&'a str, Refusal> {
+    let code = text.strip_suffix("000000").unwrap_or(text);
+    if code.len() != 6 || !code.bytes().all(|byte| byte.is_ascii_digit()) {
+        let usage = "a district's code has six digits, as in 330109 or 330109000000";
+        return Err(Refusal::Invalid(usage.to_owned()));
+    }
+    // A code that ends with 00 is a city's. It counts only where streets lie directly below it, as in Dongguan.
+    let is_within = |region: &str| region.starts_with(code) && !region.ends_with("00000000");
+    let mut regions = rows.scan("region").peekable();
+    if regions.peek().is_none()
+        || regions.any(|row| matches!(row.first(), Some(Cell::Text(region)) if is_within(region)))
+    {
+        return Ok(code);
+    }
+    Err(Refusal::NotFound(format!("the table region has no district {code}")))
+}
