@@ -20,6 +20,11 @@ const ABOUT_WORDS: [&str; 4] = ["Binder", "Catalog", "Parser", "Not implemented"
 
 /// The error of a statement that had begun.
 pub(in crate::warehouse) fn without_values(error: Error) -> Error {
+    if let Error::Lake(error) = &error {
+        // A statement can raise the same text by `error()`, with a value in it.
+        let detail = "a sealed month cannot be read; `hearth lake verify` names the cause";
+        return error.fault.with(detail.to_owned()).into();
+    }
     let Error::Query(text) = &error else { return error };
     let Some((kind, _)) = text.split_once(" Error: ") else {
         // Of a sum the number itself is named.

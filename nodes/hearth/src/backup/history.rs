@@ -85,9 +85,15 @@ impl Nodes {
                     if !self.addresses.is_empty() {
                         self.addresses.rotate_left(1);
                     }
-                    last = Some(error);
+                    // A failure of the lake says more than a node that is down.
+                    if !matches!(last, Some(flight::Error::Lake(_))) {
+                        last = Some(error);
+                    }
                 }
             }
+        }
+        if let Some(error @ flight::Error::Lake(_)) = last {
+            return Err(error.into());
         }
         let last = last.map_or_else(|| "no address is known".to_owned(), |error| error.to_string());
         Err(BackupError::Unavailable(format!(

@@ -14,6 +14,7 @@ from lakes import BUCKET, MONTHS, SUM, Nodes, loaded, store
 from node import until
 from test_cli import DAMAGED, REFUSED, done, fails
 
+ABSENT = 6
 WITHIN_S = 90
 OPEN = "SELECT count(*) FROM sensor_event_open"
 QUESTIONS = [
@@ -176,10 +177,11 @@ def test_nothing_leaves_the_folder_while_the_bucket_is_away(tmp_path):
         section = bucket.section.replace(f'name = "{BUCKET}"', 'name = "nobodys"')
         with loaded(tmp_path, 1, f"near_months = 0\n{section}") as cluster:
             before = cluster.rows(SUM)
-            done(cluster.run("lake", "seal"))
+            sealed = cluster.run("lake", "seal")
+            assert sealed.returncode == ABSENT and "NoSuchBucket" in sealed.stderr
             assert has_moved(cluster, 0) and cluster.files() and cluster.rows(SUM) == before
             verified = cluster.run("lake", "verify")
-            assert verified.returncode == DAMAGED and "NoSuchBucket" in verified.stdout
+            assert verified.returncode == ABSENT and "NoSuchBucket" in verified.stdout
             assert "Signature" not in verified.stdout + cluster.each[0].config.with_suffix(".log").read_text()
 
 

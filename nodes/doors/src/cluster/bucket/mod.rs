@@ -95,6 +95,12 @@ impl S3 {
         })
     }
 
+    fn download(&self, path: &str, bytes_max: u64) -> Result<Vec<u8>, FileError> {
+        let get = |store: AmazonS3, key: Key| async move { store.get(&key).await?.bytes().await };
+        let body: Result<Bytes, Failure> = self.request(path, bytes_max, get);
+        body.map(Vec::from).map_err(|failure| self.error(path, &failure))
+    }
+
     fn error(&self, path: &str, failure: &Failure) -> FileError {
         failure.fault().with(format!("{path}: the bucket {} {failure}", self.config.name))
     }
@@ -106,16 +112,15 @@ impl flight::Bucket for S3 {
         head.map(|object| object.size).or_else(|failure| {
             if matches!(failure, Failure::Response { .. }) && failure.fault() != FileFault::Absent {
                 // A response to HEAD has no body. One to GET has the server's reason.
-                self.get(path, 0)?;
+                self.download(path, 0)?;
             }
             Err(self.error(path, &failure))
         })
     }
 
     fn get(&self, path: &str, bytes_max: u64) -> Result<Vec<u8>, FileError> {
-        let get = |store: AmazonS3, key: Key| async move { store.get(&key).await?.bytes().await };
-        let body: Result<Bytes, Failure> = self.request(path, bytes_max, get);
-        body.map(Vec::from).map_err(|failure| self.error(path, &failure))
+        self.download(path, bytes_max)
+            .inspect_err(|error| tracing::warn!(%error, "a download failed"))
     }
 
     fn put(&self, path: &str, content: Vec<u8>) -> Result<(), FileError> {
@@ -130,8 +135,7 @@ fn endpoint_of(config: &BucketConfig) -> Result<String, url::ParseError> {
         let host = format!("{}.{}", config.name, url.host_str().unwrap_or_default());
         url.set_host(Some(&host))?;
     }
-    // As in a relative link, a last segment without a slash is replaced. Stored objects rely on it.
-    Ok(url.join("./")?.as_str().trim_end_matches('/').to_owned())
+    Ok(format!("{}{}", url.origin().ascii_serialization(), url.path().trim_end_matches('/')))
 }
 
 fn object_key(prefix: &str, path: &str) -> object_store::Result<Key> {
@@ -178,6 +182,8 @@ mod tests {
         assert_eq!(endpoint_of(&config).unwrap(), "https://localhost:9000");
         config.virtual_host = true;
         assert_eq!(endpoint_of(&config).unwrap(), "https://b.localhost:9000");
+        config.endpoint.push_str("/s3");
+        assert_eq!(endpoint_of(&config).unwrap(), "https://b.localhost:9000/s3");
         assert_eq!(object_key("/民政//a/", "month=1/f").unwrap().to_string(), "民政/a/month=1/f");
     }
 }
