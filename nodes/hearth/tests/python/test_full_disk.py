@@ -66,7 +66,8 @@ def test_an_sos_does_not_wait_at_the_broker_behind_ordinary_readings(tmp_path):
         config = site.dir(1) / "node.toml"
         config.write_text(
             config.read_text().replace("[raft]\n", "[raft]\ndisk_reserve_mib = 1_000_000_000\n")
-            + f'[[mqtt]]\nname = "b"\nversion = "3.1.1"\ntopics = ["t"]\naddress = "127.0.0.1:{broker.getsockname()[1]}"\n')
+            + '[[mqtt]]\nname = "b"\nversion = "3.1.1"\ntopics = ["t"]\n'
+            + f'address = "127.0.0.1:{broker.getsockname()[1]}"\n')
         site.start(1)
         broker.settimeout(60)
         with broker.accept()[0] as link, link.makefile("rb") as incoming:
