@@ -3,10 +3,11 @@
 import datetime
 import json
 
+import adbc_driver_flightsql.dbapi as flightsql
 import pyarrow as pa
 import pytest
 from pyarrow import parquet
-from secure_cluster import secure_cluster, token_of
+from secure_cluster import TLS_ROOTS, secure_cluster, token_of
 
 DAY = "2025-11-30"
 REFUSED = 3
@@ -29,8 +30,16 @@ class Department:
         assert ended.returncode == status, ended.stderr
         return ended.stderr
 
+    def table(self, query):
+        options = {TLS_ROOTS: self.secure.authority, "adbc.flight.sql.rpc.call_header.hearth-read": "linearizable",
+                   "adbc.flight.sql.authorization_header": f"Bearer {token_of(self.secure.owner)}"}
+        address = f"grpc+tls://{self.secure.cluster.flight[0]}"
+        with flightsql.connect(address, db_kwargs=options, autocommit=True) as link, link.cursor() as cursor:
+            cursor.execute(query)
+            return cursor.fetch_arrow_table()
+
     def rows(self, query):
-        return self.secure.done("sql", query, "--format", "csv").splitlines()[1:]
+        return [",".join(map(str, row.values())) for row in self.table(query).to_pylist()]
 
 
 @pytest.fixture(scope="module")
@@ -90,7 +99,7 @@ def test_exports_of_databases(office, lines):
     [before] = office.rows("SELECT count(*) FROM service_record")
     office.load("service_record", lines)
     stored = office.rows("SELECT count(*), epoch_ms(ts), comment FROM service_record GROUP BY ALL")
-    assert stored == [f"{int(before) + 1},1764460800500,"]
+    assert stored == [f"{int(before) + 1},1764460800500,None"]
 
 
 def test_parquet_is_read_like_csv_whatever_its_path(office, tmp_path):
@@ -108,12 +117,15 @@ def test_parquet_is_read_like_csv_whatever_its_path(office, tmp_path):
     assert office.rows("SELECT hour(ts) FROM sensor_event WHERE source = 'file'") == ["0"]
 
 
-def test_a_simulated_table_keeps_its_times(office, tmp_path):
+def test_simulated_tables_and_saved_answers_keep_their_times(office, tmp_path):
     office.secure.done("simulate", "--people", 100, "--days", 0, "--out", tmp_path)
     file = tmp_path / "tables/grid.parquet"
     assert "read as UTC" in office.load("grid", file)
     newest = max(parquet.read_table(file)["as_of"].cast(pa.int64()).to_pylist())
     assert office.rows("SELECT max(epoch_us(as_of)) FROM grid") == [str(newest)]
+    parquet.write_table(office.table("SELECT 'copy' AS grid_id, 1 AS households, max(as_of) AS as_of FROM grid"), file)
+    office.load("grid", file)
+    assert office.rows("SELECT epoch_us(as_of) FROM grid WHERE grid_id = 'copy'") == [str(newest)]
 
 
 def test_relations_that_were_stored_in_words_still_count(office, tmp_path):
@@ -123,7 +135,7 @@ def test_relations_that_were_stored_in_words_still_count(office, tmp_path):
     assert "row 2 and row 3 have the same key" in said and "3 rows refer to an unknown resident" in said
     office.load("relation", ["resident_key,other_key,kind,consent", "k,daughter,女儿,否", "k,son,儿子,是"])
     stored = office.rows("SELECT kind, consent FROM relation ORDER BY other_key")
-    assert stored == ["女儿,false", "child,true", "网格员,true"]
+    assert stored == ["女儿,False", "child,True", "网格员,True"]
     office.load("dwelling", ["dwelling_id,floor", "home,1"])
     office.load("household", ["household_id,dwelling_id", "family,home"])
     office.load("resident", ["resident_key,household_id", "k,family"])
