@@ -359,11 +359,18 @@ impl ChroniclePlan {
         let from_us = starts_us.min().unwrap_or(as_of_us);
         let Some(query) = self.selection.query(key, rows, (from_us, as_of_us)) else { return };
         let rows = rows.select(&query);
+        // Features of one column, such as a sum and a count, share its decoded cells.
+        let (mut decoded, mut column) = (None, Vec::with_capacity(rows.len()));
         for plan in &self.features {
+            if decoded.replace(plan.column) != Some(plan.column) {
+                column.clear();
+                column.extend(rows.iter().map(|(at_us, cells)| {
+                    (at_us, cells.clone().nth(plan.column).unwrap_or_default())
+                }));
+            }
             let start_us = plan.start_us(&zones);
             let mut all = Summary::default();
-            for (at_us, cells) in rows.iter().filter(|(at_us, _)| *at_us >= start_us) {
-                let cell = cells.clone().nth(plan.column).unwrap_or_default();
+            for &(at_us, cell) in column.iter().filter(|(at_us, _)| **at_us >= start_us) {
                 if let Some(value) = plan.value(cell) {
                     all.add(Reading { at_us: *at_us, value });
                 }

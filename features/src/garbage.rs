@@ -55,7 +55,7 @@ fn expression(input: &[u8]) -> Said {
     let read = Expression::parse(text(input)?).map_err(at_the_door)?;
     assert_eq!(Expression::parse(read.as_str()).unwrap(), read);
     for known in [None, Some(0.0), Some(-1.5), Some(1e300)] {
-        assert!(read.evaluate(|_| known).is_none_or(f64::is_finite));
+        assert!(read.evaluate(&mut Vec::new(), |_| known).is_none_or(f64::is_finite));
     }
     Ok(())
 }

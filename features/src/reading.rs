@@ -273,6 +273,9 @@ impl Store {
     /// Nothing was read since the newest reading is kept: where a window began before, there may have been
     /// some. That its tiles are kept for less long is no matter.
     fn read_nothing(plan: &SeriesPlan, since_us: i64, row: &mut Row<'_>) {
+        if since_us == i64::MIN {
+            return;
+        }
         let parts = plan.parts.iter().map(|part| (part.feature, Some(part.window)));
         let windows = plan.windows.iter().flat_map(|(window, features)| {
             features.iter().map(move |(feature, _)| (*feature, *window))
@@ -344,16 +347,17 @@ impl<'a> Row<'a> {
                 None => self.payloads.remove(&(self.from + feature)),
             };
         }
+        let mut stack = Vec::new();
         for expression in &plan.expressions {
             if overrides.iter().all(|given| given.feature != expression.feature) {
-                self.work_out(expression, request);
+                self.work_out(expression, request, &mut stack);
             }
         }
     }
 
     /// A feature out of others, which stand in the row as the vector shows them.
-    fn work_out(&mut self, plan: &ExpressionPlan, request: &[Option<f64>]) {
-        let result = plan.expression.evaluate(|at| match plan.inputs[at] {
+    fn work_out(&mut self, plan: &ExpressionPlan, request: &[Option<f64>], stack: &mut Vec<f64>) {
+        let result = plan.expression.evaluate(stack, |at| match plan.inputs[at] {
             Input::Feature(from) => {
                 self.statuses[from].is_found().then_some(f64::from(self.values[from]))
             }

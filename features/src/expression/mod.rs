@@ -73,80 +73,78 @@ impl Expression {
         &self.names
     }
 
-    /// The result, with `input` giving the value of the name at a place of [`Expression::names`].
-    pub(crate) fn evaluate(&self, input: impl Fn(usize) -> Option<f64>) -> Option<f64> {
-        let mut stack: Vec<Option<f64>> = Vec::with_capacity(8);
+    /// The result, with `input` giving the value of the name at a place of [`Expression::names`]. `stack` is
+    /// scratch space that the expressions of a row share.
+    pub(crate) fn evaluate(
+        &self,
+        stack: &mut Vec<f64>,
+        input: impl Fn(usize) -> Option<f64>,
+    ) -> Option<f64> {
+        if stack.len() < self.steps.len() {
+            stack.resize(self.steps.len(), MISSING);
+        }
+        let (stack, mut depth) = (stack.as_mut_slice(), 0);
         for step in &self.steps {
-            let result = match step {
-                Step::Number(number) => Some(*number),
-                Step::Name(name) => input(*name),
+            let result = match *step {
+                Step::Number(number) => number,
+                Step::Name(name) => input(name).unwrap_or(MISSING),
                 Step::Do(operation, operands) => {
                     // The parser has put as many operands before each operation.
-                    let from = stack.len().saturating_sub(*operands);
-                    let result = operation.of(&stack[from..]);
-                    stack.truncate(from);
-                    result
+                    depth -= operands;
+                    operation.of(&stack[depth..depth + operands])
                 }
             };
-            stack.push(result.filter(|value| value.is_finite()));
+            stack[depth] = if result.is_finite() { result } else { MISSING };
+            depth += 1;
         }
-        stack.pop().flatten()
+        stack.first().copied().filter(|result| !result.is_nan())
     }
 }
 
+/// A missing value during evaluation. Arithmetic passes it on without a branch.
+const MISSING: f64 = f64::NAN;
+
 impl Operation {
     #[expect(clippy::float_cmp, reason = "what is written is compared, bit by bit")]
-    fn of(self, operands: &[Option<f64>]) -> Option<f64> {
-        match (self, operands) {
-            (Self::Coalesce, _) => return operands.iter().copied().find(Option::is_some).flatten(),
-            (Self::IsMissing, [a]) => return Some(f64::from(a.is_none())),
-            (Self::If, [condition, yes, no]) => {
-                return if condition.as_ref()? == &0.0 { *no } else { *yes };
-            }
-            _ => {}
-        }
-        let mut values = [0.0; 2];
-        for (value, operand) in values.iter_mut().zip(operands) {
-            *value = (*operand)?;
-        }
-        let [a, b] = values;
-        let said = |truth: bool| Some(f64::from(truth));
+    #[inline]
+    fn of(self, operands: &[f64]) -> f64 {
+        let operand = |at: usize| operands.get(at).copied().unwrap_or(MISSING);
+        let (a, b) = (operand(0), operand(1));
+        let said = |truth: bool| if a.is_nan() || b.is_nan() { MISSING } else { f64::from(truth) };
         match self {
-            Self::Add => Some(a + b),
-            Self::Subtract => Some(a - b),
-            Self::Multiply => Some(a * b),
-            Self::Divide => Some(a / b),
-            Self::Negate => Some(-a),
+            Self::Add => a + b,
+            Self::Subtract => a - b,
+            Self::Multiply => a * b,
+            Self::Divide => a / b,
+            Self::Negate => -a,
             Self::Less => said(a < b),
             Self::LessOrEqual => said(a <= b),
             Self::Greater => said(a > b),
             Self::GreaterOrEqual => said(a >= b),
             Self::Equal => said(a == b),
             Self::NotEqual => said(a != b),
-            Self::Abs => Some(a.abs()),
-            Self::Sqrt => Some(a.sqrt()),
-            Self::Floor => Some(a.floor()),
-            Self::Ceil => Some(a.ceil()),
-            Self::Round => Some(a.round_ties_even()),
+            Self::Abs => a.abs(),
+            Self::Sqrt => a.sqrt(),
+            Self::Floor => a.floor(),
+            Self::Ceil => a.ceil(),
+            Self::Round => a.round_ties_even(),
             Self::Min => fold(operands, |least, value| value < least),
             Self::Max => fold(operands, |most, value| value > most),
-            Self::Coalesce | Self::IsMissing | Self::If => None,
+            Self::Coalesce => operands.iter().copied().find(|it| !it.is_nan()).unwrap_or(MISSING),
+            Self::IsMissing => f64::from(a.is_nan()),
+            Self::If if a.is_nan() => MISSING,
+            Self::If if a == 0.0 => operand(2),
+            Self::If => b,
         }
     }
 }
 
 /// The first operand that no later one is better than; written out, since what `f64::min` makes of two
 /// zeros is left open.
-fn fold(operands: &[Option<f64>], is_better: impl Fn(f64, f64) -> bool) -> Option<f64> {
-    let mut operands = operands.iter();
-    let mut best = (*operands.next()?)?;
-    for operand in operands {
-        let value = (*operand)?;
-        if is_better(best, value) {
-            best = value;
-        }
-    }
-    Some(best)
+fn fold(operands: &[f64], is_better: impl Fn(f64, f64) -> bool) -> f64 {
+    let better =
+        |best, value: f64| if value.is_nan() || is_better(best, value) { value } else { best };
+    operands.iter().copied().reduce(better).unwrap_or(MISSING)
 }
 
 #[cfg(test)]
@@ -155,7 +153,7 @@ mod tests {
 
     fn result(text: &str, known: &[(&str, f64)]) -> Option<f64> {
         let expression = Expression::parse(text).unwrap();
-        expression.evaluate(|at| {
+        expression.evaluate(&mut Vec::new(), |at| {
             let name = &expression.names()[at];
             known.iter().find(|(each, _)| each == name).map(|(_, value)| *value)
         })
@@ -196,6 +194,11 @@ mod tests {
             "1e308 * 10",
             "if(nothing, 1, 2)",
             "max(1, nothing)",
+            "min(nothing, 1)",
+            "max(1, nothing, 2)",
+            "nothing != 1",
+            "1 < nothing",
+            "1 / (1 / 0)",
         ] {
             assert_eq!(result(text, &[]), None, "{text}");
         }
