@@ -58,21 +58,21 @@ impl Loaded {
         feed.rows(&specs.iter().map(|spec| named(&spec.name)).collect::<Option<Vec<_>>>()?)
     }
 
-    /// What each feature did, cheaply enough for every score: the file's own output `contributions` if it has a
-    /// column a feature. Else, for a model of texts or sequences, how far the score lies from the one with a
-    /// typical value in the feature's place.
-    pub fn estimate_effects(&self, row: Batch<'_>) -> Option<Vec<f64>> {
+    /// What each value of each row did, cheaply enough for every score: the file's own output `contributions` if it
+    /// has a column a feature. Else, for a model of texts or sequences, how far the score lies from the one
+    /// with a typical value in the feature's place.
+    pub fn estimate_effects(&self, rows: Batch<'_>) -> Option<Vec<f64>> {
         let mut outputs = self.model.outputs().iter();
-        let shape = [-1, row.width() as i64];
+        let shape = [-1, rows.width() as i64];
         if let Some(own) = outputs.find(|spec| spec.name == "contributions" && spec.shape == shape)
         {
             let answers =
-                self.model.infer(&self.inputs_of(row).ok()?, std::slice::from_ref(&own.name));
+                self.model.infer(&self.inputs_of(rows).ok()?, std::slice::from_ref(&own.name));
             if let crate::Data::Fp32(parts) = answers.ok()?.pop()?.data {
                 return Some(parts.into_iter().map(f64::from).collect());
             }
         }
-        occlusion::effects(self.model.as_ref(), Batch::of(self.typical.as_ref()?, 1), row).ok()
+        occlusion::effects(self.model.as_ref(), Batch::of(self.typical.as_ref()?, 1), rows).ok()
     }
 
     /// What each feature of a row added to its score.

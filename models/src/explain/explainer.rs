@@ -75,8 +75,19 @@ impl Explainer {
             return Err(Error::Tensor(format!("a row must have {want} values, got {got}")));
         }
         let explanation = self.find(model, row)?;
-        check(model, row, &explanation)?;
+        check(model.score_batch(row)?.first().copied().unwrap_or(f32::NAN), &explanation)?;
         Ok(explanation)
+    }
+
+    /// The contributions of several rows, end to end, checked against one run of the model.
+    pub fn contributions(&self, model: &dyn Model, rows: Batch<'_>) -> Result<Vec<f64>, Error> {
+        let mut all = Vec::with_capacity(rows.values().len());
+        for (row, score) in rows.rows().zip(model.score_batch(rows)?) {
+            let explanation = self.find(model, row)?;
+            check(score, &explanation)?;
+            all.extend(explanation.contributions);
+        }
+        Ok(all)
     }
 
     fn find(&self, model: &dyn Model, row: Batch<'_>) -> Result<Explanation, Error> {
@@ -160,9 +171,8 @@ fn choose(model: &dyn Model, batch: Batch<'_>, width: usize) -> Result<Way, Erro
 }
 
 /// Base and contributions must be the score that the model gives.
-fn check(model: &dyn Model, row: Batch<'_>, explanation: &Explanation) -> Result<(), Error> {
-    let scores = model.score_batch(row)?;
-    let score = f64::from(scores.first().copied().unwrap_or(f32::NAN));
+fn check(score: f32, explanation: &Explanation) -> Result<(), Error> {
+    let score = f64::from(score);
     let sum = explanation.score();
     let parts = explanation.contributions.iter().map(|each| each.abs()).sum::<f64>();
     if (sum - score).abs() <= TOLERANCE * (explanation.base.abs() + parts).max(1.0) {

@@ -32,28 +32,31 @@ fn median_position(values: impl Iterator<Item = f32>) -> Option<usize> {
     values.get(values.len() / 2).map(|(at, _)| *at)
 }
 
-/// One effect a feature, from one run of the model. Unlike Shapley values they need not add up to the score.
+/// One effect for each value of each row, from one run of the model. Unlike Shapley values they need not add up
+/// to the score.
 pub(crate) fn effects(
     model: &dyn Model,
     typical: Batch<'_>,
-    row: Batch<'_>,
+    batch: Batch<'_>,
 ) -> Result<Vec<f64>, Error> {
-    let differs = |at: &usize| {
-        let bits = |of: Batch<'_>| of.values().get(*at).map(|value| value.to_bits());
-        bits(row) != bits(typical) || row.payload(*at) != typical.payload(*at)
-    };
-    let changed: Vec<usize> = (0..row.width()).filter(differs).collect();
-    let mut rows = row.to_rows();
-    for feature in &changed {
-        for at in 0..row.width() {
-            let from = if at == *feature { typical } else { row };
-            from.copy_value(at, &mut rows);
+    let (mut rows, mut changed, width) = (batch.to_rows(), Vec::new(), batch.width());
+    for (index, row) in batch.rows().enumerate() {
+        let differs = |at: &usize| {
+            let bits = |of: Batch<'_>| of.values().get(*at).map(|value| value.to_bits());
+            bits(row) != bits(typical) || row.payload(*at) != typical.payload(*at)
+        };
+        for feature in (0..width).filter(differs) {
+            changed.push((index, feature));
+            for at in 0..width {
+                let from = if at == feature { typical } else { row };
+                from.copy_value(at, &mut rows);
+            }
         }
     }
-    let scores = model.score_batch(Batch::of(&rows, changed.len() + 1))?;
-    let mut effects = vec![0.0; row.width()];
-    for (feature, without) in changed.iter().zip(scores.iter().skip(1)) {
-        effects[*feature] = f64::from(scores[0]) - f64::from(*without);
+    let scores = model.score_batch(Batch::of(&rows, batch.count() + changed.len()))?;
+    let mut effects = vec![0.0; batch.values().len()];
+    for ((index, feature), without) in changed.into_iter().zip(scores.iter().skip(batch.count())) {
+        effects[index * width + feature] = f64::from(scores[index]) - f64::from(*without);
     }
     Ok(effects)
 }

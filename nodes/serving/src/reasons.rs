@@ -12,12 +12,25 @@ pub const NOT_MEASURED: &str = "not measured: ";
 /// The measured features that weighed most: feature, value, contribution. What a default stood in for is no
 /// reason: it is named in one line behind them, with how many they are and their part of the sum.
 pub fn reasons(model: &Loaded, (row, statuses): (Batch<'_>, &[Status])) -> Vec<(String, f64, f64)> {
+    effects(model, row).map_or_else(Vec::new, |effects| ranked(model, (row, statuses), &effects))
+}
+
+/// What each value of each row added to the row's score; `None` if any row cannot be explained.
+pub(crate) fn effects(model: &Loaded, rows: Batch<'_>) -> Option<Vec<f64>> {
     let effects = if model.explains_exactly() {
-        model.explain(row).ok().map(|explanation| explanation.contributions)
+        model.package.explainer.contributions(model.model().as_ref(), rows).ok()
     } else {
-        model.package.estimate_effects(row)
+        model.package.estimate_effects(rows)
     };
-    let Some(effects) = effects else { return Vec::new() };
+    effects.filter(|effects| effects.len() == rows.values().len())
+}
+
+/// The [`reasons`] of a row whose effects are known.
+pub(crate) fn ranked(
+    model: &Loaded,
+    (row, statuses): (Batch<'_>, &[Status]),
+    effects: &[f64],
+) -> Vec<(String, f64, f64)> {
     let (names, values) = (&model.manifest().features, row.values());
     let is_measured =
         |at: &usize| model.rules().told(*at, statuses[*at].as_str()) != Status::Default.as_str();

@@ -4,9 +4,10 @@ use super::outbox::Outbox;
 use super::policy::{Causes, Transition};
 use super::schedule::{Due, Schedule};
 use super::time_inputs::TimeInputs;
+use crate::reasons::{effects, ranked};
 use crate::watch::Codes;
 use crate::{Batch, Beside, Loaded, Routed, Rows, Sent, Serving, feature_hash, reasons};
-use features::{EntityKind, FeatureDef, FeatureView, Source};
+use features::{EntityKind, FeatureDef, FeatureRows, FeatureView, Source};
 use scores::{EntityScore, Finding};
 use state::State;
 use std::ops::Range;
@@ -66,6 +67,14 @@ struct Entity {
     previous: Option<f64>,
     /// Set if it counts for the drift figures.
     groups: Option<Codes>,
+}
+
+/// A score that is to be stored.
+struct Changed {
+    key: String,
+    row: usize,
+    change: Transition,
+    fires_alert: bool,
 }
 
 pub(super) struct Evaluation {
@@ -222,7 +231,7 @@ impl Evaluation {
             let keys = entities.iter().flat_map(|it| it.rows.clone().map(|_| it.due.key.as_str()));
             serving.models.shade(&beside, keys);
         }
-        let mut is_urgent = false;
+        let mut changed = Vec::new();
         for Entity { mut due, rows, mut previous, groups } in entities {
             let (causes, is_muted) = (due.causes, due.tracked.is_muted);
             for at in rows.filter(|at| scores[*at].is_finite()) {
@@ -241,25 +250,7 @@ impl Evaluation {
                     schedule.hold(&mut due);
                     continue;
                 }
-                let reasons = reasons(model, (row, statuses));
-                let finding =
-                    fires.then(|| self.finding(serving, (&due.key, at), change, &reasons));
-                let score = EntityScore {
-                    entity: due.key.clone(),
-                    score: scores[at],
-                    feature_hash: if kind == EntityKind::Resident {
-                        feature_hash(view, row)
-                    } else {
-                        String::new()
-                    },
-                    read_index: self.rows.log_index,
-                    scored_us: self.now_us,
-                    finding: finding.flatten(),
-                    ..EntityScore::default()
-                };
-                let within = if causes.any(Causes::EVENT) { GATHER_EVENTS } else { GATHER_OTHERS };
-                is_urgent |= score.finding.is_some() || causes.any(Causes::EVENT | Causes::ROW);
-                outbox.push(model, score, &reasons, within);
+                changed.push(Changed { key: due.key.clone(), row: at, change, fires_alert: fires });
                 previous = Some(to);
                 if self.is_limited(causes)
                     && let Some(tracked) = schedule.track(&mut due)
@@ -268,6 +259,43 @@ impl Evaluation {
                     due.tracked = *tracked;
                 }
             }
+        }
+        !changed.is_empty() && self.store(serving, changed, outbox)
+    }
+
+    /// Explains the changed scores, all in one run of the model, and queues them.
+    fn store(&self, serving: &Serving, changed: Vec<Changed>, outbox: &mut Outbox) -> bool {
+        let Version { model, view, .. } = self.version.as_ref();
+        let (batch, width) = (Batch::of(&self.rows.features, self.row_count()), self.rows.width);
+        let mut rows = FeatureRows::default();
+        for each in &changed {
+            batch.row(each.row).copy_into(&mut rows);
+        }
+        let effects = effects(model, Batch::of(&rows, changed.len())).unwrap_or_default();
+        let (mut effects, mut is_urgent) = (effects.chunks(width), false);
+        for Changed { key, row, change, fires_alert } in changed {
+            let read = (batch.row(row), &self.rows.features.statuses[row * width..][..width]);
+            // One row that cannot be explained must not cost the others their reasons.
+            let reasons =
+                effects.next().map_or_else(|| reasons(model, read), |it| ranked(model, read, it));
+            let finding = fires_alert.then(|| self.finding(serving, (&key, row), change, &reasons));
+            let score = EntityScore {
+                entity: key,
+                score: change.to as f32,
+                feature_hash: if change.kind == EntityKind::Resident {
+                    feature_hash(view, read.0)
+                } else {
+                    String::new()
+                },
+                read_index: self.rows.log_index,
+                scored_us: self.now_us,
+                finding: finding.flatten(),
+                ..EntityScore::default()
+            };
+            let within =
+                if change.causes.any(Causes::EVENT) { GATHER_EVENTS } else { GATHER_OTHERS };
+            is_urgent |= score.finding.is_some() || change.causes.any(Causes::EVENT | Causes::ROW);
+            outbox.push(model, score, &reasons, within);
         }
         is_urgent
     }

@@ -7,7 +7,7 @@ use features::{EntityKind, Severity};
 use replica::{InputFeed, Replica};
 use scores::{EntityScore, ScoreAlert, ScoreBatch};
 use state::{Command, Level, State};
-use std::collections::HashMap;
+use std::collections::hash_map::{Entry, HashMap};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
@@ -29,8 +29,11 @@ pub(super) struct Outbox {
     /// The newest uncommitted score of each entity, with its version and the index that it read.
     uncommitted: HashMap<String, (Arc<Loaded>, f32, u64)>,
     in_flight: usize,
-    receipts: (mpsc::Sender<ScoreBatch>, mpsc::Receiver<ScoreBatch>),
+    receipts: (mpsc::Sender<Receipt>, mpsc::Receiver<Receipt>),
 }
+
+/// The entities of a committed command, each with the index that its score read.
+type Receipt = Vec<(String, u64)>;
 
 impl Outbox {
     pub(super) fn new(kind: EntityKind, level: Level) -> Self {
@@ -96,16 +99,18 @@ impl Outbox {
                     score.region = region.unwrap_or_default().into();
                 }
             }
-            let command = Bytes::from(serving.replica.encode(&command(&batch, self.level)));
             let (replica, feed) = (Arc::clone(&serving.replica), Arc::clone(feed));
             let receipts = self.receipts.0.clone();
             // The urgent lane overtakes, and overtaken scores would not be stored.
             let is_urgent =
                 self.in_flight == 0 && batch.scores.iter().any(|score| score.finding.is_some());
+            let receipt: Receipt =
+                batch.scores.iter().map(|it| (it.entity.clone(), it.read_index)).collect();
+            let command = Bytes::from(serving.replica.encode(&command(batch, self.level)));
             self.in_flight += 1;
             tokio::spawn(async move {
                 commit(&replica, command, is_urgent).await;
-                drop(receipts.send(batch));
+                drop(receipts.send(receipt));
                 feed.wake();
             });
         }
@@ -113,15 +118,13 @@ impl Outbox {
 
     /// Forgets the commands that have been committed.
     pub(super) fn settle(&mut self) {
-        for batch in self.receipts.1.try_iter() {
+        for receipt in self.receipts.1.try_iter() {
             self.in_flight -= 1;
-            for score in &batch.scores {
-                if self
-                    .uncommitted
-                    .get(&score.entity)
-                    .is_some_and(|(.., index)| *index == score.read_index)
+            for (entity, read_index) in receipt {
+                if let Entry::Occupied(newest) = self.uncommitted.entry(entity)
+                    && newest.get().2 == read_index
                 {
-                    self.uncommitted.remove(&score.entity);
+                    newest.remove();
                 }
             }
         }
@@ -159,9 +162,9 @@ fn empty_batch(model: &Loaded, entity_kind: EntityKind) -> ScoreBatch {
 }
 
 /// The command for a batch that all nodes of this level can read.
-fn command(batch: &ScoreBatch, level: Level) -> Command {
+fn command(batch: ScoreBatch, level: Level) -> Command {
     if level >= Level::STREAM_SCORING {
-        return Command::StoreScores(Box::new(batch.clone()));
+        return Command::StoreScores(Box::new(batch));
     }
     Command::RecordScores {
         residents: batch.scores.iter().map(|score| score.entity.clone()).collect(),
