@@ -62,7 +62,7 @@ impl District {
 
     /// Waits until the scorer is quiet and the warehouse has caught up.
     pub(crate) async fn settle(&self) -> anyhow::Result<()> {
-        let mut scores = self.subscribe("").await?;
+        let (mut scores, begun) = (self.subscribe("").await?, Instant::now());
         while let Ok(score) = timeout(QUIET, scores.next()).await {
             score?;
         }
@@ -70,6 +70,7 @@ impl District {
         while self.client.status().await?.recorded_index < applied {
             tokio::time::sleep(PERIOD * 20).await;
         }
+        eprintln!("stream: idle after {:.0?}, {} MB", begun.elapsed(), self.memory_mb());
         Ok(())
     }
 

@@ -11,6 +11,8 @@ pub(super) const REFRESH_EVERY: Duration = Duration::from_mins(10);
 const QUIET_FOR: Duration = Duration::from_secs(5);
 /// So many rows or past events count as a load.
 const LOAD_MIN: usize = 100;
+/// After a load of so many rows, the pass that covers it runs at full speed.
+const BULK_LOAD_MIN: usize = 20_000;
 /// A pass runs unthrottled for so long, which is enough for a small district.
 const HEAD_START: Duration = Duration::from_millis(200);
 /// A refresh counts about so many entities for drift, spread over the whole district.
@@ -53,6 +55,7 @@ struct Pass {
     spent: Duration,
     seen: usize,
     population: usize,
+    slowdown: u32,
 }
 
 pub(super) struct Sweeps {
@@ -108,6 +111,13 @@ impl Sweeps {
         limit: usize,
     ) -> Option<(Purpose, Vec<String>)> {
         let kind = view.entity();
+        // A pass that began during a load has to be repeated anyway.
+        let has_loaded = self.requested == Some(Purpose::Load)
+            && self.loaded >= BULK_LOAD_MIN
+            && Instant::now() >= self.refresh_at;
+        if has_loaded {
+            self.running.take_if(|pass| pass.slowdown > 1);
+        }
         if self.running.is_none() {
             let begun = Instant::now();
             let purpose =
@@ -128,11 +138,12 @@ impl Sweeps {
                 spent: Duration::ZERO,
                 seen: 0,
                 population,
+                slowdown: if has_loaded { 1 } else { purpose.slowdown() },
             });
         }
         let pass = self.running.as_mut()?;
         let purpose = pass.purpose;
-        if pass.spent > HEAD_START + pass.begun.elapsed() / purpose.slowdown() {
+        if pass.spent > HEAD_START + pass.begun.elapsed() / pass.slowdown {
             return None;
         }
         if !pass.first.is_empty() {
