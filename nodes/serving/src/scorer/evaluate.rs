@@ -8,11 +8,11 @@ use crate::reasons::{effects, ranked};
 use crate::watch::Codes;
 use crate::{Batch, Beside, Loaded, Routed, Rows, Sent, Serving, feature_hash, reasons};
 use features::{EntityKind, FeatureDef, FeatureRows, FeatureView, Source};
+use parking_lot::Mutex;
 use scores::{EntityScore, Finding};
 use state::State;
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// How long a score waits for others to share its command while more entities are queued.
@@ -20,6 +20,7 @@ const GATHER_EVENTS: Duration = Duration::from_millis(2);
 const GATHER_OTHERS: Duration = Duration::from_millis(50);
 
 const REASONS_IN_A_CASE: usize = 3;
+const LOG_FAILURES_EVERY: Duration = Duration::from_mins(1);
 
 /// A version of a model, with what the scorer derives from its view.
 pub(super) struct Version {
@@ -28,7 +29,7 @@ pub(super) struct Version {
     time_inputs: TimeInputs,
     /// It has a sequence, and no aggregate of readings or rows.
     reads_only_sequences: bool,
-    has_logged_failure: AtomicBool,
+    failure_logged: Mutex<Option<Instant>>,
 }
 
 impl Version {
@@ -44,19 +45,29 @@ impl Version {
             view,
             time_inputs,
             reads_only_sequences,
-            has_logged_failure: false.into(),
+            failure_logged: Mutex::default(),
         })
     }
 
     /// The scores of all rows. A row that the model cannot take gets NaN and does not fail the others.
     fn run(&self, rows: Batch<'_>, count: usize) -> Vec<f32> {
-        self.model.model().score_batch(rows).unwrap_or_else(|error| {
-            if !self.has_logged_failure.swap(true, Ordering::Relaxed) {
-                tracing::warn!(model = self.model.name(), %error, "some entities cannot be scored");
-            }
+        let scores = self.model.model().score_batch(rows).unwrap_or_else(|error| {
+            self.log_failure(&error);
             let alone = |at| self.model.model().score_batch(rows.row(at)).ok()?.pop();
             (0..count).map(|at| alone(at).unwrap_or(f32::NAN)).collect()
-        })
+        });
+        if scores.iter().any(|score| !score.is_finite()) {
+            self.log_failure(&"the model's output is no finite number");
+        }
+        scores
+    }
+
+    fn log_failure(&self, error: &dyn std::fmt::Display) {
+        let mut logged = self.failure_logged.lock();
+        if logged.is_none_or(|at| at.elapsed() >= LOG_FAILURES_EVERY) {
+            *logged = Some(Instant::now());
+            tracing::warn!(model = self.model.name(), %error, "some entities cannot be scored");
+        }
     }
 }
 
@@ -193,6 +204,11 @@ impl Evaluation {
         }
         if !rows.is_empty() {
             self.entities.push(Entity { due, rows, previous, groups });
+        } else if previous.is_some()
+            && let Some(tracked) = schedule.track(&mut due)
+        {
+            // Its last score stays and may be high, so a later episode would cross no threshold.
+            tracked.is_alert_pending = true;
         }
     }
 

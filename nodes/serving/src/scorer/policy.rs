@@ -80,6 +80,9 @@ impl Transition {
             return false;
         }
         if kind == EntityKind::Resident {
+            if is_live && !is_minor {
+                return true;
+            }
             // Loading a year's examinations must wake nobody. During a load the cause is uncertain, and only
             // grave cases are raised.
             let is_by_rows = causes.any(Causes::ROW) || (causes.any(Causes::LOAD) && is_minor);
@@ -146,6 +149,7 @@ mod tests {
         ] {
             let rise = Transition { kind, causes, from, to: 0.9, is_muted };
             assert_eq!(rise.may_alert(true), want, "{rise:?}");
+            assert!(rise.may_alert(false) || !causes.any(Causes::LIVE_EVENT), "{rise:?}");
         }
     }
 }
