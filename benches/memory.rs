@@ -21,7 +21,7 @@ use rand::Rng as _;
 use rand_chacha::ChaCha8Rng;
 use scores::ScoreRecord;
 use simulate::{District, Plan, Sink};
-use state::{Command, Dedup, State};
+use state::{Command, Dedup, Level, State};
 use std::fmt::Write as _;
 
 const DISTRICT: u32 = 416_000;
@@ -72,6 +72,7 @@ fn measure(people: u32, (name, rhythm): (&str, Rhythm)) -> anyhow::Result<String
     let (people, _, homes) = district.counts();
     let before = allocated();
     let mut load = Load::default();
+    put(&mut load.state, 0, &Command::AgreeOn(Level::NEWEST))?;
     district.write(&mut load)?;
     let Load { mut state, devices, people: keys, rows } = load;
     let start_us = district.plan().start_us;
