@@ -121,6 +121,14 @@ def cases(secure, kind):
     return [tuple(case.values()) for case in until(lambda: secure.sql(query), f"a case of kind {kind}", 20)]
 
 
+def test_a_residents_first_score_opens_a_grave_case(secure):
+    send(secure, (2, 70), kind="heart_rate")
+    only_measured = f'{AT_ONCE}[applies]\nx = {{ from = 1 }}\n{alert("racing", 150)}'
+    deploy(secure, "racing", "resident", 'kind = "heart_rate", aggregate = "last"', only_measured)
+    send(secure, (4, 170), kind="heart_rate")
+    assert cases(secure, "racing") == [("w4", NORTH)]
+
+
 def test_each_event_is_scored_and_small_changes_and_bursts_are_not_stored(secure):
     scores = watch(secure, "model=warmth&entity=w1")
     for value in (18, 19, 20):
