@@ -114,10 +114,9 @@ class Api:
     def load(self, **tables: list[dict[str, Any]]) -> None:
         options = {TLS_ROOTS: self.secure.authority, DatabaseOptions.AUTHORIZATION_HEADER.value: f"Bearer {self.token}"}
         address = f"grpc+tls://{self.secure.cluster.flight[0]}"
-        with flightsql.connect(address, db_kwargs=options, autocommit=True) as connection:
-            with connection.cursor() as cursor:
-                for table, rows in tables.items():
-                    cursor.adbc_ingest(table, pa.Table.from_pylist(rows), mode="append")
+        with flightsql.connect(address, db_kwargs=options, autocommit=True) as sql, sql.cursor() as cursor:
+            for table, rows in tables.items():
+                cursor.adbc_ingest(table, pa.Table.from_pylist(rows), mode="append")
 
 
 def load_district(api: Api, east: int, west: int) -> None:
