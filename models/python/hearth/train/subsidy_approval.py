@@ -14,7 +14,17 @@ from .source import Source
 VIEW = "subsidy_approval"
 RESIDENT = "subsidy.resident_key>resident"
 HOUSEHOLD = f"{RESIDENT}.household_id>household"
-HELPERS = {"income_pc": f'column = "{HOUSEHOLD}.income_pc"'}
+HELPERS = {
+    "income_pc": f'column = "{HOUSEHOLD}.income_pc"',
+    # Of the next three it only counts whether they are missing.
+    "application_row": 'column = "subsidy.grant_id", transform = "equals:-"',
+    "resident_row": f'column = "{RESIDENT}.resident_key", transform = "equals:-"',
+    "death_day": f'column = "{RESIDENT}.death_date"',
+    "status_living": f'column = "{RESIDENT}.status", transform = "equals:living"',
+}
+# Somebody whom the register does not have is not registered here. Without an application nothing is known: 1 / 0.
+LIVING = ("if(is_missing(application_row), 1 / 0, "
+          "if(is_missing(resident_row), 0, coalesce(status_living, 1) * is_missing(death_day)))")
 # State, reviewer, payment, amount and class of assistance follow from the decision, so none of them is a feature.
 FEATURES = [
     Feature("conditions_met", 'column = "subsidy.match", transform = "equals:full"',
@@ -27,7 +37,7 @@ FEATURES = [
             "核对：家庭财产", "check the household's assets", sign=-1),
     Feature("income", 'expression = "min(max(income_pc, 0), 12000)"',
             "核对：家庭人均收入", "check the income per head", default=4000, sign=-1, range=(0, 12000)),
-    Feature("applicant_living", f'column = "{RESIDENT}.status", transform = "equals:living"',
+    Feature("applicant_living", f'expression = "{LIVING}"',
             "核对：申请人是否健在、在册", "check that the applicant is alive and registered here", default=1),
 ]
 VIEW_TEXT = view_text(VIEW, "application", FEATURES, HELPERS)

@@ -111,6 +111,7 @@ def test_a_first_version_without_skill_needs_force(office, scientist, tool, tmp_
 
 def test_an_application_is_scored_by_what_was_filed_and_not_by_its_decision(office):
     load(office, "resident", [{"resident_key": status, "status": status} for status in ("living", "deceased", "moved")])
+    load(office, "resident", [{"resident_key": "cremated", "status": "living", "death_date": NOW.date()}])
     filed = {"resident_key": "living", "policy_id": "p18", "state": "review", "match": "full", "missing": []}
     changes = {
         "complete": {},
@@ -118,6 +119,8 @@ def test_an_application_is_scored_by_what_was_filed_and_not_by_its_decision(offi
         "lacking": {"match": "partial", "missing": ["bank_card", "identity_copy"]},
         "dead": {"resident_key": "deceased"},
         "moved": {"resident_key": "moved"},
+        "cremated": {"resident_key": "cremated"},
+        "unknown": {"resident_key": "mistyped"},
     }
     load(office, "subsidy", [{**filed, **change, "grant_id": f"x-{name}"} for name, change in changes.items()])
     found = scores(office, "subsidy_approval", "x-", len(changes))
