@@ -37,6 +37,7 @@ class Exported:
     about: str = ""
     meaning: str = ""
     linfa: bytes = b""  # If set, the package holds this file instead of the ONNX one.
+    is_unsupervised: bool = False  # It labels rows as outliers or clusters, so its numbers have no fixed direction.
 
 
 def export(model: Any, table: Table) -> Exported:
@@ -67,11 +68,28 @@ def export(model: Any, table: Table) -> Exported:
 def _file(content: bytes, title: str) -> Exported:
     """Two columns are two classes where the output is named for probabilities, as the cluster sees it."""
     try:
-        outputs = onnx.load_from_string(content).graph.output
+        model = onnx.load_from_string(content)
     except Exception as error:  # Protobuf has no common class for them.
         raise HearthError(f"{title} is no ONNX file: export the model with torch.onnx.export or skl2onnx") from error
+    outputs, nodes = model.graph.output, model.graph.node
+    labels = _class_labels(model.graph)
     has_classes = any("probab" in each.name.lower() for each in outputs)
-    return Exported(content, title, None, [0, 1] if has_classes else None)
+    is_mixture = not labels and any(node.op_type == "ReduceLogSumExp" for node in nodes)
+    has_label = model.producer_name == "skl2onnx" and any("label" in each.name for each in outputs)
+    return Exported(content, title, None, (labels or [0, 1]) if has_classes else None,
+                    is_unsupervised=has_label and (is_mixture or not has_classes))
+
+
+def _class_labels(graph: onnx.GraphProto) -> list[Any]:
+    """The classes in the order of the probabilities; empty if the file does not name them."""
+    for weight in graph.initializer:
+        if weight.name == "classes":
+            return list(onnx.numpy_helper.to_array(weight).ravel().tolist())
+    for node in reversed(graph.node):
+        for each in node.attribute:
+            if each.name.startswith("classlabels_"):
+                return [*each.ints, *(label.decode() for label in each.strings)]
+    return []
 
 
 def _sklearn(model: Any, table: Table, title: str) -> Exported:
@@ -88,6 +106,8 @@ def _sklearn(model: Any, table: Table, title: str) -> Exported:
         raise HearthError(
             f"{title} gives no probabilities: fit sklearn.calibration.CalibratedClassifierCV({title}()) and push that"
         )
+    if classes is None and (hasattr(last, "fit_predict") or not hasattr(last, "predict")):
+        raise no_direction(title)
     if table.sequences:
         raise HearthError(f"{title} takes rows and columns, X has sequences: give a PyTorch module or an .onnx file")
     parts = [model, *model.get_params(deep=True).values()]
@@ -142,6 +162,12 @@ def _booster(model: Any, table: Table, is_lightgbm: bool) -> Exported:
 
     classes = list(range(answers(table).shape[1])) if is_classifier else None
     return Exported(made.SerializeToString(), title, answers, classes)
+
+
+def no_direction(title: str) -> HearthError:
+    return HearthError(
+        f"{title} is neither a classifier nor a regressor, so nothing says which of its numbers rises with the risk: "
+        "export it as ONNX, and name the output in [output] score of the manifest")
 
 
 def _not_exportable(title: str, error: Exception) -> HearthError:

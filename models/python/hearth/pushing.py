@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Optional, Union
@@ -13,7 +14,7 @@ from .asking import ask
 from .cluster import Cluster, Refused
 from .compare import compare, inputs_of
 from .errors import HearthError
-from .export import export
+from .export import export, no_direction
 from .form import FEATURES
 from .linfa import Linear
 from .login import ADDRESS as ADDRESS
@@ -106,6 +107,12 @@ def push(
     exported = export(model, table)
     exported = replace(exported, about="\n\n".join(filter(None, [exported.about, card])))
     score = Score.among(exported.classes, positive)
+    if exported.is_unsupervised and answers is None and positive is None and not _has_key(manifest, "output"):
+        raise no_direction(exported.title)
+    if positive is None and not score.is_conventional and _has_key(manifest, "bands|alert") \
+            and not _has_key(manifest, "output"):
+        raise HearthError(f"the classes are {', '.join(map(str, score.classes or []))}: bands and alerts need to know "
+                          "whose probability is the score; name it with positive=")
     truth = None if y is None else score.truth(y)
     for what, values in (("y", truth), ("answers", answers)):
         if values is not None and len(values) != len(rows):
@@ -146,6 +153,10 @@ def push(
     if pushed.state == "validated" and not no_skill:
         pushed.notes.append(f"for whoever has read its card: hearth model approve {pushed.name} {pushed.version}")
     return pushed
+
+
+def _has_key(manifest: str, pattern: str) -> bool:
+    return re.search(rf"^[\s\[]*({pattern})\s*[\].=]", manifest, re.MULTILINE) is not None
 
 
 def _send(cluster: Cluster, files: dict[str, bytes], author: str, out: Optional[Union[str, Path]]) -> Any:

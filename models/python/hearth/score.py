@@ -12,6 +12,8 @@ from .table import as_text
 
 # How far a number may lie off by the way it is computed alone.
 EXACT = 1e-5
+# Labels that name the positive class by convention, as the cluster knows them.
+POSITIVE = ("1", "1.0", "true", "yes", "y", "positive", "pos", "是")
 
 
 @dataclass(frozen=True)
@@ -42,6 +44,11 @@ class Score:
     def is_named(self) -> bool:
         """Whether the manifest has to name the class."""
         return self.classes is not None and (len(self.classes), self.place) != (2, 1)
+
+    @property
+    def is_conventional(self) -> bool:
+        """Whether the direction is clear although nobody names a class."""
+        return self.positive is None or self.positive.lower() in POSITIVE
 
     def of(self, answers: Any) -> np.ndarray:
         """The score of each row, of a list of numbers or a column a class."""

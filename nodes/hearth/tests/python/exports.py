@@ -33,7 +33,7 @@ from sklearn.neural_network import MLPClassifier, MLPRegressor
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import (
     KBinsDiscretizer, MinMaxScaler, OneHotEncoder, OrdinalEncoder, PolynomialFeatures, RobustScaler, StandardScaler)
-from sklearn.svm import SVC, SVR, LinearSVC
+from sklearn.svm import SVC, SVR, LinearSVC, OneClassSVM
 from sklearn.tree import DecisionTreeClassifier
 
 OPSET = {"": 17, "ai.onnx.ml": 3}
@@ -264,12 +264,39 @@ def k_means_of_two():
 
 
 def mixture():
-    # Two columns named for probabilities: the second is the score, as of any two.
-    return skl(GaussianMixture(2, random_state=1).fit(X), ("probabilities", 1), None, lambda n: {"X": np.clip(rows_of(n), -5, 5)})
+    return skl(GaussianMixture(2, random_state=1).fit(X), None, None, lambda n: {"X": np.clip(rows_of(n), -5, 5)})
 
 
 def isolation_forest():
-    return skl(IsolationForest(n_estimators=10, random_state=1).fit(X), ("scores", 0))
+    return skl(IsolationForest(n_estimators=10, random_state=1).fit(X))
+
+
+def one_class_svm():
+    return skl(OneClassSVM().fit(X))
+
+
+def svc_margins():
+    return skl(SVC().fit(X, Y))
+
+
+def linear_svc_margin():
+    return skl(LinearSVC().fit(X, Y))
+
+
+def hinge():
+    return skl(SGDClassifier(random_state=1).fit(X, Y))
+
+
+def one_vs_rest_margins():
+    return skl(OneVsRestClassifier(LinearSVC()).fit(X, Y))
+
+
+def boosted_logits():
+    return skl(GradientBoostingClassifier(n_estimators=3, random_state=1).fit(X, Y), raw_scores=True, zipmap=False)
+
+
+def one_component():
+    return skl(PCA(1).fit(X))
 
 
 def principal_components():
@@ -419,6 +446,7 @@ def xgboost_regressor():
 
 
 EXPORTS = [
+    one_class_svm, svc_margins, linear_svc_margin, hinge, one_vs_rest_margins, boosted_logits, one_component,
     logistic_zipmap, logistic_plain, logistic_words, logistic_yes_no, logistic_columns, logistic_double, linear,
     linear_double, linear_integers, elastic_net, poisson, scaled_svc, svc_decision, linear_svc, svr, sgd,
     decision_tree, random_forest, random_forest_words, random_forest_regressor, two_target_forest,
