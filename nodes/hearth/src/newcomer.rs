@@ -212,7 +212,8 @@ fn advise_sole_member(config: &Config, has_peers: bool, waited: Duration) -> Adv
         "this node has peers, but none can be asked: start them, or add one to cluster.members"
     } else if !config.cluster.bootstrap || is_written_by_new(config) {
         "its data folder is empty, and it waits for its cluster's other members to call: start them; \
-         if there are none, use hearth cluster restore, or hearth new for an empty cluster"
+         if there are none, stop it and use hearth cluster restore in a folder with only node.toml \
+         and cluster.pem, or hearth new for an empty cluster"
     } else if waited < LISTEN_FOR {
         "it listens for the members of an existing cluster"
     } else {
