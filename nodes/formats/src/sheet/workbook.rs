@@ -258,7 +258,7 @@ fn not_reckoned(
             }
             DataRef::Float(number) => has_result |= number != 0.0 || !markup.wants_calculation,
             DataRef::DateTime(time) => {
-                has_result |= time.as_f64() != 0.0 || !markup.wants_calculation
+                has_result |= time.as_f64() != 0.0 || !markup.wants_calculation;
             }
             _ => has_result = true,
         }
