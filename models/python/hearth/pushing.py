@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import re
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Optional, Union
@@ -161,6 +162,8 @@ def _has_key(manifest: str, pattern: str) -> bool:
 
 def _send(cluster: Cluster, files: dict[str, bytes], author: str, out: Optional[Union[str, Path]]) -> Any:
     if out is not None:
+        if re.match(r"[\w+.@-]{2,}:/", str(out)):
+            raise HearthError(f"out={str(out)!r} is a URL or remote address: give a local folder")
         Path(out).mkdir(parents=True, exist_ok=True)
         for name, content in files.items():
             (Path(out) / name).write_bytes(content)

@@ -24,7 +24,7 @@ pub(crate) enum RebuildError {
     )]
     NoPeers,
     #[error(
-        "the peers cannot take this node in anew: {0}; where most disks are lost, only a backup helps: hearth cluster restore"
+        "the peers cannot take this node in anew: {0}; where most disks are lost, use hearth cluster recover on a node that is left, or hearth cluster restore"
     )]
     Peers(#[from] ClientError),
     #[error(transparent)]

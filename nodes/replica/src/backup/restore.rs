@@ -127,6 +127,15 @@ fn agree(manifest: &Manifest, settings: &Settings) -> Result<(), BackupError> {
             own.id
         ));
     }
+    // `hearth join` writes the members of its moment. Restored with such lists, the first machine and
+    // the later ones would form two clusters.
+    let listed = &settings.cluster.members;
+    if !settings.cluster.bootstrap && listed.len() == 2 && manifest.members.len() > 2 {
+        return refuse(format!(
+            "cluster.members names 2 of the {} nodes, as hearth join wrote it: restore one node with --new-cluster-id NAME and join the others, or write the same full list into every configuration",
+            manifest.members.len()
+        ));
+    }
     if own.group != manifest.group {
         return refuse(format!(
             "the backup is of group {:?} and the configuration says {:?}; set node.group",
