@@ -106,12 +106,10 @@ impl Numbering {
         }
     }
 
-    /// Whether a column has numbers, but not yet the end of its scale that rules out a shift.
+    /// Whether later rows can still show another numbering. Of two levels, the last one rules that out.
     pub fn is_undecided(&self) -> bool {
-        self.columns.iter().any(|levels| {
-            let end = if levels.first == 0 { 0 } else { levels.last };
-            !levels.seen.is_empty() && !levels.seen.contains(&end)
-        })
+        let is_settled = |levels: &Levels| levels.last == 2 && levels.seen.contains(&2);
+        self.columns.iter().any(|levels| !levels.seen.is_empty() && !is_settled(levels))
     }
 
     /// Why a line is refused, if it has a number of another numbering. Words are unambiguous and pass.

@@ -108,7 +108,7 @@ pub(crate) fn workbook_text(file: &Path, between: char) -> Result<Option<String>
         }
         let cells = row.cells.iter().enumerate().map(|(at, cell)| {
             let is_struck = table.flaws.get(&(row.line, at)) == Some(&Flaw::Struck);
-            quoted(if is_struck { "" } else { cell }, between)
+            quoted(if is_struck { "#ERROR!" } else { cell }, between)
         });
         text.push_str(&cells.collect::<Vec<_>>().join(between.encode_utf8(&mut [0; 4])));
         text.push('\n');
