@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 pub(crate) fn check(path: &Path) -> Result<(), String> {
     let text = path.to_string_lossy();
     let (first, rest) = text.split_once('/').map_or((&*text, None), |(a, b)| (a, Some(b)));
-    // scheme://host/x, host:/x, user@host:x and \\server\share
+    let is_name = |host: &str| host == "s3" || host.bytes().all(|byte| byte.is_ascii_alphabetic());
+    // scheme://host/x, host:/x, host:x, user@host:x and \\server\share
     let is_remote = (first.ends_with(':') && rest.is_some())
-        || first.split_once(':').is_some_and(|(host, _)| host.contains('@'))
+        || first.split_once(':').is_some_and(|(host, _)| host.contains('@') || is_name(host))
         || first.starts_with(r"\\");
     if is_remote {
         return Err(format!(
@@ -38,7 +39,9 @@ mod tests {
 
     #[test]
     fn addresses_are_refused_and_local_names_are_not() {
-        for remote in ["s3://b/x", "OSS://b", "file:///x", "nas:/x", "me@nas:x", r"\\nas\x"] {
+        for remote in
+            ["s3://b/x", "OSS://b", "file:///x", "nas:/x", "oss:b/x", "me@nas:x", r"\\nas\x"]
+        {
             assert!(check(Path::new(remote)).unwrap_err().contains(remote));
         }
         for local in ["", "-", "x", "/b/s3://x", "./s3://x", "2026-11-22T03:00/x", "a@b/c:d"] {

@@ -14,6 +14,7 @@ use proto::hearth::{BackupHead, Member};
 use raft::{Position, StoppedNode};
 use state::{Digest, State};
 use std::fs::File;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
@@ -51,6 +52,7 @@ impl Survivor {
             ))
         };
         super::restore::refuse_half_restored(dir).map_err(BackupError::Refused)?;
+        refuse_other_user(dir)?;
         progress.say("reading log, snapshots and files");
         let log = StoppedNode::open(settings.raft(settings.node.id)).await?;
         Quarantine::open(dir).map_err(|_| unfit("its state differed from the other nodes'"))?;
@@ -222,6 +224,17 @@ pub fn finish_recovery(new: &Settings) -> Result<PathBuf, BackupError> {
 
 pub(super) fn is_half_recovered(dir: &Path) -> bool {
     dir.join(BEGUN).exists() || dir.join(PREPARED).exists()
+}
+
+/// Opening a log rewrites its end. Done by root, that leaves files which the node's own user cannot read.
+fn refuse_other_user(dir: &Path) -> Result<(), BackupError> {
+    let Ok(owner) = dir.join("raft").metadata().map(|found| found.uid()) else { return Ok(()) };
+    let probe = tempfile::tempfile_in(dir).and_then(|file| file.metadata());
+    if probe.map_err(BackupError::io(dir))?.uid() == owner {
+        return Ok(());
+    }
+    let said = format!("{} belongs to user {owner}: run this command as that user", dir.display());
+    Err(BackupError::Refused(said))
 }
 
 fn sync(dir: &Path) -> std::io::Result<()> {
