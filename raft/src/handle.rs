@@ -191,6 +191,10 @@ impl Raft {
         timeout: Duration,
     ) -> Result<Done, Error> {
         check_size(&commands, &self.parts.config)?;
+        if self.parts.progress.lineage.is_contested() {
+            let why = "another cluster of this name counts this node as its member: write there";
+            return Err(Error::Unreachable(why.to_owned()));
+        }
         self.insist("a proposal", timeout, || {
             self.parts.queue.submit(commands.clone(), urgency, false)
         })

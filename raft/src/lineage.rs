@@ -154,6 +154,12 @@ impl Lineage {
         }
     }
 
+    /// Whether this is a group of one at the address of another group's member: founded by mistake.
+    pub(crate) fn is_contested(&self) -> bool {
+        let known = self.known.lock();
+        known.is_only_member && known.foreign.values().any(|seen| seen.elapsed() < REPORTED_FOR)
+    }
+
     pub(crate) fn foreign_ids(&self) -> Vec<u64> {
         let known = self.known.lock();
         let recent = known.foreign.iter().filter(|(_, seen)| seen.elapsed() < REPORTED_FOR);
@@ -194,7 +200,9 @@ mod tests {
     #[test]
     fn a_group_of_one_refuses_a_group_without_an_identity() {
         for header in [None, Some(UNKNOWN.as_bytes())] {
-            assert!(founded(1).check_request(2, header).is_err());
+            let alone = founded(1);
+            assert!(!alone.is_contested());
+            assert!(alone.check_request(2, header).is_err() && alone.is_contested());
         }
     }
 }

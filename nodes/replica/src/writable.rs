@@ -27,6 +27,10 @@ impl Writable {
                 "no majority since {since}: no event and no alert can come in"
             ));
         }
+        if status.members.len() == 1 && !status.foreign_ids.is_empty() {
+            let why = "another cluster of this name counts this node as its member";
+            return Self::Nothing(why.to_owned());
+        }
         let Some(leader) = status.leader_id else {
             return Self::Nothing("no leader is known".to_owned());
         };

@@ -62,6 +62,7 @@ def test_a_second_cluster_with_the_same_name_and_keys_is_refused(tmp_path):
         site.start(1)
         until(lambda: site.status(2)["foreign_node_ids"] == [1])
         send(site, 2, "during")
+        until(lambda: "another cluster" in site.at(1).get("/readyz")[1])
         verdict = site.at(2).done("status", "--addr", site.at(2).cluster.grpc[0]).splitlines()[0]
         assert "not all is well" in verdict and "DIFFERENT CLUSTERS" in verdict
 
