@@ -31,5 +31,7 @@ pub(super) fn outcomes(block: &Block, row: &Row, spot: Spot<'_>) -> Vec<Outcome>
         *row.pointer_mut(pointer)? = json!({ "#": name, "*": element });
         block.event(&row, Spot { text: &text, ..spot })
     };
-    elements.into_iter().filter_map(event).collect()
+    let mut outcomes: Vec<Outcome> = elements.into_iter().filter_map(event).collect();
+    outcomes.dedup();
+    outcomes
 }

@@ -155,7 +155,7 @@ impl Machine {
     pub fn are_critical(&self, events: &[EventRef<'_>]) -> bool {
         let plan = Arc::clone(&self.plan.read());
         let mut kinds = events.iter().map(|event| (plan.kinds.find(event.kind), event.value));
-        kinds.any(|(kind, value)| kind.is_some_and(|kind| plan.is_critical(kind, value)))
+        kinds.any(|(kind, value)| kind.is_some_and(|kind| plan.is_alarm(kind, value)))
     }
 
     /// The rules in force.

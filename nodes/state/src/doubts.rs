@@ -7,7 +7,7 @@ use features::{EventRef, Kind, marks, utc};
 use rules::is_replay;
 
 /// A clock that is so far behind was never set.
-pub(crate) const UNSET_CLOCK_US: i64 = 365 * DAY_US;
+pub const UNSET_CLOCK_US: i64 = 365 * DAY_US;
 /// Of a reason that came with the event.
 const REASON_CHARS_MAX: usize = 200;
 
@@ -46,8 +46,11 @@ pub(crate) fn assess(
     let is_past = conditions.is_past(event.event_time_us, state.clock_us);
     let has_restarted = compared.is_conflict || conditions.has_restarted(device, event.boot_id);
     if is_past && !has_restarted && !conditions.is_behind_by(device, behind_us) {
-        let is_history = (BACKFILL_US..UNSET_CLOCK_US).contains(&behind_us);
-        if is_history || conditions.is_catching_up(device, behind_us) {
+        let is_history =
+            behind_us > BACKFILL_US && !conditions.may_have_restarted(device, event.boot_id);
+        if behind_us < UNSET_CLOCK_US
+            && (is_history || conditions.is_catching_up(device, behind_us))
+        {
             return Doubt::Absent;
         }
     }

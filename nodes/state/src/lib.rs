@@ -45,6 +45,7 @@ pub use apply::State;
 pub use checks::{Checks, Digest, Divergence};
 pub use command::{Command, Never, Reply, UnknownCommand};
 pub use dedup::Dedup;
+pub use doubts::UNSET_CLOCK_US;
 pub use entities::{Affected, Cursor, Entities, Place};
 pub use ingest_events::IngestCounts;
 pub use level::Level;

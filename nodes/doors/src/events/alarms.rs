@@ -46,7 +46,9 @@ impl Alarms {
         let is_around = |other: &&EventRef<'_>| {
             let other_us = likely_time_us(other.event_time_us, self.now_us);
             let apart_us = other_us.saturating_sub(time_us).saturating_abs();
-            other_us < self.oldest_us && (APART_US..BACKFILL_US).contains(&apart_us)
+            // By a clock that was never set, the newest event may be of now whatever came before it.
+            let counts = other_us > time_us || time_us > self.now_us - state::UNSET_CLOCK_US;
+            counts && other_us < self.oldest_us && (APART_US..BACKFILL_US).contains(&apart_us)
         };
         let proves = |(before, other): (usize, &EventRef<'_>)| {
             before + 1 >= BULK_EVENTS

@@ -107,10 +107,10 @@ def test_what_has_a_reading_rejected_makes_an_alarm_doubtful(site, device, fault
     assert doubtful_case(site, device)["note"] == f"doubtful: no valid {next(iter(fault))}"
 
 
-@pytest.mark.parametrize("off", [YEAR_2000 - now(), -72 * HOUR, -8 * HOUR, 8 * HOUR], ids=["2000", "-3d", "-8h", "+8h"])
+@pytest.mark.parametrize("off", [-240_000, -720, -72, -8, 8])
 def test_an_sos_with_a_wrong_clock_reaches_a_person(site, device, off):
     post(site, event(device, "heartbeat"))
-    answer = post(site, event(device, event_time_us=now() + off))
+    answer = post(site, event(device, event_time_us=now() + off * HOUR))
     assert answer["doubtful"] == 1 and "too_old" not in answer, answer
     assert "clock" in doubtful_case(site, device)["note"]
 

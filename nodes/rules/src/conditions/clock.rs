@@ -80,6 +80,13 @@ impl Conditions {
             && known.is_some_and(|known| known.boot.wrapping_sub(boot_id as u16) > EARLIER_BOOTS)
     }
 
+    /// Whether a device sends no boot ids, and had a time of the last days until now.
+    pub fn may_have_restarted(&self, device: u32, boot_id: u32) -> bool {
+        let known = self.kept.devices.get(device as usize).filter(|known| known.boot == 0);
+        boot_id == 0
+            && known.is_some_and(|known| tick::to_us(known.seen) > self.kept.now_us - QUIET_US)
+    }
+
     /// Whether a device has said a later time than that clock could, since it first went by it. Then its
     /// clock is good, and somebody sends again what it said before.
     fn is_heard_in_time(&self, device: u32, clock: &Flap) -> bool {

@@ -105,6 +105,11 @@ impl Previous {
             // The increase of a late total was counted with the newer one.
             return if is_total { Novelty::NoChange } else { Novelty::AsSent };
         }
+        // A total that falls a little was corrected, not reset.
+        if is_total && before.is_some_and(|(_, before)| (before / 10 * 9..before).contains(&value))
+        {
+            return Novelty::NoChange;
+        }
         self.values.insert(key, (at_us, value));
         match before {
             Some((_, before)) if before == value => Novelty::NoChange,
