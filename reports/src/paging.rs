@@ -4,7 +4,7 @@
 //! the report's own facts in [`Answer::facts`].
 
 use crate::answer::MARK;
-use crate::{Answer, Binding, Language, Parameter, ParameterKind, Report, Value, Words};
+use crate::{Answer, Binding, Language, Parameter, ParameterKind, Report, Words};
 
 pub(crate) const ROWS: &str = "rows";
 const OFFSET: &str = "offset";
@@ -45,16 +45,6 @@ pub(crate) fn statement(tables: &str, sql: &str, about: Option<&str>) -> String 
          SELECT {facts}paging_rest.*, \"rows\".* FROM {join}paging_rest LEFT JOIN \"rows\" ON true \
          ORDER BY \"{MARK}\""
     )
-}
-
-impl Report {
-    /// How many rows follow those of the answer.
-    pub fn left_out(&self, answer: &Answer) -> u64 {
-        match answer.facts.get(self.facts.len()) {
-            Some(Value::Int(rows)) => *rows as u64,
-            _ => 0,
-        }
-    }
 }
 
 /// The sentence on a page that is not the last.

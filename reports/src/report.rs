@@ -1,7 +1,7 @@
 //! A report as data: one question, its SQL, its parameters, its columns and its charts.
 
-use crate::Words;
 use crate::disclosure::Figures;
+use crate::{Answer, Value, Words};
 use serde::Deserialize;
 
 /// One reviewed report. Read from TOML by [`Report::parse`].
@@ -120,6 +120,14 @@ pub enum ChartKind {
 }
 
 impl Report {
+    /// How many rows follow those of the answer.
+    pub fn left_out(&self, answer: &Answer) -> u64 {
+        match answer.facts.get(self.facts.len()) {
+            Some(Value::Int(rows)) => *rows as u64,
+            _ => 0,
+        }
+    }
+
     pub fn column(&self, name: &str) -> Option<&Column> {
         self.columns.iter().find(|column| column.name == name)
     }

@@ -65,7 +65,8 @@ pub(crate) fn listed(state: &State, asked: &BTreeMap<String, String>) -> Result<
     let (all, caller) = (&state.cases().alerts, current());
     let is_visible = |alert: &Alert| caller.sees_region(&alert.region);
     let after = asked.get("after").map_or("", String::as_str);
-    let open = all.open_after(after).ok_or_else(|| {
+    let is_hidden = all.get(after).is_some_and(|alert| !is_visible(alert));
+    let open = all.open_after(after).filter(|_| !is_hidden).ok_or_else(|| {
         Status::not_found(format!("no alert {after:?}: begin again with an empty `after`"))
     })?;
     let mut page = Page::cut(open.into_iter().filter(|alert| is_visible(alert)), limit);

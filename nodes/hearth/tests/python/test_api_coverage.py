@@ -196,7 +196,7 @@ def accounts(api, _):
     assert api("Access/GetMyself").name == "owner"
     assert api("Access/SignIn", name="li", password=PASSWORD).token
     api("Access/StepAccount", action="set", name="gate", kind="program", grants=["gateway"])
-    assert api("Access/IssueToken", name="gate", label="hall", days=1).token
+    assert api("Access/IssueToken", name="gate", label="hall", rights=["send_events"], days=1).token
     assert "gate" in [account.name for account in api("Access/ListAccounts").accounts]
     assert api("Access/BreakGlass", resident_key="r01", reason="found unconscious in the street").emergency
     assert api("Access/ReadAccessLog", resident_key="r00").entries
