@@ -11,6 +11,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 const ACTOR_BYTES_MAX: usize = 256;
+/// Bounds the work of each entry for as long as no district is adopted.
+const RESIDENTS_SAMPLED: usize = 200;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SettingChange {
@@ -58,7 +60,7 @@ impl Settings {
         if let Some(code) = code
             && level >= Level::INTEGRITY
             && self.district.is_none()
-            && rows.scan("resident").next().is_some()
+            && has_residents_of(code, rows)
         {
             let by = SetBy { actor: MACHINE.to_owned(), time_us: at.time_us };
             self.district = Some((code.to_owned(), by));
@@ -98,6 +100,14 @@ impl Settings {
         }
         Ok(())
     }
+}
+
+/// False where the regions of a neighbour were merely loaded first.
+fn has_residents_of(code: &str, rows: &Rows) -> bool {
+    let column = features::civil::table("resident").and_then(|it| it.position("hukou_code12"));
+    let Some(at) = column else { return false };
+    let mut sample = rows.scan("resident").take(RESIDENTS_SAMPLED);
+    sample.any(|row| matches!(row.get(at), Some(Cell::Text(hukou)) if hukou.starts_with(code)))
 }
 
 /// The six digits of a district that the register knows, unless that is still empty.

@@ -59,3 +59,13 @@ fn without_a_setting_the_district_with_grids_is_adopted_once() {
         assert!(is_entitled(&office));
     }
 }
+
+#[test]
+fn a_neighbour_that_is_loaded_first_is_not_adopted() {
+    let mut office = Office { state: State::new(), changes: Vec::new() };
+    office.says(JUNE_US, &Command::AgreeOn(Level::INTEGRITY));
+    office.row("resident", &[("resident_key", "r1"), ("hukou_code12", "990101001001")]);
+    office.in_force();
+    office.row("region", &NEIGHBOUR);
+    assert!(office.state.subsidies().settings.district.is_none());
+}
