@@ -67,6 +67,12 @@ def post(site, *events, headers=None):
         return {"accepted": 0, **json.load(refused)}
 
 
+def recorded(site, device):
+    """The events that a device sent in one request, once the warehouse has them."""
+    query = f"SELECT *, strftime(ts, '%m-%d %H:%M') AS utc FROM sensor_event WHERE device_id = '{device}' ORDER BY ts"
+    return until(lambda: site.sql(query), "its rows", 30)
+
+
 def cases(site):
     return json.loads(site.done("alert", "list", "--format", "json", login=site.officer))
 
@@ -89,7 +95,7 @@ def test_a_counter_that_begins_again_loses_nothing(site, device):
     assert (answer["accepted"], answer["id_conflicts"], answer["doubtful"]) == (3, 2, 1), answer
     assert post(site, beat, later, {**sos, "attributes": {"attempt": "2"}})["duplicates"] == 3
     assert doubtful_case(site, device)["note"] == "doubtful: its id was used before"
-    stored = site.sql(f"SELECT event_id, quality FROM sensor_event WHERE device_id = '{device}' ORDER BY ts")
+    stored = recorded(site, device)
     assert [row["quality"] for row in stored] == ["unknown_device", "id_conflict", "doubtful"]
     assert len({row["event_id"] for row in stored}) == 3
 
@@ -139,8 +145,7 @@ def replayed(site, device, block, lines):
     (site.folder / "m.toml").write_text(mapping)
     (site.folder / "in.ndjson").write_text("\n".join(map(json.dumps, lines)))
     site.replay = site.run("replay", site.folder / "in.ndjson", "--mapping", site.folder / "m.toml")
-    return site.sql("SELECT kind, value, strftime(ts, '%m-%d %H:%M') AS utc FROM sensor_event "
-                    f"WHERE source = '{device}' ORDER BY ts")
+    return recorded(site, device)
 
 
 def test_overlapping_lists_of_running_totals_count_each_step_once(site, device):
