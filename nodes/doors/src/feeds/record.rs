@@ -94,7 +94,8 @@ pub(crate) fn standing_since(doors: &Doors, table: &'static Table, row: &[Cell])
     let stands = doors.replica.machine().read().registers().rows.get(table.name, &key)?;
     match stands.get(table.position("as_of")?) {
         Some(Cell::Time(since_us)) => Some(*since_us),
-        _ => None,
+        // Loaded over Flight without a time.
+        _ => Some(i64::MIN),
     }
 }
 
