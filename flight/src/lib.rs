@@ -58,6 +58,8 @@ pub use warehouse::{
 pub const LOG_INDEX_KEY: &str = "hearth.log_index";
 /// The header by which a caller demands that an index has been recorded before the answer.
 pub const MIN_LOG_INDEX_HEADER: &str = "hearth-min-log-index";
+/// The history that a log index belongs to; it changes with each restore.
+pub const HISTORY_HEADER: &str = "hearth-history";
 /// The header that says how fresh a read has to be: `linearizable`, `local`, `index=N`, `within=2s`.
 pub const READ_HEADER: &str = "hearth-read";
 /// The header that says what a caller looks at people for. JDBC and ADBC send it like any other.
@@ -68,3 +70,11 @@ pub const MORE_OPTION: &str = "hearth.more";
 pub const CATALOG: &str = "hearth";
 /// The schema that analysts see.
 pub const SCHEMA: &str = "civil";
+
+/// The highest log index that a call's headers name.
+pub fn named_index(metadata: &tonic::metadata::MetadataMap) -> Option<u64> {
+    let number = |name: &str, prefix: &str| {
+        metadata.get(name)?.to_str().ok()?.trim().strip_prefix(prefix)?.parse::<u64>().ok()
+    };
+    number(MIN_LOG_INDEX_HEADER, "").max(number(READ_HEADER, "index="))
+}

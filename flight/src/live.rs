@@ -88,6 +88,11 @@ pub trait Live: Send + Sync + 'static {
     /// [`crate::READ_HEADER`].
     async fn read_index(&self, level: &str) -> Result<u64, Error>;
 
+    /// Refuses a log index from a history that a restore has left behind.
+    async fn check_position(&self, _index: u64, _history: Option<&str>) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// Gives a bearer token for a name and a password.
     async fn sign_in(&self, user: &str, password: &str) -> Result<String, Error>;
 

@@ -274,7 +274,6 @@ impl RaftStateMachine<Types> for Adapter {
         self.membership = meta.last_membership.clone();
         self.time_us = time_us;
         self.progress.joined(&self.membership);
-        machine.set_gaps(self.progress.lineage.gaps());
         self.progress.ids.lock().clone_from(&file.head().ids);
         crate::background::in_background("restore", move || {
             // On disk first: once this call returns, the log before it may be purged.

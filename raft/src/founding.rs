@@ -14,11 +14,11 @@ use tokio::time::Instant;
 use crate::blob::Blobs;
 use crate::config::Config;
 use crate::error::Error;
-use crate::gaps::Gaps;
 use crate::identity;
 use crate::log::LogStore;
 use crate::machine::{Frozen, Position};
 use crate::member::Member;
+use crate::restores::Restores;
 use crate::snapshot::{self, Folder, Head};
 use crate::types::{SnapshotMeta, StoredMembership, Vote};
 
@@ -29,8 +29,8 @@ const RELEASE_POLL: Duration = Duration::from_millis(5);
 /// What a group begins with.
 pub struct Origin {
     pub at: Position,
-    /// The indexes up to `at` that never had an entry.
-    pub gaps: Gaps,
+    /// Including this one.
+    pub restores: Restores,
     pub state: Frozen,
     /// Ids that a node which joins later must not have.
     pub ids: BTreeSet<u64>,
@@ -52,7 +52,7 @@ pub async fn found(
     origin: Origin,
 ) -> Result<(), Error> {
     config.check()?;
-    let Origin { at, gaps, state, mut ids, blobs } = origin;
+    let Origin { at, restores, state, mut ids, blobs } = origin;
     if !members.contains_key(&config.node_id) {
         let own = config.node_id;
         return Err(Error::Refused(format!("node {own} is not one of the members")));
@@ -68,7 +68,7 @@ pub async fn found(
         files.keep(Bytes::from(bytes)).await?;
     }
     for member in members.values_mut() {
-        gaps.store_in(member);
+        restores.store_in(member);
     }
     ids.extend(members.keys());
     let voters: BTreeSet<u64> = members.keys().copied().collect();

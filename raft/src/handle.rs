@@ -20,13 +20,13 @@ use crate::change::{Change, Changes};
 use crate::config::Config;
 use crate::error::{A_MAJORITY, Error};
 use crate::forward::Forward;
-use crate::gaps::Gaps;
 use crate::log::LogHold;
 use crate::machine::StateMachine;
 use crate::member::{Member, Status};
 use crate::peer::{Lane, Peers};
 use crate::queue::{Done, Queue, Urgency, check_size};
 use crate::read::Confirmed;
+use crate::restores::Restores;
 use crate::roll::Roll;
 use crate::running::Running;
 use crate::space::{Disk, DiskState, Space};
@@ -126,9 +126,9 @@ impl Raft {
         self.change(Change::Identify).await
     }
 
-    /// The log indexes that restores have skipped.
-    pub fn gaps(&self) -> Gaps {
-        self.parts.progress.lineage.gaps()
+    /// The restores that this log has been through.
+    pub fn restores(&self) -> Restores {
+        self.parts.progress.lineage.restores()
     }
 
     /// Whether the group began with this very process, or with others like it at the same time.

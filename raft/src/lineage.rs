@@ -12,8 +12,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 use tonic::Status;
 
-use crate::gaps::{self, Gaps};
 use crate::member::Member;
+use crate::restores::{self, Restores};
 
 /// On every request and reply between nodes.
 pub(crate) const HEADER: &str = "hearth-identity";
@@ -52,7 +52,7 @@ pub(crate) fn identity_of<'a>(mut members: impl Iterator<Item = &'a Member>) -> 
 
 /// Copies what belongs to the whole group to a member, so that it outlives the founders.
 pub(crate) fn inherit(mut member: Member, group: &BTreeMap<u64, Member>) -> Member {
-    for key in [META_KEY, gaps::META_KEY] {
+    for key in [META_KEY, restores::META_KEY] {
         if let Some(value) = group.values().find_map(|other| other.meta.get(key)) {
             member.meta.insert(key.to_owned(), value.clone());
         }
@@ -69,7 +69,7 @@ pub(crate) struct Lineage {
 #[derive(Debug, Default)]
 struct Known {
     identity: Option<String>,
-    gaps: Gaps,
+    restores: Restores,
     is_only_member: bool,
     /// No member runs a program that sends no header.
     is_required: bool,
@@ -85,7 +85,7 @@ impl Lineage {
     pub(crate) fn adopt(&self, members: &BTreeMap<u64, Member>) {
         let mut known = self.known.lock();
         known.identity = identity_of(members.values());
-        known.gaps = Gaps::of(members.values());
+        known.restores = Restores::of(members.values());
         known.is_only_member = members.keys().eq([&self.node_id]);
     }
 
@@ -98,8 +98,8 @@ impl Lineage {
         self.known.lock().identity.clone()
     }
 
-    pub(crate) fn gaps(&self) -> Gaps {
-        self.known.lock().gaps.clone()
+    pub(crate) fn restores(&self) -> Restores {
+        self.known.lock().restores.clone()
     }
 
     pub(crate) fn require(&self) {

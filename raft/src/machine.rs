@@ -4,8 +4,6 @@ use std::io::{Read, Result, Write};
 
 use bytes::Bytes;
 
-use crate::gaps::Gaps;
-
 /// Where a command stands.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Position {
@@ -33,9 +31,6 @@ pub trait StateMachine: Send + Sync + 'static {
 
     /// Replaces the whole state by a frozen one.
     fn restore(&self, at: Position, from: &mut dyn Read) -> Result<()>;
-
-    /// Says, before each `restore`, which indexes never had an entry.
-    fn set_gaps(&self, _gaps: Gaps) {}
 
     /// How much this program understands of what others may write, as a number that grows with programs.
     fn level(&self) -> u32 {

@@ -114,8 +114,8 @@ impl StoppedNode {
 
     /// As [`crate::Raft::save_state`].
     pub fn save_state(&self, path: &Path, at: Position, frozen: Frozen) -> Result<Reader, Error> {
-        let gaps = crate::Gaps::of(self.members.values());
-        save_state(path, self.config.keyring.as_ref(), at, self.ids.clone(), &gaps, frozen)
+        let restores = crate::Restores::of(self.members.values());
+        save_state(path, self.config.keyring.as_ref(), at, self.ids.clone(), &restores, frozen)
     }
 }
 

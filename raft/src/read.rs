@@ -50,10 +50,7 @@ impl Raft {
     pub async fn read_index_at(&self, level: ReadLevel, timeout: Duration) -> Result<u64, Error> {
         match level {
             ReadLevel::Linearizable => self.linearize_within(timeout).await,
-            ReadLevel::AtLeast(index) => {
-                let applied = self.wait_applied(index, timeout).await?;
-                self.gaps().check(index).map(|()| applied)
-            }
+            ReadLevel::AtLeast(index) => self.wait_applied(index, timeout).await,
             ReadLevel::Within(age) => match self.parts.confirmed.within(age) {
                 Some(index) => self.wait_applied(index, timeout).await,
                 None => self.linearize_within(timeout).await,

@@ -60,9 +60,12 @@ impl Analyst {
     async fn wait_for_index(&self, metadata: &MetadataMap) -> Result<(), Status> {
         let text =
             |name: &str| metadata.get(name).map(|header| header.to_str().unwrap_or_default());
+        if let Some(index) = crate::named_index(metadata) {
+            self.live.check_position(index, text(crate::HISTORY_HEADER)).await?;
+        }
         let index = match (text(READ_HEADER), text(MIN_LOG_INDEX_HEADER)) {
             // What the tables hold is what is recorded here, however little that is.
-            (Some("local"), _) | (None, None) => 0,
+            (Some("local"), _) | (None, None) => return Ok(()),
             (Some(level), _) => self.live.read_index(level).await?,
             (None, Some(index)) => index.trim().parse().map_err(|_| {
                 Status::invalid_argument(format!(
@@ -70,16 +73,6 @@ impl Analyst {
                 ))
             })?,
         };
-        self.wait_recorded(index).await?;
-        // The node refuses an index from a history that a restore has left behind.
-        let kept: Option<u64> = text(MIN_LOG_INDEX_HEADER).and_then(|it| it.trim().parse().ok());
-        if let Some(kept) = kept.filter(|kept| *kept <= self.warehouse.recorded_index()) {
-            self.live.read_index(&format!("index={kept}")).await?;
-        }
-        Ok(())
-    }
-
-    async fn wait_recorded(&self, index: u64) -> Result<(), Status> {
         if index <= self.warehouse.recorded_index() {
             return Ok(());
         }

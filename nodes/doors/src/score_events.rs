@@ -27,16 +27,28 @@ async fn open(
     headers: &HeaderMap,
 ) -> Result<Response, Status> {
     let last_id = headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()));
-    let request = request_of(query, last_id.as_deref().filter(|id| !id.is_empty()))?;
+    // After a restore each id ends with its history; one without is from before the first.
+    let last_id = last_id.as_deref().filter(|id| !id.is_empty());
+    let (last_id, history) = last_id.map(|id| id.split_once('@').unwrap_or((id, "0"))).unzip();
+    let history = history.or_else(|| headers.get(flight::HISTORY_HEADER)?.to_str().ok());
+    let request = request_of(query, last_id)?;
+    let seen = request.from_log_index.saturating_sub(u64::from(request.from_seq == 0));
+    let checked = replica::reading::check_position(&doors.replica, seen, history).await;
+    checked.map_err(|error| inference::status::from_raft(&error))?;
+    let suffix = match doors.replica.raft().restores().history() {
+        0 => String::new(),
+        history => format!("@{history}"),
+    };
     let from_seq = request.from_seq;
     let (from, pages) = inference::subscription::subscribe(&doors.inference, request).await?;
     // With an id from the start, a browser that reconnects before its first score misses none.
     let start = from_seq
         .checked_sub(1)
         .map_or_else(|| (from - 1).to_string(), |seq| format!("{from}-{seq}"));
-    let events = pages.flat_map(|page| {
+    let start = format!("{start}{suffix}");
+    let events = pages.flat_map(move |page| {
         stream::iter(match page {
-            Ok(scores) => scores.iter().map(score_event).collect(),
+            Ok(scores) => scores.iter().map(|score| score_event(score, &suffix)).collect(),
             Err(status) => vec![error_event(&status)],
         })
     });
@@ -46,8 +58,8 @@ async fn open(
         .into_response())
 }
 
-fn score_event(score: &ScoreUpdate) -> Event {
-    let id = format!("{}-{}", score.log_index, score.seq);
+fn score_event(score: &ScoreUpdate, suffix: &str) -> Event {
+    let id = format!("{}-{}{suffix}", score.log_index, score.seq);
     Event::default().id(id).data(proto::json::score_update(score).to_string())
 }
 

@@ -4,6 +4,7 @@ use crate::client::{Client, ClientError, scores_client};
 use proto::hearth::{ScoreUpdate, WatchScoresRequest};
 use std::time::Duration;
 use tonic::Streaming;
+use tonic::metadata::AsciiMetadataValue;
 
 const RECONNECT_AFTER: Duration = Duration::from_millis(100);
 
@@ -12,27 +13,38 @@ pub struct Subscriber {
     client: Client,
     /// Its position is that of the next score.
     request: WatchScoresRequest,
+    /// The history that the position belongs to.
+    history: Option<AsciiMetadataValue>,
     stream: Streaming<ScoreUpdate>,
 }
 
 impl Subscriber {
-    pub async fn open(
+    pub async fn open(client: &Client, request: WatchScoresRequest) -> Result<Self, ClientError> {
+        Self::resume(client, request, None).await
+    }
+
+    async fn resume(
         client: &Client,
         mut request: WatchScoresRequest,
+        history: Option<AsciiMetadataValue>,
     ) -> Result<Self, ClientError> {
         if request.from_log_index == 0 {
             request.from_log_index = client.applied_index().await? + 1;
         }
-        let stream = client
+        let response = client
             .call(|channel| {
                 let mut request = tonic::Request::new(request.clone());
                 // A node that has lost the leader refuses this, and the client moves on to the next.
                 let level = tonic::metadata::MetadataValue::from_static("linearizable");
                 request.metadata_mut().insert(flight::READ_HEADER, level);
-                async move { Ok(scores_client(channel).watch(request).await?.into_inner()) }
+                if let Some(history) = &history {
+                    request.metadata_mut().insert(flight::HISTORY_HEADER, history.clone());
+                }
+                async move { scores_client(channel).watch(request).await }
             })
             .await?;
-        Ok(Self { client: client.clone(), request, stream })
+        let history = response.metadata().get(flight::HISTORY_HEADER).cloned();
+        Ok(Self { client: client.clone(), request, history, stream: response.into_inner() })
     }
 
     /// The next score. It fails only if no node takes the subscription back.
@@ -44,7 +56,7 @@ impl Subscriber {
                 return Ok(score);
             }
             tokio::time::sleep(RECONNECT_AFTER).await;
-            *self = Self::open(&self.client, self.request.clone()).await?;
+            *self = Self::resume(&self.client, self.request.clone(), self.history.clone()).await?;
         }
     }
 }

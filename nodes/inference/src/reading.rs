@@ -2,10 +2,10 @@
 
 use crate::deadline;
 use crate::status::from_raft;
-use flight::{MIN_LOG_INDEX_HEADER, READ_HEADER};
+use flight::{HISTORY_HEADER, MIN_LOG_INDEX_HEADER, READ_HEADER};
 use raft::ReadLevel;
 use replica::Replica;
-use replica::reading::{parse, reach_by};
+use replica::reading::{check_position, parse, reach_by};
 use std::time::Duration;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
@@ -27,11 +27,12 @@ pub async fn reach(
         })?,
         (None, None) => default,
     };
-    // A position from another history is refused even where another level wins over it.
-    let in_header: Option<u64> = text(MIN_LOG_INDEX_HEADER).and_then(|it| it.trim().parse().ok());
-    let in_request = if let ReadLevel::AtLeast(index) = default { Some(index) } else { None };
-    for index in in_header.into_iter().chain(in_request) {
-        replica.raft().gaps().check(index).map_err(|error| from_raft(&error))?;
+    if let Some(history) = history(metadata) {
+        let in_request = if let ReadLevel::AtLeast(index) = default { Some(index) } else { None };
+        // A position elsewhere in the request, such as a cursor, is good in the present history only.
+        let index = flight::named_index(metadata).max(in_request).unwrap_or(u64::MAX);
+        let checked = Box::pin(check_position(replica, index, Some(history))).await;
+        checked.map_err(|error| from_raft(&error))?;
     }
     if level == ReadLevel::Local {
         return Ok(replica.machine().applied());
@@ -41,17 +42,26 @@ pub async fn reach(
         .map_err(|error| from_raft(&error))
 }
 
-/// Refuses to resume a stream after a log index that this cluster's history does not have.
+/// The history that the caller's positions belong to, if it names one.
+pub fn history(metadata: &MetadataMap) -> Option<&str> {
+    metadata.get(HISTORY_HEADER).map(|value| value.to_str().unwrap_or_default())
+}
+
+/// Refuses to resume a stream after a log index that this cluster's log does not have.
 pub async fn check_resumed(replica: &Replica, seen: u64) -> Result<(), Status> {
     // This node may be a moment behind the one that the caller spoke to last.
-    if seen > replica.machine().applied() {
-        let end = reach(replica, &MetadataMap::new(), ReadLevel::Linearizable).await?;
-        if seen > end {
-            return Err(Status::out_of_range(format!(
-                "this log index is beyond the end of this cluster's log, which is {end}: it belongs \
-                 to another history, as after a restore; begin anew without a position"
-            )));
-        }
+    if seen <= replica.machine().applied() {
+        return Ok(());
     }
-    replica.raft().gaps().check(seen).map_err(|error| Status::out_of_range(error.to_string()))
+    let end = reach(replica, &MetadataMap::new(), ReadLevel::Linearizable).await?;
+    if seen <= end {
+        return Ok(());
+    }
+    let restores = replica.raft().restores();
+    if restores.shared_through().is_some() {
+        return Err(from_raft(&restores.refusal()));
+    }
+    Err(Status::out_of_range(format!(
+        "this log index is beyond the end of this cluster's log, which is {end}: begin anew without a position"
+    )))
 }

@@ -117,7 +117,7 @@ pub fn status(status: &StatusResponse) -> Value {
         })).collect::<Vec<_>>(),
         "version": status.version, "group": status.group, "majority_lost_us": status.majority_lost_us,
         "notices_go": status.notices_go, "writes": status.writes, "writes_refused": status.writes_refused,
-        "members": members,
+        "members": members, "history": status.history,
     })
 }
 

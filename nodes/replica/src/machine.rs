@@ -58,8 +58,6 @@ pub struct Machine {
     applied: watch::Sender<u64>,
     input_feeds: Mutex<Vec<Weak<InputFeed>>>,
     recent_scores: RecentScores,
-    /// For the recorder, which copies history before raft has a handle to ask.
-    pub(crate) gaps: Mutex<raft::Gaps>,
     freshness: Arc<Freshness>,
     /// The rules in force, without the state's lock.
     plan: RwLock<Arc<Plan>>,
@@ -94,7 +92,6 @@ impl Machine {
             applied: watch::Sender::new(0),
             input_feeds: Mutex::default(),
             recent_scores: RecentScores::default(),
-            gaps: Mutex::default(),
             freshness,
             started_us: clock::now_us(),
             end,
@@ -307,10 +304,6 @@ impl StateMachine for Machine {
         self.tell_diverged();
         self.applied.send_replace(at.index);
         Ok(())
-    }
-
-    fn set_gaps(&self, gaps: raft::Gaps) {
-        *self.gaps.lock() = gaps;
     }
 
     fn level(&self) -> u32 {

@@ -5,7 +5,7 @@
 //! `local`: whatever this node has applied.
 
 use crate::replica::Replica;
-use flight::READ_HEADER;
+use flight::{HISTORY_HEADER, READ_HEADER};
 use futures::FutureExt as _;
 use raft::ReadLevel;
 use std::time::{Duration, Instant};
@@ -26,14 +26,36 @@ pub async fn reach_by(
     let applied = replica.machine().applied();
     match level {
         ReadLevel::Local => return Ok(applied),
-        ReadLevel::AtLeast(index) if index <= applied => {
-            return replica.raft().gaps().check(index).map(|()| applied);
-        }
+        ReadLevel::AtLeast(index) if index <= applied => return Ok(applied),
+        ReadLevel::AtLeast(index) => check_position(replica, index, None).boxed().await?,
         _ => {}
     }
     let left = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
     // Boxed: every call waits here, and the type of the whole way would be part of each of them.
     replica.raft().read_index_at(level, left.map_or(WAIT, |left| left.min(WAIT))).boxed().await
+}
+
+/// Refuses a log index that a client has from a history that a restore has left behind. Unless the client
+/// names its history, that can be told only while the index is beyond the end of the log.
+pub async fn check_position(
+    replica: &Replica,
+    index: u64,
+    history: Option<&str>,
+) -> Result<(), raft::Error> {
+    let restores = replica.raft().restores();
+    if let Some(history) = history {
+        let history = history.trim().parse().map_err(|_| {
+            raft::Error::Refused(format!("{HISTORY_HEADER} must be a whole number"))
+        })?;
+        return restores.check(history, index);
+    }
+    if restores.shared_through().is_some()
+        && index > replica.machine().applied()
+        && index > replica.raft().linearize().boxed().await?
+    {
+        return Err(restores.refusal());
+    }
+    Ok(())
 }
 
 pub fn parse(text: &str) -> Result<ReadLevel, String> {

@@ -162,8 +162,7 @@ impl Recorder {
             if index <= already {
                 return;
             }
-            let from = machine.upgrade().map_or(already, |it| it.gaps.lock().pass(already));
-            let through = index.min(from + HISTORY_ENTRIES);
+            let through = index.min(already + HISTORY_ENTRIES);
             let appends = self.copy_history(already, through);
             let mut recording = Recording { through, appends, ..Recording::default() };
             if through == index {

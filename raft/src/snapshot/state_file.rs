@@ -11,9 +11,9 @@ use sealing::{Keyring, Reader};
 use super::file::{Head, SnapshotFile, write};
 use super::walk::{CONTEXT, Raw};
 use crate::error::Error;
-use crate::gaps::Gaps;
 use crate::handle::Raft;
 use crate::machine::{Frozen, Position};
+use crate::restores::Restores;
 use crate::types::{LeaderId, LogId, SnapshotMeta, StoredMembership};
 
 /// Leads nowhere: entries that a group did not write itself are from this node.
@@ -72,10 +72,10 @@ impl StateFile {
         self.file.head().meta.last_membership.membership().clone()
     }
 
-    /// The indexes that earlier restores have skipped.
-    pub fn gaps(&self) -> Gaps {
+    /// The restores that the state has been through.
+    pub fn restores(&self) -> Restores {
         let nodes = self.file.head().meta.last_membership.membership().nodes();
-        Gaps::of(nodes.map(|(_, member)| member))
+        Restores::of(nodes.map(|(_, member)| member))
     }
 
     /// Hands the state to a reader.
@@ -100,7 +100,7 @@ impl Raft {
     /// back as it was written, however it lies on the disk. Blocks.
     pub fn save_state(&self, path: &Path, at: Position, frozen: Frozen) -> Result<Reader, Error> {
         let ids = self.parts.progress.ids.lock().clone();
-        save_state(path, self.parts.config.keyring.as_ref(), at, ids, &self.gaps(), frozen)
+        save_state(path, self.parts.config.keyring.as_ref(), at, ids, &self.restores(), frozen)
     }
 }
 
@@ -109,10 +109,10 @@ pub(crate) fn save_state(
     keyring: Option<&Keyring>,
     at: Position,
     ids: BTreeSet<u64>,
-    gaps: &Gaps,
+    restores: &Restores,
     frozen: Frozen,
 ) -> Result<Reader, Error> {
-    let meta = SnapshotMeta { last_log_id: Some(origin(at)), last_membership: carrying(gaps) };
+    let meta = SnapshotMeta { last_log_id: Some(origin(at)), last_membership: carrying(restores) };
     let head = Head { meta, time_us: at.time_us, ids };
     let dir = path.parent().unwrap_or(Path::new("."));
     write(dir, keyring, &head, frozen)
@@ -121,10 +121,10 @@ pub(crate) fn save_state(
         .map_err(|e| Error::io(format!("cannot write {}", path.display()), e))
 }
 
-/// Gaps are stored with the members, so a placeholder carries them where there are any.
-fn carrying(gaps: &Gaps) -> StoredMembership {
+/// Restores are stored with the members, so a placeholder carries them where there are any.
+fn carrying(restores: &Restores) -> StoredMembership {
     let mut placeholder = crate::Member::default();
-    gaps.store_in(&mut placeholder);
+    restores.store_in(&mut placeholder);
     if placeholder.meta.is_empty() {
         return StoredMembership::default();
     }

@@ -38,7 +38,7 @@ fn origin(dir: &Path, blobs: &[&str]) -> Origin {
     let blobs: Vec<_> = blobs.iter().map(|name| dir.join(name)).collect();
     Origin {
         at: file.position(),
-        gaps: file.gaps(),
+        restores: file.restores(),
         ids: file.ids().clone(),
         blobs: Box::new(blobs.into_iter().map(std::fs::read)),
         state: Box::new(move |to| {

@@ -7,7 +7,7 @@ use crate::paging::{self, Page};
 use cases::{Action, CaseStep, Work};
 use futures::stream::BoxStream;
 use inference::caller::{acting, current, within};
-use inference::reading::{check_resumed, reach};
+use inference::reading::{check_resumed, history, reach};
 use inference::status::{from_raft, from_refusal};
 use proto::hearth::alerts_server::Alerts;
 use proto::hearth::{
@@ -54,11 +54,6 @@ impl Alerts for AlertsService {
             let said = format!("unknown state {unknown:?}: one of {}", Work::WORDS.join(", "));
             return Err(Status::invalid_argument(said));
         }
-        // The page is a case's id, which has the log index at which the case was opened.
-        let opened = request.page.strip_prefix('a').and_then(|id| id.split_once('-'));
-        if let Some(index) = opened.and_then(|(index, _)| index.parse::<u64>().ok()) {
-            self.doors.replica.raft().gaps().check(index).map_err(|error| from_raft(&error))?;
-        }
         let state = self.doors.replica.machine().read();
         let caller = current();
         // Newest first; the page is the id to go on below.
@@ -93,11 +88,21 @@ impl Alerts for AlertsService {
         request: Request<WatchAlertsRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         reach(&self.doors.replica, request.metadata(), ReadLevel::Local).await?;
-        let request = request.into_inner();
+        let is_bare = history(request.metadata()).is_none();
+        let mut request = request.into_inner();
         check_resumed(&self.doors.replica, request.from_log_index.saturating_sub(1)).await?;
+        // A bare index above a restore may be of the lost history: better a case twice than never.
+        let restores = self.doors.replica.raft().restores();
+        if let Some(shared) = restores.shared_through().filter(|_| is_bare) {
+            request.from_log_index = request.from_log_index.min(shared + 1);
+        }
         let (to, from) = mpsc::channel(WATCH_QUEUE);
+        let alerts: Self::WatchStream = Box::pin(ReceiverStream::new(from).map(Ok));
+        let mut response = Response::new(alerts);
+        response.metadata_mut().insert("hearth-from-log-index", request.from_log_index.into());
+        response.metadata_mut().insert(flight::HISTORY_HEADER, restores.history().into());
         tokio::spawn(within(current(), watch(Arc::clone(&self.doors), request, to)));
-        Ok(Response::new(Box::pin(ReceiverStream::new(from).map(Ok))))
+        Ok(response)
     }
 
     async fn act(&self, request: Request<ActRequest>) -> Result<Response<Alert>, Status> {

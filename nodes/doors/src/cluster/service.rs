@@ -63,6 +63,7 @@ pub(crate) fn status(doors: &Doors) -> StatusResponse {
         standing: Standing::of(doors.replica.raft(), &status).as_str().to_owned(),
         left_node_ids: status.left_ids.clone(),
         identity: status.identity.clone().unwrap_or_default(),
+        history: doors.replica.raft().restores().history(),
         foreign_node_ids: status.foreign_ids.clone(),
         can_finish_upgrade,
         checked_index,

@@ -169,10 +169,15 @@ impl Live for LiveTables {
         let level = reading::parse(level).map_err(Error::Invalid)?;
         reading::reach_level(&self.doors.replica, level).await.map_err(|error| match error {
             raft::Error::DeadlineExceeded { .. } => Error::Late(error.to_string()),
-            raft::Error::Refused(why) if matches!(level, raft::ReadLevel::AtLeast(_)) => {
-                Error::Invalid(why)
-            }
             _ => Error::Unavailable(error.to_string()),
+        })
+    }
+
+    async fn check_position(&self, index: u64, history: Option<&str>) -> Result<(), Error> {
+        let checked = reading::check_position(&self.doors.replica, index, history).await;
+        checked.map_err(|error| match error {
+            raft::Error::Refused(why) => Error::Invalid(why),
+            other => Error::Unavailable(other.to_string()),
         })
     }
 

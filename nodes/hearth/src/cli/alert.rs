@@ -87,22 +87,34 @@ pub(crate) struct ActArgs {
     action_id: String,
 }
 
+async fn watch(client: &Client, request: WatchAlertsRequest) -> anyhow::Result<()> {
+    let response = client
+        .call(|channel| {
+            let request = request.clone();
+            async move { alerts_client(channel).watch(request).await }
+        })
+        .await?;
+    let from = response.metadata().get("hearth-from-log-index");
+    let from = from.and_then(|index| index.to_str().ok()?.parse::<u64>().ok());
+    if let Some(from) = from.filter(|from| *from < request.from_log_index) {
+        eprintln!(
+            "this cluster was restored, and the position may belong to another history: cases follow from log index {from}"
+        );
+    }
+    let mut stream = response.into_inner();
+    while let Some(alert) = stream.message().await? {
+        println!("{}", messages::alert(&alert));
+    }
+    Ok(())
+}
+
 pub(crate) async fn run(command: AlertCommand, remote: &Remote) -> anyhow::Result<()> {
     let client = remote.client()?;
     match command {
         AlertCommand::List(args) => super::alert_list::run(&client, args, remote).await?,
         AlertCommand::Show { alert_id } => show(&client, alert_id, remote).await?,
         AlertCommand::Watch { region, from_log_index } => {
-            let request = WatchAlertsRequest { region, from_log_index };
-            let mut stream = client
-                .call(|channel| {
-                    let request = request.clone();
-                    async move { Ok(alerts_client(channel).watch(request).await?.into_inner()) }
-                })
-                .await?;
-            while let Some(alert) = stream.message().await? {
-                println!("{}", messages::alert(&alert));
-            }
+            watch(&client, WatchAlertsRequest { region, from_log_index }).await?;
         }
         AlertCommand::Act(mut args) => {
             let gives = matches!(args.action.as_str(), "dispatch" | "reassign");

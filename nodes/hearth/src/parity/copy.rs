@@ -80,13 +80,7 @@ async fn copy_rows(
 ) -> Result<u64, Error> {
     scratch.create(table, schema)?;
     let (mut after, mut step, mut copied) = (0, ENTRIES_FIRST, 0);
-    let mut was_empty = false;
     while after < through {
-        // A restore skips indexes. Growing steps across those would end in one query for all the rest.
-        if was_empty {
-            let Some(next) = first_index_after(client, table, after).await? else { break };
-            after = through.min(next - 1);
-        }
         let upto = through.min(after + step);
         let sql = format!("{select} WHERE log_index > {after} AND log_index <= {upto}{only}");
         let mut rows = pin!(client.stream(&sql).await?);
@@ -96,26 +90,11 @@ async fn copy_rows(
             scratch.append(table, &plain(&batch))?;
         }
         copied += got;
-        was_empty = got == 0;
         after = upto;
         // A query has its time, whatever stands in the entries.
         step = (step * ROWS_AIM).checked_div(got).map_or(step * 4, |rows| rows.clamp(1, step * 4));
     }
     Ok(copied)
-}
-
-async fn first_index_after(
-    client: &mut Client,
-    table: &str,
-    after: u64,
-) -> Result<Option<u64>, Error> {
-    let sql = format!("SELECT min(log_index)::BIGINT FROM {table} WHERE log_index > {after}");
-    let answer = client.query(&sql).await?;
-    let first = answer.batches.iter().find_map(|batch| {
-        let column = batch.column(0).as_any().downcast_ref::<arrow::array::Int64Array>()?;
-        column.iter().next()?
-    });
-    Ok(first.map(|index| index as u64))
 }
 
 /// Without what the schema says beside the columns.

@@ -171,9 +171,14 @@ async fn rise_again(cluster: &mut Cluster, dir: &Path, backup: &Path) {
         assert_eq!(restored, verified);
         refused(&restore, 3, &["not empty", "new folder"]).await;
         let held = done(&["cluster", "verify", "--config", &config], "127.0.0.1:1").await;
-        assert_eq!(held["state_sha256"], verified["state_sha256"]);
-        assert!(held["snapshot"].as_u64() > verified["index"].as_u64(), "{held} {verified}");
-        assert_eq!([&held["recorded"], &held["last"]], [&held["snapshot"]; 2]);
+        for (in_node, in_backup) in [
+            ("state_sha256", "state_sha256"),
+            ("snapshot", "index"),
+            ("recorded", "index"),
+            ("last", "index"),
+        ] {
+            assert_eq!(held[in_node], verified[in_backup], "{held} {verified}");
+        }
         assert_eq!(held["files_missing"], 0);
     }
     for node in &mut cluster.nodes {

@@ -3,7 +3,10 @@
 import json
 import os
 import shutil
+import ssl
 import subprocess
+import urllib.error
+import urllib.request
 
 import adbc_driver_flightsql.dbapi as flightsql
 import pytest
@@ -33,11 +36,12 @@ def rebuild(site, node, voters):
     assert not (site.dir(node) / "first-password").exists()
 
 
-def events_at(site, node, index):
+def events_at(site, node, index, history=0):
     options = {
         TLS_ROOTS: site.at(node).authority,
         "adbc.flight.sql.authorization_header": f"Bearer {token_of(site.at(node).owner)}",
         "adbc.flight.sql.rpc.call_header.hearth-min-log-index": str(index),
+        "adbc.flight.sql.rpc.call_header.hearth-history": str(history),
     }
     with (flightsql.connect(f"grpc+tls://127.0.0.1:{site.port(node) + 1}", db_kwargs=options, autocommit=True) as link,
           link.cursor() as cursor):
@@ -108,35 +112,33 @@ def test_an_upgraded_cluster_gets_an_identity_and_its_founder_recovers(tmp_path,
 def test_positions_from_a_lost_history_are_refused(tmp_path):
     with Machines(tmp_path) as site:
         site.found()
-        cli, keys, kept, lost = site.at(1), site.dir(1) / "cluster.pem", [], []
-        for name in ("second", "third"):
-            kept.append(send(site, 1, f"before-{name}"))
-            cli.done("cluster", "backup", "--out", tmp_path / name, "--keys", keys)
-            send(site, 1, "lost")
-            lost.append(send(site, 1, "lost-alarm", "sos"))
-            lose_disk(site, 1)
-            cli.done("cluster", "restore", tmp_path / name, "--config", site.dir(1) / "node.toml",
-                     "--new-cluster-id", name)
-            site.start(1)
-            site.ready(1)
-        newest = send(site, 1, "new", "sos")
-        assert newest > max(lost)
-        # Nodes that join later know the same, and copy the history across the skipped indexes.
-        site.join(2, 3)
-        for index in (newest, *kept):
-            assert events_at(site, 3, index) == ["before-second", "before-third", "new"]
-        for index in lost:
-            for command in ("alert watch --from-log-index", "score fall_risk r1 --min-log-index"):
-                ended = cli.run(*command.split(), index)
-                assert ended.returncode == 3 and "another history" in ended.stderr, ended
-            for path in (f"/v1/scores/watch?from_log_index={index}", f"/v1/alerts?page=a{index:012}-1"):
-                assert "another history" in site.get(3, path)[1]
-            with pytest.raises(flightsql.Error, match="another history"):
-                events_at(site, 3, index)
-        assert "beyond the end" in cli.run("alert", "watch", "--from-log-index", newest + 10**6).stderr
-        resume = [HEARTH, "alert", "watch", "--from-log-index", str(kept[0] + 1)]
-        with subprocess.Popen(resume, env={**os.environ, "HEARTH_LOGIN": cli.owner}, stdout=subprocess.PIPE) as watch:
+        cli, keys = site.at(1), site.dir(1) / "cluster.pem"
+        kept = send(site, 1, "kept")
+        cli.done("cluster", "backup", "--out", tmp_path / "backup", "--keys", keys)
+        lost = max(send(site, 1, f"lost-{number}") for number in range(100))
+        lose_disk(site, 1)
+        cli.done("cluster", "restore", tmp_path / "backup", "--config", site.dir(1) / "node.toml",
+                 "--new-cluster-id", "second")
+        site.start(1)
+        site.ready(1)
+        alarm = send(site, 1, "new", "sos")
+        for command in ("alert watch --from-log-index", "score fall_risk r1 --min-log-index"):
+            ended = cli.run(*command.split(), lost)
+            assert ended.returncode == 3 and "another history" in ended.stderr, ended
+        assert events_at(site, 1, alarm, site.status(1)["history"]) == events_at(site, 1, kept) == ["kept", "new"]
+
+        assert alarm < lost < max(send(site, 1, f"later-{number}") for number in range(110))
+        with pytest.raises(flightsql.Error, match="another history"):
+            events_at(site, 1, lost)
+        assert "another history" in site.get(1, f"/v1/scores/watch?from_log_index={lost}&from_seq=1")[1]
+        headers = {"Authorization": f"Bearer {token_of(cli.owner)}", "Last-Event-ID": str(lost)}
+        browser = urllib.request.Request(f"https://{cli.cluster.http[0]}/v1/scores/watch", headers=headers)
+        with pytest.raises(urllib.error.HTTPError, match="409"):
+            urllib.request.urlopen(browser, timeout=20, context=ssl.create_default_context(cadata=cli.authority))
+        with subprocess.Popen([HEARTH, "alert", "watch", "--from-log-index", str(lost)], stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, env={**os.environ, "HEARTH_LOGIN": cli.owner}) as watch:
             try:
+                assert b"was restored" in watch.stdout.readline()
                 assert b"d-new" in watch.stdout.readline()
             finally:
                 watch.kill()

@@ -160,6 +160,8 @@ impl Scores for ScoresService {
         let scores = pages.map_ok(|page| futures::stream::iter(page).map(Ok)).try_flatten();
         let mut response = Response::new(scores.boxed());
         response.metadata_mut().insert("hearth-from-log-index", from.into());
+        let history = self.inference.replica.raft().restores().history();
+        response.metadata_mut().insert(flight::HISTORY_HEADER, history.into());
         Ok(response)
     }
 

@@ -66,6 +66,7 @@ pub async fn subscribe(
         .await
         .map_err(|error| from_raft(&error))?;
     let explain = request.explain;
+    Box::pin(check_last_score(inference, next)).await?;
     let filter = Filter::new(inference, request)?;
     let (pages, received) = mpsc::channel(PAGES_QUEUED);
     let mut cursor = Cursor { inference: Arc::clone(inference), filter, explain, next, pages };
@@ -75,6 +76,26 @@ pub async fn subscribe(
     });
     let end = stream::once(task).filter_map(|ended| async { ended.ok()?.err().map(Err) });
     Ok((next.0, ReceiverStream::new(received).map(Ok).chain(end).boxed()))
+}
+
+/// A subscriber resumes behind a score that it has seen. If a restored cluster never stored that one, the
+/// position is from another history, even though the caller names none.
+async fn check_last_score(
+    inference: &Arc<Inference>,
+    (index, seq): (u64, u32),
+) -> Result<(), Status> {
+    let restores = inference.replica.raft().restores();
+    if seq == 0 || restores.shared_through().is_none_or(|shared| index <= shared) {
+        return Ok(());
+    }
+    let recorded = inference.replica.recorded(index, APPLY_WITHIN).await;
+    recorded.ok_or_else(|| Status::unavailable("this node's warehouse is still catching up"))?;
+    let rest = format!("WHERE log_index = {index} AND seq = {} LIMIT 1", seq - 1);
+    let table = ledger::stored::table("score")?;
+    if ledger::stored::rows(inference, table, &rest, Vec::new()).await?.is_empty() {
+        return Err(from_raft(&restores.refusal()));
+    }
+    Ok(())
 }
 
 /// A subscription lists who there is, so it takes more than scoring a key that the caller knows already.

@@ -1,8 +1,8 @@
 //! The folder of one node of a new cluster, from a backup.
 //!
 //! Every node of the new cluster is made from the same backup. Each then stands as if it had
-//! compacted its log up to an index far above the backup's (see [`raft::Gaps`]): the state as a snapshot,
-//! the log empty behind it, the members those of the configuration, and the warehouse filled.
+//! compacted its log up to the backup's index: the state as a snapshot, the log empty behind it, the
+//! members those of the configuration, and the warehouse filled.
 
 use super::Progress;
 use super::draft::lock;
@@ -77,17 +77,19 @@ pub async fn restore(
         }
     };
     state.begin_anew();
-    let (mut gaps, founders) = (file.gaps(), settings.cluster.members.len());
-    let index = gaps.skip(manifest.index, 0, &settings.node.cluster_id, founders);
-    fill_warehouse(dir, keyring, settings, &manifest, (&state, index), &progress)?;
+    fill_warehouse(dir, keyring, settings, &manifest, &state, &progress)?;
     progress.say("writing log and state");
     let members =
         settings.cluster.members.iter().map(|member| (member.id, member.to_raft())).collect();
     let notices = state.cases().casework.outbox.len();
     let frozen = state.freeze();
     let origin = raft::Origin {
-        at: raft::Position { index, ..file.position() },
-        gaps,
+        at: file.position(),
+        restores: file.restores().and_one_at(
+            manifest.index,
+            &settings.node.cluster_id,
+            settings.cluster.members.len(),
+        ),
         ids: file.ids().clone(),
         blobs: Box::new(packages(dir, keyring, &manifest, &state)),
         state: Box::new(move |to| frozen.write(to)),
@@ -156,7 +158,7 @@ fn fill_warehouse(
     keyring: Option<&Keyring>,
     settings: &Settings,
     manifest: &Manifest,
-    (state, through): (&State, u64),
+    state: &State,
     progress: &Progress,
 ) -> Result<(), BackupError> {
     let file = settings.node.dir.join(WAREHOUSE_FILE);
@@ -176,7 +178,7 @@ fn fill_warehouse(
         }
     }
     progress.say("filling the tables that are kept current");
-    let mut recording = Recording { through, ..Recording::default() };
+    let mut recording = Recording { through: manifest.index, ..Recording::default() };
     add_current(&mut recording, state);
     warehouse.record(&recording)?;
     warehouse.checkpoint()?;

@@ -169,9 +169,7 @@ impl Survivor {
         marked.map_err(BackupError::io(dir))?;
         let mut state = self.replay(None, progress).await?;
         // The recorder skips what it has recorded, so the new log must begin after that.
-        let (kept, recorded) = (self.log.last.index, self.warehouse.recorded_index());
-        let mut gaps = raft::Gaps::of(self.log.members.values());
-        let index = gaps.skip(kept, recorded, &new.node.cluster_id, new.cluster.members.len());
+        let index = self.log.last.index.max(self.warehouse.recorded_index());
         self.warehouse.record(&Recording { through: index, ..Recording::default() })?;
         self.warehouse.checkpoint()?;
         progress.say("writing log and state");
@@ -181,7 +179,11 @@ impl Survivor {
         let frozen = state.freeze();
         let origin = raft::Origin {
             at: Position { index, ..self.log.last },
-            gaps,
+            restores: raft::Restores::of(self.log.members.values()).and_one_at(
+                index,
+                &new.node.cluster_id,
+                new.cluster.members.len(),
+            ),
             ids: self.log.ids.clone(),
             blobs: Box::new(self.log.read_blobs(present)),
             state: Box::new(move |to| frozen.write(to)),
