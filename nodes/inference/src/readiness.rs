@@ -22,6 +22,10 @@ impl Inference {
         if let Writable::Nothing(why) = Writable::of(&status, self.replica.quarantined()) {
             return Err(why);
         }
+        // A new node knows its leader before it has the accounts.
+        if status.applied == 0 || status.members.iter().all(|member| member.id != status.node_id) {
+            return Err("this node has not received the cluster's data yet".to_owned());
+        }
         let behind = status.committed.saturating_sub(status.applied);
         if behind > LAG_MAX {
             return Err(format!("{behind} committed entries are not applied yet"));

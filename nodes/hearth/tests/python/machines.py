@@ -85,6 +85,7 @@ class Machines:
         for node in nodes:
             self.start(node, "join", line, "127.0.0.1", "--dir", self.dir(node), "--port", self.port(node))
             self.ready(node)
+        until(lambda: all("members" in self.status(node) for node in nodes))
         until(lambda: all(member["role"] != "learner" for member in self.status(nodes[-1])["members"]))
 
     def get(self, node, path, posted=None):
