@@ -70,6 +70,11 @@ impl TableCopy {
         &self.name
     }
 
+    /// Whether a column may be needed to decide which rows are seen.
+    pub(super) fn tests(&self, column: &str) -> bool {
+        self.rows.as_ref().is_some_and(|rows| rows.contains(&quoted(column)))
+    }
+
     pub(super) fn needs_keys(&self) -> bool {
         self.rows.is_some()
     }

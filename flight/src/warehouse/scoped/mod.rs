@@ -207,7 +207,9 @@ fn tables(
         }
         let copy = TableCopy::of(world.table(&name)?, sight, &found);
         let Some(at_us) = at_us else { return Some(Ok(Step::Copy(copy))) };
-        let source = moment::source(&name, at_us, &|column| found.reads(&name, column));
+        let source = moment::source(&name, at_us, &|column| {
+            found.reads(&name, column) || copy.tests(column)
+        });
         Some(source.map(|source| Step::Copy(copy.out_of(source))))
     };
     order.into_iter().filter_map(step).collect()

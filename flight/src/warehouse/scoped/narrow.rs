@@ -185,17 +185,21 @@ impl Filter {
         let values = self.values.iter().map(|value| value.sql(kind, bound));
         let values = values.collect::<Option<Vec<_>>>()?.join(", ");
         let column = quoted(&self.column);
-        Some(match self.sign {
+        let test = match self.sign {
             "IN" => format!("{column} IN ({values})"),
             sign => format!("{column} {sign} {values}"),
-        })
+        };
+        if !kind.is_temporal() {
+            return Some(test);
+        }
+        // A text that is no time keeps all rows, so that the statement fails on it instead of finding nothing.
+        Some(format!("({test} OR list_count([{values}]) < {})", self.values.len()))
     }
 }
 
 impl Operand {
     fn sql(&self, kind: &DataType, bound: Option<&[Parameter]>) -> Option<String> {
         let text = crate::literal;
-        // A moment that is none is empty: no row has it.
         let moment = |value: &str, kind: &str| match kind {
             // As in the statement itself, an offset counts.
             "TIMESTAMP" => {
@@ -265,7 +269,9 @@ mod tests {
             ("FROM t WHERE k IN ('a', 'b')", "t: \"k\" IN ('a', 'b')"),
             (
                 "FROM t WHERE ts BETWEEN '2026-01-01' AND DATE '2026-02-01'",
-                "t: \"ts\" >= TRY_CAST('2026-01-01' AS TIMESTAMPTZ)::TIMESTAMP | t: \"ts\" <= TRY_CAST('2026-02-01' AS DATE)",
+                "t: (\"ts\" >= TRY_CAST('2026-01-01' AS TIMESTAMPTZ)::TIMESTAMP \
+                 OR list_count([TRY_CAST('2026-01-01' AS TIMESTAMPTZ)::TIMESTAMP]) < 1) | \
+                 t: (\"ts\" <= TRY_CAST('2026-02-01' AS DATE) OR list_count([TRY_CAST('2026-02-01' AS DATE)]) < 1)",
             ),
             ("FROM t WHERE k = ? AND floor = $2 AND due > $3", "t: \"k\" = 'x'"),
         ] {
