@@ -1,6 +1,5 @@
 //! Triton's trace and logging extensions over HTTP, by the calls that gRPC has for them.
 
-use super::Model;
 use super::body::Posted;
 use crate::doors::Doors;
 use crate::http::refuse;
@@ -16,6 +15,7 @@ use proto::inference::{
     LogSettingsRequest, TraceSettingRequest, log_settings_request, trace_setting_request,
 };
 use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(super) fn routes() -> Router<Arc<Doors>> {
@@ -39,7 +39,7 @@ async fn changes(request: Request, doors: &Arc<Doors>) -> Result<Map<String, Val
 async fn trace(
     State(doors): State<Arc<Doors>>,
     Extension(service): Extension<InferenceService>,
-    model: Option<Path<Model>>,
+    Path(mut path): Path<BTreeMap<String, String>>,
     request: Request,
 ) -> Result<Json<Value>, Response> {
     let settings = changes(request, &doors).await?.into_iter();
@@ -49,7 +49,7 @@ async fn trace(
                 (name, trace_setting_request::SettingValue { value: texts(value) })
             })
             .collect(),
-        model_name: model.map(|path| path.0.model).unwrap_or_default(),
+        model_name: path.remove("model").unwrap_or_default(),
     };
     let answer = service.trace_setting(tonic::Request::new(request)).await;
     let settings = answer.map_err(|status| refuse(&status))?.into_inner().settings;
