@@ -60,7 +60,7 @@ async fn file(Path(name): Path<String>) -> Response {
 /// Whether this node can work, readable for pages of other origins: a page whose node died looks for one
 /// that can. It says nothing else, and no other answer may be read from elsewhere.
 async fn ready(State(doors): State<Arc<Doors>>) -> Response {
-    let status = match doors.inference.readiness_for_hazards() {
+    let status = match doors.readiness_for_hazards() {
         Ok(()) => StatusCode::NO_CONTENT,
         Err(_) => StatusCode::SERVICE_UNAVAILABLE,
     };

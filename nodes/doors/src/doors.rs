@@ -122,6 +122,21 @@ impl Doors {
 
     /// Why this node should get no work, if it should not.
     pub fn readiness(&self) -> Result<(), String> {
-        self.inference.readiness()
+        self.inference.readiness()?;
+        self.knows_accounts()
+    }
+
+    /// The same, but a node on its disk reserve is still ready.
+    pub(crate) fn readiness_for_hazards(&self) -> Result<(), String> {
+        self.inference.readiness_for_hazards()?;
+        self.knows_accounts()
+    }
+
+    /// Without the accounts a node refuses every token.
+    fn knows_accounts(&self) -> Result<(), String> {
+        if self.guard.is_open() || !self.replica.machine().read().access().is_empty() {
+            return Ok(());
+        }
+        Err("this node has not received the cluster's accounts yet".to_owned())
     }
 }

@@ -128,7 +128,7 @@ async fn only_in_service(State(doors): Shared, request: Request, next: Next) -> 
 async fn ready(State(doors): Shared, Query(asked): Query<BTreeMap<String, String>>) -> Response {
     let readiness = match asked.get("for").map(String::as_str) {
         None => doors.readiness(),
-        Some("hazards") => doors.inference.readiness_for_hazards(),
+        Some("hazards") => doors.readiness_for_hazards(),
         Some(_) => return refuse(&Status::invalid_argument("the only value of for is hazards")),
     };
     match readiness {

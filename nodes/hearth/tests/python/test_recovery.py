@@ -73,9 +73,9 @@ def test_one_good_copy_is_enough(tmp_path):
             shutil.rmtree(site.dir(node))
         site.join(1, 2)
         assert site.post(1, event("after")) == 200
-        site.kill(3)
-        until(lambda: site.post(2, event("after")) == 200)
         has_events(site, 1, [*names, "after"])
+        site.kill(3)
+        until(lambda: site.post(2, event("without-the-survivor")) == 200)
         site.kill(1, 2)
 
         # Every machine is lost. First the nightly backup, then the one taken from the survivor.
