@@ -10,7 +10,7 @@ use features::table::{Table, decode_row};
 use features::{EntityKind, FeatureView, Kind, Source};
 use replica::{ChangedInputs, InputFeed};
 use state::{Affected, Level, State};
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
 use std::iter::from_fn;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -18,6 +18,9 @@ use std::time::{Duration, Instant};
 /// A slice has as many entities as take about so long, so that the log and other models wait little.
 const SLICE_TIME: Duration = Duration::from_micros(500);
 const SLICE_MAX: usize = 128;
+/// A slice is so many times as long for a pass at full speed and for a backlog of events. On a busy machine the
+/// wait for the state's lock costs more than a short slice.
+const CATCH_UP: usize = 4;
 /// With more changed rows or affected entities waiting than this, a sweep takes their place.
 const ROWS_WAITING_MAX: usize = 20_000;
 
@@ -182,15 +185,19 @@ impl Job {
         let has_resolved = self.resolve_rows(state);
         let is_loading = !self.changed_rows.is_empty() || self.sweeps.is_behind_rows();
         let schedule = &mut self.schedule;
-        let mut due: Vec<Due> = from_fn(|| schedule.next_by_event()).take(len).collect();
+        let events = if schedule.events_waiting() > CATCH_UP * len { CATCH_UP * len } else { len };
+        let mut due: Vec<Due> = from_fn(|| schedule.next_by_event()).take(events).collect();
+        let is_urgent = self.sweeps.is_at_full_speed();
+        let pass_len = if is_urgent { CATCH_UP * len } else { len };
         let (mut pass, mut swept) = (None, 0);
-        if with_background && !self.outbox.is_busy() {
+        if (with_background || is_urgent) && !self.outbox.is_busy() {
             due.extend(from_fn(|| schedule.next_by_row()).take(len));
             due.extend(from_fn(|| schedule.next_by_timer(state.clock_us())).take(len));
             if let Some((purpose, mut keys)) =
-                self.sweeps.next(state, self.routed.stable().view()?, len)
+                self.sweeps.next(state, self.routed.stable().view()?, pass_len)
             {
-                keys.retain(|key| due.iter().all(|other| other.key != *key));
+                let taken: HashSet<&str> = due.iter().map(|due| due.key.as_str()).collect();
+                keys.retain(|key| !taken.contains(key.as_str()));
                 (pass, swept) = (Some(purpose), keys.len());
                 due.extend(keys.into_iter().map(|key| schedule.take(key, purpose.cause())));
             }
@@ -249,7 +256,9 @@ impl Job {
             let each = (read_took + begun.elapsed()) / len as u32;
             self.sweeps.charge(each * swept as u32);
             let fitting = SLICE_TIME.div_duration_f64(each) as usize;
-            self.slice_len = self.slice_len.midpoint(fitting.min(SLICE_MAX)).max(1);
+            // A slice that was preempted looks slow, so the length shrinks only gradually.
+            let least = self.slice_len - self.slice_len.div_ceil(8);
+            self.slice_len = fitting.min(2 * self.slice_len).max(least).clamp(1, SLICE_MAX);
         }
         self.outbox.send(serving, feed, at_once);
     }

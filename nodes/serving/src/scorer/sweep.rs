@@ -96,6 +96,10 @@ impl Sweeps {
         self.running.is_some()
     }
 
+    pub(super) fn is_at_full_speed(&self) -> bool {
+        self.running.as_ref().is_some_and(|pass| pass.slowdown == 1)
+    }
+
     /// Whether the next entity of a refresh counts for drift.
     pub(super) fn sample(&mut self) -> bool {
         let Some(pass) = &mut self.running else { return false };
