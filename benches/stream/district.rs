@@ -15,11 +15,14 @@ use proto::hearth::{Event, WatchScoresRequest};
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 /// One burst: so many clients each send so many requests of so many events, one after the other.
-const BURST: (usize, usize, usize) = (8, 250, 500);
+const BURST: (usize, usize, usize) = (8, 100, 500);
+/// A steady sender waits when so many requests are unanswered, and so falls below its rate.
+const IN_FLIGHT_MAX: usize = 64;
 /// The scorer has nothing left when no score has come for so long.
 const QUIET: Duration = Duration::from_secs(5);
 
@@ -86,20 +89,26 @@ impl District {
         Ok(rates)
     }
 
-    /// Sends 20,000 events a second until `is_over`, and gives the times of the appends.
+    /// Sends a request each `period` until `is_over`, and gives the times of the appends.
     async fn steady(
         &mut self,
+        period: Duration,
         stopwatch: &Stopwatch,
         is_over: impl Fn(Duration) -> bool,
     ) -> anyhow::Result<Taken> {
         let (begun, mut every, mut calls) =
-            (Instant::now(), tokio::time::interval(PERIOD), JoinSet::new());
+            (Instant::now(), tokio::time::interval(period), JoinSet::new());
+        let places = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
         while !is_over(begun.elapsed()) {
             every.tick().await;
+            let place = Arc::clone(&places).acquire_owned().await?;
             let (events, probe) = self.traffic.with_probe(EVENTS);
             stopwatch.start(probe);
             let (sent, appended) = (Instant::now(), append(self.client.clone(), events));
-            calls.spawn(async move { appended.await.map(|()| sent.elapsed()) });
+            calls.spawn(async move {
+                let _held = place;
+                appended.await.map(|()| sent.elapsed())
+            });
         }
         Ok(Taken::new(
             calls.join_all().await.into_iter().collect::<Result<_, _>>()?,
@@ -110,6 +119,7 @@ impl District {
     /// For each run the times of the appends and, where models are live, of the probes' scores.
     pub(crate) async fn latencies(
         &mut self,
+        period: Duration,
         has_models: bool,
     ) -> anyhow::Result<(Vec<Taken>, Vec<Taken>)> {
         let (stopwatch, mut reading) = (Arc::new(Stopwatch::default()), JoinSet::new());
@@ -124,11 +134,15 @@ impl District {
         }
         let (mut appends, mut scores) = (Vec::new(), Vec::new());
         for _ in 0..RUNS {
-            appends.push(self.steady(&stopwatch, |elapsed| elapsed >= RUN).await?);
+            appends.push(self.steady(period, &stopwatch, |elapsed| elapsed >= RUN).await?);
             if has_models {
                 scores.push(stopwatch.finish().await?);
             }
         }
+        let rates: Vec<f64> = appends.iter().map(|run| run.per_second() * EVENTS as f64).collect();
+        println!("{EVENTS} events each {period:?}: {rates:.0?} events/s were taken");
+        drop(reading);
+        self.settle().await?;
         Ok((appends, scores))
     }
 
@@ -149,7 +163,7 @@ impl District {
             }
             Ok((seen.len(), last - begun))
         });
-        self.steady(&Stopwatch::default(), |_| counting.is_finished()).await?;
+        self.steady(PERIOD, &Stopwatch::default(), |_| counting.is_finished()).await?;
         counting.await?
     }
 

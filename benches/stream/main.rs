@@ -40,6 +40,8 @@ use std::time::Duration;
 const NODES: usize = 3;
 const RUNS: usize = 3;
 const RUN: Duration = Duration::from_secs(10);
+/// Between two requests: 20,000 events a second, and 5,000 for a machine that those saturate.
+const PERIODS: [Duration; 2] = [benches::PERIOD, benches::PERIOD.saturating_mul(4)];
 /// The model whose activation is timed.
 const ACTIVATED: &str = "fall_risk";
 
@@ -78,14 +80,18 @@ async fn main() -> anyhow::Result<()> {
         "{ACTIVATED} scored {scored} residents within {took:.1?} of its activation; goal 10 s"
     );
     live.settle().await?;
-    let (appends, scores) = live.latencies(true).await?;
-    let floor = report("append, models live", &appends);
-    let own = report("event to subscriber", &scores);
-    println!(
-        "  by the append: p50 {:.2}, p99 {:.2}; goal 2.5",
-        own[0] / floor[0],
-        own[1] / floor[1]
-    );
+    let mut latencies = Vec::new();
+    for period in PERIODS {
+        let (appends, scores) = live.latencies(period, true).await?;
+        let floor = report("append, models live", &appends);
+        let own = report("event to subscriber", &scores);
+        println!(
+            "  by the append: p50 {:.2}, p99 {:.2}; goal 2.5",
+            own[0] / floor[0],
+            own[1] / floor[1]
+        );
+        latencies.push((period, own));
+    }
     let (rates, memory_mb) = (live.bursts().await?, live.memory_mb());
     println!("with models: {rates:.0?} durable events/s, {memory_mb} MB on three nodes");
     let data = live.cluster.data.clone();
@@ -96,17 +102,33 @@ async fn main() -> anyhow::Result<()> {
     let mut bare =
         District::load(Cluster::start_as(NODES, &folder.join("bare"), &["--bare"])?, files).await?;
     bare.settle().await?;
-    report("append, no models", &bare.latencies(false).await?.0);
+    for period in PERIODS {
+        report("append, no models", &bare.latencies(period, false).await?.0);
+    }
     let (bare_rates, bare_mb) = (bare.bursts().await?, bare.memory_mb());
     println!("without: {bare_rates:.0?} durable events/s, {bare_mb} MB on three nodes");
     let (rate, memory) = (middle(rates) / middle(bare_rates), memory_mb as f64 / bare_mb as f64);
     println!("  with by without: events/s {rate:.2}, goal 0.7; memory {memory:.2}, goal 1.1");
     drop(bare);
 
+    for (period, own) in latencies {
+        compare(folder, &traffic, period, own).await?;
+    }
+    Ok(())
+}
+
+/// Measures the pipeline, and prints hearth's p50 and p99 as shares of its.
+async fn compare(
+    folder: &Path,
+    traffic: &traffic::Traffic,
+    period: Duration,
+    own: [f64; 2],
+) -> anyhow::Result<()> {
+    println!("{} events each {period:?}:", benches::EVENTS);
     let version = servers::version(nats::PROGRAM)?;
     let runners = onnx::runners(Path::new(pipeline::MODEL), &onnx::library()?, 2)?;
     for (flush, runner) in [Flush::strictest(folder)?, Flush::Later].into_iter().zip(runners) {
-        let runs = pipeline::measure(folder, flush, runner, traffic.clone()).await?;
+        let runs = pipeline::measure(folder, (flush, period), runner, traffic.clone()).await?;
         let peer =
             report(&format!("NATS, Redis, ONNX Runtime, NATS; {}", flush.words(&version)), &runs);
         println!(

@@ -9,12 +9,13 @@ use crate::nats::{Connection, Flush, Nats};
 use crate::rivals::Redis;
 use crate::traffic::{Stopwatch, Traffic, dwelling_of};
 use crate::{RUN, RUNS, onnx};
-use benches::{EVENTS, PERIOD};
+use benches::EVENTS;
 use prost::Message as _;
 use proto::hearth::AppendRequest;
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A logistic regression of the size of `home_hazard`, which itself is no ONNX file.
 pub(crate) const MODEL: &str =
@@ -27,7 +28,7 @@ const KINDS: [(&str, f32); 5] =
 /// From sending an event until a subscriber has its score, in each run.
 pub(crate) async fn measure(
     folder: &Path,
-    flush: Flush,
+    (flush, period): (Flush, Duration),
     runner: onnx::Runner,
     mut traffic: Traffic,
 ) -> anyhow::Result<Vec<Taken>> {
@@ -49,8 +50,8 @@ pub(crate) async fn measure(
     });
     let (mut publisher, mut runs) = (nats.connect("events")?, Vec::new());
     for _ in 0..RUNS {
-        let mut every = tokio::time::interval(PERIOD);
-        for _ in 0..RUN.div_duration_f64(PERIOD) as usize {
+        let mut every = tokio::time::interval(period);
+        for _ in 0..RUN.div_duration_f64(period) as usize {
             every.tick().await;
             let (events, probe) = traffic.with_probe(EVENTS);
             stopwatch.start(probe);
