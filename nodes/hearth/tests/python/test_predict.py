@@ -130,12 +130,6 @@ def test_an_analyst_scores_what_they_supply_and_learns_nothing_of_a_person(secur
     assert "may not" in secure.run("score", "frail", key, login=ana).stderr
 
 
-def test_a_shadow_that_compared_nothing_leaves_no_row(secure):
-    for share, rows in ((1, [{"version": "2"}]), (0, [])):
-        secure.done("model", "shadow", "frail", 2, "--share", share)
-        assert secure.sql("SELECT version FROM model_shadow WHERE rows = 0") == rows
-
-
 def test_a_file_from_an_office_is_scored(secure, elders, tmp_path):
     key, file, out = elders[0]["key"], tmp_path / "名单.csv", tmp_path / "out.csv"
     file.write_text(f"老人名单\r\n姓名;Resident Key;Age;speed\r\n王;{key};90;0,5\r\n李;nobody;;\r\n"

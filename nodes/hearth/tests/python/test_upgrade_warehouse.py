@@ -1,4 +1,4 @@
-"""What an older program left in the lake and in `feature_view`, during and after an upgrade."""
+"""The lake and the tables of views and models hold what a rebuild gives, also across an upgrade."""
 
 import re
 from datetime import datetime
@@ -9,6 +9,8 @@ from conftest import HEARTH, REPOSITORY
 from datafusion import SessionContext
 from lakes import Nodes
 from node import until
+from secure_cluster import secure_cluster
+from small_models import package
 from test_cli import done
 from test_lake import late
 from test_upgrade import NONE_HERE, OLDER, SETTLED_WITHIN_S, founded
@@ -18,6 +20,7 @@ VIEW = 'name = "v"\nentity = "dwelling"\nversion = %d\nfeature = [{ name = "n", 
 READ_AT = datetime.fromisoformat("2026-01-09T23:06:40")
 
 
+@pytest.mark.timeout(300)
 @pytest.mark.parametrize("older", OLDER[:1] or [NONE_HERE])
 def test_old_and_new_files_read_together_and_views_are_put_right(tmp_path, older, monkeypatch):
     def push(version):
@@ -65,3 +68,16 @@ def test_old_and_new_files_read_together_and_views_are_put_right(tmp_path, older
         engine = SessionContext()
         engine.sql(create.replace("'lake/", f"'{nodes.lake()}/"))
         assert engine.sql("SELECT ts FROM sensor_event").to_pylist() == [{"ts": READ_AT}] * 2
+
+
+def test_a_shadow_that_compared_nothing_leaves_no_row(tmp_path):
+    with secure_cluster(tmp_path, flags=("--bare",)) as secure:
+        sam = secure.person("sam", "data_scientist")
+        for version in (1, 2):
+            secure.done("model", "push", package(tmp_path, VIEW % 1, [0.1 * version], version=version), login=sam)
+            secure.done("model", "approve", "v", version)
+        secure.done("model", "activate", "v", 1)
+        secure.done("model", "shadow", "v", 2)
+        until(lambda: secure.sql("FROM model_shadow"), "the shadow is listed", SETTLED_WITHIN_S)
+        secure.done("model", "shadow", "v", 2, "--share", 0)
+        until(lambda: not secure.sql("FROM model_shadow"), "its row is gone", SETTLED_WITHIN_S)
