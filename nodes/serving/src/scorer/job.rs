@@ -18,9 +18,9 @@ use std::time::{Duration, Instant};
 /// A slice has as many entities as take about so long, so that the log and other models wait little.
 const SLICE_TIME: Duration = Duration::from_micros(500);
 const SLICE_MAX: usize = 128;
-/// A slice is so many times as long for a pass at full speed and for a backlog of events. On a busy machine the
+/// A slice is so many times as long for a pass at full speed and for waiting events. On a busy machine the
 /// wait for the state's lock costs more than a short slice.
-const CATCH_UP: usize = 4;
+const CATCH_UP: usize = 12;
 /// With more changed rows or affected entities waiting than this, a sweep takes their place.
 const ROWS_WAITING_MAX: usize = 20_000;
 
@@ -38,6 +38,7 @@ pub(super) struct Job {
     outbox: Outbox,
     slice_len: usize,
     is_backfilling: bool,
+    has_urgent_scores: bool,
 }
 
 /// The features of some entities, read at one log index.
@@ -61,6 +62,7 @@ impl Job {
             outbox: Outbox::new(kind, level),
             slice_len: 1,
             is_backfilling: false,
+            has_urgent_scores: false,
         }
     }
 
@@ -139,7 +141,9 @@ impl Job {
                 continue;
             }
             loaded += rows.len();
-            if self.changed_rows.len() + self.schedule.rows_waiting() < ROWS_WAITING_MAX {
+            let has_room =
+                self.changed_rows.len() + self.schedule.rows_waiting() < ROWS_WAITING_MAX;
+            if has_room && !self.sweeps.is_part_of_bulk_load(rows.len()) {
                 self.changed_rows.extend(rows.iter().map(|row| (*table, row.to_vec())));
             } else {
                 self.sweeps.request(Purpose::Load);
@@ -185,8 +189,7 @@ impl Job {
         let has_resolved = self.resolve_rows(state);
         let is_loading = !self.changed_rows.is_empty() || self.sweeps.is_behind_rows();
         let schedule = &mut self.schedule;
-        let events = if schedule.events_waiting() > CATCH_UP * len { CATCH_UP * len } else { len };
-        let mut due: Vec<Due> = from_fn(|| schedule.next_by_event()).take(events).collect();
+        let mut due: Vec<Due> = from_fn(|| schedule.next_by_event()).take(CATCH_UP * len).collect();
         let is_urgent = self.sweeps.is_at_full_speed();
         let pass_len = if is_urgent { CATCH_UP * len } else { len };
         let (mut pass, mut swept) = (None, 0);
@@ -235,31 +238,35 @@ impl Job {
         Some(Slice { evaluations, len, swept, read_took: begun.elapsed() })
     }
 
-    /// Runs the model on a slice, and sends the scores that are due.
-    pub(super) fn finish(
-        &mut self,
-        serving: &Serving,
-        slice: Option<Slice>,
-        feed: &Arc<InputFeed>,
-    ) {
+    /// Completes the scores that are due for the log. It shares the round's hold of the state's lock.
+    pub(super) fn close_batches(&mut self, state: &State, is_idle: bool) {
         let is_drained = self.schedule.events_waiting() + self.schedule.rows_waiting() == 0;
-        let mut at_once = is_drained && slice.is_none() && !self.sweeps.is_running();
-        if let Some(Slice { evaluations, len, swept, read_took }) =
-            slice.filter(|slice| slice.len > 0)
-        {
-            let begun = Instant::now();
-            for evaluation in evaluations {
-                let is_urgent =
-                    evaluation.score(serving, &self.routed, &mut self.schedule, &mut self.outbox);
-                at_once |= is_urgent && is_drained;
-            }
-            let each = (read_took + begun.elapsed()) / len as u32;
-            self.sweeps.charge(each * swept as u32);
-            let fitting = SLICE_TIME.div_duration_f64(each) as usize;
-            // A slice that was preempted looks slow, so the length shrinks only gradually.
-            let least = self.slice_len - self.slice_len.div_ceil(8);
-            self.slice_len = fitting.min(2 * self.slice_len).max(least).clamp(1, SLICE_MAX);
+        let is_done = is_idle && is_drained && !self.sweeps.is_running();
+        self.outbox.close(state, std::mem::take(&mut self.has_urgent_scores) || is_done);
+    }
+
+    pub(super) fn send(&mut self, serving: &Serving, feed: &Arc<InputFeed>) {
+        self.outbox.send(serving, feed);
+    }
+
+    /// Runs the model on a slice. The next round sends its scores.
+    pub(super) fn score(&mut self, serving: &Serving, slice: Option<Slice>) {
+        let Some(Slice { evaluations, len, swept, read_took }) = slice.filter(|it| it.len > 0)
+        else {
+            return;
+        };
+        let is_drained = self.schedule.events_waiting() + self.schedule.rows_waiting() == 0;
+        let begun = Instant::now();
+        for evaluation in evaluations {
+            let is_urgent =
+                evaluation.score(serving, &self.routed, &mut self.schedule, &mut self.outbox);
+            self.has_urgent_scores |= is_urgent && is_drained;
         }
-        self.outbox.send(serving, feed, at_once);
+        let each = (read_took + begun.elapsed()) / len as u32;
+        self.sweeps.charge(each * swept as u32);
+        let fitting = SLICE_TIME.div_duration_f64(each) as usize;
+        // A slice that was preempted looks slow, so the length shrinks only gradually.
+        let least = self.slice_len - self.slice_len.div_ceil(8);
+        self.slice_len = fitting.min(2 * self.slice_len).max(least).clamp(1, SLICE_MAX);
     }
 }

@@ -17,14 +17,13 @@ const COMMANDS_IN_FLIGHT: usize = 16;
 const BACKGROUND_IN_FLIGHT: usize = 3 * SCORES_PER_COMMAND;
 /// The pause after a command has failed, before it is proposed again.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
-/// Regions are looked up for so many scores under one hold of the state's lock.
-const LOOKUPS_PER_LOCK: usize = 128;
 
 pub(super) struct Outbox {
     kind: EntityKind,
     level: Level,
     /// One batch for each version that has scores to send.
     open: Vec<ScoreBatch>,
+    closed: Vec<ScoreBatch>,
     send_by: Option<Instant>,
     /// The newest uncommitted score of each entity, with its version and the index that it read.
     uncommitted: HashMap<String, (Arc<Loaded>, f32, u64)>,
@@ -38,7 +37,16 @@ type Receipt = Vec<(String, u64)>;
 impl Outbox {
     pub(super) fn new(kind: EntityKind, level: Level) -> Self {
         let (open, uncommitted, receipts) = (Vec::new(), HashMap::new(), mpsc::channel());
-        Self { kind, level, open, send_by: None, uncommitted, in_flight: 0, receipts }
+        Self {
+            kind,
+            level,
+            open,
+            closed: Vec::new(),
+            send_by: None,
+            uncommitted,
+            in_flight: 0,
+            receipts,
+        }
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -85,20 +93,22 @@ impl Outbox {
         self.send_by = self.send_by.into_iter().chain([Instant::now() + within]).min();
     }
 
-    /// Proposes the open batches if they are full, overdue, or wanted `at_once`.
-    pub(super) fn send(&mut self, serving: &Serving, feed: &Arc<InputFeed>, at_once: bool) {
+    /// Closes the open batches and adds their regions, if they are full, overdue, or wanted `at_once`.
+    pub(super) fn close(&mut self, state: &State, at_once: bool) {
         let is_full = self.open.iter().any(|batch| batch.scores.len() >= SCORES_PER_COMMAND);
         if self.send_by.take_if(|by| at_once || is_full || *by <= Instant::now()).is_none() {
             return;
         }
-        for mut batch in self.open.drain(..) {
-            for scores in batch.scores.chunks_mut(LOOKUPS_PER_LOCK) {
-                let state = serving.replica.machine().read();
-                for score in scores {
-                    let region = state.entities().place(self.kind, &score.entity).region;
-                    score.region = region.unwrap_or_default().into();
-                }
-            }
+        for score in self.open.iter_mut().flat_map(|batch| &mut batch.scores) {
+            let region = state.entities().place(self.kind, &score.entity).region;
+            score.region = region.unwrap_or_default().into();
+        }
+        self.closed.append(&mut self.open);
+    }
+
+    /// Proposes the closed batches.
+    pub(super) fn send(&mut self, serving: &Serving, feed: &Arc<InputFeed>) {
+        for batch in self.closed.drain(..) {
             let (replica, feed) = (Arc::clone(&serving.replica), Arc::clone(feed));
             let receipts = self.receipts.0.clone();
             // The urgent lane overtakes, and overtaken scores would not be stored.

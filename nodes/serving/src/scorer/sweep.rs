@@ -87,6 +87,11 @@ impl Sweeps {
         }
     }
 
+    /// Whether so many changed rows are left to the pass that a bulk load gets anyway.
+    pub(super) fn is_part_of_bulk_load(&self, rows: usize) -> bool {
+        rows >= LOAD_MIN && self.loaded >= BULK_LOAD_MIN && self.is_behind_rows()
+    }
+
     /// Whether rows have changed that no pass has covered yet.
     pub(super) fn is_behind_rows(&self) -> bool {
         self.requested.max(self.running.as_ref().map(|pass| pass.purpose)) >= Some(Purpose::Load)

@@ -55,11 +55,15 @@ impl Worker {
                 .iter_mut()
                 .map(|job| job.read(&serving, &state, with_background))
                 .collect();
+            for (job, slice) in self.jobs.iter_mut().zip(&slices) {
+                job.close_batches(&state, slice.is_none());
+            }
             // Applying the log waits for the reading of features only, never for a model.
             drop(state);
+            self.jobs.iter_mut().for_each(|job| job.send(&serving, &self.feed));
             let is_idle = slices.iter().all(Option::is_none);
             for (job, slice) in self.jobs.iter_mut().zip(slices) {
-                job.finish(&serving, slice, &self.feed);
+                job.score(&serving, slice);
             }
             if is_idle {
                 self.feed.wait();
