@@ -111,23 +111,22 @@ async fn main() -> anyhow::Result<()> {
     println!("  with by without: events/s {rate:.2}, goal 0.7; memory {memory:.2}, goal 1.1");
     drop(bare);
 
-    for (period, own) in latencies {
-        compare(folder, &traffic, period, own).await?;
-    }
-    Ok(())
+    compare(folder, &traffic, &latencies).await
 }
 
-/// Measures the pipeline, and prints hearth's p50 and p99 as shares of its.
+/// Measures the pipeline at each rate, and prints hearth's p50 and p99 as multiples of its.
 async fn compare(
     folder: &Path,
     traffic: &traffic::Traffic,
-    period: Duration,
-    own: [f64; 2],
+    latencies: &[(Duration, [f64; 2])],
 ) -> anyhow::Result<()> {
-    println!("{} events each {period:?}:", benches::EVENTS);
-    let version = servers::version(nats::PROGRAM)?;
-    let runners = onnx::runners(Path::new(pipeline::MODEL), &onnx::library()?, 2)?;
-    for (flush, runner) in [Flush::strictest(folder)?, Flush::Later].into_iter().zip(runners) {
+    let (version, flushes) =
+        (servers::version(nats::PROGRAM)?, [Flush::strictest(folder)?, Flush::Later]);
+    let cases: Vec<_> =
+        latencies.iter().flat_map(|each| flushes.map(|flush| (flush, *each))).collect();
+    let runners = onnx::runners(Path::new(pipeline::MODEL), &onnx::library()?, cases.len())?;
+    for ((flush, (period, own)), runner) in cases.into_iter().zip(runners) {
+        println!("{} events each {period:?}:", benches::EVENTS);
         let runs = pipeline::measure(folder, (flush, period), runner, traffic.clone()).await?;
         let peer =
             report(&format!("NATS, Redis, ONNX Runtime, NATS; {}", flush.words(&version)), &runs);
