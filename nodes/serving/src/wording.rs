@@ -90,7 +90,12 @@ impl Wording {
                 let heading = (column.words.zh.as_str(), column.words.en.as_str());
                 stated(heading, &other.words.zh, &other.words.en)
             }
-            (Scale::Amount, Some(0)) => stated(label, "无", "none"),
+            // The negation leads in Chinese, so that scripts still find `zh / en` in the bilingual text.
+            (Scale::Amount, Some(0)) => Phrase {
+                zh: format!("无：{}", label.0),
+                en: format!("{}: none", label.1),
+                is_complete: true,
+            },
             _ => alone(false),
         }
     }
