@@ -80,7 +80,7 @@ impl Clock {
         self.read_from(text, i64::MIN)
     }
 
-    /// The same. A local time that comes twice is the first one, unless that is before `from_us`.
+    /// The same. A local time that comes twice is the first one, unless that is shortly before `from_us`.
     pub(super) fn read_from(&self, text: &str, from_us: i64) -> Option<i64> {
         match self {
             Self::Unix { unit_ns } => unix_us(text, *unit_ns),
@@ -89,7 +89,9 @@ impl Clock {
                 let zone = (!has_offset).then_some(*zone);
                 let (first_us, last_us) = by_pattern(text, pattern, zone)
                     .or_else(|| by_pattern(&with_signs_of(pattern, text)?, pattern, zone))?;
-                Some(if first_us < from_us { last_us } else { first_us })
+                let is_second =
+                    first_us < from_us && from_us <= last_us + features::window::HOUR_US;
+                Some(if is_second { last_us } else { first_us })
             }
         }
     }

@@ -26,12 +26,22 @@ pub(super) fn outcomes(block: &Block, row: &Row, spot: Spot<'_>) -> Vec<Outcome>
             return vec![Err(Refusal { reason, source: String::new(), event_id: whole })];
         }
     };
+    let mut from_us = spot.from_us;
     let event = |(name, element): (String, Value)| {
         let text = format!("{whole}/{name}");
         *row.pointer_mut(pointer)? = json!({ "#": name, "*": element });
-        block.event(&row, Spot { text: &text, ..spot })
+        let outcome = block.event(&row, Spot { text: &text, from_us, ..spot })?;
+        if let Ok(event) = &outcome {
+            from_us = event.event_time_us.saturating_sub(features::window::MINUTE_US);
+        }
+        Some(outcome)
     };
     let mut outcomes: Vec<Outcome> = elements.into_iter().filter_map(event).collect();
+    // States and totals are compared in the order of arrival. Refusals keep their positions, by which the lenient
+    // reading of a message is matched with them.
+    if !spot.is_lenient && outcomes.iter().all(Result::is_ok) {
+        outcomes.sort_by_key(|outcome| outcome.as_ref().map_or(0, |event| event.event_time_us));
+    }
     outcomes.dedup();
     outcomes
 }

@@ -59,9 +59,11 @@ pub fn salvage(text: &[u8], header: impl Fn(&str) -> Option<String>) -> Option<E
         let time = rfc3339_us(&value).filter(|_| name == "time");
         fields.insert(field.to_owned(), time.map_or(value, Value::from));
     }
-    if fields.get("attributes").is_some_and(|all| all.get(REPLAY).is_some()) {
-        return None;
-    }
+    fields.retain(|name, value| name != "unit" || !value.is_null());
+    // Attributes that cannot be read are left out below, but `replay` must not be lost with them.
+    let replay =
+        fields.get("attributes").and_then(|all| all.get(REPLAY)).filter(|it| !it.is_null());
+    let replay = replay.map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
     let mut wrong = Vec::new();
     for name in ["event_id", "source", "device_id", "event_time_us", "boot_id", "seq", "attributes"]
     {
@@ -76,6 +78,7 @@ pub fn salvage(text: &[u8], header: impl Fn(&str) -> Option<String>) -> Option<E
         fields.extend(value.map(|value| (name.to_owned(), value)));
     }
     let mut event = serde_json::from_value::<Event>(Value::Object(fields)).ok()?.filled();
+    event.attributes.extend(replay.map(|value| (REPLAY.to_owned(), value)));
     for name in wrong {
         doubt(&mut event, name);
     }

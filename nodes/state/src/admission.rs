@@ -10,6 +10,9 @@ use features::{EventRef, Kind, marks};
 use rules::{is_replay, is_undated};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+/// In place of a period: an alarm of a replay paged nobody, so the same alarm sent live is no duplicate of it.
+const REPLAYED: i64 = -1;
+
 pub(crate) enum Admission {
     New,
     Duplicate,
@@ -29,11 +32,17 @@ pub(crate) fn admit(
         return if state.dedup.admit_key(key) { Admission::New } else { Admission::Duplicate };
     }
     let period = retry_period(state, event, kind);
-    let content = content_hash(event, kind, period);
+    let is_silenced =
+        is_replay(event) && state.monitor.conditions.plan().is_alarm(kind, event.value);
+    let content = content_hash(event, kind, if is_silenced { Some(REPLAYED) } else { period });
     let Some(known) = state.dedup.known_or_admit(with_content(key, content)) else {
         return Admission::New;
     };
-    let earlier = content_hash(event, kind, period.map(|period| period - 1));
+    let is_history = event.has(marks::BACKLOG)
+        || state.monitor.conditions.is_past(event.event_time_us, state.clock_us);
+    let other =
+        period.map(|period| period - 1).or((is_history && !is_silenced).then_some(REPLAYED));
+    let earlier = content_hash(event, kind, other);
     let is_retry = if known == key {
         !is_new_since_upgrade(state, event, kind, coming.device)
     } else {
@@ -46,7 +55,7 @@ pub(crate) fn admit(
         let id = conflict_id(event.event_id, content);
         (with_content(fingerprint(event.source, &id), content), id)
     };
-    if period.is_some() && state.dedup.holds(renamed(earlier).0) {
+    if earlier != content && state.dedup.holds(renamed(earlier).0) {
         return Admission::Duplicate;
     }
     let (key, id) = renamed(content);

@@ -45,14 +45,16 @@ pub(crate) fn assess(
     let behind_us = state.clock_us.saturating_sub(event.event_time_us);
     let is_past = conditions.is_past(event.event_time_us, state.clock_us);
     let has_restarted = compared.is_conflict || conditions.has_restarted(device, event.boot_id);
-    if is_past && !has_restarted && !conditions.is_behind_by(device, behind_us) {
-        let is_history =
-            behind_us > BACKFILL_US && !conditions.may_have_restarted(device, event.boot_id);
-        if behind_us < UNSET_CLOCK_US
-            && (is_history || conditions.is_catching_up(device, behind_us))
-        {
-            return Doubt::Absent;
-        }
+    // Weeks old measurements are history unless something suggests a restart. A button or a smoke alarm never is.
+    if is_past
+        && (BACKFILL_US..UNSET_CLOCK_US).contains(&behind_us)
+        && kind.measure().unsaid.is_none()
+        && event.boot_id == 0
+        && !has_restarted
+        && !conditions.is_behind_by(device, behind_us)
+        && !conditions.had_recent_time(device)
+    {
+        return Doubt::Absent;
     }
     let mut reasons: Vec<String> = Vec::new();
     if let Some(reason) = event.attribute(marks::DOUBT) {

@@ -13,6 +13,11 @@ const APART_US: i64 = 10 * MINUTE_US;
 /// So many old events from other times make a request an upload of history, whichever devices they are of.
 const BULK_EVENTS: usize = 64;
 
+/// Whether an attribute says that its event is no replay. It is removed, since its presence alone marks one.
+pub(super) fn denies_replay(name: &str, value: &str) -> bool {
+    name == REPLAY && ["", "0", "false", "no"].iter().any(|no| value.eq_ignore_ascii_case(no))
+}
+
 pub(super) struct Alarms {
     plan: Arc<Plan>,
     pub(super) now_us: i64,
@@ -28,6 +33,7 @@ impl Alarms {
 
     /// A valid event in place of a rejected one, if that is a live alarm and only its envelope is wrong.
     pub(super) fn rescue(&self, mut event: Event, position: usize) -> Option<Event> {
+        event.attributes.retain(|name, value| !denies_replay(name, value));
         let excluded = [REPLAY, marks::BACKLOG, marks::CUMULATIVE];
         if !event.values.is_empty()
             || excluded.iter().any(|name| event.attributes.contains_key(*name))
@@ -46,8 +52,10 @@ impl Alarms {
         let is_around = |other: &&EventRef<'_>| {
             let other_us = likely_time_us(other.event_time_us, self.now_us);
             let apart_us = other_us.saturating_sub(time_us).saturating_abs();
-            // By a clock that was never set, the newest event may be of now whatever came before it.
-            let counts = other_us > time_us || time_us > self.now_us - state::UNSET_CLOCK_US;
+            // The newest event may be of now, unless it ends a series of its kind by a clock that was set.
+            let is_series =
+                other.kind == event.kind && time_us > self.now_us - state::UNSET_CLOCK_US;
+            let counts = other_us > time_us || is_series;
             counts && other_us < self.oldest_us && (APART_US..BACKFILL_US).contains(&apart_us)
         };
         let proves = |(before, other): (usize, &EventRef<'_>)| {
@@ -57,17 +65,33 @@ impl Alarms {
         time_us < self.oldest_us && request.iter().filter(is_around).enumerate().any(proves)
     }
 
+    /// The alarms of a request that may be live.
+    pub(super) fn live(&self, events: &[Event]) -> Vec<Event> {
+        let request: Vec<EventRef<'_>> = events.iter().map(EventRef::from).collect();
+        let mut live = events.to_vec();
+        live.retain(|event| {
+            self.rescue(event.clone(), 0).is_some()
+                && !self.is_backlog(&EventRef::from(event), &request)
+        });
+        live
+    }
+
+    /// Whether only the attribute `replay` keeps an event from raising a case.
+    pub(super) fn is_silenced(&self, event: &EventRef<'_>) -> bool {
+        event.has(REPLAY) && event.event_time_us >= self.oldest_us && self.is_alarm(event)
+    }
+
+    fn is_alarm(&self, event: &EventRef<'_>) -> bool {
+        self.plan.kinds.find(event.kind).is_some_and(|kind| self.plan.is_alarm(kind, event.value))
+    }
+
     /// Marks the old alarms of an upload of history, so that they are not taken for a wrong clock.
     pub(super) fn mark_backlog(&self, events: &mut [EventRef<'_>]) {
         let is_old_alarm = |event: &EventRef<'_>| {
             event.event_time_us < self.oldest_us
                 && !event.has(REPLAY)
                 && !event.has(marks::BACKLOG)
-                && self
-                    .plan
-                    .kinds
-                    .find(event.kind)
-                    .is_some_and(|kind| self.plan.is_alarm(kind, event.value))
+                && self.is_alarm(event)
         };
         let is_history =
             |at: &usize| is_old_alarm(&events[*at]) && self.is_backlog(&events[*at], events);

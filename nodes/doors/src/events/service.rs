@@ -1,6 +1,6 @@
 //! Events in: checked one by one, made durable together.
 
-use super::alarms::Alarms;
+use super::alarms::{Alarms, denies_replay};
 use super::notes;
 use crate::config::Limits;
 use crate::doors::Doors;
@@ -239,6 +239,7 @@ fn check(mut events: Vec<EventRef<'_>>, doors: &Doors, door: Door) -> Checked {
     let check = doors.replica.machine().event_check();
     let mut invalid = Vec::new();
     for (position, event) in events.iter_mut().enumerate() {
+        event.attributes.retain(|(name, value)| !denies_replay(name, value));
         let as_sent = (event.value, event.unit);
         if let Err(error) = check.settle(event, alarms.now_us) {
             (event.value, event.unit) = as_sent;
@@ -265,6 +266,9 @@ fn check(mut events: Vec<EventRef<'_>>, doors: &Doors, door: Door) -> Checked {
     let mut events = replaced(events, &rescued, &rejected);
     let too_old =
         events.iter().filter(|event| event.event_time_us < alarms.oldest_us).count() as u32;
+    if events.iter().any(|event| alarms.is_silenced(event)) {
+        remarks.push("a recent alarm raises no alert because of its attribute replay".to_owned());
+    }
     if too_old > 0 {
         alarms.mark_backlog(&mut events);
     }

@@ -75,7 +75,7 @@ pub(crate) async fn events(
     if let Some(first) = bad.first()
         && (matches!(asked.bad_lines, BadLines::Refuse) || events.is_empty())
     {
-        return refuse(&Status::invalid_argument(&first.reason));
+        return refuse(&Box::pin(take_only_alarms(&doors, &events, &first.reason)).await);
     }
     let most = doors.config.limits.events_per_request;
     if events.len() > most {
@@ -85,6 +85,19 @@ pub(crate) async fn events(
     match append_posted(&doors, events).await {
         Ok(answer) => axum::Json(accepted(answer, &positions, bad)).into_response(),
         Err(status) => refuse(&status),
+    }
+}
+
+/// Takes the live alarms of a body that is refused for another line. Returns the refusal.
+async fn take_only_alarms(doors: &Doors, events: &[Event], reason: &str) -> Status {
+    let most = events.len().min(doors.config.limits.events_per_request);
+    let alarms = Alarms::new(doors).live(&events[..most]);
+    if alarms.is_empty() {
+        return Status::invalid_argument(reason);
+    }
+    match append_posted(doors, alarms).await {
+        Ok(_) => Status::invalid_argument(format!("{reason}; only the body's alarms were taken")),
+        Err(status) => status,
     }
 }
 

@@ -64,14 +64,6 @@ impl Conditions {
         })
     }
 
-    /// Whether a device is sending what it has stored: a moment ago it sent an event from hours or days earlier.
-    pub fn is_catching_up(&self, device: u32, behind_us: i64) -> bool {
-        self.kept.flaps.get((device, CLOCK)).is_some_and(|clock| {
-            (APART_US..7 * DAY_US).contains(&(clock.last_us - behind_us))
-                && clock.changes.last().is_some_and(|last_us| self.kept.now_us - last_us < APART_US)
-        })
-    }
-
     /// Whether a boot id is neither that of the device's newest event nor one of those just before it.
     pub fn has_restarted(&self, device: u32, boot_id: u32) -> bool {
         const EARLIER_BOOTS: u16 = 16;
@@ -80,11 +72,10 @@ impl Conditions {
             && known.is_some_and(|known| known.boot.wrapping_sub(boot_id as u16) > EARLIER_BOOTS)
     }
 
-    /// Whether a device sends no boot ids, and had a time of the last days until now.
-    pub fn may_have_restarted(&self, device: u32, boot_id: u32) -> bool {
-        let known = self.kept.devices.get(device as usize).filter(|known| known.boot == 0);
-        boot_id == 0
-            && known.is_some_and(|known| tick::to_us(known.seen) > self.kept.now_us - QUIET_US)
+    /// Whether a device has sent a time of the last days.
+    pub fn had_recent_time(&self, device: u32) -> bool {
+        let known = self.kept.devices.get(device as usize);
+        known.is_some_and(|known| tick::to_us(known.seen) > self.kept.now_us - QUIET_US)
     }
 
     /// Whether a device has said a later time than that clock could, since it first went by it. Then its

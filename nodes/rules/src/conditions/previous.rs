@@ -110,7 +110,10 @@ impl Previous {
         {
             return Novelty::NoChange;
         }
-        self.values.insert(key, (at_us, value));
+        // A time in the future must not make the following readings late.
+        let is_ahead = at_us < event.event_time_us;
+        let newest_us = if is_ahead { before.map_or(0, |(before_us, _)| before_us) } else { at_us };
+        self.values.insert(key, (newest_us, value));
         match before {
             Some((_, before)) if before == value => Novelty::NoChange,
             _ if !is_total => Novelty::AsSent,

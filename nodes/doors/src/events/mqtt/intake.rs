@@ -4,7 +4,7 @@ use super::config::{Mqtt, PayloadFormat};
 use super::figures::{Figure, add};
 use super::wire::Message;
 use crate::doors::Doors;
-use crate::events::alarms::Alarms;
+use crate::events::alarms::{Alarms, denies_replay};
 use crate::feeds::take_lines;
 use bytes::Bytes;
 use features::{Event, EventRef, Kinds};
@@ -85,6 +85,9 @@ impl Intake {
             {
                 *outcome = Ok(event);
             }
+        }
+        for event in read.iter_mut().flatten() {
+            event.attributes.retain(|name, value| !denies_replay(name, value));
         }
         if *is_retained {
             // A retained message with an old or invalid time is not from a wrong clock of now.
