@@ -131,13 +131,31 @@ def test_cloud_events_without_an_id_or_a_time(site, device):
 def test_history_pages_nobody_and_a_sound_alarm_is_not_doubtful(site, device):
     before = len(cases(site))
     assert post(site, *(event(device, event_time_us=now() - hours * HOUR) for hours in (40, 30, 20)))["too_old"] == 3
-    assert post(site, event(device, event_time_us=now() - 10 * HOUR))["too_old"] == 1
-    assert post(site, event(device + "b", event_time_us=now() - 240 * HOUR))["too_old"] == 1
+    assert post(site, event(device + "b", "gas", value=30, event_time_us=now() - 240 * HOUR))["too_old"] == 1
     assert post(site, event(device, event_time_us=YEAR_2000, attributes={"replay": "1"}))["accepted"] == 1
     assert post(site, event(device, event_time_us=0, attributes={"replay": "1"}))["accepted"] == 0
     assert len(cases(site)) == before
     assert "doubtful" not in post(site, event(device))
     assert len(cases(site)) == before + 1
+
+
+def test_an_old_sos_pages_whatever_its_device_sent_before(site, device):
+    def ago(name, kind, hours):
+        return event(device + name, kind, event_time_us=now() - hours * HOUR, boot_id=1)
+
+    post(site, ago("a", "heartbeat", 0), ago("b", "heartbeat", 9))
+    post(site, ago("a", "sos", 720), ago("b", "sos", 8), ago("c", "sos", 720))
+    post(site, ago("d", "heartbeat", 9), ago("d", "sos", 8))
+    assert all("clock" in doubtful_case(site, device + name)["note"] for name in "abcd")
+
+
+def test_neither_a_bad_line_nor_the_word_replay_hides_a_live_sos(site, device):
+    before, sos = len(cases(site)), event(device)
+    assert "replay" in post(site, {**sos, "attributes": {"replay": "1"}})["note"]
+    assert [post(site, sos)["accepted"] for _ in range(2)] == [1, 0]
+    post(site, event(device + "b", attributes={"replay": "false"}))
+    assert "alarms were taken" in str(post(site, event(device, "heartbeat", seq=-1), event(device + "c", unit=None)))
+    assert len(cases(site)) == before + 3
 
 
 def replayed(site, device, block, lines):
@@ -155,7 +173,7 @@ def test_overlapping_lists_of_running_totals_count_each_step_once(site, device):
         event_time = { pointer = "/log/*/t", format = "unix_s" }
         value = { pointer = "/log/*/n" }"""
     log = [{"t": 1_780_000_000 + at, "n": n} for at, n in enumerate([5000, 5100, 5100, 5130, 20])]
-    rows = replayed(site, device, block, [{"log": log[:3]}, {"log": []}, {"rssi": -70}, {"log": log[1:]}])
+    rows = replayed(site, device, block, [{"log": log[2::-1]}, {"log": []}, {"rssi": -70}, {"log": log[1:]}])
     assert [row["value"] for row in rows if row["kind"] == "steps"] == [100, 30, 20]
     assert site.replay.stdout.startswith("5 accepted, 2 duplicates, 0 rejected, 0 bad lines, 2 rows without")
 
@@ -175,6 +193,14 @@ def test_local_times_around_summer_time(site, device):
     rows = replayed(site, device, block, [{"t": f"2026-{each}"} for each in local])
     assert [row["utc"] for row in rows] == ["07-02 06:00", "10-25 00:40", "10-25 01:20", "10-25 01:50", "10-25 02:10"]
     assert "does not exist in this zone" in site.replay.stderr
+
+
+def test_a_list_that_runs_through_the_repeated_hour(site, device):
+    block = """each = "/t"
+        kind = "door"
+        event_time = { pointer = "/t/*", format = "%Y-%m-%d %H:%M", offset = "Europe/Berlin" }"""
+    lines = [{"t": ["2026-12-01 01:00"]}, {"t": [f"2026-10-25 02:{minute}" for minute in (30, 50, 10, 30)]}]
+    assert [row["utc"][6:] for row in replayed(site, device, block, lines)[:4]] == ["00:30", "00:50", "01:10", "01:30"]
 
 
 def test_the_sender_of_samples_is_told_what_makes_them_useless(site, device):
