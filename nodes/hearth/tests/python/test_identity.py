@@ -59,6 +59,7 @@ def test_a_second_cluster_with_the_same_name_and_keys_is_refused(tmp_path):
     with Machines(tmp_path) as site:
         site.found()
         site.join(2, 3)
+        site.sign_in(2)
         identity = site.status(2)["identity"]
         send(site, 2, "before")
         lose_disk(site, 1)
