@@ -105,7 +105,10 @@ impl FeedColumns {
             ));
         }
         let is_told = told.time.is_some() || told.day.is_some();
-        let notes = left.notes(&unknown, (!is_told).then_some(&since), headings);
+        let mut notes = left.notes(&unknown, (!is_told).then_some(&since), headings);
+        notes.extend(
+            stored.iter().filter_map(|(at, it)| fen_note(&headings[*at], it.column, reading)),
+        );
         Ok(Self { headings: headings.to_vec(), stored, since, seq, deleted, notes })
     }
 
@@ -180,6 +183,14 @@ impl FeedColumns {
         }
         Ok(line.to_string())
     }
+}
+
+/// Offices write money in yuan, and a heading like 价格 does not say that the column holds fen.
+fn fen_note(heading: &str, column: &str, reading: &FeedReading) -> Option<String> {
+    let has_unit = reading.units.contains_key(column) || plain(heading).ends_with("fen");
+    (column.ends_with("_fen") && !has_unit).then(|| {
+        format!("{heading} is read as fen (0.01 yuan); for yuan write {column} = \"元\" under [units] of the feed file")
+    })
 }
 
 /// Whether a text is a number, but for what its comma means.

@@ -8,13 +8,17 @@ use chrono::{Days, NaiveDate, TimeDelta};
 pub(super) const UNIT: char = '\u{1f}';
 
 /// What of a style changes the meaning of a cell.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Debug, Default)]
 pub(super) struct CellFormat {
     /// How many digits a format like `000000` shows at least: such numbers are codes.
     padding: usize,
     /// Under `0.00`, 1940.1 is shown as 1940.10, which may be a month.
     has_two_decimals: bool,
     is_percent: bool,
+    /// Of a code like `"H"0000` or `000-000`: its letters, and `None` for each digit.
+    template: Option<Vec<Option<char>>>,
+    /// The 万 of `0"万"`, without which the number is another one.
+    magnitude: Option<char>,
     pub(super) is_struck: bool,
 }
 
@@ -31,11 +35,13 @@ impl CellFormat {
             padding: if is_padded { code.len().min(40) } else { 0 },
             has_two_decimals: code == "0.00",
             is_percent: unquoted.any(|part| part.replace("\\%", "").contains('%')),
+            template: template(code),
+            magnitude: magnitude(code),
             is_struck: style.font.as_ref().is_some_and(|font| font.strikethrough),
         }
     }
 
-    pub(super) fn text(self, value: &DataRef<'_>, is_1904: bool) -> String {
+    pub(super) fn text(&self, value: &DataRef<'_>, is_1904: bool) -> String {
         match value {
             DataRef::Empty => String::new(),
             DataRef::Int(number) => self.number(*number as f64),
@@ -51,7 +57,7 @@ impl CellFormat {
         }
     }
 
-    fn number(self, number: f64) -> String {
+    fn number(&self, number: f64) -> String {
         if self.is_percent {
             return format!("{}%", number_text(number * 100.0, 0));
         }
@@ -59,8 +65,56 @@ impl CellFormat {
         if self.has_two_decimals && text.split_once('.').is_some_and(|(_, rest)| rest.len() == 1) {
             text.push('0');
         }
+        if let Some(template) = &self.template
+            && text.bytes().all(|byte| byte.is_ascii_digit())
+        {
+            return filled(template, &text);
+        }
+        text.extend(self.magnitude);
         text
     }
+}
+
+fn template(code: &str) -> Option<Vec<Option<char>>> {
+    let mut parts: Vec<Option<char>> = Vec::new();
+    let (mut letters, mut is_quoted) = (code.chars(), false);
+    while let Some(letter) = letters.next() {
+        match letter {
+            '"' => is_quoted = !is_quoted,
+            _ if is_quoted || letter == '-' => parts.push(Some(letter)),
+            '\\' => parts.push(Some(letters.next()?)),
+            '0' => parts.push(None),
+            _ => return None,
+        }
+    }
+    // A unit follows its number, and a currency needs no leading zeros.
+    let is_code = parts.ends_with(&[None, None]) && !parts.contains(&Some('.'));
+    (is_code && parts.len() <= 40).then_some(parts)
+}
+
+/// Digits beyond the template's stand at its first one.
+fn filled(template: &[Option<char>], digits: &str) -> String {
+    let width = template.iter().filter(|part| part.is_none()).count();
+    let digits = format!("{digits:0>width$}");
+    let (mut extra, mut rest) = (digits.len() - width, digits.chars());
+    let mut text = String::new();
+    for part in template {
+        match part {
+            Some(letter) => text.push(*letter),
+            None => text.extend(rest.by_ref().take(1 + std::mem::take(&mut extra))),
+        }
+    }
+    text
+}
+
+/// None where the format itself scales the number down, by a trailing comma or a literal point.
+fn magnitude(code: &str) -> Option<char> {
+    let (number, unit) = code.split_at(code.find(['千', '万', '亿'])?);
+    let is_scaled = number.trim_end_matches(['"', '\\', ' ']).ends_with(',')
+        || ["\\.", "!.", "\".\""].iter().any(|point| number.contains(*point));
+    // 千米 and 千克 are units of their own.
+    let is_unit = unit.contains(['米', '克']);
+    unit.chars().next().filter(|_| !is_scaled && !is_unit)
 }
 
 /// With the 15 digits that Excel keeps. A longer whole number has lost some, and is written as Excel shows it, so

@@ -15,6 +15,8 @@ pub(super) struct Markup {
     pub(super) hidden_rows: Vec<u64>,
     /// The first and last of each run, from 1.
     pub(super) hidden_columns: Vec<(usize, usize)>,
+    /// Line and column of cells in which some of the text is struck through.
+    pub(super) partly_struck: Vec<(u64, usize)>,
     pub(super) has_formulas: bool,
     /// The writer leaves the calculation to whoever opens the workbook.
     pub(super) wants_calculation: bool,
@@ -38,7 +40,7 @@ impl Markup {
             }
         })?;
         let part = format!("xl/{}", target?.trim_start_matches('/').trim_start_matches("xl/"));
-        let mut row = 0_usize;
+        let (mut row, mut has_strike) = (0_usize, false);
         visit(&mut archive, &part, |name, element| {
             let number = |key: &str| attribute(element, key)?.parse::<usize>().ok();
             match name {
@@ -52,13 +54,75 @@ impl Markup {
                 "col" if is_set(element, "hidden") && markup.hidden_columns.len() < COLUMNS_MAX => {
                     markup.hidden_columns.extend(number("min").zip(number("max")));
                 }
+                "strike" => has_strike = true,
                 "f" => markup.has_formulas = true,
                 _ => {}
             }
         })?;
         markup.hidden_rows.sort_unstable();
+        let shared = struck_strings(&mut archive).unwrap_or_default();
+        if has_strike || !shared.is_empty() {
+            markup.partly_struck = struck_cells(&mut archive, &part, &shared)?;
+        }
         Some(markup)
     }
+}
+
+fn is_strike(name: &str, element: &BytesStart<'_>) -> bool {
+    name == "strike" && !matches!(attribute(element, "val").as_deref(), Some("0" | "false"))
+}
+
+/// The sorted indexes of shared strings with a run that is struck through.
+fn struck_strings(archive: &mut Archive<'_>) -> Option<Vec<usize>> {
+    let (mut count, mut struck) = (0_usize, Vec::<usize>::new());
+    visit(archive, "xl/sharedStrings.xml", |name, element| {
+        count += usize::from(name == "si");
+        if is_strike(name, element) {
+            struck.extend(count.checked_sub(1));
+        }
+    })?;
+    Some(struck)
+}
+
+/// Cells that show one of these shared strings, or have such a run inline.
+fn struck_cells(
+    archive: &mut Archive<'_>,
+    part: &str,
+    shared: &[usize],
+) -> Option<Vec<(u64, usize)>> {
+    let (mut line, mut column, mut is_shared) = (0_u64, 0_usize, false);
+    let mut cells = Vec::new();
+    events(archive, part, |event| {
+        let is_struck = match event {
+            Event::Start(element) | Event::Empty(element) => {
+                let (name, place) = (element.local_name(), attribute(element, "r"));
+                let name: &str = name.as_ref();
+                if name == "row" {
+                    line = place.and_then(|it| it.parse().ok()).unwrap_or(line.saturating_add(1));
+                    column = 0;
+                } else if name == "c" {
+                    column = place.as_deref().map_or(column + 1, column_number);
+                    is_shared = attribute(element, "t").as_deref() == Some("s");
+                }
+                is_strike(name, element)
+            }
+            Event::Text(text) if is_shared => {
+                let index = text.xml10_content().trim().parse::<usize>();
+                index.is_ok_and(|index| shared.binary_search(&index).is_ok())
+            }
+            _ => false,
+        };
+        if is_struck && column > 0 {
+            cells.push((line, column - 1));
+        }
+    })?;
+    Some(cells)
+}
+
+/// 28 for `AB7`.
+fn column_number(cell: &str) -> usize {
+    let letters = cell.bytes().take_while(u8::is_ascii_uppercase).take(3);
+    letters.fold(0, |number, letter| number * 26 + usize::from(letter - b'A') + 1)
 }
 
 /// Calls `each` with the local name of every element of a part.
@@ -67,6 +131,14 @@ fn visit(
     part: &str,
     mut each: impl FnMut(&str, &BytesStart<'_>),
 ) -> Option<()> {
+    events(archive, part, |event| {
+        if let Event::Start(element) | Event::Empty(element) = event {
+            each(element.local_name().as_ref(), element);
+        }
+    })
+}
+
+fn events(archive: &mut Archive<'_>, part: &str, mut each: impl FnMut(&Event<'_>)) -> Option<()> {
     let at = archive.file_names().position(|name| {
         name.is_ok_and(|name| name.replace('\\', "/").eq_ignore_ascii_case(part))
     })?;
@@ -74,11 +146,8 @@ fn visit(
     let mut buffer = Vec::new();
     loop {
         match reader.read_event_into(&mut buffer).ok()? {
-            Event::Start(element) | Event::Empty(element) => {
-                each(element.local_name().as_ref(), &element);
-            }
             Event::Eof => return Some(()),
-            _ => {}
+            event => each(&event),
         }
         buffer.clear();
     }

@@ -74,6 +74,7 @@ pub(super) fn open(
         Stop::Damaged(error) => damaged(error),
         Stop::TooLarge => too_large(source, MEMORY_MAX),
     })?;
+    flaws.extend(markup.partly_struck.iter().map(|cell| (*cell, Flaw::Struck)));
     if markup.has_formulas
         && let Some(cell) = not_reckoned(&mut book, &sheet, &markup, &mut flaws).map_err(damaged)?
     {
@@ -198,11 +199,12 @@ fn rows(
     let merged =
         if most == usize::MAX { book.merge_cells_by_sheet_name(sheet)? } else { Vec::new() };
     let mut cells = book.worksheet_cells_reader(sheet)?;
+    let general = CellFormat::default();
     let formats: Vec<CellFormat> = cells.styles().iter().map(CellFormat::of).collect();
     let (mut rows, mut flaws) = (Vec::<Row>::new(), Flaws::new());
     while let Some((cell, style)) = cells.next_cell_with_style_id()? {
         let (row, column) = cell.get_position();
-        let format = formats.get(style).copied().unwrap_or_default();
+        let format = formats.get(style).unwrap_or(&general);
         let text = format.text(cell.get_value(), is_1904);
         // Cells without a value have a colour or a frame only, or a formula that nobody reckoned.
         if text.is_empty() {

@@ -1,13 +1,16 @@
 """A department loads its files on a secure cluster: every value is stored right, refused, or named."""
 
 import datetime
+import io
 import json
+import zipfile
 
 import adbc_driver_flightsql.dbapi as flightsql
 import pyarrow as pa
 import pytest
 from pyarrow import parquet
 from secure_cluster import TLS_ROOTS, secure_cluster, token_of
+from test_office_tables import workbook
 
 DAY = "2025-11-30"
 REFUSED = 3
@@ -144,3 +147,27 @@ def test_relations_that_were_stored_in_words_still_count(office, tmp_path):
     event = {"source": "gw", "event_id": "1", "device_id": "button", "kind": "sos", "value": 1, "event_time_us": now_us}
     assert office.secure.get("/v1/events", token_of(office.secure.owner), event)[0] == 200
     assert office.rows("SELECT DISTINCT person FROM notice WHERE level = 1") == ["son"]
+
+
+def test_a_workbook_is_read_as_shown_or_refused(office, tmp_path):
+    runs = "<r><rPr><strike/></rPr><t>60</t></r><r><t>80</t></r>"
+    cells = {"prefix": '<c s="1"><v>12</v></c>', "dash": '<c s="2"><v>13</v></c>', "wan": '<c s="3"><v>2</v></c>',
+             "inline": f'<c t="inlineStr"><is>{runs}</is></c>', "shared": '<c r="B6" t="s"><v>1</v></c>',
+             "plain": '<c t="s"><v>0</v></c>'}
+    rows = [["meal_id", "价格"], ["prefix", "plain"], ["dash", "2"], ["a", "wan"], ["b", "inline"], ["c", "shared"]]
+    codes = {164: '"H"0000', 165: r"000\-000", 166: '0"万"'}
+    formats = "".join(f"<numFmt numFmtId='{at}' formatCode='{code}'/>" for at, code in codes.items())
+    styles = "".join(f'<xf numFmtId="{at}"/>' for at in (0, *codes))
+    with zipfile.ZipFile(io.BytesIO(workbook(rows))) as plain, zipfile.ZipFile(tmp_path / "a.xlsx", "w") as book:
+        for name in plain.namelist():
+            text = plain.read(name).decode()
+            for word, cell in cells.items():
+                text = text.replace(f'<c t="inlineStr"><is><t>{word}</t></is></c>', cell)
+            book.writestr(name, text)
+        book.writestr("xl/sharedStrings.xml", f"<sst><si><t>1</t></si><si>{runs}</si></sst>")
+        book.writestr("xl/styles.xml",
+                      f"<styleSheet><numFmts>{formats}</numFmts><cellXfs>{styles}</cellXfs></styleSheet>")
+    said = office.load("meal", tmp_path / "a.xlsx", "--day", DAY)
+    for part in ('"2万"', '"B5" (价格) is struck', '"B6" (价格) is struck', "价格 is read as fen"):
+        assert part in said
+    assert office.rows("SELECT meal_id, price_fen FROM meal ORDER BY 2") == ["H0012,1", "000-013,2"]
