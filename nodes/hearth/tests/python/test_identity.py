@@ -128,7 +128,7 @@ def test_positions_from_a_lost_history_are_refused(tmp_path):
             assert ended.returncode == 3 and "another history" in ended.stderr, ended
         assert events_at(site, 1, alarm, site.status(1)["history"]) == events_at(site, 1, kept) == ["kept", "new"]
 
-        assert alarm < lost < max(send(site, 1, f"later-{number}") for number in range(110))
+        assert alarm < lost < max(send(site, 1, f"later-{number}") for number in range(lost))
         with pytest.raises(flightsql.Error, match="another history"):
             events_at(site, 1, lost)
         assert "another history" in site.get(1, f"/v1/scores/watch?from_log_index={lost}&from_seq=1")[1]
