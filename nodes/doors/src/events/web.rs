@@ -13,7 +13,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use formats::envelope::salvage;
 use formats::events::{Parsed, cloud_event, cloud_event_of, cloud_events, lines};
-use proto::hearth::{AppendResponse, Rejection};
+use proto::hearth::{AppendResponse, Event, Rejection};
 use registers::DeadLetter;
 use serde::Deserialize;
 use serde_json::{Value, json};
