@@ -60,5 +60,5 @@ async fn a_live_alarm_raises_a_case_and_an_old_retained_one_does_not() {
     .await;
     assert_eq!(node.metric("hearth_alerts_open").await, 5);
     assert_eq!(node.metric("hearth_event_id_conflicts_total").await, 1);
-    assert_eq!(node.metric("hearth_dead_letters_total").await, 0);
+    assert_eq!(node.metric("hearth_mqtt_letters_total").await, 0);
 }
