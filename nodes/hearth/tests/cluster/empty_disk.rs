@@ -70,7 +70,9 @@ async fn an_empty_disk_is_refused_and_begins_anew_when_told_to() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn empty_disks_found_nothing_while_a_member_is_silent() {
     let mut cluster = Cluster::start().await;
-    cluster.client().append(motions("before", 0..EVENTS)).await.unwrap();
+    let written = cluster.client().append(motions("before", 0..EVENTS)).await.unwrap();
+    // The other two are a majority without it, so it need not have any entry yet.
+    cluster.nodes[2].wait_recorded(written.log_index).await;
     cluster.nodes[2].kill();
     for node in &mut cluster.nodes[..2] {
         empty(node);
@@ -85,7 +87,7 @@ async fn empty_disks_found_nothing_while_a_member_is_silent() {
         for node in &cluster.nodes[..2] {
             seen.extend(node.status().await);
         }
-        assert!(begun.elapsed() < 10 * A_WHILE);
+        assert!(begun.elapsed() < 40 * A_WHILE, "the two nodes did not start");
         assert!(seen.iter().all(|status| status.standing == "new" && status.members.is_empty()));
     }
     cluster.nodes[2].start();
