@@ -40,6 +40,7 @@ def test_old_and_new_files_read_together_and_views_are_put_right(tmp_path, older
     monkeypatch.setenv("TZ", "Asia/Shanghai")
     with founded(tmp_path / "nodes", older, lambda _: None, "--bare") as cluster:
         nodes = Nodes(cluster.nodes)
+        until(lambda: nodes.run("cluster", "finish-upgrade").returncode == 0, "they agree on a level", SETTLED_WITHIN_S)
         push(1)
         push(2)
         restart(cluster.nodes[0], HEARTH)
