@@ -118,14 +118,14 @@ pub(crate) fn number_at(row: &[Value], column: usize) -> i64 {
     }
 }
 
-/// The `limit` of an HTTP query.
+/// The `limit` of an HTTP query. A larger one than `max` gives the largest page, as over gRPC.
 pub(crate) fn http_size(
     query: &BTreeMap<String, String>,
     default: usize,
     max: usize,
 ) -> Result<usize, Status> {
     let Some(text) = query.get("limit") else { return Ok(default) };
-    let number = text.parse().ok().filter(|number| (1..=max).contains(number));
+    let number = text.parse::<usize>().ok().filter(|number| *number > 0).map(|it| it.min(max));
     number.ok_or_else(|| Status::invalid_argument(format!("limit is 1 to {max}, not {text:?}")))
 }
 
