@@ -92,17 +92,17 @@ faults-long: native ## The same for half an hour, and then the leader is killed 
 test-python: native venv ## The Python clients against a cluster of the built program
 	$(call step,cargo build --workspace --bins --tests)
 	@$(CARGO) build --workspace $(LEAN) --bins --tests
-	$(call step,pytest nodes/hearth/tests/python)
+	$(call step,pytest nodes/testing/cluster/python)
 	@command -v chromium >/dev/null && command -v chromedriver >/dev/null || \
 		echo "no browser here: the tests of the cockpit are skipped (apt install chromium chromium-driver)"
-	@HEARTH_BIN=$(HEARTH) $(VENV)/bin/python -m pytest -q -rs --timeout 300 -p no:cacheprovider nodes/hearth/tests/python
+	@HEARTH_BIN=$(HEARTH) $(VENV)/bin/python -m pytest -q -rs --timeout 300 -p no:cacheprovider nodes/testing/cluster/python
 	$(call step,pytest models/python/tests)
 	@$(VENV)/bin/python -m pytest -q -rs -p no:cacheprovider models/python/tests
 
 test-ballista: native venv ## The lake's analyses on a scheduler and two executors of Ballista, which is compiled once
 	@deploy/ballista/build
 	@$(CARGO) build --workspace $(LEAN) --bins --tests
-	@HEARTH_BIN=$(HEARTH) $(VENV)/bin/python -m pytest -q -rs -p no:cacheprovider nodes/hearth/tests/python/test_lake_engines.py
+	@HEARTH_BIN=$(HEARTH) $(VENV)/bin/python -m pytest -q -rs -p no:cacheprovider nodes/testing/cluster/python/test_lake_engines.py
 
 older: native ## The program of COMMIT (5e8836c), for test-python to upgrade from
 	@deploy/native/older $(COMMIT) $(abspath $(TARGET))
@@ -110,7 +110,7 @@ older: native ## The program of COMMIT (5e8836c), for test-python to upgrade fro
 upgrade: older venv ## The rolling upgrade from COMMIT and back, under load; and the data of every release
 	@$(CARGO) build --workspace $(LEAN) --bins --tests
 	@HEARTH_BIN=$(HEARTH) HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(VENV)/bin/python -m pytest -q -rs \
-		--timeout 900 -p no:cacheprovider nodes/hearth/tests/python/test_upgrade*.py nodes/hearth/tests/python/test_released.py
+		--timeout 900 -p no:cacheprovider nodes/testing/cluster/python/test_upgrade*.py nodes/testing/cluster/python/test_released.py
 
 # With this, tokio draws its own choices from a seed as well; for the simulation only, which is built
 # by a profile of its own, beside everything else.

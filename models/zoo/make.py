@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 ZOO = Path(__file__).resolve().parent
-sys.path[:0] = [str(ZOO.parent / "python"), str(ZOO.parents[1] / "nodes/hearth/tests/python")]
+sys.path[:0] = [str(ZOO.parent / "python"), str(ZOO.parents[1] / "nodes/testing/cluster/python")]
 
 from conftest import Dev, hearth  # noqa: E402
 

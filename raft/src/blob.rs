@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bytes::Bytes;
+use encryption::{Keyring, Reader, Writer, is_sealed, key_of};
 use futures::stream::{FuturesUnordered, StreamExt};
 use rustix::fs::{Timespec, Timestamps, UTIME_NOW, futimens};
-use sealing::{Keyring, Reader, Writer, is_sealed, key_of};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use tonic::{Status, Streaming};

@@ -93,7 +93,7 @@ pub struct Config {
     /// Without this, every empty log is taken for a new node's.
     pub empty_log_waits: bool,
     /// Seals log, snapshots and blobs on this node's disk; without it they lie open.
-    pub keyring: Option<sealing::Keyring>,
+    pub keyring: Option<encryption::Keyring>,
     #[cfg(feature = "sim")]
     pub sim: crate::sim::Host,
 }

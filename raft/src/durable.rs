@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use sealing::{private_file, private_folder};
+use encryption::{private_file, private_folder};
 
 use crate::config::PIECE_BYTES;
 

@@ -104,8 +104,8 @@ fn at_byte(offset: Option<u64>) -> String {
 /// Says which file a sealed one is that cannot be opened. A key that is missing is no damage: nothing has to
 /// be rebuilt.
 pub(crate) fn unsealed(file: &Path, error: std::io::Error) -> std::io::Error {
-    match error.downcast::<sealing::Error>() {
-        Ok(sealing::Error::Damaged { offset, what }) => damage(file, offset, &what),
+    match error.downcast::<encryption::Error>() {
+        Ok(encryption::Error::Damaged { offset, what }) => damage(file, offset, &what),
         Ok(other) => {
             std::io::Error::other(Error::Refused(format!("{} is {other}", file.display())))
         }

@@ -351,7 +351,7 @@ impl Raft {
     }
 
     /// Opens a blob that is here, or fetches it from a peer. Its file may be sealed: nobody else can read it.
-    pub async fn fetch_blob(&self, sha256: &BlobId) -> Result<sealing::Reader, Error> {
+    pub async fn fetch_blob(&self, sha256: &BlobId) -> Result<encryption::Reader, Error> {
         if let Some(found) = self.parts.blobs.read(sha256).await? {
             return Ok(found);
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use sealing::Keyring;
+use encryption::Keyring;
 use sha2::{Digest, Sha256};
 
 use crate::blob::{BlobId, hex, open};

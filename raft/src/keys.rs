@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io;
 use std::path::Path;
 
-use sealing::key_of;
+use encryption::key_of;
 
 use crate::background::in_background;
 use crate::error::Error;

@@ -53,6 +53,8 @@ mod watch;
 pub use background::{give_way, in_background};
 pub use blob::BlobId;
 pub use config::{BLOB_MAX_BYTES, COMMAND_MAX_BYTES, Config, MESSAGE_MAX_BYTES};
+/// A file that a node keeps, as it was written, whether it lies sealed on the disk or not.
+pub use encryption::Reader as KeptFile;
 pub use error::Error;
 pub use founding::{Origin, found};
 pub use handle::{Applied, Raft};
@@ -65,7 +67,5 @@ pub use member::{Member, MemberStatus, Role, Standing, Status};
 pub use offline::StoppedNode;
 pub use read::ReadLevel;
 pub use restores::Restores;
-/// A file that a node keeps, as it was written, whether it lies sealed on the disk or not.
-pub use sealing::Reader as KeptFile;
 pub use snapshot::StateFile;
 pub use space::{DISK_FLOOR_BYTES, Disk, DiskState};

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::pin::pin;
 
 use bytes::Bytes;
+use encryption::Reader;
 use futures::TryStreamExt as _;
 use openraft::storage::RaftLogStorage as _;
 use openraft::{Membership, RaftLogReader as _};
-use sealing::Reader;
 
 use crate::blob::{self, BlobId};
 use crate::config::Config;

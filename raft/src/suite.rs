@@ -4,9 +4,9 @@ use std::io::{Read, Write};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use encryption::Keyring;
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
-use sealing::Keyring;
 use tempfile::TempDir;
 use tokio::sync::watch;
 
@@ -62,7 +62,7 @@ impl StoreBuilder<Types, LogStore, Adapter, TempDir> for Builder {
 
 #[tokio::test]
 async fn the_store_passes_the_suite_of_openraft() {
-    for keyring in [None, Some(Keyring::new([(1, [1; sealing::KEY_BYTES])], 1).unwrap())] {
+    for keyring in [None, Some(Keyring::new([(1, [1; encryption::KEY_BYTES])], 1).unwrap())] {
         let suite = Suite::test_all(Builder(keyring));
         #[cfg(feature = "sim")]
         let suite = crate::sim::seeded(1, suite);

@@ -3,11 +3,11 @@
 use crate::cli::Failure;
 use crate::keys::Keys;
 use crate::logging;
-pub use doors::config::{Limits, Listen, Mqtt, OutboxSettings, Security};
 pub use replica::config::{Cluster, Member, Node, Raft};
 pub use replica::lake::Config as Lake;
 use rules::Rules;
 use serde::{Deserialize, Serialize};
+pub use server::config::{Limits, Listen, Mqtt, OutboxSettings, Security};
 pub use serving::config::{Group, Models, Native, Watch};
 pub use serving::validator::ValidatorLimits;
 use std::path::{Path, PathBuf};
@@ -101,8 +101,8 @@ impl Config {
     }
 
     /// What the sockets are opened with.
-    pub(crate) fn doors(&self) -> doors::config::Config {
-        doors::config::Config {
+    pub(crate) fn doors(&self) -> server::config::Config {
+        server::config::Config {
             listen: self.listen.clone(),
             limits: self.limits.clone(),
             security: self.security.clone(),
@@ -136,7 +136,7 @@ impl Config {
         self.models.check()?;
         self.limits.check()?;
         self.lake.check()?;
-        doors::events::mqtt::check(&self.mqtt)?;
+        server::events::mqtt::check(&self.mqtt)?;
         self.listen.check(self.security.is_closed(), self.node.insecure)?;
         self.outbox.check(self.node.insecure)
     }

@@ -3,9 +3,9 @@
 use crate::client::{cluster_client, events_client};
 use crate::config::{Cluster, Config, Limits, Listen, Member, Native, Raft, Watch};
 use crate::node::{Node, NodeError};
-use doors::server;
 use proto::hearth::{AppendRequest, StatusRequest, StatusResponse};
 use raft::{Position, StateMachine as _};
+use server::server;
 use state::Command;
 use std::net::TcpListener;
 use std::path::Path;

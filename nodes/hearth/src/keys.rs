@@ -1,7 +1,7 @@
 //! What a node shows to others, and what it seals its files with.
 
 use crate::config::Config;
-use sealing::Keyring;
+use encryption::Keyring;
 use std::path::Path;
 use std::sync::Arc;
 use tls::{Authority, Credentials, Mode, Peers, Way};

@@ -23,7 +23,7 @@ pub(crate) fn read(dir: &Path) -> BTreeSet<String> {
 pub(crate) fn write<'a>(dir: &Path, addresses: impl Iterator<Item = &'a String>) {
     let (file, draft) = (dir.join(FILE), dir.join("peers.new"));
     let text = addresses.map(String::as_str).collect::<Vec<_>>().join("\n");
-    let written = sealing::private_file()
+    let written = encryption::private_file()
         .create(true)
         .write(true)
         .truncate(true)

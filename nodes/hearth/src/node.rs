@@ -4,12 +4,12 @@ use crate::config::Config;
 use crate::joined;
 use crate::keys::Keys;
 use crate::{exit, known_peers, newcomer, rebuild};
-use doors::Doors;
-use doors::config::S3;
-use doors::notices::{Hold, Webhook};
 use parking_lot::Mutex;
 use replica::lake::Lake;
 use replica::{Replica, backup};
+use server::Doors;
+use server::config::S3;
+use server::notices::{Hold, Webhook};
 use serving::Serving;
 use std::path::Path;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub enum NodeError {
     #[error(transparent)]
     Replica(#[from] replica::Error),
     #[error(transparent)]
-    Doors(#[from] doors::Error),
+    Doors(#[from] server::Error),
     /// The disk is empty, and the cluster knows this node.
     #[error("{0}")]
     Lost(String),
@@ -33,9 +33,9 @@ impl NodeError {
     pub fn exit_code(&self) -> i32 {
         match self {
             Self::Replica(error) => exit::of_replica(error),
-            Self::Doors(doors::Error::Listen { .. }) => exit::UNAVAILABLE,
+            Self::Doors(server::Error::Listen { .. }) => exit::UNAVAILABLE,
             Self::Lost(_) => exit::DAMAGED,
-            Self::Doors(doors::Error::Start(_)) | Self::Start(_) => exit::REFUSED,
+            Self::Doors(server::Error::Start(_)) | Self::Start(_) => exit::REFUSED,
         }
     }
 }
@@ -52,7 +52,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// Everything but the ports, which [`doors::server::start`] opens.
+    /// Everything but the ports, which [`server::server::start`] opens.
     pub async fn start(config: Config) -> Result<Arc<Self>, NodeError> {
         let dir = config.node.dir.clone();
         std::fs::create_dir_all(&dir)
@@ -158,7 +158,7 @@ impl Node {
 
 /// What a node keeps is for the service's user alone.
 fn close(dir: &Path) {
-    match sealing::close_to_others(dir) {
+    match encryption::close_to_others(dir) {
         Ok(closed) if closed.changed > 0 => {
             tracing::info!(
                 files = closed.changed,
@@ -168,7 +168,7 @@ fn close(dir: &Path) {
         Ok(_) => {}
         Err(error) => tracing::warn!(%error, "others on this machine may read the data folder"),
     }
-    tracing::info!(dir = %dir.display(), "the disk below the data folder is {}", sealing::disk_encryption(dir));
+    tracing::info!(dir = %dir.display(), "the disk below the data folder is {}", encryption::disk_encryption(dir));
 }
 
 /// Takes the node out of service once the log says that its state has diverged.

@@ -251,7 +251,7 @@ fn each_library_has_one_door() {
         ("duckdb", &["flight/src/warehouse/"]),
         ("ort", &["models/src/onnx/", "benches/onnx.rs"]),
         ("openraft", &["raft/"]),
-        ("rumqttc", &["nodes/doors/src/events/mqtt/", "nodes/hearth/tests/cluster/"]),
+        ("rumqttc", &["nodes/api/server/src/events/mqtt/", "nodes/testing/cluster/rust/"]),
     ];
     for (path, text) in rooms().iter().flat_map(|room| sources(room)) {
         for (library, allowed) in doors {

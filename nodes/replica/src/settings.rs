@@ -1,8 +1,8 @@
 //! All that one member is started with.
 
 use crate::config::{Cluster, Node, Raft};
+use encryption::Keyring;
 use rules::Rules;
-use sealing::Keyring;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -16,7 +16,7 @@ use std::io::Read as _;
 
 /// As the program of commit a796ad9 wrote it: registers, a day of events, cases open and closed, a silence,
 /// a linkage, a roster, a view, a feed, decisions and a review.
-const STATE: &[u8] = include_bytes!("../../tests/released/a796ad9/state.gz");
+const STATE: &[u8] = include_bytes!("../../testing/released/a796ad9/state.gz");
 
 fn stored() -> Vec<u8> {
     let mut bytes = Vec::new();

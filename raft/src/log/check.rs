@@ -5,8 +5,8 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 
+use encryption::Keyring;
 use raft_log::{Dump, DumpApi as _, RaftLogAction, WALRecord};
-use sealing::Keyring;
 
 use super::codec::LogTypes;
 use super::damage::explain;

@@ -11,9 +11,9 @@ use std::io::{Error, ErrorKind, Read, Result, Write};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use encryption::{FRAME_OVERHEAD_BYTES, FrameKey, Keyring, frame_key};
 use openraft::vote::RaftLeaderId;
 use raft_log::codeq::{Decode, Encode};
-use sealing::{FRAME_OVERHEAD_BYTES, FrameKey, Keyring, frame_key};
 use tokio::sync::oneshot;
 
 use super::pending::Ticket;
@@ -171,11 +171,11 @@ impl Body {
         };
         let opened = match keyring {
             Some(keyring) => keyring.open_frame(&place(id, tag), &frame),
-            None => Err(sealing::Error::Locked(frame_key(&frame).unwrap_or_default())),
+            None => Err(encryption::Error::Locked(frame_key(&frame).unwrap_or_default())),
         };
         match opened {
             Ok(bytes) => unpack(tag, bytes),
-            Err(error @ sealing::Error::Damaged { .. }) => {
+            Err(error @ encryption::Error::Damaged { .. }) => {
                 Err(invalid(&format!("entry {}: {error}", id.index)))
             }
             // Nothing is damaged where a key is missing.

@@ -44,10 +44,10 @@ pub(crate) fn keys(dir: &Path) -> io::Result<BTreeMap<Option<u32>, u64>> {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use encryption::{KEY_BYTES, Keyring};
     use openraft::RaftLogReader as _;
     use openraft::storage::{RaftLogStorage as _, RaftLogStorageExt as _};
     use openraft::vote::RaftLeaderId as _;
-    use sealing::{KEY_BYTES, Keyring};
 
     use super::super::check;
     use super::super::store::LogStore;

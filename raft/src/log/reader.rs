@@ -4,9 +4,9 @@ use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
 
+use encryption::Keyring;
 use futures::Stream;
 use openraft::RaftLogReader;
-use sealing::Keyring;
 
 use super::codec::Key;
 use super::store::Shared;

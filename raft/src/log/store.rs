@@ -7,11 +7,11 @@ use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use encryption::{FrameSealer, Keyring, private_folder};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use parking_lot::{Mutex, RwLock};
 use raft_log::RaftLog;
 use raft_log::api::raft_log_writer::RaftLogWriter;
-use sealing::{FrameSealer, Keyring, private_folder};
 use tokio::sync::oneshot;
 
 use super::codec::{Ballot, Body, Flushed, Key, LogTypes, Seal};

@@ -6,7 +6,7 @@ use std::io::{self, BufWriter, Read};
 use std::path::Path;
 use std::sync::Arc;
 
-use sealing::{Keyring, Reader, Writer};
+use encryption::{Keyring, Reader, Writer};
 use serde::{Deserialize, Serialize};
 
 use super::format::{BlockReader, BlockWriter, DIGEST_BYTES};
@@ -147,7 +147,7 @@ mod tests {
     }
 
     fn keyring() -> Keyring {
-        Keyring::new([(1, [7; sealing::KEY_BYTES])], 1).unwrap()
+        Keyring::new([(1, [7; encryption::KEY_BYTES])], 1).unwrap()
     }
 
     fn snapshot(dir: &Path, keyring: Option<&Keyring>) -> PathBuf {

@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use sealing::Keyring;
+use encryption::Keyring;
 
 use super::file::{Head, Name, SnapshotFile, write};
 use super::partial::{self, Partial};

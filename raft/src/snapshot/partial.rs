@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use sealing::{Growing, Keyring, private_file};
+use encryption::{Growing, Keyring, private_file};
 
 use super::file::{Name, SnapshotFile};
 use super::format::DIGEST_BYTES;
@@ -169,7 +169,7 @@ mod tests {
 
     #[expect(clippy::unnecessary_wraps, reason = "as settings have it")]
     fn keyring() -> Option<Keyring> {
-        Some(Keyring::new([(1, [7; sealing::KEY_BYTES])], 1).unwrap())
+        Some(Keyring::new([(1, [7; encryption::KEY_BYTES])], 1).unwrap())
     }
 
     /// A snapshot of three blocks that do not compress.

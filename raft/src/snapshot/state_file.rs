@@ -5,8 +5,8 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
+use encryption::{Keyring, Reader};
 use openraft::vote::RaftLeaderId as _;
-use sealing::{Keyring, Reader};
 
 use super::file::{Head, SnapshotFile, write};
 use super::walk::{CONTEXT, Raw};

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use sealing::{Growing, Keyring, Reader};
+use encryption::{Growing, Keyring, Reader};
 use sha2::{Digest, Sha256};
 
 use super::file::Head;

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use ::sealing::{KEY_BYTES, Keyring};
 use bytes::Bytes;
+use encryption::{KEY_BYTES, Keyring};
 use raft::{Config, Error};
 
 use crate::nodes::{Group, LONG, eventually, settings, start};

@@ -3,13 +3,13 @@
 use super::history::{self, Nodes, Source};
 use crate::client::{Client, ClientError, cluster_client};
 use crate::exit;
+use encryption::Keyring;
 use features::hex;
 use proto::hearth::backup_part::Part;
 use proto::hearth::{BackupFile, BackupHead, BackupPart, BackupRequest};
 use replica::backup::{
     BackupError, Draft, DraftFile, FileEntry, Manifest, Progress, STATE_FILE, Survivor,
 };
-use sealing::Keyring;
 use std::path::Path;
 use tonic::{Code, Status, Streaming};
 

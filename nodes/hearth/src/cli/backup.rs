@@ -8,7 +8,7 @@ use crate::backup::{self, NewConfig};
 use crate::client::cluster_client;
 use crate::config::Config;
 use crate::keys::keyring;
-use doors::notices::hold_from_now_on;
+use encryption::Keyring;
 use features::hex;
 use proto::hearth::SnapshotRequest;
 use replica::backup::{
@@ -16,8 +16,8 @@ use replica::backup::{
     verify_node as verify_folder,
 };
 use replica::clock::now_us;
-use sealing::Keyring;
 use serde_json::json;
+use server::notices::hold_from_now_on;
 use std::io::Write as _;
 use std::path::Path;
 use std::time::Duration;
@@ -70,7 +70,7 @@ pub(super) async fn take_stopped(
     let mut survivor = Box::pin(Survivor::open(settings, &Progress::default())).await?;
     if let Some(bucket) = &config.lake.bucket {
         let bucket =
-            doors::config::S3::open(bucket, config.node.insecure).map_err(Failure::refused)?;
+            server::config::S3::open(bucket, config.node.insecure).map_err(Failure::refused)?;
         survivor.warehouse.attach_bucket(std::sync::Arc::new(bucket));
     }
     let manifest = Box::pin(backup::take_stopped(&mut survivor, out, keyring.as_ref())).await?;

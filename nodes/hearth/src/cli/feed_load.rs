@@ -9,13 +9,13 @@ use super::refused_lines::RefusedLines;
 use crate::client::{Client, alerts_client};
 use anyhow::Context as _;
 use clap::Args;
-use doors::feeds::FeedLines;
 use formats::cell::parse_time;
 use formats::{Encoding, FeedReading, LineError, Numbering, Told};
 use proto::hearth::{AppendRowsResponse, FeedStatus, GetLinkageRequest};
 use registers::FeedSpec;
 use replica::clock::now_us;
 use serde_json::json;
+use server::feeds::FeedLines;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

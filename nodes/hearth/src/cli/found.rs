@@ -10,8 +10,8 @@ use crate::config::{
 use crate::joined::JOINING;
 use crate::login::Login;
 use clap::Args;
-use doors::config::CLUSTER_FILE;
 use proto::hearth::JoinRequest;
+use server::config::CLUSTER_FILE;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use tls::{Authority, Fingerprint, Mode, Trust, Way};

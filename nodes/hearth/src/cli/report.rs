@@ -5,12 +5,12 @@ use super::output::{Failure, print_rows};
 use super::sql::{connect, failure};
 use crate::client::access_client;
 use clap::Subcommand;
-use doors::sql::rendering;
 use features::table::Cell;
 use futures::TryStreamExt as _;
 use proto::hearth::RenderReportRequest;
 use reports::{Language, ParameterKind, Value};
 use serde_json::json;
+use server::sql::rendering;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -5,7 +5,6 @@ use super::refused_lines::RefusedLines;
 use super::sql::failure;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use doors::feeds::cell_text;
 use features::civil;
 use features::dictionary::column_of;
 use features::scales::{self, Answers, Language, Outcome, Question, Scale};
@@ -13,6 +12,7 @@ use features::table::{Cell, Table};
 use formats::cell::cell_of;
 use formats::{LineError, Opening, Sheet};
 use serde_json::{Value, json};
+use server::feeds::cell_text;
 use std::path::{Path, PathBuf};
 
 /// What a table says of an assessment beside its answers; the rest of the register follows from those.

@@ -6,7 +6,7 @@ use crate::config::Config;
 use crate::exit;
 use crate::node::{Node, NodeError};
 use crate::rebuild::{self, Damage};
-use doors::{Invitation, server};
+use server::{Invitation, server};
 use std::io::IsTerminal as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;

@@ -5,8 +5,8 @@ use super::output::Failure;
 use super::sql::{connect, failure};
 use super::{train_package, train_table, train_view};
 use clap::Args;
-use doors::sql::rendering::to_answer;
 use models::{Family, LinfaModel, Measure, Settings, Table};
+use server::sql::rendering::to_answer;
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]

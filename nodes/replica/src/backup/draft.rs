@@ -4,7 +4,7 @@ use super::error::BackupError;
 use super::manifest::{FileEntry, MANIFEST_FILE, STATE_FILE};
 use super::sealed::{self, context};
 use super::sums::{Summing, Sums};
-use sealing::{Keyring, Writer, private_file, private_folder};
+use encryption::{Keyring, Writer, private_file, private_folder};
 use std::ffi::OsString;
 use std::fs::{File, TryLockError};
 use std::io::Write;

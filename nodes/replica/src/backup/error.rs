@@ -42,8 +42,8 @@ impl BackupError {
     /// Says of which file. One that is sealed may be damaged, or its key may be missing.
     pub fn io(path: &Path) -> impl FnOnce(std::io::Error) -> Self + use<> {
         let path = path.to_owned();
-        move |source| match source.downcast::<sealing::Error>() {
-            Ok(sealing::Error::Damaged { offset, what }) => {
+        move |source| match source.downcast::<encryption::Error>() {
+            Ok(encryption::Error::Damaged { offset, what }) => {
                 Self::Damaged { file: path, offset: Some(offset), what }
             }
             Ok(other) => Self::Refused(format!("{}: {other}", path.display())),

@@ -9,9 +9,9 @@ use arrow::array::RecordBatch;
 use arrow::datatypes::SchemaRef;
 use arrow::ipc::reader::StreamReader;
 use arrow::ipc::writer::StreamWriter;
+use encryption::Keyring;
 use features::table::Table;
 use flight::{ParquetWriter, Warehouse, table_schema};
-use sealing::Keyring;
 use std::path::Path;
 use zstd::stream::{read::Decoder, write::Encoder};
 

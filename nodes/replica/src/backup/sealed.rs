@@ -2,7 +2,7 @@
 
 use super::error::BackupError;
 use super::manifest::{MANIFEST_BYTES_MAX, MANIFEST_FILE};
-use sealing::{Keyring, Reader};
+use encryption::{Keyring, Reader};
 use serde::{Deserialize, Serialize};
 use std::fs::File;
 use std::io::Read as _;
@@ -64,8 +64,8 @@ pub(super) fn read_manifest(
 mod tests {
     use super::super::{Draft, Manifest};
     use super::*;
+    use encryption::KEY_BYTES;
     use proto::hearth::BackupHead;
-    use sealing::KEY_BYTES;
 
     const DISTRICT: &str = "440106";
     const NAME: &str = "wang xiulan";

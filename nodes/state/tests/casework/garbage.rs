@@ -83,7 +83,7 @@ fn holidays(input: &[u8]) -> Said {
 
 #[test]
 fn holidays_are_loaded_or_refused() {
-    let shipped = [file("nodes/claims/src/holidays.toml")];
+    let shipped = [file("nodes/domain/subsidies/claims/src/holidays.toml")];
     Target::new("holidays", holidays).with_memory(64 << 20).taking(shipped).run();
 }
 
@@ -129,7 +129,7 @@ fn a_view_that_is_taken_gives_numbers() {
 fn a_policy_that_is_taken_answers_for_everybody() {
     Target::new("a policy at work", policy)
         .with_memory(64 << 20)
-        .seeing(files("nodes/policies/tests/published", ".toml"))
+        .seeing(files("nodes/domain/subsidies/policies/tests/published", ".toml"))
         .seeing(blocks("docs/policies.md", "toml"))
         .run();
 }

@@ -1,7 +1,7 @@
 //! Recordings of real flats, and what a rule set finds in them. The bench `recall` reads them too.
 #![allow(clippy::unwrap_used, reason = "mappings and tables come with the program")]
 
-#[path = "../../../formats/src/real_data.rs"]
+#[path = "../../../connectors/formats/src/real_data.rs"]
 mod real_data;
 
 use features::Event;

@@ -1,0 +1,99 @@
+//! Sets a cluster up as the manual does: `hearth new`, `hearth join` and `hearth login`.
+
+use crate::cluster::{PATIENCE, PROGRAM};
+use crate::process::Process;
+use hearth::client::Client;
+use hearth::config::Config;
+use hearth::login::{Kept, Login};
+use server::config::CLUSTER_FILE;
+use std::fs::File;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+/// Four free ports in a row, below those that the system gives to clients.
+pub(crate) fn ports(node: u64) -> [SocketAddr; 4] {
+    loop {
+        let first = 10_000 + rand::random_range(0..400_u16) * 20 + node as u16 * 4;
+        let ports = [0, 1, 2, 3].map(|at| SocketAddr::from((Ipv4Addr::LOCALHOST, first + at)));
+        if ports.iter().all(|port| TcpListener::bind(port).is_ok()) {
+            return ports;
+        }
+    }
+}
+
+struct Running(Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+fn config_of(home: &Path) -> Config {
+    Config::read(&home.join("node.toml")).unwrap()
+}
+
+fn run(node: &Process, words: &[&str]) -> Running {
+    let log = File::create(node.home.join("node.log")).unwrap();
+    let port = config_of(&node.home).listen.grpc.port().to_string();
+    let mut command = Command::new(PROGRAM);
+    command.args(words).args(["127.0.0.1", "--port", &port, "--dir"]).arg(node.data());
+    command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log);
+    Running(command.spawn().unwrap())
+}
+
+async fn until(node: &Process, mut holds: impl AsyncFnMut() -> bool) {
+    let begun = Instant::now();
+    while !holds().await {
+        assert!(begun.elapsed() < PATIENCE, "node {}: {}", node.id, node.last_words(5));
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+/// Leaves the nodes stopped and returns the owner's sign-in. Each keeps the configuration that the
+/// command wrote, but for the suite's `[raft]` and `[limits]`, and has a copy of its keys off its disk.
+pub(crate) async fn set_up(nodes: &[Process]) -> Login {
+    let first = &nodes[0];
+    let mut running = vec![run(first, &["new"])];
+    let password = first.data().join(server::FIRST_PASSWORD);
+    until(first, async || first.log().contains("the cockpit  ") && password.exists()).await;
+    let log = first.log();
+    let lines: Vec<_> =
+        log.split_whitespace().filter(|word| word.starts_with("hearth1.")).collect();
+    let file = first.home.join("login.toml");
+    let mut sign_in = Command::new(PROGRAM);
+    sign_in.args(["login", lines[0], "--name", server::OWNER, "--password-file"]).arg(&password);
+    let output = sign_in.env("HEARTH_LOGIN", &file).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let login = Kept::read(&file).unwrap().unwrap().login().unwrap();
+    for node in &nodes[1..] {
+        running.push(run(node, &["join", lines[1]]));
+        until(node, async || node.log().contains("this machine is node")).await;
+    }
+    let client = Client::by(&login, &config_of(&first.home).listen.grpc.to_string()).unwrap();
+    until(first, async || {
+        let members = client.members().await.unwrap();
+        members.iter().all(|member| member.role != "learner")
+            && nodes.iter().all(|node| !node.data().join("joining").exists())
+    })
+    .await;
+    drop(running);
+    for node in nodes {
+        let Config { raft, limits, .. } = config_of(&node.home);
+        let config = Config { limits, raft, ..config_of(&node.data()) };
+        std::fs::write(node.home.join("node.toml"), toml::to_string(&config).unwrap()).unwrap();
+        std::fs::copy(node.data().join(CLUSTER_FILE), node.home.join(CLUSTER_FILE)).unwrap();
+    }
+    login
+}
+
+/// Puts the copy of the keys on a new disk, if the cluster has keys.
+pub(crate) fn put_keys_back(node: &Process) {
+    let copy = node.home.join(CLUSTER_FILE);
+    if copy.exists() {
+        std::fs::copy(copy, node.data().join(CLUSTER_FILE)).unwrap();
+    }
+}

@@ -1,0 +1,160 @@
+"""The alert rules and the dashboard: every metric in them exists, and they say what they mean."""
+
+import json
+import re
+import subprocess
+import urllib.request
+
+import pytest
+from conftest import REPOSITORY, Cluster
+
+ALERTS = REPOSITORY / "deploy/prometheus/alerts.yml"
+DASHBOARD = REPOSITORY / "deploy/dashboards/hearth.json"
+# Told once a model has scored people, by this file.
+LATER = {"hearth_model_drift_psi": "models/serving/src/watch/expose.rs"}
+NODE = 'group="a",instance="1"'
+BROKER = 'group="a",broker="b"'
+MINUTES = 90
+
+# For each alert: a series, how it goes when the alert has to fire, and how it goes on a day without trouble.
+SIGNS: dict[str, list[tuple[str, str, str]]] = {
+    "HearthNoMajority": [
+        (f"hearth_has_majority{{{NODE}}}", "0x90", "0x90"),
+        ('hearth_has_majority{group="a",instance="2"}', "0x90", "1x90"),
+    ],
+    "HearthWritesRefused": [
+        (f"hearth_takes_writes{{{NODE}}}", "0x90", "1x90"),
+        (f"hearth_has_majority{{{NODE}}}", "1x90", "1x90"),
+    ],
+    "HearthDiskLow": [
+        (f"hearth_disk_free_bytes{{{NODE}}}", "205x90", "300x90"),
+        (f"hearth_disk_reserve_bytes{{{NODE}}}", "10x90", "10x90"),
+        (f"hearth_disk_size_bytes{{{NODE}}}", "1000x90", "1000x90"),
+    ],
+    "HearthSilent": [(f"hearth_has_majority{{{NODE}}}", "1x30 _x60", "1x90")],
+    "HearthNobodyIsTold": [(f'hearth_notices_go{{{NODE},where="out"}}', "0x90", "1x90")],
+    "HearthNoticesLost": [(f'hearth_notices_settled_total{{{NODE},state="dead"}}', "0x85 1x5", "7x90")],
+    "HearthNoticesWait": [(f"hearth_notices_oldest_seconds{{{NODE}}}", "300x90", "20x90")],
+    "HearthNoEvents": [
+        (f"hearth_events_total{{{NODE}}}", "0+1000x50 50000x40", "0+1000x90"),
+        (f"hearth_events{{{NODE}}}", "0+1000x50 50000x40", "0+1000x90"),
+    ],
+    "HearthNodeDown": [(f"hearth_peers_down{{{NODE}}}", "1x90", "0x87 1x3")],
+    "HearthNodeDiffers": [(f"hearth_quarantined{{{NODE}}}", "1x90", "0x90")],
+    "HearthNodeBehind": [
+        (f"hearth_committed_index{{{NODE}}}", "5000x90", "5000x90"),
+        (f"hearth_applied_index{{{NODE}}}", "3000x90", "4900x90"),
+    ],
+    "HearthWarehouseBehind": [(f"hearth_backlog_bytes{{{NODE}}}", "300000000x90", "3000000x90")],
+    "HearthElections": [(f"hearth_term{{{NODE}}}", "4x60 8x30", "4x60 5x30")],
+    "HearthClockOff": [(f"hearth_clock_off_microseconds{{{NODE}}}", "3000000x90", "0x90")],
+    "HearthRefusedEvents": [(f'hearth_dead_letters_total{{{NODE},door="mqtt"}}', "_x85 1x5", "9x90")],
+    "HearthFeedStale": [(f'hearth_feed_stale{{{NODE},feed="f"}}', "1x90", "0x90")],
+    # The leader alone is connected.
+    "HearthBrokerAway": [
+        (f'hearth_mqtt_connected{{{BROKER},instance="1"}}', "0x90", "0x90"),
+        (f'hearth_mqtt_connected{{{BROKER},instance="2"}}', "1x80 0x10", "1x90"),
+    ],
+    "HearthBrokerForgot": [
+        (f"hearth_mqtt_new_sessions_total{{{BROKER}}}", "1x85 2x5", "0x85 1x5"),
+        (f"hearth_mqtt_connected{{{BROKER}}}", "1x90", "0x85 1x5"),
+    ],
+    "HearthPortFull": [(f'hearth_connections_refused_total{{{NODE},port="grpc"}}', "0x87 3x3", "3x90")],
+    "HearthLakeInTrouble": [(f"hearth_lake_troubles{{{NODE}}}", "1x90", "0x87 1x3")],
+    "HearthModelAway": [
+        (f'hearth_model_ready{{{NODE},model="m",version="1"}}', "0x90", "0x90"),
+        (f'hearth_model_state{{{NODE},model="m",version="1",state="active"}}', "1x90", "0x90"),
+    ],
+    "HearthModelDrift": [(f'hearth_model_drift_psi{{{NODE},model="m",version="1",feature="age"}}', "0.4x90", "0.1x90")],
+}
+
+
+def expressions() -> dict[str, str]:
+    """What the panels ask, by title and letter, for all districts and a scrape a minute."""
+    panels = json.loads(DASHBOARD.read_text(encoding="utf-8"))["panels"]
+    return {f"{panel['title']} {target['refId']}":
+            target["expr"].replace("$group", ".*").replace("$__rate_interval", "4m")
+            for panel in panels for target in panel["targets"]}
+
+
+@pytest.fixture(scope="module")
+def promtool() -> str:
+    found = subprocess.run([REPOSITORY / "deploy/peers/fetch-promtool"], capture_output=True, text=True, check=False)
+    if found.returncode:
+        pytest.skip(f"the alert rules are not tried: {found.stderr.strip().splitlines()[-1]}")
+    return found.stdout.strip()
+
+
+def tried(promtool: str, folder, tests: list[dict]) -> None:
+    """JSON is YAML, too."""
+    file = folder / "tests.yml"
+    file.write_text(json.dumps({"rule_files": [str(ALERTS)], "evaluation_interval": "1m", "tests": tests}))
+    ran = subprocess.run([promtool, "test", "rules", file], capture_output=True, text=True, check=False)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+
+
+def test_every_metric_that_is_asked_for_exists(cluster: Cluster) -> None:
+    with urllib.request.urlopen(f"http://{cluster.http[0]}/metrics") as answer:
+        told = set(re.findall(r"^# TYPE (\w+)", answer.read().decode(), re.MULTILINE))
+    for name, file in LATER.items():
+        assert f'"{name}"' in (REPOSITORY / file).read_text(encoding="utf-8")
+    asked = "\n".join([ALERTS.read_text(encoding="utf-8"), *expressions().values()])
+    names = set(re.findall(r"\bhearth_\w+", asked))
+    assert len(names) > 20
+    assert not names - told - set(LATER)
+
+
+def test_every_alert_says_what_to_do_first() -> None:
+    alerts = re.split(r"^ +- alert: (\w+)$", ALERTS.read_text(encoding="utf-8"), flags=re.MULTILINE)[1:]
+    for name, rule in zip(alerts[::2], alerts[1::2], strict=True):
+        assert re.search(r'^ +summary: "\{\{ \$labels\.group \}\}: ', rule, re.MULTILINE), name
+        assert re.search(r'^ +description: "First ', rule, re.MULTILINE), name
+        assert re.search(r"severity: (page|look) ", rule), name
+
+
+def test_every_alert_fires_when_it_should_and_not_before(promtool: str, tmp_path) -> None:
+    known = set(re.findall(r"- alert: (\w+)", ALERTS.read_text(encoding="utf-8")))
+    assert known == set(SIGNS)
+    tests = []
+    for alert, series in SIGNS.items():
+        for way, firing in ((1, [{"labels": f'{{alertname="{alert}"}}', "value": 1}]), (2, [])):
+            tests.append({
+                "name": f"{alert}, {'trouble' if firing else 'none'}",
+                "interval": "1m",
+                "input_series": [{"series": each[0], "values": each[way]} for each in series],
+                "promql_expr_test": [{
+                    "expr": f'count by (alertname) (ALERTS{{alertstate="firing",alertname="{alert}"}})',
+                    "eval_time": f"{MINUTES}m", "exp_samples": firing}],
+            })
+    tried(promtool, tmp_path, tests)
+
+
+def test_the_dashboard_keeps_two_districts_apart(promtool: str, tmp_path) -> None:
+    asked = expressions()
+    # Two nodes of a large district and one of a small one: applied index, residents, events a second.
+    nodes = [("a", 1, 9_000_000, 300, 4), ("a", 2, 8_999_990, 300, 4), ("b", 1, 50, 7, 2)]
+    series = []
+    for group, instance, applied, residents, rate in nodes:
+        labels = f'{{group="{group}",instance="{instance}"}}'
+        committed = max(each[2] for each in nodes if each[0] == group)
+        series += [(f"hearth_committed_index{labels}", f"{committed}x90"),
+                   (f"hearth_applied_index{labels}", f"{applied}x90"),
+                   (f"hearth_residents{labels}", f"{residents}x90"),
+                   (f"hearth_events_total{labels}", f"0+{60 * rate}x90")]
+    behind = [("a", 1, 0), ("a", 2, 10), ("b", 1, 0)]
+    expected = {
+        "Residents A": [("{}", 307)],
+        "Entries behind the last committed one A": [(f'{{group="{g}",instance="{i}"}}', value) for g, i, value in behind],
+        "Events a second A": [('{group="a"}', 4), ('{group="b"}', 2)],
+    }
+    tried(promtool, tmp_path, [{
+        "interval": "1m",
+        "input_series": [{"series": name, "values": values} for name, values in series],
+        "promql_expr_test": [{
+            "expr": asked[title], "eval_time": "60m",
+            "exp_samples": [{"labels": labels, "value": value} for labels, value in samples],
+        } for title, samples in expected.items()] + [
+            # The others have no series here; promtool reads them all the same.
+            {"expr": expr, "eval_time": "60m", "exp_samples": []} for title, expr in asked.items() if title not in expected
+        ],
+    }])

@@ -1,0 +1,150 @@
+"""What a released program stored opens in this one, as nodes and as a backup, and gives the same answers.
+
+The data and what they answered then are in `nodes/testing/released`, a folder for each commit."""
+
+import hashlib
+import itertools
+import json
+import re
+import tarfile
+import time
+import tomllib
+
+import pyarrow
+import pytest
+from conftest import REPOSITORY, connect, free_base_port, hearth
+from node import Node
+from test_http import lines, post
+
+RELEASED = sorted(path.parent for path in (REPOSITORY / "nodes/testing/released").glob("*/answers.json"))
+
+
+def unpacked(archive, folder):
+    with pyarrow.input_stream(archive, compression="zstd") as stream, tarfile.open(fileobj=stream, mode="r|") as files:
+        files.extraction_filter = getattr(tarfile, "data_filter", None)
+        files.extractall(folder)
+
+
+def moved(text, folder, base_port):
+    """A stored configuration on other ports, and which of the old addresses is where."""
+    text = text.replace("@DIR@", str(folder))
+    text = re.sub("^onnxruntime = .*\n", "", text, flags=re.MULTILINE)
+    members = tomllib.loads(text)["cluster"]["members"]
+    addresses = [member[port] for member in members for port in ("grpc", "flight", "raft", "http")]
+    lowest = min(int(address.rpartition(":")[2]) for address in addresses)
+    return text, {old: f"127.0.0.1:{base_port + int(old.rpartition(':')[2]) - lowest}" for old in addresses}
+
+
+def with_addresses(text, moves):
+    return re.sub(r"127\.0\.0\.1:\d+", lambda old: moves[old[0]], text)
+
+
+def stored_nodes(kit, folder):
+    """The nodes as they were left. Their log holds the old addresses of all members: those of the raft ports
+    are dialled elsewhere, the others are reached by nobody, so each node has to be asked by itself."""
+    base_port = free_base_port(3)
+    for config in sorted(folder.glob("node*/node.toml")):
+        text, moves = moved(config.read_text(encoding="utf-8"), folder, base_port)
+        own, members = text.split("[cluster]")
+        dial = "".join(f'"{old}" = "{new}"\n' for old, new in moves.items())
+        config.write_text(f"{with_addresses(own, moves)}[cluster]{members}\n[raft.dial]\n{dial}", encoding="utf-8")
+        yield Node(config)
+
+
+def restored_nodes(kit, folder):
+    """A new cluster on new ports, each node from the same backup."""
+    unpacked(kit / "backup.tar.zst", folder)
+    base_port = free_base_port(3)
+    for stored in sorted(folder.glob("node*/node.toml")):
+        home = folder / f"new-{stored.parent.name}"
+        text, moves = moved(stored.read_text(encoding="utf-8"), folder, base_port)
+        text = with_addresses(text, moves).replace(str(stored.parent), str(home))
+        text = re.sub("^cluster_id = .*", 'cluster_id = "restored"', text, flags=re.MULTILINE)
+        config = folder / f"{home.name}.toml"
+        config.write_text(text, encoding="utf-8")
+        done = hearth("cluster", "restore", folder / "backup", "--config", config)
+        assert done.returncode == 0, done.stderr
+        yield Node(config)
+
+
+@pytest.fixture(scope="module", params=itertools.product(RELEASED, (stored_nodes, restored_nodes)),
+                ids=lambda each: f"{each[0].name}-{each[1].__name__}")
+def opened(request, tmp_path_factory):
+    kit, way = request.param
+    folder = tmp_path_factory.mktemp("released")
+    unpacked(kit / "nodes.tar.zst", folder)
+    nodes = list(way(kit, folder))
+    try:
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            node.wait_ready()
+        yield nodes, json.loads((kit / "answers.json").read_text(encoding="utf-8"))
+    finally:
+        for node in nodes:
+            node.stop()
+
+
+def text_of(cell):
+    """A cell as `hearth sql --format json` has it, read by Python's parser."""
+    if hasattr(cell, "isoformat"):
+        return cell.isoformat().removesuffix("000")
+    if isinstance(cell, list):
+        return json.dumps(cell, ensure_ascii=False)
+    return str(cell)
+
+
+def rows_until(log_index, name, columns):
+    """What the table held at an entry of the log, which has gone on since: timers raise cases and close them."""
+    if name == "alert":
+        known = f"SELECT alert_id FROM alert_history WHERE log_index <= {log_index}"
+        return f"SELECT alert_id FROM alert WHERE alert_id IN ({known})"
+    if name == "model_version":
+        return "SELECT model || version FROM model_version"
+    listed = ", ".join(f'"{column}"' for column in columns)
+    return f"SELECT {listed} FROM {name}" + (f" WHERE log_index <= {log_index}" if "log_index" in columns else "")
+
+
+def test_every_table_has_its_rows(opened):
+    nodes, answers = opened
+    for node in nodes:
+        different = []
+        with connect(node.flight, {"hearth-read": "linearizable"}) as connection, connection.cursor() as cursor:
+            for name, was in answers["tables"].items():
+                cursor.execute(rows_until(answers["log_index"], name, was["columns"]))
+                found = sorted("|".join(text_of(cell) for cell in row if cell is not None) for row in cursor.fetchall())
+                digest = hashlib.sha256("\n".join(found).encode()).hexdigest()
+                if (len(found), digest) != (was["rows"], was["sha256"]):
+                    different.append(f"{name}: {len(found)} rows, were {was['rows']}; the first {found[:1]}")
+        assert not different, f"{node.config}: {different}"
+
+
+def test_decisions_can_be_run_again(opened):
+    nodes, answers = opened
+    for node in nodes:
+        said = [hearth("audit", "verify", "--only", address=node.grpc)]
+        said += [hearth("audit", "replay", decision, address=node.grpc) for decision in answers["decisions"]]
+        assert [each.returncode for each in said] == [0] * len(said), said
+        assert all(json.loads(each.stdout)["identical"] for each in said[1:])
+
+
+def test_scores_are_as_they_were(opened):
+    nodes, answers = opened
+    for node in nodes:
+        for resident, was in answers["scores"].items():
+            said = hearth("score", "subsidy_triage", resident, "--version", answers.get("version", "1"),
+                          "--format", "json", address=node.grpc)
+            found = json.loads(said.stdout)
+            assert {name: found[name] for name in was} == was, said
+
+
+def test_the_log_goes_on(opened):
+    nodes, _ = opened
+    event = {"event_id": "1", "device_id": "later-1", "kind": "motion", "value": 1, "source": "later",
+             "event_time_us": time.time_ns() // 1000}
+    status, answer = post(nodes[0].http, lines(event), "application/x-ndjson")
+    assert (status, answer["accepted"]) == (200, 1), answer
+    for node in nodes:
+        with connect(node.flight, {"hearth-read": "linearizable"}) as connection, connection.cursor() as cursor:
+            cursor.execute("SELECT count(*) FROM sensor_event WHERE source = 'later'")
+            assert cursor.fetchone() == (1,)
