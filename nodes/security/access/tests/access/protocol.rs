@@ -123,7 +123,7 @@ fn every_call_stands_in_the_table_and_nothing_else_does() {
 /// The protocol says behind a field `action` which words it knows. Where one of them has a right of its own, all have.
 #[test]
 fn every_word_of_a_call_that_does_several_things_has_its_right() {
-    let text = fs::read_to_string(nodes().join("proto/hearth.proto")).unwrap();
+    let text = fs::read_to_string(nodes().join("api/proto/hearth.proto")).unwrap();
     let request = text.split_once("message StepClaimRequest {").unwrap().1;
     let words =
         request.lines().find_map(|line| line.trim().strip_prefix("string action = 2;")).unwrap();
