@@ -14,6 +14,7 @@ use state::Command;
 use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::task::JoinSet;
 
@@ -172,6 +173,7 @@ async fn look_and_load(
         let loaded = Arc::new(bring_in(serving, &record.blob).await?);
         let key = (record.name.clone(), record.version.clone());
         models.loaded.write().insert(key, loaded);
+        models.loads.fetch_add(1, Ordering::Release);
         tracing::info!(model = record.name, version = record.version, "loaded");
     }
     Ok(verdict)

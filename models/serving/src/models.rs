@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::Instant;
 
 /// The models of this node.
@@ -24,6 +25,8 @@ pub struct Models {
     repository: Result<Repository, models::Error>,
     runtime: Result<Runtime, models::Error>,
     pub(crate) loaded: RwLock<BTreeMap<(String, String), Arc<Loaded>>>,
+    /// How often a version was added to `loaded`. One is removed only after the registry has changed.
+    pub(crate) loads: AtomicU64,
     /// Why a version of the registry is not loaded here.
     pub(crate) failed: RwLock<BTreeMap<(String, String), String>>,
     pub(crate) archive: Mutex<Archive>,
@@ -58,6 +61,7 @@ impl Models {
             repository: Repository::open(folder),
             runtime,
             loaded: RwLock::default(),
+            loads: AtomicU64::new(0),
             failed: RwLock::default(),
             archive: Mutex::default(),
             groups,

@@ -110,6 +110,10 @@ impl Job {
         self.schedule.events_waiting() > 0
     }
 
+    fn is_drained(&self) -> bool {
+        self.schedule.events_waiting() + self.schedule.rows_waiting() == 0
+    }
+
     /// Queues the entities whose inputs have changed.
     pub(super) fn note(&mut self, state: &State, changed: &ChangedInputs) {
         self.outbox.settle();
@@ -240,8 +244,7 @@ impl Job {
 
     /// Completes the scores that are due for the log. It shares the round's hold of the state's lock.
     pub(super) fn close_batches(&mut self, state: &State, is_idle: bool) {
-        let is_drained = self.schedule.events_waiting() + self.schedule.rows_waiting() == 0;
-        let is_done = is_idle && is_drained && !self.sweeps.is_running();
+        let is_done = is_idle && self.is_drained() && !self.sweeps.is_running();
         self.outbox.close(state, std::mem::take(&mut self.has_urgent_scores) || is_done);
     }
 
@@ -255,7 +258,7 @@ impl Job {
         else {
             return;
         };
-        let is_drained = self.schedule.events_waiting() + self.schedule.rows_waiting() == 0;
+        let is_drained = self.is_drained();
         let begun = Instant::now();
         for evaluation in evaluations {
             let is_urgent =

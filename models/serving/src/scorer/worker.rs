@@ -8,6 +8,7 @@ use models::Priority;
 use replica::InputFeed;
 use state::{Level, State};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 /// While events wait, timers and sweeps get one round in so many, so that they cannot starve.
@@ -27,9 +28,8 @@ pub(super) struct Worker {
     class: Class,
     feed: Arc<InputFeed>,
     jobs: Vec<Job>,
-    /// The registry's revision, the level, the number of loaded versions and the second for which `jobs` were made.
-    /// The second covers one version being loaded just as another is unloaded.
-    planned_for: Option<(u64, Level, usize, i64)>,
+    /// The registry's revision, the level and the count of loads for which `jobs` were made.
+    planned_for: Option<(u64, Level, u64)>,
 }
 
 impl Worker {
@@ -76,18 +76,13 @@ impl Worker {
     /// Keeps one job for each active model of this worker's class.
     fn plan(&mut self, state: &State) {
         let (models, registry) = (&self.serving.models, &state.scoring().registry);
-        let now = (
-            registry.revision(),
-            state.level(),
-            models.loaded.read().len(),
-            state.clock_us() / 1_000_000,
-        );
+        let now = (registry.revision(), state.level(), models.loads.load(Ordering::Acquire));
         let before = self.planned_for.replace(now);
         if before == Some(now) {
             return;
         }
         let mut old = std::mem::take(&mut self.jobs);
-        if before.is_some_and(|(_, level, ..)| level != state.level()) {
+        if before.is_some_and(|(_, level, _)| level != state.level()) {
             old.clear();
         }
         for routed in registry.names().filter_map(|name| models.route(state, name, "").ok()) {
