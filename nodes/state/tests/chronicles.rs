@@ -1,6 +1,5 @@
 //! Features of rows that somebody has several of: what all the rows say, looked at one by one, while they are
 //! corrected, taken back and given to somebody else.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test may stop at once")]
 
 use features::table::{Cell, encode_row};
 use features::{At, FeatureVector, FeatureView, RowSource, Status, civil};

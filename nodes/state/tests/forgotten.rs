@@ -1,5 +1,4 @@
 //! Of somebody who is forgotten no identifier is left, and none comes back.
-#![allow(clippy::unwrap_used, reason = "a test may stop at once")]
 
 use features::table::{Cell, encode_row};
 use features::{At, Refusal, civil};

@@ -2,12 +2,6 @@
 //!
 //! `SetFeedReading` shows how a command and a section are added (README.md): neither is written before the
 //! nodes agree on the level that has them.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 use features::At;
 use flate2::read::GzDecoder;

@@ -1,10 +1,4 @@
 //! The replicated state as a function of its log: the same entries, the same bits.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 use cases::{Action, Alert, CaseStep, Delivery, Work};
 use features::At;

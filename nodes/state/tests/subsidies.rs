@@ -1,12 +1,5 @@
 //! A subsidy from the policy's text to the money, through the log alone.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
-#[path = "subsidies/settings.rs"]
 mod settings;
 
 use claims::{Application, ClaimStep, Grant, Said, State as ClaimState};

@@ -1,5 +1,4 @@
 //! Feature views in the replicated state: pushed, bound, retired, restored.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test may stop at once")]
 
 use features::At;
 use features::backfill::{History, Step};

@@ -1,5 +1,4 @@
-//! What sealing costs. `cargo test --package sealing --test cost -- --ignored --nocapture`
-#![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a measurement")]
+//! What sealing costs. `cargo test --package encryption -- --ignored --nocapture`
 
 use std::hint::black_box;
 use std::io::Write as _;

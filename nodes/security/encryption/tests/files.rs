@@ -1,5 +1,4 @@
 //! Sealed files: written, read in pieces, damaged, cut and continued.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test may stop at once")]
 
 use std::fs::{self, File};
 use std::io::{Read as _, Write as _};

@@ -1,6 +1,6 @@
 //! Whom nobody lets know: they are given no case, and are not among those who are to act.
 
-use crate::street::{Street, relation, street};
+use super::street::{Street, relation, street};
 use cases::{Action, CaseStep};
 
 fn give(street: &mut Street, id: &str, action: Action, person: &str) -> Result<String, String> {

@@ -1,7 +1,7 @@
 //! What was let in works: a rule set, a linkage, a view, a policy or a command that is taken stops no node, however
 //! strange it is. All nodes apply the same entries, so one that panics would stop them all.
 
-use crate::street::{Street, street};
+use super::street::{Street, street};
 use cases::Linkage;
 use features::{At, Event, FeatureView};
 use fuzz::{Said, Target, at_the_door, blocks, file, files, text};
@@ -68,7 +68,7 @@ fn policy(input: &[u8]) -> Said {
     let Reply::Policy(pushed) = &reply else { return taken(&reply) };
     let (policy, digest) = (pushed.policy_id.clone(), pushed.digest.clone());
     taken(&street.done(&Command::ApprovePolicy { policy, digest, actor: "wang".to_owned() }))?;
-    street.done(&crate::street::resident("r9", "h1"));
+    street.done(&super::street::resident("r9", "h1"));
     for days in [1, 40, 400] {
         street.wait_s(days * 86_400);
     }
@@ -140,7 +140,7 @@ fn a_command_is_carried_out_or_refused() {
         event_id: "7".to_owned(),
         device_id: "d1".to_owned(),
         kind: kind.to_owned(),
-        event_time_us: crate::street::NOW_US,
+        event_time_us: super::street::NOW_US,
         value: 60.0,
         source: "g".to_owned(),
         ..Event::default()
@@ -155,8 +155,8 @@ fn a_command_is_carried_out_or_refused() {
         Command::PushView { text: String::from_utf8(view).unwrap(), author: author() },
         Command::EndSilence { silence_id: "s".to_owned(), actor: author(), reason: author() },
         Command::Once { id: 7, command: Box::new(Command::Tick) },
-        crate::street::relation("r1", "son", "child", true),
-        crate::street::device("d9", "w1"),
+        super::street::relation("r1", "son", "child", true),
+        super::street::device("d9", "w1"),
     ];
     let examples = examples.iter().map(Command::encode);
     Target::new("a command of the log", command).with_memory(64 << 20).taking(examples).run();

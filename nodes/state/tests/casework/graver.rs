@@ -1,6 +1,6 @@
 //! A graver hazard comes to an open case: the case is about that from then on, and is called so.
 
-use crate::street::{SECOND_US, Street, street};
+use super::street::{SECOND_US, Street, street};
 use cases::{Action, CaseStep, Linkage, Work};
 use features::Severity;
 use rules::{AlertRule, RulePush};

@@ -1,6 +1,6 @@
 //! Notices: one for a person and step, tried until they are delivered, dead or of no use.
 
-use crate::street::{SECOND_US, Street, relation, street};
+use super::street::{SECOND_US, Street, relation, street};
 use cases::{Action, Delivering, Linkage};
 use std::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
 //! A critical case that nobody takes is repeated until somebody does.
 
-use crate::street::{SECOND_US, street};
+use super::street::{SECOND_US, street};
 use cases::{Action, Linkage};
 
 #[test]

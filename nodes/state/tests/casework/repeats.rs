@@ -1,6 +1,6 @@
 //! The same hazard again: reopened, merged, or a case of its own.
 
-use crate::street::{SECOND_US, street};
+use super::street::{SECOND_US, street};
 use cases::{Action, CaseStep, Linkage, Work};
 use features::Severity;
 
@@ -128,7 +128,7 @@ fn who_was_told_of_a_merged_case_hears_that_it_is_over() {
     }
     street.deliver_all();
     street.handle(&last);
-    let closed = |street: &crate::street::Street, id: &str| {
+    let closed = |street: &super::street::Street, id: &str| {
         let waiting = street.waiting(id).into_iter().filter(|each| each.3 == "closed");
         waiting.map(|each| each.0).collect::<Vec<_>>()
     };

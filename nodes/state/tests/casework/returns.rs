@@ -1,6 +1,6 @@
 //! A hazard that comes back while its case is still open: whom it is told to.
 
-use crate::street::{SECOND_US, Street, device, street};
+use super::street::{SECOND_US, Street, device, street};
 use cases::{Action, CaseStep, Linkage, Scope, SilenceWanted, Work};
 use features::{Condition, Severity};
 use rules::{AlertRule, RulePush, Rules};

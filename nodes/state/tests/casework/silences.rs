@@ -1,6 +1,6 @@
 //! What people work on is silenced: recorded, seen, told to nobody, and over by itself.
 
-use crate::street::{SECOND_US, Street, street};
+use super::street::{SECOND_US, Street, street};
 use cases::{
     Action, CaseStep, Linkage, PlaceSilence, Policy, Scope, SilenceMode, SilenceWanted, Work,
 };
@@ -68,7 +68,7 @@ fn another_place_is_heard_as_ever_and_so_is_a_device_that_is_not_worked_on() {
     // A case of the silenced device; the bedroom's sensor sees the gas as well.
     let case = street.gas(1, "g");
     assert!(street.waiting(&case.alert_id).is_empty());
-    street.done(&crate::street::device("bedroom", "w1"));
+    street.done(&super::street::device("bedroom", "w1"));
     street.reads_of("bedroom", "b", "gas", 9.0);
     let case = street.alert(&case.alert_id);
     assert_eq!((case.suppressed_by.as_str(), case.work), ("", Work::L1Notified));

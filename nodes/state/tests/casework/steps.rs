@@ -1,6 +1,6 @@
 //! What people may do, and what they may not.
 
-use crate::street::{SECOND_US, street};
+use super::street::{SECOND_US, street};
 use cases::{Action, CaseStep, Work, possible};
 
 #[test]

@@ -1,6 +1,6 @@
 //! Who is told at which level, and when the turn goes on.
 
-use crate::street::{SECOND_US, Street, relation, resident, street};
+use super::street::{SECOND_US, Street, relation, resident, street};
 use cases::{Action, CaseStep, Linkage, Policy, StepDeadlines, Work};
 use features::Severity;
 use rules::Rules;
@@ -349,7 +349,7 @@ fn the_centre_hears_where_it_is_also_where_nobody_else_is_told() {
     assert_eq!((told.len(), told[0].person.as_str(), told[0].level), (1, "centre", 3));
     assert_eq!((told[0].dwelling_id.as_str(), told[0].devices.len()), ("w2", 0));
     // Nobody is known to live there: the device says where to go, and so it does where no home is known.
-    street.done(&crate::street::device("d3", "w3"));
+    street.done(&super::street::device("d3", "w3"));
     for (device, home) in [("d3", "w3"), ("stray", "")] {
         street.reads_of(device, device, "sos", 1.0);
         let told = notices(&street);

@@ -1,6 +1,6 @@
 //! Breath and heart only where somebody lies in bed, and who does not come back to it.
 
-use crate::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::Condition;
 use rules::Rules;
 use state::Command;

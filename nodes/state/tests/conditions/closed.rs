@@ -1,6 +1,6 @@
 //! A case is closed while what it was about goes on: who watches then.
 
-use crate::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
 use cases::{Action, CaseStep, Work};
 use rules::{DeviceClass, InactivityRule, Outage, Rules};
 use state::{Command, Reply};

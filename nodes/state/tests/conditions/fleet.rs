@@ -1,6 +1,6 @@
 //! Devices: heartbeats that are missing, batteries, and outages that explain many at once.
 
-use crate::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::Condition;
 use rules::{DeviceClass, Outage, Rules};
 use state::{Command, State};

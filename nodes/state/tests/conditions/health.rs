@@ -1,6 +1,6 @@
 //! Whether devices are sound: batteries that fall, tampering, age, and those that are taken away.
 
-use crate::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::table::{Cell, encode_row};
 use features::{Condition, Severity};
 use rules::{DeviceClass, Grade, Rules};

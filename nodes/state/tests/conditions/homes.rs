@@ -1,6 +1,6 @@
 //! Homes in which nobody moves.
 
-use crate::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use cases::{Scope, SilenceWanted};
 use features::{Condition, Severity};
 use rules::{InactivityRule, Rules};

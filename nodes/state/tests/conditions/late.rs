@@ -1,7 +1,7 @@
 //! Events that come late: they count where they belong, correct what rested on their absence, and wake
 //! nobody when they are old.
 
-use crate::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::event::REPLAY;
 use features::{Condition, Severity};
 use rules::{AlertRule, Rules};

@@ -1,6 +1,6 @@
 //! What the cockpit is given of many alerts.
 
-use crate::street::{SECOND_US, Street};
+use super::street::{SECOND_US, Street};
 use cases::Alert;
 use features::Severity;
 use rules::{AlertRule, Rules};

@@ -1,6 +1,6 @@
 //! Nights that are unlike the home's own.
 
-use crate::street::{HOUR_US, MINUTE_US, Street, TEN_US};
+use super::street::{HOUR_US, MINUTE_US, Street, TEN_US};
 use features::Condition;
 use rules::Rules;
 use state::State;

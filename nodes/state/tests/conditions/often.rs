@@ -1,6 +1,6 @@
 //! Sensors that speak often: what they say of no matter does not push out what does.
 
-use crate::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::Severity;
 use rules::{AlertRule, Part, Rules, TogetherRule};
 
@@ -111,5 +111,5 @@ fn smoke_is_not_pushed_out_by_a_thermometer() {
     assert_eq!(street.count(), 0);
     street.now("b", "temperature", 60.0);
     assert_eq!(street.count(), 1);
-    assert!(street.now_us - crate::street::TEN_US < HOUR_US);
+    assert!(street.now_us - super::street::TEN_US < HOUR_US);
 }

@@ -1,6 +1,6 @@
 //! Who leaves by the front door at night, and who comes back.
 
-use crate::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::{Condition, Severity};
 use rules::{DeviceClass, OutingRule, Rules, When};
 use state::{Command, Level};

@@ -1,6 +1,6 @@
 //! Rules over readings.
 
-use crate::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::{Condition, Severity};
 use rules::{AlertRule, FlappingRule, Part, Rules, TogetherRule};
 

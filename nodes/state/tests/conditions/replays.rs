@@ -1,7 +1,7 @@
 //! A recording that is sent again, however young: learned from, and no reason to tell anybody, neither at
 //! once nor by what it would have begun.
 
-use crate::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::event::REPLAY;
 use features::{Condition, Severity};
 use rules::Rules;

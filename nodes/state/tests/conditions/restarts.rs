@@ -1,6 +1,6 @@
 //! Devices that forget their counter or clock, and bridges that send state again.
 
-use crate::street::{DAY_US, HOUR_US, MINUTE_US, Street};
+use super::street::{DAY_US, HOUR_US, MINUTE_US, Street};
 use features::{Event, marks};
 use rules::Rules;
 use state::{Command, IngestCounts, Level};

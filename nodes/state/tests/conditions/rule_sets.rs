@@ -1,6 +1,6 @@
 //! Rule sets as files, and as versions of the log.
 
-use crate::street::{SECOND_US, Street};
+use super::street::{SECOND_US, Street};
 use features::{Condition, Severity};
 use rules::{AlertRule, RulePush, Rules};
 use state::{Command, Reply, State};

@@ -1,6 +1,6 @@
 //! The same log, the same bits, also through a snapshot in the middle of whatever goes on.
 
-use crate::street::{MINUTE_US, SECOND_US, Street};
+use super::street::{MINUTE_US, SECOND_US, Street};
 use proptest::prelude::*;
 use rules::Rules;
 use state::{Command, State};

@@ -1,6 +1,6 @@
 //! People who lie still, and people who only seem to: the default rule over days made by hand.
 
-use crate::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use features::Condition;
 use rules::Rules;
 use state::Command;

@@ -1,6 +1,6 @@
 //! A set tried on events of the past counts cases as the casework does.
 
-use crate::street::{HOUR_US, SECOND_US, TEN_US};
+use super::street::{HOUR_US, SECOND_US, TEN_US};
 use cases::Linkage;
 use features::Severity;
 use features::table::Cell;

@@ -1,6 +1,6 @@
 //! One reading that several gateways hear is one, and a detector that speaks once is heard.
 
-use crate::street::{MINUTE_US, SECOND_US, Street};
+use super::street::{MINUTE_US, SECOND_US, Street};
 use features::{Condition, Severity};
 use rules::{AlertRule, Rules};
 use state::Command;

@@ -1,10 +1,4 @@
 //! What people are told: amounts, what is missing, what fails, and when it changes.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 use policies::{Absence, Answer, Date, Exact, Month, Outcome, Policy, Told};
 

@@ -1,10 +1,4 @@
 //! The page for lawyers, and the cases that a file lacks.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 use policies::Policy;
 

@@ -1,10 +1,4 @@
 //! Amounts that others have published, each from a policy file with its source.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 use policies::Policy;
 

@@ -1,10 +1,4 @@
 //! What a file may not say, and what its author is told.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 use policies::Policy;
 

@@ -1,10 +1,4 @@
 //! What a proposal would change for many people.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 use policies::{Change, Cliff, Cost, Month, Policy, Told, Trial};
 

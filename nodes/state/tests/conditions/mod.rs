@@ -1,10 +1,4 @@
 //! What raises an alert, with events and times made by hand: each rule of docs/alerts.md.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 mod beds;
 mod closed;

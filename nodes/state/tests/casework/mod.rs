@@ -1,10 +1,4 @@
 //! What people do about alerts, as a function of the log: who is told, by when, and what comes next.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    reason = "a test may stop at once"
-)]
 
 mod consent;
 mod garbage;

@@ -1,11 +1,5 @@
 //! Department feeds as a function of the log: what was sent decides, not the order it came in.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::disallowed_methods,
-    reason = "a test may stop at once"
-)]
+#![allow(clippy::disallowed_methods, reason = "the seed comes from the environment")]
 
 mod corrected;
 mod offline;

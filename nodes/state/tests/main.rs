@@ -1,0 +1,17 @@
+//! Integration tests of the state machine, linked as one program.
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    reason = "a test may stop at once"
+)]
+
+mod casework;
+mod chronicles;
+mod conditions;
+mod feeds;
+mod forgotten;
+mod older;
+mod state;
+mod subsidies;
+mod views;
