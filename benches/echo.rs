@@ -134,7 +134,7 @@ impl Service<http::Request<Body>> for Infer {
 /// Reads events and says that they were taken; keeps none.
 struct Acknowledge;
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Events for Acknowledge {
     async fn append(
         &self,

@@ -65,6 +65,7 @@ impl Client {
     }
 
     /// Signs in by name and password; the token is used from then on.
+    #[macros::boxed]
     pub async fn sign_in(&mut self, user: &str, password: &str) -> Result<(), Error> {
         let refused = |error: FlightError| Error::Unauthenticated(error.to_string());
         self.inner.handshake(user, password).await.map(drop).map_err(refused)
@@ -85,6 +86,7 @@ impl Client {
     }
 
     /// Runs one statement that reads.
+    #[macros::boxed]
     pub async fn query(&mut self, sql: &str) -> Result<Answered, Error> {
         let info = self.inner.execute(sql.to_owned(), None).await.map_err(failed)?;
         self.fetch(info).await
@@ -118,6 +120,7 @@ impl Client {
     }
 
     /// Runs one statement that reads, with parameters. `row` is one value for each `?`.
+    #[macros::boxed]
     pub async fn query_with(&mut self, sql: &str, row: RecordBatch) -> Result<Answered, Error> {
         let mut statement = self.inner.prepare(sql.to_owned(), None).await.map_err(failed)?;
         statement.set_parameters(row).map_err(failed)?;
@@ -163,6 +166,7 @@ impl Client {
         self.load(table, batches, true).await
     }
 
+    #[macros::boxed]
     async fn load(
         &mut self,
         table: &str,
@@ -189,10 +193,12 @@ impl Client {
         self.ingest(table, vec![rows_to_batch(found, rows)?]).await
     }
 
+    #[macros::boxed]
     async fn get(&mut self, ticket: Ticket) -> Result<FlightRecordBatchStream, Error> {
         self.inner.do_get(ticket).await.map_err(failed)
     }
 
+    #[macros::boxed]
     async fn fetch(&mut self, info: FlightInfo) -> Result<Answered, Error> {
         // A node has one endpoint; an engine over the lake has one for each part of its answer.
         let more: Vec<Ticket> =

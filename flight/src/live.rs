@@ -2,7 +2,6 @@
 
 use std::{sync::Arc, time::Duration};
 
-use async_trait::async_trait;
 use features::{
     FeatureView,
     table::{Cell, Table},
@@ -11,7 +10,7 @@ use features::{
 use crate::{Error, Names, Online, Portrait, Predictor, Seen, Visitor};
 
 /// The node, as the analysts' server sees it.
-#[async_trait]
+#[macros::boxed]
 pub trait Live: Send + Sync + 'static {
     /// The log index that the resident state has applied.
     fn log_index(&self) -> u64;

@@ -61,6 +61,7 @@ impl Raft {
 
     /// Says that the empty log is a new node's. That is on its disk when this returns, in the log itself:
     /// who loses the log loses this word as well.
+    #[macros::boxed]
     pub async fn admit(&self) -> Result<(), Error> {
         if self.waits_for_admission() {
             let begun = self.parts.hold.begin(self.id()).await;

@@ -26,6 +26,7 @@ const OVERDUE: u64 = 2;
 
 impl Raft {
     /// Makes a snapshot of everything that is applied now, and returns its index once it is kept.
+    #[macros::boxed]
     pub async fn snapshot_within(&self, timeout: Duration) -> Result<u64, Error> {
         let status = self.status();
         let waiting = async {

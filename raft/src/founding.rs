@@ -46,6 +46,7 @@ impl std::fmt::Debug for Origin {
 
 /// Makes the folder of one founder; it must be empty or not there. Every founder has to be made
 /// from the same origin with the same members.
+#[macros::boxed]
 pub async fn found(
     config: &Config,
     mut members: BTreeMap<u64, Member>,

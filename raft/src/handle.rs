@@ -83,12 +83,14 @@ impl std::fmt::Debug for Raft {
 impl Raft {
     /// Opens the log, restores the last snapshot, replays what was committed, and serves the peer
     /// port. A node that has been in a group goes on in it.
+    #[macros::boxed]
     pub async fn start(config: Config, machine: Arc<dyn StateMachine>) -> Result<Self, Error> {
         running::start(config, machine).await
     }
 
     /// Founds the group. Every founder may call this with the same members; a node that is in a
     /// group already does nothing, and so does one that was started over: its group is there.
+    #[macros::boxed]
     pub async fn bootstrap(&self, mut members: BTreeMap<u64, Member>) -> Result<(), Error> {
         if self.parts.started_over {
             return Ok(());
@@ -184,6 +186,7 @@ impl Raft {
         }
     }
 
+    #[macros::boxed]
     async fn propose_as(
         &self,
         commands: Vec<Bytes>,
@@ -285,6 +288,7 @@ impl Raft {
         self.change(Change::Transfer(to)).await
     }
 
+    #[macros::boxed]
     async fn change(&self, change: Change) -> Result<(), Error> {
         let timeout = self.parts.config.propose_timeout();
         self.insist("a change of membership", timeout, || async {
@@ -313,12 +317,14 @@ impl Raft {
     }
 
     /// Ends everything. The folder may be opened again afterwards.
+    #[macros::boxed]
     pub async fn shutdown(&self) -> Result<(), Error> {
         self.running.stop(&self.parts.core).await
     }
 
     /// Keeps a file here and at its peers; returns its SHA-256 once a majority of the voters has
     /// it on disk. The other nodes go on receiving it.
+    #[macros::boxed]
     pub async fn put_blob(&self, bytes: Bytes) -> Result<BlobId, Error> {
         let size = bytes.len() as u64;
         let disks = [self.parts.space.disk(), *self.parts.space.majority.lock()];
@@ -351,6 +357,7 @@ impl Raft {
     }
 
     /// Opens a blob that is here, or fetches it from a peer. Its file may be sealed: nobody else can read it.
+    #[macros::boxed]
     pub async fn fetch_blob(&self, sha256: &BlobId) -> Result<encryption::Reader, Error> {
         if let Some(found) = self.parts.blobs.read(sha256).await? {
             return Ok(found);

@@ -47,6 +47,7 @@ impl Confirmed {
 impl Raft {
     /// Waits until the state here may be read at this level, and returns the applied index. It
     /// fails rather than let something older be read.
+    #[macros::boxed]
     pub async fn read_index_at(&self, level: ReadLevel, timeout: Duration) -> Result<u64, Error> {
         match level {
             ReadLevel::Linearizable => self.linearize_within(timeout).await,
@@ -60,6 +61,7 @@ impl Raft {
     }
 
     /// Everything acknowledged before this call is applied here when it returns.
+    #[macros::boxed]
     pub async fn linearize(&self) -> Result<u64, Error> {
         self.linearize_within(self.parts.config.propose_timeout()).await
     }

@@ -10,7 +10,6 @@ mod tests;
 
 use std::ops::Range;
 
-use async_trait::async_trait;
 use features::dictionary;
 
 pub use arguments::{Argument, with_arguments};
@@ -31,7 +30,7 @@ use crate::{
 const DEPTH_MAX: usize = 16;
 
 /// Who knows the names; what it says is for the caller of the moment.
-#[async_trait]
+#[macros::boxed]
 pub trait Names: Send + Sync {
     /// The query that `schema.name` stands for with these arguments, asked now or about a moment. Nothing where the
     /// schema is none of these.

@@ -4,7 +4,7 @@ use super::*;
 
 struct Two;
 
-#[async_trait]
+#[macros::boxed]
 impl Names for Two {
     async fn query(
         &self,

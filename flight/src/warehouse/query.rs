@@ -125,6 +125,7 @@ pub(super) async fn describe(
 
 type Started = (Head, mpsc::Receiver<RecordBatch>, Failure);
 
+#[macros::boxed]
 async fn start(pool: &Arc<Pool>, task: Task) -> Result<Started, Error> {
     let place = pool.place().await?;
     let query_time_max = pool.settings.query_time_max;

@@ -10,7 +10,6 @@ use std::{
     time::Duration,
 };
 
-use async_trait::async_trait;
 use features::{
     civil,
     table::{Cell, Table},
@@ -83,7 +82,7 @@ pub(crate) fn blank_row(table: &str, key: &str) -> Vec<Cell> {
     row
 }
 
-#[async_trait]
+#[macros::boxed]
 impl Live for FakeNode {
     async fn read_index(&self, level: &str) -> Result<u64, Error> {
         let index = level.strip_prefix("index=").and_then(|index| index.parse().ok());

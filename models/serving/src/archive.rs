@@ -41,6 +41,7 @@ pub struct Replayed {
 }
 
 /// The version that made a decision: in memory, or fetched from where packages are kept.
+#[macros::boxed]
 pub async fn version_of(
     serving: &Arc<Serving>,
     record: &DecisionRecord,

@@ -106,6 +106,7 @@ pub fn of_defaults(serving: &Serving, loaded: &Loaded) -> Vec<String> {
 }
 
 /// Refuses a model with a view whose score would be a guess. It runs the file, so validate that first.
+#[macros::boxed]
 pub async fn of_meaning(serving: &Serving, package: Package) -> Result<(), ServingError> {
     if package.manifest().is_bare() || !package.leaves_score_open() {
         return Ok(());

@@ -10,11 +10,43 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         println!("cargo:rerun-if-changed={file}");
     }
     let set = protox::compile(files, ["."])?;
-    let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?).join("descriptor.bin");
-    std::fs::write(out, set.encode_to_vec())?;
+    let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
+    std::fs::write(out.join("descriptor.bin"), set.encode_to_vec())?;
     tonic_prost_build::configure().compile_fds(set)?;
     manual::Builder::new().build_client(false).compile(&[sent_events()]);
+    for entry in std::fs::read_dir(out)? {
+        let path = entry?.path();
+        if path.extension().is_some_and(|extension| extension == "rs") {
+            std::fs::write(&path, cheaper_to_compile(&std::fs::read_to_string(&path)?))?;
+        }
+    }
     Ok(())
+}
+
+/// Makes tonic's generated code use `macros::boxed` and `src/unary.rs`. If a new tonic generates other text,
+/// the compiler reports mismatched signatures or dead code.
+fn cheaper_to_compile(code: &str) -> String {
+    const CODEC: &str = "tonic_prost::ProstCodec::default()";
+    const CALLS: [(&str, &str); 2] = [
+        ("grpc.unary(method, req)", "grpc.unary(crate::unary::Handler::new(method), req)"),
+        (
+            "self.inner.unary(req, path, codec).await",
+            "let req = req.map(crate::unary::Outgoing::new);
+            crate::unary::decode_response(self.inner.unary(req, path, codec).await?)",
+        ),
+    ];
+    // Each method names its codec once, and then makes its call.
+    let mut methods = code.split(CODEC);
+    let mut rewritten = methods.next().unwrap_or_default().to_owned();
+    for method in methods {
+        match CALLS.iter().find(|(call, _)| method.contains(call)) {
+            Some((call, shared)) => {
+                rewritten.extend(["crate::unary::UnaryCodec", &method.replace(call, shared)]);
+            }
+            None => rewritten.extend([CODEC, method]),
+        }
+    }
+    rewritten.replace("#[async_trait]", "#[macros::boxed]")
 }
 
 /// `Events` of `hearth.proto` once more, with another type for the same requests.

@@ -6,7 +6,6 @@
 
 use crate::replica::Replica;
 use flight::{HISTORY_HEADER, READ_HEADER};
-use futures::FutureExt as _;
 use raft::ReadLevel;
 use std::time::{Duration, Instant};
 
@@ -27,16 +26,16 @@ pub async fn reach_by(
     match level {
         ReadLevel::Local => return Ok(applied),
         ReadLevel::AtLeast(index) if index <= applied => return Ok(applied),
-        ReadLevel::AtLeast(index) => check_position(replica, index, None).boxed().await?,
+        ReadLevel::AtLeast(index) => check_position(replica, index, None).await?,
         _ => {}
     }
     let left = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
-    // Boxed: every call waits here, and the type of the whole way would be part of each of them.
-    replica.raft().read_index_at(level, left.map_or(WAIT, |left| left.min(WAIT))).boxed().await
+    replica.raft().read_index_at(level, left.map_or(WAIT, |left| left.min(WAIT))).await
 }
 
 /// Refuses a log index that a client has from a history that a restore has left behind. Unless the client
 /// names its history, that can be told only while the index is beyond the end of the log.
+#[macros::boxed]
 pub async fn check_position(
     replica: &Replica,
     index: u64,
@@ -51,7 +50,7 @@ pub async fn check_position(
     }
     if restores.shared_through().is_some()
         && index > replica.machine().applied()
-        && index > replica.raft().linearize().boxed().await?
+        && index > replica.raft().linearize().await?
     {
         return Err(restores.refusal());
     }

@@ -48,6 +48,7 @@ pub struct Replica {
 
 impl Replica {
     /// Opens what the folder holds and starts raft. `end` is for what no member can go on after.
+    #[macros::boxed]
     pub async fn start(settings: Settings, end: End) -> Result<Self, Error> {
         let id = settings.resolve_id()?;
         let quarantine = Quarantine::open(&settings.node.dir).map_err(Error::Quarantined)?;
@@ -93,6 +94,7 @@ impl Replica {
     }
 
     /// Proposes a command on whichever node leads and waits for its answer.
+    #[macros::boxed]
     pub async fn propose(&self, command: &Command) -> Result<(u64, Reply), raft::Error> {
         let bytes = Bytes::from(self.encode(command));
         match self.propose_bytes(bytes.clone()).await {

@@ -139,7 +139,7 @@ fn unpack_append(frame: Frame) -> Result<AppendEntriesRequest<Types>, Status> {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Peer for Service {
     type AppendStreamStream = Frames;
     type GetBlobStream = Frames;

@@ -13,6 +13,7 @@ const OUTCOMES_MIN: u64 = 100;
 
 /// Every reason against promoting this version, in one line; fine where nothing is asked for. The
 /// rules are those of its manifest, and of the configuration where the manifest is silent.
+#[macros::boxed]
 pub async fn may_be_promoted(serving: &Serving, model: &str, version: &str) -> Result<(), String> {
     check_skill(serving, model, version).await?;
     let manifest = manifest_of(serving, model, version).await?;
@@ -27,6 +28,7 @@ pub async fn may_be_promoted(serving: &Serving, model: &str, version: &str) -> R
 }
 
 /// Refuses a version whose training found no skill. Unlike the other gates, this holds for a first version too.
+#[macros::boxed]
 pub async fn check_skill(serving: &Serving, model: &str, version: &str) -> Result<(), String> {
     match manifest_of(serving, model, version).await?.and_then(|manifest| manifest.no_skill) {
         Some(evidence) => Err(format!("model {model} {version} has no skill: {evidence}")),

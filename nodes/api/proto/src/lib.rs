@@ -5,6 +5,7 @@ mod event;
 mod generated;
 pub mod json;
 mod sent;
+mod unary;
 
 pub use generated::{feast, feast_server, hearth, inference, sent_events};
 pub use sent::SentEvents;

@@ -91,7 +91,7 @@ impl Decoder for SentCodec {
 }
 
 /// The code is the one that gRPC has for a message that cannot be read.
-fn unreadable(error: &DecodeError) -> Status {
+pub(crate) fn unreadable(error: &DecodeError) -> Status {
     Status::internal(error.to_string())
 }
 

@@ -90,6 +90,7 @@ impl Doors {
     }
 
     /// How people and machines come into a new cluster; waits until there is somebody who may invite.
+    #[macros::boxed]
     pub async fn invite(&self) -> Result<Invitation, String> {
         machines::invite(self).await.map_err(|status| status.message().to_owned())
     }
@@ -108,6 +109,7 @@ impl Doors {
     }
 
     /// Once the ports are closed: what still has to go into the log.
+    #[macros::boxed]
     pub async fn close(&self) {
         if tokio::time::timeout(CLOSE_WITHIN, write_down_now(&self.inference)).await.is_err() {
             tracing::warn!("whom programs last asked about could not be written down");

@@ -41,7 +41,7 @@ impl RulesService {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Rules for RulesService {
     async fn get(&self, request: Request<GetRulesRequest>) -> Result<Response<RuleSet>, Status> {
         reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;

@@ -80,6 +80,7 @@ impl Servers {
 }
 
 /// All three ports are taken before the first of them answers: who hears from one finds the others.
+#[macros::boxed]
 pub async fn start(doors: &Arc<Doors>) -> Result<Servers, crate::Error> {
     let (stop, stopped) = watch::channel(false);
     let listen = &doors.config.listen;

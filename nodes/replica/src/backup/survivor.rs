@@ -43,6 +43,7 @@ pub struct Tail {
 }
 
 impl Survivor {
+    #[macros::boxed]
     pub async fn open(settings: Settings, progress: &Progress) -> Result<Self, BackupError> {
         let dir = &settings.node.dir;
         let unfit = |why: &str| {
@@ -102,6 +103,7 @@ impl Survivor {
     }
 
     /// Writes the state and the model files into a backup. The caller adds the history.
+    #[macros::boxed]
     pub async fn export(
         &mut self,
         draft: &Draft,
@@ -157,6 +159,7 @@ impl Survivor {
 
     /// Writes the log of the cluster that `new` describes beside the old one; [`finish_recovery`] swaps
     /// them. Gives the model packages that this node never received. May be repeated after a crash.
+    #[macros::boxed]
     pub async fn prepare_recovery(
         mut self,
         new: &Settings,

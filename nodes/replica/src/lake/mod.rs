@@ -147,6 +147,7 @@ impl Lake {
     }
 
     /// What a node does by itself for as long as it runs.
+    #[macros::boxed]
     pub async fn run(self: Arc<Self>) {
         let (mut kept, mut kept_at, mut sealed_at) = (0, Instant::now(), None::<Instant>);
         let every = Duration::from_secs(self.config.seal_every_seconds);

@@ -66,6 +66,7 @@ impl Way {
     }
 
     /// Connects now.
+    #[macros::boxed]
     pub async fn connect(&self, endpoint: &Endpoint) -> Result<Channel, tonic::transport::Error> {
         match &self.0 {
             Kind::Plain => endpoint.connect().await,

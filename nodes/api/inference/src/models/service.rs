@@ -41,7 +41,7 @@ impl ModelsService {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Models for ModelsService {
     async fn push(
         &self,

@@ -91,6 +91,7 @@ pub fn calibration_rows(watched: &[Seen]) -> Vec<CalibrationRow> {
 }
 
 /// One version whole; the active one where none is named.
+#[macros::boxed]
 pub async fn message(inference: &Inference, asked: &WatchRequest) -> Result<ModelWatch, Status> {
     let (version, seen) = {
         let state = inference.replica.machine().read();

@@ -24,7 +24,7 @@ impl MlServerRepository {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl ModelRepositoryService for MlServerRepository {
     async fn repository_index(
         &self,

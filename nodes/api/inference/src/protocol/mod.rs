@@ -119,7 +119,7 @@ fn from_here<T>(request: &Request<T>) -> Result<(), Status> {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl GrpcInferenceService for InferenceService {
     async fn server_live(
         &self,

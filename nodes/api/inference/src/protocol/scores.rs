@@ -105,7 +105,7 @@ fn sent(loaded: &Loaded, request: &HashMap<String, f64>) -> Result<Sent, String>
     sent.check(view).map(|()| sent)
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Scores for ScoresService {
     async fn score(
         &self,

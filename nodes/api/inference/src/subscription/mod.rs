@@ -38,6 +38,7 @@ static SLOTS: Semaphore = Semaphore::const_new(SUBSCRIPTIONS_MAX);
 pub type Pages = BoxStream<'static, Result<Vec<ScoreUpdate>, Status>>;
 
 /// Opens a subscription for the current caller, and returns the log index at which it begins.
+#[macros::boxed]
 pub async fn subscribe(
     inference: &Arc<Inference>,
     request: WatchScoresRequest,

@@ -61,7 +61,7 @@ impl ViewsService {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Views for ViewsService {
     async fn push(&self, request: Request<PushViewRequest>) -> Result<Response<View>, Status> {
         let PushViewRequest { text, author } = request.into_inner();

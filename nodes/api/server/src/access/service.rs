@@ -73,7 +73,7 @@ fn end_of<T>(request: &Request<T>) -> End {
     ends.unwrap_or(End { address: None, certificates: None })
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Access for AccessService {
     async fn sign_in(&self, request: Request<SignInRequest>) -> Answer<SignInResponse> {
         self.closed()?;

@@ -42,7 +42,7 @@ impl AlertsService {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Alerts for AlertsService {
     async fn list(
         &self,

@@ -135,7 +135,7 @@ fn raft_member(member: Member) -> raft::Member {
     replica::config::Member { id, grpc, flight, raft, http }.to_raft()
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Cluster for ClusterService {
     type BackupStream = ReceiverStream<Result<BackupPart, Status>>;
     type SealMonthsStream = lake::Steps;

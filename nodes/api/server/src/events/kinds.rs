@@ -57,7 +57,7 @@ impl KindsService {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Kinds for KindsService {
     async fn declare(
         &self,

@@ -37,7 +37,7 @@ impl EventsService {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Events for EventsService {
     async fn append(
         &self,

@@ -116,7 +116,7 @@ fn part(declaration: &str) -> Result<(FeedSpec, String), String> {
     Ok((spec, reading))
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Feeds for FeedsService {
     async fn push(
         &self,

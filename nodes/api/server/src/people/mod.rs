@@ -43,7 +43,7 @@ impl PeopleService {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl People for PeopleService {
     async fn find(
         &self,

@@ -5,7 +5,6 @@ use crate::access::guard::{self, End};
 use crate::access::people;
 use crate::doors::Doors;
 use access::{Caller, Right};
-use async_trait::async_trait;
 use features::FeatureView;
 use features::table::{Cell, Table};
 use flight::{
@@ -38,7 +37,7 @@ impl LiveTables {
     }
 }
 
-#[async_trait]
+#[macros::boxed]
 impl Live for LiveTables {
     fn log_index(&self) -> u64 {
         self.doors.replica.machine().read().applied()

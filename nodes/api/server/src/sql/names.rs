@@ -4,7 +4,6 @@ use super::rendering::{settle_region, sight_of};
 use crate::access::guard::carry_out;
 use crate::doors::Doors;
 use access::Right;
-use async_trait::async_trait;
 use flight::{Argument, Change, Definition, Error, IfThere, Names, with_arguments, write_out};
 use inference::caller::current;
 use raft::ReadLevel;
@@ -57,7 +56,7 @@ pub(super) fn own_reports(doors: &Doors) -> Vec<(Report, Arc<Saved>)> {
     all.filter_map(|(name, saved)| Some((parsed(&name, &saved.pushed.text).ok()?, saved))).collect()
 }
 
-#[async_trait]
+#[macros::boxed]
 impl Names for Doors {
     async fn query(
         &self,

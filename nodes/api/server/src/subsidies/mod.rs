@@ -59,7 +59,7 @@ fn unexpected() -> Status {
     Status::internal("the log answered something else")
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl Subsidies for SubsidiesService {
     type TryPolicyStream = Parts<TryPolicyResponse>;
     type ReadBatchFileStream = Parts<FilePart>;

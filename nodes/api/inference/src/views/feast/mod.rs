@@ -86,7 +86,7 @@ async fn read(inference: &Inference, asked: Asked) -> Result<Answer, Status> {
     Answer::read(&inference.replica.machine().read(), asked, &wanted)
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl ServingService for FeastService {
     async fn get_feast_serving_info(
         &self,
@@ -104,7 +104,7 @@ impl ServingService for FeastService {
     }
 }
 
-#[tonic::async_trait]
+#[macros::boxed]
 impl GrpcFeatureServer for FeastService {
     async fn get_online_features(
         &self,

@@ -36,6 +36,7 @@ struct Body {
 type Headers = [(&'static str, String); 2];
 
 /// The answer's headers and its body.
+#[macros::boxed]
 pub async fn get_online_features(
     inference: &Inference,
     body: &[u8],
