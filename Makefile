@@ -37,7 +37,7 @@ step = @printf '\n== %(%H:%M:%S)T  %s\n' -1 "$(1)"
 .PHONY: help native venv build demo package test test-rust faults faults-long test-python test-ballista older upgrade sim sim-long lint lint-rust lint-python fmt bench bench-peers bench-serving bench-stream bench-flight soak day clean
 
 help: ## This list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-20s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 native: ## Fetch DuckDB and ONNX Runtime, ready-made and checked
 	@$(PYTHON) deploy/native/fetch
@@ -45,19 +45,19 @@ native: ## Fetch DuckDB and ONNX Runtime, ready-made and checked
 venv: $(VENV)/.ready $(CLIENTS)/.ready ## The Python clients that the tests use
 	@deploy/python/perf_analyzer
 
+# `.ready` is a copy of the requirements that are installed.
 $(VENV)/.ready: deploy/python/requirements.txt
-	$(call step,Python clients into .native/venv (a minute the first time))
-	@$(PYTHON) -m venv --clear $(VENV)
-	@$(VENV)/bin/python -m pip install --quiet --disable-pip-version-check -r $<
-	@touch $@
-
 $(CLIENTS)/.ready: deploy/python/requirements-clients.txt
-	$(call step,Clients of KServe and MLServer and Feast and ibis and dbt into .native/venv-clients (a minute the first time))
-	@$(PYTHON) -m venv --clear $(CLIENTS)
-	@$(CLIENTS)/bin/python -m pip install --quiet --disable-pip-version-check --no-deps -r $<
-	@touch $@
+$(CLIENTS)/.ready: PIP_OPTIONS := --no-deps
+$(VENV)/.ready $(CLIENTS)/.ready:
+	@if ! cmp -s $^ $@; then \
+		echo "installing $^ into $(@D)"; \
+		$(PYTHON) -m venv --clear $(@D); \
+		$(@D)/bin/python -m pip install --quiet --disable-pip-version-check $(PIP_OPTIONS) -r $^; \
+	fi
+	@cp $^ $@
 
-build: native ## Compile everything (a quarter of an hour the first time on two cores)
+build: native ## Compile everything
 	$(call step,cargo build --workspace)
 	@$(CARGO) build --workspace $(LEAN)
 
@@ -68,54 +68,84 @@ demo: native ## A three-node cluster with a living district; ARGS=--once ends af
 	@$(HEARTH) demo $(ARGS)
 
 package: native ## A Debian package: the program with its libraries, and a node on loopback as a service
-	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	$(call step,cargo build --release)
 	@$(CARGO) build --release --package hearth
 	$(call step,deploy/debian/build)
 	@$(PYTHON) deploy/debian/build --program $(HEARTH_RELEASE) --out $(abspath $(TARGET))/debian
 
-# All in one selection, as cargo builds a crate anew for each set of features that a selection asks for.
-test: native lint-rust test-rust faults lint-python test-python sim ## Everything that CI runs
-	$(call step,all tests passed)
+# Tests are compiled by clippy, so linting needs no second build; `cargo clippy` passes its arguments the same way.
+CLIPPY := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__ $(CARGO)
+# Always the whole workspace: another selection changes features, and cargo would compile dependencies again.
+ALL := --workspace $(LEAN)
+LOGS := $(abspath $(TARGET))/test-logs
+END_TO_END := nodes/testing/cluster/python
+FILES := $(END_TO_END)
+WORKERS := 2
+BASE := HEAD
+PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(VENV)/bin/python -m pytest -q -rsfE \
+	--tb=short --timeout 900 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
+SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --test sim \
+	--config profile.dev.package.raft.opt-level=1 --config profile.dev.package.raft.codegen-units=4
+export PATH := $(PATH):$(CURDIR)/.native/tools/cargo-nextest/bin:$(CURDIR)/.native/tools/cargo-deny/bin
+
+.PHONY: check compile test-programs test-doc test-ci test-structure test-python-package lint-format lint-js lint-deps cargo-deny advisories
+
+test: native ## Everything that CI runs
+	@$(PYTHON) .ci/stages.py $(LOGS)
+
+check: ## Format, lints and tests of what is not committed, or of what differs from BASE=commit
+	@$(PYTHON) .ci/changed.py $(BASE)
+
+compile: native ## Compile the program, tests, benches and simulation with clippy
+	$(call step,cargo build with clippy)
+	@$(CLIPPY) build $(ALL) --keep-going --bins --tests --examples --bench '*'
+	@$(SIMULATE) --no-run
+
+test-programs: native
+	@$(CLIPPY) build $(ALL) --bins --tests
 
 test-rust: native ## The Rust tests; ARGS names some of them
-	$(call step,cargo test --workspace)
-	@$(CARGO) test --workspace $(LEAN) --no-fail-fast $(ARGS)
+	$(call step,cargo nextest)
+	@.ci/tool cargo-nextest 0.9.132
+	@$(CLIPPY) nextest run $(ALL) $(ARGS)
 
-faults: native ## Kills, cuts, slow disks and wrong clocks for three minutes; SEED=n repeats an order
-	$(call step,fault suite of 180 s)
-	@HEARTH_FAULTS_S=180 SEED=$(SEED) $(CARGO) test --workspace $(LEAN) --test faults -- --ignored --nocapture --test-threads 1 fault_after_fault
+test-doc: native ## The Rust examples in the crates' documentation
+	$(call step,cargo test --doc)
+	@$(CLIPPY) test $(ALL) --doc --no-fail-fast
 
-faults-long: native ## The same for half an hour, and then the leader is killed 200 times
+test-structure: $(VENV)/.ready ## The rules of the workspace; compiles nothing
+	$(call step,pytest nodes/testing/structure)
+	@$(PYTEST) nodes/testing/structure
+
+test-ci: $(VENV)/.ready .ci/js/node_modules/.package-lock.json
+	$(call step,pytest .ci/tests)
+	@$(PYTEST) .ci/tests
+
+faults: native ## Kills, cuts, slow disks and wrong clocks, each at least once; SEED=n repeats an order
+	$(call step,fault suite)
+	@HEARTH_FAULTS_S=180 SEED=$(SEED) $(CLIPPY) test $(ALL) --test faults -- --ignored --nocapture --test-threads 1 fault_after_fault
+
+faults-long: native ## The same for at least half an hour, and then the leader is killed 200 times
 	$(call step,fault suite of 1800 s and 200 kills)
-	@HEARTH_FAULTS_S=1800 SEED=$(SEED) $(CARGO) test --workspace $(LEAN) --test faults -- --ignored --nocapture --test-threads 1
+	@HEARTH_FAULTS_S=1800 SEED=$(SEED) $(CLIPPY) test $(ALL) --test faults -- --ignored --nocapture --test-threads 1
 
-test-python: native venv ## The Python clients against a cluster of the built program
-	$(call step,cargo build --workspace --bins --tests)
-	@$(CARGO) build --workspace $(LEAN) --bins --tests
-	$(call step,pytest nodes/testing/cluster/python)
-	@command -v chromium >/dev/null && command -v chromedriver >/dev/null || \
-		echo "no browser here: the tests of the cockpit are skipped (apt install chromium chromium-driver)"
-	@HEARTH_BIN=$(HEARTH) $(VENV)/bin/python -m pytest -q -rs --timeout 300 -p no:cacheprovider nodes/testing/cluster/python
+test-python: test-programs venv ## Python clients and the manual against real clusters; FILES names some test files
+	$(call step,pytest $(FILES))
+	@$(PYTEST) -n $(WORKERS) --dist loadgroup --no-loadscope-reorder $(FILES)
+
+test-python-package: $(VENV)/.ready ## The tests of the Python package
 	$(call step,pytest models/python/tests)
-	@$(VENV)/bin/python -m pytest -q -rs -p no:cacheprovider models/python/tests
+	@$(PYTEST) models/python/tests
 
-test-ballista: native venv ## The lake's analyses on a scheduler and two executors of Ballista, which is compiled once
+test-ballista: test-programs venv ## The lake's analyses on a scheduler and two executors of Ballista, which is compiled once
 	@deploy/ballista/build
-	@$(CARGO) build --workspace $(LEAN) --bins --tests
-	@HEARTH_BIN=$(HEARTH) $(VENV)/bin/python -m pytest -q -rs -p no:cacheprovider nodes/testing/cluster/python/test_lake_engines.py
+	@$(PYTEST) $(END_TO_END)/test_lake_engines.py
 
 older: native ## The program of COMMIT (5e8836c), for test-python to upgrade from
 	@deploy/native/older $(COMMIT) $(abspath $(TARGET))
 
-upgrade: older venv ## The rolling upgrade from COMMIT and back, under load; and the data of every release
-	@$(CARGO) build --workspace $(LEAN) --bins --tests
-	@HEARTH_BIN=$(HEARTH) HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(VENV)/bin/python -m pytest -q -rs \
-		--timeout 900 -p no:cacheprovider nodes/testing/cluster/python/test_upgrade*.py nodes/testing/cluster/python/test_released.py
-
-# With this, tokio draws its own choices from a seed as well; for the simulation only, which is built
-# by a profile of its own, beside everything else.
-SIMULATE := RUSTFLAGS="--cfg tokio_unstable" RUST_BACKTRACE=0 $(CARGO) test \
-	--package simulation --features sim --profile sim
+upgrade: older test-programs venv ## The rolling upgrade from COMMIT and back, under load; and the data of every release
+	@HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/test_upgrade*.py $(END_TO_END)/test_released*.py
 
 sim: native ## Clusters on simulated network, disk and clock; HEARTH_SEED=7 replays one seed
 	$(call step,$(or $(HEARTH_SIM_SEEDS),24) simulated clusters)
@@ -126,25 +156,39 @@ sim-long: native ## The same with 2000 seeds, from HEARTH_SIM_FROM or today's nu
 	@HEARTH_SIM_SEEDS=2000 HEARTH_SIM_FROM=$${HEARTH_SIM_FROM:-$$(date +%Y%m%d000)} \
 		$(SIMULATE) -- --nocapture every_seed
 
-lint-python: $(VENV)/.ready ## ruff on Python files, mypy on those that are not tests
-	$(call step,ruff and mypy)
-	@$(VENV)/bin/ruff check
-	@$(VENV)/bin/ruff check --show-files | sed 's|^$(CURDIR)/||' | grep -v /tests/ | xargs $(VENV)/bin/mypy
+lint: lint-rust lint-python lint-js lint-deps ## All linters
 
-lint: lint-rust lint-python ## All linters
+lint-rust: lint-format compile ## rustfmt and clippy, warnings refused
 
-lint-rust: native ## Format and clippy, warnings refused
+lint-format:
 	$(call step,cargo fmt --check)
 	@$(CARGO) fmt --all --check
-ifeq ($(notdir $(RUSTC_WORKSPACE_WRAPPER)),clippy-driver)
-# Tests and simulation are looked at while they are compiled; what is left are the benches.
-	$(call step,cargo build --bench with clippy as the compiler)
-	@$(CARGO) build --workspace $(LEAN) --bench '*'
-else
-	$(call step,cargo clippy)
-	@$(CARGO) clippy --workspace $(LEAN) --all-targets -- -D warnings
-	@$(CARGO) clippy --package simulation --features sim --all-targets -- -D warnings
-endif
+
+lint-python: $(VENV)/.ready ## ruff on Python files, mypy on those that are not tests
+	$(call step,ruff and mypy)
+	@$(VENV)/bin/python .ci/lint.py python
+
+lint-js: .ci/js/node_modules/.package-lock.json ## eslint on JavaScript and TypeScript, tsc on what is not a test
+	$(call step,eslint and tsc)
+	@$(PYTHON) .ci/lint.py js
+
+.ci/js/node_modules/.package-lock.json: .ci/js/package-lock.json
+	@npm ci --prefix .ci/js --prefer-offline --ignore-scripts --no-audit --no-fund
+
+cargo-deny:
+	@.ci/tool cargo-deny 0.19.0
+
+lint-deps: cargo-deny ## Licences, banned and duplicate crates; advisories once `make advisories` has fetched them
+	$(call step,cargo deny)
+	@$(CARGO) deny check --hide-inclusion-graph licenses bans sources
+	@if compgen -G "$${CARGO_HOME:-$$HOME/.cargo}/advisory-dbs/*/crates" >/dev/null; then \
+		$(CARGO) deny check --disable-fetch advisories; \
+	else \
+		echo 'skipped: advisories: the RustSec database is not here; `make advisories` fetches it from the internet'; \
+	fi
+
+advisories: cargo-deny ## Fetch the RustSec database and check the dependencies against it
+	@$(CARGO) deny check advisories
 
 fmt: ## Format the code
 	@$(CARGO) fmt --all
@@ -169,9 +213,9 @@ else
 bench: native ## Performance tables, each figure beside its peer and its floor
 	@deploy/peers/fetch
 	@deploy/peers/fetch-serving
-	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	$(call step,cargo build --release)
 	@$(CARGO) build --release $(BENCHES) --bin hearth --bin summary
-	$(call step,cargo bench (half an hour))
+	$(call step,cargo bench)
 	@rm -rf $(FIGURES)
 	@$(MEASURE) $(BENCHES) $(ARGS)
 	$(call step,figures of this run)
@@ -181,40 +225,40 @@ endif
 
 bench-peers: native ## Only durable events on three nodes, beside etcd and NATS JetStream
 	@deploy/peers/fetch
-	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	$(call step,cargo build --release)
 	@$(CARGO) build --release $(BENCHES) --bin hearth
-	$(call step,hearth beside its peers (six minutes))
+	$(call step,hearth beside its peers)
 	@$(MEASURE) $(ONE_BENCH) peers
 
 bench-serving: native ## Only scores by entity, beside MLServer, Feast with Redis, and a service made by hand
 	@deploy/peers/fetch-serving
-	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	$(call step,cargo build --release)
 	@$(CARGO) build --release $(BENCHES) --bin hearth
-	$(call step,hearth beside its rivals in serving (six minutes); ARGS=--quick for a short look)
+	$(call step,hearth beside its rivals in serving; ARGS=--quick for a short look)
 	@$(MEASURE) $(ONE_BENCH) serving -- $(ARGS)
 
 bench-stream: native ## From an event to its score at a subscriber, beside NATS with Redis and ONNX Runtime
 	@deploy/peers/fetch
 	@deploy/peers/fetch-serving
-	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	$(call step,cargo build --release)
 	@$(CARGO) build --release $(ONE_BENCH) stream --bin hearth
-	$(call step,$(or $(HEARTH_PEOPLE),416000) residents with and without models (ten minutes))
+	$(call step,$(or $(HEARTH_PEOPLE),416000) residents with and without models)
 	@HEARTH_PEOPLE=$(or $(HEARTH_PEOPLE),416000) $(MEASURE) $(ONE_BENCH) stream
 
 bench-flight: native venv ## Only Arrow Flight SQL, beside a pyarrow server and DuckDB in process
-	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	$(call step,cargo build --release)
 	@$(CARGO) build --release $(BENCHES) --bin hearth
-	$(call step,$(or $(HEARTH_PEOPLE),416000) residents over Flight (five minutes))
+	$(call step,$(or $(HEARTH_PEOPLE),416000) residents over Flight)
 	@$(VENV)/bin/python benches/flight.py $(HEARTH_RELEASE) $(HEARTH_PEOPLE)
 
 soak: native ## A quarter of an hour of a whole district's events with kills: latency, cases, memory
-	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	$(call step,cargo build --release)
 	@$(CARGO) build --release $(ONE_BENCH) soak --bin hearth
 	$(call step,soak of $(or $(HEARTH_MINUTES),15) minutes)
 	@HEARTH_MINUTES=$(or $(HEARTH_MINUTES),15) $(MEASURE) $(ONE_BENCH) soak
 
 day: native ## A whole district's registers into one node; then a day of it, 13 million events, into three
-	$(call step,cargo build --release (a quarter of an hour the first time on two cores))
+	$(call step,cargo build --release)
 	@$(CARGO) build --release $(ONE_BENCH) first_load --bench day --bin hearth
 	$(call step,the registers of $(or $(HEARTH_PEOPLE),416000) residents)
 	@HEARTH_PEOPLE=$(or $(HEARTH_PEOPLE),416000) $(MEASURE) $(ONE_BENCH) first_load

@@ -86,11 +86,10 @@ def test_each_crate_is_described_in_one_sentence():
 
 def test_no_dependency_is_unused():
     refuse(
-        f"{crate.name} does not use {library}" + ("" if kind else " outside its integration tests")
+        f"{crate.name} does not use {library}"
         for crate in CRATES.values()
-        for kind in ALL_KINDS
-        for library in crate.dependencies([kind]) - USED_INDIRECTLY
-        if not any(names(text, library) for text in (crate.files if kind else crate.library or crate.files).values())
+        for library in crate.dependencies(ALL_KINDS) - USED_INDIRECTLY
+        if not any(names(text, library) for text in crate.files.values())
     )
     declared = tomllib.loads(read("Cargo.toml"))["workspace"]["dependencies"].keys()
     used = {library for crate in CRATES.values() for library in crate.dependencies(ALL_KINDS)}

@@ -32,7 +32,7 @@ def modules(path, is_root=True):
 
 def names(text, library):
     """Whether code, not a comment, has a path that begins with the library."""
-    name = library.replace("-", "_")
+    name = library.replace("rustls-webpki", "webpki").replace("-", "_")
     lines = (line for line in text.splitlines() if name in line and not line.lstrip().startswith("//"))
     return any(re.search(rf"(?<!\w)(?<!\w::){name}::|use {name}\b", line) for line in lines)
 

@@ -16,6 +16,7 @@ import grpc
 import pyarrow.parquet as parquet
 import pytest
 import tritonclient.grpc as triton
+from scheduling import own_share, pytest_collection_modifyitems, pytest_configure, pytest_runtest_protocol
 from tritonclient.grpc import service_pb2_grpc
 
 REPOSITORY = Path(__file__).resolve().parents[4]
@@ -23,9 +24,9 @@ HEARTH = Path(os.environ.get("HEARTH_BIN", REPOSITORY / "target/debug/hearth")).
 NODES = 3
 PORTS_PER_NODE = 10
 PEOPLE, DAYS, SEED = 300, 1, 7
-READY_WITHIN_S = 60
+READY_WITHIN_S = 120
 STOP_WITHIN_S = 30
-COMMAND_WITHIN_S = 60
+COMMAND_WITHIN_S = 180
 
 
 @dataclass(frozen=True)
@@ -84,7 +85,8 @@ class Dev:
 
 def free_base_port(nodes):
     """A base below the ephemeral ports where nobody listens on any port of any node."""
-    for base in random.sample(range(20_000, 32_000, 40), 100):
+    bases = own_share(range(20_000, 32_000, 40))
+    for base in random.sample(bases, len(bases)):
         ports = [base + PORTS_PER_NODE * node + port for node in range(nodes) for port in range(4)]
         if all(is_free(port) for port in ports):
             return base

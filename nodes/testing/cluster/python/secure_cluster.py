@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import adbc_driver_flightsql
-from conftest import HEARTH, Cluster, Dev
+from conftest import COMMAND_WITHIN_S, HEARTH, Cluster, Dev
 
 PASSWORD = "seven grey herons stand still"
 TLS_ROOTS = adbc_driver_flightsql.DatabaseOptions.TLS_ROOT_CERTS.value
@@ -41,7 +41,7 @@ class Secure:
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=60,
+            timeout=COMMAND_WITHIN_S,
             check=False,
         )
 

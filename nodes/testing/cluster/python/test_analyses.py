@@ -10,8 +10,6 @@ from adbc_driver_manager import Error
 from conftest import REPOSITORY, connect
 from test_planning import TODAY, living, loaded, office  # noqa: F401
 
-pytestmark = pytest.mark.timeout(300)
-
 # A few weeks of one canteen are few days: on a district of today chance would decide.
 DAY = date(2026, 6, 30)
 

@@ -282,7 +282,6 @@ def offered(api):
     return {call.split()[0] if call[0] == "/" else call for calls in lists for call in calls} | set(api.methods)
 
 
-@pytest.mark.timeout(180)
 def test_every_rpc_and_route_succeeds(secure):  # noqa: F811
     api, colleague = Api(secure), Api(secure, secure.person("li", "model_officer", "policy_officer", "subsidy_officer",
                                                             "cashier"))

@@ -41,7 +41,6 @@ def reads_files(secure, flight):
         return cursor.fetchone()[0]
 
 
-@pytest.mark.timeout(300)
 def test_a_new_view_has_its_history_on_every_node_although_events_arrive_and_the_leader_dies(tmp_path):
     dice = random.Random(1)
 

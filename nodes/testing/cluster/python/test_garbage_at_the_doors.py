@@ -172,6 +172,7 @@ def medians(ask: Callable[[Peer], None], peers: list[Peer], between: Callable[[]
     return [statistics.median(each) for each in took]
 
 
+@pytest.mark.alone
 def test_garbage_harms_nobody_else_and_is_cut_off(peers: list[Peer]) -> None:
     bad, calm = peers[1], peers[2]
     crowd, begun = Crowd(), time.monotonic()

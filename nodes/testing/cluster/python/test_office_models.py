@@ -22,7 +22,6 @@ import hearth
 from hearth.measures import area
 from hearth.train import train
 
-pytestmark = pytest.mark.timeout(300)
 WITHIN_S = 90
 NOW = datetime.now(UTC).replace(tzinfo=None)
 COMMENTS = Path(os.environ.get("HEARTH_DATA", REPOSITORY / "../shared/data")) / "comments/meal_delivery.csv.gz"

@@ -17,8 +17,6 @@ from test_cli import done
 from test_cockpit import until
 from test_planning import TODAY, living, office  # noqa: F401
 
-pytestmark = pytest.mark.timeout(300)
-
 SEED = 4
 WORKERS, GAMING = 200, 6
 UNITS = {"water": 0.95, "roads": 0.8, "parks": 0.8, "housing": 0.5}

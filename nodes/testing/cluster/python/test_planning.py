@@ -11,8 +11,6 @@ from conftest import Dev, hearth
 from pyarrow import parquet
 from test_cli import done
 
-pytestmark = pytest.mark.timeout(300)
-
 PEOPLE, SEED = 3_000, 11
 LOADED_WITHIN_S = 280
 TODAY = datetime.now(timezone(timedelta(hours=8))).date()

@@ -14,8 +14,6 @@ from pytest import approx
 from secure_cluster import PASSWORD, TLS_ROOTS, secure_cluster, token_of
 from small_models import package, weighted_sum
 
-pytestmark = pytest.mark.timeout(300)
-
 FRAIL = """name = "frail"
 entity = "resident"
 version = 1

@@ -112,7 +112,8 @@ def test_every_table_has_its_rows(opened):
         with connect(node.flight, {"hearth-read": "linearizable"}) as connection, connection.cursor() as cursor:
             for name, was in answers["tables"].items():
                 cursor.execute(rows_until(answers["log_index"], name, was["columns"]))
-                found = sorted("|".join(text_of(cell) for cell in row if cell is not None) for row in cursor.fetchall())
+                rows = zip(*(column.to_pylist() for column in cursor.fetch_arrow_table().columns))
+                found = sorted("|".join(text_of(cell) for cell in row if cell is not None) for row in rows)
                 digest = hashlib.sha256("\n".join(found).encode()).hexdigest()
                 if (len(found), digest) != (was["rows"], was["sha256"]):
                     different.append(f"{name}: {len(found)} rows, were {was['rows']}; the first {found[:1]}")

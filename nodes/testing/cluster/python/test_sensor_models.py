@@ -25,7 +25,6 @@ from hearth.train import sensor_rows, train, wrist_network, wrist_recordings
 HOUR, WITHIN_S = 3_600 * SECOND, 60
 UMAFALL = Path(os.environ.get("HEARTH_DATA", REPOSITORY / "../shared/data")) / "umafall/wrist.csv.gz"
 MODELS = ("fall_risk", "fall_detect", "home_hazard")
-pytestmark = pytest.mark.timeout(180)
 
 
 @pytest.fixture(scope="module")

@@ -20,7 +20,6 @@ VIEW = 'name = "v"\nentity = "dwelling"\nversion = %d\nfeature = [{ name = "n", 
 READ_AT = datetime.fromisoformat("2026-01-09T23:06:40")
 
 
-@pytest.mark.timeout(300)
 @pytest.mark.parametrize("older", OLDER[:1] or [NONE_HERE])
 def test_old_and_new_files_read_together_and_views_are_put_right(tmp_path, older, monkeypatch):
     def push(version):

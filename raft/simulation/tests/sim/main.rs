@@ -49,7 +49,10 @@ fn replays() -> bool {
 /// The seed that `HEARTH_SEED` asks for.
 #[test]
 fn one_seed() {
-    let Some(seed) = number(SEED) else { return };
+    let Some(seed) = number(SEED) else {
+        eprintln!("skipped: one_seed runs only when {SEED} names a seed");
+        return;
+    };
     let mutation = text(MUTATION).map(|name| {
         let named = |each: &Mutation| format!("{each:?}") == name;
         Mutation::ALL.into_iter().find(named).unwrap_or_else(|| panic!("no mutation {name:?}"))

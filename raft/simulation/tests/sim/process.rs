@@ -15,8 +15,8 @@ pub(crate) const MUTATION: &str = "HEARTH_SIM_MUTATION";
 pub(crate) const QUIET: &str = "HEARTH_SIM_QUIET";
 /// What a run came to stands on the line that begins so.
 pub(crate) const OUTCOME: &str = "outcome: ";
-/// A seed takes seconds; one that takes so long does not end.
-const SEED_TIMEOUT: Duration = Duration::from_mins(5);
+/// A seed takes seconds of processor time, but `make test` runs it at low priority beside other tests.
+const SEED_TIMEOUT: Duration = Duration::from_mins(30);
 const POLL: Duration = Duration::from_millis(10);
 /// Seeds run side by side.
 const WORKERS: usize = 2;

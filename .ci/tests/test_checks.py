@@ -1,0 +1,88 @@
+"""The checks fail when they should. Each runs on a small checkout of its own."""
+
+import json
+import shutil
+import subprocess
+import sys
+import tomllib
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / ".ci"))
+
+import changed
+import stages
+
+EXEMPT_PYTHON = tomllib.loads((ROOT / "ruff.toml").read_text("utf-8"))["extend-exclude"]
+EXEMPT_JS = json.loads((ROOT / ".ci/js/exempt.json").read_text("utf-8"))
+SHEBANG = "#!/usr/bin/env python3\n"
+MISTYPED_PYTHON = 'count: int = "one"\n'
+MISTYPED_JS = 'export const count = Math.abs("one");\n'
+
+
+@pytest.fixture
+def run(tmp_path):
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    for name in ("ruff.toml", "mypy.ini"):
+        shutil.copy(ROOT / name, tmp_path)
+
+    def run(script, argument, files):
+        for path, text in files.items():
+            (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / path).write_text(text)
+        command = [sys.executable, ROOT / ".ci" / script, argument]
+        return subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+
+    return run
+
+
+@pytest.mark.parametrize(("language", "rule", "files"), [
+    ("python", "F401", {"new.py": "import os\n", "tests/test_new.py": "import os\n", "run": SHEBANG + "import os\n"}),
+    ("python", "[assignment]", {"new.py": MISTYPED_PYTHON, "run": SHEBANG + MISTYPED_PYTHON}),
+    ("js", "no-debugger", dict.fromkeys(["a.js", "b.ts", "tests/c.js"], "debugger;\n")),
+    ("js", "TS2345", dict.fromkeys(["a.js", "b.ts"], MISTYPED_JS)),
+])
+def test_a_new_bad_file_fails(run, language, rule, files):
+    linted = run("lint.py", language, files)
+    assert (linted.returncode, linted.stdout.count(rule)) == (1, len(files)), linted
+
+
+@pytest.mark.parametrize(("language", "files"), [
+    ("python", {EXEMPT_PYTHON[0]: "import os\n" + MISTYPED_PYTHON, "tests/test_new.py": MISTYPED_PYTHON}),
+    ("js", {EXEMPT_JS[0]: "debugger;" + MISTYPED_JS, "tests/a.ts": MISTYPED_JS, "b.js": f'import "./{EXEMPT_JS[0]}";'}),
+])
+def test_exempt_files_and_the_types_of_tests_are_not_checked(run, language, files):
+    linted = run("lint.py", language, files)
+    assert linted.returncode == 0, linted
+
+
+def test_exempt_files_exist():
+    assert [path for path in EXEMPT_PYTHON + EXEMPT_JS if not (ROOT / path).exists()] == []
+
+
+def test_every_stage_runs_and_the_end_repeats_failures_and_skips(run):
+    report = """<a><testcase name="sums"><failure>2 is not 3</failure></testcase>
+        <testcase name="real"><system-err>skipped: no data</system-err></testcase></a>"""
+    makefile = (
+        "lint-format: ; @echo badly formatted; false\n"
+        f"test-rust: ; @mkdir -p {stages.NEXTEST_REPORT.parent}; cp report {stages.NEXTEST_REPORT}; false\n"
+        "test-python: ; @echo 7 passed in 1s\n"
+        ".DEFAULT: ; @true\n"
+    )
+    source = '#[ignore = "a measurement"]\nfn speed() {}'
+    ended = run("stages.py", "logs", {"Makefile": makefile, "report": report, "a.rs": source})
+    end = ended.stdout.partition("== skipped")[2]
+    expected = ["badly formatted", "2 is not 3", "real: skipped: no data", "speed: ignored: a measurement", "7 passed"]
+    assert [text for text in expected if text not in end] == []
+    assert ended.returncode == 1 and end.endswith("failed: lint-format, test-rust\n")
+    assert run("stages.py", "logs", {"Makefile": ".DEFAULT: ; @true\n"}).returncode == 0
+
+
+def test_check_selects_what_a_change_touches(monkeypatch):
+    monkeypatch.chdir(ROOT)
+    assert changed.plan(["models/README.md"]) == [["test-structure"]]
+    *linters, (_, arguments) = changed.plan(["models/registry/src/lib.rs", f"{changed.CLUSTER}/rust/backup.rs"])
+    assert linters == [["lint-format"], ["test-structure"]]
+    assert "package(registry)" in arguments and "package(models)" not in arguments and "/^backup::/" in arguments

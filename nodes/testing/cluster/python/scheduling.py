@@ -1,0 +1,43 @@
+"""Decides which tests may run side by side under pytest-xdist."""
+
+import fcntl
+import os
+
+import pytest
+
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+WORKERS = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+
+
+def own_share(ports):
+    """The ports that no other worker takes, not even while a test has stopped the node that listened there."""
+    return ports[WORKER % WORKERS :: WORKERS]
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "alone: measures wall-clock time, so no other test runs beside it")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items):
+    """A file stays on one worker. So do all files that use the session's cluster, which then starts only once."""
+    sharing = {item.path for item in items if "cluster" in item.fixturenames and not hasattr(item.module, "cluster")}
+    for item in items:
+        item.add_marker(pytest.mark.xdist_group("session" if item.path in sharing else item.path.stem))
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_runtest_protocol(item):
+    """Holds a readers-writer lock around each test. The wait for it does not count towards the test's timeout."""
+    if WORKERS == 1:
+        return (yield)
+    shared = os.path.dirname(item.config.option.basetemp)
+    with open(f"{shared}/running.lock", "w") as running:
+        # Without this queue, the other workers' tests could overtake a waiting `alone` test for ever.
+        with open(f"{shared}/queue.lock", "w") as queue:
+            fcntl.flock(queue, fcntl.LOCK_EX)
+            fcntl.flock(running, fcntl.LOCK_EX if item.get_closest_marker("alone") else fcntl.LOCK_SH)
+        try:
+            return (yield)
+        finally:
+            fcntl.flock(running, fcntl.LOCK_UN)
