@@ -16,7 +16,7 @@ import grpc
 import pyarrow.parquet as parquet
 import pytest
 import tritonclient.grpc as triton
-from scheduling import own_share, pytest_collection_modifyitems, pytest_configure, pytest_runtest_protocol
+from scheduling import own_share, pytest_collection_modifyitems, pytest_runtest_protocol
 from tritonclient.grpc import service_pb2_grpc
 
 REPOSITORY = Path(__file__).resolve().parents[4]

@@ -14,10 +14,6 @@ def own_share(ports):
     return ports[WORKER % WORKERS :: WORKERS]
 
 
-def pytest_configure(config):
-    config.addinivalue_line("markers", "alone: measures wall-clock time, so no other test runs beside it")
-
-
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     """A file stays on one worker. So do all files that use the session's cluster, which then starts only once."""

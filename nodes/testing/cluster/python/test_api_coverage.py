@@ -1,7 +1,7 @@
 """Every RPC and HTTP route that clients can reach answers a real request, on a cluster with TLS and sign-in.
 
-The list is server reflection plus `rights.toml`, which nodes/security/access/tests/access/protocol.rs holds equal to the
-routers. A call counts only when it succeeds. To add one, make it in the scenario of its service."""
+The list is server reflection plus `rights.toml`, which nodes/security/access/tests/access/protocol.rs holds equal to
+the routers. A call counts only when it succeeds. To add one, make it in the scenario of its service."""
 
 import base64
 import http.client

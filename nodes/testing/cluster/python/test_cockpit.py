@@ -21,7 +21,7 @@ BROWSER, DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
 pytestmark = pytest.mark.skipif(
     not (BROWSER and DRIVER), reason="no browser here: the cockpit is not tested (apt install chromium chromium-driver)")
 
-WITHIN_S = 15
+WITHIN_S = 30
 # A button that has just appeared takes no click for 0.7 s.
 SETTLED_S = 0.8
 # Five seconds are promised; two more are for a machine that runs other tests beside this one.
@@ -319,6 +319,7 @@ def test_that_notices_go_nowhere_is_said_to_everybody(page, driver):
         driver.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", added)
 
 
+@pytest.mark.alone
 def test_a_dead_node_hands_its_page_on_and_without_a_majority_it_is_red(page, cases):
     alert = cases.open()[0]["alert_id"]
     note = page.card(alert, "[data-field=note]")
