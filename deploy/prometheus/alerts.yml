@@ -152,7 +152,7 @@ groups:
         labels: { severity: look }
         annotations:
           summary: "{{ $labels.group }}: the broker {{ $labels.broker }} forgot hearth's session, and what waited in it"
-          description: "First let gateways that keep a journal send the last hours again; repeats do no harm. Then have the broker save its sessions: docs/events.md."
+          description: "First let gateways that keep a journal send the last hours again; repeats do no harm. Then have the broker save its sessions: docs/how-to/connect-mqtt.md."
 
       - alert: HearthPortFull
         expr: sum by (group, port) (increase(hearth_connections_refused_total[5m])) > 0
@@ -183,4 +183,4 @@ groups:
         labels: { severity: look }
         annotations:
           summary: "{{ $labels.group }}: {{ $labels.model }} scores other people than it learnt from ({{ $labels.feature }})"
-          description: "First see whether a department's data changed: `hearth feed list`. If the people did, train anew: docs/watching.md."
+          description: "First see whether a department's data changed: `hearth feed list`. If the people did, train anew: docs/concepts/model-monitoring.md."

@@ -10,7 +10,7 @@ use crate::window::Window;
 
 macro_rules! aggregates {
     ($($(#[$doc:meta])* $name:ident $text:literal $part:ident),* $(,)?) => {
-        /// What a feature makes of a window. Every formula is in `docs/features.md`.
+        /// What a feature makes of a window. Every formula is in `docs/reference/feature-views.md`.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         pub enum Aggregate { $($(#[$doc])* #[serde(rename = $text)] $name),* }
 

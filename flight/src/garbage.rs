@@ -27,7 +27,7 @@ fn statement(input: &[u8]) -> Said {
 #[test]
 fn a_call_of_predict_is_rewritten_or_refused() {
     Target::new("a call of predict", statement)
-        .taking(blocks("docs/predict.md", "sql"))
+        .taking(blocks("docs/how-to/batch-scoring.md", "sql"))
         .taking([
             "FROM hearth.civil.predict('a@2' /* ) */, predict($$b$$, TABLE t -- ,\r))",
             "WITH predict(a) AS (SELECT 1) FROM\u{3000}predict(E'\\x61', (SELECT [1, 2], {'名': ?}))",

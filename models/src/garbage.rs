@@ -7,7 +7,7 @@ use crate::{
     Background, Datatype, Error, Family, Golden, LinfaModel, Manifest, Model, Package, Settings,
     Table, Target as Wanted, Tensor, fit, graph,
 };
-use fuzz::{Said, Target, at_the_door, blocks, file, files, text};
+use fuzz::{Said, Target, at_the_door, file, files, text};
 use std::collections::BTreeMap;
 
 #[expect(clippy::needless_pass_by_value, reason = "for map_err")]
@@ -86,7 +86,7 @@ fn a_manifest_is_read_or_refused() {
     Target::new("a manifest", |input| manifest(input).map_err(at_the_door))
         .taking(files("models/zoo", "manifest.toml"))
         .taking(files("models/tests/fixtures/released", "manifest.toml"))
-        .seeing(blocks("docs/models.md", "toml"))
+        .seeing(files("deploy/examples", "manifest.toml"))
         .run();
 }
 

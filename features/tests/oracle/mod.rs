@@ -1,4 +1,4 @@
-//! The store beside a plain recomputation from the readings, by the words of `docs/features.md`.
+//! The store beside a plain recomputation from the readings, by the words of `docs/reference/feature-views.md`.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -40,7 +40,7 @@ pub(crate) fn view(kind: &str, windows: &[Window]) -> FeatureView {
     FeatureView::parse(&text).unwrap()
 }
 
-/// What a feature says of these readings, computed from the words of `docs/features.md`.
+/// What a feature says of these readings, computed from the words of `docs/reference/feature-views.md`.
 pub(crate) fn recompute(
     events: &[Event],
     aggregate: Aggregate,

@@ -41,7 +41,7 @@ const OFFICES: [(&str, &str); 7] = [
 const ILLNESSES: &str = "慢性病数";
 
 impl District {
-    /// Every policy: its id, and its text in the language of `docs/policies.md`.
+    /// Every policy: its id, and its text in the language of `docs/reference/policy-files.md`.
     pub fn policies(&self) -> impl Iterator<Item = (String, String)> {
         let today = self.plan.today();
         let texts = POLICIES.iter().enumerate();

@@ -1,4 +1,4 @@
-//! The district against published figures; `docs/simulator.md` lists them.
+//! The district against published figures; `nodes/simulate/DATASET.md` lists them.
 
 use features::civil;
 use features::table::Cell;

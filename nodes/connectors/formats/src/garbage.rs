@@ -97,7 +97,7 @@ fn a_mapping_is_read_or_refused_and_reads_any_line() {
         device_id = { template = '{street}-{device}' }\nkind = { pointer = '/k', map = { M = 'motion' }, other = 'door' }\n\
         event_time = 'received'\nvalue = { pointer = '/v/x/0', scale = 0.1 }\n";
     let shipped = files("nodes/connectors/formats/mappings", ".toml");
-    let shown = blocks("docs/replay-mapping.md", "toml");
+    let shown = blocks("docs/reference/mapping-files.md", "toml");
     Target::new("a mapping", |input| mapping(input).map_err(at_the_door))
         .taking(shipped)
         .seeing(shown)

@@ -6,7 +6,7 @@
 //! ```text
 //! FILE or FILE.gz --lines--> row (cells or JSON) --mapping--> events, bad lines by number
 //! ```
-//! The format of a mapping file is `docs/replay-mapping.md`.
+//! The format of a mapping file is `docs/reference/mapping-files.md`.
 
 mod block;
 mod builtin;

@@ -90,7 +90,7 @@ fn the_worn_sensor_gives_every_row_and_its_label() {
 /// The two blocks of the documentation's example, in the order in which they stand there.
 #[test]
 fn the_documented_example_works() {
-    let page = include_str!("../../../../docs/replay-mapping.md");
+    let page = String::from_utf8(fuzz::file("docs/reference/mapping-files.md")).unwrap();
     let example = page.split_once("## An example").unwrap().1;
     let mut blocks = example.split("```").skip(1).step_by(2);
     let rows = blocks.next().unwrap().trim_start().to_owned();

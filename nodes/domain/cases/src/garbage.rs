@@ -43,7 +43,7 @@ fn a_linkage_is_read_or_refused() {
     let built_in = toml::to_string(&Linkage::default()).unwrap().into_bytes();
     Target::new("a linkage", linkage)
         .taking([file("deploy/notify/linkage.toml"), built_in])
-        .seeing(blocks("docs/cases.md", "toml"))
+        .seeing(blocks("docs/reference/cases.md", "toml"))
         .run();
 }
 

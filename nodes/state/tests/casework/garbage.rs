@@ -112,7 +112,7 @@ fn a_linkage_that_is_taken_leads_every_case_to_its_end() {
     Target::new("a linkage at work", linkage)
         .with_memory(64 << 20)
         .taking([file("deploy/notify/linkage.toml")])
-        .seeing(blocks("docs/cases.md", "toml"))
+        .seeing(blocks("docs/reference/cases.md", "toml"))
         .run();
 }
 
@@ -130,7 +130,7 @@ fn a_policy_that_is_taken_answers_for_everybody() {
     Target::new("a policy at work", policy)
         .with_memory(64 << 20)
         .seeing(files("nodes/domain/subsidies/policies/tests/published", ".toml"))
-        .seeing(blocks("docs/policies.md", "toml"))
+        .seeing([file("deploy/examples/old-age-allowance.toml")])
         .run();
 }
 

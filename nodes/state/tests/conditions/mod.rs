@@ -1,4 +1,4 @@
-//! What raises an alert, with events and times made by hand: each rule of docs/alerts.md.
+//! What raises an alert, with events and times made by hand: each rule of docs/reference/alert-rules.md.
 
 mod beds;
 mod closed;

@@ -23,7 +23,7 @@ CONNECTIONS = 12
 ASKED = 25
 # A median of so many times the other node's is still the machine.
 SLOWER_MAX = 3
-# docs/api.md: whoever has said nothing that can be answered is cut off after so long; the rest is for a slow machine.
+# docs/reference/api-conventions.md: whoever has said nothing that can be answered is cut off after so long; the rest is for a slow machine.
 SILENT_S, LATE_S = 30, 15
 DRIP_S = 1.0
 

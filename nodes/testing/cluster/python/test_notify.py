@@ -113,7 +113,7 @@ def verifying(key_file: Path, taken: "queue.Queue[object]") -> ThreadingHTTPServ
 
 
 def test_the_documented_key_verifies_in_the_library(tmp_path: Path) -> None:
-    documented = (REPOSITORY / "docs/cases.md").read_text(encoding="utf-8")
+    documented = (REPOSITORY / "docs/how-to/receive-notifications.md").read_text(encoding="utf-8")
     recipe = re.search(r"^.*openssl rand.*> notify.key$", documented, re.MULTILINE)
     assert recipe is not None
     subprocess.run(recipe[0], shell=True, check=True, cwd=tmp_path)

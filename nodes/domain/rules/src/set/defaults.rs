@@ -1,5 +1,5 @@
 //! The set that a cluster begins with. The source of each number, or that it is a proposal, stands in
-//! docs/alerts.md.
+//! docs/reference/alert-rules.md.
 
 use super::{
     AlertRule, BedExit, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay, InactivityRule,

@@ -1,4 +1,4 @@
-//! The rule set: what raises an alert, replicated and versioned. docs/alerts.md names each default's
+//! The rule set: what raises an alert, replicated and versioned. docs/reference/alert-rules.md names each default's
 //! source.
 
 mod check;

@@ -7,7 +7,7 @@ use features::Severity::{Critical, Major, Minor};
 const CO: &str = "carbon_monoxide";
 
 impl Rules {
-    /// The second version, so that it can be pushed over the built-in set. Sources: docs/alerts.md.
+    /// The second version, so that it can be pushed over the built-in set. Sources: docs/reference/alert-rules.md.
     pub fn suggested() -> Self {
         let mut rules = Self { version: 2, outings: outings(), ..Self::default() };
         let first = rules.alerts.iter().position(|rule| rule.alert == CO).unwrap_or(0);

@@ -1,7 +1,7 @@
 //! What garbage does to the reader of policies: nothing, but refusals with their lines. What is taken answers.
 
 use crate::{Date, Exact, Month, Policy};
-use fuzz::{Said, Target, at_the_door, blocks, files, must_be_told, text};
+use fuzz::{Said, Target, at_the_door, file, files, must_be_told, text};
 
 fn policy(input: &[u8]) -> Said {
     let policy = match Policy::parse(text(input)?) {
@@ -47,7 +47,7 @@ fn number(input: &[u8]) -> Said {
 fn a_policy_is_read_or_refused() {
     Target::new("a policy", policy)
         .taking(files("nodes/domain/subsidies/policies/tests/published", ".toml"))
-        .seeing(blocks("docs/policies.md", "toml"))
+        .seeing([file("deploy/examples/old-age-allowance.toml")])
         .run();
 }
 

@@ -8,8 +8,7 @@ fn parse(text: &str) -> Policy {
 
 /// The example of the page for officers.
 fn allowance() -> Policy {
-    let page = include_str!("../../../../../docs/policies.md");
-    parse(page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap())
+    parse(&crate::example())
 }
 
 fn told(policy: &Policy, facts: &[(&str, &str)]) -> Told {
@@ -51,8 +50,7 @@ fn the_example_of_the_page_passes_and_leaves_nothing_out() {
 
 #[test]
 fn a_case_that_expects_something_else_fails_and_says_both() {
-    let page = include_str!("../../../../../docs/policies.md");
-    let text = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
+    let text = crate::example();
     let results = parse(&text.replace("gives = \"353元\"", "gives = \"352.60元\"")).check_cases();
     let wrong: Vec<_> = results.iter().filter(|case| !case.passes()).collect();
     let [wrong] = wrong.as_slice() else { panic!("{wrong:#?}") };

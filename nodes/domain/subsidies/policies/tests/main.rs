@@ -11,3 +11,8 @@ mod page;
 mod published;
 mod refused;
 mod trial;
+
+/// The example policy of the manual.
+fn example() -> String {
+    String::from_utf8(fuzz::file("deploy/examples/old-age-allowance.toml")).unwrap()
+}

@@ -2,15 +2,11 @@
 
 use policies::Policy;
 
-/// The example of the page for officers.
-fn example() -> &'static str {
-    let page = include_str!("../../../../../docs/policies.md");
-    page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap()
-}
+use crate::example;
 
 #[test]
 fn the_page_has_clauses_sentences_facts_and_the_digest_of_the_text() {
-    let page = Policy::parse(example()).unwrap().page();
+    let page = Policy::parse(&example()).unwrap().page();
     for line in [
         "# 高龄津贴",
         "## From 2027-01",
@@ -47,7 +43,7 @@ fn texts_of_the_file_stay_texts_on_the_page() {
 
 #[test]
 fn suggested_cases_stand_at_the_thresholds_and_pass_as_they_are() {
-    let policy = Policy::parse(example()).unwrap();
+    let policy = Policy::parse(&example()).unwrap();
     let suggested = policy.suggested_cases();
     let all = suggested.join("\n");
     // A fen above the line; who was born a day later is not yet 90.

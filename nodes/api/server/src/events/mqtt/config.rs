@@ -36,7 +36,7 @@ pub struct Mqtt {
     pub former_topics: Vec<String>,
     #[serde(default)]
     pub payload: PayloadFormat,
-    /// For `payload = "mapping"`: a file as `docs/replay-mapping.md` describes, `format = "message"`.
+    /// For `payload = "mapping"`: a file as `docs/reference/mapping-files.md` describes, `format = "message"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mapping: Option<PathBuf>,
     /// For `payload = "feed"`: rows of this department's feed.
