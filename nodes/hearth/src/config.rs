@@ -3,11 +3,13 @@
 use crate::cli::Failure;
 use crate::keys::Keys;
 use crate::logging;
+pub use mqtt::Mqtt;
+pub use notify::OutboxSettings;
 pub use replica::config::{Cluster, Member, Node, Raft};
 pub use replica::lake::Config as Lake;
 use rules::Rules;
 use serde::{Deserialize, Serialize};
-pub use server::config::{Limits, Listen, Mqtt, OutboxSettings, Security};
+pub use server::config::{Limits, Listen, Security};
 pub use serving::config::{Group, Models, Native, Watch};
 pub use serving::validator::ValidatorLimits;
 use std::path::{Path, PathBuf};
@@ -136,7 +138,7 @@ impl Config {
         self.models.check()?;
         self.limits.check()?;
         self.lake.check()?;
-        server::events::mqtt::check(&self.mqtt)?;
+        mqtt::check(&self.mqtt)?;
         self.listen.check(self.security.is_closed(), self.node.insecure)?;
         self.outbox.check(self.node.insecure)
     }

@@ -1,8 +1,8 @@
 //! How long an event takes until it can be read on this node: from the door, from the log's stamp, and
 //! from the time at the device. Counted, not guessed, and held against a goal.
 
+use metrics::Scrape;
 use parking_lot::Mutex;
-use std::fmt::Write as _;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
@@ -171,44 +171,19 @@ impl Freshness {
     }
 
     /// In the exposition format, in seconds.
-    pub fn expose(&self, group: &str) -> String {
-        let mut text = String::from(
-            "# HELP hearth_event_visible_seconds From door, log or device until an event can be read here.\n\
-             # TYPE hearth_event_visible_seconds histogram\n",
-        );
-        let mut within = String::from(
-            "# HELP hearth_event_visible_within_goal_total Events that were visible within the goal.\n\
-             # TYPE hearth_event_visible_within_goal_total counter\n",
-        );
+    pub fn expose(&self, scrape: &mut Scrape) {
+        let seconds = |us: u64| us as f64 / 1e6;
         for from in Since::ALL {
-            let ever = &self.measures[from as usize].ever;
-            let labels = format!("group=\"{group}\",from=\"{}\"", from.as_str());
-            let mut sum = 0;
-            for (at, bucket) in ever.buckets.iter().enumerate() {
-                sum += bucket.load(Ordering::Relaxed);
-                let bound = BOUNDS_US
-                    .get(at)
-                    .map_or_else(|| "+Inf".to_owned(), |us| (*us as f64 / 1e6).to_string());
-                // Writing into a string cannot fail.
-                let _ = writeln!(
-                    text,
-                    "hearth_event_visible_seconds_bucket{{{labels},le=\"{bound}\"}} {sum}"
-                );
-            }
-            let seconds = ever.sum_us.load(Ordering::Relaxed) as f64 / 1e6;
-            let good = ever.within_goal.load(Ordering::Relaxed);
-            let _ = writeln!(text, "hearth_event_visible_seconds_sum{{{labels}}} {seconds}");
-            let _ = writeln!(text, "hearth_event_visible_seconds_count{{{labels}}} {sum}");
-            let _ = writeln!(within, "hearth_event_visible_within_goal_total{{{labels}}} {good}");
+            let (ever, labels) = (&self.measures[from as usize].ever, [from.as_str()]);
+            let bounds = BOUNDS_US.into_iter().map(seconds).chain([f64::INFINITY]);
+            let counts = ever.buckets.iter().map(|bucket| bucket.load(Ordering::Relaxed));
+            let buckets = bounds.zip(counts).collect();
+            let sum = seconds(ever.sum_us.load(Ordering::Relaxed));
+            scrape.histogram("hearth_event_visible_seconds", &labels, sum, buckets);
+            let within_goal = ever.within_goal.load(Ordering::Relaxed);
+            scrape.integer("hearth_event_visible_within_goal_total", &labels, within_goal);
         }
-        let goal = self.goal_us as f64 / 1e6;
-        let _ = writeln!(
-            within,
-            "# HELP hearth_event_visible_goal_seconds 99 of 100 events should be visible so soon.\n\
-             # TYPE hearth_event_visible_goal_seconds gauge\n\
-             hearth_event_visible_goal_seconds{{group=\"{group}\"}} {goal}"
-        );
-        text + &within
+        scrape.float("hearth_event_visible_goal_seconds", &[], seconds(self.goal_us));
     }
 }
 
@@ -291,7 +266,9 @@ mod tests {
         freshness.waited(Since::Door, 100_001, 1);
         freshness.waited(Since::Door, u64::MAX, 0);
         assert_eq!(freshness.within_goal(Since::Door), Some(0.75));
-        let text = freshness.expose("g");
+        let mut scrape = Scrape::default();
+        freshness.expose(&mut scrape);
+        let text = scrape.into_text("g");
         for line in [
             "hearth_event_visible_seconds_bucket{group=\"g\",from=\"door\",le=\"0.05\"} 0",
             "hearth_event_visible_seconds_bucket{group=\"g\",from=\"door\",le=\"0.1\"} 3",

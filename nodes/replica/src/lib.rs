@@ -40,6 +40,7 @@ mod standing;
 mod tick;
 mod writable;
 
+pub use self::metrics::Metrics;
 pub use agree::NotYet;
 pub use checker::voters;
 pub use derived::is_history_of_the_log;
@@ -49,7 +50,6 @@ pub use freshness::{Freshness, Newest, Since};
 pub use input_feed::{ChangedInputs, InputFeed};
 pub use live_features::shown;
 pub use machine::{Machine, StateCopy};
-pub use metrics::Metrics;
 pub use quarantine::{Quarantine, lift as lift_quarantine};
 pub use recent_scores::{NextScores, RecentScores};
 pub use recorder::UNFOLDED_BYTES;

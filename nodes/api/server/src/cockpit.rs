@@ -6,36 +6,8 @@ use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use console::{FILES, PAGE};
 use std::sync::Arc;
-
-const PAGE: &str = include_str!("../web/cockpit.html");
-const SCRIPT: &str = "text/javascript; charset=utf-8";
-
-macro_rules! served {
-    ($($name:literal as $kind:expr),* $(,)?) => {
-        /// What the page loads: name, content type, text.
-        const FILES: &[(&str, &str, &str)] = &[$(($name, $kind, include_str!(concat!("../web/", $name)))),*];
-    };
-}
-
-served! {
-    "cockpit.css" as "text/css; charset=utf-8",
-    "alarm.js" as SCRIPT,
-    "beat.js" as SCRIPT,
-    "card.js" as SCRIPT,
-    "cases.js" as SCRIPT,
-    "cockpit.js" as SCRIPT,
-    "dom.js" as SCRIPT,
-    "drafts.js" as SCRIPT,
-    "link.js" as SCRIPT,
-    "nodes.js" as SCRIPT,
-    "overview.js" as SCRIPT,
-    "phrases.js" as SCRIPT,
-    "resident.js" as SCRIPT,
-    "steps.js" as SCRIPT,
-    "still.js" as SCRIPT,
-    "words.js" as SCRIPT,
-}
 
 /// Routes that a node out of service answers, too.
 pub(crate) fn routes() -> Router<Arc<Doors>> {

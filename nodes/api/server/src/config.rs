@@ -1,10 +1,9 @@
 //! What the configuration file says of sockets: `[listen]`, `[limits]`, `[outbox]` and `[[mqtt]]`.
 
 pub use crate::access::provider::{Oidc, Provider};
-pub use crate::cluster::bucket::S3;
-pub use crate::events::mqtt::Mqtt;
-pub use crate::notices::OutboxSettings;
 use inference::logging::ChangeLog;
+use mqtt::Mqtt;
+use notify::OutboxSettings;
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};

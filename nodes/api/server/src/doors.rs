@@ -4,13 +4,13 @@ use crate::access::machines::{self, Invitation};
 use crate::access::{Guard, first, uses};
 use crate::config::{Config, Provider};
 use crate::dead_letters::{self, DeadLetterQueue};
-use crate::events::mqtt::{self, Figures};
 use crate::limits::Limits;
-use crate::notices::{self, Hold, Webhook};
 use inference::Inference;
 use inference::asked_about::{Told, write_down, write_down_now};
 use inference::served;
 use inference::status::{from_raft, from_refusal};
+use mqtt::Figure;
+use notify::{Hold, Notifier, Webhook};
 use replica::Replica;
 use replica::lake::Lake;
 use serving::Serving;
@@ -35,11 +35,9 @@ pub struct Doors {
     pub(crate) guard: Guard,
     /// Where the doors leave what they could not take.
     pub(crate) dead_letters: DeadLetterQueue,
-    pub(crate) mqtt: Figures,
-    /// Where notices go, if that is configured.
-    pub(crate) webhook: Option<Arc<Webhook>>,
-    /// Whether a restore holds them back.
-    pub(crate) hold: Hold,
+    /// The counters of every broker, in the order of the configuration.
+    pub(crate) mqtt: Vec<Arc<Figure>>,
+    pub(crate) notifier: Arc<Notifier>,
 }
 
 impl Doors {
@@ -66,20 +64,18 @@ impl Doors {
                 served: served::Served::default(),
             }),
             replica: Arc::clone(&serving.replica),
+            notifier: Arc::new(Notifier::new(Arc::clone(&serving.replica), webhook, hold)),
             serving,
             lake,
             limits: Limits::new(&config.limits),
             guard: Guard::new(config.security.clone(), provider, keys),
             dead_letters,
-            mqtt: Figures::new(&config.mqtt),
-            webhook: webhook.map(Arc::new),
-            hold,
+            mqtt: config.mqtt.iter().map(|broker| Arc::new(Figure::new(&broker.name))).collect(),
             config,
         });
-        let mut tasks = mqtt::start(&doors);
+        let mut tasks = crate::events::mqtt::start(&doors);
         tasks.push(tokio::spawn(dead_letters::record(Arc::clone(&doors), waiting)));
-        tasks.push(tokio::spawn(notices::run(Arc::clone(&doors))));
-        tasks.push(tokio::spawn(notices::follow_hold(Arc::clone(&doors))));
+        tasks.extend(Arc::clone(&doors.notifier).spawn(doors.config.outbox.in_flight));
         tasks.push(tokio::spawn(served::run(Arc::clone(&doors.inference))));
         if !doors.guard.is_open() {
             tasks.push(tokio::spawn(first::found(Arc::clone(&doors))));

@@ -5,15 +5,15 @@ use crate::cases::alerts::act;
 use crate::cases::open_cases;
 use crate::cases::silences::list as silences_of;
 use crate::cluster::health;
-use crate::cluster::service::{diverged_members, status as cluster_status};
+use crate::cluster::service::status as cluster_status;
 use crate::doors::Doors;
-use crate::events::{mqtt, web};
+use crate::events::web;
 use crate::limits::connections::Port;
 use crate::open_inference as v2;
 use crate::paging::{self, Page};
 use crate::server::short::short;
 use crate::sql::rendering;
-use crate::{cockpit, feeds, json, notices};
+use crate::{cockpit, feeds, json, scrape};
 use axum::Router;
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
@@ -138,84 +138,7 @@ async fn ready(State(doors): Shared, Query(asked): Query<BTreeMap<String, String
 }
 
 async fn metrics(State(doors): Shared) -> Response {
-    let status = doors.replica.raft().status();
-    let machine = doors.replica.machine();
-    let (recorded, backlog) = (machine.recorded_index(), machine.backlog_bytes());
-    let (events, open, closed, silences, residents, memory, checked, diverged, ledger) = {
-        let state = machine.read();
-        let cases = state.cases();
-        (
-            state.events_total(),
-            cases.alerts.open_count(),
-            cases.alerts.closed_count(),
-            cases.casework.silences.len(),
-            state.rows().count("resident") as u64,
-            state.features().memory_bytes(),
-            state.checks().agreed().map_or(0, |(index, _)| index),
-            diverged_members(&status, state.checks().diverged()).count(),
-            state.ledger().counts(),
-        )
-    };
-    let admission = &doors.serving.admission;
-    let (waiting, under_way) = (admission.waiting(), admission.in_flight());
-    let figures = [
-        ("hearth_term", "Raft term.", status.term),
-        ("hearth_last_log_index", "Last entry in the log.", status.last_log_index),
-        ("hearth_committed_index", "Last entry known to be on a quorum.", status.committed),
-        ("hearth_applied_index", "Last entry applied here.", status.applied),
-        ("hearth_snapshot_index", "Last entry in a snapshot.", status.snapshot_index),
-        ("hearth_purged_index", "Last entry that the log no longer has.", status.purged),
-        ("hearth_recorded_index", "Last entry in the warehouse.", recorded),
-        ("hearth_backlog_bytes", "Waits for the warehouse.", backlog),
-        ("hearth_reading_bytes", "Large gRPC messages in hand.", doors.limits.reading_bytes()),
-        ("hearth_checked_index", "Last entry at which the replicas were found equal.", checked),
-        (
-            "hearth_diverged_nodes",
-            "Members whose state differs from what most voters hold.",
-            diverged as u64,
-        ),
-        (
-            "hearth_quarantined",
-            "1 where this node is out of service.",
-            u64::from(doors.replica.quarantined().is_some()),
-        ),
-        (
-            "hearth_clock_off_microseconds",
-            "How far this node's clock is from the group's time, where that is more than 2 s.",
-            status.clock_off_us.unsigned_abs(),
-        ),
-        ("hearth_ledger_entries", "Decisions, reviews and outcomes in the ledger.", ledger.0),
-        ("hearth_ledger_reviews", "Reviews in the ledger.", ledger.1),
-        ("hearth_ledger_outcomes", "Outcomes in the ledger.", ledger.2),
-        ("hearth_events", "Events counted, each once.", events),
-        ("hearth_events_total", "The same, as rates are made of it.", events),
-        ("hearth_alerts_open", "Alerts that are not closed.", open as u64),
-        ("hearth_alerts_closed", "Closed alerts in memory.", closed as u64),
-        ("hearth_silences", "Silences of places that are on.", silences as u64),
-        ("hearth_residents", "Residents in the register.", residents),
-        ("hearth_feature_bytes", "Memory of the resident features, about.", memory as u64),
-        ("hearth_inferences_waiting", "Inferences that wait for their turn.", waiting as u64),
-        ("hearth_inferences_in_flight", "Inferences that wait or are under way.", under_way as u64),
-    ];
-    let figures = [&health::gauges(&doors, &status)[..], &figures[..]].concat();
-    let text = doors.replica.metrics().expose(doors.replica.group(), &figures) + &counted(&doors);
-    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text).into_response()
-}
-
-/// What the parts of a node count themselves.
-fn counted(doors: &Doors) -> String {
-    let group = doors.replica.group();
-    [
-        doors.replica.machine().freshness().expose(group),
-        serving::expose(&doors.serving),
-        serving::watch::expose(&doors.serving),
-        notices::expose(doors),
-        crate::cluster::lake::expose(doors),
-        feeds::expose(doors),
-        mqtt::expose(doors),
-        doors.limits.ports.expose(group),
-    ]
-    .concat()
+    ([(header::CONTENT_TYPE, metrics::CONTENT_TYPE)], scrape::text(&doors)).into_response()
 }
 
 async fn summary(State(doors): Shared) -> axum::Json<Value> {

@@ -121,12 +121,12 @@ impl Mqtt {
         }
     }
 
-    pub(crate) fn source(&self) -> &str {
+    pub fn source(&self) -> &str {
         if self.source.is_empty() { &self.name } else { &self.source }
     }
 
     /// The mapping of `payload = "mapping"`.
-    pub(crate) fn read_mapping(&self) -> Result<Option<Mapping>, String> {
+    pub fn read_mapping(&self) -> Result<Option<Mapping>, String> {
         let Some(file) = &self.mapping else { return Ok(None) };
         let mapping = std::fs::read_to_string(file).map_err(|error| error.to_string());
         let mapping = mapping.and_then(|text| {

@@ -3,13 +3,13 @@
 use super::config::Mqtt;
 use super::figures::{Figure, add};
 use super::granted::{granted_less, keep_alive_s};
-use super::intake::{Intake, commit};
 use super::tls::{TlsError, secure};
 use super::wire::{Message, Opening, Packet, Wire, WireError};
-use crate::doors::Doors;
+use crate::{OpenSink, Sink};
 use bytes::BytesMut;
 use futures::stream::{FuturesOrdered, StreamExt as _};
 use raft::ReadLevel;
+use replica::Replica;
 use replica::reading::reach_level;
 use std::io::ErrorKind;
 use std::sync::Arc;
@@ -76,27 +76,30 @@ enum End {
     NotLeader,
 }
 
-/// A task for each broker.
-pub(crate) fn start(doors: &Arc<Doors>) -> Vec<JoinHandle<()>> {
-    let brokers = doors.config.mqtt.iter().cloned().enumerate();
-    brokers.map(|(at, broker)| tokio::spawn(run(Arc::clone(doors), broker, at))).collect()
+/// Starts the task that reads from one broker.
+pub fn spawn(
+    replica: Arc<Replica>,
+    broker: Mqtt,
+    figure: Arc<Figure>,
+    open: Arc<OpenSink>,
+) -> JoinHandle<()> {
+    tokio::spawn(run(replica, broker, figure, open))
 }
 
 /// Connects again and again while this node leads.
-async fn run(doors: Arc<Doors>, broker: Mqtt, at: usize) {
-    let Some(figure) = doors.mqtt.of(at).cloned() else { return };
-    let mut leadership = doors.replica.raft().leadership();
+async fn run(replica: Arc<Replica>, broker: Mqtt, figure: Arc<Figure>, open: Arc<OpenSink>) {
+    let mut leadership = replica.raft().leadership();
     let mut pause = PAUSE_MIN;
     let mut complaint = Complaint::default();
     loop {
-        while !doors.replica.raft().is_leader() {
+        while !replica.raft().is_leader() {
             if leadership.changed().await.is_err() {
                 return;
             }
         }
         // A leader that was cut off does not know it yet; it would take the session from its successor.
-        if reach_level(&doors.replica, ReadLevel::Linearizable).await.is_err()
-            || !doors.replica.raft().is_leader()
+        if reach_level(&replica, ReadLevel::Linearizable).await.is_err()
+            || !replica.raft().is_leader()
         {
             tokio::time::sleep(PAUSE_MIN).await;
             continue;
@@ -104,8 +107,12 @@ async fn run(doors: Arc<Doors>, broker: Mqtt, at: usize) {
         let before = figure.connections.load(Ordering::Relaxed);
         let began = Instant::now();
         // Of its own, so that a packet nobody thought of ends a connection and not the intake.
-        let session =
-            tokio::spawn(session(Arc::clone(&doors), broker.clone(), Arc::clone(&figure)));
+        let session = tokio::spawn(session(
+            Arc::clone(&replica),
+            broker.clone(),
+            Arc::clone(&figure),
+            Arc::clone(&open),
+        ));
         let guard = AbortOnDrop(session.abort_handle());
         let end = session.await;
         drop(guard);
@@ -158,8 +165,13 @@ impl Drop for AbortOnDrop {
 }
 
 /// From the opening to the end of one connection.
-async fn session(doors: Arc<Doors>, broker: Mqtt, figure: Arc<Figure>) -> Result<(), End> {
-    let intake = Arc::new(Intake::new(Arc::clone(&doors), &broker, figure).map_err(End::Config)?);
+async fn session(
+    replica: Arc<Replica>,
+    broker: Mqtt,
+    figure: Arc<Figure>,
+    open: Arc<OpenSink>,
+) -> Result<(), End> {
+    let sink = open(&broker).map_err(End::Config)?;
     let login = broker.read_credentials().map_err(End::Config)?;
     let stream = timeout(REACHED_WITHIN, TcpStream::connect(&broker.address)).await;
     let stream = stream.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()));
@@ -193,7 +205,7 @@ async fn session(doors: Arc<Doors>, broker: Mqtt, figure: Arc<Figure>) -> Result
     connection.write(&opening).await?;
     match timeout(WITHIN, connection.packet()).await.map_err(|_| End::Silent)?? {
         Packet::Connected(opened) => {
-            remembered(intake.figure(), opened.is_known);
+            remembered(&figure, opened.is_known);
             connection.keep_alive_s = keep_alive_s(&broker, &opened);
             for less in granted_less(&broker, &opened) {
                 tracing::warn!(broker = broker.name, "{less}");
@@ -209,7 +221,7 @@ async fn session(doors: Arc<Doors>, broker: Mqtt, figure: Arc<Figure>) -> Result
     }
     let subscription = connection.wire.subscribe(&broker.topics)?;
     connection.write(&subscription).await?;
-    let end = take_in(&mut connection, &doors, &broker, &intake).await;
+    let end = take_in(&mut connection, &replica, &broker, &figure, &*sink).await;
     if matches!(end, Err(End::NotLeader)) {
         // Without a word the broker would wait for the keep-alive to run out.
         drop(connection.write(Wire::DISCONNECT).await);
@@ -287,13 +299,13 @@ fn weight(message: &Message) -> usize {
 /// Reads messages, has them committed in batches, and acknowledges them in their order.
 async fn take_in(
     connection: &mut Connection,
-    doors: &Doors,
+    replica: &Replica,
     broker: &Mqtt,
-    intake: &Arc<Intake>,
+    figure: &Figure,
+    sink: &dyn Sink,
 ) -> Result<(), End> {
-    let figure = intake.figure();
-    let batches = if intake.needs_order() { 1 } else { BATCHES_IN_FLIGHT };
-    let mut leadership = doors.replica.raft().leadership();
+    let batches = if sink.needs_order() { 1 } else { BATCHES_IN_FLIGHT };
+    let mut leadership = replica.raft().leadership();
     let mut commits = FuturesOrdered::new();
     let mut gathered = Gathered::default();
     let (mut held, mut held_bytes) = (0_usize, 0_usize);
@@ -301,11 +313,11 @@ async fn take_in(
     let mut ping = tokio::time::interval_at(Instant::now() + half, half);
     let mut heard = Instant::now();
     loop {
-        if !doors.replica.raft().is_leader() {
+        if !replica.raft().is_leader() {
             return Err(End::NotLeader);
         }
         while commits.len() < batches && !gathered.messages.is_empty() {
-            commits.push_back(commit(Arc::clone(intake), gathered.take()));
+            commits.push_back(sink.commit(gathered.take()));
         }
         figure.held.store(held as u64, Ordering::Relaxed);
         figure.held_bytes.store(held_bytes as u64, Ordering::Relaxed);

@@ -1,7 +1,7 @@
 //! Events from MQTT brokers, 3.1.1 and 5.
 //!
 //! ```text
-//! broker --PUBLISH--> connection --batches--> intake --quorum--> log
+//! broker --PUBLISH--> connection --batches-->  sink  --quorum--> log
 //!        <--PUBACK---            <---------- committed
 //! ```
 //! The leader alone connects, under one client id and a session that outlives connections: what a node
@@ -14,11 +14,25 @@ mod config;
 mod connection;
 mod figures;
 mod granted;
-mod intake;
 mod tls;
 mod wire;
 
 pub use config::check;
 pub use config::{Mqtt, MqttVersion, PayloadFormat, Tls};
-pub(crate) use connection::start;
-pub(crate) use figures::{Figures, expose};
+pub use connection::spawn;
+pub use figures::{Figure, add};
+pub use wire::Message;
+
+use futures::future::BoxFuture;
+
+/// Receives the messages of one connection.
+pub trait Sink: Send + Sync {
+    /// Whether a batch must be committed before the next one begins.
+    fn needs_order(&self) -> bool;
+
+    /// Returns the batch once every message is committed, as data or as a dead letter.
+    fn commit(&self, batch: Vec<Message>) -> BoxFuture<'_, Vec<Message>>;
+}
+
+/// Makes a sink for each new connection, so that a changed mapping file takes effect.
+pub type OpenSink = dyn Fn(&Mqtt) -> Result<Box<dyn Sink>, String> + Send + Sync;

@@ -49,18 +49,18 @@ pub(crate) enum Packet {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Message {
-    pub(crate) topic: String,
+pub struct Message {
+    pub topic: String,
     /// Only the beginning where `over` is set.
-    pub(crate) payload: Bytes,
+    pub payload: Bytes,
     /// By which it is acknowledged; none with quality of service 0.
     pub(crate) id: Option<u16>,
     /// The size of a message that is larger than is allowed.
-    pub(crate) over: Option<u64>,
+    pub over: Option<u64>,
     /// The broker had kept it for whoever comes: it may be old, and comes again.
-    pub(crate) is_retained: bool,
+    pub is_retained: bool,
     /// What a CloudEvent in binary mode says of itself, in the user properties of version 5.
-    pub(crate) attributes: Vec<(String, String)>,
+    pub attributes: Vec<(String, String)>,
 }
 
 fn attributes(properties: Option<v5::PublishProperties>) -> Vec<(String, String)> {

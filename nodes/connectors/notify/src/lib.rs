@@ -4,10 +4,10 @@
 //! A notice is sent only once it is committed, and is forgotten only once its delivery is. So after a
 //! change of leaders exactly what is not known to be delivered is sent again, under the same key.
 
+mod expose;
 mod hold;
 mod keys;
 mod message;
-mod metrics;
 mod pauses;
 mod peers;
 mod release;
@@ -15,20 +15,20 @@ mod retry;
 mod settings;
 mod webhook;
 
+pub use expose::expose;
 pub use hold::{Hold, begin as hold_from_now_on};
-pub(crate) use metrics::expose;
-pub(crate) use peers::{counted, follow as follow_hold, learn, release, word};
+pub use peers::{counted, learn, release, word};
 pub use settings::OutboxSettings;
 pub use webhook::{Signed, Webhook, sign};
 
-use crate::doors::Doors;
 use cases::{Delivering, Delivery, Notice};
 use pauses::{Attempt, LOOK, Pauses};
+use replica::Replica;
 use state::Command;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::task::JoinSet;
+use tokio::task::{JoinHandle, JoinSet};
 use webhook::Failure;
 
 /// How often the log says that notices wait and nothing takes them.
@@ -37,39 +37,57 @@ const HELD: &str = "notices are held since the restore: hearth cluster release-n
 /// Where notices go.
 pub(crate) const WAYS: [&str; 3] = ["out", "nowhere", "held"];
 
+/// Delivers the outbox of one node.
+#[derive(Debug)]
+pub struct Notifier {
+    replica: Arc<Replica>,
+    webhook: Option<Arc<Webhook>>,
+    hold: Hold,
+}
+
+impl Notifier {
+    pub fn new(replica: Arc<Replica>, webhook: Option<Webhook>, hold: Hold) -> Self {
+        Self { replica, webhook: webhook.map(Arc::new), hold }
+    }
+
+    /// Starts the tasks that deliver notices and that ask the other members about a hold.
+    pub fn spawn(self: Arc<Self>, in_flight_max: usize) -> [JoinHandle<()>; 2] {
+        [tokio::spawn(run(Arc::clone(&self), in_flight_max)), tokio::spawn(peers::follow(self))]
+    }
+}
+
 /// `out` to the webhook, `nowhere` without one, `held` after a restore until they are released.
-pub(crate) fn notices_go(doors: &Doors) -> &'static str {
+pub fn notices_go(notifier: &Notifier) -> &'static str {
     let [out, nowhere, held] = WAYS;
-    match doors.webhook.as_ref() {
-        _ if doors.hold.is_held() => held,
+    match notifier.webhook.as_ref() {
+        _ if notifier.hold.is_held() => held,
         Some(_) => out,
         None => nowhere,
     }
 }
 
 /// Runs on every node; only the leader delivers.
-pub(crate) async fn run(doors: Arc<Doors>) {
-    match notices_go(&doors) {
+async fn run(notifier: Arc<Notifier>, in_flight_max: usize) {
+    match notices_go(&notifier) {
         "held" => tracing::warn!("{HELD}"),
         "nowhere" => tracing::warn!("notices to people go nowhere: outbox.webhook is not set"),
         _ => {}
     }
-    let in_flight_max = doors.config.outbox.in_flight;
-    let mut applied = doors.replica.machine().watch_applied();
+    let mut applied = notifier.replica.machine().watch_applied();
     let mut under_way: BTreeSet<String> = BTreeSet::new();
     let mut tasks: JoinSet<Attempt> = JoinSet::new();
     let mut watcher = Watcher::default();
     let mut pauses = Pauses::default();
     loop {
-        if doors.replica.raft().is_leader() {
-            watcher.look(&doors);
-            if let Some(webhook) = doors.webhook.as_ref().filter(|_| doors.hold.lets_go()) {
+        if notifier.replica.raft().is_leader() {
+            watcher.look(&notifier);
+            if let Some(webhook) = notifier.webhook.as_ref().filter(|_| notifier.hold.lets_go()) {
                 let room = in_flight_max.saturating_sub(under_way.len());
-                for notice in pauses.ready(&doors, &under_way, room) {
+                for notice in pauses.ready(&notifier, &under_way, room) {
                     under_way.insert(notice.notice_id.clone());
                     let unwritten = pauses.unwritten(&notice.notice_id);
-                    let (doors, webhook) = (Arc::clone(&doors), Arc::clone(webhook));
-                    tasks.spawn(deliver(doors, webhook, notice, unwritten));
+                    let (notifier, webhook) = (Arc::clone(&notifier), Arc::clone(webhook));
+                    tasks.spawn(deliver(notifier, webhook, notice, unwritten));
                 }
             }
         } else {
@@ -92,18 +110,18 @@ pub(crate) async fn run(doors: Arc<Doors>) {
 
 /// One attempt, and its outcome into the log. If that fails the notice still waits and is sent again.
 async fn deliver(
-    doors: Arc<Doors>,
+    notifier: Arc<Notifier>,
     webhook: Arc<Webhook>,
     notice: Arc<Notice>,
     unwritten: u32,
 ) -> Attempt {
     let notice_id = notice.notice_id.clone();
     // Who was deposed a moment ago leaves it to the heir.
-    if !doors.replica.raft().is_leader() {
+    if !notifier.replica.raft().is_leader() {
         return Attempt { notice_id, ..Attempt::default() };
     }
     let attempt = notice.attempts + 1;
-    let now_us = doors.replica.raft().now_us();
+    let now_us = notifier.replica.raft().now_us();
     let sent = tokio::task::spawn_blocking(move || webhook.send(&notice, now_us)).await;
     let sent = sent.unwrap_or_else(|error| Err(Failure::new(error.to_string())));
     let mut next = Attempt { notice_id: notice_id.clone(), ..Attempt::default() };
@@ -116,8 +134,8 @@ async fn deliver(
                 error = failure.said,
                 "a notice was not delivered"
             );
-            let delivering = doors.replica.machine().read().cases().casework.linkage.delivering;
-            let now_us = doors.replica.raft().now_us();
+            let delivering = notifier.replica.machine().read().cases().casework.linkage.delivering;
+            let now_us = notifier.replica.raft().now_us();
             let is_written = plan(&mut next, &failure, &delivering, (attempt, unwritten), now_us);
             if !is_written {
                 return next;
@@ -126,7 +144,7 @@ async fn deliver(
         }
     };
     let delivery = Delivery { notice_id: notice_id.clone(), attempt, provider_id, error };
-    if let Err(error) = doors.replica.propose(&Command::RecordDeliveries(vec![delivery])).await {
+    if let Err(error) = notifier.replica.propose(&Command::RecordDeliveries(vec![delivery])).await {
         tracing::warn!(notice_id, %error, "the outcome of a notice was not committed");
     }
     next
@@ -168,9 +186,9 @@ struct Watcher {
 }
 
 impl Watcher {
-    fn look(&mut self, doors: &Doors) {
+    fn look(&mut self, notifier: &Notifier) {
         let (lost, waiting) = {
-            let state = doors.replica.machine().read();
+            let state = notifier.replica.machine().read();
             let outbox = &state.cases().casework.outbox;
             (outbox.dead + outbox.refused, outbox.len())
         };
@@ -185,10 +203,10 @@ impl Watcher {
         if waiting == 0 || !is_time {
             return;
         }
-        if doors.hold.is_held() {
+        if notifier.hold.is_held() {
             self.complained = Some(Instant::now());
             tracing::warn!(waiting, "{HELD}");
-        } else if doors.webhook.as_ref().is_none() {
+        } else if notifier.webhook.as_ref().is_none() {
             self.complained = Some(Instant::now());
             tracing::warn!(waiting, "notices wait and outbox.webhook is not configured");
         }

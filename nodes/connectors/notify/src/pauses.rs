@@ -4,7 +4,7 @@
 //! An heir knows nothing of it and tries each notice once; the receiver tells it the same.
 
 use super::release::still_goes;
-use crate::doors::Doors;
+use crate::Notifier;
 use cases::{Notice, Outbox};
 use features::Severity;
 use state::State;
@@ -48,13 +48,13 @@ impl Pauses {
     /// Notices to try now, as many as there is room for.
     pub(super) fn ready(
         &mut self,
-        doors: &Doors,
+        notifier: &Notifier,
         under_way: &BTreeSet<String>,
         room: usize,
     ) -> Vec<Arc<Notice>> {
-        let now_us = doors.replica.raft().now_us();
-        let restored = doors.hold.restored().unwrap_or_default();
-        let state = doors.replica.machine().read();
+        let now_us = notifier.replica.raft().now_us();
+        let restored = notifier.hold.restored().unwrap_or_default();
+        let state = notifier.replica.machine().read();
         let release = (restored.released_us, restored.only_new);
         self.choose(&state, now_us, release, |id| under_way.contains(id), room)
     }

@@ -2,8 +2,7 @@
 
 use super::hold::Restored;
 use super::release::{Going, going};
-use crate::cluster::service::member_message;
-use crate::doors::Doors;
+use crate::Notifier;
 use proto::hearth::cluster_client::ClusterClient;
 use proto::hearth::{GetNoticesHoldRequest, NoticesHold, ReleaseNoticesRequest};
 use std::sync::Arc;
@@ -37,18 +36,18 @@ where
 }
 
 /// Runs on every node until there is nothing more to learn.
-pub(crate) async fn follow(doors: Arc<Doors>) {
+pub(crate) async fn follow(notifier: Arc<Notifier>) {
     loop {
-        if doors.hold.restored().is_some_and(|known| !known.is_held()) {
-            doors.hold.settle();
+        if notifier.hold.restored().is_some_and(|known| !known.is_held()) {
+            notifier.hold.settle();
             return;
         }
-        if doors.replica.raft().status().members.is_empty() {
+        if notifier.replica.raft().status().members.is_empty() {
             tokio::time::sleep(LOOK_AGAIN).await;
             continue;
         }
-        let others = others(&doors);
-        let way = &doors.replica.settings().way;
+        let others = others(&notifier);
+        let way = &notifier.replica.settings().way;
         let asked = others.iter().map(|address| async move {
             let ask = |mut member: Member| async move {
                 let request = GetNoticesHoldRequest { count: false };
@@ -65,11 +64,11 @@ pub(crate) async fn follow(doors: Arc<Doors>) {
         let answers: Vec<NoticesHold> =
             futures::future::join_all(asked).await.into_iter().flatten().collect();
         for answer in &answers {
-            learn(&doors, answer);
+            learn(&notifier, answer);
         }
-        doors.hold.settle();
+        notifier.hold.settle();
         let is_all = answers.len() == others.len();
-        match doors.hold.restored() {
+        match notifier.hold.restored() {
             None if is_all => return,
             None => tokio::time::sleep(ASK_THE_REST).await,
             Some(_) => tokio::time::sleep(ASK_AGAIN).await,
@@ -78,16 +77,17 @@ pub(crate) async fn follow(doors: Arc<Doors>) {
 }
 
 /// The gRPC addresses of the other members.
-fn others(doors: &Doors) -> Vec<String> {
-    let status = doors.replica.raft().status();
+fn others(notifier: &Notifier) -> Vec<String> {
+    let status = notifier.replica.raft().status();
     let others = status.members.iter().filter(|member| member.id != status.node_id);
-    others.map(|member| member_message(member).grpc).filter(|grpc| !grpc.is_empty()).collect()
+    let addresses = others.filter_map(|member| member.member.meta.get("grpc"));
+    addresses.filter(|grpc| !grpc.is_empty()).cloned().collect()
 }
 
 /// Takes in what another node of this cluster knows.
-pub(crate) fn learn(doors: &Doors, word: &NoticesHold) {
+pub fn learn(notifier: &Notifier, word: &NoticesHold) {
     // Somebody else may listen where a member did.
-    if word.restored_us == 0 || word.cluster_id != doors.replica.settings().node.cluster_id {
+    if word.restored_us == 0 || word.cluster_id != notifier.replica.settings().node.cluster_id {
         return;
     }
     let restored = Restored {
@@ -96,7 +96,7 @@ pub(crate) fn learn(doors: &Doors, word: &NoticesHold) {
         released_by: word.released_by.clone(),
         only_new: word.only_new,
     };
-    match doors.hold.learn(&restored) {
+    match notifier.hold.learn(&restored) {
         Ok(true) if restored.is_held() => {
             tracing::warn!("this cluster was restored: notices are held until they are released");
         }
@@ -107,29 +107,30 @@ pub(crate) fn learn(doors: &Doors, word: &NoticesHold) {
 }
 
 /// Ends the hold here and on every member that answers; the others learn of it by themselves.
-pub(crate) async fn release(
-    doors: &Arc<Doors>,
+#[macros::boxed]
+pub async fn release(
+    notifier: &Notifier,
     actor: &str,
     only_new: bool,
 ) -> std::io::Result<NoticesHold> {
-    let Some(known) = doors.hold.restored().filter(Restored::is_held) else {
-        return Ok(counted(doors, word(doors)));
+    let Some(known) = notifier.hold.restored().filter(Restored::is_held) else {
+        return Ok(counted(notifier, word(notifier)));
     };
-    let now_us = doors.replica.raft().now_us();
+    let now_us = notifier.replica.raft().now_us();
     let released =
         Restored { released_us: now_us, released_by: actor.to_owned(), only_new, ..known };
     // What goes out is counted before the first of it is gone.
-    let going = going(&doors.replica.machine().read(), now_us, only_new);
-    doors.hold.learn(&released)?;
+    let going = going(&notifier.replica.machine().read(), now_us, only_new);
+    notifier.hold.learn(&released)?;
     tracing::info!(by = actor, only_new, "notices are released");
-    let known = word(doors);
-    let pushed = others(doors).into_iter().map(|address| {
+    let known = word(notifier);
+    let pushed = others(notifier).into_iter().map(|address| {
         let known = Some(known.clone());
         async move {
             let request = ReleaseNoticesRequest { known, ..ReleaseNoticesRequest::default() };
             let push =
                 |mut member: Member| async move { member.release_notices(request).await.map(drop) };
-            call(&doors.replica.settings().way, &address, push).await
+            call(&notifier.replica.settings().way, &address, push).await
         }
     });
     for outcome in futures::future::join_all(pushed).await {
@@ -141,11 +142,11 @@ pub(crate) async fn release(
 }
 
 /// What this node knows.
-pub(crate) fn word(doors: &Doors) -> NoticesHold {
-    let restored = doors.hold.restored().unwrap_or_default();
+pub fn word(notifier: &Notifier) -> NoticesHold {
+    let restored = notifier.hold.restored().unwrap_or_default();
     NoticesHold {
-        cluster_id: doors.replica.settings().node.cluster_id.clone(),
-        notices_go: super::notices_go(doors).to_owned(),
+        cluster_id: notifier.replica.settings().node.cluster_id.clone(),
+        notices_go: super::notices_go(notifier).to_owned(),
         restored_us: restored.restored_us,
         released_us: restored.released_us,
         released_by: restored.released_by,
@@ -155,9 +156,10 @@ pub(crate) fn word(doors: &Doors) -> NoticesHold {
 }
 
 /// The same with what waits, and what of it goes out at a release: at that which was, or at one now.
-pub(crate) fn counted(doors: &Doors, word: NoticesHold) -> NoticesHold {
-    let at_us = if word.released_us > 0 { word.released_us } else { doors.replica.raft().now_us() };
-    let going = going(&doors.replica.machine().read(), at_us, word.only_new);
+pub fn counted(notifier: &Notifier, word: NoticesHold) -> NoticesHold {
+    let at_us =
+        if word.released_us > 0 { word.released_us } else { notifier.replica.raft().now_us() };
+    let going = going(&notifier.replica.machine().read(), at_us, word.only_new);
     with(word, going)
 }
 

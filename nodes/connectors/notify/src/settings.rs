@@ -57,7 +57,7 @@ impl OutboxSettings {
             }
         }
         let Some(webhook) = &self.webhook else { return Ok(()) };
-        crate::outgoing::check_address("outbox.webhook", webhook, "notices about people", insecure)
+        outgoing::check_address("outbox.webhook", webhook, "notices about people", insecure)
     }
 }
 

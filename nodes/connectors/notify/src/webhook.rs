@@ -8,7 +8,6 @@ use super::keys::{Keys, NO_PREFIX};
 use super::message::{body, webhook_id};
 use super::retry::retry_after_s;
 use super::settings::OutboxSettings;
-use crate::outgoing;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use cases::Notice;

@@ -7,7 +7,7 @@ use ureq::tls::{PemItem, RootCerts, TlsConfig, parse_pem};
 
 /// Goes where it is told and nowhere else: by no proxy and no redirect. It believes the authorities in a file, or else
 /// the public ones. The error begins with the file's name.
-pub(crate) fn agent(ca_file: Option<&Path>, timeout: Duration) -> Result<Agent, String> {
+pub fn agent(ca_file: Option<&Path>, timeout: Duration) -> Result<Agent, String> {
     let roots = ca_file.map(roots).transpose()?.unwrap_or(RootCerts::WebPki);
     let config = Agent::config_builder()
         .timeout_global(Some(timeout))
@@ -33,12 +33,7 @@ fn roots(file: &Path) -> Result<RootCerts, String> {
 }
 
 /// Refuses an address that `what` would travel to in the clear; `key` is where it is configured.
-pub(crate) fn check_address(
-    key: &str,
-    address: &str,
-    what: &str,
-    insecure: bool,
-) -> Result<(), String> {
+pub fn check_address(key: &str, address: &str, what: &str, insecure: bool) -> Result<(), String> {
     let uri = address.parse::<http::Uri>().ok();
     let Some((scheme, host)) = uri.as_ref().and_then(|uri| Some((uri.scheme_str()?, uri.host()?)))
     else {

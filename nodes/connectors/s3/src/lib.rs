@@ -6,7 +6,6 @@ mod transport;
 
 use self::failure::Failure;
 use self::transport::Transport;
-use crate::outgoing;
 use bytes::Bytes;
 use flight::{FileError, FileFault};
 use object_store::aws::{AmazonS3, AmazonS3Builder, AwsCredential};

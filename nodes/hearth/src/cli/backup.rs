@@ -10,6 +10,7 @@ use crate::config::Config;
 use crate::keys::keyring;
 use encryption::Keyring;
 use features::hex;
+use notify::hold_from_now_on;
 use proto::hearth::SnapshotRequest;
 use replica::backup::{
     Manifest, NodeReport, Progress, Restored, Survivor, restore as restore_node, verify_backup,
@@ -17,7 +18,6 @@ use replica::backup::{
 };
 use replica::clock::now_us;
 use serde_json::json;
-use server::notices::hold_from_now_on;
 use std::io::Write as _;
 use std::path::Path;
 use std::time::Duration;
@@ -69,8 +69,7 @@ pub(super) async fn take_stopped(
     }
     let mut survivor = Box::pin(Survivor::open(settings, &Progress::default())).await?;
     if let Some(bucket) = &config.lake.bucket {
-        let bucket =
-            server::config::S3::open(bucket, config.node.insecure).map_err(Failure::refused)?;
+        let bucket = s3::S3::open(bucket, config.node.insecure).map_err(Failure::refused)?;
         survivor.warehouse.attach_bucket(std::sync::Arc::new(bucket));
     }
     let manifest = Box::pin(backup::take_stopped(&mut survivor, out, keyring.as_ref())).await?;

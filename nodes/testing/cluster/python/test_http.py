@@ -91,7 +91,7 @@ def test_cockpit(http):
 
 def test_the_cockpit_has_all_its_parts(http):
     kinds = {".css": "text/css", ".js": "text/javascript"}
-    parts = [path for path in (REPOSITORY / "nodes/api/server/web").iterdir() if path.suffix in kinds]
+    parts = [path for path in (REPOSITORY / "nodes/console/web").iterdir() if path.suffix in kinds]
     assert len(parts) > 10
     for part in parts:
         status, headers, body = call(http, f"/cockpit/{part.name}")

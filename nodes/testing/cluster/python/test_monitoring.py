@@ -10,8 +10,6 @@ from conftest import REPOSITORY, Cluster
 
 ALERTS = REPOSITORY / "deploy/prometheus/alerts.yml"
 DASHBOARD = REPOSITORY / "deploy/dashboards/hearth.json"
-# Told once a model has scored people, by this file.
-LATER = {"hearth_model_drift_psi": "models/serving/src/watch/expose.rs"}
 NODE = 'group="a",instance="1"'
 BROKER = 'group="a",broker="b"'
 MINUTES = 90
@@ -96,12 +94,10 @@ def tried(promtool: str, folder, tests: list[dict]) -> None:
 def test_every_metric_that_is_asked_for_exists(cluster: Cluster) -> None:
     with urllib.request.urlopen(f"http://{cluster.http[0]}/metrics") as answer:
         told = set(re.findall(r"^# TYPE (\w+)", answer.read().decode(), re.MULTILINE))
-    for name, file in LATER.items():
-        assert f'"{name}"' in (REPOSITORY / file).read_text(encoding="utf-8")
     asked = "\n".join([ALERTS.read_text(encoding="utf-8"), *expressions().values()])
     names = set(re.findall(r"\bhearth_\w+", asked))
     assert len(names) > 20
-    assert not names - told - set(LATER)
+    assert not names - told
 
 
 def test_every_alert_says_what_to_do_first() -> None:

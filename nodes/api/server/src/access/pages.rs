@@ -20,8 +20,6 @@ use serde::Deserialize;
 use std::sync::Arc;
 use tonic::Code;
 
-const PAGE: &str = include_str!("../../web/sign-in.html");
-
 #[derive(Deserialize)]
 struct Typed {
     name: String,
@@ -120,7 +118,7 @@ pub(super) fn page(doors: &Doors, said: &str, id_token: &str) -> Response {
         (Some(_), _) => "token",
     };
     // What others wrote goes in last, so that nothing in it is taken for a place to fill.
-    let page = PAGE
+    let page = console::SIGN_IN_PAGE
         .replace("{shows}", shows)
         .replace("{token}", &escape(id_token))
         .replace("{said}", &escape(said));

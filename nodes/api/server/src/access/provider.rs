@@ -4,7 +4,6 @@ use super::guard::{End, step};
 use super::message::grant;
 use super::passwords::random;
 use crate::doors::Doors;
-use crate::outgoing;
 use access::{AccessStep, By, NewSignIn, digest, sign_in_text};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;

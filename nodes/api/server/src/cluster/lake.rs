@@ -77,21 +77,3 @@ pub(super) fn verify(doors: &Doors) -> Result<Steps, Status> {
     });
     Ok(steps.into())
 }
-
-/// The lake as Prometheus text.
-pub(crate) fn expose(doors: &Doors) -> String {
-    let files = doors.replica.machine().read().seals().files();
-    let gauges = [
-        ("hearth_lake_files", "Files that months of readings are sealed in.", files),
-        (
-            "hearth_lake_troubles",
-            "Those that this node could not make, find or upload.",
-            doors.lake.troubles() as u64,
-        ),
-    ];
-    let group = doors.replica.group();
-    let gauge = |(name, help, value)| {
-        format!("# HELP {name} {help}\n# TYPE {name} gauge\n{name}{{group=\"{group}\"}} {value}\n")
-    };
-    gauges.map(gauge).concat()
-}

@@ -1,7 +1,6 @@
 //! The cluster as its operator sees it: members, health, backups, the lake, and who is out of service.
 
 pub(crate) mod backup;
-pub(crate) mod bucket;
 pub(crate) mod health;
 pub(crate) mod lake;
 pub(crate) mod out_of_service;

@@ -2,7 +2,6 @@
 
 use super::{backup, lake};
 use crate::doors::Doors;
-use crate::notices;
 use inference::caller::acting;
 use inference::status::from_raft;
 use proto::hearth::cluster_server::Cluster;
@@ -83,7 +82,7 @@ pub(crate) fn status(doors: &Doors) -> StatusResponse {
         } else {
             status.majority_lost_us
         },
-        notices_go: notices::notices_go(doors).to_owned(),
+        notices_go: notify::notices_go(&doors.notifier).to_owned(),
     }
 }
 
@@ -232,15 +231,15 @@ impl Cluster for ClusterService {
     ) -> Result<Response<NoticesHold>, Status> {
         let ReleaseNoticesRequest { actor, only_new, known } = request.into_inner();
         if let Some(known) = known {
-            notices::learn(&self.doors, &known);
-            return Ok(Response::new(notices::word(&self.doors)));
+            notify::learn(&self.doors.notifier, &known);
+            return Ok(Response::new(notify::word(&self.doors.notifier)));
         }
         let actor = acting(&actor);
         if actor.is_empty() || actor.len() > ACTOR_BYTES_MAX {
             let said = format!("say who releases them: actor has 1 to {ACTOR_BYTES_MAX} bytes");
             return Err(Status::invalid_argument(said));
         }
-        let released = notices::release(&self.doors, &actor, only_new).await;
+        let released = notify::release(&self.doors.notifier, &actor, only_new).await;
         released.map(Response::new).map_err(|error| {
             Status::unavailable(format!("the release could not be written down: {error}"))
         })
@@ -250,9 +249,13 @@ impl Cluster for ClusterService {
         &self,
         request: Request<GetNoticesHoldRequest>,
     ) -> Result<Response<NoticesHold>, Status> {
-        let word = notices::word(&self.doors);
+        let word = notify::word(&self.doors.notifier);
         let is_counted = request.into_inner().count;
-        Ok(Response::new(if is_counted { notices::counted(&self.doors, word) } else { word }))
+        Ok(Response::new(if is_counted {
+            notify::counted(&self.doors.notifier, word)
+        } else {
+            word
+        }))
     }
 
     async fn backup(

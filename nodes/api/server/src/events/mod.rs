@@ -2,7 +2,7 @@
 
 mod alarms;
 pub(crate) mod kinds;
-pub mod mqtt;
+pub(crate) mod mqtt;
 mod notes;
 pub(crate) mod service;
 pub mod web;

@@ -1,8 +1,5 @@
-//! A batch of messages into the log, again and again until it is there.
+//! A batch of MQTT messages into the log, again and again until it is there.
 
-use super::config::{Mqtt, PayloadFormat};
-use super::figures::{Figure, add};
-use super::wire::Message;
 use crate::doors::Doors;
 use crate::events::alarms::{Alarms, denies_replay};
 use crate::feeds::take_lines;
@@ -10,11 +7,14 @@ use bytes::Bytes;
 use features::{Event, EventRef, Kinds};
 use formats::lines::{numbered, without_mark};
 use formats::payload::{self, Reader};
+use futures::future::BoxFuture;
+use mqtt::{Figure, Message, Mqtt, PayloadFormat, Sink, add};
 use proto::json::event as event_json;
 use registers::DeadLetter;
 use state::{Command, IngestCounts, Reply, ingest_bytes};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::task::JoinHandle;
 use tonic::{Code, Status};
 
 /// Events in one command.
@@ -32,9 +32,23 @@ const RESERVE_LEFT_BYTES: u64 = 4 * raft::DISK_FLOOR_BYTES;
 /// How often it is said that a batch does not get into the log.
 const SAID_AGAIN: Duration = Duration::from_secs(30);
 
+/// Starts a task for each broker.
+pub(crate) fn start(doors: &Arc<Doors>) -> Vec<JoinHandle<()>> {
+    let mut tasks = Vec::new();
+    for (broker, figure) in doors.config.mqtt.iter().zip(&doors.mqtt) {
+        let (shared, counters) = (Arc::clone(doors), Arc::clone(figure));
+        let open = move |broker: &Mqtt| -> Result<Box<dyn Sink>, String> {
+            Ok(Box::new(Intake::new(Arc::clone(&shared), broker, Arc::clone(&counters))?))
+        };
+        let replica = Arc::clone(&doors.replica);
+        tasks.push(mqtt::spawn(replica, broker.clone(), Arc::clone(figure), Arc::new(open)));
+    }
+    tasks
+}
+
 /// Where the messages of one connection go.
 #[derive(Debug)]
-pub(crate) struct Intake {
+struct Intake {
     doors: Arc<Doors>,
     reader: Reader,
     /// The messages are rows of it.
@@ -43,24 +57,11 @@ pub(crate) struct Intake {
 }
 
 impl Intake {
-    pub(crate) fn new(
-        doors: Arc<Doors>,
-        broker: &Mqtt,
-        figure: Arc<Figure>,
-    ) -> Result<Self, String> {
+    fn new(doors: Arc<Doors>, broker: &Mqtt, figure: Arc<Figure>) -> Result<Self, String> {
         let reader = Reader::new(broker.source(), broker.read_mapping()?);
         let is_feed = broker.payload == PayloadFormat::Feed;
         let feed = broker.feed.clone().filter(|_| is_feed);
         Ok(Self { doors, reader, feed, figure })
-    }
-
-    pub(crate) fn figure(&self) -> &Figure {
-        &self.figure
-    }
-
-    /// Rows of a feed correct each other: none may be in the log before what came before it.
-    pub(crate) fn needs_order(&self) -> bool {
-        self.feed.is_some()
     }
 
     fn read(
@@ -291,13 +292,21 @@ fn whole_letter(message: &Message, reason: &str) -> DeadLetter {
     DeadLetter::cut_short("mqtt", &message.topic, reason, (&message.payload, bytes))
 }
 
-/// Returns the batch once all that it says is in the log, or in the table of dead letters.
-pub(crate) async fn commit(intake: Arc<Intake>, batch: Vec<Message>) -> Vec<Message> {
-    match intake.feed.as_deref() {
-        Some(feed) => intake.take_rows(feed, &batch).await,
-        None => intake.take_events(&batch).await,
+impl Sink for Intake {
+    /// Rows of a feed correct each other: none may be in the log before what came before it.
+    fn needs_order(&self) -> bool {
+        self.feed.is_some()
     }
-    batch
+
+    fn commit(&self, batch: Vec<Message>) -> BoxFuture<'_, Vec<Message>> {
+        Box::pin(async move {
+            match self.feed.as_deref() {
+                Some(feed) => self.take_rows(feed, &batch).await,
+                None => self.take_events(&batch).await,
+            }
+            batch
+        })
+    }
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 
 use axum::serve::Listener;
 use futures::StreamExt as _;
-use std::fmt::Write as _;
+use metrics::Scrape;
 use std::io::{self, ErrorKind, IoSlice};
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -38,27 +38,12 @@ impl Ports {
         Self { grpc: places("grpc"), flight: places("flight"), http: places("http") }
     }
 
-    pub(crate) fn expose(&self, group: &str) -> String {
-        type Of = fn(&Places) -> u64;
-        let shown: [(&str, &str, &str, Of); 2] = [
-            ("hearth_connections", "Open connections.", "gauge", Places::taken),
-            (
-                "hearth_connections_refused_total",
-                "Connections closed at once, as the port was full.",
-                "counter",
-                |places| places.refused.load(Ordering::Relaxed),
-            ),
-        ];
-        let mut text = String::new();
-        for (name, help, kind, of) in shown {
-            // Writing into a string cannot fail.
-            let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} {kind}");
-            for places in [&self.grpc, &self.flight, &self.http] {
-                let (port, value) = (places.port, of(places));
-                let _ = writeln!(text, "{name}{{group=\"{group}\",port=\"{port}\"}} {value}");
-            }
+    pub(crate) fn expose(&self, scrape: &mut Scrape) {
+        for places in [&self.grpc, &self.flight, &self.http] {
+            let refused = places.refused.load(Ordering::Relaxed);
+            scrape.integer("hearth_connections", &[places.port], places.taken());
+            scrape.integer("hearth_connections_refused_total", &[places.port], refused);
         }
-        text
     }
 }
 
@@ -263,7 +248,9 @@ mod tests {
         let next = tokio::spawn(async move { port.next().await });
         let mut second = TcpStream::connect(address).await.unwrap();
         assert!(matches!(second.read(&mut [0]).await, Ok(0) | Err(_)));
-        let said = ports.expose("g");
+        let mut scrape = Scrape::default();
+        ports.expose(&mut scrape);
+        let said = scrape.into_text("g");
         for line in [
             "hearth_connections{group=\"g\",port=\"http\"} 1\n",
             "hearth_connections_refused_total{group=\"g\",port=\"http\"} 1\n",
