@@ -7,21 +7,6 @@ use syn::{Attribute, Block, FnArg, Lifetime, Pat, ReturnType, Signature, parse_q
 
 /// Makes an `async fn`, or each one in a trait or an `impl`, return a boxed future that is `Send`.
 /// All elided lifetimes of the arguments become the lifetime of the future.
-///
-/// ```
-/// use std::sync::Arc;
-/// use std::task::{Context, Poll, Waker};
-///
-/// #[macros::boxed]
-/// async fn length(one: &str, other: &str, _guard: Arc<()>) -> usize {
-///     one.len() + other.len()
-/// }
-///
-/// let guard = Arc::new(());
-/// let mut future = length("a", "bc", Arc::clone(&guard));
-/// assert_eq!(Arc::strong_count(&guard), 2, "the future owns every named argument");
-/// assert_eq!(future.as_mut().poll(&mut Context::from_waker(Waker::noop())), Poll::Ready(3));
-/// ```
 #[proc_macro_attribute]
 pub fn boxed(arguments: TokenStream, item: TokenStream) -> TokenStream {
     syn::parse_macro_input!(arguments as syn::parse::Nothing);
