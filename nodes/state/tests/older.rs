@@ -13,8 +13,12 @@ use std::io::Read as _;
 const STATE: &[u8] = include_bytes!("../../testing/released/a796ad9/state.gz");
 
 fn stored() -> Vec<u8> {
+    gunzip(STATE)
+}
+
+fn gunzip(compressed: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
-    GzDecoder::new(STATE).read_to_end(&mut bytes).unwrap();
+    GzDecoder::new(compressed).read_to_end(&mut bytes).unwrap();
     bytes
 }
 
@@ -32,6 +36,18 @@ fn a_released_state_opens_whole_and_goes_back_as_it_was() {
     let resident = |key: &str| state.rows().get("resident", key.as_bytes()).is_some();
     assert!(resident("09d5a868ce769122") && !resident("nobody"));
     assert!(state.to_bytes().unwrap() == bytes, "an older node reads what this one writes");
+}
+
+#[test]
+fn a_released_state_with_sections_round_trips_and_upgrades() {
+    let bytes = gunzip(include_bytes!("../../testing/released/5e8836c/state.gz"));
+    let mut state = State::from_reader(&mut bytes.as_slice()).unwrap();
+    assert_eq!(state.level(), Level::DIGESTS);
+    assert!(state.to_bytes().unwrap() == bytes, "a node of 5e8836c reads what this one writes");
+    assert_eq!(apply(&mut state, &Command::AgreeOn(Level::NEWEST)), Reply::Done);
+    let upgraded = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+    assert_eq!((upgraded.events_total(), upgraded.ledger().head().0), (23_924, 5));
+    assert_eq!((upgraded.rows().count("resident"), upgraded.seals().files()), (220, 1));
 }
 
 #[test]
