@@ -52,7 +52,7 @@ class Crate:
 
     @cached_property
     def library(self):
-        return self.sources("lib", "bin")
+        return self.sources("lib", "bin", "proc-macro")
 
     @cached_property
     def files(self):
