@@ -1,80 +1,69 @@
-#![doc = include_str!("../README.md")]
-#![cfg_attr(
-    test,
-    allow(
-        clippy::unwrap_used,
-        clippy::expect_used,
-        clippy::panic,
-        reason = "a test may stop at once"
-    )
-)]
+//! The Flight SQL server: one file a verb.
+//!
+//! ```text
+//!  Front (whole of Flight: plain tickets, get_schema, poll, list)
+//!    └─ Analyst (Flight SQL) ── statement, prepared, catalog, sql_info, ingest, actions
+//!         ├─ Reader (warehouse)      └─ Live (the node)
+//! ```
 
-mod cast;
-mod client;
-mod error;
-mod event_batch;
-#[cfg(test)]
-mod garbage;
-mod history;
-mod live;
-mod named;
+mod actions;
+mod admit;
+mod analyst;
+mod answer;
+mod bind;
+mod by_key;
+mod catalog;
+mod front;
+mod handles;
+mod handshake;
+mod ingest;
+mod keys;
+mod known;
+mod lists;
 mod online;
-mod point_in_time;
+mod pivot;
 mod portrait;
-mod predict;
-mod rows;
-mod server;
-mod sight;
-mod warehouse;
+mod prepared;
+mod seen;
+mod session;
+mod session_options;
+mod sql_info;
+mod statement;
+mod type_info;
 
-pub use client::{Answered, Client};
-pub use error::Error;
-pub use history::export_history;
-pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Live, NodeRow};
-pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, write_out};
-pub use online::{
-    CLOCK_KEY, Online, OnlineRow, VIEW_KEY, online_batch, online_rows, online_schema, status_code,
-};
-pub use point_in_time::{Give, Question, RecordedReadings, features_sql};
-pub use portrait::{
-    Indicator, LastEvent, NextAction, Portrait, Reason, portrait_batch, portrait_schema,
-};
-pub use predict::{Prediction, Predictor};
-pub use rows::{batch_to_rows, nearest, rows_to_batch, table_schema};
-pub use server::{
-    CONNECTION_WINDOW_BYTES, Front, MESSAGE_BYTES_MAX, STREAM_WINDOW_BYTES, incoming,
-    server_builder, service,
-};
-pub use sight::{Seen, Sight, Visitor};
-pub use warehouse::{
-    Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, Parameter, ParquetWriter,
-    Place, Reader, Recording, Relation, Scratch, Sealed, Settings, Touched, WAREHOUSE_FILE,
-    Warehouse, describe_parquet, has_utc_times, is_whole, literal, on_deep_stack,
-    read_local_parquet, read_parquet, read_parquet_batches, read_parquet_by_key, write_batches,
-    write_parquet,
-};
+use std::sync::Arc;
 
-/// The key of every result's schema metadata that says which log index was read.
-pub const LOG_INDEX_KEY: &str = "hearth.log_index";
-/// The header by which a caller demands that an index has been recorded before the answer.
-pub const MIN_LOG_INDEX_HEADER: &str = "hearth-min-log-index";
-/// The history that a log index belongs to; it changes with each restore.
-pub const HISTORY_HEADER: &str = "hearth-history";
-/// The header that says how fresh a read has to be: `linearizable`, `local`, `index=N`, `within=2s`.
-pub const READ_HEADER: &str = "hearth-read";
-/// The header that says what a caller looks at people for. JDBC and ADBC send it like any other.
-pub const PURPOSE_HEADER: &str = "hearth-purpose";
-/// The option of an ingest that is `true` where more rows follow: the answer does not wait until queries have these.
-pub const MORE_OPTION: &str = "hearth.more";
-/// The catalog that analysts see.
-pub const CATALOG: &str = "hearth";
-/// The schema that analysts see.
-pub const SCHEMA: &str = "civil";
+use arrow_flight::flight_service_server::FlightServiceServer;
+use tokio::net::TcpListener;
+use tonic::transport::{Server, server::TcpIncoming};
 
-/// The highest log index that a call's headers name.
-pub fn named_index(metadata: &tonic::metadata::MetadataMap) -> Option<u64> {
-    let number = |name: &str, prefix: &str| {
-        metadata.get(name)?.to_str().ok()?.trim().strip_prefix(prefix)?.parse::<u64>().ok()
-    };
-    number(MIN_LOG_INDEX_HEADER, "").max(number(READ_HEADER, "index="))
+use crate::{Live, Warehouse};
+pub use front::Front;
+
+/// The largest message taken in.
+pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
+/// The default windows cap one stream far below what a link carries.
+pub const STREAM_WINDOW_BYTES: u32 = 8 << 20;
+pub const CONNECTION_WINDOW_BYTES: u32 = 32 << 20;
+
+/// The service, to be added to a tonic server. The live tables of the warehouse are attached to
+/// `live` for as long as the service lives.
+pub fn service(warehouse: Arc<Warehouse>, live: Arc<dyn Live>) -> FlightServiceServer<Front> {
+    warehouse.attach(&live);
+    FlightServiceServer::new(Front::new(warehouse, live))
+        .max_decoding_message_size(MESSAGE_BYTES_MAX)
+}
+
+/// A tonic server with windows that fit tables.
+pub fn server_builder() -> Server {
+    Server::builder()
+        .tcp_nodelay(true)
+        .initial_stream_window_size(STREAM_WINDOW_BYTES)
+        .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+}
+
+/// The connections of a listener. Small answers are not held back: without this each would wait 40 ms
+/// for an acknowledgement.
+pub fn incoming(listener: TcpListener) -> TcpIncoming {
+    TcpIncoming::from(listener).with_nodelay(Some(true))
 }

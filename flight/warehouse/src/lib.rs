@@ -1,0 +1,80 @@
+#![doc = include_str!("../README.md")]
+#![cfg_attr(
+    test,
+    allow(
+        clippy::unwrap_used,
+        clippy::expect_used,
+        clippy::panic,
+        reason = "a test may stop at once"
+    )
+)]
+
+mod cast;
+mod client;
+mod error;
+mod event_batch;
+#[cfg(test)]
+mod garbage;
+mod history;
+mod live;
+mod named;
+mod online;
+mod point_in_time;
+mod portrait;
+mod predict;
+mod rows;
+mod server;
+mod sight;
+mod warehouse;
+
+pub use client::{Answered, Client};
+pub use error::Error;
+pub use history::export_history;
+pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Live, NodeRow};
+pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, write_out};
+pub use online::{
+    CLOCK_KEY, Online, OnlineRow, VIEW_KEY, online_batch, online_rows, online_schema, status_code,
+};
+pub use point_in_time::{Give, Question, RecordedReadings, features_sql};
+pub use portrait::{
+    Indicator, LastEvent, NextAction, Portrait, Reason, portrait_batch, portrait_schema,
+};
+pub use predict::{Prediction, Predictor};
+pub use rows::{batch_to_rows, nearest, rows_to_batch, table_schema};
+pub use server::{
+    CONNECTION_WINDOW_BYTES, Front, MESSAGE_BYTES_MAX, STREAM_WINDOW_BYTES, incoming,
+    server_builder, service,
+};
+pub use sight::{Seen, Sight, Visitor};
+pub use warehouse::{
+    Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, Parameter, ParquetWriter,
+    Place, Reader, Recording, Relation, Scratch, Sealed, Settings, Touched, WAREHOUSE_FILE,
+    Warehouse, describe_parquet, has_utc_times, is_whole, literal, on_deep_stack,
+    read_local_parquet, read_parquet, read_parquet_batches, read_parquet_by_key, write_batches,
+    write_parquet,
+};
+
+/// The key of every result's schema metadata that says which log index was read.
+pub const LOG_INDEX_KEY: &str = "hearth.log_index";
+/// The header by which a caller demands that an index has been recorded before the answer.
+pub const MIN_LOG_INDEX_HEADER: &str = "hearth-min-log-index";
+/// The history that a log index belongs to; it changes with each restore.
+pub const HISTORY_HEADER: &str = "hearth-history";
+/// The header that says how fresh a read has to be: `linearizable`, `local`, `index=N`, `within=2s`.
+pub const READ_HEADER: &str = "hearth-read";
+/// The header that says what a caller looks at people for. JDBC and ADBC send it like any other.
+pub const PURPOSE_HEADER: &str = "hearth-purpose";
+/// The option of an ingest that is `true` where more rows follow: the answer does not wait until queries have these.
+pub const MORE_OPTION: &str = "hearth.more";
+/// The catalog that analysts see.
+pub const CATALOG: &str = "hearth";
+/// The schema that analysts see.
+pub const SCHEMA: &str = "civil";
+
+/// The highest log index that a call's headers name.
+pub fn named_index(metadata: &tonic::metadata::MetadataMap) -> Option<u64> {
+    let number = |name: &str, prefix: &str| {
+        metadata.get(name)?.to_str().ok()?.trim().strip_prefix(prefix)?.parse::<u64>().ok()
+    };
+    number(MIN_LOG_INDEX_HEADER, "").max(number(READ_HEADER, "index="))
+}
