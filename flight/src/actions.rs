@@ -8,6 +8,7 @@ use arrow_flight::{
 use futures::stream;
 use prost::Message;
 use tonic::{Request, Response, Status};
+use flight::{CATALOG, SCHEMA};
 
 use super::{
     analyst::{Analyst, Boxed},
@@ -16,7 +17,6 @@ use super::{
         SetError, SetErrorValue, SetSessionOptionsRequest, SetSessionOptionsResult,
     },
 };
-use crate::{CATALOG, SCHEMA};
 
 const ACTIONS: &[(&str, &str)] = &[
     ("SetSessionOptions", "Accepts catalog = hearth and schema = civil."),

@@ -20,6 +20,11 @@ use arrow_flight::{
 use futures::Stream;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status, Streaming};
+use flight::{
+    Change, Checked, Definition, Error, Live, Reader, Warehouse, expand_features_at, expand_predict, take_apart,
+    SQL_BYTES_MAX, lexer::trimmed,
+    with_arguments, write_out,
+};
 
 use super::{
     actions,
@@ -28,11 +33,6 @@ use super::{
     handshake, ingest,
     lists::Lists,
     online, pivot, prepared, session, sql_info, statement, type_info,
-};
-use crate::{
-    Change, Checked, Definition, Error, Live, Reader, Warehouse, point_in_time, predict,
-    warehouse::{SQL_BYTES_MAX, lexer::trimmed},
-    with_arguments, write_out,
 };
 
 pub(super) type Boxed<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send + 'static>>;
@@ -111,13 +111,13 @@ impl Analyst {
 
     /// As [`Self::check`], of a text without names and open pivots.
     pub(super) async fn check_written(&self, caller: &Caller, sql: &str) -> Result<Checked, Error> {
-        let (sql, models) = predict::expand(sql, &|model| self.live.predictor(model))?;
+        let (sql, models) = expand_predict(sql, &|model| self.live.predictor(model))?;
         let sql = self.lists.name_in(&caller.session, &sql);
         let view = |name: &str| self.live.feature_view(name);
         let checked = if caller.visitor.sight.is_all() {
-            self.reader.check(&point_in_time::expand(&sql, &view)?).await?
+            self.reader.check(&expand_features_at(&sql, &view)?).await?
         } else {
-            let (sql, apart) = point_in_time::take_apart(&sql, &view)?;
+            let (sql, apart) = take_apart(&sql, &view)?;
             self.reader(caller).check_apart(&sql, apart).await?
         };
         Ok(checked.with_models(models))

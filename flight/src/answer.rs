@@ -20,9 +20,9 @@ use bytes::Bytes;
 use features::table::Cell;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use tonic::{Response, Status, metadata::MetadataMap};
+use flight::{Error, Warehouse};
 
 use super::analyst::Boxed;
-use crate::{Error, Warehouse};
 
 /// What one message aims at; clients in Go refuse more than 16 MiB.
 const MESSAGE_BYTES_AIM: usize = 2 << 20;

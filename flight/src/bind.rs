@@ -9,8 +9,8 @@ use arrow::{
     },
 };
 use features::table::{Cell, ColumnType};
+use flight::{Error, Parameter, read_column};
 
-use crate::{Error, Parameter, cast::read_column};
 
 /// Each set of parameters is a run of the statement.
 pub(super) const PARAMETER_ROWS_MAX: usize = 1024;

@@ -8,15 +8,13 @@ use features::{
     civil,
     table::{Cell, ColumnType, Mode, Table},
 };
+use flight::{
+    Checked, Error, Parameter, rows_to_batch,
+    lexer::{Token, tokens, trimmed},
+        with_log_index,
+};
 
 use super::{analyst::Analyst, portrait::after};
-use crate::{
-    Checked, Error, Parameter, rows_to_batch,
-    warehouse::{
-        lexer::{Token, tokens, trimmed},
-        with_log_index,
-    },
-};
 
 /// Longer statements ask for more.
 const BYTES_MAX: usize = 1024;

@@ -11,9 +11,9 @@ use arrow_flight::sql::{
     CommandGetCatalogs, CommandGetDbSchemas, CommandGetTableTypes, CommandGetTables,
 };
 use features::dictionary::{column_remark, table_remark};
+use flight::{CATALOG, Error, Names, SCHEMA};
 
 use super::analyst::Analyst;
-use crate::{CATALOG, Error, Names, SCHEMA};
 
 pub(super) fn catalogs(command: CommandGetCatalogs) -> Result<RecordBatch, Error> {
     let mut builder = command.into_builder();

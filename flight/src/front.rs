@@ -14,6 +14,7 @@ use features::civil;
 use futures::{StreamExt, stream};
 use prost::Message;
 use tonic::{Request, Response, Status, Streaming, metadata::MetadataMap};
+use flight::{CATALOG, Live, SCHEMA, Warehouse, export_history, portrait_schema};
 
 use super::{
     analyst::{Analyst, Boxed},
@@ -22,7 +23,6 @@ use super::{
     seen::note_whole,
     statement,
 };
-use crate::{CATALOG, Live, SCHEMA, Warehouse, export_history, portrait_schema};
 
 /// The service that a tonic server carries; see [`crate::service`].
 pub struct Front {
@@ -95,10 +95,10 @@ impl Front {
         if descriptor.r#type() != DescriptorType::Path {
             return Ok(descriptor.clone());
         }
-        let quoted = crate::warehouse::quoted;
+        let quoted = flight::quoted;
         let query = match descriptor.path.as_slice() {
             [portrait, key] if portrait == "portrait" => {
-                format!("SELECT * FROM portrait({})", crate::literal(key))
+                format!("SELECT * FROM portrait({})", flight::literal(key))
             }
             [name] => format!("SELECT * FROM {CATALOG}.{SCHEMA}.{}", quoted(name)),
             _ => {

@@ -9,9 +9,9 @@ use std::{
 use arrow::datatypes::SchemaRef;
 use parking_lot::Mutex;
 use tonic::Status;
+use flight::{Change, Checked, Parameter};
 
 use super::bind::PARAMETER_ROWS_MAX;
-use crate::{Change, Checked, Parameter};
 
 /// Beyond it a session's longest unused handle is dropped.
 const HANDLES_PER_SESSION_MAX: usize = 1024;

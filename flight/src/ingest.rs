@@ -13,9 +13,9 @@ use features::{
 use futures::{StreamExt, TryStreamExt};
 use std::time::Duration;
 use tonic::{Request, Status};
+use flight::{CATALOG, Error, MORE_OPTION, SCHEMA, nearest, rows_of};
 
 use super::analyst::Analyst;
-use crate::{CATALOG, Error, MORE_OPTION, SCHEMA, nearest, rows::rows_of};
 
 /// What is proposed to the log at once.
 const PROPOSAL_ROWS_MAX: usize = 2048;

@@ -8,8 +8,8 @@ use arrow::{
 };
 use arrow_flight::sql::CommandGetPrimaryKeys;
 use features::civil;
+use flight::{CATALOG, Error, SCHEMA};
 
-use crate::{CATALOG, Error, SCHEMA};
 
 static PRIMARY: LazyLock<SchemaRef> = LazyLock::new(|| {
     Arc::new(Schema::new(vec![

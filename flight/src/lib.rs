@@ -1,10 +1,13 @@
-//! The Flight SQL server: one file a verb.
-//!
-//! ```text
-//!  Front (whole of Flight: plain tickets, get_schema, poll, list)
-//!    └─ Analyst (Flight SQL) ── statement, prepared, catalog, sql_info, ingest, actions
-//!         ├─ Reader (warehouse)      └─ Live (the node)
-//! ```
+#![doc = include_str!("../README.md")]
+#![cfg_attr(
+    test,
+    allow(
+        clippy::unwrap_used,
+        clippy::expect_used,
+        clippy::panic,
+        reason = "a test may stop at once"
+    )
+)]
 
 mod actions;
 mod admit;
@@ -36,14 +39,11 @@ use std::sync::Arc;
 use arrow_flight::flight_service_server::FlightServiceServer;
 use tokio::net::TcpListener;
 use tonic::transport::{Server, server::TcpIncoming};
+use flight::{Live, Warehouse, MESSAGE_BYTES_MAX, STREAM_WINDOW_BYTES};
 
-use crate::{Live, Warehouse};
+
 pub use front::Front;
 
-/// The largest message taken in.
-pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
-/// The default windows cap one stream far below what a link carries.
-pub const STREAM_WINDOW_BYTES: u32 = 8 << 20;
 pub const CONNECTION_WINDOW_BYTES: u32 = 32 << 20;
 
 /// The service, to be added to a tonic server. The live tables of the warehouse are attached to

@@ -21,14 +21,12 @@ use arrow_flight::{
 use futures::TryStreamExt;
 use parking_lot::Mutex;
 use tonic::Status;
-
-use crate::{
+use flight::{
     Error,
-    warehouse::{
-        List, hold,
+    List, hold,
         lexer::{Token, tokens},
-    },
 };
+
 
 const NAME_BYTES_MAX: usize = 64;
 const ROWS_MAX: usize = 2_000_000;

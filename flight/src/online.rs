@@ -6,13 +6,13 @@ use arrow_flight::FlightData;
 use futures::stream;
 use tokio::sync::mpsc;
 use tonic::{Response, Status, metadata::MetadataMap};
+use flight::{Error, online_batch, online_schema};
 
 use super::{
     analyst::{Analyst, Boxed},
     answer::encoded,
     seen::note_whole,
 };
-use crate::{Error, online_batch, online_schema};
 
 /// Reads at once: each holds a copy of the state, of which every change since then is kept twice.
 pub(super) const READERS_MAX: usize = 2;

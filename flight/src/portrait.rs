@@ -1,6 +1,6 @@
 //! The portrait without DuckDB: recognised in SQL, or asked for by a plain ticket.
 
-use crate::warehouse::lexer::{Token, tokens};
+use flight::lexer::{Token, tokens};
 
 /// Whose portrait a statement asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -15,6 +15,7 @@ use features::table::Cell;
 use futures::TryStreamExt;
 use prost::Message;
 use tonic::{Request, Response, Status, metadata::MetadataMap};
+use flight::{Change, Error, Parameter, portrait_schema, lexer::trimmed};
 
 use super::{
     admit::Caller,
@@ -25,7 +26,6 @@ use super::{
     portrait::{Asked, asked},
     session, statement,
 };
-use crate::{Change, Error, Parameter, portrait_schema, warehouse::lexer::trimmed};
 
 pub(super) async fn create(
     analyst: &Analyst,

@@ -7,9 +7,9 @@ use std::{
 
 use arrow::array::{AsArray, RecordBatch};
 use futures::{Stream, TryStreamExt, stream};
+use flight::{Error, Live, Seen, Touched};
 
 use super::{admit::Caller, analyst::Analyst};
-use crate::{Error, Live, Seen, warehouse::Touched};
 
 /// Residents in one entry.
 const PEOPLE_MAX: usize = 10_000;

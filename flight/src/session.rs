@@ -7,11 +7,11 @@ use arrow::{
     array::RecordBatch,
     datatypes::{DataType, Field, Schema, SchemaRef},
 };
-
-use crate::{
+use flight::{
     CATALOG, Error, SCHEMA,
-    warehouse::lexer::{Token, tokens, trimmed},
+    lexer::{Token, tokens, trimmed},
 };
+
 
 /// Longer texts say something else; tools put comments of their own before the words.
 const BYTES_MAX: usize = 4096;

@@ -6,8 +6,8 @@ use arrow_flight::sql::{
     SqlSupportedTransaction,
     metadata::{SqlInfoData, SqlInfoDataBuilder},
 };
+use flight::Error;
 
-use crate::Error;
 
 /// Tools that speak DuckDB's dialect look for this form.
 pub(super) const SERVER_VERSION: &str = "duckdb v1.5.6";

@@ -10,6 +10,7 @@ use arrow_flight::{
 use futures::{StreamExt, stream};
 use prost::Message;
 use tonic::{Response, Status, metadata::MetadataMap};
+use flight::{Change, Checked, Error, Parameter, portrait_batch, portrait_schema};
 
 use super::{
     admit::Caller,
@@ -20,7 +21,6 @@ use super::{
     seen::{Sighting, portrait_seen, written_down},
     session,
 };
-use crate::{Change, Checked, Error, Parameter, portrait_batch, portrait_schema};
 
 pub(super) async fn flight_info(
     analyst: &Analyst,

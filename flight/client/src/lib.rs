@@ -14,11 +14,14 @@ use features::{civil, table::Cell};
 use futures::{StreamExt, TryStreamExt, stream};
 use tls::Way;
 use tonic::transport::{Channel, Endpoint};
+use warehouse::{Error, LOG_INDEX_KEY, MIN_LOG_INDEX_HEADER, READ_HEADER, rows_to_batch};
 
-use crate::{
-    Error, LOG_INDEX_KEY, MESSAGE_BYTES_MAX, MIN_LOG_INDEX_HEADER, MORE_OPTION, READ_HEADER,
-    STREAM_WINDOW_BYTES, rows_to_batch,
-};
+/// The largest message taken in.
+pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
+/// The default windows cap one stream far below what a link carries.
+pub const STREAM_WINDOW_BYTES: u32 = 8 << 20;
+/// The option of an ingest that is `true` where more rows follow: the answer does not wait until queries have these.
+pub const MORE_OPTION: &str = "hearth.more";
 
 /// A connection to one node's Flight port.
 #[derive(Clone, Debug)]
@@ -80,7 +83,7 @@ impl Client {
         self.inner.set_header(MIN_LOG_INDEX_HEADER, log_index.to_string());
     }
 
-    /// How fresh every further answer has to be, in the words of [`crate::READ_HEADER`].
+    /// How fresh every further answer has to be, in the words of [`READ_HEADER`].
     pub fn read_at(&mut self, level: &str) {
         self.inner.set_header(READ_HEADER, level);
     }

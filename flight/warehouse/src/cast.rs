@@ -13,7 +13,7 @@ use features::table::{Cell, ColumnType};
 const TIME: DataType = DataType::Timestamp(TimeUnit::Microsecond, None);
 
 /// The cells of a column, or why it cannot hold this kind.
-pub(crate) fn read_column(kind: ColumnType, array: &ArrayRef) -> Result<Vec<Cell>, String> {
+pub fn read_column(kind: ColumnType, array: &ArrayRef) -> Result<Vec<Cell>, String> {
     let array = plain(array)?;
     match kind {
         ColumnType::Bool => read_bools(&array),

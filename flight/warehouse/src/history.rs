@@ -5,7 +5,7 @@ use features::{
     table::{Mode, Table},
 };
 
-use crate::{Answer, CATALOG, Checked, Error, SCHEMA, Warehouse, warehouse::lake::EVENTS_OF};
+use crate::{Answer, CATALOG, Checked, Error, SCHEMA, Warehouse, database::lake::EVENTS_OF};
 
 /// The rows of a history table with `after < log_index <= through`: those in the lake first, the others
 /// in the order of their recording.

@@ -10,7 +10,7 @@
 )]
 
 mod cast;
-mod client;
+mod database;
 mod error;
 mod event_batch;
 #[cfg(test)]
@@ -23,11 +23,9 @@ mod point_in_time;
 mod portrait;
 mod predict;
 mod rows;
-mod server;
 mod sight;
-mod warehouse;
 
-pub use client::{Answered, Client};
+pub use cast::read_column;
 pub use error::Error;
 pub use history::export_history;
 pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Live, NodeRow};
@@ -35,19 +33,15 @@ pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, wr
 pub use online::{
     CLOCK_KEY, Online, OnlineRow, VIEW_KEY, online_batch, online_rows, online_schema, status_code,
 };
-pub use point_in_time::{Give, Question, RecordedReadings, features_sql};
+pub use point_in_time::{Apart, take_apart, expand as expand_features_at, Give, Question, RecordedReadings, features_sql};
 pub use portrait::{
     Indicator, LastEvent, NextAction, Portrait, Reason, portrait_batch, portrait_schema,
 };
-pub use predict::{Prediction, Predictor};
-pub use rows::{batch_to_rows, nearest, rows_to_batch, table_schema};
-pub use server::{
-    CONNECTION_WINDOW_BYTES, Front, MESSAGE_BYTES_MAX, STREAM_WINDOW_BYTES, incoming,
-    server_builder, service,
-};
+pub use predict::{expand as expand_predict, Prediction, Predictor};
+pub use rows::{batch_to_rows, nearest, rows_of, rows_to_batch, table_schema};
 pub use sight::{Seen, Sight, Visitor};
-pub use warehouse::{
-    Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, Parameter, ParquetWriter,
+pub use database::{
+    List, SQL_BYTES_MAX, hold, lexer, moment_of, predict_function::Registered, quoted, with_log_index, Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, Parameter, ParquetWriter,
     Place, Reader, Recording, Relation, Scratch, Sealed, Settings, Touched, WAREHOUSE_FILE,
     Warehouse, describe_parquet, has_utc_times, is_whole, literal, on_deep_stack,
     read_local_parquet, read_parquet, read_parquet_batches, read_parquet_by_key, write_batches,
@@ -64,8 +58,6 @@ pub const HISTORY_HEADER: &str = "hearth-history";
 pub const READ_HEADER: &str = "hearth-read";
 /// The header that says what a caller looks at people for. JDBC and ADBC send it like any other.
 pub const PURPOSE_HEADER: &str = "hearth-purpose";
-/// The option of an ingest that is `true` where more rows follow: the answer does not wait until queries have these.
-pub const MORE_OPTION: &str = "hearth.more";
 /// The catalog that analysts see.
 pub const CATALOG: &str = "hearth";
 /// The schema that analysts see.

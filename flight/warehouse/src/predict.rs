@@ -9,7 +9,7 @@ use arrow::datatypes::Field;
 use crate::{
     Error,
     point_in_time::call::{CALLS_MAX, arguments, qualifiers, table},
-    warehouse::{
+    database::{
         lexer::{Token, string_value, tokens},
         moment_of,
         predict_function::{FUNCTION, Registered},
@@ -70,7 +70,7 @@ impl Prediction {
 type Models<'a> = &'a dyn Fn(&str) -> Result<Box<dyn Predictor>, Error>;
 
 /// The statement with its calls rewritten, and the models that must stay registered while it runs.
-pub(crate) fn expand(sql: &str, find: Models<'_>) -> Result<(String, Vec<Registered>), Error> {
+pub fn expand(sql: &str, find: Models<'_>) -> Result<(String, Vec<Registered>), Error> {
     let (mut sql, mut models) = (sql.to_owned(), Vec::new());
     loop {
         let words = tokens(&sql);

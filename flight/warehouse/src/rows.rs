@@ -194,7 +194,7 @@ pub fn batch_to_rows(table: &Table, batch: &RecordBatch) -> Result<Vec<Vec<Cell>
 }
 
 /// The same, one at a time.
-pub(crate) fn rows_of(
+pub fn rows_of(
     table: &Table,
     batch: &RecordBatch,
 ) -> Result<impl Iterator<Item = Vec<Cell>>, Error> {

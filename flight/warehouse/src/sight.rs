@@ -72,7 +72,7 @@ impl Sight {
     }
 
     /// The regions in words.
-    pub(crate) fn place(&self) -> String {
+    pub fn place(&self) -> String {
         self.regions.as_ref().map_or_else(|| "the whole district".to_owned(), |all| all.join(", "))
     }
 }

@@ -25,6 +25,6 @@ fn has_activity_score(table: &Table, rows: &EncodedRows) -> bool {
 }
 
 pub(super) fn statement() -> String {
-    let formula = include_str!("../../../reports/catalogue/shared/activity.sql");
+    let formula = include_str!("../../../../reports/catalogue/shared/activity.sql");
     include_str!("../../schema/fill_org_month.sql").replace("{activity}", formula)
 }

@@ -23,7 +23,7 @@ use super::{
 use crate::{Error, Sight, nearest};
 
 /// The longest statement as it is sent.
-pub(crate) const SQL_BYTES_MAX: usize = 256 * 1024;
+pub const SQL_BYTES_MAX: usize = 256 * 1024;
 /// The longest one once calls in it are written out.
 pub(crate) const WRITTEN_OUT_BYTES_MAX: usize = 4 << 20;
 /// DuckDB binds what is in a lambda twice, so each one inside another doubles the time.
@@ -98,7 +98,8 @@ impl Checked {
         }
     }
 
-    pub(crate) fn with_models(self, models: Vec<Registered>) -> Self {
+    #[must_use]
+    pub fn with_models(self, models: Vec<Registered>) -> Self {
         Self { models, ..self }
     }
 
@@ -141,7 +142,7 @@ impl Checked {
     }
 
     /// Whether it reads the tables as they are, with nothing hidden.
-    pub(crate) fn is_plain(&self) -> bool {
+    pub fn is_plain(&self) -> bool {
         self.scoped.is_none()
     }
 

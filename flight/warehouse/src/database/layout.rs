@@ -28,7 +28,7 @@ pub struct Relation {
     pub schema: SchemaRef,
 }
 
-pub(crate) fn quoted(name: &str) -> String {
+pub fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }
 

@@ -22,15 +22,15 @@ use super::live_tables::Failure;
 
 /// Rows that somebody sent, for as long as somebody holds them.
 #[derive(Debug)]
-pub(crate) struct List {
-    pub(crate) schema: SchemaRef,
-    pub(crate) batches: Vec<RecordBatch>,
+pub struct List {
+    pub schema: SchemaRef,
+    pub batches: Vec<RecordBatch>,
 }
 
 static LISTS: Held<String, List> = Held::new();
 
 /// The handle that the function finds the list by.
-pub(crate) fn hold(list: &Arc<List>) -> String {
+pub fn hold(list: &Arc<List>) -> String {
     let handle = random_handle();
     LISTS.hold(handle.clone(), list);
     handle

@@ -16,7 +16,7 @@ mod held;
 mod hold;
 pub(crate) mod lake;
 mod layout;
-pub(crate) mod lexer;
+pub mod lexer;
 mod live_lists;
 mod live_sources;
 mod live_tables;
@@ -37,12 +37,12 @@ mod shown;
 mod watch_sources;
 
 pub use deep::on_deep_stack;
-pub use guard::Checked;
-pub(crate) use guard::{SQL_BYTES_MAX, WRITTEN_OUT_BYTES_MAX};
+pub use guard::{Checked, SQL_BYTES_MAX};
+pub(crate) use guard::WRITTEN_OUT_BYTES_MAX;
 pub use lake::{Bucket, FileError, FileFault, LakeTimes, Place, Sealed, is_whole};
-pub(crate) use layout::quoted;
+pub use layout::quoted;
 pub use layout::{Relation, literal};
-pub(crate) use live_lists::{List, hold};
+pub use live_lists::{List, hold};
 pub use open::{Settings, WAREHOUSE_FILE, Warehouse};
 pub use parameter::Parameter;
 pub use parquet::{
@@ -52,7 +52,6 @@ pub use parquet::{
 pub use query::Answer;
 pub use reader::{Described, Reader};
 pub use record::Recording;
-pub use scoped::Touched;
-pub(crate) use scoped::moment_of;
+pub use scoped::{Touched, moment_of};
 pub use scratch::Scratch;
-pub(crate) use shown::with_log_index;
+pub use shown::with_log_index;

@@ -20,7 +20,7 @@ static PREDICTORS: Held<String, Box<dyn Predictor>> = Held::new();
 
 /// A model that the function finds by its handle, until the last copy of this is dropped.
 #[derive(Clone, Debug)]
-pub(crate) struct Registered {
+pub struct Registered {
     handle: String,
     _predictor: Arc<Box<dyn Predictor>>,
 }

@@ -80,7 +80,7 @@ impl Reader {
     }
 
     /// As [`Self::check`], of a statement that reads tables of features, which are made before it runs.
-    pub(crate) async fn check_apart(&self, sql: &str, apart: Vec<Apart>) -> Result<Checked, Error> {
+    pub async fn check_apart(&self, sql: &str, apart: Vec<Apart>) -> Result<Checked, Error> {
         let known = self.pool.verdicts.find(sql, self.sight.as_ref());
         if let Some(known) = known.filter(|_| apart.is_empty()) {
             return Ok(known);
@@ -124,7 +124,7 @@ impl Reader {
     }
 
     /// Whether a statement was checked for who sees what this reader sees.
-    pub(crate) fn is_for(&self, statement: &Checked) -> bool {
+    pub fn is_for(&self, statement: &Checked) -> bool {
         statement.sight() == self.sight.as_ref()
     }
 

@@ -61,7 +61,7 @@ fn speaks_of_months(sql: &str) -> bool {
         .any(|pair| pair[1].text == "(" && OF_MONTHS.iter().any(|function| pair[0].is(function)))
 }
 
-pub(crate) fn with_log_index(schema: &Schema, log_index: u64) -> SchemaRef {
+pub fn with_log_index(schema: &Schema, log_index: u64) -> SchemaRef {
     let metadata = HashMap::from([(LOG_INDEX_KEY.to_owned(), log_index.to_string())]);
     Arc::new(schema.clone().with_metadata(metadata))
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     Error,
-    warehouse::lexer::{Token, tokens},
+    database::lexer::{Token, tokens},
 };
 
 const HOW: &str = "arguments are values by name, as in (region := '3301', min_age := 80, on_day := DATE '2026-01-31')";

@@ -2,7 +2,7 @@
 
 use crate::{
     CATALOG, Error,
-    warehouse::lexer::{Token, tokens, trimmed},
+    database::lexer::{Token, tokens, trimmed},
 };
 
 /// Where a name says no schema.
@@ -77,7 +77,7 @@ impl<'b> Words<'_, 'b> {
 
 impl Change {
     /// Nothing where the statement is of another kind.
-    pub(crate) fn read(sql: &str) -> Result<Option<Self>, Error> {
+    pub fn read(sql: &str) -> Result<Option<Self>, Error> {
         let all = tokens(sql);
         if !all.first().is_some_and(|first| first.is_one_of(&["create", "alter", "drop"])) {
             return Ok(None);

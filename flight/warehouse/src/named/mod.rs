@@ -19,7 +19,7 @@ use places::{Name, defines, has_alias, tables};
 
 use crate::{
     CATALOG, Error, SCHEMA,
-    warehouse::{
+    database::{
         WRITTEN_OUT_BYTES_MAX,
         lexer::{Token, tokens},
         moment_of,

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::warehouse::lexer::Token;
+use crate::database::lexer::Token;
 
 /// After these words a table stands.
 const BEFORE_A_TABLE: [&str; 5] = ["join", "describe", "summarize", "pivot", "unpivot"];

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     Error,
-    warehouse::lexer::{Token, tokens},
+    database::lexer::{Token, tokens},
 };
 
 /// The column of the list that says when each row was known.
@@ -22,7 +22,7 @@ const KNOWN: &str = "hearth_known";
 
 /// One call that was taken out of a statement.
 #[derive(Clone, Debug)]
-pub(crate) struct Apart {
+pub struct Apart {
     /// The table that stands in the statement now.
     pub(crate) table: String,
     /// The query of its list.
@@ -34,7 +34,7 @@ pub(crate) struct Apart {
 }
 
 /// The statement with a table in the place of each call, and the calls in the order in which they are made.
-pub(crate) fn take_apart<'a>(
+pub fn take_apart<'a>(
     sql: &'a str,
     view: Views<'_>,
 ) -> Result<(Cow<'a, str>, Vec<Apart>), Error> {

@@ -13,7 +13,7 @@ use features::{
 use futures::TryStreamExt;
 
 use super::{readings, text};
-use crate::{Checked, Error, Warehouse, warehouse::lake::EVENTS_OF};
+use crate::{Checked, Error, Warehouse, database::lake::EVENTS_OF};
 
 /// The readings of a range of log entries.
 #[derive(Debug)]

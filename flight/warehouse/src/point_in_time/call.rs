@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     Error,
-    warehouse::lexer::{Token, string_value, tokens},
+    database::lexer::{Token, string_value, tokens},
 };
 
 const NAME: &str = "features_at";
@@ -35,7 +35,7 @@ pub(super) struct Call<'a> {
 pub(crate) type Views<'a> = &'a dyn Fn(&str) -> Result<Arc<FeatureView>, Error>;
 
 /// The statement with every call written out.
-pub(crate) fn expand<'a>(sql: &'a str, view: Views<'_>) -> Result<Cow<'a, str>, Error> {
+pub fn expand<'a>(sql: &'a str, view: Views<'_>) -> Result<Cow<'a, str>, Error> {
     each_replaced(Cow::Borrowed(sql), view, |_, call| {
         let Call { view, list, known_at, give, .. } = call;
         let question = Question { view, list, known_at: *known_at, through: None, give: *give };

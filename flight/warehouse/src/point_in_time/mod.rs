@@ -14,10 +14,10 @@ mod statistics;
 mod windows;
 mod worked;
 
-pub(crate) use apart::{Apart, take_apart};
+pub use apart::{Apart, take_apart};
 pub use backfill::RecordedReadings;
-pub(crate) use call::expand;
+pub use call::expand;
 pub(crate) use sql::of_the_list;
 pub use sql::{Give, Question, features_sql};
 
-use crate::{literal as text, warehouse::quoted};
+use crate::{literal as text, database::quoted};

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use features::{EntityKind, event::CLOCK_AHEAD_US};
 
 use super::windows::{Packed, Windows};
-use crate::warehouse::lake::{IN_ORDER, MIXED};
+use crate::database::lake::{IN_ORDER, MIXED};
 
 /// Room for the events of one log entry between it and the next.
 const PLACES: u64 = 1 << 24;

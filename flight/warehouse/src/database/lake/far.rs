@@ -29,7 +29,7 @@ use parking_lot::{Mutex, RwLock};
 use super::{Bucket, FileFault, is_whole};
 use crate::{
     Error, table_schema,
-    warehouse::{
+    database::{
         held::Held, layout::quoted, live_lists::random_handle, live_tables::Failure,
         parquet::select_of_parquet,
     },

@@ -10,7 +10,7 @@ use features::{
 };
 
 use super::{broken, measure, with_times};
-use crate::{Error, ParquetWriter, Warehouse, warehouse::layout::quoted};
+use crate::{Error, ParquetWriter, Warehouse, database::layout::quoted};
 
 /// No slice is cut within a minute.
 const MINUTE_US: i64 = 60_000_000;

@@ -5,11 +5,11 @@ use std::{collections::BTreeMap, path::Path};
 use features::lake::{LakeFile, Month, SEALED_TABLE};
 
 use super::{far, slices::within, stored_time, with_times};
-use crate::warehouse::paths::pattern;
-use crate::{literal, warehouse::layout::remarks_of_view};
+use crate::database::paths::pattern;
+use crate::{literal, database::layout::remarks_of_view};
 
 /// What the table is called once its name is that of the view.
-pub(in crate::warehouse) const OPEN_TABLE: &str = "sensor_event_open";
+pub(in crate::database) const OPEN_TABLE: &str = "sensor_event_open";
 /// A macro of two log indexes: at least the readings of `after < log_index <= through`. It fetches no file of others,
 /// and holds each against its hash: what it gives goes to peers and into backups.
 pub(crate) const EVENTS_OF: &str = "hearth.internal.events_of";
@@ -30,7 +30,7 @@ pub(super) struct Moved {
 }
 
 /// Whether a name without its schema is another one for readings.
-pub(in crate::warehouse) fn has_readings(name: &str) -> bool {
+pub(in crate::database) fn has_readings(name: &str) -> bool {
     name == OPEN_TABLE || IN_ORDER.rsplit('.').next() == Some(name)
 }
 

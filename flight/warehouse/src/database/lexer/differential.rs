@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::{is_letter, tokens, with_ascii_spaces};
 use crate::{
     literal,
-    warehouse::{quoted, scoped::tree_of},
+    database::{quoted, scoped::tree_of},
 };
 
 const TEXTS: u64 = 3_000;

@@ -9,38 +9,38 @@ pub(crate) use spaces::with_ascii_spaces;
 
 /// One word, quotation or sign, as a range of the text's bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Token<'a> {
-    pub(crate) text: &'a str,
-    pub(crate) start: usize,
+pub struct Token<'a> {
+    pub text: &'a str,
+    pub start: usize,
 }
 
 impl Token<'_> {
-    pub(crate) fn end(&self) -> usize {
+    pub fn end(&self) -> usize {
         self.start + self.text.len()
     }
 
-    pub(crate) fn is(&self, word: &str) -> bool {
+    pub fn is(&self, word: &str) -> bool {
         self.text.eq_ignore_ascii_case(word)
     }
 
-    pub(crate) fn is_one_of(&self, words: &[&str]) -> bool {
+    pub fn is_one_of(&self, words: &[&str]) -> bool {
         words.iter().any(|word| self.is(word))
     }
 
     /// What it names, in small letters: with quotes or without, DuckDB finds names in any case.
-    pub(crate) fn name(&self) -> Option<String> {
+    pub fn name(&self) -> Option<String> {
         let name = self.text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
         let name = name.unwrap_or(self.text);
         (!name.is_empty() && name.chars().all(is_word)).then(|| name.to_lowercase())
     }
 
     /// The value of a string literal, however it is spelled.
-    pub(crate) fn quoted(&self) -> Option<String> {
+    pub fn quoted(&self) -> Option<String> {
         string_value(self.text)
     }
 
     /// The name or number of a parameter; empty for `?`.
-    pub(crate) fn parameter(&self) -> Option<&str> {
+    pub fn parameter(&self) -> Option<&str> {
         self.text.strip_prefix(['?', '$']).filter(|name| !name.contains('$'))
     }
 }
@@ -52,7 +52,7 @@ pub(crate) fn string_value(text: &str) -> Option<String> {
 
 /// The tokens of a statement, without blanks and comments. An unclosed comment is a token, and so is everything from
 /// a NUL on, where DuckDB stops reading: such a statement must not pass for a whole one.
-pub(crate) fn tokens(sql: &str) -> Vec<Token<'_>> {
+pub fn tokens(sql: &str) -> Vec<Token<'_>> {
     let end = sql.find('\0').unwrap_or(sql.len());
     let scanned = with_ascii_spaces(&sql[..end]);
     let mut found = Vec::new();
@@ -76,7 +76,7 @@ pub(crate) fn tokens(sql: &str) -> Vec<Token<'_>> {
 
 /// The statement without semicolons before its first word, and without all that follows its last: so it can be put
 /// into another.
-pub(crate) fn trimmed(sql: &str) -> &str {
+pub fn trimmed(sql: &str) -> &str {
     let all = tokens(sql);
     let start = all.iter().take_while(|token| token.text == ";").last().map_or(0, Token::end);
     let last = all.iter().rfind(|token| token.text != ";");

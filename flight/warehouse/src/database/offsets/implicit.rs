@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::{ZONELESS, edited, has_offset, is_offset_parameter, through_timestamptz};
 use crate::{
     Error, Parameter, literal,
-    warehouse::{
+    database::{
         describe::PLAN,
         guard::explained_at,
         lexer::{Token, tokens, with_ascii_spaces},

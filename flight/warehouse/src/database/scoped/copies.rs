@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     CATALOG, Error, Parameter, SCHEMA, Sight,
-    warehouse::{
+    database::{
         Relation,
         layout::{quoted, sql_type_of},
     },

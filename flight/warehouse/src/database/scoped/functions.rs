@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::LazyLock};
 
-use crate::warehouse::predict_function;
+use crate::database::predict_function;
 
 /// DuckDB's own, as its parser calls them.
 static LISTED: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
@@ -94,7 +94,7 @@ mod tests {
     #[test]
     fn what_is_listed_is_there_and_reads_no_state() {
         let connection = Connection::open_in_memory().unwrap();
-        crate::warehouse::planning_functions::register(&connection).unwrap();
+        crate::database::planning_functions::register(&connection).unwrap();
         let sql = "SELECT DISTINCT function_name FROM duckdb_functions()";
         let mut statement = connection.prepare(sql).unwrap();
         let known: BTreeSet<String> =

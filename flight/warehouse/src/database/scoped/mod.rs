@@ -43,7 +43,7 @@ use super::{
 };
 use crate::{Error, Parameter, Sight, nearest, point_in_time::Apart};
 
-pub(crate) use moment::moment_of;
+pub use moment::moment_of;
 pub(super) use places::{Places, are_changed_by};
 pub(super) use portraits::find as find_portrait;
 pub(super) use told::without_values;

@@ -29,7 +29,7 @@ const ALERT: &str = "alert";
 const CAME: [&str; 4] = ["recv_ts", "recorded_ts", "decided_ts", "ts"];
 
 /// The statement that is asked about a moment, and the moment in UTC's microseconds since 1970.
-pub(crate) fn moment_of(sql: &str) -> Result<Option<(&str, i64)>, Error> {
+pub fn moment_of(sql: &str) -> Result<Option<(&str, i64)>, Error> {
     // Most statements end with something else.
     if !sql.contains(['\'', '$']) {
         return Ok(None);

@@ -11,7 +11,7 @@ use crate::Parameter;
 use serde_json::Value;
 
 use super::tree::{Node, has_items, part, text};
-use crate::warehouse::layout::quoted;
+use crate::database::layout::quoted;
 
 /// The last microsecond that is a time everywhere: of the year 9999.
 const TIME_US_MAX: i64 = 253_402_300_799_999_999;
@@ -240,7 +240,7 @@ mod tests {
     use duckdb::Connection;
 
     use super::*;
-    use crate::warehouse::scoped::tree::{Found, tree_of};
+    use crate::database::scoped::tree::{Found, tree_of};
 
     fn narrowed(sql: &str, bound: Option<&[Parameter]>) -> Vec<String> {
         let connection = Connection::open_in_memory().unwrap();

@@ -38,7 +38,7 @@ const PLACES: [(&str, &str, &str); 5] = [
 
 /// The keys of one set of regions, each list with the handle by which SQL finds it.
 #[derive(Debug, Default)]
-pub(in crate::warehouse) struct Keys(Vec<(Arc<List>, String)>);
+pub(in crate::database) struct Keys(Vec<(Arc<List>, String)>);
 
 #[derive(Debug)]
 struct Kept {
@@ -50,14 +50,14 @@ struct Kept {
 
 /// What one warehouse knows of its places.
 #[derive(Debug, Default)]
-pub(in crate::warehouse) struct Places {
+pub(in crate::database) struct Places {
     begun: AtomicU64,
     done: AtomicU64,
     kept: Mutex<VecDeque<Kept>>,
 }
 
 /// A change of the tables that is under way.
-pub(in crate::warehouse) struct Changing<'a>(&'a Places);
+pub(in crate::database) struct Changing<'a>(&'a Places);
 
 impl Drop for Changing<'_> {
     fn drop(&mut self) {
@@ -66,7 +66,7 @@ impl Drop for Changing<'_> {
 }
 
 /// The tables that say where somebody lives.
-pub(in crate::warehouse) fn are_changed_by(recording: &Recording) -> bool {
+pub(in crate::database) fn are_changed_by(recording: &Recording) -> bool {
     let rows = [&recording.deletes, &recording.upserts, &recording.appends];
     let tables = rows.into_iter().flatten().map(|(table, _)| table);
     let mut tables = tables.chain(&recording.replaces);
@@ -75,7 +75,7 @@ pub(in crate::warehouse) fn are_changed_by(recording: &Recording) -> bool {
 
 impl Places {
     /// Says that a change is about to be committed, until what it gives is dropped.
-    pub(in crate::warehouse) fn change(&self) -> Changing<'_> {
+    pub(in crate::database) fn change(&self) -> Changing<'_> {
         self.begun.fetch_add(1, Ordering::AcqRel);
         Changing(self)
     }

@@ -23,7 +23,7 @@ pub(super) fn own_macro(live: u64, sight: &Arc<Sight>) -> String {
 }
 
 /// The portrait that a key means, as the one may see it whose handle stands before the key.
-pub(in crate::warehouse) fn find(live: &dyn Live, key: &str) -> Option<Portrait> {
+pub(in crate::database) fn find(live: &dyn Live, key: &str) -> Option<Portrait> {
     let Some((handle, key)) = key.strip_prefix(EDGE).and_then(|rest| rest.split_once(EDGE)) else {
         return live.portrait(key);
     };

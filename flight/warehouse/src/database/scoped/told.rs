@@ -19,7 +19,7 @@ const ADVICE: [(&str, &str); 4] = [
 const ABOUT_WORDS: [&str; 4] = ["Binder", "Catalog", "Parser", "Not implemented"];
 
 /// The error of a statement that had begun.
-pub(in crate::warehouse) fn without_values(error: Error) -> Error {
+pub(in crate::database) fn without_values(error: Error) -> Error {
     if let Error::Lake(error) = &error {
         // A statement can raise the same text by `error()`, with a value in it.
         let detail = "a sealed month cannot be read; `hearth lake verify` names the cause";

@@ -8,7 +8,7 @@ use features::{
 };
 
 use super::{World, functions::PORTRAIT, tree::Found};
-use crate::warehouse::lake::has_readings;
+use crate::database::lake::has_readings;
 
 /// Columns that name a resident wherever they stand.
 const PEOPLE: [&str; 3] = ["resident_key", "other_key", "residents"];

@@ -100,12 +100,12 @@ pub(super) struct Found {
 }
 
 /// The tree of a statement that the guard let through. Call it on a deep stack.
-pub(in crate::warehouse) fn tree_of(connection: &Connection, sql: &str) -> Result<Value, Error> {
+pub(in crate::database) fn tree_of(connection: &Connection, sql: &str) -> Result<Value, Error> {
     json_of(connection, PARSE, sql)
 }
 
 /// What a query of `json_serialize_sql` or `json_serialize_plan` gives for a statement.
-pub(in crate::warehouse) fn json_of(
+pub(in crate::database) fn json_of(
     connection: &Connection,
     query: &str,
     sql: &str,

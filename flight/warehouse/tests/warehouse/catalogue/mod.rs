@@ -34,8 +34,8 @@ use district::{District, NOW_US};
 const PAGES: &str = "HEARTH_PAGES";
 /// Holds the reports that search or foresee against a simulated district, which has places and a year of days.
 const SIMULATED: &str = concat!(
-    include_str!("../../../../nodes/testing/cluster/python/test_analyses.py"),
-    include_str!("../../../../nodes/testing/cluster/python/test_oversight.py")
+    include_str!("../../../../../nodes/testing/cluster/python/test_analyses.py"),
+    include_str!("../../../../../nodes/testing/cluster/python/test_oversight.py")
 );
 
 /// A report as it was asked, for the loops: the settled parameters by name.

@@ -8,7 +8,7 @@ use features::{
 use super::district::Dice;
 
 /// Functions that callers with a part of the data may call.
-const FUNCTIONS: &str = include_str!("../../../src/warehouse/scoped/functions.txt");
+const FUNCTIONS: &str = include_str!("../../../src/database/scoped/functions.txt");
 const VIEWS: [&str; 9] = [
     "v_portrait_head",
     "v_tags_active",
