@@ -82,7 +82,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    pub(crate) async fn analyst(&self) -> Result<flight::Client, flight::Error> {
+    pub(crate) async fn analyst(&self) -> Result<flight_client::Client, warehouse::Error> {
         self.login.flight(&self.flight).await
     }
 

@@ -96,7 +96,8 @@ async fn measure(folder: &Path, plan: &Plan) -> anyhow::Result<String> {
     reached(&nodes, (begun, late), |status| status.recorded_index >= through).await?;
     let recorded = begun.elapsed();
     for member in &nodes.members {
-        let mut flight = flight::Client::connect(&format!("http://{}", member.flight)).await?;
+        let mut flight =
+            flight_client::Client::connect(&format!("http://{}", member.flight)).await?;
         flight.wait_for(through);
         let count = flight.query("SELECT count(*) FROM sensor_event");
         let answered = count.await?;
@@ -157,13 +158,13 @@ async fn reached(
 /// Returns when every warehouse has the rows.
 async fn load(district: &District, nodes: &Trio) -> anyhow::Result<usize> {
     let leader = &nodes.members[nodes.leader().await?];
-    let mut flight = flight::Client::connect(&format!("http://{}", leader.flight)).await?;
+    let mut flight = flight_client::Client::connect(&format!("http://{}", leader.flight)).await?;
     let mut count = 0;
     for table in District::tables() {
         let rows = district.rows(table.name).context("a table of the district")?;
         count += rows.len();
         for part in rows.chunks(ROWS_AT_ONCE) {
-            flight.ingest_part(table.name, vec![flight::rows_to_batch(table, part)?]).await?;
+            flight.ingest_part(table.name, vec![warehouse::rows_to_batch(table, part)?]).await?;
         }
     }
     let through = Client::new(&leader.grpc)?.applied_index().await?;

@@ -12,10 +12,10 @@ mod usage;
 use anyhow::Context as _;
 use cluster::Cluster;
 use features::civil;
-use flight::{Settings, WAREHOUSE_FILE, Warehouse};
 use stages::Stages;
 use std::path::Path;
 use std::time::Instant;
+use warehouse::{Settings, WAREHOUSE_FILE, Warehouse};
 
 /// What is wanted.
 const GOAL_S: f64 = 60.0;

@@ -19,7 +19,7 @@ pub(crate) async fn line(
     let client = |(number, address): (u32, &String)| {
         let address = format!("http://{address}");
         tokio::spawn(async move {
-            let mut client = flight::Client::connect(&address).await?;
+            let mut client = flight_client::Client::connect(&address).await?;
             let (mut dice, mut took) = (ChaCha8Rng::seed_from_u64(number.into()), Vec::new());
             let until = Instant::now() + span;
             let mut due = Instant::now() + every * number / CLIENTS;

@@ -5,10 +5,10 @@ mod usage;
 
 use benches::{BEGIN_US, Feed};
 use features::{EventColumns, EventRow};
-use flight::{Recording, Settings, WAREHOUSE_FILE, Warehouse};
 use std::fmt::Write as _;
 use std::path::Path;
 use usage::Usage;
+use warehouse::{Recording, Settings, WAREHOUSE_FILE, Warehouse};
 
 const HOMES: u32 = 3_334;
 /// DuckDB's threads: more of them wait actively for each other.

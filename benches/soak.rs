@@ -269,7 +269,7 @@ async fn check(
     let mut text = String::new();
     for (node, member) in nodes.members.iter().enumerate() {
         let address = format!("http://{}", member.flight);
-        let mut flight = flight::Client::connect(&address).await?;
+        let mut flight = flight_client::Client::connect(&address).await?;
         flight.wait_for(through);
         for (what, wanted, sql) in &checks {
             let answered = tokio::time::timeout(EQUAL_WITHIN, flight.query(sql)).await??;

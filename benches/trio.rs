@@ -73,7 +73,8 @@ impl Trio {
     /// The registers of so many homes.
     pub(crate) async fn fill(&self, homes: u32) -> anyhow::Result<()> {
         let leader = &self.members[self.leader().await?];
-        let mut flight = flight::Client::connect(&format!("http://{}", leader.flight)).await?;
+        let mut flight =
+            flight_client::Client::connect(&format!("http://{}", leader.flight)).await?;
         for from in (0..homes).step_by(HOMES_AT_ONCE as usize) {
             for (table, rows) in registers(from..homes.min(from + HOMES_AT_ONCE)) {
                 for part in rows.chunks(ROWS_PER_INGEST) {

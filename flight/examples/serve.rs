@@ -14,7 +14,8 @@ use std::{io::Read, sync::Arc};
 
 use fake_node::{FakeNode, blank_row};
 use features::{civil, table::Cell};
-use flight::{Live, incoming, server_builder, service};
+use flight::{incoming, server_builder, service};
+use warehouse::Live;
 
 const DWELLINGS: i64 = 1000;
 

@@ -8,7 +8,7 @@ use arrow_flight::{
 use futures::stream;
 use prost::Message;
 use tonic::{Request, Response, Status};
-use flight::{CATALOG, SCHEMA};
+use warehouse::{CATALOG, SCHEMA};
 
 use super::{
     analyst::{Analyst, Boxed},

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tonic::{Status, metadata::MetadataMap};
-use flight::{Error, MIN_LOG_INDEX_HEADER, PURPOSE_HEADER, READ_HEADER, Visitor};
+use warehouse::{Error, MIN_LOG_INDEX_HEADER, PURPOSE_HEADER, READ_HEADER, Visitor};
 
 use super::analyst::Analyst;
 
@@ -60,8 +60,8 @@ impl Analyst {
     async fn wait_for_index(&self, metadata: &MetadataMap) -> Result<(), Status> {
         let text =
             |name: &str| metadata.get(name).map(|header| header.to_str().unwrap_or_default());
-        if let Some(index) = flight::named_index(metadata) {
-            self.live.check_position(index, text(flight::HISTORY_HEADER)).await?;
+        if let Some(index) = warehouse::named_index(metadata) {
+            self.live.check_position(index, text(warehouse::HISTORY_HEADER)).await?;
         }
         let index = match (text(READ_HEADER), text(MIN_LOG_INDEX_HEADER)) {
             // What the tables hold is what is recorded here, however little that is.

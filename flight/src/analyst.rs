@@ -20,10 +20,9 @@ use arrow_flight::{
 use futures::Stream;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status, Streaming};
-use flight::{
-    Change, Checked, Definition, Error, Live, Reader, Warehouse, expand_features_at, expand_predict, take_apart,
-    SQL_BYTES_MAX, lexer::trimmed,
-    with_arguments, write_out,
+use warehouse::{
+    Change, Checked, Definition, Error, Live, Reader, SQL_BYTES_MAX, Warehouse, expand_features_at,
+    expand_predict, lexer::trimmed, take_apart, with_arguments, write_out,
 };
 
 use super::{

@@ -20,7 +20,7 @@ use bytes::Bytes;
 use features::table::Cell;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use tonic::{Response, Status, metadata::MetadataMap};
-use flight::{Error, Warehouse};
+use warehouse::{Error, Warehouse};
 
 use super::analyst::Boxed;
 

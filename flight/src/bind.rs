@@ -9,8 +9,7 @@ use arrow::{
     },
 };
 use features::table::{Cell, ColumnType};
-use flight::{Error, Parameter, read_column};
-
+use warehouse::{Error, Parameter, read_column};
 
 /// Each set of parameters is a run of the statement.
 pub(super) const PARAMETER_ROWS_MAX: usize = 1024;

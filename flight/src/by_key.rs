@@ -8,10 +8,10 @@ use features::{
     civil,
     table::{Cell, ColumnType, Mode, Table},
 };
-use flight::{
-    Checked, Error, Parameter, rows_to_batch,
+use warehouse::{
+    Checked, Error, Parameter,
     lexer::{Token, tokens, trimmed},
-        with_log_index,
+    rows_to_batch, with_log_index,
 };
 
 use super::{analyst::Analyst, portrait::after};

@@ -11,7 +11,7 @@ use arrow_flight::sql::{
     CommandGetCatalogs, CommandGetDbSchemas, CommandGetTableTypes, CommandGetTables,
 };
 use features::dictionary::{column_remark, table_remark};
-use flight::{CATALOG, Error, Names, SCHEMA};
+use warehouse::{CATALOG, Error, Names, SCHEMA};
 
 use super::analyst::Analyst;
 

@@ -14,7 +14,7 @@ use features::civil;
 use futures::{StreamExt, stream};
 use prost::Message;
 use tonic::{Request, Response, Status, Streaming, metadata::MetadataMap};
-use flight::{CATALOG, Live, SCHEMA, Warehouse, export_history, portrait_schema};
+use warehouse::{CATALOG, Live, SCHEMA, Warehouse, export_history, portrait_schema};
 
 use super::{
     analyst::{Analyst, Boxed},
@@ -95,10 +95,10 @@ impl Front {
         if descriptor.r#type() != DescriptorType::Path {
             return Ok(descriptor.clone());
         }
-        let quoted = flight::quoted;
+        let quoted = warehouse::quoted;
         let query = match descriptor.path.as_slice() {
             [portrait, key] if portrait == "portrait" => {
-                format!("SELECT * FROM portrait({})", flight::literal(key))
+                format!("SELECT * FROM portrait({})", warehouse::literal(key))
             }
             [name] => format!("SELECT * FROM {CATALOG}.{SCHEMA}.{}", quoted(name)),
             _ => {

@@ -9,7 +9,7 @@ use std::{
 use arrow::datatypes::SchemaRef;
 use parking_lot::Mutex;
 use tonic::Status;
-use flight::{Change, Checked, Parameter};
+use warehouse::{Change, Checked, Parameter};
 
 use super::bind::PARAMETER_ROWS_MAX;
 

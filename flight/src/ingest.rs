@@ -10,10 +10,11 @@ use features::{
     civil,
     table::{Mode, RowError, Table, encode_row},
 };
+use flight_client::MORE_OPTION;
 use futures::{StreamExt, TryStreamExt};
 use std::time::Duration;
 use tonic::{Request, Status};
-use flight::{CATALOG, Error, MORE_OPTION, SCHEMA, nearest, rows_of};
+use warehouse::{CATALOG, Error, SCHEMA, nearest, rows_of};
 
 use super::analyst::Analyst;
 

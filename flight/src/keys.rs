@@ -8,8 +8,7 @@ use arrow::{
 };
 use arrow_flight::sql::CommandGetPrimaryKeys;
 use features::civil;
-use flight::{CATALOG, Error, SCHEMA};
-
+use warehouse::{CATALOG, Error, SCHEMA};
 
 static PRIMARY: LazyLock<SchemaRef> = LazyLock::new(|| {
     Arc::new(Schema::new(vec![

@@ -10,7 +10,7 @@ use super::{analyst::Analyst, catalog, keys, sql_info, type_info};
 /// The answer, where the bytes are such a command.
 pub(super) fn answer(analyst: &Analyst, command: &[u8]) -> Option<Result<RecordBatch, Status>> {
     let command = Command::try_from(Any::decode(command).ok()?).ok()?;
-    let broken = |error: &flight::Error| Status::internal(error.to_string());
+    let broken = |error: &warehouse::Error| Status::internal(error.to_string());
     let batch = match command {
         Command::CommandGetCatalogs(command) => catalog::catalogs(command),
         Command::CommandGetDbSchemas(command) => catalog::schemas(analyst, command),

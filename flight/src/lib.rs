@@ -37,10 +37,10 @@ mod type_info;
 use std::sync::Arc;
 
 use arrow_flight::flight_service_server::FlightServiceServer;
+use flight_client::{MESSAGE_BYTES_MAX, STREAM_WINDOW_BYTES};
 use tokio::net::TcpListener;
 use tonic::transport::{Server, server::TcpIncoming};
-use flight::{Live, Warehouse, MESSAGE_BYTES_MAX, STREAM_WINDOW_BYTES};
-
+use warehouse::{Live, Warehouse};
 
 pub use front::Front;
 

@@ -21,12 +21,10 @@ use arrow_flight::{
 use futures::TryStreamExt;
 use parking_lot::Mutex;
 use tonic::Status;
-use flight::{
-    Error,
-    List, hold,
-        lexer::{Token, tokens},
+use warehouse::{
+    Error, List, hold,
+    lexer::{Token, tokens},
 };
-
 
 const NAME_BYTES_MAX: usize = 64;
 const ROWS_MAX: usize = 2_000_000;

@@ -6,7 +6,7 @@ use arrow_flight::FlightData;
 use futures::stream;
 use tokio::sync::mpsc;
 use tonic::{Response, Status, metadata::MetadataMap};
-use flight::{Error, online_batch, online_schema};
+use warehouse::{Error, online_batch, online_schema};
 
 use super::{
     analyst::{Analyst, Boxed},

@@ -5,10 +5,10 @@ use std::{ops::Range, sync::Arc};
 
 use arrow::array::{AsArray, RecordBatch};
 use futures::TryStreamExt;
-use flight::{
+use warehouse::{
     Error,
     lexer::{Token, tokens},
-        moment_of,
+    moment_of,
 };
 
 use super::{
@@ -60,7 +60,7 @@ async fn ask(analyst: &Analyst, caller: &Caller, sql: &str) -> Result<String, Er
         answer.collect().await?
     };
     let texts = batches.iter().filter_map(|batch| batch.column(0).as_string_opt::<i32>());
-    let values: Vec<String> = texts.flatten().flatten().map(flight::literal).collect();
+    let values: Vec<String> = texts.flatten().flatten().map(warehouse::literal).collect();
     match values.len() {
         // DuckDB wants one.
         0 => Ok("NULL".to_owned()),

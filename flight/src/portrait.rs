@@ -1,6 +1,6 @@
 //! The portrait without DuckDB: recognised in SQL, or asked for by a plain ticket.
 
-use flight::lexer::{Token, tokens};
+use warehouse::lexer::{Token, tokens};
 
 /// Whose portrait a statement asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]

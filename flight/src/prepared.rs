@@ -15,7 +15,7 @@ use features::table::Cell;
 use futures::TryStreamExt;
 use prost::Message;
 use tonic::{Request, Response, Status, metadata::MetadataMap};
-use flight::{Change, Error, Parameter, portrait_schema, lexer::trimmed};
+use warehouse::{Change, Error, Parameter, lexer::trimmed, portrait_schema};
 
 use super::{
     admit::Caller,

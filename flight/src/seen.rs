@@ -7,7 +7,7 @@ use std::{
 
 use arrow::array::{AsArray, RecordBatch};
 use futures::{Stream, TryStreamExt, stream};
-use flight::{Error, Live, Seen, Touched};
+use warehouse::{Error, Live, Seen, Touched};
 
 use super::{admit::Caller, analyst::Analyst};
 

@@ -7,11 +7,10 @@ use arrow::{
     array::RecordBatch,
     datatypes::{DataType, Field, Schema, SchemaRef},
 };
-use flight::{
+use warehouse::{
     CATALOG, Error, SCHEMA,
     lexer::{Token, tokens, trimmed},
 };
-
 
 /// Longer texts say something else; tools put comments of their own before the words.
 const BYTES_MAX: usize = 4096;

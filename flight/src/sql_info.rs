@@ -6,8 +6,7 @@ use arrow_flight::sql::{
     SqlSupportedTransaction,
     metadata::{SqlInfoData, SqlInfoDataBuilder},
 };
-use flight::Error;
-
+use warehouse::Error;
 
 /// Tools that speak DuckDB's dialect look for this form.
 pub(super) const SERVER_VERSION: &str = "duckdb v1.5.6";

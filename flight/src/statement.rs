@@ -10,7 +10,7 @@ use arrow_flight::{
 use futures::{StreamExt, stream};
 use prost::Message;
 use tonic::{Response, Status, metadata::MetadataMap};
-use flight::{Change, Checked, Error, Parameter, portrait_batch, portrait_schema};
+use warehouse::{Change, Checked, Error, Parameter, portrait_batch, portrait_schema};
 
 use super::{
     admit::Caller,

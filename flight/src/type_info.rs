@@ -5,8 +5,7 @@ use arrow_flight::sql::{
     CommandGetXdbcTypeInfo, Nullable, Searchable, XdbcDataType,
     metadata::{XdbcTypeInfo, XdbcTypeInfoData, XdbcTypeInfoDataBuilder},
 };
-use flight::Error;
-
+use warehouse::Error;
 
 /// Name, code, size in digits or characters, quote.
 const TYPES: &[(&str, XdbcDataType, i32, Option<&str>)] = &[

@@ -1,6 +1,6 @@
 //! The sequence feature: the last seconds of a signal, resampled to a fixed rate.
 //!
-//! This file defines a window. `flight/src/point_in_time/sequences.rs` repeats the definition in SQL.
+//! This file defines a window. `flight/warehouse/src/point_in_time/sequences.rs` repeats the definition in SQL.
 
 mod backfill;
 mod buffer;

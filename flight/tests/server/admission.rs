@@ -1,8 +1,8 @@
 //! Who is let in, and when.
 
 use arrow_flight::Ticket;
-use flight::{Error, MIN_LOG_INDEX_HEADER};
 use tonic::Code;
+use warehouse::{Error, MIN_LOG_INDEX_HEADER};
 
 use crate::running::*;
 

@@ -14,9 +14,9 @@ use arrow_flight::{
     },
 };
 use features::civil;
-use flight::LOG_INDEX_KEY;
 use futures::TryStreamExt;
 use prost::Message;
+use warehouse::LOG_INDEX_KEY;
 
 use crate::running::*;
 

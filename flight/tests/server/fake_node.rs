@@ -14,12 +14,12 @@ use features::{
     civil,
     table::{Cell, Table},
 };
-use flight::{
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use warehouse::{
     Error, FeatureRow, Indicator, LastEvent, Live, NodeRow, Portrait, Recording, Seen, Settings,
     Sight, Visitor, WAREHOUSE_FILE, Warehouse,
 };
-use parking_lot::Mutex;
-use tokio::sync::watch;
 
 /// Nobody waits longer for an index in a test.
 const WAIT_MAX: Duration = Duration::from_millis(200);

@@ -58,7 +58,7 @@ async fn a_part_of_a_load_waits_only_for_a_warehouse_that_is_far_behind() {
     let running = start(true).await;
     let (mut client, node) = (running.client().await, &running.node);
     let rows = [blank_row("dwelling", "a")];
-    let rows = vec![flight::rows_to_batch(civil::table("dwelling").unwrap(), &rows).unwrap()];
+    let rows = vec![warehouse::rows_to_batch(civil::table("dwelling").unwrap(), &rows).unwrap()];
     for (ahead, is_part, awaited) in [(1, false, Some(1)), (300, true, None), (305, true, Some(5))]
     {
         *node.ahead.lock() = ahead;

@@ -6,7 +6,7 @@ use arrow::{
     array::{RecordBatch, StringArray},
     datatypes::{DataType, Field, Schema},
 };
-use flight::{Error, Live, portrait_schema};
+use warehouse::{Error, Live, portrait_schema};
 
 use crate::running::*;
 

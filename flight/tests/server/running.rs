@@ -11,12 +11,14 @@ use arrow_flight::{
     FlightClient, FlightInfo, error::FlightError, sql::client::FlightSqlServiceClient,
 };
 use features::{civil, table::Cell};
-use flight::{Client, Live, incoming, server_builder, service};
+use flight::{incoming, server_builder, service};
+use flight_client::Client;
 use futures::TryStreamExt;
 use tonic::{
     Code,
     transport::{Channel, Endpoint},
 };
+use warehouse::Live;
 
 pub(crate) struct Running {
     pub(crate) node: Arc<FakeNode>,

@@ -7,9 +7,10 @@ use arrow_flight::{
     sql::client::{FlightSqlServiceClient, PreparedStatement},
 };
 use features::{Class, civil, table::Cell};
-use flight::{Client, Error, PURPOSE_HEADER, Sight, Visitor};
+use flight_client::Client;
 use futures::TryStreamExt;
 use tonic::{Code, transport::Channel};
+use warehouse::{Error, PURPOSE_HEADER, Sight, Visitor};
 
 use crate::{fake_node::blank_row, running::*};
 

@@ -11,10 +11,10 @@ use arrow_flight::{
     sql::{CommandPreparedStatementQuery, ProstMessageExt},
 };
 use features::civil;
-use flight::Error;
 use futures::TryStreamExt;
 use prost::Message;
 use tonic::Code;
+use warehouse::Error;
 
 use crate::running::*;
 

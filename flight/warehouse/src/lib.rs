@@ -26,6 +26,14 @@ mod rows;
 mod sight;
 
 pub use cast::read_column;
+pub use database::{
+    Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, List, Parameter,
+    ParquetWriter, Place, Reader, Recording, Relation, SQL_BYTES_MAX, Scratch, Sealed, Settings,
+    Touched, WAREHOUSE_FILE, Warehouse, describe_parquet, has_utc_times, hold, is_whole, lexer,
+    literal, moment_of, on_deep_stack, predict_function::Registered, quoted, read_local_parquet,
+    read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index, write_batches,
+    write_parquet,
+};
 pub use error::Error;
 pub use history::export_history;
 pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Live, NodeRow};
@@ -33,20 +41,15 @@ pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, wr
 pub use online::{
     CLOCK_KEY, Online, OnlineRow, VIEW_KEY, online_batch, online_rows, online_schema, status_code,
 };
-pub use point_in_time::{Apart, take_apart, expand as expand_features_at, Give, Question, RecordedReadings, features_sql};
+pub use point_in_time::{
+    Apart, Give, Question, RecordedReadings, expand as expand_features_at, features_sql, take_apart,
+};
 pub use portrait::{
     Indicator, LastEvent, NextAction, Portrait, Reason, portrait_batch, portrait_schema,
 };
-pub use predict::{expand as expand_predict, Prediction, Predictor};
+pub use predict::{Prediction, Predictor, expand as expand_predict};
 pub use rows::{batch_to_rows, nearest, rows_of, rows_to_batch, table_schema};
 pub use sight::{Seen, Sight, Visitor};
-pub use database::{
-    List, SQL_BYTES_MAX, hold, lexer, moment_of, predict_function::Registered, quoted, with_log_index, Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, Parameter, ParquetWriter,
-    Place, Reader, Recording, Relation, Scratch, Sealed, Settings, Touched, WAREHOUSE_FILE,
-    Warehouse, describe_parquet, has_utc_times, is_whole, literal, on_deep_stack,
-    read_local_parquet, read_parquet, read_parquet_batches, read_parquet_by_key, write_batches,
-    write_parquet,
-};
 
 /// The key of every result's schema metadata that says which log index was read.
 pub const LOG_INDEX_KEY: &str = "hearth.log_index";

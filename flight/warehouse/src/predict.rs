@@ -8,12 +8,12 @@ use arrow::datatypes::Field;
 
 use crate::{
     Error,
-    point_in_time::call::{CALLS_MAX, arguments, qualifiers, table},
     database::{
         lexer::{Token, string_value, tokens},
         moment_of,
         predict_function::{FUNCTION, Registered},
     },
+    point_in_time::call::{CALLS_MAX, arguments, qualifiers, table},
 };
 
 const USAGE: &str =

@@ -70,14 +70,14 @@ impl Config {
 
     /// What the member of the district is started with.
     pub(crate) fn replica(&self, keys: &Keys) -> Result<replica::Settings, String> {
-        let usual = flight::Settings::default();
+        let usual = warehouse::Settings::default();
         let threads = self.limits.warehouse_threads;
         let mut settings = replica::Settings {
             node: self.node.clone(),
             cluster: self.cluster.clone(),
             raft: self.raft.clone(),
             listen: self.listen.raft,
-            warehouse: flight::Settings {
+            warehouse: warehouse::Settings {
                 memory_bytes_max: (self.limits.warehouse_mib as u64) << 20,
                 threads: if threads == 0 { usual.threads } else { threads },
                 query_time_max: Duration::from_millis(self.limits.query_ms),

@@ -1,10 +1,10 @@
 //! What the process says when it ends. The errors of the rooms say their kind; the numbers are here alone.
 
 use crate::client::ClientError;
-use flight::{FileError, FileFault};
 use replica::Fatal;
 use replica::backup::BackupError;
 use tonic::Code;
+use warehouse::{FileError, FileFault};
 
 /// Done.
 pub const DONE: i32 = 0;
@@ -33,9 +33,9 @@ pub(crate) fn of_replica(error: &replica::Error) -> i32 {
     match error {
         replica::Error::Raft(raft::Error::Damaged { .. })
         | replica::Error::Quarantined(_)
-        | replica::Error::Warehouse(flight::Error::Damaged { .. } | flight::Error::Newer { .. }) => {
-            DAMAGED
-        }
+        | replica::Error::Warehouse(
+            warehouse::Error::Damaged { .. } | warehouse::Error::Newer { .. },
+        ) => DAMAGED,
         replica::Error::Raft(_) | replica::Error::Warehouse(_) => UNAVAILABLE,
         replica::Error::Start(_) => REFUSED,
     }
@@ -71,11 +71,11 @@ pub(crate) fn of_client(error: &ClientError) -> i32 {
 
 pub(crate) fn of_backup(error: &BackupError) -> i32 {
     match error {
-        BackupError::Warehouse(flight::Error::Lake(error)) => of_lake(error.fault),
+        BackupError::Warehouse(warehouse::Error::Lake(error)) => of_lake(error.fault),
         BackupError::Damaged { .. }
         | BackupError::Node { .. }
         | BackupError::Raft(raft::Error::Damaged { .. })
-        | BackupError::Warehouse(flight::Error::Damaged { .. }) => DAMAGED,
+        | BackupError::Warehouse(warehouse::Error::Damaged { .. }) => DAMAGED,
         BackupError::Refused(_)
         | BackupError::Io { .. }
         | BackupError::Raft(raft::Error::Refused(_) | raft::Error::Io { .. }) => REFUSED,

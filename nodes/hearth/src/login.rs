@@ -100,8 +100,8 @@ impl Login {
     }
 
     /// A connection to a node's Flight port.
-    pub async fn flight(&self, address: &str) -> Result<flight::Client, flight::Error> {
-        let mut client = flight::Client::reach(&self.way, address).await?;
+    pub async fn flight(&self, address: &str) -> Result<flight_client::Client, warehouse::Error> {
+        let mut client = flight_client::Client::reach(&self.way, address).await?;
         if let Some(token) = self.token() {
             client.set_token(token);
         }

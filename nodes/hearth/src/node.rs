@@ -83,7 +83,7 @@ impl Node {
         let mut tasks = replica.work();
         tasks.extend(serving.work());
         tasks.push(tokio::spawn(known_peers::follow(Arc::clone(&replica))));
-        let bucket = bucket.map(|bucket| Arc::new(bucket) as Arc<dyn flight::Bucket>);
+        let bucket = bucket.map(|bucket| Arc::new(bucket) as Arc<dyn warehouse::Bucket>);
         let lake = Lake::new(Arc::clone(&replica), config.lake.clone(), bucket);
         tasks.push(tokio::spawn(Arc::clone(&lake).run()));
         let ports = keys.of_ports(&config.node.cluster_id, replica.id());

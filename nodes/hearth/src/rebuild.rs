@@ -52,7 +52,7 @@ impl Damage {
             NodeError::Replica(replica::Error::Raft(raft::Error::Damaged { .. }))
             | NodeError::Lost(_) => Some(Self::Log),
             NodeError::Replica(replica::Error::Quarantined(_)) => Some(Self::State),
-            NodeError::Replica(replica::Error::Warehouse(flight::Error::Damaged { .. })) => {
+            NodeError::Replica(replica::Error::Warehouse(warehouse::Error::Damaged { .. })) => {
                 Some(Self::Warehouse)
             }
             _ => None,
@@ -64,7 +64,9 @@ impl Damage {
 pub(crate) async fn begin(config: &Config, damage: Damage) -> Result<(), RebuildError> {
     let dir = &config.node.dir;
     if damage != Damage::Log {
-        for name in [flight::WAREHOUSE_FILE.to_owned(), format!("{}.wal", flight::WAREHOUSE_FILE)] {
+        for name in
+            [warehouse::WAREHOUSE_FILE.to_owned(), format!("{}.wal", warehouse::WAREHOUSE_FILE)]
+        {
             move_aside(&dir.join(name))?;
         }
     }

@@ -4,11 +4,11 @@
 use crate::replica::Replica;
 use features::Refusal;
 use features::backfill::{History, Needs, Progress, Step};
-use flight::RecordedReadings;
 use state::{Command, Reply};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use warehouse::RecordedReadings;
 
 const POLL: Duration = Duration::from_millis(50);
 const RETRY: Duration = Duration::from_secs(5);
@@ -22,7 +22,7 @@ enum Error {
     #[error("the views or the leader have changed")]
     Superseded,
     #[error("the recorded events cannot be read: {0}")]
-    Warehouse(#[from] flight::Error),
+    Warehouse(#[from] warehouse::Error),
     #[error(transparent)]
     Raft(#[from] raft::Error),
     #[error(transparent)]
@@ -101,7 +101,7 @@ impl<'a> Attempt<'a> {
             let (end, started) = (self.through.min(done + span), Instant::now());
             let read = RecordedReadings::read(self.replica.warehouse(), needs, done..end).await;
             let readings = match read {
-                Err(flight::Error::TooMuch(_) | flight::Error::Late(_)) if end - done > 1 => {
+                Err(warehouse::Error::TooMuch(_) | warehouse::Error::Late(_)) if end - done > 1 => {
                     span = (end - done).div_ceil(4);
                     continue;
                 }

@@ -2,10 +2,10 @@
 
 use features::table::Table;
 use features::{Change, EncodedRows, EventColumns};
-use flight::Recording;
 use std::collections::BTreeMap;
 use std::iter::repeat;
 use std::time::Duration;
+use warehouse::Recording;
 
 /// Rows in one transaction; more wait for the next.
 const ROWS_PER_TRANSACTION: usize = 100_000;

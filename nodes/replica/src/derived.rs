@@ -9,7 +9,6 @@ use crate::recorder::{History, Recorder};
 use crate::settings::Settings;
 use features::table::{Mode, Table};
 use features::{EncodedRows, civil};
-use flight::Warehouse;
 use futures::TryStreamExt as _;
 use parking_lot::Mutex;
 use raft::Raft;
@@ -20,6 +19,7 @@ use std::thread::JoinHandle;
 use std::time::Instant;
 use tls::Way;
 use tokio::sync::{mpsc, watch};
+use warehouse::Warehouse;
 
 pub(crate) struct Derived {
     pub warehouse: Arc<Warehouse>,
@@ -76,7 +76,7 @@ impl Derived {
 /// DuckDB's threads are as ready to give way as the one that opens it: what is recorded and what analysts
 /// ask takes no core from an alert.
 fn open_warehouse(settings: &Settings) -> Result<Warehouse, Error> {
-    let file = settings.node.dir.join(flight::WAREHOUSE_FILE);
+    let file = settings.node.dir.join(warehouse::WAREHOUSE_FILE);
     let open = || {
         raft::give_way();
         Warehouse::open(&file, settings.warehouse.clone())
@@ -133,14 +133,14 @@ async fn copy_history(
     address: &str,
     after: u64,
     through: u64,
-) -> Result<Vec<(&'static Table, EncodedRows)>, flight::Error> {
-    let mut client = flight::Client::reach(way, address).await?;
+) -> Result<Vec<(&'static Table, EncodedRows)>, warehouse::Error> {
+    let mut client = flight_client::Client::reach(way, address).await?;
     let mut tables = Vec::new();
     for table in civil::TABLES.iter().filter(|table| is_history_of_the_log(table)) {
         let mut batches = pin!(client.history(table.name, after, through).await?);
         let mut rows = EncodedRows::default();
         while let Some(batch) = batches.try_next().await? {
-            rows.extend(flight::batch_to_rows(table, &batch)?);
+            rows.extend(warehouse::batch_to_rows(table, &batch)?);
         }
         tables.push((table, rows));
     }

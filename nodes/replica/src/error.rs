@@ -5,7 +5,7 @@ pub enum Error {
     #[error(transparent)]
     Raft(#[from] raft::Error),
     #[error(transparent)]
-    Warehouse(#[from] flight::Error),
+    Warehouse(#[from] warehouse::Error),
     #[error("{0}")]
     Quarantined(String),
     #[error("{0}")]

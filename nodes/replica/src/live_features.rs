@@ -1,8 +1,8 @@
 //! The live features of every entity as rows: read from memory, no query.
 
-use flight::FeatureRow;
 use state::State;
 use std::sync::Arc;
+use warehouse::FeatureRow;
 
 /// Entities whose features are read while the state is held once.
 const ENTITIES_PER_PAGE: usize = 500;

@@ -2,10 +2,10 @@
 //! to nothing to take, is read while the log goes on.
 
 use features::{EntityKind, FeatureView, Payload, Store};
-use flight::{Online, OnlineRow, status_code};
 use registers::FrozenRows;
 use state::State;
 use std::sync::Arc;
+use warehouse::{Online, OnlineRow, status_code};
 
 /// What the values are read from.
 struct Copy {
@@ -15,8 +15,8 @@ struct Copy {
 }
 
 /// The values of these views for all entities that have readings or a register row.
-pub fn read(state: &State, views: Vec<Arc<FeatureView>>) -> Result<Online, flight::Error> {
-    let broken = |error: features::ViewError| flight::Error::Internal(error.to_string());
+pub fn read(state: &State, views: Vec<Arc<FeatureView>>) -> Result<Online, warehouse::Error> {
+    let broken = |error: features::ViewError| warehouse::Error::Internal(error.to_string());
     let texts =
         views.iter().map(|view| view.to_toml()).collect::<Result<_, _>>().map_err(broken)?;
     let copy = Arc::new(Copy {

@@ -5,9 +5,9 @@
 //! `local`: whatever this node has applied.
 
 use crate::replica::Replica;
-use flight::{HISTORY_HEADER, READ_HEADER};
 use raft::ReadLevel;
 use std::time::{Duration, Instant};
+use warehouse::{HISTORY_HEADER, READ_HEADER};
 
 /// How long a call waits for what it asked for.
 const WAIT: Duration = Duration::from_secs(10);

@@ -10,12 +10,12 @@ use crate::machine::Machine;
 use cases::Alert;
 use features::table::Mode;
 use features::{DeclaredKind, EncodedRows, EventColumns, civil};
-use flight::{Recording, Warehouse};
 use state::State;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
+use warehouse::{Recording, Warehouse};
 
 /// Bytes of the warehouse's log after which it is folded into the file, once little comes in: folding a
 /// row takes longer than writing it, and a start reads every byte of it.
@@ -244,7 +244,7 @@ mod tests {
     use super::*;
     use features::Changes;
     use features::table::Cell as Value;
-    use flight::{Settings, WAREHOUSE_FILE};
+    use warehouse::{Settings, WAREHOUSE_FILE};
 
     #[test]
     fn a_load_that_has_piled_up_goes_past_the_warehouses_log() {

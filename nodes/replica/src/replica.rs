@@ -11,7 +11,6 @@ use crate::settings::Settings;
 use crate::tick::tick;
 use crate::writable::{Writable, may_use_reserve};
 use bytes::Bytes;
-use flight::Warehouse;
 use parking_lot::Mutex;
 use raft::{DiskState, Raft};
 use state::{Command, Reply};
@@ -21,6 +20,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
+use warehouse::Warehouse;
 
 /// How long a node that stops tries to hand the leadership on; peers that stop too never take it.
 const LEAVE_WITHIN: Duration = Duration::from_secs(2);

@@ -16,7 +16,7 @@ pub struct Settings {
     pub raft: Raft,
     /// Where the other members reach this one.
     pub listen: SocketAddr,
-    pub warehouse: flight::Settings,
+    pub warehouse: warehouse::Settings,
     /// 99 of 100 events should be readable so soon after they came in.
     pub visible_goal: Duration,
     /// The alert rules that a new cluster starts with; later ones go through the log.

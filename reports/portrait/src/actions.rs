@@ -7,8 +7,8 @@ use entitlements::Matched;
 use features::calendar::LOCAL_OFFSET_US;
 use features::table::Cell;
 use features::window::DAY_US;
-use flight::{NextAction, Portrait};
 use state::State;
+use warehouse::{NextAction, Portrait};
 
 /// Words of `device.health` for a device that nobody has to look at.
 const HEALTHY: [&str; 5] = ["ok", "good", "online", "removed", "retired"];

@@ -9,9 +9,9 @@ use features::window::DAY_US;
 use features::{
     Chronicle, EntityKind, Key, ROWS_READ_MAX, RowFilter, RowQuery, RowSource as _, Status, civil,
 };
-use flight::Indicator;
 use state::State;
 use std::collections::{BTreeMap, BTreeSet};
+use warehouse::Indicator;
 
 /// Rows of each kind that a portrait shows.
 const SHOWN_MAX: usize = 12;

@@ -7,10 +7,10 @@ use cases::Alert;
 use features::calendar::LOCAL_OFFSET_US;
 use features::table::{Cell, Table};
 use features::{CellRef, EntityKind, Part, Status, Transform, civil, fixed};
-use flight::{Indicator, LastEvent, Portrait, Reason};
 use scores::NewestScore;
 use state::State;
 use std::collections::BTreeMap;
+use warehouse::{Indicator, LastEvent, Portrait, Reason};
 
 /// Rows of one section at most.
 const SECTION_ROWS_MAX: usize = 200;

@@ -93,9 +93,9 @@ mod tests {
     use features::At;
     use features::civil;
     use features::table::{Cell, encode_row};
-    use flight::Reason;
     use scores::NewestScore;
     use state::{Command, State};
+    use warehouse::Reason;
 
     /// 2026-03-01T00:30 at UTC+8, which is still February in UTC.
     const NOW_US: i64 = 1_772_296_200_000_000;

@@ -4,13 +4,13 @@ use crate::gather::cut;
 use crate::row::{Row, cell, date, text, time};
 use crate::sheet::day;
 use features::table::Cell;
-use flight::{Indicator, NextAction, Portrait};
 use proto::hearth::{
     Happening, Person, PersonAbility, PersonAction, PersonBenefit, PersonCase, PersonContact,
     PersonDevice, PersonHealth, PersonHome, PersonPortrait, PersonReason, PersonRisk, PersonTag,
 };
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use warehouse::{Indicator, NextAction, Portrait};
 
 const DAY_US: i64 = 86_400_000_000;
 /// Things in a timeline: it fits on a page.
@@ -218,7 +218,7 @@ fn risks(indicators: &[Indicator]) -> Vec<PersonRisk> {
             continue;
         }
         let Some(score) = each.value else { continue };
-        let reason = |of: &flight::Reason| PersonReason {
+        let reason = |of: &warehouse::Reason| PersonReason {
             feature: of.feature.clone(),
             value: of.value,
             zh: of.zh.clone(),

@@ -37,8 +37,8 @@ mod shown;
 mod watch_sources;
 
 pub use deep::on_deep_stack;
-pub use guard::{Checked, SQL_BYTES_MAX};
 pub(crate) use guard::WRITTEN_OUT_BYTES_MAX;
+pub use guard::{Checked, SQL_BYTES_MAX};
 pub use lake::{Bucket, FileError, FileFault, LakeTimes, Place, Sealed, is_whole};
 pub use layout::quoted;
 pub use layout::{Relation, literal};

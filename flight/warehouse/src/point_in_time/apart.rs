@@ -34,10 +34,7 @@ pub struct Apart {
 }
 
 /// The statement with a table in the place of each call, and the calls in the order in which they are made.
-pub fn take_apart<'a>(
-    sql: &'a str,
-    view: Views<'_>,
-) -> Result<(Cow<'a, str>, Vec<Apart>), Error> {
+pub fn take_apart<'a>(sql: &'a str, view: Views<'_>) -> Result<(Cow<'a, str>, Vec<Apart>), Error> {
     let mut apart = Vec::new();
     let sql = each_replaced(Cow::Borrowed(sql), view, |sql, call| {
         let table = format!("features_at {}", apart.len() + 1);

@@ -20,4 +20,4 @@ pub use call::expand;
 pub(crate) use sql::of_the_list;
 pub use sql::{Give, Question, features_sql};
 
-use crate::{literal as text, database::quoted};
+use crate::{database::quoted, literal as text};

@@ -10,7 +10,7 @@ use features::{
     civil,
     table::{Cell, ColumnType, Table},
 };
-use flight::{Error, Settings, WAREHOUSE_FILE, Warehouse};
+use warehouse::{Error, Settings, WAREHOUSE_FILE, Warehouse};
 
 pub(crate) fn settings() -> Settings {
     Settings { threads: 2, queries_max: 4, ..Settings::default() }

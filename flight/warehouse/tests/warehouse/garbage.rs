@@ -2,9 +2,9 @@
 
 use std::cell::RefCell;
 
-use flight::Reader;
 use fuzz::{Said, Target, at_the_door, files, text};
 use tokio::runtime::Runtime;
+use warehouse::Reader;
 
 use crate::folder::*;
 
@@ -27,7 +27,7 @@ fn a_statement_is_described_or_refused() {
     let folder = tempfile::tempdir().unwrap();
     let warehouse = open(folder.path());
     let grid = table("grid");
-    let recording = flight::Recording {
+    let recording = warehouse::Recording {
         through: 1,
         upserts: vec![(grid, vec![row(grid, 1)].into())],
         ..Default::default()

@@ -14,7 +14,7 @@ use features::{
     lake::{LakeFile, Month, Seal, Seals},
     table::Cell,
 };
-use flight::{
+use warehouse::{
     Bucket, FileError, FileFault, Place, Recording, Warehouse, batch_to_rows, export_history,
 };
 
@@ -62,7 +62,7 @@ fn seal(warehouse: &Warehouse, month: Month) -> Vec<LakeFile> {
         file
     };
     // Every test reads both formats together, as after an upgrade.
-    let formats = [flight::LakeTimes::Utc, flight::LakeTimes::Zoneless].into_iter().cycle();
+    let formats = [warehouse::LakeTimes::Utc, warehouse::LakeTimes::Zoneless].into_iter().cycle();
     let formats = formats.skip(usize::from(month != march()));
     let files: Vec<_> = warehouse
         .slices(month, (0, through), 2_500)
@@ -146,15 +146,15 @@ async fn a_statement_sees_each_reading_once_while_rows_become_files() {
     }
     let by_name = format!(
         "FROM {}",
-        flight::literal(&warehouse.lake_dir().join(files[0].path()).to_string_lossy())
+        warehouse::literal(&warehouse.lake_dir().join(files[0].path()).to_string_lossy())
     );
     assert!(ask(&warehouse, &by_name).await.unwrap_err().to_string().contains("no file is read"));
 
     drop(warehouse);
     // The thread of the last query lets the file go a moment after its answer.
     let warehouse = loop {
-        match Warehouse::open(&folder.path().join(flight::WAREHOUSE_FILE), settings()) {
-            Err(flight::Error::Unavailable(_)) => tokio::task::yield_now().await,
+        match Warehouse::open(&folder.path().join(warehouse::WAREHOUSE_FILE), settings()) {
+            Err(warehouse::Error::Unavailable(_)) => tokio::task::yield_now().await,
             opened => break opened.unwrap(),
         }
     };

@@ -3,7 +3,7 @@
 use arrow::array::{Array as _, AsArray as _};
 use features::Class;
 use features::table::Cell;
-use flight::{Recording, Sight, Warehouse};
+use warehouse::{Recording, Sight, Warehouse};
 
 use crate::folder::*;
 

@@ -8,7 +8,7 @@ use arrow::{
     util::pretty::pretty_format_batches,
 };
 use features::table::Cell;
-use flight::{Error, Recording, Settings, Sight, WAREHOUSE_FILE, Warehouse, table_schema};
+use warehouse::{Error, Recording, Settings, Sight, WAREHOUSE_FILE, Warehouse, table_schema};
 
 use crate::folder::*;
 

@@ -7,7 +7,7 @@ use features::{
     EventRow, civil,
     table::{Cell, Mode},
 };
-use flight::{
+use warehouse::{
     Error, LOG_INDEX_KEY, Recording, WAREHOUSE_FILE, Warehouse, batch_to_rows, export_history,
     rows_to_batch, write_parquet,
 };

@@ -3,7 +3,7 @@
 use crate::folder::*;
 use arrow::util::pretty::pretty_format_batches;
 use features::table::Cell;
-use flight::{Recording, Warehouse};
+use warehouse::{Recording, Warehouse};
 
 const MINUTE_US: i64 = 60_000_000;
 /// 2026-02-01T00:00:00+08:00.

@@ -2,13 +2,13 @@
 
 use crate::deadline;
 use crate::status::from_raft;
-use flight::{HISTORY_HEADER, MIN_LOG_INDEX_HEADER, READ_HEADER};
 use raft::ReadLevel;
 use replica::Replica;
 use replica::reading::{check_position, parse, reach_by};
 use std::time::Duration;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
+use warehouse::{HISTORY_HEADER, MIN_LOG_INDEX_HEADER, READ_HEADER};
 
 /// How long a call waits for this node to apply what it proposed elsewhere.
 pub const APPLY_WITHIN: Duration = Duration::from_secs(10);
@@ -30,7 +30,7 @@ pub async fn reach(
     if let Some(history) = history(metadata) {
         let in_request = if let ReadLevel::AtLeast(index) = default { Some(index) } else { None };
         // A position elsewhere in the request, such as a cursor, is good in the present history only.
-        let index = flight::named_index(metadata).max(in_request).unwrap_or(u64::MAX);
+        let index = warehouse::named_index(metadata).max(in_request).unwrap_or(u64::MAX);
         let checked = Box::pin(check_position(replica, index, Some(history))).await;
         checked.map_err(|error| from_raft(&error))?;
     }

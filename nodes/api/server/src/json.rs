@@ -2,8 +2,8 @@
 
 use features::civil;
 use features::table::Cell;
-use flight::Portrait;
 use serde_json::{Map, Value, json};
+use warehouse::Portrait;
 
 pub(crate) fn portrait(portrait: &Portrait) -> Value {
     let rows = |table: &str, rows: &[Vec<Cell>]| {

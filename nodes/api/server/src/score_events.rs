@@ -30,7 +30,7 @@ async fn open(
     // After a restore each id ends with its history; one without is from before the first.
     let last_id = last_id.as_deref().filter(|id| !id.is_empty());
     let (last_id, history) = last_id.map(|id| id.split_once('@').unwrap_or((id, "0"))).unzip();
-    let history = history.or_else(|| headers.get(flight::HISTORY_HEADER)?.to_str().ok());
+    let history = history.or_else(|| headers.get(warehouse::HISTORY_HEADER)?.to_str().ok());
     let request = request_of(query, last_id)?;
     let seen = request.from_log_index.saturating_sub(u64::from(request.from_seq == 0));
     let checked = replica::reading::check_position(&doors.replica, seen, history).await;

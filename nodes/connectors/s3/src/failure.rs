@@ -1,7 +1,7 @@
 //! Why a request to the bucket failed, in the server's own words where it gave any.
 
-use flight::FileFault;
 use http::StatusCode;
+use warehouse::FileFault;
 
 const ELEMENT_CHARS_MAX: usize = 300;
 

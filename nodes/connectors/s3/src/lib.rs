@@ -7,7 +7,6 @@ mod transport;
 use self::failure::Failure;
 use self::transport::Transport;
 use bytes::Bytes;
-use flight::{FileError, FileFault};
 use object_store::aws::{AmazonS3, AmazonS3Builder, AwsCredential};
 use object_store::path::Path as Key;
 use object_store::{BackoffConfig, ObjectStoreExt as _, RetryConfig, StaticCredentialProvider};
@@ -17,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use ureq::Agent;
 use url::Url;
+use warehouse::{FileError, FileFault};
 
 /// For one attempt, including the transfer of its file.
 const TIMEOUT: Duration = Duration::from_mins(5);
@@ -105,7 +105,7 @@ impl S3 {
     }
 }
 
-impl flight::Bucket for S3 {
+impl warehouse::Bucket for S3 {
     fn size(&self, path: &str) -> Result<u64, FileError> {
         let head = self.request(path, 0, |store, key| async move { store.head(&key).await });
         head.map(|object| object.size).or_else(|failure| {

@@ -1,7 +1,6 @@
 //! Sends the requests of `object_store` through the node's HTTP client, which follows no proxy and no redirect.
 
 use super::failure::Failure;
-use flight::FileFault;
 use http::{HeaderValue, Method, Request, Response, header, request::Parts};
 use http_body_util::BodyExt as _;
 use object_store::ClientOptions;
@@ -13,6 +12,7 @@ use std::io::Read as _;
 use std::sync::Arc;
 use std::time::Duration;
 use ureq::Agent;
+use warehouse::FileFault;
 
 /// For the connection, and for the headers of a response to a read.
 const ANSWER_WITHIN: Option<Duration> = Some(Duration::from_secs(20));

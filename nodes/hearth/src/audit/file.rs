@@ -117,7 +117,7 @@ pub(crate) enum FileError {
     #[error("{}: {misfit}", file.display())]
     Misfit { file: PathBuf, misfit: Misfit },
     #[error(transparent)]
-    Parquet(#[from] flight::Error),
+    Parquet(#[from] warehouse::Error),
 }
 
 #[derive(Serialize, Deserialize)]

@@ -5,11 +5,11 @@
 use super::file::{FileError, Header, Trailer, text};
 use super::{Checked, Checker};
 use features::table::{Cell, Column, ColumnType, Mode, Table};
-use flight::{ParquetWriter, batch_to_rows, read_parquet_batches, rows_to_batch, table_schema};
 use ledger::Entry;
 use ledger::{What, ZERO};
 use proto::hearth::LedgerEntry;
 use std::path::Path;
+use warehouse::{ParquetWriter, batch_to_rows, read_parquet_batches, rows_to_batch, table_schema};
 
 const CHUNK_ROWS: usize = 1_024;
 /// Kinds of the first and the last row.

@@ -4,11 +4,11 @@ use crate::login::Login;
 use arrow::array::RecordBatch;
 use features::civil;
 use features::table::Table;
-use flight::{Warehouse, export_history};
 use futures::{Stream, TryStreamExt as _};
 use replica::backup::{BackupError, Draft, FileEntry, Progress, RowsFile, Tail};
 use replica::is_history_of_the_log;
 use std::pin::pin;
+use warehouse::{Warehouse, export_history};
 
 /// Rows in one file.
 const ROWS_PER_FILE: u64 = 2_000_000;
@@ -55,7 +55,7 @@ impl Source<'_> {
 pub(super) struct Nodes {
     addresses: Vec<String>,
     login: Login,
-    client: Option<flight::Client>,
+    client: Option<flight_client::Client>,
 }
 
 /// Rows of `after < log index <= through`, or nothing where they are too many at once.
@@ -86,13 +86,13 @@ impl Nodes {
                         self.addresses.rotate_left(1);
                     }
                     // A failure of the lake says more than a node that is down.
-                    if !matches!(last, Some(flight::Error::Lake(_))) {
+                    if !matches!(last, Some(warehouse::Error::Lake(_))) {
                         last = Some(error);
                     }
                 }
             }
         }
-        if let Some(error @ flight::Error::Lake(_)) = last {
+        if let Some(error @ warehouse::Error::Lake(_)) = last {
             return Err(error.into());
         }
         let last = last.map_or_else(|| "no address is known".to_owned(), |error| error.to_string());
@@ -107,7 +107,7 @@ impl Nodes {
         table: &Table,
         after: u64,
         through: u64,
-    ) -> Result<Answer, flight::Error> {
+    ) -> Result<Answer, warehouse::Error> {
         let client = match &mut self.client {
             Some(client) => client,
             none => {
@@ -122,9 +122,9 @@ impl Nodes {
 
 /// The rows of so many entries.
 async fn collect(
-    rows: impl Stream<Item = Result<RecordBatch, flight::Error>>,
+    rows: impl Stream<Item = Result<RecordBatch, warehouse::Error>>,
     entries: u64,
-) -> Result<Answer, flight::Error> {
+) -> Result<Answer, warehouse::Error> {
     let mut stream = pin!(rows);
     let (mut batches, mut bytes) = (Vec::new(), 0);
     while let Some(batch) = stream.try_next().await? {

@@ -23,8 +23,8 @@ pub(crate) async fn parquet_offset_min(file: &Path, client: &Client) -> anyhow::
         return Ok(0);
     }
     let table = civil::table("sensor_event").context("there is no table sensor_event")?;
-    let is_utc = flight::has_utc_times(file, table).map_err(|error| failure(&error))?;
-    let (schema, _) = flight::describe_parquet(file)?;
+    let is_utc = warehouse::has_utc_times(file, table).map_err(|error| failure(&error))?;
+    let (schema, _) = warehouse::describe_parquet(file)?;
     let has_zone = schema
         .field_with_name("ts")
         .is_ok_and(|field| matches!(field.data_type(), DataType::Timestamp(_, Some(_))));
@@ -82,7 +82,7 @@ fn parquet(file: &Path, offset_min: i32) -> anyhow::Result<Events> {
         return Err(Failure::refused("there is no table sensor_event").into());
     };
     let rows =
-        flight::read_local_parquet(file, table, offset_min).map_err(|error| failure(&error))?;
+        warehouse::read_local_parquet(file, table, offset_min).map_err(|error| failure(&error))?;
     Ok(Box::new(rows.into_iter().zip(1_u64..).map(move |(row, line)| {
         let event = event_of(table, &row).map(|event| (line, event));
         event.ok_or_else(|| LineError { line, reason: "the row has no time".to_owned() })
@@ -115,7 +115,7 @@ fn event_of(table: &Table, row: &[Cell]) -> Option<Event> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use flight::{ParquetWriter, rows_to_batch, table_schema};
+    use warehouse::{ParquetWriter, rows_to_batch, table_schema};
 
     #[test]
     fn ndjson_and_parquet_are_the_same_events() {

@@ -23,7 +23,7 @@ pub(super) struct ParquetRows {
 
 impl ParquetRows {
     pub(super) fn open(file: &Path, table: &Table) -> anyhow::Result<Self> {
-        let is_utc = flight::has_utc_times(file, table).map_err(|error| failure(&error))?;
+        let is_utc = warehouse::has_utc_times(file, table).map_err(|error| failure(&error))?;
         let input = TableInput::open(file, &|_| false)?;
         Ok(Self { input, is_utc, ahead: VecDeque::new(), has_failed: false })
     }

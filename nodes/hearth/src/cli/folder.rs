@@ -5,13 +5,13 @@ use super::progress::Progress;
 use anyhow::Context as _;
 use features::Event;
 use features::table::{Cell, Table};
-use flight::{ParquetWriter, rows_to_batch, table_schema};
 use sha2::{Digest as _, Sha256};
 use simulate::{Past, Sink, write_event};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{BufWriter, Read as _, Write as _};
 use std::path::{Path, PathBuf};
+use warehouse::{ParquetWriter, rows_to_batch, table_schema};
 
 /// Earlier rows and events, which are loaded before the present ones.
 pub(super) const PAST: &str = "past";

@@ -64,7 +64,8 @@ pub(super) async fn warn_of_parquet(
     let mut input = TableInput::open(file, &|_| false)?;
     let mut warnings = KeyWarnings::new(table, "row");
     while let Some(batch) = input.next_batch()? {
-        for (row, number) in flight::batch_to_rows(table, &batch.data)?.iter().zip(&batch.lines) {
+        for (row, number) in warehouse::batch_to_rows(table, &batch.data)?.iter().zip(&batch.lines)
+        {
             warnings.checks.add(*number, 0, row);
         }
         warnings.look_up(client).await?;

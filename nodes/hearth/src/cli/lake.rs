@@ -8,11 +8,11 @@ use super::sql;
 use crate::client::{Client, ClientError, cluster_client};
 use crate::exit;
 use clap::Subcommand;
-use flight::FileFault;
 use proto::hearth::{LakeStep, SealMonthsRequest, VerifyLakeRequest};
 use serde_json::json;
 use std::collections::BTreeMap;
 use tonic::Streaming;
+use warehouse::FileFault;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum LakeCommand {

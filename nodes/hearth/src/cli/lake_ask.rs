@@ -8,9 +8,10 @@ use arrow::datatypes::Int64Type;
 use clap::Args;
 use features::lake::{Month, SEALED_TABLE};
 use features::table::ColumnType;
-use flight::{Answered, Client, literal};
+use flight_client::{Answered, Client};
 use reports::LakeAnalysis;
 use serde_json::json;
+use warehouse::literal;
 
 #[derive(Debug, Args)]
 pub(crate) struct AskArgs {
@@ -131,7 +132,7 @@ async fn sealed_rows(cluster: &mut Client, from: Month, to: Month) -> Result<i64
 }
 
 /// A session of one's own in which the files are the table. The engine is shown no sign-in of the cluster.
-async fn reach(address: &str, location: &str) -> Result<Client, flight::Error> {
+async fn reach(address: &str, location: &str) -> Result<Client, warehouse::Error> {
     let address = address.strip_prefix("grpc://").unwrap_or(address);
     let mut engine = Client::connect(&format!("http://{address}")).await?;
     engine.sign_in("hearth", "").await?;
@@ -156,6 +157,6 @@ async fn reach(address: &str, location: &str) -> Result<Client, flight::Error> {
     Ok(engine)
 }
 
-fn of_engine(error: &flight::Error) -> Failure {
+fn of_engine(error: &warehouse::Error) -> Failure {
     Failure { said: format!("the engine: {error}"), ..failure(error) }
 }

@@ -222,7 +222,7 @@ impl Reading {
 
 fn write(out: &Path, register: &'static Table, rows: &[Vec<Cell>]) -> anyhow::Result<()> {
     if out.extension().is_some_and(|extension| extension == "parquet") {
-        return Ok(flight::write_parquet(out, register, rows).map_err(|error| failure(&error))?);
+        return Ok(warehouse::write_parquet(out, register, rows).map_err(|error| failure(&error))?);
     }
     let headings: Vec<&str> = register.columns.iter().map(|column| column.name).collect();
     let written = |cell: &Cell| match cell {

@@ -10,10 +10,10 @@ use anyhow::{Context as _, bail};
 use arrow::array::RecordBatch;
 use arrow::datatypes::{Field, Schema, SchemaRef};
 use features::EntityKind;
-use flight::Prediction;
 use proto::hearth::{ListModelsRequest, PredictRequest, PredictResponse, TableRow};
 use std::path::Path;
 use std::sync::Arc;
+use warehouse::Prediction;
 
 /// A request is closed when its cells have this many bytes.
 const REQUEST_BYTES: usize = 512 << 10;

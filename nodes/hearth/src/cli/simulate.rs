@@ -15,7 +15,6 @@ use chrono::NaiveDate;
 use clap::Args;
 use features::civil;
 use features::table::{Mode, Table};
-use flight::MIN_LOG_INDEX_HEADER;
 use formats::events;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use proto::hearth::Event;
@@ -25,6 +24,7 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use warehouse::MIN_LOG_INDEX_HEADER;
 
 /// A batch has 2,048 rows.
 const BATCHES_PER_INGEST: usize = 25;
@@ -155,7 +155,7 @@ pub(crate) async fn load_district(dir: &Path, remote: &Remote) -> anyhow::Result
     let mut loaded = Loaded::default();
     let read = |(table, file): (&'static Table, PathBuf)| {
         tokio::task::spawn_blocking(move || {
-            (table, size(&file), flight::read_parquet_by_key(&file, table))
+            (table, size(&file), warehouse::read_parquet_by_key(&file, table))
         })
     };
     // The next file is read while one is sent.
@@ -280,7 +280,7 @@ pub(crate) async fn wait_recorded(client: &Client) -> anyhow::Result<bool> {
         let Ok(mut node) = client.login().flight(address).await else { continue };
         node.wait_for(applied);
         while let Err(error) = node.query("SELECT 1").await {
-            if matches!(error, flight::Error::Unavailable(_)) {
+            if matches!(error, warehouse::Error::Unavailable(_)) {
                 break;
             }
             if !error.is_retryable() {

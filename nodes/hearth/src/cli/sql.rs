@@ -17,7 +17,7 @@ use std::sync::Arc;
 const DAY_US: i64 = 86_400_000_000;
 
 /// A connection to the Flight port of the first member that answers.
-pub(crate) async fn connect(remote: &Remote) -> anyhow::Result<flight::Client> {
+pub(crate) async fn connect(remote: &Remote) -> anyhow::Result<flight_client::Client> {
     let client = remote.client()?;
     let addresses = client.flight_addresses().await?;
     let mut last = "no member has a Flight address".to_owned();
@@ -31,9 +31,9 @@ pub(crate) async fn connect(remote: &Remote) -> anyhow::Result<flight::Client> {
 }
 
 /// A refusal of the Flight port with its exit status.
-pub(crate) fn failure(error: &flight::Error) -> Failure {
+pub(crate) fn failure(error: &warehouse::Error) -> Failure {
     let code = match error {
-        flight::Error::Lake(error) => crate::exit::of_lake(error.fault),
+        warehouse::Error::Lake(error) => crate::exit::of_lake(error.fault),
         _ if error.is_retryable() => crate::exit::UNAVAILABLE,
         _ => crate::exit::REFUSED,
     };
@@ -45,7 +45,10 @@ pub(crate) async fn run(query: &str, remote: &Remote) -> anyhow::Result<()> {
     print_answer(answered, remote.format)
 }
 
-pub(super) fn print_answer(answered: flight::Answered, format: Format) -> anyhow::Result<()> {
+pub(super) fn print_answer(
+    answered: flight_client::Answered,
+    format: Format,
+) -> anyhow::Result<()> {
     // An answer without rows still has its columns.
     let batches = if answered.batches.is_empty() {
         vec![RecordBatch::new_empty(answered.schema)]

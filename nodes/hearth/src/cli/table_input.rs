@@ -24,7 +24,7 @@ pub(super) struct TableInput {
 
 enum Source {
     Sheet(Box<Sheet>),
-    Parquet(mpsc::Receiver<Result<RecordBatch, flight::Error>>),
+    Parquet(mpsc::Receiver<Result<RecordBatch, warehouse::Error>>),
 }
 
 pub(super) struct Batch {
@@ -52,11 +52,11 @@ impl TableInput {
     /// `is_heading` tells the header from titles above it.
     pub(super) fn open(path: &Path, is_heading: &dyn Fn(&str) -> bool) -> anyhow::Result<Self> {
         let (schema, rows_total, source) = if is_parquet(path) {
-            let (schema, rows) = flight::describe_parquet(path)?;
+            let (schema, rows) = warehouse::describe_parquet(path)?;
             let (file, (sender, batches)) = (path.to_owned(), mpsc::sync_channel(2));
             std::thread::spawn(move || {
-                let send = |batch| sender.send(Ok(batch)).map_err(|_| flight::Error::Cancelled);
-                if let Err(error) = flight::read_parquet_batches(&file, send) {
+                let send = |batch| sender.send(Ok(batch)).map_err(|_| warehouse::Error::Cancelled);
+                if let Err(error) = warehouse::read_parquet_batches(&file, send) {
                     drop(sender.send(Err(error)));
                 }
             });

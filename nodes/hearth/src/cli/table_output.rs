@@ -5,12 +5,12 @@ use super::sql::flat;
 use anyhow::Context as _;
 use arrow::array::RecordBatch;
 use arrow::datatypes::SchemaRef;
-use flight::ParquetWriter;
 use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tempfile::TempDir;
+use warehouse::ParquetWriter;
 
 const DRAFT: &str = "draft";
 

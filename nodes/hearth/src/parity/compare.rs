@@ -5,14 +5,14 @@ use super::{Limits, Outcome};
 use arrow::array::{ArrayRef, RecordBatch};
 use features::FeatureView;
 use features::utc;
-use flight::{Error, Give, OnlineRow, Question, Scratch, features_sql, online_rows};
 use std::fmt;
+use warehouse::{Error, Give, OnlineRow, Question, Scratch, features_sql, online_rows};
 
 /// Differences that are kept to be told.
 const TOLD_MAX: usize = 20;
 const STATUSES: [&str; 5] = ["present", "default", "stale", "not found", "partial"];
 /// [`features::Status::Partial`]: the view came after the readings, which were not kept for it.
-const PARTIAL: i8 = flight::status_code(features::Status::Partial);
+const PARTIAL: i8 = warehouse::status_code(features::Status::Partial);
 
 /// One value that is not what it should be.
 #[derive(Clone, Debug)]

@@ -4,10 +4,11 @@ use super::Part;
 use arrow::array::RecordBatch;
 use arrow::datatypes::{DataType, Field, Schema, TimeUnit};
 use features::FeatureView;
-use flight::{CLOCK_KEY, Client, Error, LOG_INDEX_KEY, Scratch, VIEW_KEY};
+use flight_client::Client;
 use futures::TryStreamExt as _;
 use std::collections::HashMap;
 use std::pin::pin;
+use warehouse::{CLOCK_KEY, Error, LOG_INDEX_KEY, Scratch, VIEW_KEY};
 
 /// Log entries that are asked for first; then so many that about `ROWS_AIM` rows come.
 const ENTRIES_FIRST: u64 = 1_000;
@@ -50,8 +51,13 @@ pub(super) async fn copy(
         && views.iter().any(FeatureView::has_sequence)
     {
         let wanted = ("FROM sample_packet", format!(" AND {}", part.has("device_id")));
-        copy_rows(client, scratch, (table.name, &wanted, &flight::table_schema(table)), log_index)
-            .await?;
+        copy_rows(
+            client,
+            scratch,
+            (table.name, &wanted, &warehouse::table_schema(table)),
+            log_index,
+        )
+        .await?;
     }
     let wanted = (REGISTERS, String::new());
     let registers =

@@ -7,8 +7,9 @@ mod part;
 
 use compare::compare;
 use copy::copy;
-use flight::{Client, Error, Scratch, on_deep_stack};
+use flight_client::Client;
 use std::path::PathBuf;
+use warehouse::{Error, Scratch, on_deep_stack};
 
 pub(crate) use compare::Difference;
 pub(crate) use part::Part;

@@ -20,7 +20,7 @@ pub enum BackupError {
     #[error(transparent)]
     Raft(#[from] raft::Error),
     #[error(transparent)]
-    Warehouse(#[from] flight::Error),
+    Warehouse(#[from] warehouse::Error),
     /// Damage of a node's own data, which has another remedy.
     #[error("{} is damaged ({what}); rebuild the node from its peers: hearth serve --config FILE --rebuild", file.display())]
     Node { file: PathBuf, what: String },

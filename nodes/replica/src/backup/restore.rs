@@ -14,11 +14,11 @@ use crate::recorder::add_current;
 use crate::settings::Settings;
 use encryption::{Keyring, private_folder};
 use features::civil;
-use flight::{Recording, WAREHOUSE_FILE, Warehouse};
 use state::State;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
+use warehouse::{Recording, WAREHOUSE_FILE, Warehouse};
 
 /// In a folder that is not whole yet.
 const MARK: &str = "restoring";

@@ -11,8 +11,8 @@ use arrow::ipc::reader::StreamReader;
 use arrow::ipc::writer::StreamWriter;
 use encryption::Keyring;
 use features::table::Table;
-use flight::{ParquetWriter, Warehouse, table_schema};
 use std::path::Path;
+use warehouse::{ParquetWriter, Warehouse, table_schema};
 use zstd::stream::{read::Decoder, write::Encoder};
 
 const ZSTD_LEVEL: i32 = 3;
@@ -49,7 +49,7 @@ impl RowsFile {
             let name = format!("{name}.arrows.zst");
             let file = draft.create(name.clone())?;
             let packed = Encoder::new(file, ZSTD_LEVEL).map_err(BackupError::io(draft.dir()))?;
-            let writer = StreamWriter::try_new(packed, &schema).map_err(flight::Error::from)?;
+            let writer = StreamWriter::try_new(packed, &schema).map_err(warehouse::Error::from)?;
             (name, Rows::Sealed { schema, writer: Box::new(writer) })
         } else {
             let name = format!("{name}.parquet");
@@ -72,7 +72,7 @@ impl RowsFile {
                 // Another node may give the same columns another description.
                 let batch = RecordBatch::try_new(schema.clone(), batch.columns().to_vec());
                 let written = batch.and_then(|batch| writer.write(&batch));
-                Ok(written.map_err(flight::Error::from)?)
+                Ok(written.map_err(warehouse::Error::from)?)
             }
         }
     }
@@ -84,7 +84,7 @@ impl RowsFile {
                 draft.adopt(self.name)?
             }
             Rows::Sealed { writer, .. } => {
-                let packed = writer.into_inner().map_err(flight::Error::from)?;
+                let packed = writer.into_inner().map_err(warehouse::Error::from)?;
                 packed.finish().map_err(BackupError::io(draft.dir()))?.finish()?
             }
         };
@@ -105,7 +105,7 @@ pub(super) fn load_rows(
         return Ok(warehouse.load_parquet(table, &path)?);
     }
     let packed = Decoder::new(file.open(dir, keyring)?).map_err(BackupError::io(&path))?;
-    let batches = StreamReader::try_new(packed, None).map_err(flight::Error::from)?;
-    let batches = batches.map(|batch| batch.map_err(flight::Error::from));
+    let batches = StreamReader::try_new(packed, None).map_err(warehouse::Error::from)?;
+    let batches = batches.map(|batch| batch.map_err(warehouse::Error::from));
     Ok(warehouse.load_batches(table, batches)?)
 }

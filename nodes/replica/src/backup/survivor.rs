@@ -9,7 +9,6 @@ use crate::batch::Batch;
 use crate::quarantine::Quarantine;
 use crate::settings::Settings;
 use features::{At, Change, hex};
-use flight::{Recording, WAREHOUSE_FILE, Warehouse};
 use proto::hearth::{BackupHead, Member};
 use raft::{Position, StoppedNode};
 use state::{Digest, State};
@@ -17,6 +16,7 @@ use std::fs::File;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
+use warehouse::{Recording, WAREHOUSE_FILE, Warehouse};
 
 /// Marks the old log once the warehouse may hold entries that the old cluster never committed.
 const BEGUN: &str = "raft/recovering";
@@ -111,7 +111,7 @@ impl Survivor {
     ) -> Result<(BackupHead, Vec<FileEntry>, Tail), BackupError> {
         let dir = self.settings.node.dir.clone();
         let scratch = TempDir::with_prefix_in("backup-", &dir).map_err(BackupError::io(&dir))?;
-        let plain = flight::Settings { lake_dir: None, ..self.settings.warehouse.clone() };
+        let plain = warehouse::Settings { lake_dir: None, ..self.settings.warehouse.clone() };
         let path = scratch.path().join(STATE_FILE);
         let tail = Tail {
             after: self.log.committed.max(self.warehouse.recorded_index()),

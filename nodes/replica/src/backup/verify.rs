@@ -6,12 +6,12 @@ use super::manifest::{MANIFEST_FILE, Manifest, STATE_FILE};
 use crate::settings::Settings;
 use encryption::Keyring;
 use features::hex;
-use flight::{WAREHOUSE_FILE, Warehouse};
 use raft::StateFile;
 use sha2::{Digest as _, Sha256};
 use state::{Digest, State};
 use std::io::Read;
 use std::path::Path;
+use warehouse::{WAREHOUSE_FILE, Warehouse};
 
 /// A backup that is whole.
 pub(super) struct Verified {

@@ -6,11 +6,11 @@
 use super::scrub::{ROUND_BYTES, Scrubbed};
 use super::{Lake, LakeError, disk};
 use features::lake::LakeFile;
-use flight::{Bucket, FileError, FileFault, Place, Sealed, is_whole};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::Path;
 use std::time::{Duration, Instant};
+use warehouse::{Bucket, FileError, FileFault, Place, Sealed, is_whole};
 
 /// A file that this node cannot make is tried again so seldom, unless somebody has put it there.
 const MAKE_AGAIN: Duration = Duration::from_hours(1);

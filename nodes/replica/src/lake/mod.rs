@@ -14,12 +14,12 @@ mod verify;
 
 use crate::replica::Replica;
 use features::lake::{LakeFile, Month};
-use flight::Bucket;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use warehouse::Bucket;
 
 pub use verify::Found;
 
@@ -102,13 +102,13 @@ pub enum LakeError {
     #[error(transparent)]
     Raft(#[from] raft::Error),
     #[error(transparent)]
-    Warehouse(#[from] flight::Error),
+    Warehouse(#[from] warehouse::Error),
     #[error(transparent)]
     Refused(#[from] features::Refusal),
     #[error("{}: {source}", path.display())]
     Disk { path: PathBuf, source: std::io::Error },
     #[error(transparent)]
-    File(#[from] flight::FileError),
+    File(#[from] warehouse::FileError),
     #[error(
         "this node's rows give another file than {0}: copy that from the node which sealed it into the same place here"
     )]
@@ -208,6 +208,6 @@ impl Lake {
         });
         thread.map_err(disk(&self.work()))?;
         told.await
-            .map_err(|_| flight::Error::Internal("the lake's thread ended early".to_owned()))?
+            .map_err(|_| warehouse::Error::Internal("the lake's thread ended early".to_owned()))?
     }
 }

@@ -22,7 +22,7 @@ impl Lake {
     pub(super) fn scrub(&self, file: &LakeFile) -> bool {
         let own = self.place_of(file);
         let modified = std::fs::metadata(&own).and_then(|there| there.modified()).ok();
-        let is_whole = flight::is_whole(&own, file);
+        let is_whole = warehouse::is_whole(&own, file);
         self.known
             .lock()
             .scrubbed

@@ -5,12 +5,12 @@ use crate::reading::reach_level;
 use features::Refusal;
 use features::lake::{LakeFile, Month, SEAL_FILES_MAX, Seal, Slice};
 use features::window::DAY_US;
-use flight::{LakeTimes, Place};
 use raft::ReadLevel;
 use state::{Command, Level, Reply};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
+use warehouse::{LakeTimes, Place};
 
 const RECORDED_WITHIN: Duration = Duration::from_mins(2);
 
@@ -59,7 +59,7 @@ impl Lake {
     pub(super) async fn caught_up(&self) -> Result<u64, LakeError> {
         let applied = self.replica.machine().read().applied();
         let late = || {
-            flight::Error::Unavailable(
+            warehouse::Error::Unavailable(
                 "the warehouse of this node is far behind; ask another".to_owned(),
             )
         };

@@ -3,8 +3,8 @@
 use super::keep::upload_may_help;
 use super::{Lake, LakeError};
 use features::lake::LakeFile;
-use flight::{FileError, FileFault, Place, Sealed};
 use std::sync::Arc;
+use warehouse::{FileError, FileFault, Place, Sealed};
 
 /// After so many unreachable files in a row the bucket is not asked for the rest: each costs all retries.
 const UNREACHABLE_MAX: u32 = 3;

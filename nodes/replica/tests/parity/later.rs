@@ -4,9 +4,9 @@ use arrow::util::pretty::pretty_format_batches;
 use features::At;
 use features::table::{Cell, encode_row};
 use features::{Event, FeatureView, civil};
-use flight::{Give, Question, Settings, WAREHOUSE_FILE, Warehouse, features_sql};
 use registers::{FeedRow, FeedSpec, ToldRow};
 use state::{Command, Level, State};
+use warehouse::{Give, Question, Settings, WAREHOUSE_FILE, Warehouse, features_sql};
 
 const DAY_US: i64 = 86_400_000_000;
 /// When everything was loaded.

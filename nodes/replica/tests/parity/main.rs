@@ -14,10 +14,10 @@ mod view;
 use arrow::array::{AsArray as _, RecordBatch};
 use arrow::datatypes::Int64Type;
 use features::{EntityKind, FeatureView};
-use flight::{Give, OnlineRow, Question, Recording, features_sql, online_rows, status_code};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use street::{CLOCK_US, Street};
+use warehouse::{Give, OnlineRow, Question, Recording, features_sql, online_rows, status_code};
 
 /// What the online store said of an entity.
 #[derive(Debug)]

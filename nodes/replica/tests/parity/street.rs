@@ -5,13 +5,13 @@ use features::At;
 use features::Change;
 use features::table::{Cell, encode_row};
 use features::{EntityKind, Event, civil};
-use flight::{Settings, WAREHOUSE_FILE, Warehouse};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use registers::{FeedRow, FeedSpec, ToldRow};
 use state::{Command, Level, State};
 use tempfile::TempDir;
+use warehouse::{Settings, WAREHOUSE_FILE, Warehouse};
 
 pub(crate) const CLOCK_US: i64 = 1_790_000_000_000_000;
 const SECOND_US: i64 = 1_000_000;

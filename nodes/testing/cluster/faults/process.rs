@@ -87,8 +87,8 @@ impl Process {
         hearth::client::Channel::new(self.channel.clone(), self.login.bearer())
     }
 
-    pub(crate) fn flight(&self) -> flight::Client {
-        let mut client = flight::Client::from_channel(self.flight.clone());
+    pub(crate) fn flight(&self) -> flight_client::Client {
+        let mut client = flight_client::Client::from_channel(self.flight.clone());
         if let Some(token) = self.login.token() {
             client.set_token(token);
         }

@@ -101,7 +101,7 @@ impl Book {
     }
 }
 
-async fn write(node: &Process, key: &str, value: u64) -> Result<i64, flight::Error> {
+async fn write(node: &Process, key: &str, value: u64) -> Result<i64, warehouse::Error> {
     let table = civil::table("grid").unwrap();
     let mut row = vec![Cell::Null; table.columns.len()];
     let mut put = |name: &str, cell| row[table.position(name).unwrap()] = cell;

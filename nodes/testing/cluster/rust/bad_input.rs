@@ -148,9 +148,9 @@ async fn a_wrong_question_is_answered_in_one_line() {
         ("SELECT * FROM sensor_evnt", "sensor_evnt"),
     ] {
         let address = format!("http://{}", node.member.flight);
-        let mut client = flight::Client::connect(&address).await.unwrap();
+        let mut client = flight_client::Client::connect(&address).await.unwrap();
         let error = client.query(sql).await.unwrap_err();
-        let refusal = matches!(error, flight::Error::Invalid(_) | flight::Error::Query(_));
+        let refusal = matches!(error, warehouse::Error::Invalid(_) | warehouse::Error::Query(_));
         assert!(refusal, "{error:?}");
         one_line(&error.to_string(), &[word]);
         let output = cluster.run(&["sql", sql]).await;

@@ -110,7 +110,7 @@ async fn a_decision_outlives_its_leader_its_model_and_the_log() {
         }
     }
     let data = cluster.nodes[away].home.join("data");
-    std::fs::remove_file(data.join(flight::WAREHOUSE_FILE)).unwrap();
+    std::fs::remove_file(data.join(warehouse::WAREHOUSE_FILE)).unwrap();
     cluster.nodes[away].start();
     cluster.nodes[away].wait_up().await;
     replays_everywhere(&cluster, &made).await;

@@ -130,9 +130,9 @@ fn plant(data: &std::path::Path) {
         row[table.position(name).unwrap()] = cell;
     }
     let file = data.join("planted.parquet");
-    flight::write_parquet(&file, table, &[row]).unwrap();
-    let warehouse = data.join(flight::WAREHOUSE_FILE);
-    let warehouse = flight::Warehouse::open_existing(&warehouse, flight::Settings::default());
+    warehouse::write_parquet(&file, table, &[row]).unwrap();
+    let warehouse = data.join(warehouse::WAREHOUSE_FILE);
+    let warehouse = warehouse::Warehouse::open_existing(&warehouse, warehouse::Settings::default());
     assert_eq!(warehouse.unwrap().load_parquet(table, &file).unwrap(), 1);
 }
 

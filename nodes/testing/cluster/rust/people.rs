@@ -54,7 +54,7 @@ pub(crate) async fn settle(node: &Process, numbers: std::ops::Range<u32>) {
         }
     }
     let address = format!("http://{}", node.member.flight);
-    let mut client = flight::Client::connect(&address).await.unwrap();
+    let mut client = flight_client::Client::connect(&address).await.unwrap();
     for (name, rows) in tables {
         let taken = client.ingest_rows(name, &rows).await.unwrap();
         assert_eq!(taken, rows.len() as i64, "{name}");
@@ -70,7 +70,7 @@ pub(crate) async fn place(node: &Process, n: u32, community: &str) {
         ("dwelling", vec![("dwelling_id", own("d")), ("building_id", own("b"))]),
     ];
     let address = format!("http://{}", node.member.flight);
-    let mut client = flight::Client::connect(&address).await.unwrap();
+    let mut client = flight_client::Client::connect(&address).await.unwrap();
     for (name, mut cells) in tables {
         cells.push(("src_dept", Cell::text("civil affairs")));
         cells.push(("as_of", Cell::Time(replica::clock::now_us())));
@@ -91,7 +91,7 @@ pub(crate) async fn relate(node: &Process, resident: &str, other: &str, kind: &s
     ];
     let filled = row(civil::table("relation").unwrap(), &cells);
     let address = format!("http://{}", node.member.flight);
-    let mut client = flight::Client::connect(&address).await.unwrap();
+    let mut client = flight_client::Client::connect(&address).await.unwrap();
     assert_eq!(client.ingest_rows("relation", &[filled]).await.unwrap(), 1);
 }
 
@@ -105,7 +105,7 @@ async fn write(node: &Process, table: &str, resident: &str, cell: (&str, Cell)) 
     ];
     let filled = row(civil::table(table).unwrap(), &cells);
     let address = format!("http://{}", node.member.flight);
-    let mut client = flight::Client::connect(&address).await.unwrap();
+    let mut client = flight_client::Client::connect(&address).await.unwrap();
     assert_eq!(client.ingest_rows(table, &[filled]).await.unwrap(), 1);
 }
 

@@ -139,7 +139,7 @@ async fn a_missing_device_is_told_once_though_the_leader_died_meanwhile() {
         rows.push(row);
     }
     let address = format!("http://{}", cluster.nodes[0].member.flight);
-    let mut flight = flight::Client::connect(&address).await.unwrap();
+    let mut flight = flight_client::Client::connect(&address).await.unwrap();
     flight.ingest_rows("device", &rows).await.unwrap();
     let sent_us = replica::clock::now_us();
     let beats: Vec<Event> = (0..3)

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 /// The rows of an answer as texts, read once the node has recorded an index.
 pub(crate) async fn rows(node: &Process, index: u64, sql: &str) -> Vec<Vec<String>> {
     let address = format!("http://{}", node.member.flight);
-    let mut client = flight::Client::connect(&address).await.unwrap();
+    let mut client = flight_client::Client::connect(&address).await.unwrap();
     client.wait_for(index);
     let answered = client.query(sql).await;
     let answered = answered.unwrap_or_else(|error| panic!("node {}: {sql}: {error}", node.id));

@@ -28,11 +28,12 @@ use parking_lot::{Mutex, RwLock};
 
 use super::{Bucket, FileFault, is_whole};
 use crate::{
-    Error, table_schema,
+    Error,
     database::{
         held::Held, layout::quoted, live_lists::random_handle, live_tables::Failure,
         parquet::select_of_parquet,
     },
+    table_schema,
 };
 
 pub(super) const FUNCTION: &str = "hearth_lake";

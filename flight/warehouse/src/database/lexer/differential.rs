@@ -5,8 +5,8 @@ use serde_json::Value;
 
 use super::{is_letter, tokens, with_ascii_spaces};
 use crate::{
-    literal,
     database::{quoted, scoped::tree_of},
+    literal,
 };
 
 const TEXTS: u64 = 3_000;

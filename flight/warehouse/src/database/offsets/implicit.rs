@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{ZONELESS, edited, has_offset, is_offset_parameter, through_timestamptz};
 use crate::{
-    Error, Parameter, literal,
+    Error, Parameter,
     database::{
         describe::PLAN,
         guard::explained_at,
@@ -17,6 +17,7 @@ use crate::{
         query::classify,
         scoped::json_of,
     },
+    literal,
 };
 
 const ADVICE: &str = "the UTC offset of a time in this statement could be lost; cast the text to TIMESTAMPTZ, as in \

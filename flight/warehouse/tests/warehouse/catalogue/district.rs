@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use features::table::Cell;
-use flight::{Recording, Warehouse};
+use warehouse::{Recording, Warehouse};
 
 use crate::folder::table;
 

@@ -24,8 +24,8 @@ use arrow::{
     util::display::{ArrayFormatter, FormatOptions},
 };
 use features::table::Cell;
-use flight::Warehouse;
 use reports::{Answer, Audience, Binding, Fewest, Kind, Language, Output, Rendered, Report, Value};
+use warehouse::Warehouse;
 
 use crate::folder::open;
 use district::{District, NOW_US};

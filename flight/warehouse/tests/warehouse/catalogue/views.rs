@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use arrow::util::pretty::pretty_format_batches;
 use features::table::Cell;
-use flight::Warehouse;
+use warehouse::Warehouse;
 
 use super::district::{DAY_US, District, HOUR_US, LOCAL_US, midnight};
 use super::people::{age, date_of};

@@ -7,7 +7,7 @@ use features::{
     dictionary::{Owner, belonging, class},
     table::{Cell, Column, ColumnType, Table},
 };
-use flight::{Recording, Sight, Warehouse};
+use warehouse::{Recording, Sight, Warehouse};
 
 use crate::folder::open;
 

@@ -6,7 +6,7 @@ mod questions;
 
 use arrow::util::pretty::pretty_format_batches;
 use features::{Class, civil, dictionary::belonging};
-use flight::{Reader, Sight, Warehouse};
+use warehouse::{Reader, Sight, Warehouse};
 
 use crate::folder::*;
 use district::{Dice, STREETS, district, sees, street};
@@ -126,10 +126,10 @@ async fn a_move_takes_the_history_along() {
     moved[0] = features::table::Cell::text("resident_key 0.1");
     moved[resident.position("household_id").unwrap()] =
         features::table::Cell::text("household_id 1.0");
-    let recording = flight::Recording {
+    let recording = warehouse::Recording {
         through: 8,
         upserts: vec![(resident, vec![moved].into())],
-        ..flight::Recording::default()
+        ..warehouse::Recording::default()
     };
     warehouse.record(&recording).unwrap();
     assert!(count(&here).await.contains("| 0 ") && count(&there).await.contains("| 1 "));

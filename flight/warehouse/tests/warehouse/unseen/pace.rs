@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use features::{Class, table::Cell};
-use flight::{Reader, Recording, Sight};
+use warehouse::{Reader, Recording, Sight};
 
 use crate::folder::*;
 

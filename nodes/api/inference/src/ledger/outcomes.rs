@@ -6,7 +6,6 @@ use crate::status::from_raft;
 use crate::{Inference, asked_about, served};
 use features::EntityKind;
 use features::table::Cell;
-use flight::literal;
 use futures::{StreamExt as _, stream};
 use ledger::{OUTCOME_ID_BYTES_MAX, ObservedRecord, What};
 use proto::hearth::{ObservedOutcome, RecordOutcomeRequest as Request};
@@ -14,6 +13,7 @@ use raft::ReadLevel;
 use state::Command;
 use std::collections::BTreeMap;
 use tonic::Status;
+use warehouse::literal;
 
 const OUTCOMES_MAX: usize = 500;
 /// Proposals in flight, which share log entries.

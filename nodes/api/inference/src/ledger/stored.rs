@@ -3,13 +3,13 @@
 use crate::Inference;
 use features::civil;
 use features::table::{Cell, Table};
-use flight::{CATALOG, Error, SCHEMA, batch_to_rows};
 use futures::TryStreamExt as _;
 use ledger::Entry;
 use ledger::{ENTRY_TABLES, entry_of};
 use std::sync::Arc;
 use std::time::Duration;
 use tonic::Status;
+use warehouse::{CATALOG, Error, SCHEMA, batch_to_rows};
 
 /// How long a read waits until the warehouse has what the state has.
 const RECORDED_WITHIN: Duration = Duration::from_secs(10);

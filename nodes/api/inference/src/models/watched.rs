@@ -1,11 +1,11 @@
 //! What was watched, as rows for SQL and as a message.
 
 use crate::Inference;
-use flight::{CalibrationRow, DriftRow, GroupRow};
 use proto::hearth::{CalibrationBin, Drift, GroupRate, ModelWatch, WatchRequest};
 use scores::watched::{CALIBRATION_BINS, WatchedVersion};
 use serving::watch::{SCORE, Seen, calibration, ks, may_be_promoted, mean, psi, rate};
 use tonic::Status;
+use warehouse::{CalibrationRow, DriftRow, GroupRow};
 
 /// The score first, then the features.
 pub fn drift_rows(watched: &[Seen]) -> Vec<DriftRow> {

@@ -2,9 +2,9 @@
 
 use super::cells::{flattened, number, position};
 use super::{Row, fill_scores};
-use flight::Prediction;
 use models::{Data, Datatype, Tensor, TensorSpec};
 use serving::{Loaded, ServingError};
+use warehouse::Prediction;
 
 const SCORE: &str = "score";
 

@@ -4,9 +4,9 @@ use super::cells::{flattened, number, position};
 use super::{Row, fill_scores};
 use crate::Inference;
 use features::{Asked, FeatureRows, FeatureView, Override, ValueType};
-use flight::Prediction;
 use serving::{Batch, Loaded, ServingError, UNMEASURED};
 use std::sync::Arc;
+use warehouse::Prediction;
 
 /// What the columns of a table mean to a view.
 pub(super) struct Mapping {

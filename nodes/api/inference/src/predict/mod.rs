@@ -11,13 +11,13 @@ pub use sql::predictor;
 use crate::status::from_serving;
 use crate::{Inference, asked_about};
 use by_view::Mapping;
-use flight::Prediction;
 use models::Priority;
 use proto::hearth::{PredictRequest, PredictResponse};
 use serving::{Loaded, Routed, ServingError};
 use std::ops::Range;
 use std::sync::Arc;
 use tonic::Status;
+use warehouse::Prediction;
 
 /// Rows that are scored in one turn of the queue for long runs.
 const ROWS_PER_TURN: usize = 256;

@@ -5,10 +5,10 @@ use crate::Inference;
 use crate::caller::{current, within};
 use access::{Caller, Right};
 use features::dictionary::class;
-use flight::{Error, Prediction, Predictor};
 use serving::Routed;
 use std::sync::Arc;
 use tokio::runtime::Handle;
+use warehouse::{Error, Prediction, Predictor};
 
 #[derive(Debug)]
 struct SqlModel {

@@ -161,7 +161,7 @@ impl Scores for ScoresService {
         let mut response = Response::new(scores.boxed());
         response.metadata_mut().insert("hearth-from-log-index", from.into());
         let history = self.inference.replica.raft().restores().history();
-        response.metadata_mut().insert(flight::HISTORY_HEADER, history.into());
+        response.metadata_mut().insert(warehouse::HISTORY_HEADER, history.into());
         Ok(response)
     }
 

@@ -4,11 +4,11 @@ use super::guard::now;
 use crate::doors::Doors;
 use access::{Caller, Opened, Seen};
 use features::Class;
-use flight::Portrait;
 use inference::caller::current;
 pub(crate) use inference::caller::{region_of, sees};
 use inference::status::from_refusal;
 use tonic::Status;
+use warehouse::Portrait;
 
 /// Everything about one resident that the caller may see, as of a log index. Whoever may see nobody there and
 /// whoever asks for nobody hear the same.

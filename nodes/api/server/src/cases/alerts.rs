@@ -100,7 +100,7 @@ impl Alerts for AlertsService {
         let alerts: Self::WatchStream = Box::pin(ReceiverStream::new(from).map(Ok));
         let mut response = Response::new(alerts);
         response.metadata_mut().insert("hearth-from-log-index", request.from_log_index.into());
-        response.metadata_mut().insert(flight::HISTORY_HEADER, restores.history().into());
+        response.metadata_mut().insert(warehouse::HISTORY_HEADER, restores.history().into());
         tokio::spawn(within(current(), watch(Arc::clone(&self.doors), request, to)));
         Ok(response)
     }

@@ -22,7 +22,7 @@ fn status(error: LakeError) -> Status {
     match error {
         LakeError::Raft(error) => from_raft(&error),
         LakeError::Warehouse(error) => error.into(),
-        LakeError::File(error) => flight::Error::Lake(error).into(),
+        LakeError::File(error) => warehouse::Error::Lake(error).into(),
         LakeError::Refused(refusal) => from_refusal(refusal),
         other => Status::failed_precondition(other.to_string()),
     }

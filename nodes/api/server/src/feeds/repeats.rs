@@ -3,12 +3,12 @@
 
 use crate::doors::Doors;
 use features::table::{Cell, Mode, Table, decode_row};
-use flight::{CATALOG, Error, SCHEMA, batch_to_rows};
 use futures::TryStreamExt as _;
 use registers::ToldRow;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tonic::Status;
+use warehouse::{CATALOG, Error, SCHEMA, batch_to_rows};
 
 /// Rows that are looked up at once: the statement is the same for each part.
 const ROWS_PER_LOOK: usize = 256;

@@ -1,7 +1,7 @@
 //! Rows of `feed_status`.
 
 use crate::doors::Doors;
-use flight::FeedRow;
+use warehouse::FeedRow;
 
 /// Every feed as it stands now, in the order of their names.
 pub(crate) fn feed_rows(doors: &Doors) -> Vec<FeedRow> {

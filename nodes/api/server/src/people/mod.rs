@@ -7,7 +7,6 @@ use crate::access::guard::carry_out;
 use crate::access::people::{self, portrait_of};
 use crate::doors::Doors;
 use crate::paging::{self, Page};
-use flight::{Portrait, Reason};
 use inference::caller::current;
 use inference::reading::reach;
 use portrait::{FOUND_MAX, Search};
@@ -22,6 +21,7 @@ use serving::{NOT_MEASURED, Phrase, reasons};
 use state::{Command, Reply, State};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
+use warehouse::{Portrait, Reason};
 
 pub(crate) use pages::{found, sheet};
 

@@ -7,10 +7,6 @@ use crate::doors::Doors;
 use access::{Caller, Right};
 use features::FeatureView;
 use features::table::{Cell, Table};
-use flight::{
-    CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Live, Names, NodeRow, Online,
-    Portrait, Visitor,
-};
 use inference::caller::current;
 use inference::watched;
 use replica::{live_features, online, reading};
@@ -19,6 +15,10 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use warehouse::{
+    CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Live, Names, NodeRow, Online,
+    Portrait, Visitor,
+};
 
 /// How the tokens of a cluster that asks nobody begin.
 const OPEN: &str = "open-";
@@ -79,7 +79,7 @@ impl Live for LiveTables {
         })
     }
 
-    fn predictor(&self, model: &str) -> Result<Box<dyn flight::Predictor>, Error> {
+    fn predictor(&self, model: &str) -> Result<Box<dyn warehouse::Predictor>, Error> {
         inference::predictor(&self.doors.inference, model)
     }
 
@@ -219,10 +219,10 @@ impl Live for LiveTables {
         Some(Arc::new(Self { doors: Arc::clone(&self.doors), caller: Some(current()), ..*self }))
     }
 
-    async fn note_seen(&self, seen: flight::Seen) -> Result<(), Error> {
+    async fn note_seen(&self, seen: warehouse::Seen) -> Result<(), Error> {
         let caller = self.caller.clone().unwrap_or_else(current);
         let begun = caller.saw(seen.action, &seen.object);
-        let flight::Seen { tables, people, rows, .. } = seen;
+        let warehouse::Seen { tables, people, rows, .. } = seen;
         let region = if people.is_empty() { caller.area.to_string() } else { String::new() };
         let seen = access::Seen { tables, people, rows, region, ..begun };
         people::note(&self.doors, &caller, seen)

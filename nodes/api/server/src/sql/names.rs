@@ -4,7 +4,6 @@ use super::rendering::{settle_region, sight_of};
 use crate::access::guard::carry_out;
 use crate::doors::Doors;
 use access::Right;
-use flight::{Argument, Change, Definition, Error, IfThere, Names, with_arguments, write_out};
 use inference::caller::current;
 use raft::ReadLevel;
 use replica::reading::reach_level;
@@ -15,6 +14,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tonic::{Code, Status};
+use warehouse::{Argument, Change, Definition, Error, IfThere, Names, with_arguments, write_out};
 
 const PLANNING: &str = "planning";
 /// The table that lists the others.
@@ -148,7 +148,7 @@ async fn tried(doors: &Doors, wanted: &Definition) -> Result<Push, Error> {
 
 /// A row a report.
 fn catalogue(doors: &Doors) -> String {
-    let text = flight::literal;
+    let text = warehouse::literal;
     let row = |report: &Report, name: &str, saved: Option<&Saved>| {
         let parameters = report.parameters.iter().map(|each| {
             let default = each.default.as_deref().map_or_else(|| "NULL".to_owned(), text);
@@ -193,7 +193,7 @@ fn unknown(doors: &Doors, name: &str) -> Error {
     let shipped =
         reports::catalogue().iter().map(|report| format!("{PLANNING}.{}", report.table_name()));
     let known: Vec<String> = shipped.chain(kept(doors).into_iter().map(|(name, _)| name)).collect();
-    let near = flight::nearest(name, known.iter().map(String::as_str));
+    let near = warehouse::nearest(name, known.iter().map(String::as_str));
     let hint = near.map_or_else(
         || format!("{CATALOGUE} lists the analyses"),
         |near| format!("did you mean {near}?"),

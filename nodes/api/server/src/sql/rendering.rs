@@ -10,13 +10,13 @@ use arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMic
 use arrow::util::display::{ArrayFormatter, FormatOptions};
 use features::Class;
 use features::table::Cell;
-use flight::{Reader, Sight, Touched};
 use inference::caller::current;
 use reports::{Answer, Audience, Binding, Fewest, Kind, Language, Output, Rendered, Report, Value};
 use serde_json::json;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
+use warehouse::{Reader, Sight, Touched};
 
 /// A rendered report.
 #[derive(Debug)]
@@ -85,7 +85,7 @@ pub(crate) async fn from_warehouse(
     let (reader, sql) = if is_own {
         let sight = sight_of(&caller);
         sight.check_free_sql()?;
-        (reader.seen_by(&sight), flight::write_out(&sql, doors, "").await?)
+        (reader.seen_by(&sight), warehouse::write_out(&sql, doors, "").await?)
     } else {
         (reader, sql)
     };
