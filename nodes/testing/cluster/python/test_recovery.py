@@ -13,7 +13,7 @@ from machines import Machines, event, until
 
 def follow(heading, site, node):
     """Runs the commands under a heading in the node's folder; only /backups is moved. Gives their output."""
-    section = (REPOSITORY / "docs/recovery.md").read_text("utf-8").split(f"\n## {heading}\n")[1]
+    section = (REPOSITORY / "docs/how-to/back-up-and-restore.md").read_text("utf-8").split(f"\n## {heading}\n")[1]
     lines = section.split("```sh\n")[1].split("```")[0].replace("/backups", str(site.folder / "backups"))
     environment = {**os.environ, "HEARTH_LOGIN": str(site.at(node).owner)}
     output = ""
