@@ -102,7 +102,16 @@ compile: native ## Compile the program, tests, benches and simulation with clipp
 	@$(SIMULATE) --no-run
 
 test-programs: native
-	@$(CLIPPY) build $(ALL) --bins --tests
+	@$(CLIPPY) build $(ALL) --bins --tests --examples
+
+.PHONY: docs test-manual
+
+docs: native $(VENV)/.ready ## Generate the reference pages of the manual from the code
+	@$(CLIPPY) build $(ALL) --bins --examples
+	@$(VENV)/bin/python .ci/reference.py $(HEARTH) docs/reference
+
+test-manual: test-programs venv ## The manual's code blocks, links and generated pages; ARGS="-k PAGE" runs one page
+	@$(PYTEST) $(END_TO_END)/test_manual.py $(END_TO_END)/test_documents.py
 
 test-rust: native ## The Rust tests; ARGS names some of them
 	$(call step,cargo nextest)

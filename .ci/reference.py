@@ -1,6 +1,6 @@
 """Generates the reference pages from the built program and from the declarations in the source.
 
-Usage: reference.py PROGRAM FOLDER [BASE_PORT]. `make docs` runs it, and test_documents.py checks that it changes nothing.
+Usage: reference.py PROGRAM FOLDER [BASE_PORT]. `make docs` runs it, and test_documents.py checks for stale pages.
 """
 
 import contextlib
@@ -16,6 +16,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
+
+import yaml  # type: ignore[import-untyped,unused-ignore]
 
 ROOT = Path(__file__).resolve().parents[1]
 DICTIONARY = "features/schema/src/dictionary"
@@ -167,7 +169,7 @@ def are_free(ports: range) -> bool:
     return False
 
 
-def ask_empty_node(query: str) -> Any:
+def ask_empty_node(*queries: str) -> list[list[Record]]:
     port = sys.argv[3:] or [next(str(base) for base in range(19_000, 20_000, 4) if are_free(range(base, base + 4)))]
     with tempfile.TemporaryDirectory() as folder:
         command = [sys.argv[1], "dev", "--bare", "--nodes", "1", "--dir", folder, "--base-port", *port]
@@ -175,7 +177,7 @@ def ask_empty_node(query: str) -> Any:
             try:
                 assert node.stdout
                 address = json.loads(node.stdout.readline())["nodes"][0]["grpc"]
-                return json.loads(hearth("sql", query, "--format", "json", "--addr", address))
+                return [json.loads(hearth("sql", query, "--format", "json", "--addr", address)) for query in queries]
             finally:
                 node.terminate()
 
@@ -194,11 +196,13 @@ def column_row(column: Record, declared: Record, classes: Record, note: str) -> 
 
 def tables() -> Page:
     """Tables"""
-    columns = ask_empty_node("SELECT table_name, column_name, data_type, comment FROM duckdb_columns()"
-                             " WHERE schema_name = 'civil' ORDER BY column_index")
+    columns, portrait = ask_empty_node(
+        "SELECT table_name, column_name, data_type, comment FROM duckdb_columns() WHERE schema_name = 'civil'"
+        " ORDER BY column_index", "DESCRIBE SELECT * FROM portrait('nobody')")
     files = re.findall(r'"(.*?)"', first(r"^const TABLES.*?= \[(.*?)\]", read(f"{DICTIONARY}/lines.rs")))
     titles = {name: entry for file in files for name, entry in toml(f"{DICTIONARY}/{file}").items()}
     shared, classes, topics = (toml(f"{DICTIONARY}/{name}.toml") for name in ("shared", "classes", "table_notes"))
+    of_portrait = topics.pop("Table functions")["portrait"]
     keys = dict(re.findall(r"^    \w+ (\w+) \[(\d)\]", read("features/schema/src/civil.rs"), re.M))
     if odd := {name for topic in topics.values() for name in topic} ^ {column["table_name"] for column in columns}:
         sys.exit(f"table_notes.toml and the schema differ in {odd}")
@@ -219,6 +223,11 @@ def tables() -> Page:
                        for column in entry.get(level, "").split()}
             yield table("Column, Type, Class, 中文, Description",
                         (column_row(own[each], declared.get(each, {}), classed, notes.get(each, "")) for each in own))
+    yield f"## portrait\n\n{of_portrait['about']}"
+    inherited = {column["column_name"] for column in columns if column["table_name"] == "resident"}
+    yield table("Column, Description, Type", (
+        (code(name), of_portrait[name], it["column_type"])
+        for it in portrait if (name := it["column_name"]) not in inherited))
 
 
 def metrics() -> Page:
@@ -228,6 +237,11 @@ def metrics() -> Page:
         yield f"## {section}"
         yield table("Metric, Type, Labels, Description",
                     ((code(name), it["type"], code(*it.get("labels", [])), it["help"]) for name, it in entries.items()))
+    yield "## Alerting rules\n\nThese are the rules of [alerts.yml](../../deploy/prometheus/alerts.yml)."
+    yield table("Alert, Severity, Condition, For, What to do", (
+        (it["alert"], it["labels"]["severity"], code(" ".join(it["expr"].split())), it.get("for", ""),
+         re.sub("{{.*?}}", "NAME", it["annotations"]["description"]))
+        for group in yaml.safe_load(read("deploy/prometheus/alerts.yml"))["groups"] for it in group["rules"]))
 
 
 def roles() -> Page:
@@ -302,7 +316,8 @@ def report_catalogue() -> Page:
     """Report catalogue"""
     reports = [toml(path) for path in sorted(ROOT.glob("reports/catalogue/*.toml"))]
     yield "These [reports](reports.md) come with the program."
-    yield table("Report, Domain, Question", ((contents([it["id"]]), it["domain"], it["question"]["en"]) for it in reports))
+    yield table("Report, Domain, Question",
+                ((contents([it["id"]]), it["domain"], it["question"]["en"]) for it in reports))
     for report in reports:
         yield f"## {report['id']}\n\n**{report['title']['en']} · {report['title']['zh']}** {report['question']['zh']}"
         yield table("Parameter, Type, Default, Description", (

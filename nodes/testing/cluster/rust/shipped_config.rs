@@ -1,4 +1,4 @@
-//! What a newcomer runs first: the example configuration as it stands, and the example of the README.
+//! What a newcomer runs first: the example configuration as it stands, and the example of the tutorial.
 
 use crate::local::{Shape, eventually, lay_out};
 use crate::slow_cluster::post;
@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use std::process::Command;
 
 const EXAMPLE: &str = include_str!("../../../../deploy/config/node.toml");
-const README: &str = include_str!("../../../../README.md");
+const TUTORIAL: &str = include_str!("../../../../docs/tutorials/getting-started.md");
 
 /// Everything in a text that reads as an address, comments included.
 fn addresses(text: &str) -> Vec<IpAddr> {
@@ -55,7 +55,7 @@ async fn the_example_starts_as_it_stands_and_the_readme_raises_an_alert_on_it() 
     eventually("it is ready", async || (node.get("/readyz").await.0 == 200).then_some(())).await;
 
     // The example as the shell makes it, with a curl that prints what it is given.
-    let example = README.split("```sh\n").find(|block| block.contains("curl -X POST")).unwrap();
+    let example = TUTORIAL.split("```sh\n").find(|block| block.contains("curl -X POST")).unwrap();
     let example = example.split("```").next().unwrap();
     let script = format!("curl() {{ cat; }}\nhearth() {{ :; }}\n{example}");
     let made = Command::new("sh").args(["-c", &script]).output().unwrap();
