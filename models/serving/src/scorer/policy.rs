@@ -83,10 +83,11 @@ impl Transition {
             if is_live && !is_minor {
                 return true;
             }
-            // Loading a year's examinations must wake nobody. During a load the cause is uncertain, and only
-            // grave cases are raised.
-            let is_by_rows = causes.any(Causes::ROW) || (causes.any(Causes::LOAD) && is_minor);
-            return from.is_some() && !is_by_rows && (is_live || causes.any(Causes::TIME));
+            // Loading a year's examinations must wake nobody. During a load of rows or past events the cause
+            // is uncertain, and only grave cases are raised.
+            let is_uncertain = causes.any(Causes::LOAD | Causes::PAST_EVENT);
+            let is_by_load = causes.any(Causes::ROW) || (is_uncertain && is_minor);
+            return from.is_some() && !is_by_load && (is_live || causes.any(Causes::TIME));
         }
         is_live || from.is_some() || (causes.any(Causes::ROW) && !kind.has_readings())
     }
@@ -145,6 +146,7 @@ mod tests {
             (Resident, Causes::LIVE_EVENT, None, false, false),
             (Resident, Causes::LIVE_EVENT | Causes::ROW, low, false, false),
             (Resident, Causes::LIVE_EVENT | Causes::LOAD, low, false, false),
+            (Resident, Causes::LIVE_EVENT | Causes::PAST_EVENT, low, false, false),
             (Resident, Causes::RECOVERY, low, false, false),
         ] {
             let rise = Transition { kind, causes, from, to: 0.9, is_muted };
