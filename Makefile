@@ -88,7 +88,7 @@ SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --t
 	--config profile.dev.package.raft.opt-level=1 --config profile.dev.package.raft.codegen-units=4
 export PATH := $(PATH):$(CURDIR)/.native/tools/cargo-nextest/bin:$(CURDIR)/.native/tools/cargo-deny/bin
 
-.PHONY: check compile test-programs test-doc test-ci test-structure test-python-package lint-format lint-js lint-deps cargo-deny advisories
+.PHONY: check compile program test-doc test-ci test-structure test-python-package lint-format lint-js lint-deps cargo-deny advisories
 
 test: native ## Everything that CI runs
 	@$(PYTHON) .ci/stages.py $(LOGS)
@@ -101,8 +101,9 @@ compile: native ## Compile the program, tests, benches and simulation with clipp
 	@$(CLIPPY) build $(ALL) --keep-going --bins --tests --examples --bench '*'
 	@$(SIMULATE) --no-run
 
-test-programs: native
-	@$(CLIPPY) build $(ALL) --bins --tests --examples
+# Naming one test makes cargo choose the same features as for all tests.
+program: native
+	@$(CLIPPY) build $(ALL) --bin hearth --test zoo --examples
 
 .PHONY: docs test-manual
 
@@ -110,10 +111,10 @@ docs: native $(VENV)/.ready ## Generate the reference pages of the manual from t
 	@$(CLIPPY) build $(ALL) --bins --examples
 	@$(VENV)/bin/python .ci/reference.py $(HEARTH) docs/reference
 
-test-manual: test-programs venv ## The manual's code blocks, links and generated pages; ARGS="-k PAGE" runs one page
+test-manual: program venv ## The manual's code blocks, links and generated pages; ARGS="-k PAGE" runs one page
 	@$(PYTEST) $(END_TO_END)/test_manual.py $(END_TO_END)/test_documents.py
 
-test-rust: native ## The Rust tests; ARGS names some of them
+test-rust: program ## The Rust tests; ARGS names some of them
 	$(call step,cargo nextest)
 	@.ci/tool cargo-nextest 0.9.132
 	@$(CLIPPY) nextest run $(ALL) $(ARGS)
@@ -130,15 +131,15 @@ test-ci: $(VENV)/.ready .ci/js/node_modules/.package-lock.json
 	$(call step,pytest .ci/tests)
 	@$(PYTEST) .ci/tests
 
-faults: native ## Kills, cuts, slow disks and wrong clocks, each at least once; SEED=n repeats an order
+faults: program ## Kills, cuts, slow disks and wrong clocks, each at least once; SEED=n repeats an order
 	$(call step,fault suite)
 	@HEARTH_FAULTS_S=180 SEED=$(SEED) $(CLIPPY) test $(ALL) --test faults -- --ignored --nocapture --test-threads 1 fault_after_fault
 
-faults-long: native ## The same for at least half an hour, and then the leader is killed 200 times
+faults-long: program ## The same for at least half an hour, and then the leader is killed 200 times
 	$(call step,fault suite of 1800 s and 200 kills)
 	@HEARTH_FAULTS_S=1800 SEED=$(SEED) $(CLIPPY) test $(ALL) --test faults -- --ignored --nocapture --test-threads 1
 
-test-python: test-programs venv ## Python clients and the manual against real clusters; FILES names some test files
+test-python: program venv ## Python clients and the manual against real clusters; FILES names some test files
 	$(call step,pytest $(FILES))
 	@$(PYTEST) -n $(WORKERS) --dist loadgroup --no-loadscope-reorder $(FILES)
 
@@ -146,14 +147,14 @@ test-python-package: $(VENV)/.ready ## The tests of the Python package
 	$(call step,pytest models/python/tests)
 	@$(PYTEST) models/python/tests
 
-test-ballista: test-programs venv ## The lake's analyses on a scheduler and two executors of Ballista, which is compiled once
+test-ballista: program venv ## The lake's analyses on a scheduler and two executors of Ballista, which is compiled once
 	@deploy/ballista/build
 	@$(PYTEST) $(END_TO_END)/test_lake_engines.py
 
 older: native ## The program of COMMIT (5e8836c), for test-python to upgrade from
 	@deploy/native/older $(COMMIT) $(abspath $(TARGET))
 
-upgrade: older test-programs venv ## The rolling upgrade from COMMIT and back, under load; and the data of every release
+upgrade: older program venv ## The rolling upgrade from COMMIT and back, under load; and the data of every release
 	@HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/test_upgrade*.py $(END_TO_END)/test_released*.py
 
 sim: native ## Clusters on simulated network, disk and clock; HEARTH_SEED=7 replays one seed

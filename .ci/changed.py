@@ -37,12 +37,12 @@ def nextest_arguments(paths: list[str]) -> str:
         crate = next((crates[str(folder)] for folder in Path(path).parents if str(folder) in crates), None)
         if end_to_end := re.match(rf"{CLUSTER}/(rust|faults)/(\w+)", path):
             program = "cluster" if end_to_end[1] == "rust" else "faults"
-            filters.add(f"binary_id(hearth::{program}) & test(/^{end_to_end[2]}::/)")
+            filters.add(f"binary_id(cluster::{program}) & test(/^{end_to_end[2]}::/)")
             programs.add(program)
         elif crate and not path.endswith((".md", ".py")):
             tests = [each for each in crate["targets"] if each["kind"] == ["test"] and "required-features" not in each]
             programs.update(each["name"] for each in tests)
-            filters.add(f"package({crate['name']}) - binary_id(hearth::cluster)")
+            filters.add(f"package({crate['name']}) - binary_id(cluster::cluster)")
     return " ".join([*(f"--test {name}" for name in sorted(programs)), *(f"-E '{each}'" for each in sorted(filters))])
 
 

@@ -2,8 +2,8 @@
 
 use anyhow::Context as _;
 use benches::{Feed, registers};
-use hearth::client::Client;
-use hearth::login::{Kept, Login};
+use client::Client;
+use client::login::{Kept, Login};
 use serde_json::Value;
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;

@@ -3,7 +3,7 @@
 
 use crate::steady::Call;
 use benches::device_id;
-use hearth::client::{Client, alerts_client};
+use client::{Client, alerts_client};
 use proto::hearth::{Event, WatchAlertsRequest};
 use std::collections::HashMap;
 use std::time::{Duration, Instant};

@@ -9,8 +9,8 @@ mod trio;
 
 use anyhow::Context as _;
 use benches::{EVENTS, Feed, PERIOD};
-use hearth::client::Client;
-use hearth::config::Raft;
+use client::Client;
+use config::Raft;
 use proto::hearth::events_client::EventsClient;
 use proto::hearth::{AppendRequest, Visible};
 use std::fmt::Write as _;

@@ -2,8 +2,8 @@
 
 use anyhow::Context as _;
 use benches::registers;
-use hearth::client::Client;
-use hearth::config::{Cluster, Config, Limits, Listen, Member, Models, Native, Node, Raft, Watch};
+use client::Client;
+use config::{Cluster, Config, Limits, Listen, Member, Models, Native, Node, Raft, Watch};
 use proto::hearth::Visible;
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -133,10 +133,10 @@ fn write_config(
         native: Native::default(),
         limits: Limits { warehouse_mib: 512, warehouse_threads: 1, ..Limits::default() },
         raft: raft.clone(),
-        lake: hearth::config::Lake::default(),
-        outbox: hearth::config::OutboxSettings::default(),
+        lake: config::Lake::default(),
+        outbox: config::OutboxSettings::default(),
         mqtt: Vec::new(),
-        security: hearth::config::Security::default(),
+        security: config::Security::default(),
         rules: None,
         models: Models::default(),
         watch: Watch::default(),

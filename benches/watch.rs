@@ -4,7 +4,6 @@
 use benches::{resident_key, rng, state_of};
 use criterion::{Criterion, criterion_group, criterion_main};
 use features::{EntityKind, Status};
-use hearth::config;
 use rand::Rng as _;
 use serving::watch::{Codes, Counter, Groups, of_rows};
 use std::hint::black_box;

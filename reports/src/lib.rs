@@ -22,6 +22,7 @@ mod lake;
 mod markdown;
 mod paging;
 mod past;
+pub mod query;
 mod regions;
 mod rendered;
 mod report;

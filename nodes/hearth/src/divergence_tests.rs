@@ -1,8 +1,8 @@
 //! A divergence is planted in the memory of one of three real nodes.
 
-use crate::client::{cluster_client, events_client};
-use crate::config::{Cluster, Config, Limits, Listen, Member, Native, Raft, Watch};
 use crate::node::{Node, NodeError};
+use client::{cluster_client, events_client};
+use config::{Cluster, Config, Limits, Listen, Member, Native, Raft, Watch};
 use proto::hearth::{AppendRequest, StatusRequest, StatusResponse};
 use raft::{Position, StateMachine as _};
 use server::server;
@@ -40,7 +40,7 @@ fn configs(dir: &Path) -> Vec<Config> {
         .map(|id| Member { id, grpc: free(), flight: free(), raft: free(), http: free() })
         .collect();
     let config = |member: &Member| Config {
-        node: crate::config::Node {
+        node: config::Node {
             id: member.id,
             group: "main".to_owned(),
             cluster_id: "divergence".to_owned(),
@@ -58,11 +58,11 @@ fn configs(dir: &Path) -> Vec<Config> {
         limits: Limits::default(),
         raft: Raft { check_seconds: 1, ..Raft::default() },
         watch: Watch::default(),
-        models: crate::config::Models::default(),
+        models: config::Models::default(),
         mqtt: Vec::new(),
-        lake: crate::config::Lake::default(),
-        outbox: crate::config::OutboxSettings::default(),
-        security: crate::config::Security::default(),
+        lake: config::Lake::default(),
+        outbox: config::OutboxSettings::default(),
+        security: config::Security::default(),
         rules: None,
     };
     members.iter().map(config).collect()
@@ -128,7 +128,7 @@ async fn a_planted_divergence_is_found_and_takes_the_leader_out_of_service() {
         matches!(&refused, NodeError::Replica(replica::Error::Quarantined(why)) if why.contains("--rebuild")),
         "{refused}"
     );
-    assert_eq!(refused.exit_code(), crate::exit::DAMAGED);
+    assert_eq!(refused.exit_code(), cli::exit::DAMAGED);
     for (node, _) in nodes {
         node.close().await;
     }

@@ -1,13 +1,12 @@
 //! A machine that has joined receives everything first and votes later.
 
+use config::data_dir::JOINING;
 use raft::Role;
 use replica::Replica;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Stands in the data folder until the node votes.
-pub(crate) const JOINING: &str = "joining";
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
 
 /// Two voters stand still where one of them does, so the second machine votes once there is a third.

@@ -3,7 +3,7 @@
 //! `hearth new` and `hearth join` write the members of that moment only. The current ones are kept in a
 //! file beside the log, so that a node whose log is damaged knows whom to ask.
 
-use crate::config::Config;
+use config::Config;
 use replica::Replica;
 use std::collections::BTreeSet;
 use std::path::Path;

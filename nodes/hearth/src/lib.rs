@@ -1,4 +1,4 @@
-//! The composition root: the replicated state, the services, the command line.
+//! Starts the parts of a node in order and stops them in reverse.
 #![cfg_attr(
     test,
     allow(
@@ -9,24 +9,17 @@
     )
 )]
 
-mod audit;
-mod backfill;
-mod backup;
-pub mod cli;
-pub mod client;
-pub mod config;
 #[cfg(test)]
 mod divergence_tests;
-pub mod exit;
 mod joined;
-mod keys;
 mod known_peers;
-mod local_path;
 mod logging;
-pub mod login;
 mod newcomer;
 pub mod node;
-mod parity;
 mod rebuild;
-mod shipped;
-pub mod subscriber;
+mod serve;
+
+/// Runs the command line and returns the exit status.
+pub fn run(version: &'static str) -> i32 {
+    cli::run(version, |args| Box::pin(serve::run(args)))
+}

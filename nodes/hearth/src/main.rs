@@ -7,5 +7,6 @@
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() {
-    std::process::exit(hearth::cli::run());
+    let version = concat!(env!("CARGO_PKG_VERSION"), " (", env!("HEARTH_BUILT_FROM"), ")");
+    std::process::exit(hearth::run(version));
 }

@@ -8,11 +8,12 @@
 //! A configuration that names no peer proves nothing: machines may have joined since. Such a node waits for
 //! their calls, and one that `hearth new` has set up founds at its first start only.
 
-use crate::client::{Client, ClientError};
-use crate::config::{Config, Member};
 use crate::known_peers::{self, PEERS_MAX};
-use crate::login::Login;
 use crate::node::{Node, NodeError};
+use client::login::Login;
+use client::{Client, ClientError};
+use config::data_dir::FOUNDING;
+use config::{Config, Member};
 use proto::hearth::StatusResponse;
 use raft::{Raft, Role};
 use replica::Standing;
@@ -29,13 +30,6 @@ const ASK_EVERY: Duration = Duration::from_millis(100);
 const SAY_EVERY: Duration = Duration::from_secs(5);
 /// Running peers call a silent member within this time.
 const LISTEN_FOR: Duration = Duration::from_secs(2);
-/// In the data folder from `hearth new` until the cluster is founded.
-const FOUNDING: &str = "founding";
-
-/// Lets the next start of a sole member found a cluster at once.
-pub(crate) fn allow_founding(dir: &Path) -> std::io::Result<()> {
-    std::fs::write(dir.join(FOUNDING), "")
-}
 
 fn end_founding(dir: &Path) -> Result<(), NodeError> {
     let marker = dir.join(FOUNDING);

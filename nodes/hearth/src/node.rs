@@ -1,13 +1,15 @@
 //! The composition root: builds the parts of one node, runs them, and takes them down in reverse.
 
-use crate::config::Config;
 use crate::joined;
-use crate::keys::Keys;
-use crate::{exit, known_peers, newcomer, rebuild};
+use crate::{known_peers, logging, newcomer, rebuild};
+use cli::exit;
+use config::Config;
+use config::data_dir::JOINING;
+use config::keys::Keys;
 use notify::{Hold, Webhook};
 use parking_lot::Mutex;
 use replica::lake::Lake;
-use replica::{Replica, backup};
+use replica::{Fatal, Replica, backup};
 use s3::S3;
 use server::Doors;
 use serving::Serving;
@@ -32,7 +34,7 @@ pub enum NodeError {
 impl NodeError {
     pub fn exit_code(&self) -> i32 {
         match self {
-            Self::Replica(error) => exit::of_replica(error),
+            Self::Replica(error) => exit_code_of(error),
             Self::Doors(server::Error::Listen { .. }) => exit::UNAVAILABLE,
             Self::Lost(_) => exit::DAMAGED,
             Self::Doors(server::Error::Start(_)) | Self::Start(_) => exit::REFUSED,
@@ -57,7 +59,7 @@ impl Node {
         let dir = config.node.dir.clone();
         std::fs::create_dir_all(&dir)
             .map_err(|error| NodeError::Start(format!("{}: {error}", dir.display())))?;
-        let provider = config.security.provider().map_err(NodeError::Start)?;
+        let provider = server::Provider::configured(&config.security).map_err(NodeError::Start)?;
         let webhook = Webhook::open(&config.outbox).map_err(NodeError::Start)?;
         let bucket =
             config.lake.bucket.as_ref().map(|bucket| S3::open(bucket, config.node.insecure));
@@ -69,7 +71,7 @@ impl Node {
         let keys = Keys::open(&config).map_err(|error| NodeError::Start(error.to_string()))?;
         let settings = config.replica(&keys).map_err(NodeError::Start)?;
         let way = settings.way.clone();
-        let replica = Replica::start(settings, exit::end).await?;
+        let replica = Replica::start(settings, end).await?;
         let newcomer = match Box::pin(newcomer::enter(&config, &way, replica.raft())).await {
             Ok(newcomer) => newcomer,
             Err(error) => {
@@ -89,7 +91,7 @@ impl Node {
         let ports = keys.of_ports(&config.node.cluster_id, replica.id());
         let ports = ports.map_err(|error| NodeError::Start(error.to_string()))?;
         let (doors, behind_them) =
-            Doors::open((serving, lake), config.doors(), (webhook, hold), provider, ports);
+            Doors::open((serving, lake), server_config(&config), (webhook, hold), provider, ports);
         tasks.extend(behind_them);
         let node = Arc::new(Self {
             config,
@@ -98,7 +100,7 @@ impl Node {
             given_up: SetOnce::new(),
             tasks: Mutex::default(),
         });
-        let joins = node.config.node.dir.join(joined::JOINING).exists();
+        let joins = node.config.node.dir.join(JOINING).exists();
         if joins || node.replica.id() != node.config.node.id {
             tasks.push(tokio::spawn(rebuild::take_place(Arc::clone(&node.replica))));
         }
@@ -176,4 +178,29 @@ async fn step_aside(node: Arc<Node>) {
     if let Some(why) = node.replica.diverged().await {
         node.quarantine(&why).await;
     }
+}
+
+/// Ends the process where a replica cannot go on.
+fn end(why: Fatal) -> ! {
+    std::process::exit(match why {
+        Fatal::Log => exit::DAMAGED,
+        Fatal::Warehouse => exit::CORE_DIED,
+    })
+}
+
+fn exit_code_of(error: &replica::Error) -> i32 {
+    match error {
+        replica::Error::Raft(raft::Error::Damaged { .. })
+        | replica::Error::Quarantined(_)
+        | replica::Error::Warehouse(
+            warehouse::Error::Damaged { .. } | warehouse::Error::Newer { .. },
+        ) => exit::DAMAGED,
+        replica::Error::Raft(_) | replica::Error::Warehouse(_) => exit::UNAVAILABLE,
+        replica::Error::Start(_) => exit::REFUSED,
+    }
+}
+
+fn server_config(config: &Config) -> server::Config {
+    let Config { listen, limits, security, outbox, mqtt, .. } = config.clone();
+    server::Config { listen, limits, security, outbox, mqtt, change_log: logging::change }
 }

@@ -1,13 +1,13 @@
 //! A node whose data are damaged or lost, or that holds something else than the others, begins anew under an
 //! id that nobody ever had, gets everything from its peers, and then takes the place of its old self.
 
-use crate::client::{Client, ClientError, cluster_client};
-use crate::config::Config;
-use crate::joined::JOINING;
-use crate::keys::Keys;
 use crate::known_peers;
-use crate::login::Login;
 use crate::node::NodeError;
+use client::login::Login;
+use client::{Client, ClientError, cluster_client};
+use config::Config;
+use config::data_dir::JOINING;
+use config::keys::Keys;
 use proto::hearth::{ChangeMembershipRequest, Member, StatusResponse};
 use replica::Replica;
 use std::path::{Path, PathBuf};

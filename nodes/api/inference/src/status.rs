@@ -1,13 +1,11 @@
 //! The one place where an outcome becomes a gRPC status.
 
 use features::Refusal;
+use proto::FINAL;
 use serving::ServingError;
 use serving::admission::Refused;
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
-
-/// Stands beside an UNAVAILABLE that neither time nor another node changes.
-pub const FINAL: &str = "hearth-final";
 
 pub fn from_raft(error: &raft::Error) -> Status {
     let said = error.to_string();

@@ -12,3 +12,6 @@ pub use sent::SentEvents;
 
 /// Every message and service, for server reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptor.bin"));
+
+/// Stands beside an UNAVAILABLE that neither time nor another node changes.
+pub const FINAL: &str = "hearth-final";

@@ -2,9 +2,9 @@
 
 use crate::access::machines::{self, Invitation};
 use crate::access::{Guard, first, uses};
-use crate::config::{Config, Provider};
 use crate::dead_letters::{self, DeadLetterQueue};
 use crate::limits::Limits;
+use crate::{Config, Provider};
 use inference::Inference;
 use inference::asked_about::{Told, write_down, write_down_now};
 use inference::served;

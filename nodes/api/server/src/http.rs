@@ -271,7 +271,7 @@ async fn report(
 ) -> Response {
     let format = asked.remove("format").unwrap_or_else(|| "html".to_owned());
     match rendering::from_warehouse(&doors, &id, &asked, &format).await {
-        Ok(rendering::File { name, content_type, bytes, left_out }) => {
+        Ok(reports::query::File { name, content_type, bytes, left_out }) => {
             let mut headers = vec![(paging::LEFT_OUT, left_out.to_string())];
             // A CSV file has no place for a note, so a browser saves it under a name that says it.
             if let Some(stem) = name.strip_suffix(".csv").filter(|_| left_out > 0) {

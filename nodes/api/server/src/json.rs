@@ -54,25 +54,7 @@ fn object(table: &str, row: &[Cell]) -> Value {
     let named = columns.iter().zip(row).filter(|(_, cell)| **cell != Cell::Null);
     Value::Object(
         named
-            .map(|(column, cell)| (column.name.to_owned(), self::cell(cell)))
+            .map(|(column, cell)| (column.name.to_owned(), formats::cell_json(cell)))
             .collect::<Map<_, _>>(),
     )
-}
-
-pub(crate) fn cell(cell: &Cell) -> Value {
-    match cell {
-        Cell::Null => Value::Null,
-        Cell::Bool(value) => json!(value),
-        Cell::Int(value) => json!(value),
-        Cell::Real(value) => json!(value),
-        Cell::Text(value) => json!(value),
-        Cell::Time(us) => json!(features::utc::text(*us)),
-        Cell::Date(days) => json!(features::utc::text(i64::from(*days) * 86_400_000_000).chars().take(10).collect::<String>()),
-        Cell::Texts(values) => json!(values),
-        Cell::Ints(values) => json!(values),
-        Cell::Reasons(reasons) => reasons
-            .iter()
-            .map(|(feature, value, contribution)| json!({ "feature": feature, "value": value, "contribution": contribution }))
-            .collect(),
-    }
 }

@@ -5,7 +5,7 @@ use crate::load;
 use crate::process::Process;
 use arrow::array::AsArray as _;
 use arrow::datatypes::{DataType, Int64Type};
-use hearth::client::alerts_client;
+use client::alerts_client;
 use proto::hearth::{Alert, ListAlertsRequest};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

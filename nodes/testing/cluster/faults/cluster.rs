@@ -6,9 +6,7 @@ use crate::proxy::Net;
 use crate::secure;
 use crate::shim::{self, Control};
 use crate::volume::{self, Volume};
-use hearth::config::{
-    Cluster as Membership, Config, Limits, Listen, Member, Native, Node, Raft, Watch,
-};
+use config::{Cluster as Membership, Config, Limits, Listen, Member, Native, Node, Raft, Watch};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -22,7 +20,6 @@ use tokio::task::JoinHandle;
 pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
 const PAUSE: Duration = Duration::from_millis(20);
 const SUPERVISE_EVERY: Duration = Duration::from_millis(20);
-pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_hearth");
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Setup {
@@ -245,16 +242,16 @@ fn lay_out(
         limits: Limits { warehouse_mib: 256, ..Limits::default() },
         raft,
         watch: Watch::default(),
-        models: hearth::config::Models::default(),
-        lake: hearth::config::Lake::default(),
-        outbox: hearth::config::OutboxSettings::default(),
+        models: config::Models::default(),
+        lake: config::Lake::default(),
+        outbox: config::OutboxSettings::default(),
         mqtt: Vec::new(),
-        security: hearth::config::Security::default(),
+        security: config::Security::default(),
         rules: None,
     };
     let file = home.join("node.toml");
     std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
-    let mut command = ground.command(member.id, PROGRAM);
+    let mut command = ground.command(member.id, &crate::program::program());
     command.arg("serve").arg("--config").arg(&file);
     let control = shim.map(|library| {
         let control = Control::create(home.join("shim.control"));

@@ -6,7 +6,7 @@ use crate::oracle::{Answer, Appends, Attempt, Wrong};
 use crate::process::Process;
 use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
-use hearth::client::events_client;
+use client::events_client;
 use parking_lot::Mutex;
 use proto::hearth::{AppendRequest, Event};
 use rand::{Rng as _, SeedableRng as _};

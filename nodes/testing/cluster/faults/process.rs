@@ -2,9 +2,9 @@
 
 use crate::shim::Control;
 use crate::volume::Volume;
-use hearth::client::cluster_client;
-use hearth::config::Member;
-use hearth::login::Login;
+use client::cluster_client;
+use client::login::Login;
+use config::Member;
 use parking_lot::Mutex;
 use proto::hearth::{StatusRequest, StatusResponse};
 use rustix::process::{Pid, Signal, kill_process};
@@ -83,8 +83,8 @@ impl Process {
         self.login = login;
     }
 
-    pub(crate) fn channel(&self) -> hearth::client::Channel {
-        hearth::client::Channel::new(self.channel.clone(), self.login.bearer())
+    pub(crate) fn channel(&self) -> client::Channel {
+        client::Channel::new(self.channel.clone(), self.login.bearer())
     }
 
     pub(crate) fn flight(&self) -> flight_client::Client {

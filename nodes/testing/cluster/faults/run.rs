@@ -7,7 +7,7 @@ use crate::oracle::Wrong;
 use crate::proxy::Wire;
 use crate::table::{Runs, Table};
 use crate::{agreement, registers, watch};
-use hearth::config::Raft;
+use config::Raft;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeSet;

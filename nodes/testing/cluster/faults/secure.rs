@@ -1,11 +1,11 @@
 //! Sets a cluster up as the manual does: `hearth new`, `hearth join` and `hearth login`.
 
-use crate::cluster::{PATIENCE, PROGRAM};
+use crate::cluster::PATIENCE;
 use crate::process::Process;
-use hearth::client::Client;
-use hearth::config::Config;
-use hearth::login::{Kept, Login};
-use server::config::CLUSTER_FILE;
+use client::Client;
+use client::login::{Kept, Login};
+use config::Config;
+use config::data_dir::CLUSTER_FILE;
 use std::fs::File;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
@@ -39,7 +39,7 @@ fn config_of(home: &Path) -> Config {
 fn run(node: &Process, words: &[&str]) -> Running {
     let log = File::create(node.home.join("node.log")).unwrap();
     let port = config_of(&node.home).listen.grpc.port().to_string();
-    let mut command = Command::new(PROGRAM);
+    let mut command = Command::new(crate::program::program());
     command.args(words).args(["127.0.0.1", "--port", &port, "--dir"]).arg(node.data());
     command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log);
     Running(command.spawn().unwrap())
@@ -58,14 +58,16 @@ async fn until(node: &Process, mut holds: impl AsyncFnMut() -> bool) {
 pub(crate) async fn set_up(nodes: &[Process]) -> Login {
     let first = &nodes[0];
     let mut running = vec![run(first, &["new"])];
-    let password = first.data().join(server::FIRST_PASSWORD);
+    let password = first.data().join(config::data_dir::FIRST_PASSWORD);
     until(first, async || first.log().contains("the cockpit  ") && password.exists()).await;
     let log = first.log();
     let lines: Vec<_> =
         log.split_whitespace().filter(|word| word.starts_with("hearth1.")).collect();
     let file = first.home.join("login.toml");
-    let mut sign_in = Command::new(PROGRAM);
-    sign_in.args(["login", lines[0], "--name", server::OWNER, "--password-file"]).arg(&password);
+    let mut sign_in = Command::new(crate::program::program());
+    sign_in
+        .args(["login", lines[0], "--name", config::data_dir::OWNER, "--password-file"])
+        .arg(&password);
     let output = sign_in.env("HEARTH_LOGIN", &file).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let login = Kept::read(&file).unwrap().unwrap().login().unwrap();

@@ -5,7 +5,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../testing/cluster/faults/disk_shim.c");
+const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/faults/disk_shim.c");
 /// Number of words in the control file, as in the shim.
 const WORDS: u64 = 13;
 

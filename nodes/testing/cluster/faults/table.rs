@@ -73,7 +73,7 @@ pub(crate) fn percentile(times: &[Duration], percent: usize) -> String {
 /// Writes a table below `target/faults` and prints it.
 pub(crate) fn publish(name: &str, text: &str) {
     println!("\n{text}");
-    let program = PathBuf::from(env!("CARGO_BIN_EXE_hearth"));
+    let program = PathBuf::from(crate::program::program());
     let target = program.parent().and_then(|profile| profile.parent()).unwrap();
     let dir = target.join("faults");
     std::fs::create_dir_all(&dir).unwrap();

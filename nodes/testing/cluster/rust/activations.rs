@@ -6,7 +6,7 @@ use crate::local::{Cluster, Process, eventually};
 use crate::models::{known, score, ship};
 use crate::people::settle;
 use crate::tables::rows;
-use hearth::client::models_client;
+use client::models_client;
 use proto::hearth::{ChangeModelRequest, ListModelsRequest};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -134,7 +134,7 @@ async fn two_hundred_activations_refuse_nobody() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "some minutes: cargo test -p hearth --test cluster -- --ignored --nocapture a_thousand"]
+#[ignore = "some minutes: make test-rust ARGS='--run-ignored only --no-capture a_thousand'"]
 async fn a_thousand_activations_refuse_nobody() {
     activate_under_load(1_000, 25).await;
 }

@@ -7,7 +7,7 @@ use crate::models::{infer, known, ready_everywhere, score, ship};
 use crate::people::settle;
 use crate::restart::same_tables;
 use crate::tables::{event_counts, fingerprint, rows};
-use hearth::client::{alerts_client, scores_client};
+use client::{alerts_client, scores_client};
 use proto::hearth::{ActRequest, Alert, Event, GetDecisionRequest, ListAlertsRequest};
 use serde_json::Value;
 use std::collections::BTreeMap;

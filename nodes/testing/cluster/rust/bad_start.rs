@@ -6,7 +6,7 @@ use crate::local::{Cluster, Process, Shape, eventually, hearth, lay_out};
 use crate::models::{infer, known, put, score};
 use crate::people::settle;
 use crate::tables::number;
-use hearth::client::{alerts_client, events_client};
+use client::{alerts_client, events_client};
 use proto::hearth::{AppendRequest, ListAlertsRequest};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -91,7 +91,7 @@ async fn a_damaged_log_is_named() {
 
 /// The library that came with the project, cut off.
 fn damaged_library(dir: &Path, bytes: usize) -> PathBuf {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.native/lib");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../.native/lib");
     let library = std::fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path())

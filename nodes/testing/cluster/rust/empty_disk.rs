@@ -105,7 +105,7 @@ async fn a_node_that_is_added_may_be_started_before_or_after() {
     let mut nodes = lay_out(dir.path(), &Shape { nodes: 5, ..Shape::default() });
     // The founders know nothing of the last two.
     for node in &nodes[..3] {
-        let mut config = hearth::config::Config::read(&node.config).unwrap();
+        let mut config = config::Config::read(&node.config).unwrap();
         config.cluster.members.truncate(3);
         std::fs::write(&node.config, toml::to_string(&config).unwrap()).unwrap();
     }

@@ -3,7 +3,7 @@
 use crate::gather::reading;
 use crate::local::Cluster;
 use crate::people::{relate, settle};
-use hearth::client::alerts_client;
+use client::alerts_client;
 use proto::hearth::{ActRequest, FamilyFeedRequest, FamilyUpdate};
 use std::time::{Duration, Instant};
 use tonic::{Code, Streaming};

@@ -1,7 +1,7 @@
 //! What a declaration says of other people's tables: kept by the cluster, corrected without ceremony.
 
 use crate::local::{Cluster, Process};
-use hearth::client::feeds_client;
+use client::feeds_client;
 use proto::hearth::{FeedStatus, ListFeedsRequest};
 use std::path::Path;
 

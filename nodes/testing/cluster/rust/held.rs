@@ -4,7 +4,7 @@ use crate::gather::reading;
 use crate::local::{Cluster, Shape, eventually, hearth, lay_out};
 use crate::people::{relate, settle};
 use crate::receiver::Receiver;
-use hearth::client::alerts_client;
+use client::alerts_client;
 use proto::hearth::SetLinkageRequest;
 use std::path::Path;
 

@@ -4,7 +4,7 @@ use crate::lifecycle::{model, refused};
 use crate::local::{Cluster, Shape, eventually};
 use crate::models::{score, ship};
 use crate::people::settle;
-use hearth::config::{Models, ValidatorLimits};
+use config::{Models, ValidatorLimits};
 use rustix::process::{Pid, Signal, kill_process};
 use std::path::Path;
 use std::time::Instant;
@@ -28,7 +28,7 @@ async fn a_hostile_file_hurts_only_the_process_that_looks_at_it() {
     let node = &cluster.nodes[0];
     settle(node, 0..2).await;
     ship(&cluster, "fall_risk").await;
-    let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testing/cluster/rust/hostile");
+    let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("rust/hostile");
     let before = node.status().await.unwrap();
     for (file, words) in FILES {
         let path = files.join(file);

@@ -5,8 +5,8 @@ use crate::gather::motions;
 use crate::local::{Cluster, Process, Shape, eventually};
 use crate::models::{put, ready_everywhere, score, ship, zoo};
 use crate::people::settle;
-use hearth::client::scores_client;
-use hearth::config::Raft;
+use client::scores_client;
+use config::Raft;
 use proto::hearth::{
     Decision, GetDecisionRequest, RecordOutcomeRequest, RecordReviewRequest, ScoreResponse,
 };

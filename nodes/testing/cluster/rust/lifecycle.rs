@@ -4,7 +4,7 @@ use crate::local::{Cluster, Process, eventually};
 use crate::models::{infer, known, ready_everywhere, score, ship, zoo};
 use crate::people::settle;
 use crate::tables::{number, rows};
-use hearth::client::models_client;
+use client::models_client;
 use models::{bucket, in_canary};
 use proto::hearth::{ListModelsRequest, ModelVersion};
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
@@ -294,7 +294,7 @@ async fn history(cluster: &Cluster) {
 async fn bare_files_are_compared_by_what_they_were_asked() {
     let cluster = Cluster::shaped(crate::local::Shape { nodes: 1, ..Default::default() }).await;
     let node = &cluster.nodes[0];
-    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../models/tests/fixtures");
+    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../models/tests/fixtures");
     for (file, version) in [("zipmap.onnx", "1"), ("scaler.onnx", "2")] {
         let path = fixtures.join(file);
         let path = path.to_str().unwrap();

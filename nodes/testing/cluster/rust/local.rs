@@ -1,8 +1,8 @@
 //! A cluster of real processes on free ports, each with its own configuration file and folder.
 
 use crate::turn::Turn;
-use hearth::client::{Client, cluster_client};
-use hearth::config::{
+use client::{Client, cluster_client};
+use config::{
     Cluster as Membership, Config, Limits, Listen, Member, Models, Mqtt, Native, Node,
     OutboxSettings, Raft, Watch,
 };
@@ -21,7 +21,6 @@ use tonic::transport::{Channel, Endpoint};
 pub(crate) const PATIENCE: Duration = Duration::from_secs(40);
 const PAUSE: Duration = Duration::from_millis(25);
 const STARTS_MAX: usize = 5;
-pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_hearth");
 
 /// Asks again until there is an answer; fails with what was waited for.
 pub(crate) async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
@@ -101,7 +100,7 @@ impl Process {
     pub(crate) fn start_with(&mut self, more: &[&str]) {
         assert!(self.child.is_none(), "node {} runs already", self.id);
         let log = OpenOptions::new().create(true).append(true).open(self.log_file()).unwrap();
-        let mut command = Command::new(PROGRAM);
+        let mut command = Command::new(crate::program::program());
         command.arg("serve").arg("--config").arg(&self.config).args(more);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         if let Some(library) = &self.library {
@@ -290,7 +289,7 @@ impl Cluster {
 
 /// Runs the command line; it gets a minute.
 pub(crate) async fn hearth(arguments: &[&str], addresses: &str) -> Output {
-    let mut command = tokio::process::Command::new(PROGRAM);
+    let mut command = tokio::process::Command::new(crate::program::program());
     command.args(arguments).env("HEARTH_ADDR", addresses).env("USER", "tester");
     command.stdin(Stdio::null()).kill_on_drop(true);
     let output = tokio::time::timeout(Duration::from_mins(1), command.output());
@@ -353,9 +352,9 @@ fn node(dir: &Path, member: &Member, members: &[Member], shape: &Shape) -> Proce
         watch: shape.watch.clone(),
         models: shape.models.clone(),
         outbox: shape.outbox.clone(),
-        lake: hearth::config::Lake::default(),
+        lake: config::Lake::default(),
         mqtt: shape.mqtt.clone(),
-        security: hearth::config::Security::default(),
+        security: config::Security::default(),
         rules: shape.rules.clone(),
     };
     let file = home.join("node.toml");

@@ -7,7 +7,7 @@ use crate::local::{Cluster, Shape, eventually};
 use crate::models::{infer, score, ship, zoo};
 use crate::people::settle;
 use crate::tables::rows;
-use hearth::client::scores_client;
+use client::scores_client;
 use proto::hearth::{Decision, GetDecisionRequest, RecordReviewRequest, ScoreResponse};
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
 use proto::inference::infer_parameter::ParameterChoice;
@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 const SPEED: &str = "gait_speed_mean_7d";
 
 fn released(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../models/tests/fixtures/released").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../models/tests/fixtures/released").join(name)
 }
 
 /// The defaults are told as such, in words too, and what was measured is not.

@@ -3,7 +3,7 @@
 use crate::gather::reading;
 use crate::local::{Cluster, Process, Shape, eventually, hearth};
 use crate::people::settle;
-use hearth::client::{models_client, scores_client};
+use client::{models_client, scores_client};
 use proto::hearth::{
     Decision, GetDecisionRequest, ListModelsRequest, ModelVersion, ScoreRequest, ScoreResponse,
 };
@@ -16,7 +16,7 @@ use tonic::Status;
 /// The package of a shipped model's version 2.
 pub(crate) fn zoo(name: &str) -> PathBuf {
     let name = if name == "fall_risk" { "fall_risk_2" } else { name };
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../models/zoo").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../models/zoo").join(name)
 }
 
 /// Pushes, approves and activates a shipped package by the command line.
@@ -177,7 +177,7 @@ async fn a_model_answers_alike_everywhere_also_where_it_was_fetched_later() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn packages_have_a_bound_and_what_nobody_names_goes() {
-    let models = hearth::config::Models { packages_mib: 0, ..Default::default() };
+    let models = config::Models { packages_mib: 0, ..Default::default() };
     let mut cluster = Cluster::shaped(Shape { nodes: 1, models, ..Shape::default() }).await;
     let path = zoo("fall_risk");
     let output = cluster.run(&["model", "push", path.to_str().unwrap(), "--author", "li"]).await;

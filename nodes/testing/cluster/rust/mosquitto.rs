@@ -18,7 +18,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 fn installed() -> &'static Path {
     static ROOT: OnceLock<PathBuf> = OnceLock::new();
     ROOT.get_or_init(|| {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).unwrap();
         let fetched = Command::new(root.join("deploy/peers/fetch-mosquitto")).status().unwrap();
         assert!(fetched.success(), "no Mosquitto: run deploy/peers/fetch-mosquitto to see why");
         root.join(".native/peers")

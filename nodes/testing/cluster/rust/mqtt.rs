@@ -4,7 +4,7 @@ use crate::gather::SECOND_US;
 use crate::local::{Cluster, Process, Shape, eventually, within};
 use crate::mosquitto::{Mosquitto, publish_batch};
 use crate::tables::{event_counts, number, rows};
-use hearth::config::Mqtt;
+use config::Mqtt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};

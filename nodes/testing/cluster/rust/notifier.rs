@@ -1,7 +1,7 @@
 //! The receiver of notices that stands in `deploy/notify`, as a process of its own.
 
 use crate::local::{PATIENCE, eventually};
-use hearth::config::OutboxSettings;
+use config::OutboxSettings;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::net::{TcpListener, TcpStream};
@@ -55,7 +55,7 @@ impl Notifier {
 
     pub(crate) fn start(&mut self) {
         assert!(self.child.is_none());
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).unwrap();
         let mut command = Command::new("python3");
         command.arg(root.join("deploy/notify/webhook.py"));
         command.args(["--port", &self.port.to_string(), "--secret-file"]);

@@ -182,7 +182,7 @@ async fn features_of_the_past_are_a_table_and_events_are_seen_in_time() {
         ..Event::default()
     };
     let events = vec![event("1", at(90)), event("2", at(30)), event("3", at(2))];
-    let own = hearth::client::Client::new(&node.member.grpc).unwrap();
+    let own = client::Client::new(&node.member.grpc).unwrap();
     let index = own.append(events).await.unwrap().log_index;
     // Three events were seen on every node within the minute that is told of, by the log's stamp;
     // here also from the door.

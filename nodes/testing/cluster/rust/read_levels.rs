@@ -2,7 +2,7 @@
 
 use crate::gather::reading;
 use crate::local::{Cluster, Process, eventually};
-use hearth::client::{alerts_client, events_client};
+use client::{alerts_client, events_client};
 use proto::hearth::{Alert, AppendRequest, ListAlertsRequest};
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Request, Status};

@@ -1,6 +1,6 @@
 //! A receiver of notices that answers as it is told and remembers what came.
 
-use hearth::config::OutboxSettings;
+use config::OutboxSettings;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 use crate::local::{Cluster, Process, Shape, eventually};
 use crate::models::ready_everywhere;
 use crate::people::settle;
-use hearth::client::{models_client, scores_client};
+use client::{models_client, scores_client};
 use proto::hearth::{ListModelsRequest, ScoreRequest};
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
 use proto::inference::model_infer_request::InferInputTensor;

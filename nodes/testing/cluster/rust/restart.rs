@@ -7,7 +7,7 @@ use crate::models::{ready_everywhere, score, ship};
 use crate::people::settle;
 use crate::stream::{Told, append, bidirectional};
 use crate::tables::{fingerprint, number};
-use hearth::client::alerts_client;
+use client::alerts_client;
 use proto::hearth::{ActRequest, Alert, ListAlertsRequest};
 use std::sync::Arc;
 use std::time::Duration;

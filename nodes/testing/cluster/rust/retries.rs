@@ -3,7 +3,7 @@
 use crate::gather::reading;
 use crate::local::{Cluster, Shape, eventually};
 use crate::receiver::Receiver;
-use hearth::client::alerts_client;
+use client::alerts_client;
 use proto::hearth::SetLinkageRequest;
 use std::time::Duration;
 

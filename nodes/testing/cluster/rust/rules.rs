@@ -4,10 +4,10 @@
 use crate::gather::reading;
 use crate::local::{Cluster, Shape, eventually};
 use crate::people::settle;
+use client::alerts_client;
 use features::Severity;
 use features::civil;
 use features::table::Cell;
-use hearth::client::alerts_client;
 use proto::hearth::{Alert, Event, ListAlertsRequest};
 use rules::{AlertRule, DeviceClass, Rules};
 use std::process::Output;

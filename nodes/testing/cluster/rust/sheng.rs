@@ -6,7 +6,7 @@ use crate::local::{Cluster, Process, Shape, eventually};
 use crate::notifier::Notifier;
 use crate::people::{place, relate, settle};
 use crate::tables::rows;
-use hearth::client::alerts_client;
+use client::alerts_client;
 use proto::hearth::{ActRequest, Alert, ListAlertsRequest, WatchAlertsRequest};
 use std::time::{Duration, Instant};
 

@@ -2,8 +2,8 @@
 
 use crate::local::{Shape, eventually, lay_out};
 use crate::slow_cluster::post;
-use hearth::client::alerts_client;
-use hearth::config::Config;
+use client::alerts_client;
+use config::Config;
 use proto::hearth::ListAlertsRequest;
 use std::net::IpAddr;
 use std::process::Command;

@@ -4,7 +4,7 @@ use crate::gather::reading;
 use crate::local::{Cluster, Shape};
 use crate::people::{relate, settle};
 use crate::tables::rows;
-use hearth::client::alerts_client;
+use client::alerts_client;
 use proto::hearth::{Alert, FamilyFeedRequest, ListAlertsRequest};
 use std::process::Output;
 use std::time::Duration;

@@ -6,8 +6,8 @@ use crate::models::ship;
 use crate::people::settle;
 use crate::restart::same_tables;
 use crate::tables::{event_counts, number};
-use hearth::client::alerts_client;
-use hearth::config::Raft;
+use client::alerts_client;
+use config::Raft;
 use proto::hearth::{ActRequest, ListAlertsRequest};
 
 const TABLES: [&str; 9] = [

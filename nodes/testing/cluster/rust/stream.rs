@@ -1,7 +1,7 @@
 //! Senders that never give up: every event has an id, and whatever was not acknowledged is sent again.
 
 use crate::gather::motions;
-use hearth::client::{Client, events_client};
+use client::{Client, events_client};
 use proto::hearth::{AppendRequest, Event};
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;

@@ -4,7 +4,7 @@ use crate::gather::reading;
 use crate::local::{Cluster, Process, within};
 use crate::people::settle;
 use crate::tables::rows;
-use hearth::client::alerts_client;
+use client::alerts_client;
 use proto::hearth::{ListAlertsRequest, SetLinkageRequest};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -35,14 +35,14 @@ type Gap = (i64, i64);
 /// Looks all the time whether somebody leads; gives the spans in which nobody was seen to.
 async fn look_for_leaders(addresses: Vec<String>, stop: Arc<AtomicBool>) -> Vec<Gap> {
     let clients: Vec<_> =
-        addresses.iter().map(|address| hearth::client::Client::new(address).unwrap()).collect();
+        addresses.iter().map(|address| client::Client::new(address).unwrap()).collect();
     let mut gaps = Vec::new();
     let mut seen_us = replica::clock::now_us();
     while !stop.load(Ordering::Relaxed) {
         let asked = clients.iter().map(|client| async move {
             let status = client.call_once(|channel| async move {
                 let request = proto::hearth::StatusRequest {};
-                let mut client = hearth::client::cluster_client(channel);
+                let mut client = client::cluster_client(channel);
                 Ok(client.status(request).await?.into_inner())
             });
             let status = tokio::time::timeout(Duration::from_millis(500), status).await;
@@ -64,7 +64,7 @@ async fn look_for_leaders(addresses: Vec<String>, stop: Arc<AtomicBool>) -> Vec<
 async fn raise_falls(node: &Process) {
     for n in 0..CASES {
         let fall = reading("home", &format!("f{n}"), &format!("pir{n}"), "fall", 1.0);
-        let client = hearth::client::Client::new(&node.member.grpc).unwrap();
+        let client = client::Client::new(&node.member.grpc).unwrap();
         client.append(vec![fall]).await.unwrap();
         tokio::time::sleep(APART).await;
     }

@@ -4,7 +4,7 @@ use crate::gather::reading;
 use crate::local::Cluster;
 use crate::people::settle;
 use crate::tables::rows;
-use hearth::client::{events_client, views_client};
+use client::{events_client, views_client};
 use proto::hearth::{AppendRequest, GetViewRequest};
 
 const BUSY: &str = "name = \"busy\"\nentity = \"device\"\nversion = 1\n[[feature]]\n\

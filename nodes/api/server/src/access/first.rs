@@ -4,6 +4,7 @@ use super::guard::step;
 use super::passwords::random;
 use crate::doors::Doors;
 use access::{AccessStep, By};
+use config::data_dir::{FIRST_PASSWORD, OWNER};
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
@@ -11,9 +12,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tonic::Status;
 
-pub const OWNER: &str = "owner";
-/// In the data folder of the node that led when there was nobody; to be deleted once it was read.
-pub const FIRST_PASSWORD: &str = "first-password";
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 
 /// Makes one where there is none, and ends then. The password stands in a file that only the service reads.

@@ -3,7 +3,6 @@
 use super::passwords::{Passwords, random};
 use super::provider::Provider;
 use super::uses::Uses;
-use crate::config::Security;
 use crate::doors::Doors;
 use access::{
     AccessStep, Asked, By, Caller, Digest, Failure, NewSignIn, Phc, Right, digest, right_of,
@@ -12,6 +11,7 @@ use access::{
 use base64::Engine as _;
 use base64::alphabet::STANDARD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
+use config::Security;
 use http::header::{AUTHORIZATION, COOKIE};
 use http::{HeaderMap, HeaderValue};
 use inference::caller::anybody;

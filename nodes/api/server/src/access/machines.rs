@@ -1,12 +1,12 @@
 //! How a machine joins: with a line that names the cluster's authority by its hash, and holds a secret that is good
 //! for three machines and an hour.
 
-use super::first::{FIRST_PASSWORD, OWNER};
 use super::guard::{denied, now, step};
 use super::passwords::random;
 use crate::cluster::service::member_message;
 use crate::doors::Doors;
 use access::{AccessStep, By, digest};
+use config::data_dir::{FIRST_PASSWORD, OWNER};
 use inference::status::from_raft;
 use proto::hearth::{JoinRequest, JoinResponse};
 use replica::config::Member;

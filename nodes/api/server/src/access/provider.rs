@@ -7,10 +7,10 @@ use crate::doors::Doors;
 use access::{AccessStep, By, NewSignIn, digest, sign_in_text};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use config::{Oidc, Security};
 use form_urlencoded::byte_serialize;
 use oidc::{Groups, Identity, Keys, Refused};
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use serde::Deserialize;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -25,30 +25,6 @@ const FRESH: Duration = Duration::from_hours(1);
 const PAUSE: Duration = Duration::from_secs(5);
 /// For so long a provider that did not answer is asked only for keys that are not known.
 const AWAY: Duration = Duration::from_mins(1);
-
-/// `[security.oidc]`.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Oidc {
-    /// As the provider's tokens write it.
-    pub issuer: String,
-    pub client_id: String,
-    /// Where the provider wants a secret of its clients.
-    pub secret_file: Option<PathBuf>,
-    /// The authority of the provider's certificate, where it is no public one.
-    pub ca_file: Option<PathBuf>,
-    /// By which browsers call the cockpit, where a proxy stands before it.
-    pub cockpit_url: Option<String>,
-    pub scopes: Option<String>,
-    pub name_claim: Option<String>,
-    pub groups_claim: Option<String>,
-    /// Values of `acr` that vouch for a second factor.
-    #[serde(default)]
-    pub strong_acr: Vec<String>,
-    /// Roles by group, as `hearth account set --role` takes them.
-    #[serde(default)]
-    pub groups: BTreeMap<String, Vec<String>>,
-}
 
 /// Of OpenID Connect Discovery 1.0, section 3.
 #[derive(Debug, Deserialize)]
@@ -90,6 +66,14 @@ impl std::fmt::Debug for Provider {
 }
 
 impl Provider {
+    /// The identity provider, if there is one; the error is one line for whoever configured it.
+    pub fn configured(security: &Security) -> Result<Option<Self>, String> {
+        if security.oidc.is_some() && !security.sign_in {
+            return Err("security.oidc needs security.sign_in = true".to_owned());
+        }
+        security.oidc.as_ref().map(Self::open).transpose()
+    }
+
     /// Asks the provider nothing: a node starts, and passwords work, while it is away. The error is one line for
     /// whoever configured it.
     pub fn open(settings: &Oidc) -> Result<Self, String> {

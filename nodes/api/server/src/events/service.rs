@@ -2,9 +2,9 @@
 
 use super::alarms::{Alarms, denies_replay};
 use super::notes;
-use crate::config::Limits;
 use crate::doors::Doors;
 use crate::limits::byte_budget::{SMALL_BYTES, Taken};
+use config::Limits;
 use features::{Event, EventRef};
 use futures::stream::{BoxStream, StreamExt as _};
 use inference::reading::APPLY_WITHIN;

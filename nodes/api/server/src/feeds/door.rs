@@ -1,13 +1,11 @@
 //! Lines of a feed into the log: checked one by one, made durable together.
 
-use super::lines::{FeedLines, check_keys};
-use super::record::standing_since;
 use super::references::unknown_keys;
 use super::repeats::refuse_others;
 use crate::doors::Doors;
-use features::table::Cell;
-use formats::KeyChecks;
+use features::table::{Cell, Table};
 use formats::lines::NOT_UTF8;
+use formats::{FeedLines, KeyChecks, check_keys};
 use inference::status::{from_raft, from_refusal};
 use proto::hearth::Rejection;
 use raft::ReadLevel;
@@ -210,5 +208,16 @@ impl Answer {
             Reply::Refused(refusal) => Err(from_refusal(refusal)),
             _ => Err(Status::internal("the log answered something else than rows taken in")),
         }
+    }
+}
+
+/// Since when the record holds that has the key of a row; the other cells do not count.
+fn standing_since(doors: &Doors, table: &'static Table, row: &[Cell]) -> Option<i64> {
+    let key = table.key_of(row).ok()?;
+    let stands = doors.replica.machine().read().registers().rows.get(table.name, &key)?;
+    match stands.get(table.position("as_of")?) {
+        Some(Cell::Time(since_us)) => Some(*since_us),
+        // Loaded over Flight without a time.
+        _ => Some(i64::MIN),
     }
 }

@@ -15,7 +15,6 @@ pub(crate) mod connections;
 pub(crate) mod http_body;
 pub(crate) mod size_limit;
 
-use crate::config;
 use byte_budget::ByteBudget;
 use connections::Ports;
 use std::sync::Arc;

@@ -2,4 +2,4 @@
 
 pub(crate) mod live;
 mod names;
-pub mod rendering;
+pub(crate) mod rendering;

@@ -1,0 +1,300 @@
+//! `hearth account`.
+
+use super::login::ask;
+use crate::args::Remote;
+use crate::terminal::output::{Format, print_rows};
+use clap::{Args, Subcommand};
+use client::login::Login;
+use client::{Client, access_client};
+use config::Config;
+use config::keys::Keys;
+use features::utc;
+use proto::hearth::{
+    BreakGlassRequest, IssueJoinLineRequest, IssueTokenRequest, ListAccountsRequest,
+    ListAccountsResponse, StepAccountRequest, StepAccountResponse,
+};
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum AccountCommand {
+    /// Everybody, and what waits for somebody else's word
+    List {
+        /// The roles instead, with what each may do
+        #[arg(long)]
+        roles: bool,
+    },
+    /// Makes an account or changes what it may do
+    Set(SetArgs),
+    /// Sets a password: your own, or one for somebody who then chooses another
+    Password {
+        name: Option<String>,
+        #[arg(long)]
+        password_file: Option<PathBuf>,
+    },
+    /// Lets somebody in again who has lost their password: on a node's machine, by whoever can read its data
+    Reset {
+        name: String,
+        /// The configuration of the node on this machine
+        #[arg(long)]
+        config: PathBuf,
+        #[arg(long)]
+        password_file: Option<PathBuf>,
+    },
+    /// Ends all sign-ins of an account, and lets none begin
+    Lock {
+        name: String,
+    },
+    Unlock {
+        name: String,
+    },
+    /// For good: the name is never given again
+    Remove {
+        name: String,
+    },
+    /// Ends a sign-in or a token, by its id
+    End {
+        id: String,
+    },
+    /// A token for a program; it is shown once
+    Token(TokenArgs),
+    /// Agrees to what somebody else has proposed
+    Agree {
+        number: u64,
+    },
+    Decline {
+        number: u64,
+    },
+    /// Says what was found about an emergency
+    Review {
+        number: u64,
+        found: String,
+    },
+    /// How strictly the doors are kept: nist or dengbao-3
+    Settings {
+        preset: String,
+    },
+    /// Opens somebody's portrait in an emergency; an auditor looks at it afterwards
+    BreakGlass {
+        resident: String,
+        reason: String,
+    },
+    /// A line by which three machines can join within an hour
+    Invite,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SetArgs {
+    name: String,
+    /// A role, such as caseworker, caseworker@110105001,110105002 or "planner@all until 2027-01-31"
+    #[arg(long = "role")]
+    roles: Vec<String>,
+    /// What people call them
+    #[arg(long, default_value = "")]
+    title: String,
+    /// It is a program: it gets tokens and no password
+    #[arg(long)]
+    program: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct TokenArgs {
+    /// The account that bears it
+    name: String,
+    /// What it is for, in your words
+    #[arg(long)]
+    label: String,
+    /// What it may do: `hearth account list --roles` names the rights
+    #[arg(long = "right", required = true)]
+    rights: Vec<String>,
+    #[arg(long, default_value_t = 90)]
+    days: u32,
+    /// Where it may come from, such as 10.0.9.0/24
+    #[arg(long = "from")]
+    networks: Vec<String>,
+}
+
+pub(crate) async fn run(command: AccountCommand, remote: &Remote) -> anyhow::Result<()> {
+    let step = |action: &str| StepAccountRequest {
+        action: action.to_owned(),
+        ..StepAccountRequest::default()
+    };
+    let of = |action: &str, name: String| StepAccountRequest { name, ..step(action) };
+    let with =
+        |action: &str, number: u64| StepAccountRequest { id: number.to_string(), ..step(action) };
+    let request = match command {
+        AccountCommand::List { roles } => return list(roles, remote).await,
+        AccountCommand::Token(args) => return token(args, remote).await,
+        AccountCommand::Invite => return invite(remote).await,
+        AccountCommand::BreakGlass { resident, reason } => {
+            return glass(resident, reason, remote).await;
+        }
+        AccountCommand::Reset { name, config, password_file } => {
+            return reset(name, &config, password_file).await;
+        }
+        AccountCommand::Set(SetArgs { name, roles, title, program }) => {
+            let kind = if program { "program" } else { "person" }.to_owned();
+            StepAccountRequest { kind, title, grants: roles, ..of("set", name) }
+        }
+        AccountCommand::Password { name, password_file } => {
+            let password = typed(password_file)?;
+            StepAccountRequest { password, ..of("password", name.unwrap_or_default()) }
+        }
+        AccountCommand::Lock { name } => of("lock", name),
+        AccountCommand::Unlock { name } => of("unlock", name),
+        AccountCommand::Remove { name } => of("remove", name),
+        AccountCommand::End { id } => StepAccountRequest { id, ..step("end") },
+        AccountCommand::Agree { number } => with("agree", number),
+        AccountCommand::Decline { number } => with("decline", number),
+        AccountCommand::Review { number, found } => {
+            StepAccountRequest { note: found, ..with("review", number) }
+        }
+        AccountCommand::Settings { preset } => StepAccountRequest { preset, ..step("settings") },
+    };
+    take(&remote.client()?, request).await
+}
+
+fn typed(file: Option<PathBuf>) -> anyhow::Result<String> {
+    let text = match file {
+        Some(file) => std::fs::read_to_string(file)?,
+        None => ask("new password: ")?,
+    };
+    Ok(text.trim_end_matches(['\r', '\n']).to_owned())
+}
+
+async fn take(client: &Client, request: StepAccountRequest) -> anyhow::Result<()> {
+    let stepped = client
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(access_client(channel).step_account(request).await?.into_inner()) }
+        })
+        .await?;
+    say(&stepped);
+    Ok(())
+}
+
+fn say(stepped: &StepAccountResponse) {
+    match (stepped.waits, stepped.emergency) {
+        (0, 0) => println!("done"),
+        (0, number) => println!("done; it waits as emergency {number} for somebody who audits"),
+        (number, _) => {
+            println!("somebody else who administers has to agree: hearth account agree {number}");
+        }
+    }
+}
+
+async fn reset(
+    name: String,
+    config: &std::path::Path,
+    file: Option<PathBuf>,
+) -> anyhow::Result<()> {
+    let config = Config::read(config)?;
+    // Whoever reads the cluster's keys can show the certificate of this node.
+    let way = Keys::open(&config)?.way(&config.node.cluster_id, config.node.id)?;
+    let client = Client::by(&Login::of_way(way), &config.listen.local_grpc())?;
+    let password = typed(file)?;
+    let request = StepAccountRequest {
+        action: "reset".to_owned(),
+        name,
+        password,
+        ..StepAccountRequest::default()
+    };
+    take(&client, request).await
+}
+
+async fn token(args: TokenArgs, remote: &Remote) -> anyhow::Result<()> {
+    let TokenArgs { name, label, rights, days, networks } = args;
+    let request =
+        IssueTokenRequest { name, label, rights, days, networks, ..IssueTokenRequest::default() };
+    let issued = remote
+        .client()?
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(access_client(channel).issue_token(request).await?.into_inner()) }
+        })
+        .await?;
+    println!("{}", issued.token);
+    eprintln!("it is good until {} and is not shown again", utc::text(issued.ends_us));
+    Ok(())
+}
+
+async fn glass(resident_key: String, reason: String, remote: &Remote) -> anyhow::Result<()> {
+    let request = BreakGlassRequest { resident_key, reason };
+    let stepped = remote
+        .client()?
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(access_client(channel).break_glass(request).await?.into_inner()) }
+        })
+        .await?;
+    say(&stepped);
+    Ok(())
+}
+
+async fn invite(remote: &Remote) -> anyhow::Result<()> {
+    let line = remote
+        .client()?
+        .call(|channel| async move {
+            Ok(access_client(channel)
+                .issue_join_line(IssueJoinLineRequest {})
+                .await?
+                .into_inner()
+                .line)
+        })
+        .await?;
+    println!("hearth join {line} ITS-ADDRESS");
+    Ok(())
+}
+
+async fn list(roles: bool, remote: &Remote) -> anyhow::Result<()> {
+    let listed = remote
+        .client()?
+        .call(|channel| {
+            let request = ListAccountsRequest { roles, ..ListAccountsRequest::default() };
+            async move { Ok(access_client(channel).list_accounts(request).await?.into_inner()) }
+        })
+        .await?;
+    if roles {
+        let headings = ["role", "title", "title_zh", "purpose", "class", "free_sql", "rights"];
+        let rows = listed.roles.iter().map(|role| {
+            vec![
+                json!(role.name),
+                json!(role.title),
+                json!(role.title_zh),
+                json!(role.purpose),
+                json!(role.class),
+                json!(role.free_sql),
+                json!(role.rights.join(" ")),
+            ]
+        });
+        print_rows(remote.format, &headings, &rows.collect::<Vec<_>>());
+        return Ok(());
+    }
+    let headings = ["name", "kind", "title", "roles", "state", "used", "sign_ins", "tokens"];
+    print_rows(remote.format, &headings, &rows(&listed));
+    if remote.format == Format::Table {
+        for each in &listed.waiting {
+            let at = utc::text(each.at_us);
+            println!("{} {} by {} since {at}: {}", each.kind, each.number, each.by, each.what);
+        }
+    }
+    Ok(())
+}
+
+fn rows(listed: &ListAccountsResponse) -> Vec<Vec<Value>> {
+    let row = |account: &proto::hearth::AccountEntry| {
+        let count = |kind: &str| account.passes.iter().filter(|pass| pass.kind == kind).count();
+        let used = if account.used_us == 0 { String::new() } else { utc::text(account.used_us) };
+        vec![
+            json!(account.name),
+            json!(account.kind),
+            json!(account.title),
+            json!(account.grants.join("; ")),
+            json!(account.state),
+            json!(used),
+            json!(count("sign-in")),
+            json!(count("token")),
+        ]
+    };
+    listed.accounts.iter().map(row).collect()
+}

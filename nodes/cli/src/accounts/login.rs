@@ -1,0 +1,127 @@
+//! `hearth login` and `hearth logout`.
+
+use crate::args::Remote;
+use crate::operations::found::Line;
+use crate::terminal::output::Failure;
+use anyhow::Context as _;
+use clap::Args;
+use client::login::{Kept, Login};
+use client::{Client, access_client};
+use proto::hearth::{GetMyselfRequest, Myself, SignInRequest, StepAccountRequest};
+use std::io::{BufRead as _, IsTerminal as _, Write as _};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Args)]
+pub(crate) struct LoginArgs {
+    /// hearth1.<hash>@<address>, as `hearth new` has printed it; or an address beside --ca
+    cluster: Option<String>,
+    /// Your name there
+    #[arg(long, env = "USER")]
+    name: String,
+    /// What you sign in for, where you have roles for several purposes
+    #[arg(long, default_value = "")]
+    purpose: String,
+    /// The file that the password stands in; otherwise it is asked for, or read from a pipe
+    #[arg(long)]
+    password_file: Option<PathBuf>,
+    #[command(flatten)]
+    remote: Remote,
+}
+
+pub(crate) async fn run(args: LoginArgs) -> anyhow::Result<()> {
+    let LoginArgs { cluster, name, purpose, password_file, remote } = args;
+    let file = remote.login_file().context("say where the sign-in is kept: --login FILE")?;
+    let (client, authority) = match cluster.as_deref().filter(|text| text.contains('@')) {
+        Some(text) => {
+            let line = Line::parse(text)?;
+            let (host, port) = line.address.rsplit_once(':').unwrap_or((&line.address, "7400"));
+            let port = port.parse().context("the line ends with host:port")?;
+            let authority = tls::fetch_authority(host, port, line.fingerprint).await?;
+            let login = Login::new(Some(authority.as_bytes()), "")?;
+            (Client::by(&login, &line.address)?, authority)
+        }
+        None => remote.without_login(cluster)?,
+    };
+    let password = match password_file {
+        Some(file) => std::fs::read_to_string(&file).with_context(|| file.display().to_string())?,
+        None => ask("password: ")?,
+    };
+    let request = SignInRequest {
+        name,
+        password: password.trim_end_matches(['\r', '\n']).to_owned(),
+        purpose,
+    };
+    let myself = sign_in((&client, authority), request, &file).await?;
+    println!("signed in as {} ({}) in {}", myself.name, myself.roles.join(", "), myself.area);
+    Ok(())
+}
+
+/// Signs in and keeps it in a file.
+pub(crate) async fn sign_in(
+    (client, authority): (&Client, String),
+    request: SignInRequest,
+    file: &Path,
+) -> anyhow::Result<Myself> {
+    let name = request.name.clone();
+    let token = client
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(access_client(channel).sign_in(request).await?.into_inner().token) }
+        })
+        .await?;
+    let signed_in =
+        Client::by(&Login::new(Some(authority.as_bytes()), &token)?, &client.addresses())?;
+    let members = signed_in.members().await.unwrap_or_default();
+    let mut addresses: Vec<String> = members.into_iter().map(|member| member.grpc).collect();
+    addresses.extend(client.addresses().split(',').map(str::to_owned));
+    let mut seen = std::collections::BTreeSet::new();
+    addresses.retain(|address| seen.insert(address.clone()));
+    Kept { addresses, name, token, authority }.write(file)?;
+    let myself = signed_in
+        .call(|channel| async move {
+            Ok(access_client(channel).get_myself(GetMyselfRequest {}).await?.into_inner())
+        })
+        .await?;
+    Ok(myself)
+}
+
+pub(crate) async fn end(remote: &Remote) -> anyhow::Result<()> {
+    let file = remote.login_file().context("say where the sign-in is kept: --login FILE")?;
+    let ended = remote
+        .client()?
+        .call(|channel| async move {
+            let request =
+                StepAccountRequest { action: "end".to_owned(), ..StepAccountRequest::default() };
+            access_client(channel).step_account(request).await.map(drop)
+        })
+        .await;
+    // One that has ended by itself is as good.
+    drop(ended);
+    match std::fs::remove_file(&file) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+            Err(Failure::refused(format!("{}: {error}", file.display())).into())
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A line that is not shown while it is typed.
+pub(crate) fn ask(what: &str) -> anyhow::Result<String> {
+    let stdin = std::io::stdin();
+    let mut typed = String::new();
+    if !stdin.is_terminal() {
+        stdin.lock().read_line(&mut typed)?;
+        return Ok(typed);
+    }
+    eprint!("{what}");
+    std::io::stderr().flush()?;
+    let shown = rustix::termios::tcgetattr(&stdin)?;
+    let mut hidden = shown.clone();
+    hidden.local_modes.remove(rustix::termios::LocalModes::ECHO);
+    rustix::termios::tcsetattr(&stdin, rustix::termios::OptionalActions::Now, &hidden)?;
+    let read = stdin.lock().read_line(&mut typed);
+    rustix::termios::tcsetattr(&stdin, rustix::termios::OptionalActions::Now, &shown)?;
+    eprintln!();
+    read?;
+    Ok(typed)
+}

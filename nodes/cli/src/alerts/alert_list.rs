@@ -1,0 +1,102 @@
+//! `hearth alert list`: what is open, the gravest first, however many newer alerts there are.
+
+use super::alert::print_alerts;
+use crate::args::Remote;
+use cases::Work;
+use clap::Args;
+use client::{Client, alerts_client};
+use features::Severity;
+use proto::hearth::{Alert, ListAlertsRequest};
+
+/// Alerts of one answer: each has its history with it.
+const PAGE: u32 = 200;
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    /// Only this region and what lies below it
+    #[arg(long, default_value = "")]
+    region: String,
+    /// Only alerts in these states of work, such as closed; by default all that are open
+    #[arg(long, value_delimiter = ',')]
+    state: Vec<String>,
+    /// So many at most; 0 for all
+    #[arg(long, default_value_t = 100)]
+    limit: u32,
+}
+
+pub(crate) async fn run(client: &Client, args: ListArgs, remote: &Remote) -> anyhow::Result<()> {
+    let open = Work::WORDS.iter().filter(|word| **word != Work::Closed.as_str());
+    let states = if args.state.is_empty() {
+        open.map(|word| (*word).to_owned()).collect()
+    } else {
+        args.state
+    };
+    let limit = if args.limit == 0 { usize::MAX } else { args.limit as usize };
+    let mut request = ListAlertsRequest {
+        region: args.region,
+        states,
+        limit: PAGE,
+        ..ListAlertsRequest::default()
+    };
+    let (mut first, mut left_out) = (Vec::new(), 0);
+    // The service gives the newest first: what is gravest may be on its last page.
+    loop {
+        let answer = client
+            .call(|channel| {
+                let request = request.clone();
+                async move { Ok(alerts_client(channel).list(request).await?.into_inner()) }
+            })
+            .await?;
+        first.extend(answer.alerts);
+        left_out += keep_first(&mut first, limit);
+        if answer.next_page.is_empty() {
+            break;
+        }
+        request.page = answer.next_page;
+    }
+    print_alerts(&first, remote);
+    crate::terminal::paging::say_left_out(left_out as u64);
+    super::ways::note(client, remote).await;
+    Ok(())
+}
+
+/// Keeps so many: what is open, the gravest first and the oldest of them first, then what was closed last.
+/// Gives how many are left out.
+fn keep_first(alerts: &mut Vec<Alert>, limit: usize) -> usize {
+    alerts.sort_by_key(|alert| match Severity::parse(&alert.severity) {
+        _ if alert.work == Work::Closed.as_str() => (true, None, -alert.closed_us),
+        severity => (false, severity, alert.raised_us),
+    });
+    let left_out = alerts.len().saturating_sub(limit);
+    alerts.truncate(limit);
+    left_out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_old_critical_alert_stands_before_all_newer_ones() {
+        let alert = |id: &str, severity: &str, work: &str, at_us| Alert {
+            alert_id: id.to_owned(),
+            severity: severity.to_owned(),
+            work: work.to_owned(),
+            raised_us: at_us,
+            closed_us: at_us,
+            ..Alert::default()
+        };
+        let mut first = vec![
+            alert("closed", "critical", "closed", 9),
+            alert("closed before", "critical", "closed", 8),
+            alert("minor", "minor", "new", 7),
+            alert("newer", "critical", "new", 6),
+        ];
+        assert_eq!(keep_first(&mut first, 9), 0);
+        // The next page is of older ones.
+        first.push(alert("oldest", "critical", "l1_ack", 1));
+        assert_eq!(keep_first(&mut first, 4), 1);
+        let ids: Vec<&str> = first.iter().map(|alert| alert.alert_id.as_str()).collect();
+        assert_eq!(ids, ["oldest", "newer", "minor", "closed"]);
+    }
+}

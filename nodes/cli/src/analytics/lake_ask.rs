@@ -1,0 +1,162 @@
+//! `hearth lake ask`: one text of SQL, for the cluster or for an engine that reads the lake's files.
+
+use super::sql::{self, failure};
+use crate::args::Remote;
+use crate::terminal::output::{Failure, print_rows};
+use arrow::array::AsArray as _;
+use arrow::datatypes::Int64Type;
+use clap::Args;
+use features::lake::{Month, SEALED_TABLE};
+use features::table::ColumnType;
+use flight_client::{Answered, Client};
+use reports::LakeAnalysis;
+use serde_json::json;
+use warehouse::literal;
+
+#[derive(Debug, Args)]
+pub(crate) struct AskArgs {
+    name: Option<String>,
+    /// The first month, as YYYY-MM [default: the first that is sealed]
+    #[arg(long, value_parser = month)]
+    from: Option<Month>,
+    /// The last month [default: the last that is sealed]
+    #[arg(long, value_parser = month)]
+    to: Option<Month>,
+    /// host:port of an engine that speaks Flight SQL and DataFusion's dialect, such as Ballista's scheduler
+    #[arg(long, requires = "location")]
+    engine: Option<String>,
+    /// Where the engine's machines find the lake: a folder, or s3://bucket/prefix
+    #[arg(long, requires = "engine")]
+    location: Option<String>,
+    /// Prints the SQL and asks nobody for its answer
+    #[arg(long, conflicts_with = "engine")]
+    print: bool,
+}
+
+fn month(text: &str) -> Result<Month, &'static str> {
+    Month::of_text(text).ok_or("write a month as YYYY-MM")
+}
+
+/// The first cell of an answer; nothing where it is empty.
+fn number(answered: &Answered) -> Option<i64> {
+    let column = answered.batches.iter().find(|batch| batch.num_rows() > 0)?.columns().first()?;
+    column.as_primitive_opt::<Int64Type>()?.iter().next()?
+}
+
+async fn ask(cluster: &mut Client, sql: &str) -> Result<Option<i64>, Failure> {
+    cluster.query(sql).await.map(|answered| number(&answered)).map_err(|error| failure(&error))
+}
+
+/// Whether a time is in one of these months, as both dialects write it.
+fn within(column: &str, from: Month, to: Month) -> String {
+    let [begins, ends] = [from.span().start, to.span().end].map(|at_us| {
+        let time = chrono::DateTime::from_timestamp_micros(at_us).unwrap_or_default();
+        format!("TIMESTAMP '{}'", time.naive_utc())
+    });
+    format!("{column} >= {begins} AND {column} < {ends}")
+}
+
+pub(crate) async fn run(args: AskArgs, remote: &Remote) -> anyhow::Result<()> {
+    let Some(name) = &args.name else {
+        let rows = LakeAnalysis::ALL.map(|each| vec![json!(each.name), json!(each.about())]);
+        print_rows(remote.format, &["name", "about"], &rows);
+        return Ok(());
+    };
+    let Some(analysis) = LakeAnalysis::ALL.into_iter().find(|each| each.name == name) else {
+        let known = LakeAnalysis::ALL.map(|each| each.name).join(", ");
+        return Err(Failure::usage(format!("no analysis {name:?}; there are {known}")).into());
+    };
+    let mut cluster = sql::connect(remote).await?;
+    cluster.read_at("linearizable");
+    let mut sealed = async |said: Option<Month>, end: &str| match said {
+        Some(month) => Ok(month),
+        None => ask(&mut cluster, &format!("SELECT epoch_us({end}(from_ts)) FROM lake_file"))
+            .await?
+            .map(Month::of_time)
+            .ok_or_else(|| {
+                Failure::refused("no month is sealed: hearth lake seal, or say --from and --to")
+            }),
+    };
+    let (from, to) = (sealed(args.from, "min").await?, sealed(args.to, "max").await?);
+    if from > to {
+        return Err(Failure::usage(format!("{from} is after {to}")).into());
+    }
+    let text = analysis.sql(&within("ts", from, to));
+    if args.print {
+        print!("{text}");
+        return Ok(());
+    }
+    let answered = match args.engine.zip(args.location) {
+        Some((engine, location)) => {
+            let rows = sealed_rows(&mut cluster, from, to).await?;
+            let mut engine = reach(&engine, &location).await.map_err(|error| of_engine(&error))?;
+            let counted =
+                format!("SELECT count(*) FROM {SEALED_TABLE} WHERE {}", within("ts", from, to));
+            let counted = engine.query(&counted).await.map_err(|error| of_engine(&error))?;
+            let counted = number(&counted).unwrap_or(0);
+            if counted != rows {
+                return Err(Failure::refused(format!(
+                    "the engine finds {counted} readings of these months in {location}, and {rows} are sealed: \
+                     files are missing there, or others lie among them"
+                ))
+                .into());
+            }
+            engine.query(&text).await.map_err(|error| of_engine(&error))?
+        }
+        None => cluster.query(&text).await.map_err(|error| failure(&error))?,
+    };
+    sql::print_answer(answered, remote.format)
+}
+
+/// How many readings the files of these months have. Refuses where the cluster has more: the answers would differ.
+async fn sealed_rows(cluster: &mut Client, from: Month, to: Month) -> Result<i64, Failure> {
+    let months = std::iter::successors(Some(from), |month| Some(month.plus(1)));
+    for month in
+        months.take_while(|month| *month <= to.min(Month::of_time(replica::clock::now_us())))
+    {
+        let last = format!("SELECT max(last_index) FROM lake_file WHERE month = '{month}'");
+        let last = ask(cluster, &last).await?.unwrap_or(0);
+        let open = format!(
+            "SELECT count(*) FROM {SEALED_TABLE} WHERE {} AND log_index > {last}",
+            within("ts", month, month)
+        );
+        if let Some(open @ 1..) = ask(cluster, &open).await? {
+            return Err(Failure::refused(format!(
+                "{open} readings of {month} are not sealed, and the engine would not see them: hearth lake seal"
+            )));
+        }
+    }
+    let rows =
+        format!("SELECT sum(rows)::BIGINT FROM lake_file WHERE {}", within("from_ts", from, to));
+    Ok(ask(cluster, &rows).await?.unwrap_or(0))
+}
+
+/// A session of one's own in which the files are the table. The engine is shown no sign-in of the cluster.
+async fn reach(address: &str, location: &str) -> Result<Client, warehouse::Error> {
+    let address = address.strip_prefix("grpc://").unwrap_or(address);
+    let mut engine = Client::connect(&format!("http://{address}")).await?;
+    engine.sign_in("hearth", "").await?;
+    let files = literal(&format!("{}/{SEALED_TABLE}/", location.trim_end_matches('/')));
+    // DataFusion infers no schema from files of which only some declare their times as UTC.
+    let columns = features::civil::table(SEALED_TABLE).into_iter().flat_map(|table| table.columns);
+    let columns = columns.map(|column| {
+        let kind = match column.kind {
+            ColumnType::Time => "TIMESTAMP(6)",
+            ColumnType::Int => "BIGINT",
+            ColumnType::Real => "DOUBLE",
+            _ => "VARCHAR",
+        };
+        format!("\"{}\" {kind}", column.name)
+    });
+    let columns = columns.collect::<Vec<_>>().join(", ");
+    engine
+        .query(&format!(
+            "CREATE EXTERNAL TABLE {SEALED_TABLE} ({columns}) STORED AS PARQUET LOCATION {files}"
+        ))
+        .await?;
+    Ok(engine)
+}
+
+fn of_engine(error: &warehouse::Error) -> Failure {
+    Failure { said: format!("the engine: {error}"), ..failure(error) }
+}

@@ -1,0 +1,6 @@
+//! SQL, reports and the data lake.
+
+pub(crate) mod lake;
+mod lake_ask;
+pub(crate) mod report;
+pub(crate) mod sql;

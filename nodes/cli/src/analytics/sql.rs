@@ -1,0 +1,236 @@
+//! `hearth sql` and `hearth portrait`: over Flight, like any analyst.
+
+use crate::args::Remote;
+use crate::terminal::harmless::on_lines;
+use crate::terminal::output::{Failure, Format};
+use arrow::array::{Array, ArrayRef, AsArray, RecordBatch, RecordBatchOptions, StringArray};
+use arrow::csv::WriterBuilder;
+use arrow::datatypes::{DurationMicrosecondType, IntervalMonthDayNano, IntervalMonthDayNanoType};
+use arrow::datatypes::{Field, Schema};
+use arrow::error::ArrowError;
+use arrow::json::{ArrayWriter, LineDelimitedWriter};
+use arrow::util::pretty::pretty_format_batches;
+use serde_json::{Map, Value};
+use std::io::Write;
+use std::sync::Arc;
+
+const DAY_US: i64 = 86_400_000_000;
+
+/// A connection to the Flight port of the first member that answers.
+pub(crate) async fn connect(remote: &Remote) -> anyhow::Result<flight_client::Client> {
+    let client = remote.client()?;
+    let addresses = client.flight_addresses().await?;
+    let mut last = "no member has a Flight address".to_owned();
+    for address in addresses {
+        match client.login().flight(&address).await {
+            Ok(client) => return Ok(client),
+            Err(error) => last = error.to_string(),
+        }
+    }
+    Err(Failure { said: last, code: crate::exit::UNAVAILABLE }.into())
+}
+
+/// A refusal of the Flight port with its exit status.
+pub(crate) fn failure(error: &warehouse::Error) -> Failure {
+    let code = match error {
+        warehouse::Error::Lake(error) => crate::exit::of_lake(error.fault),
+        _ if error.is_retryable() => crate::exit::UNAVAILABLE,
+        _ => crate::exit::REFUSED,
+    };
+    Failure { said: error.to_string(), code }
+}
+
+pub(crate) async fn run(query: &str, remote: &Remote) -> anyhow::Result<()> {
+    let answered = connect(remote).await?.query(query).await.map_err(|error| failure(&error))?;
+    print_answer(answered, remote.format)
+}
+
+pub(crate) fn print_answer(
+    answered: flight_client::Answered,
+    format: Format,
+) -> anyhow::Result<()> {
+    // An answer without rows still has its columns.
+    let batches = if answered.batches.is_empty() {
+        vec![RecordBatch::new_empty(answered.schema)]
+    } else {
+        answered.batches
+    };
+    print(&batches, format)
+}
+
+pub(crate) async fn portrait(resident: &str, remote: &Remote) -> anyhow::Result<()> {
+    let answered =
+        connect(remote).await?.portrait(resident).await.map_err(|error| failure(&error))?;
+    if answered.batches.iter().all(|batch| batch.num_rows() == 0) {
+        return Err(Failure::refused(format!("no resident {resident:?}")).into());
+    }
+    // A portrait is nested: a table would hide most of it.
+    let format = if remote.format == Format::Table { Format::Json } else { remote.format };
+    print(&answered.batches, format)
+}
+
+fn print(batches: &[RecordBatch], format: Format) -> anyhow::Result<()> {
+    write(std::io::stdout().lock(), batches, format)
+}
+
+fn write(mut out: impl Write, batches: &[RecordBatch], format: Format) -> anyhow::Result<()> {
+    let batches = &batches.iter().map(in_words).collect::<Result<Vec<_>, _>>()?;
+    match format {
+        Format::Table => {
+            writeln!(out, "{}", on_lines(&pretty_format_batches(batches)?.to_string()))?;
+        }
+        Format::Json => {
+            let mut writer = ArrayWriter::new(&mut out);
+            writer.write_batches(&batches.iter().collect::<Vec<_>>())?;
+            writer.finish()?;
+            writeln!(out)?;
+        }
+        Format::Csv => {
+            let mut writer = WriterBuilder::new().with_header(true).build(&mut out);
+            for batch in batches {
+                writer.write(&flat(batch)?)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Durations as days, hours and minutes.
+fn in_words(batch: &RecordBatch) -> Result<RecordBatch, ArrowError> {
+    let column = |column: &ArrayRef| -> ArrayRef {
+        let Some(durations) = column.as_primitive_opt::<DurationMicrosecondType>() else {
+            return Arc::clone(column);
+        };
+        Arc::new(durations.unary::<_, IntervalMonthDayNanoType>(|us| {
+            IntervalMonthDayNano::new(0, (us / DAY_US) as i32, us % DAY_US * 1000)
+        }))
+    };
+    named(batch, batch.columns().iter().map(column))
+}
+
+/// CSV has neither lists nor structures, so each is one cell.
+pub(crate) fn flat(batch: &RecordBatch) -> anyhow::Result<RecordBatch> {
+    let column = |column: &ArrayRef| -> anyhow::Result<ArrayRef> {
+        if !column.data_type().is_nested() {
+            return Ok(Arc::clone(column));
+        }
+        Ok(Arc::new(cells(column)?))
+    };
+    let columns = batch.columns().iter().map(column).collect::<anyhow::Result<Vec<_>>>()?;
+    Ok(named(batch, columns)?)
+}
+
+/// A batch with other columns under the same names.
+fn named(
+    batch: &RecordBatch,
+    columns: impl IntoIterator<Item = ArrayRef>,
+) -> Result<RecordBatch, ArrowError> {
+    let columns: Vec<ArrayRef> = columns.into_iter().collect();
+    let schema = batch.schema();
+    let fields = schema.fields().iter().zip(&columns);
+    let fields =
+        fields.map(|(field, column)| Field::new(field.name(), column.data_type().clone(), true));
+    let schema = Schema::new(fields.collect::<Vec<_>>());
+    let options = RecordBatchOptions::new().with_row_count(Some(batch.num_rows()));
+    RecordBatch::try_new_with_options(Arc::new(schema), columns, &options)
+}
+
+fn cells(column: &ArrayRef) -> anyhow::Result<StringArray> {
+    let mut writer = LineDelimitedWriter::new(Vec::new());
+    writer.write(&RecordBatch::try_from_iter([("cell", Arc::clone(column))])?)?;
+    writer.finish()?;
+    let cell = |line: &[u8]| -> anyhow::Result<Option<String>> {
+        let mut row: Map<String, Value> = serde_json::from_slice(line)?;
+        Ok(row.remove("cell").filter(|value| !value.is_null()).map(|value| cell_of(&value)))
+    };
+    let lines = writer.into_inner();
+    lines.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()).map(cell).collect()
+}
+
+/// A list as a feed reads it: `I10;E11`. JSON where that would come back as something else.
+fn cell_of(value: &Value) -> String {
+    let item = |item: &Value| match item {
+        Value::String(text) => {
+            let is_plain = !text.is_empty()
+                && text.trim() == text
+                && !text.starts_with('[')
+                && !text.contains([';', '；']);
+            is_plain.then(|| text.clone())
+        }
+        Value::Number(_) | Value::Bool(_) => Some(item.to_string()),
+        _ => None,
+    };
+    let items = value.as_array().filter(|items| !items.is_empty());
+    let items = items.and_then(|items| items.iter().map(item).collect::<Option<Vec<_>>>());
+    items.map_or_else(|| value.to_string(), |items| items.join(";"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use arrow::array::TimestampMicrosecondArray;
+    use arrow::array::{DurationMicrosecondArray, ListArray, ListBuilder, StringBuilder};
+    use arrow::buffer::OffsetBuffer;
+
+    #[test]
+    fn a_time_with_a_zone_is_printed() {
+        let times =
+            TimestampMicrosecondArray::from(vec![1_800_000_000_000_000]).with_timezone("UTC");
+        let field = Field::new_list_field(times.data_type().clone(), true);
+        let list = ListArray::new(
+            Arc::new(field),
+            OffsetBuffer::from_lengths([1]),
+            Arc::new(times.clone()),
+            None,
+        );
+        let printed = |column: ArrayRef, format| {
+            let batch = RecordBatch::try_from_iter([("now()", column)]).unwrap();
+            let mut out = Vec::new();
+            write(&mut out, &[batch], format).unwrap();
+            String::from_utf8(out).unwrap()
+        };
+        for format in [Format::Table, Format::Json, Format::Csv] {
+            for column in [Arc::new(times.clone()) as ArrayRef, Arc::new(list.clone())] {
+                let said = printed(column, format);
+                assert!(said.contains("2027-01-15T08:00:00Z"), "{said}");
+            }
+        }
+    }
+
+    fn printed(columns: Vec<(&str, ArrayRef)>, format: Format) -> String {
+        let mut out = Vec::new();
+        write(&mut out, &[RecordBatch::try_from_iter(columns).unwrap()], format).unwrap();
+        String::from_utf8(out).unwrap()
+    }
+
+    fn lists(lists: &[Option<&[&str]>]) -> ArrayRef {
+        let mut builder = ListBuilder::new(StringBuilder::new());
+        for list in lists {
+            for item in list.unwrap_or_default() {
+                builder.values().append_value(item);
+            }
+            builder.append(list.is_some());
+        }
+        Arc::new(builder.finish())
+    }
+
+    #[test]
+    fn csv_is_csv_and_lists_are_cells() {
+        let codes = lists(&[Some(&["I10", "E11"]), None, Some(&[]), Some(&["a;b", "c"])]);
+        let names: ArrayRef = Arc::new(StringArray::from(vec!["王, 芳", "\"x\"", "y", "z"]));
+        let said = printed(vec![("name", names), ("codes", codes)], Format::Csv);
+        let expected =
+            "name,codes\n\"王, 芳\",I10;E11\n\"\"\"x\"\"\",\ny,[]\nz,\"[\"\"a;b\"\",\"\"c\"\"]\"\n";
+        assert_eq!(said, expected);
+    }
+
+    #[test]
+    fn how_long_something_took_is_said_in_days_and_hours() {
+        let lasted: ArrayRef =
+            Arc::new(DurationMicrosecondArray::from(vec![2 * DAY_US + 3_600_000_000]));
+        for format in [Format::Table, Format::Json, Format::Csv] {
+            let said = printed(vec![("lasted", Arc::clone(&lasted))], format);
+            assert!(said.contains("2 days 1 hours"), "{said}");
+        }
+    }
+}

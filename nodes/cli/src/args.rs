@@ -1,0 +1,393 @@
+//! What can be typed.
+
+use crate::accounts::{account, login};
+use crate::alerts::{alert, rules};
+use crate::analytics::{report, sql};
+use crate::auditing::audit;
+use crate::ingestion::{dead_letters, events, feed, kind};
+use crate::models::validate::{self, ValidateArgs};
+use crate::models::{model, score, train};
+use crate::operations::{cluster, dev, found, status};
+use crate::residents::{forget, portrait, scale};
+use crate::simulation::{demo, simulate};
+use crate::subsidies::{claim, payout, policy};
+use crate::terminal::harmless::on_a_line;
+use crate::terminal::output::{Format, exit_code, while_read};
+use crate::views::{verify_parity, view};
+use crate::{RunNode, Serve};
+use anyhow::Context as _;
+use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use client::Client;
+use client::login::{Kept, Login, usual_file};
+use std::path::PathBuf;
+
+/// A district's sensor events, features, risk models, alerts and analytics in one cluster.
+#[derive(Debug, Parser)]
+#[command(name = "hearth", version, max_term_width = 100)]
+pub struct Cli {
+    #[command(subcommand)]
+    command: Command,
+    /// How many refused rows of a file are printed; 0 for all
+    #[arg(long, global = true, value_name = "N", default_value_t = crate::terminal::paging::REFUSALS_SHOWN)]
+    show_refused: u64,
+}
+
+/// The gRPC port of a node on this machine.
+const USUAL_ADDRESS: &str = "127.0.0.1:7400";
+
+/// Where the cluster is, and how lists are printed.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct Remote {
+    /// gRPC addresses of some nodes, with commas between; any node will do [default: where `hearth login` was,
+    /// else 127.0.0.1:7400]
+    #[arg(long, env = "HEARTH_ADDR", global = true)]
+    addr: Option<String>,
+    /// The file with the certificates of the cluster's authority, for programs that have not signed in
+    #[arg(long, env = "HEARTH_CA", global = true)]
+    ca: Option<PathBuf>,
+    /// A service token, in place of a sign-in
+    #[arg(long, env = "HEARTH_TOKEN", hide_env_values = true, global = true)]
+    token: Option<String>,
+    /// Where `hearth login` keeps the sign-in [default: ~/.config/hearth/login.toml]
+    #[arg(long, env = "HEARTH_LOGIN", global = true)]
+    login: Option<PathBuf>,
+    #[arg(long, env = "HOME", hide = true, global = true)]
+    home: Option<PathBuf>,
+    /// How lists are printed
+    #[arg(long, value_enum, default_value_t, global = true)]
+    pub(crate) format: Format,
+}
+
+impl Remote {
+    /// A cluster that asks nobody who they are.
+    pub(crate) fn at(addresses: String) -> Self {
+        let (ca, token, login, home) = (None, None, None, None);
+        Self { addr: Some(addresses), ca, token, login, home, format: Format::Table }
+    }
+
+    /// A client that has not signed in yet, and the authority that it trusts.
+    pub(crate) fn without_login(
+        &self,
+        address: Option<String>,
+    ) -> anyhow::Result<(Client, String)> {
+        let ca = self.ca.as_ref().context(
+            "say whom to trust: the line hearth1...@host:port that `hearth new` has printed, or --ca FILE",
+        )?;
+        let authority = std::fs::read_to_string(ca).with_context(|| ca.display().to_string())?;
+        let addresses =
+            address.or_else(|| self.addr.clone()).unwrap_or_else(|| USUAL_ADDRESS.to_owned());
+        Ok((Client::by(&Login::new(Some(authority.as_bytes()), "")?, &addresses)?, authority))
+    }
+
+    pub(crate) fn login_file(&self) -> Option<PathBuf> {
+        self.login.clone().or_else(|| usual_file(self.home.clone()))
+    }
+
+    /// A sign-in is shown to the cluster that it is for, and to no other.
+    pub(crate) fn client(&self) -> anyhow::Result<Client> {
+        let kept = self.login_file().map(|file| Kept::read(&file)).transpose()?.flatten();
+        let is_meant = |kept: &Kept| {
+            let asked = self.addr.as_deref().unwrap_or_default();
+            asked
+                .split(',')
+                .all(|each| each.is_empty() || kept.addresses.iter().any(|own| own == each.trim()))
+        };
+        let kept = kept.filter(is_meant).filter(|_| self.ca.is_none() && self.token.is_none());
+        let there = kept.as_ref().map(|kept| kept.addresses.join(","));
+        let addresses = self.addr.clone().or(there).unwrap_or_else(|| USUAL_ADDRESS.to_owned());
+        let login = if let Some(kept) = &kept {
+            kept.login()?
+        } else {
+            let ca = self.ca.as_ref().map(std::fs::read).transpose();
+            let ca = ca.context("the authority's file cannot be read")?;
+            Login::new(ca.as_deref(), self.token.as_deref().unwrap_or_default())?
+        };
+        Ok(Client::by(&login, &addresses)?)
+    }
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Runs one node
+    Serve {
+        #[arg(long)]
+        config: PathBuf,
+        /// Where this node's data are damaged or wrong: moves them aside and begins anew from the peers
+        #[arg(long)]
+        rebuild: bool,
+    },
+    /// Founds a cluster on this machine: encrypted, and for those who sign in; prints how others come in
+    New(found::NewArgs),
+    /// Joins this machine to a cluster, by the line that `hearth new` has printed
+    Join(found::JoinArgs),
+    /// Signs in to a cluster, for the commands that follow
+    Login(login::LoginArgs),
+    /// Ends the sign-in
+    Logout {
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Accounts: who may do what, tokens for programs, emergencies
+    Account {
+        #[command(subcommand)]
+        command: account::AccountCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Runs a local cluster, each node a child process; prints one line of JSON when it is ready
+    Dev(dev::DevArgs),
+    /// Runs a local cluster and the whole job on a simulated street
+    Demo(demo::DemoArgs),
+    /// Writes a simulated district: tables, events and, apart, the truth
+    Simulate(simulate::SimulateArgs),
+    /// Loads a simulated district into a cluster
+    Load {
+        dir: PathBuf,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Replays a sensor file of any layout that a mapping file describes
+    Replay(events::ReplayArgs),
+    /// Department feeds: declare, load, see how far they have come
+    Feed {
+        #[command(subcommand)]
+        command: feed::FeedCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Events that could not be taken
+    Events {
+        #[command(subcommand)]
+        command: dead_letters::EventsCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Whether everything is well, and how each node stands; ends with 4 where no majority answers
+    Status {
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Who belongs to the cluster; backups of it, and a new one from them
+    Cluster {
+        #[command(subcommand)]
+        command: cluster::ClusterCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Closed months of readings as Parquet files: seal, verify, ask
+    Lake {
+        #[command(subcommand)]
+        command: crate::analytics::lake::LakeCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Model files: push, look at, approve, activate
+    Model {
+        #[command(subcommand)]
+        command: model::ModelCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Event kinds: declare, list, and how long raw samples are kept
+    Kind {
+        #[command(subcommand)]
+        command: kind::KindCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Feature views: push, look at, retire
+    View {
+        #[command(subcommand)]
+        command: view::ViewCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Looks at one package within limits; nodes start it for themselves
+    #[command(hide = true)]
+    ValidateModel(ValidateArgs),
+    /// Fits a model by linfa from the answer of a query, measures it and writes a package
+    Train(train::TrainArgs),
+    /// Scores one entity, or the rows of a file
+    Score(score::ScoreArgs),
+    /// The decision ledger: verify, export, review
+    Audit {
+        #[command(subcommand)]
+        command: audit::AuditCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// The 360 portrait of a resident: as data, or as a sheet to print
+    Portrait(portrait::PortraitArgs),
+    /// Takes what says who somebody is out of the registers and their past, for good
+    Forget(forget::ForgetArgs),
+    /// Asks the warehouse
+    Sql {
+        query: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Recomputes every online feature value from the recorded events and compares the bits
+    VerifyParity(verify_parity::VerifyParityArgs),
+    /// Planning reports
+    Report {
+        #[command(subcommand)]
+        command: report::ReportCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Early screens and scales of care: list, print, score; asks no cluster
+    Scale(scale::ScaleArgs),
+    /// Alerts: list, watch, act
+    Alert {
+        #[command(subcommand)]
+        command: alert::AlertCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// What raises an alert: show, push, try on recorded events
+    Rules {
+        #[command(subcommand)]
+        command: rules::RulesCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// The district's own code and its holidays: show, set, load
+    Settings {
+        #[command(subcommand)]
+        command: crate::subsidies::settings::SettingsCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Subsidy policies: check files, push and approve them, see who is entitled
+    Policy {
+        #[command(subcommand)]
+        command: policy::PolicyCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Applications for subsidies, decisions about them, and letters
+    Claim {
+        #[command(subcommand)]
+        command: claim::ClaimCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Payouts of subsidies: batches, the bank's file and its answer
+    Payout {
+        #[command(subcommand)]
+        command: payout::PayoutCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
+}
+
+/// Checks every path on a command line, so that no command can forget to.
+fn check_arguments(matches: &clap::ArgMatches) -> Result<(), String> {
+    for id in matches.ids() {
+        if let Ok(Some(paths)) = matches.try_get_many::<PathBuf>(id.as_str()) {
+            for path in paths {
+                config::local_path::check(path)?;
+            }
+        }
+    }
+    matches.subcommand().map_or(Ok(()), |(_, inner)| check_arguments(inner))
+}
+
+fn parse(version: &'static str) -> Result<Cli, clap::Error> {
+    let matches = Cli::command().version(version).try_get_matches()?;
+    check_arguments(&matches)
+        .map_err(|why| clap::Error::raw(clap::error::ErrorKind::ValueValidation, why))?;
+    Cli::from_arg_matches(&matches)
+}
+
+/// Runs what was typed; the number is the exit status.
+pub fn run(version: &'static str, serve: RunNode) -> i32 {
+    let cli = match parse(version) {
+        Ok(cli) => cli,
+        Err(error) => return crate::usage::say(&error),
+    };
+    crate::terminal::paging::limit_refusals(cli.show_refused);
+    if let Command::ValidateModel(args) = &cli.command {
+        return validate::run(args);
+    }
+    if matches!(cli.command, Command::Serve { .. } | Command::New(_) | Command::Join(_)) {
+        serving::native::without_telemetry();
+    }
+    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
+        Ok(runtime) => runtime,
+        Err(error) => {
+            eprintln!("hearth: the runtime cannot start: {error}");
+            return crate::exit::UNAVAILABLE;
+        }
+    };
+    let outcome = while_read(|| runtime.block_on(dispatch(cli.command, serve)));
+    // Blocking work of a client that is done is not waited for.
+    runtime.shutdown_background();
+    match outcome {
+        None => crate::exit::DONE,
+        Some(Ok(code)) => code,
+        Some(Err(error)) => {
+            eprintln!("hearth: {}", one_line(&error));
+            exit_code(&error)
+        }
+    }
+}
+
+/// An error and its causes in one line; a cause that the words before it end with is not said again.
+pub fn one_line(error: &anyhow::Error) -> String {
+    let mut said = String::new();
+    for cause in error.chain().map(ToString::to_string) {
+        if said.is_empty() {
+            said = cause;
+        } else if !said.ends_with(&cause) {
+            said = format!("{said}: {cause}");
+        }
+    }
+    on_a_line(&said).into_owned()
+}
+
+async fn dispatch(command: Command, serve: RunNode) -> anyhow::Result<i32> {
+    match command {
+        Command::Serve { config, rebuild } => {
+            return serve(Serve { config, rebuild, invite: false }).await;
+        }
+        Command::New(args) => return serve(found::new(args)?).await,
+        Command::Join(args) => return serve(found::join(args).await?).await,
+        Command::Dev(args) => return dev::run(args).await,
+        Command::Login(args) => login::run(args).await?,
+        Command::Logout { remote } => login::end(&remote).await?,
+        Command::Account { command, remote } => account::run(command, &remote).await?,
+        Command::Demo(args) => Box::pin(demo::run(args)).await?,
+        Command::Simulate(args) => simulate::run(&args)?,
+        Command::Load { dir, remote } => simulate::load(&dir, &remote).await?,
+        Command::Replay(args) => events::replay(args).await?,
+        Command::Feed { command, remote } => feed::run(command, &remote).await?,
+        Command::Events { command, remote } => dead_letters::run(command, &remote).await?,
+        Command::Status { remote } => status::run(&remote).await?,
+        Command::Cluster { command, remote } => cluster::run(command, &remote).await?,
+        Command::Lake { command, remote } => crate::analytics::lake::run(command, &remote).await?,
+        Command::Model { command, remote } => model::run(command, &remote).await?,
+        Command::Kind { command, remote } => kind::run(command, &remote).await?,
+        Command::View { command, remote } => view::run(command, &remote).await?,
+        // Ran before there was a runtime.
+        Command::ValidateModel(_) => {}
+        Command::Train(args) => train::run(args).await?,
+        Command::Score(args) => score::run(args).await?,
+        Command::Audit { command, remote } => audit::run(command, &remote).await?,
+        Command::Forget(args) => forget::run(args).await?,
+        Command::Portrait(args) => portrait::run(args).await?,
+        Command::Sql { query, remote } => sql::run(&query, &remote).await?,
+        Command::VerifyParity(args) => verify_parity::run(args).await?,
+        Command::Report { command, remote } => report::run(command, &remote).await?,
+        Command::Scale(args) => scale::run(&args)?,
+        Command::Alert { command, remote } => alert::run(command, &remote).await?,
+        Command::Rules { command, remote } => rules::run(command, &remote).await?,
+        Command::Settings { command, remote } => {
+            crate::subsidies::settings::run(command, &remote).await?
+        }
+        Command::Policy { command, remote } => policy::run(command, &remote).await?,
+        Command::Claim { command, remote } => claim::run(command, &remote).await?,
+        Command::Payout { command, remote } => payout::run(command, &remote).await?,
+    }
+    Ok(crate::exit::DONE)
+}

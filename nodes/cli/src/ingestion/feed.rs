@@ -1,0 +1,136 @@
+//! `hearth feed`: declare department feeds, load their files, see how far they have come.
+
+use super::feed_load::{LoadArgs, load};
+use crate::args::Remote;
+use crate::terminal::output::{Failure, print_rows, time_text};
+use clap::Subcommand;
+use client::{Client, feeds_client};
+use formats::open_text;
+use proto::hearth::{
+    AppendRowsRequest, AppendRowsResponse, FeedStatus, ListFeedsRequest, PushFeedRequest,
+};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum FeedCommand {
+    /// Declares a feed, or a later version of it, from a TOML file
+    Push { file: PathBuf },
+    /// How far every feed has come
+    List,
+    /// One feed: its declaration and how far it has come
+    Show { feed: String },
+    /// Loads a table as an office saves it (.csv, .txt, .xlsx), or .ndjson or .parquet. A second run changes
+    /// nothing
+    Load(LoadArgs),
+}
+
+pub(crate) async fn run(command: FeedCommand, remote: &Remote) -> anyhow::Result<()> {
+    let client = remote.client()?;
+    match command {
+        FeedCommand::Push { file } => {
+            let request = PushFeedRequest { spec: declaration(&file)? };
+            let feed = client
+                .call(|channel| {
+                    let request = request.clone();
+                    async move { Ok(feeds_client(channel).push(request).await?.into_inner()) }
+                })
+                .await?;
+            print_feeds(&[feed], remote);
+        }
+        FeedCommand::List => print_feeds(&listed(&client, "").await?, remote),
+        FeedCommand::Show { feed } => {
+            let feeds = listed(&client, &feed).await?;
+            for feed in &feeds {
+                println!("{}", feed.spec);
+                if !feed.reading.is_empty() {
+                    println!("{}", feed.reading);
+                }
+                if !feed.released.is_empty() {
+                    println!("# owned by an earlier version: {}", feed.released.join(", "));
+                }
+            }
+            print_feeds(&feeds, remote);
+        }
+        FeedCommand::Load(args) => load(&client, &args, remote.format).await?,
+    }
+    Ok(())
+}
+
+/// A declaration in whatever an editor saves it: a Chinese one may take GB18030.
+fn declaration(file: &Path) -> anyhow::Result<String> {
+    let text = open_text(file, None).or_else(|_| open_text(file, "gb18030".parse().ok()))?;
+    std::io::read_to_string(text).map_err(|_| {
+        Failure::refused(format!("{} is no text: save it as UTF-8", file.display())).into()
+    })
+}
+
+pub(crate) async fn listed(client: &Client, feed: &str) -> anyhow::Result<Vec<FeedStatus>> {
+    let request = ListFeedsRequest { feed: feed.to_owned() };
+    let answer = client
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(feeds_client(channel).list(request).await?.into_inner()) }
+        })
+        .await?;
+    Ok(answer.feeds)
+}
+
+fn print_feeds(feeds: &[FeedStatus], remote: &Remote) {
+    let headings = [
+        "feed",
+        "department",
+        "table",
+        "version",
+        "rows",
+        "applied",
+        "superseded",
+        "duplicates",
+        "late",
+        "rejected",
+        "withdrawn",
+        "missing",
+        "last_event",
+        "watermark",
+        "received",
+        "stale",
+    ];
+    let rows: Vec<Vec<Value>> = feeds
+        .iter()
+        .map(|feed| {
+            vec![
+                json!(feed.feed),
+                json!(feed.department),
+                json!(feed.table),
+                json!(feed.version),
+                json!(feed.rows),
+                json!(feed.applied),
+                json!(feed.superseded),
+                json!(feed.duplicates),
+                json!(feed.late),
+                json!(feed.rejected),
+                json!(feed.withdrawn),
+                json!(feed.missing),
+                time_text(feed.last_event_us),
+                time_text(feed.watermark_us),
+                time_text(feed.received_us),
+                json!(feed.stale),
+            ]
+        })
+        .collect();
+    print_rows(remote.format, &headings, &rows);
+}
+
+pub(crate) async fn append(
+    client: &Client,
+    feed: &str,
+    lines: Vec<String>,
+) -> anyhow::Result<AppendRowsResponse> {
+    let request = AppendRowsRequest { feed: feed.to_owned(), lines };
+    Ok(client
+        .deliver(|channel| {
+            let request = request.clone();
+            async move { Ok(feeds_client(channel).append_rows(request).await?.into_inner()) }
+        })
+        .await?)
+}

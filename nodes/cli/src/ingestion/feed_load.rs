@@ -1,0 +1,291 @@
+//! `hearth feed load`: a department's table into its feed, or only looked at.
+
+use super::feed::{append, listed};
+use super::feed_file::{Lines, Options, Part};
+use super::key_warnings::KeyWarnings;
+use super::refused_lines::RefusedLines;
+use crate::terminal::output::{Failure, Format, print_rows};
+use crate::terminal::progress::Progress;
+use anyhow::Context as _;
+use clap::Args;
+use client::{Client, alerts_client};
+use formats::FeedLines;
+use formats::cell::parse_time;
+use formats::{Encoding, FeedReading, LineError, Numbering, Told};
+use proto::hearth::{AppendRowsResponse, FeedStatus, GetLinkageRequest};
+use registers::FeedSpec;
+use replica::clock::now_us;
+use serde_json::json;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// Rows in one request.
+const ROWS_PER_REQUEST: usize = 2_000;
+/// Bytes of rows in one request.
+const BYTES_PER_REQUEST: usize = 2 << 20;
+/// Rows that a dry run shows.
+const ROWS_SHOWN: usize = 5;
+
+#[derive(Debug, Args)]
+pub(crate) struct LoadArgs {
+    feed: String,
+    /// A table, Parquet or NDJSON; - reads a table from standard input
+    file: PathBuf,
+    /// Sends nothing: shows what becomes of each column, the first rows as they would be stored, and what would
+    /// be refused
+    #[arg(long)]
+    check: bool,
+    /// The day since when all rows of the file hold, as 2026-11-30
+    #[arg(long, conflicts_with = "time")]
+    day: Option<String>,
+    /// The column that says since when a row holds; `as_of` if left out, by any of its titles
+    #[arg(long)]
+    time: Option<String>,
+    /// The column with the sender's number of the row, which rows of a history table must have
+    #[arg(long)]
+    seq: Option<String>,
+    /// The column that says `true` or `1` where the department took the record back
+    #[arg(long)]
+    deleted: Option<String>,
+    /// The sheet of a workbook; the first that has the feed's columns if left out
+    #[arg(long)]
+    sheet: Option<String>,
+    /// What the file is written in, where its letters do not show it: gb18030, gbk, big5, utf-16le or utf-8
+    #[arg(long)]
+    encoding: Option<Encoding>,
+}
+
+/// A feed as the cluster knows it.
+struct Feed {
+    spec: FeedSpec,
+    status: FeedStatus,
+    reading: FeedReading,
+}
+
+/// What became of a file so far.
+#[derive(Debug, Default)]
+struct Loaded {
+    rows: u64,
+    refused: RefusedLines,
+    sum: AppendRowsResponse,
+}
+
+pub(crate) async fn load(client: &Client, args: &LoadArgs, format: Format) -> anyhow::Result<()> {
+    if let Some(day) = args.day.as_deref().filter(|day| parse_time(day, 0).is_none()) {
+        return Err(Failure::usage(format!("--day {day:?} is no day: write 2026-11-30")).into());
+    }
+    let feed = declared(client, &args.feed).await?;
+    let told = Told {
+        time: args.time.clone(),
+        day: args.day.clone(),
+        seq: args.seq.clone(),
+        deleted: args.deleted.clone(),
+    };
+    let options = Options {
+        spec: &feed.spec,
+        reading: &feed.reading,
+        told: &told,
+        encoding: args.encoding,
+        sheet: args.sheet.as_deref(),
+    };
+    let file =
+        if args.file == Path::new("-") { Path::new("/dev/stdin") } else { args.file.as_path() };
+    let lines = Lines::open(file, &options)?;
+    let clock = (now_us(), utc_offset_min(client).await?);
+    let parser = FeedLines::new(Arc::new(feed.spec.clone()), &feed.status.reading, clock)
+        .map_err(Failure::refused)?;
+    let numbering = Numbering::new(parser.table(), &feed.reading);
+    let keys = KeyWarnings::new(parser.table(), "line");
+    let can_scan = file.is_file();
+    let mut input = Input { file, options: &options, lines, parser, numbering, keys, can_scan };
+    if args.check {
+        return check(client, &mut input, format).await;
+    }
+    send(client, &mut input).await
+}
+
+/// A file part by part, with the checks that need more than one row.
+struct Input<'a> {
+    file: &'a Path,
+    options: &'a Options<'a>,
+    lines: Lines,
+    parser: FeedLines,
+    numbering: Numbering,
+    keys: KeyWarnings,
+    /// The file can be read once more to decide on its numbering.
+    can_scan: bool,
+}
+
+impl Input<'_> {
+    async fn next_part(&mut self, client: &Client) -> anyhow::Result<Option<Part>> {
+        let Part { rows, places, bad } = self.lines.take(ROWS_PER_REQUEST, BYTES_PER_REQUEST);
+        if rows.is_empty() && bad.is_empty() {
+            return Ok(None);
+        }
+        for row in &rows {
+            self.numbering.observe(row);
+        }
+        if self.numbering.is_undecided() && std::mem::take(&mut self.can_scan) {
+            self.scan_numbering()?;
+        }
+        let mut part = Part { bad, ..Part::default() };
+        for (row, line) in rows.into_iter().zip(places) {
+            if let Some(reason) = self.numbering.refusal(&row) {
+                part.bad.push(LineError { line, reason });
+            } else {
+                self.parser.add_to(&mut self.keys.checks, line, &row);
+                part.rows.push(row);
+                part.places.push(line);
+            }
+        }
+        self.keys.look_up(client).await?;
+        Ok(Some(part))
+    }
+
+    /// The 0 that shows another numbering may be in the last row.
+    fn scan_numbering(&mut self) -> anyhow::Result<()> {
+        let (mut lines, mut progress) = (Lines::open(self.file, self.options)?, Progress::start());
+        while self.numbering.is_undecided() {
+            let part = lines.take(ROWS_PER_REQUEST, BYTES_PER_REQUEST);
+            if part.rows.is_empty() && part.bad.is_empty() {
+                break;
+            }
+            for row in &part.rows {
+                self.numbering.observe(row);
+            }
+            if let Some(line) = part.places.last().filter(|_| progress.is_due()) {
+                progress.say(&format!("numbering checked up to line {line}"), (0, 0));
+            }
+        }
+        Ok(())
+    }
+
+    fn print_notes(&self) {
+        for note in self.lines.notes() {
+            eprintln!("{}: {note}", self.file.display());
+        }
+        self.keys.print(self.file);
+    }
+}
+
+async fn declared(client: &Client, name: &str) -> anyhow::Result<Feed> {
+    let status = listed(client, name).await?.into_iter().next();
+    let status = status.with_context(|| format!("no feed {name:?}"))?;
+    let said = |said: &str| Failure::refused(format!("feed {name}: {said}"));
+    let spec = toml::from_str(&status.spec).map_err(|error| said(error.message()))?;
+    let reading = FeedReading::parse(&status.reading).map_err(|error| said(&error))?;
+    Ok(Feed { spec, status, reading })
+}
+
+async fn send(client: &Client, input: &mut Input<'_>) -> anyhow::Result<()> {
+    let (file, options) = (input.file, input.options);
+    let stopped = |last: u64| {
+        format!("{} is in up to line {last}, load it again for the rest", file.display())
+    };
+    let (mut loaded, mut last) = (Loaded::default(), 0);
+    let (mut progress, mut all) = (Progress::start(), None);
+    while let Some(part) = input.next_part(client).await.with_context(|| stopped(last))? {
+        loaded.read(file, &part);
+        if !part.rows.is_empty() {
+            let answer = append(client, &options.spec.feed, part.rows)
+                .await
+                .with_context(|| stopped(last))?;
+            loaded.add(file, &part.places, answer);
+        }
+        last = part.places.last().copied().unwrap_or(last);
+        if progress.is_due() {
+            // Only a file that takes long is read a second time, to know its length.
+            let all = *all.get_or_insert_with(|| rows_of(file, options));
+            let said = format!("{} rows of {}", loaded.rows, file.display());
+            progress.say(&said, (loaded.rows, all));
+        }
+    }
+    input.print_notes();
+    loaded.tell(file)
+}
+
+/// How many rows a file has; 0 where that cannot be known, as of a pipe.
+fn rows_of(file: &Path, options: &Options<'_>) -> u64 {
+    let lines = if file.is_file() { Lines::open(file, options).ok() } else { None };
+    lines.map_or(0, Lines::count_rows)
+}
+
+/// Reads the whole file as the doors would, and says what would become of it.
+async fn check(client: &Client, input: &mut Input<'_>, format: Format) -> anyhow::Result<()> {
+    let (file, columns) = (input.file, input.lines.columns());
+    if !columns.is_empty() {
+        let rows: Vec<_> = columns.iter().map(|(name, is)| vec![json!(name), json!(is)]).collect();
+        print_rows(format, &["column", "becomes"], &rows);
+    }
+    let (mut loaded, mut shown) = (Loaded::default(), 0);
+    while let Some(part) = input.next_part(client).await? {
+        loaded.read(file, &part);
+        for (row, line) in part.rows.iter().zip(&part.places) {
+            match input.parser.would_store(row) {
+                Ok(row) if shown < ROWS_SHOWN => {
+                    println!("{}", json!(row));
+                    shown += 1;
+                }
+                Ok(_) => {}
+                Err(reason) => loaded.refused.add(file, &LineError { line: *line, reason }),
+            }
+        }
+    }
+    input.print_notes();
+    let Loaded { rows, refused, .. } = &loaded;
+    let good = rows - refused.count;
+    println!("{rows} rows: {good} can be taken, {} cannot; nothing was sent", refused.count);
+    Ok(refused.judge_whole(file, *rows, "rows can be")?)
+}
+
+/// How far the cluster's clock on the wall is from UTC.
+pub(crate) async fn utc_offset_min(client: &Client) -> anyhow::Result<i32> {
+    let linkage = client.call(|channel| async move {
+        Ok(alerts_client(channel).get_linkage(GetLinkageRequest {}).await?.into_inner())
+    });
+    let linkage: toml::Table = linkage.await?.toml.parse().context("the linkage in force")?;
+    let offset = linkage.get("utc_offset_min").and_then(toml::Value::as_integer);
+    Ok(offset.and_then(|offset| i32::try_from(offset).ok()).unwrap_or_default())
+}
+
+impl Loaded {
+    /// Counts what was read, and keeps what is no row.
+    fn read(&mut self, file: &Path, part: &Part) {
+        self.rows += (part.rows.len() + part.bad.len()) as u64;
+        for error in &part.bad {
+            self.refused.add(file, error);
+        }
+    }
+
+    fn add(&mut self, file: &Path, places: &[u64], answer: AppendRowsResponse) {
+        for each in answer.rejected {
+            let line = places.get(each.position as usize).copied().unwrap_or(0);
+            self.refused.add(file, &LineError { line, reason: each.reason });
+        }
+        let sum = &mut self.sum;
+        sum.log_index = sum.log_index.max(answer.log_index);
+        sum.applied += answer.applied;
+        sum.superseded += answer.superseded;
+        sum.duplicates += answer.duplicates;
+        sum.late += answer.late;
+        sum.withdrawn += answer.withdrawn;
+    }
+
+    fn tell(&self, file: &Path) -> anyhow::Result<()> {
+        let Self { rows, refused, sum } = self;
+        let withdrawn = match sum.withdrawn {
+            0 => String::new(),
+            count => format!(" ({count} withdrawn)"),
+        };
+        println!(
+            "{rows} rows: {} applied{withdrawn}, {} superseded, {} duplicates, {} late, {} rejected; all of it at log index {}",
+            sum.applied, sum.superseded, sum.duplicates, sum.late, refused.count, sum.log_index
+        );
+        match refused.judge_whole(file, *rows, "rows were") {
+            // What is good of a file is in, and a second run with the mended rows does no harm.
+            Err(part) if refused.judge(file, *rows, "rows").is_ok() => eprintln!("{}", part.said),
+            judged => judged?,
+        }
+        Ok(())
+    }
+}

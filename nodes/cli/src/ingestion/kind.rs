@@ -1,0 +1,109 @@
+//! `hearth kind`: event kinds and the retention of raw samples.
+
+use crate::args::Remote;
+use crate::terminal::output::print_rows;
+use clap::Subcommand;
+use client::kinds_client;
+use features::{DeclaredKind, Kinds};
+use proto::hearth::{
+    DeclareKindRequest, EventKind, KindList, ListKindsRequest, SetSampleRetentionRequest,
+};
+use serde_json::json;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum KindCommand {
+    /// Adds a kind of event, such as spo2, or changes the range of a declared one
+    Declare {
+        name: String,
+        /// The unit of its values; it cannot change later
+        #[arg(long)]
+        unit: String,
+        /// Events with a smaller value are rejected
+        #[arg(long, allow_negative_numbers = true)]
+        min: f64,
+        /// Events with a larger value are rejected
+        #[arg(long, allow_negative_numbers = true)]
+        max: f64,
+        /// Who declares it
+        #[arg(long, env = "USER", default_value = "operator")]
+        actor: String,
+    },
+    /// Every kind that the cluster accepts
+    List,
+    /// Shows or sets how long raw samples of acceleration are kept
+    Retention {
+        /// Such as 90s, 30m, 6h or 7d; older samples are deleted at once
+        #[arg(value_parser = parse_seconds)]
+        duration: Option<u32>,
+    },
+}
+
+pub(crate) async fn run(command: KindCommand, remote: &Remote) -> anyhow::Result<()> {
+    let client = remote.client()?;
+    match command {
+        KindCommand::Declare { name, unit, min, max, actor } => {
+            let request = DeclareKindRequest { name, unit, min, max, actor };
+            let declared = client.call(|channel| {
+                let request = request.clone();
+                async move { Ok(kinds_client(channel).declare(request).await?.into_inner()) }
+            });
+            let mut kinds = declared.await?.kinds;
+            kinds.retain(|kind| kind.name == request.name);
+            print_kinds(&kinds, remote);
+        }
+        KindCommand::List => print_kinds(&list(remote).await?.kinds, remote),
+        KindCommand::Retention { duration } => {
+            if let Some(seconds) = duration {
+                let request = SetSampleRetentionRequest { seconds };
+                let set = client.call(|channel| async move {
+                    Ok(kinds_client(channel).set_sample_retention(request).await?.into_inner())
+                });
+                set.await?;
+            }
+            let seconds = list(remote).await?.sample_retention_s;
+            print_rows(remote.format, &["sample_retention_s"], &[vec![json!(seconds)]]);
+        }
+    }
+    Ok(())
+}
+
+async fn list(remote: &Remote) -> anyhow::Result<KindList> {
+    let client = remote.client()?;
+    let listed = client.call(|channel| async move {
+        Ok(kinds_client(channel).list(ListKindsRequest {}).await?.into_inner())
+    });
+    Ok(listed.await?)
+}
+
+/// The kinds of the cluster.
+pub(crate) async fn fetch(remote: &Remote) -> anyhow::Result<Kinds> {
+    let mut kinds = Kinds::default();
+    for EventKind { name, unit, min, max, declared_by: actor } in list(remote).await?.kinds {
+        if !actor.is_empty() {
+            kinds.declare(DeclaredKind { name, unit, min, max, actor })?;
+        }
+    }
+    Ok(kinds)
+}
+
+fn print_kinds(kinds: &[EventKind], remote: &Remote) {
+    let row = |kind: &EventKind| {
+        vec![
+            json!(kind.name),
+            json!(kind.unit),
+            json!(kind.min),
+            json!(kind.max),
+            json!(kind.declared_by),
+        ]
+    };
+    let rows: Vec<_> = kinds.iter().map(row).collect();
+    print_rows(remote.format, &["kind", "unit", "min", "max", "declared_by"], &rows);
+}
+
+fn parse_seconds(text: &str) -> Result<u32, &'static str> {
+    let in_unit = |(suffix, seconds): (char, u32)| {
+        text.strip_suffix(suffix)?.parse::<u32>().ok()?.checked_mul(seconds)
+    };
+    let mut units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)].into_iter();
+    units.find_map(in_unit).ok_or("write a whole number with s, m, h or d, such as 6h")
+}

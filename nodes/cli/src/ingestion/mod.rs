@@ -1,0 +1,12 @@
+//! Loading sensor events and department feeds.
+
+pub(crate) mod dead_letters;
+pub(crate) mod event_file;
+pub(crate) mod events;
+pub(crate) mod feed;
+mod feed_file;
+pub(crate) mod feed_load;
+mod feed_parquet;
+pub(crate) mod key_warnings;
+pub(crate) mod kind;
+pub(crate) mod refused_lines;

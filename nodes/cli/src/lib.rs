@@ -1,0 +1,48 @@
+//! The commands of `hearth`, in one folder per subject.
+#![cfg_attr(
+    test,
+    allow(
+        clippy::unwrap_used,
+        clippy::expect_used,
+        clippy::panic,
+        reason = "a test may stop at once"
+    )
+)]
+
+mod accounts;
+mod alerts;
+mod analytics;
+mod args;
+mod auditing;
+pub mod exit;
+mod files;
+mod ingestion;
+mod models;
+mod operations;
+mod residents;
+mod signals;
+mod simulation;
+mod subsidies;
+mod terminal;
+mod usage;
+mod views;
+
+pub use args::{Cli, one_line, run};
+pub use signals::told_to_stop;
+pub use terminal::output::Failure;
+
+/// Set by `hearth dev`: the node stops when its standard input closes, so that it never outlives dev.
+pub const PARENT_PIPE: &str = "HEARTH_PARENT_PIPE";
+
+/// The node that `hearth serve`, `new` or `join` asks for.
+#[derive(Debug)]
+pub struct Serve {
+    pub config: std::path::PathBuf,
+    /// Replace damaged data with a copy from the peers.
+    pub rebuild: bool,
+    /// Print how to sign in and how to join.
+    pub invite: bool,
+}
+
+/// Runs a node and returns the exit status. The program supplies it, so this crate does not depend on the server.
+pub type RunNode = fn(Serve) -> futures::future::LocalBoxFuture<'static, anyhow::Result<i32>>;

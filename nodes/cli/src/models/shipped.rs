@@ -1,0 +1,189 @@
+//! The models that come with the program, pushed by a local cluster when it starts.
+
+use client::{Client, ClientError, models_client};
+use models::{Manifest, Package};
+use proto::hearth::{
+    ChangeModelRequest, ListModelsRequest, ModelChange, ModelVersion, PushRequest,
+};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Bytes of a package in one message.
+const CHUNK_BYTES: usize = 1 << 20;
+/// A large file is tried in a process of its own before it is taken, also where the machine is busy.
+const PUSHED_WITHIN: Duration = Duration::from_mins(2);
+const AUTHOR: &str = "hearth";
+const READY_WITHIN: Duration = Duration::from_secs(30);
+const PAUSE: Duration = Duration::from_millis(50);
+
+macro_rules! package {
+    ($model:literal) => {
+        package!($model, "model.onnx")
+    };
+    ($model:literal, $file:literal) => {
+        package!($model: "manifest.toml", "view.toml", $file, "golden.csv", "background.csv", "card.md")
+    };
+    ($model:literal: $($file:literal),+) => {
+        &[$(($file, include_bytes!(concat!("../../../../models/zoo/", $model, "/", $file)))),+]
+    };
+}
+
+type Files = &'static [(&'static str, &'static [u8])];
+
+/// The versions of each model, the oldest first.
+const MODELS: &[&[Files]] = &[
+    &[package!("fall_risk_2"), package!("fall_risk")],
+    &[package!("fall_detect")],
+    &[package!("home_hazard", "model.linfa")],
+    &[package!("subsidy_triage")],
+    &[package!("subsidy_approval", "model.linfa")],
+    &[package!("activity", "model.linfa")],
+    &[package!("satisfaction")],
+];
+
+/// A points scorecard of the same name as the trees.
+const CHALLENGER: Files = package!("fall_risk_card": "manifest.toml", "model.linfa", "golden.csv", "background.csv", "card.md");
+
+/// Has the scorecard run beside the version that answers, unseen, and gives it.
+pub(crate) async fn challenge(client: &Client) -> anyhow::Result<ModelVersion> {
+    let pushed = push(client, &packed(CHALLENGER)?, AUTHOR).await?;
+    if pushed.state == "validated" {
+        change(client, &pushed, "approve").await?;
+    }
+    change(client, &pushed, "shadow").await?;
+    Ok(pushed)
+}
+
+fn packed(files: Files) -> anyhow::Result<Package> {
+    let files: BTreeMap<String, Vec<u8>> =
+        files.iter().map(|(name, bytes)| ((*name).to_owned(), bytes.to_vec())).collect();
+    Ok(Package::from_files(files)?)
+}
+
+/// Pushes and approves every model that comes along, and activates it where nobody has decided what is to
+/// answer: a newer one takes the place of the one that came with an older program.
+pub(crate) async fn push_all(client: &Client) -> anyhow::Result<()> {
+    let installs = MODELS.iter().map(|versions| install(client, versions));
+    futures::future::join_all(installs).await.into_iter().collect()
+}
+
+async fn install(client: &Client, versions: &[Files]) -> anyhow::Result<()> {
+    for (at, files) in versions.iter().enumerate() {
+        let package = packed(files)?;
+        let pushed = match push(client, &package, AUTHOR).await {
+            Ok(pushed) => pushed,
+            // An upgrade is not finished yet, or the site has taken the name.
+            Err(error) if matches!(error.downcast_ref(), Some(ClientError::Refused(_))) => {
+                let Manifest { name, version, .. } = package.manifest();
+                eprintln!("hearth: the shipped model {name} {version} is not served: {error}");
+                continue;
+            }
+            Err(error) => return Err(error),
+        };
+        let (state, is_newest) = (pushed.state.as_str(), at + 1 == versions.len());
+        if state == "validated" {
+            change(client, &pushed, "approve").await?;
+        }
+        // An older version is active once, so that a rollback returns to it.
+        if state == "validated" || (state == "approved" && is_newest) {
+            match decided(client, &pushed.name).await? {
+                None => change(client, &pushed, "activate").await?,
+                Some(who) => eprintln!(
+                    "hearth: {} {} is there; what answers stays as {who} has left it: `hearth model activate {} {}`",
+                    pushed.name, pushed.version, pushed.name, pushed.version
+                ),
+            }
+        }
+        if !matches!(state, "retired" | "refused") {
+            wait_ready(client, &pushed).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Who has last decided which version of a model answers, where that was somebody else than this program.
+async fn decided(client: &Client, name: &str) -> anyhow::Result<Option<String>> {
+    const DECISIONS: [&str; 6] = ["activate", "canary", "shadow", "rollback", "retire", "kill"];
+    let request = ListModelsRequest { name: name.to_owned(), detail: true, ..Default::default() };
+    let listed = client
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(models_client(channel).list(request).await?.into_inner()) }
+        })
+        .await?;
+    // The history is the model's, and each of its versions tells it.
+    let history = listed.models.into_iter().next().map(|model| model.history).unwrap_or_default();
+    let is_decision =
+        |step: &ModelChange| step.actor != AUTHOR && DECISIONS.contains(&step.action.as_str());
+    Ok(history.into_iter().rev().find(is_decision).map(|step| step.actor))
+}
+
+/// Sends a package in parts.
+pub(crate) async fn push(
+    client: &Client,
+    package: &Package,
+    author: &str,
+) -> anyhow::Result<ModelVersion> {
+    let bytes = package.to_bytes();
+    let parts: Vec<PushRequest> = bytes
+        .chunks(CHUNK_BYTES)
+        .map(|chunk| PushRequest { author: author.to_owned(), chunk: chunk.to_vec() })
+        .collect();
+    let pushed =
+        client
+            .call_within(PUSHED_WITHIN, |channel| {
+                let parts = parts.clone();
+                async move {
+                    Ok(models_client(channel).push(tokio_stream::iter(parts)).await?.into_inner())
+                }
+            })
+            .await?;
+    Ok(pushed)
+}
+
+async fn change(client: &Client, model: &ModelVersion, action: &str) -> anyhow::Result<()> {
+    let request = ChangeModelRequest {
+        name: model.name.clone(),
+        version: model.version.clone(),
+        action: action.to_owned(),
+        actor: AUTHOR.to_owned(),
+        // Everybody, in the one step that has a share.
+        share: if action == "shadow" { 100 } else { 0 },
+        ..ChangeModelRequest::default()
+    };
+    crate::views::backfill::wait_before(client, &request).await;
+    client
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(models_client(channel).change(request).await?.into_inner()) }
+        })
+        .await?;
+    Ok(())
+}
+
+/// Waits until every node has the model in memory.
+async fn wait_ready(client: &Client, model: &ModelVersion) -> anyhow::Result<()> {
+    let begun = tokio::time::Instant::now();
+    for node in client.each() {
+        loop {
+            let request = ListModelsRequest { name: model.name.clone(), ..Default::default() };
+            let listed = node.call(|channel| {
+                let request = request.clone();
+                async move { Ok(models_client(channel).list(request).await?.into_inner()) }
+            });
+            let known = listed.await.map(|answer| answer.models).unwrap_or_default();
+            let own = known.iter().find(|each| each.version == model.version);
+            match own {
+                Some(own) if own.ready => break,
+                _ if begun.elapsed() < READY_WITHIN => tokio::time::sleep(PAUSE).await,
+                Some(own) => {
+                    anyhow::bail!("model {} {} is not ready: {}", own.name, own.version, own.reason)
+                }
+                None => {
+                    anyhow::bail!("model {} {} is not known everywhere", model.name, model.version)
+                }
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,219 @@
+//! `hearth cluster snapshot`, `backup`, `verify` and `restore`.
+
+use super::recover::{may_be_missing, next_steps};
+use super::status::print_status;
+use crate::args::Remote;
+use crate::operations::backup_files::{self, NewConfig};
+use crate::terminal::output::{Failure, Format, print_rows};
+use client::cluster_client;
+use config::Config;
+use config::keys::keyring;
+use encryption::Keyring;
+use features::hex;
+use notify::hold_from_now_on;
+use proto::hearth::SnapshotRequest;
+use replica::backup::{
+    Manifest, NodeReport, Progress, Restored, Survivor, restore as restore_node, verify_backup,
+    verify_node as verify_folder,
+};
+use replica::clock::now_us;
+use serde_json::json;
+use std::io::Write as _;
+use std::path::Path;
+use std::time::Duration;
+
+/// A large state on a busy disk takes its time.
+const SNAPSHOT_WITHIN: Duration = Duration::from_mins(10);
+const SEAL_OR_OPEN: &str =
+    "a backup has everybody in it: seal it with --keys cluster.pem of a node, or say --open";
+
+pub(crate) async fn snapshot(remote: &Remote) -> anyhow::Result<()> {
+    let answer = remote
+        .client()?
+        .call_within(SNAPSHOT_WITHIN, |channel| async move {
+            Ok(cluster_client(channel).snapshot(SnapshotRequest {}).await?.into_inner())
+        })
+        .await?;
+    print_status(&answer, remote.format);
+    Ok(())
+}
+
+/// A backup is sealed, and a sealed one opened, with the data keys that are given.
+pub(crate) async fn take(
+    out: &Path,
+    (keys, open): (Option<&Path>, bool),
+    remote: &Remote,
+) -> anyhow::Result<()> {
+    let client = remote.client()?;
+    if keys.is_none() && !open && client.login().token().is_some() {
+        return Err(Failure::usage(SEAL_OR_OPEN).into());
+    }
+    let keyring = keyring_of(keys)?;
+    let manifest = backup_files::take(&client, out, keyring.as_ref()).await?;
+    print_backup(out, &manifest, remote.format);
+    Ok(())
+}
+
+/// A backup from the folder of a stopped node, sealed with the node's keys unless told otherwise.
+pub(crate) async fn take_stopped(
+    out: &Path,
+    (keys, open): (Option<&Path>, bool),
+    file: &Path,
+    format: Format,
+) -> anyhow::Result<()> {
+    let config = Config::read(file)?;
+    let settings = config.stopped()?;
+    let keyring = keyring_of(keys)?.or_else(|| settings.keyring.clone()).filter(|_| !open);
+    if keyring.is_none() && !open && config.security.sign_in {
+        return Err(Failure::usage(SEAL_OR_OPEN).into());
+    }
+    let mut survivor = Box::pin(Survivor::open(settings, &Progress::default())).await?;
+    if let Some(bucket) = &config.lake.bucket {
+        let bucket = s3::S3::open(bucket, config.node.insecure).map_err(Failure::refused)?;
+        survivor.warehouse.attach_bucket(std::sync::Arc::new(bucket));
+    }
+    let manifest =
+        Box::pin(backup_files::take_stopped(&mut survivor, out, keyring.as_ref())).await?;
+    print_backup(out, &manifest, format);
+    if survivor.log.members.len() > 1 {
+        eprintln!("{}", may_be_missing(&survivor.log));
+    }
+    Ok(())
+}
+
+/// Copies the cluster's keys for the service's user alone, whole or not at all.
+fn copy_keys(from: &Path, to: &Path) -> std::io::Result<()> {
+    let to = std::path::absolute(to)?;
+    let folder = to.parent().unwrap_or(Path::new("/"));
+    std::fs::create_dir_all(folder)?;
+    let mut draft = tempfile::NamedTempFile::new_in(folder)?;
+    draft.write_all(&std::fs::read(from)?)?;
+    draft.persist_noclobber(&to)?.sync_all()
+}
+
+fn keyring_of(keys: Option<&Path>) -> anyhow::Result<Option<Keyring>> {
+    Ok(keys.map(keyring).transpose()?)
+}
+
+pub(crate) fn verify(dir: &Path, keys: Option<&Path>, format: Format) -> anyhow::Result<()> {
+    let manifest = verify_backup(dir, keyring_of(keys)?.as_ref(), &Progress::default())?;
+    print_backup(dir, &manifest, format);
+    Ok(())
+}
+
+pub(crate) async fn restore(
+    dir: &Path,
+    keys: Option<&Path>,
+    file: &Path,
+    new_id: Option<&str>,
+    remote: &Remote,
+) -> anyhow::Result<()> {
+    let old = Config::read(file)?;
+    let new = new_id.map(|id| NewConfig::prepare(&old, file, id)).transpose()?;
+    let mut config = new.as_ref().map_or(old, |new| new.config.clone());
+    // A new machine has no keys yet: it gets those that open the backup.
+    let needs_keys = config.security.seal || config.security.tls != tls::Mode::Off;
+    let own_keys = config.security.cluster_file(&config.node.dir);
+    let missing = own_keys.filter(|own| needs_keys && !own.exists());
+    if let Some(missing) = &missing {
+        let said = format!("{} is missing: give the cluster's keys with --keys", missing.display());
+        config.security.cluster_file = Some(keys.ok_or_else(|| Failure::refused(said))?.to_owned());
+    }
+    let hold = |dir: &Path| {
+        if let Some((from, to)) = keys.zip(missing) {
+            copy_keys(from, &to)?;
+        }
+        hold_from_now_on(dir, now_us())?;
+        new.map_or(Ok(()), NewConfig::keep)
+    };
+    let settings = config.stopped()?;
+    // Where nothing is said it was this cluster's own.
+    let keys = keyring_of(keys)?.or_else(|| settings.keyring.clone());
+    let Restored { manifest, notices } =
+        Box::pin(restore_node(dir, keys.as_ref(), &settings, file, hold)).await?;
+    print_backup(dir, &manifest, remote.format);
+    if remote.format == Format::Table {
+        if config.cluster.members.len() == 1 {
+            println!("{}", next_steps(&config.node, file));
+        } else {
+            println!(
+                "node {} of cluster {} holds it in {}; restore its peers from the same backup and with the same cluster.members, then start them all",
+                config.node.id,
+                config.node.cluster_id,
+                config.node.dir.display()
+            );
+        }
+        println!(
+            "notices to people are held ({notices} wait): nobody is called until hearth cluster release-notices"
+        );
+    }
+    Ok(())
+}
+
+pub(crate) fn verify_node(config: &Path, format: Format) -> anyhow::Result<()> {
+    let config = Config::read(config)?;
+    let NodeReport {
+        snapshot_index,
+        state_sha256,
+        last_index,
+        log_records,
+        files,
+        files_missing,
+        recorded_index,
+        rows,
+    } = verify_folder(&config.stopped()?, &Progress::default())?;
+    let headings = [
+        "node",
+        "snapshot",
+        "last",
+        "log_records",
+        "files",
+        "files_missing",
+        "recorded",
+        "rows",
+        "state_sha256",
+    ];
+    let row = vec![
+        json!(config.node.id),
+        json!(snapshot_index),
+        json!(last_index),
+        json!(log_records),
+        json!(files),
+        json!(files_missing),
+        json!(recorded_index),
+        json!(rows),
+        json!(state_sha256.map(|sha256| hex::encode(&sha256))),
+    ];
+    print_rows(format, &headings, &[row]);
+    Ok(())
+}
+
+fn print_backup(dir: &Path, manifest: &Manifest, format: Format) {
+    let headings = [
+        "backup",
+        "cluster",
+        "group",
+        "index",
+        "time",
+        "files",
+        "bytes",
+        "history_rows",
+        "agreed",
+        "state_hash",
+        "state_sha256",
+    ];
+    let row = vec![
+        json!(dir.display().to_string()),
+        json!(manifest.cluster),
+        json!(manifest.group),
+        json!(manifest.index),
+        json!(manifest.time),
+        json!(manifest.files.len()),
+        json!(manifest.bytes()),
+        json!(manifest.rows()),
+        json!(manifest.agreed),
+        json!(manifest.state_hash),
+        json!(manifest.state_sha256),
+    ];
+    print_rows(format, &headings, &[row]);
+}

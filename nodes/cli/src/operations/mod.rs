@@ -1,0 +1,10 @@
+//! Creating a cluster, its members, its status, backup and recovery.
+
+mod backup;
+pub(crate) mod backup_files;
+pub(crate) mod cluster;
+pub(crate) mod dev;
+mod dev_keys;
+pub(crate) mod found;
+mod recover;
+pub(crate) mod status;

@@ -1,0 +1,305 @@
+//! `hearth status`: whether everything is well, then how each node stands.
+
+use crate::alerts::ways;
+use crate::args::Remote;
+use crate::exit;
+use crate::terminal::output::{Failure, Format, print_rows, time_text};
+use client::{Client, ClientError, status_of};
+use features::utc;
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use proto::hearth::{Member, StatusResponse};
+use proto::json as messages;
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+/// A node that knows neither a leader nor that there is none is asked again for so long: after a start,
+/// or while a leader is elected.
+const UNDECIDED: Duration = Duration::from_secs(6);
+/// A node that takes longer to answer does not answer.
+const SLOW: Duration = Duration::from_secs(10);
+const PAUSE: Duration = Duration::from_millis(100);
+
+pub(crate) async fn run(remote: &Remote) -> anyhow::Result<()> {
+    let status = best(&remote.client()?).await?;
+    print_status(&status, remote.format);
+    if status.quarantined.is_empty() && status.leader_id == 0 {
+        let said = "no majority answers: no event and no alert can come in".to_owned();
+        return Err(Failure { said, code: exit::UNAVAILABLE }.into());
+    }
+    if status.quarantined.is_empty() && !status.writes_refused.is_empty() {
+        return Err(Failure { said: status.writes_refused, code: exit::UNAVAILABLE }.into());
+    }
+    Ok(())
+}
+
+/// What the node says that knows most: one that was cut off knows only itself, the others know it too.
+async fn best(client: &Client) -> Result<StatusResponse, ClientError> {
+    let begun = Instant::now();
+    loop {
+        let mut answers: FuturesUnordered<_> = client.each().map(ask).collect();
+        let mut known: Option<StatusResponse> = None;
+        while let Some(answer) = answers.next().await {
+            let Ok(answer) = answer else { continue };
+            if answer.leader_id > 0 && lagging_leader(&answer).is_none() {
+                return Ok(answer);
+            }
+            if known.as_ref().is_none_or(|known| !known.quarantined.is_empty()) {
+                known = Some(answer);
+            }
+        }
+        // Who was asked, and why nobody answers, is for the client to say.
+        let Some(known) = known else { return client.call_within(SLOW, status_of).await };
+        let is_decided = known.majority_lost_us > 0 || !known.quarantined.is_empty();
+        if is_decided || begun.elapsed() > UNDECIDED {
+            return Ok(known);
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+async fn ask(node: Client) -> Result<StatusResponse, ClientError> {
+    node.status_once().await
+}
+
+/// The first line: whether all is well, and if not, what is wrong with whom.
+fn verdict(status: &StatusResponse) -> String {
+    if !status.quarantined.is_empty() {
+        return format!("node {} is out of service: ask another", status.node_id);
+    }
+    if status.members.iter().all(|member| member.id != status.node_id) {
+        return format!(
+            "node {} does not belong to the cluster: hearth cluster add",
+            status.node_id
+        );
+    }
+    let mut troubles: Vec<String> =
+        status.members.iter().filter_map(|member| trouble(status, member)).collect();
+    troubles.extend(status.members.iter().filter_map(disk_trouble));
+    troubles.extend(lagging_leader(status));
+    troubles.extend(status.foreign_node_ids.iter().map(|id| {
+        format!(
+            "nodes {id} and {} belong to DIFFERENT CLUSTERS of the same name: stop the one that was founded by mistake",
+            status.node_id
+        )
+    }));
+    let troubles = troubles.join("; ");
+    if status.leader_id == 0 {
+        let since = match status.majority_lost_us {
+            0 => String::new(),
+            since_us => format!(" since {}", utc::text(since_us)),
+        };
+        let why = if troubles.is_empty() {
+            "the nodes answer and elect none: see their logs".to_owned()
+        } else {
+            format!(
+                "{troubles}: start what is down, or mend the network; if they are lost for good: hearth cluster recover"
+            )
+        };
+        return format!("NO MAJORITY{since}: NO ALERT CAN COME IN; {why}");
+    }
+    if !status.writes_refused.is_empty() {
+        let what = if status.writes == "hazards" {
+            "ONLY HAZARDS COME IN"
+        } else {
+            "NO ALERT CAN COME IN"
+        };
+        let line = format!("{what}: {}; {troubles}", status.writes_refused);
+        return line.trim_end_matches("; ").to_owned();
+    }
+    if !troubles.is_empty() {
+        return format!("alerts come in, but not all is well: {troubles}");
+    }
+    let nodes = match status.members.len() {
+        1 => "the only node is up".to_owned(),
+        count => format!("{count} of {count} nodes are up"),
+    };
+    let upgrade = if status.can_finish_upgrade {
+        "; an upgrade can be finished: hearth cluster finish-upgrade"
+    } else {
+        ""
+    };
+    format!("all is well: {nodes}, node {} leads{upgrade}", status.leader_id)
+}
+
+/// A leader has every committed entry. Only for a moment after an election may a peer not know that yet.
+fn lagging_leader(status: &StatusResponse) -> Option<String> {
+    let Member { id, behind, state, .. } =
+        status.members.iter().find(|member| member.id == status.leader_id)?;
+    (*behind > 0 && state == "up")
+        .then(|| format!("node {id} leads but lacks {behind} committed entries: stop it"))
+}
+
+fn trouble(status: &StatusResponse, member: &Member) -> Option<String> {
+    let Member { id, last_heard_us, behind, .. } = member;
+    if status.diverged.iter().any(|found| found.id == *id) {
+        return Some(format!("node {id} holds another state than most: rebuild it"));
+    }
+    match (member.state.as_str(), last_heard_us) {
+        ("down", 0) => Some(format!("node {id} is down")),
+        ("down", since_us) => {
+            let since = utc::text(*since_us);
+            Some(format!("node {id} is down since {since}, {behind} entries behind"))
+        }
+        ("catching_up", _) => Some(format!("node {id} is catching up, {behind} entries behind")),
+        _ => None,
+    }
+}
+
+fn disk_trouble(member: &Member) -> Option<String> {
+    let free_mib = member.disk_free_bytes.filter(|_| member.disk != "ok")? >> 20;
+    let how = if member.disk == "low" { "low on" } else { "out of" };
+    Some(format!("node {} is {how} disk space ({free_mib} MiB free)", member.id))
+}
+
+/// How soon events could be read at the answering node, in the last minute.
+fn print_visible(status: &StatusResponse) {
+    for each in status.visible.iter().filter(|each| each.events > 0) {
+        let ms = |us: u64| us as f64 / 1_000.0;
+        println!(
+            "visible from {}: {} events in the last minute, p50 {:.1} ms, p99 {:.1} ms, longest {:.1} ms; \
+             goal {:.0} ms, kept by {:.2} % since the start",
+            each.from,
+            each.events,
+            ms(each.p50_us),
+            ms(each.p99_us),
+            ms(each.longest_us),
+            ms(each.goal_us),
+            each.within_goal * 100.0
+        );
+    }
+}
+
+pub(crate) fn print_status(status: &StatusResponse, format: Format) {
+    if format == Format::Json {
+        println!("{}", messages::status(status));
+        return;
+    }
+    if format == Format::Table {
+        print_head(status);
+        ways::print(&status.notices_go);
+    }
+    if !status.quarantined.is_empty() {
+        eprintln!("ALARM: node {} is out of service: {}", status.node_id, status.quarantined);
+    }
+    for found in &status.diverged {
+        eprintln!(
+            "ALARM: node {} holds another state than most since log index {}; rebuild it from its peers: hearth serve --config FILE --rebuild",
+            found.id, found.log_index
+        );
+    }
+    let row = |member: &Member| {
+        vec![
+            json!(member.id),
+            json!(member.role),
+            json!(member.grpc),
+            json!(member.flight),
+            json!(member.raft),
+            json!(member.http),
+            json!(member.matched_index),
+            json!(member.state),
+            time_text(member.last_heard_us),
+            json!(member.behind),
+            json!(member.disk_free_bytes.map(|bytes| bytes >> 20)),
+        ]
+    };
+    let rows: Vec<Vec<Value>> = status.members.iter().map(row).collect();
+    let headings = [
+        "id",
+        "role",
+        "grpc",
+        "flight",
+        "raft",
+        "http",
+        "matched",
+        "state",
+        "last_heard",
+        "behind",
+        "disk_free_mib",
+    ];
+    print_rows(format, &headings, &rows);
+}
+
+fn print_head(status: &StatusResponse) {
+    println!("{}", verdict(status));
+    println!(
+        "cluster {} group {} version {}: leader {}, term {}, committed {}, applied {}, recorded {}, scored {}, snapshot {}",
+        status.cluster_id,
+        status.group,
+        status.version,
+        status.leader_id,
+        status.term,
+        status.committed_index,
+        status.applied_index,
+        status.recorded_index,
+        status.scored_index,
+        status.snapshot_index
+    );
+    println!(
+        "ledger: {} entries, head {}",
+        status.ledger_seq,
+        features::hex::encode(&status.ledger_head)
+    );
+    print_visible(status);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proto::hearth::Divergence;
+
+    const TIME_US: i64 = 951_782_400_000_000;
+
+    fn member(id: u64, state: &str, last_heard_us: i64, behind: u64) -> Member {
+        Member { id, state: state.to_owned(), last_heard_us, behind, ..Member::default() }
+    }
+
+    fn status(leader_id: u64, members: Vec<Member>) -> StatusResponse {
+        StatusResponse { node_id: 1, leader_id, members, ..StatusResponse::default() }
+    }
+
+    #[test]
+    fn the_first_line_answers_whether_all_is_well() {
+        let up = |id| member(id, "up", TIME_US, 0);
+        let three = |third: Member| vec![up(1), up(2), third];
+        let said = |leader, members| verdict(&status(leader, members));
+        assert_eq!(said(2, three(up(3))), "all is well: 3 of 3 nodes are up, node 2 leads");
+        assert_eq!(said(1, vec![up(1)]), "all is well: the only node is up, node 1 leads");
+        assert_eq!(
+            said(2, three(member(3, "down", TIME_US, 70))),
+            "alerts come in, but not all is well: node 3 is down since 2000-02-29T00:00:00Z, 70 entries behind"
+        );
+        assert_eq!(
+            said(2, three(member(3, "catching_up", TIME_US, 7_000))),
+            "alerts come in, but not all is well: node 3 is catching up, 7000 entries behind"
+        );
+        let lost = StatusResponse {
+            majority_lost_us: TIME_US,
+            ..status(0, vec![up(1), member(2, "down", TIME_US, 0), member(3, "down", 0, 9)])
+        };
+        let said = verdict(&lost);
+        assert!(said.starts_with("NO MAJORITY since 2000-02-29T00:00:00Z: NO ALERT"), "{said}");
+        assert!(said.contains("node 2 is down since") && said.contains("node 3 is down"), "{said}");
+    }
+
+    #[test]
+    fn a_leader_that_is_behind_or_foreign_is_not_well() {
+        let up = |id, behind| member(id, "up", TIME_US, behind);
+        let said = verdict(&status(2, vec![up(1, 0), up(2, 734)]));
+        assert!(said.contains("not all is well: node 2 leads but lacks 734"), "{said}");
+        assert!(verdict(&status(1, vec![up(1, 0), up(2, 734)])).starts_with("all is well"));
+        let alone = StatusResponse { foreign_node_ids: vec![2], ..status(1, vec![up(1, 0)]) };
+        assert!(verdict(&alone).contains("not all is well: nodes 2 and 1 belong to DIFFERENT"));
+    }
+
+    #[test]
+    fn a_node_that_went_another_way_is_not_well() {
+        let up = |id| member(id, "up", TIME_US, 0);
+        let diverged = vec![Divergence { id: 3, ..Divergence::default() }];
+        let said = verdict(&StatusResponse { diverged, ..status(2, vec![up(1), up(2), up(3)]) });
+        assert!(said.contains("not all is well: node 3 holds another state"), "{said}");
+        let out = StatusResponse { quarantined: "why".to_owned(), ..status(0, vec![up(1)]) };
+        assert!(verdict(&out).starts_with("node 1 is out of service"));
+        assert!(verdict(&status(2, vec![up(2)])).contains("node 1 does not belong"));
+    }
+}

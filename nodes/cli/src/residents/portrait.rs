@@ -1,0 +1,114 @@
+//! `hearth portrait`: one resident as data, or as a sheet to read and print.
+
+use crate::analytics::report::write;
+use crate::analytics::sql;
+use crate::args::Remote;
+use crate::terminal::harmless::on_lines;
+use crate::terminal::output::{Failure, print_rows};
+use crate::terminal::paging;
+use clap::{Args, ValueEnum};
+use client::{Client, people_client};
+use portrait::{FOUND_MAX, Sheet};
+use proto::hearth::{FindPeopleRequest, GetPortraitRequest, Person, PersonHome};
+use reports::Language;
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Args)]
+pub(crate) struct PortraitArgs {
+    /// The key of a resident, a home or a device; or what is known of somebody: a name, a building and a room
+    #[arg(required = true, num_args = 1..)]
+    resident: Vec<String>,
+    /// A sheet in place of all columns as data
+    #[arg(long = "as", value_name = "FORM")]
+    form: Option<Form>,
+    /// zh or en
+    #[arg(long, default_value = "zh")]
+    language: String,
+    /// With --as: the file, - for standard output
+    #[arg(long, short, default_value = "-", requires = "form")]
+    out: PathBuf,
+    /// Where several people are meant, so many are listed at most; 0 for all
+    #[arg(long, default_value_t = 20)]
+    limit: u32,
+    #[command(flatten)]
+    remote: Remote,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Form {
+    Text,
+    Html,
+    Pdf,
+}
+
+pub(crate) async fn run(args: PortraitArgs) -> anyhow::Result<()> {
+    let PortraitArgs { resident, form, language, out, limit, remote } = args;
+    let language: Language = language.parse()?;
+    let client = remote.client()?;
+    let key = one(&client, &resident.join(" "), limit, &remote).await?;
+    let Some(form) = form else { return sql::portrait(&key, &remote).await };
+    let sheet = sheet(&client, &key, language).await?;
+    let bytes = match form {
+        Form::Pdf => sheet.pdf(),
+        Form::Html => sheet.html().into_bytes(),
+        Form::Text if out == Path::new("-") => on_lines(&sheet.text()).into_bytes(),
+        Form::Text => sheet.text().into_bytes(),
+    };
+    write(&out, &bytes)
+}
+
+pub(crate) async fn sheet(client: &Client, key: &str, language: Language) -> anyhow::Result<Sheet> {
+    let portrait = client
+        .call(|channel| async move {
+            let request = GetPortraitRequest { resident_key: key.to_owned() };
+            Ok(people_client(channel).get_portrait(request).await?.into_inner())
+        })
+        .await?;
+    Ok(Sheet::new(&portrait, language))
+}
+
+/// The one who is meant. Where several are, they are listed.
+async fn one(client: &Client, words: &str, limit: u32, remote: &Remote) -> anyhow::Result<String> {
+    let (people, left_out) =
+        paging::collect(client, limit, FOUND_MAX as u32, |channel, behind, limit| async move {
+            let request = FindPeopleRequest { words: words.to_owned(), limit, behind };
+            let page = people_client(channel).find(request).await?.into_inner();
+            // An older node says only that there are more.
+            Ok((page.people, page.behind, page.left_out.max(u64::from(page.more))))
+        })
+        .await?;
+    match people.as_slice() {
+        [] => Err(Failure::refused(format!("nobody is known by {words:?}")).into()),
+        [only] if left_out == 0 => Ok(only.resident_key.clone()),
+        several => {
+            let rows: Vec<Vec<Value>> = several.iter().map(row).collect();
+            print_rows(
+                remote.format,
+                &["resident", "name", "age", "street", "building", "unit", "room"],
+                &rows,
+            );
+            let more = match left_out {
+                0 => String::new(),
+                _ => format!(", and there are {left_out} more (--limit 0 lists them all)"),
+            };
+            let said =
+                format!("{} people are meant{more}: say one key, or more of them", several.len());
+            Err(Failure::refused(said).into())
+        }
+    }
+}
+
+fn row(of: &Person) -> Vec<Value> {
+    let home = of.home.clone().unwrap_or_default();
+    let PersonHome { street, building_id, unit, room, .. } = home;
+    vec![
+        json!(of.resident_key),
+        json!(of.name),
+        json!(of.age),
+        json!(street),
+        json!(building_id),
+        json!(unit),
+        json!(room),
+    ]
+}

@@ -1,0 +1,142 @@
+//! The demo's last step: data changes, and a subscriber receives the new score of each model.
+
+use super::demo::{first_value, step, wait_for_case};
+use super::demo_wrist::Recording;
+use crate::analytics::sql::{connect, failure};
+use crate::args::Remote;
+use crate::models::model_watch::line;
+use anyhow::Context as _;
+use client::Client;
+use client::subscriber::Subscriber;
+use proto::hearth::{Event, ScoreUpdate, WatchScoresRequest};
+use replica::clock::now_us;
+use std::time::Duration;
+
+const SCORE_WITHIN: Duration = Duration::from_secs(30);
+const WATCH: &str = "demo-watch";
+
+/// For each model of registers: what happens, the table, which row, and its new cells.
+const ROW_CHANGES: [[&str; 5]; 3] = [
+    [
+        "subsidy_approval",
+        "an applicant hands in the missing papers",
+        "subsidy",
+        "WHERE match = 'partial' ORDER BY grant_id",
+        "'full' AS match, []::VARCHAR[] AS missing",
+    ],
+    [
+        "activity",
+        "a quiet organisation reports a busy month",
+        "org_month",
+        "WHERE org_id IN (SELECT entity FROM score WHERE model = 'activity') ORDER BY ym DESC, events, org_id",
+        "40 AS events, 900 AS people, 300.0::DOUBLE AS vol_hours",
+    ],
+    [
+        "satisfaction",
+        "a client waits two hours and complains",
+        "service_record",
+        "WHERE score1_5 = 5 ORDER BY ts DESC, rec_id",
+        "120 AS wait_minutes, '等了很久，态度也不好' AS comment",
+    ],
+];
+
+pub(crate) async fn run(
+    client: &Client,
+    remote: &Remote,
+    (dwelling, resident): (&str, &str),
+    recording: &Recording,
+) -> anyhow::Result<()> {
+    step("all models on the stream: data changes, and a subscriber gets the new score");
+    let watch =
+        format!("SELECT '{WATCH}' AS device_id, '{dwelling}' AS dwelling_id, 'wear' AS kind");
+    upsert(remote, "device", &watch).await?;
+    println!("  a watch sends {}", recording.origin);
+    let mut scores = subscribe(client, "fall_detect", WATCH, 0).await?;
+    append(client, recording.events(WATCH, now_us())).await?;
+    let case = wait_for_case(client, "fall", dwelling).await?;
+    let mut windows = vec![next(&mut scores).await?];
+    while let Ok(score) = tokio::time::timeout(Duration::from_millis(300), scores.next()).await {
+        windows.push(score?);
+    }
+    if let Some(highest) = windows.iter().max_by(|a, b| a.score.total_cmp(&b.score)) {
+        println!("    {}", line(highest));
+    }
+    println!("    case {} opened: {}, {}, in {dwelling}", case.alert_id, case.kind, case.severity);
+
+    for (model, entity, what, kind, value) in [
+        ("home_hazard", dwelling, "the room heats up to 38 °C", "temperature", 38.0),
+        ("fall_risk", resident, "the resident walks at only 0.3 m/s", "gait_speed", 0.3),
+    ] {
+        let event = Event {
+            event_id: kind.to_owned(),
+            source: WATCH.to_owned(),
+            device_id: WATCH.to_owned(),
+            kind: kind.to_owned(),
+            event_time_us: now_us(),
+            value,
+            ..Event::default()
+        };
+        show(client, (model, entity, what), append(client, vec![event])).await?;
+    }
+    for [model, what, table, which, cells] in ROW_CHANGES {
+        let row = format!("SELECT * REPLACE ({cells}) FROM (FROM {table} {which} LIMIT 1)");
+        let entity = first_value(remote, &row).await?;
+        show(client, (model, &entity, what), upsert(remote, table, &row)).await?;
+    }
+    Ok(())
+}
+
+/// Prints an entity's score before a change, and the one that a subscriber gets after it.
+async fn show(
+    client: &Client,
+    (model, entity, what): (&str, &str, &str),
+    change: impl Future<Output = anyhow::Result<()>>,
+) -> anyhow::Result<()> {
+    let mut scores = subscribe(client, model, entity, 1).await?;
+    let mut before = next(&mut scores).await?;
+    let unchanged_through = client.applied_index().await?;
+    change.await?;
+    loop {
+        let score = next(&mut scores).await.with_context(|| format!("{model} of {entity}"))?;
+        if score.read_index > unchanged_through {
+            println!("  {what}; the score was {:.4}\n    {}", before.score, line(&score));
+            return Ok(());
+        }
+        before = score;
+    }
+}
+
+async fn subscribe(
+    client: &Client,
+    model: &str,
+    entity: &str,
+    from_log_index: u64,
+) -> anyhow::Result<Subscriber> {
+    let (model, entities) = (model.to_owned(), vec![entity.to_owned()]);
+    let request = WatchScoresRequest {
+        model,
+        entities,
+        from_log_index,
+        explain: true,
+        ..WatchScoresRequest::default()
+    };
+    Ok(Subscriber::open(client, request).await?)
+}
+
+async fn next(scores: &mut Subscriber) -> anyhow::Result<ScoreUpdate> {
+    Ok(tokio::time::timeout(SCORE_WITHIN, scores.next()).await.context("no score came")??)
+}
+
+async fn append(client: &Client, events: Vec<Event>) -> anyhow::Result<()> {
+    let rejected = client.append(events).await?.rejected;
+    anyhow::ensure!(rejected.is_empty(), "events were rejected: {rejected:?}");
+    Ok(())
+}
+
+/// Writes the rows of a query into a register.
+async fn upsert(remote: &Remote, table: &str, query: &str) -> anyhow::Result<()> {
+    let mut flight = connect(remote).await?;
+    let rows = flight.query(query).await.map_err(|error| failure(&error))?.batches;
+    flight.ingest(table, rows).await.map_err(|error| failure(&error))?;
+    Ok(())
+}

@@ -1,0 +1,8 @@
+//! The simulated district and the demo.
+
+pub(crate) mod demo;
+mod demo_scores;
+mod demo_subsidy;
+mod demo_wrist;
+mod folder;
+pub(crate) mod simulate;

@@ -1,0 +1,321 @@
+//! `hearth simulate` and `hearth load`.
+
+use super::folder::{Folder, PAST, is_as_written};
+use crate::analytics::sql::{connect, failure};
+use crate::args::Remote;
+use crate::ingestion::event_file::to_replay;
+use crate::ingestion::events::{EVENTS_PER_REQUEST, Sent};
+use crate::ingestion::key_warnings::warn_of_parquet;
+use crate::terminal::output::Failure;
+use crate::terminal::progress::Progress;
+use anyhow::Context as _;
+use arrow::array::RecordBatch;
+use chrono::NaiveDate;
+use clap::Args;
+use client::Client;
+use features::civil;
+use features::table::{Mode, Table};
+use formats::events;
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use proto::hearth::Event;
+use replica::clock::now_us;
+use simulate::{District, Past, Plan};
+use std::fs::File;
+use std::io::{BufRead as _, BufReader};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+use warehouse::MIN_LOG_INDEX_HEADER;
+
+/// A batch has 2,048 rows.
+const BATCHES_PER_INGEST: usize = 25;
+/// Requests that are on their way at once: while one is flushed, the next is checked.
+const REQUESTS_IN_FLIGHT: usize = 8;
+/// How long a warehouse that is behind is waited for. All is safe by then, and it goes on by itself.
+const RECORDED_WITHIN: Duration = Duration::from_mins(10);
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Args)]
+pub(crate) struct SimulateArgs {
+    /// Residents of 60 and more
+    #[arg(long)]
+    people: u32,
+    /// Days of sensor events
+    #[arg(long)]
+    days: u32,
+    /// The day of the registers, as 2026-11-30: the events end with the midnight at which it begins.
+    /// Today in the district's time (UTC+8) where it is not given
+    #[arg(long, value_name = "DATE")]
+    until: Option<NaiveDate>,
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// The share of households with sensors, 0 to 1
+    #[arg(long)]
+    monitored: Option<f64>,
+    /// The folder that is written: tables/, policies/, events/, past/, truth/ and SHA256SUMS
+    #[arg(long)]
+    out: PathBuf,
+}
+
+pub(crate) fn run(args: &SimulateArgs) -> anyhow::Result<()> {
+    let until = args.until.map_or_else(|| Plan::date_at(now_us()), |date| date.to_epoch_days());
+    let plan = Plan { people: args.people, days: args.days, seed: args.seed, ..Plan::default() };
+    let mut plan = plan.until(until);
+    if let Some(share) = args.monitored {
+        plan.homes_monitored = share;
+    }
+    let files = write_district(&plan, &args.out)?;
+    println!("{}: {files} files, listed with their hashes in SHA256SUMS", args.out.display());
+    Ok(())
+}
+
+/// Writes a whole district; says how many files there are.
+pub(crate) fn write_district(plan: &Plan, out: &Path) -> anyhow::Result<usize> {
+    let district = District::generate(plan).map_err(|error| Failure::usage(error.to_string()))?;
+    let mut folder = Folder::make(out, plan.days)?;
+    for (id, text) in district.policies() {
+        folder.policy(&id, &text)?;
+    }
+    district.write(&mut folder)?;
+    folder.past(Past::of(&district))?;
+    folder.finish()
+}
+
+/// What a load has put in.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Loaded {
+    pub(crate) rows: u64,
+    pub(crate) sent: Sent,
+    /// Every node's warehouse shows it.
+    is_shown: bool,
+}
+
+/// How far a folder has come, by the bytes of its files.
+struct Course {
+    progress: Progress,
+    done: u64,
+    all: u64,
+}
+
+impl Course {
+    fn of(files: impl Iterator<Item = PathBuf>) -> Self {
+        let all = files.map(|file| size(&file)).sum();
+        Self { progress: Progress::start(), done: 0, all }
+    }
+
+    fn add(&mut self, bytes: u64, loaded: &Loaded) {
+        self.done += bytes;
+        if self.progress.is_due() {
+            let Loaded { rows, sent, .. } = loaded;
+            let said = format!("{rows} rows, {} events", sent.accepted + sent.duplicates);
+            self.progress.say(&said, (self.done, self.all));
+        }
+    }
+}
+
+/// What cannot be measured is told when it is read.
+fn size(file: &Path) -> u64 {
+    std::fs::metadata(file).map_or(0, |known| known.len())
+}
+
+pub(crate) async fn load(dir: &Path, remote: &Remote) -> anyhow::Result<()> {
+    let loaded = load_district(dir, remote).await?;
+    let shown = if loaded.is_shown {
+        "all of it can be queried"
+    } else {
+        "all of it is safe, and queries will have it in a while"
+    };
+    println!(
+        "{} rows; {} events accepted, {} duplicates, {} rejected; {shown}",
+        loaded.rows, loaded.sent.accepted, loaded.sent.duplicates, loaded.sent.rejected
+    );
+    Ok(())
+}
+
+/// The registers, then the days of events; returns when every node's warehouse shows them, or is far behind.
+pub(crate) async fn load_district(dir: &Path, remote: &Remote) -> anyhow::Result<Loaded> {
+    if dir.is_file() {
+        return Err(Failure::refused(instead_of_load(dir)).into());
+    }
+    if !dir.join("tables").is_dir() {
+        let said =
+            format!("{} has no tables/: make one with `hearth simulate --out {0}`", dir.display());
+        return Err(Failure::refused(said).into());
+    }
+    let tables = civil::TABLES.iter().filter(|table| table.mode == Mode::Reference);
+    let tables = tables.flat_map(|table| {
+        let file = |part: &str| dir.join(part).join(format!("{}.parquet", table.name));
+        // Without the present rows, earlier ones would pass for them.
+        let past = file("tables").exists().then(|| (table, file(PAST)));
+        past.into_iter().chain([(table, file("tables"))])
+    });
+    let tables: Vec<(&'static Table, PathBuf)> = tables.filter(|(_, file)| file.exists()).collect();
+    let days = [days(&dir.join(PAST))?, days(&dir.join("events"))?].concat();
+    let files = tables.iter().map(|(_, file)| file).chain(&days);
+    let mut course = Course::of(files.cloned());
+    let mut loaded = Loaded::default();
+    let read = |(table, file): (&'static Table, PathBuf)| {
+        tokio::task::spawn_blocking(move || {
+            (table, size(&file), warehouse::read_parquet_by_key(&file, table))
+        })
+    };
+    // The next file is read while one is sent.
+    let mut files = stream::iter(tables.clone()).map(read).buffered(2);
+    while let Some((table, bytes, batches)) = files.try_next().await? {
+        let batches = batches.map_err(|error| failure(&error))?;
+        load_table(table, (&batches, bytes), remote, (&mut loaded, &mut course)).await?;
+    }
+    let client = remote.client()?;
+    for (table, file) in &tables {
+        if file.starts_with(dir.join("tables")) && !is_as_written(dir, file) {
+            Box::pin(warn_of_parquet(&client, file, table)).await?;
+        }
+    }
+    for file in &days {
+        let loading = load_events(file, &client, (&mut loaded, &mut course)).await;
+        loading.with_context(|| file.display().to_string())?;
+    }
+    loaded.is_shown = wait_recorded(&client).await?;
+    Ok(loaded)
+}
+
+/// Which command takes a file that is no folder of a simulated district.
+fn instead_of_load(file: &Path) -> String {
+    let name = file.display();
+    to_replay(file).unwrap_or_else(|| {
+        format!("{name} is no folder of a simulated district: `hearth feed load FEED {name}` takes a register, `hearth replay {name}` events")
+    })
+}
+
+async fn load_table(
+    table: &'static Table,
+    (batches, file_bytes): (&[RecordBatch], u64),
+    remote: &Remote,
+    (loaded, course): (&mut Loaded, &mut Course),
+) -> anyhow::Result<()> {
+    let rows = |batches: &[RecordBatch]| batches.iter().map(|it| it.num_rows() as u64).sum::<u64>();
+    let all = rows(batches).max(1);
+    let mut client = connect(remote).await?;
+    for part in batches.chunks(BATCHES_PER_INGEST) {
+        client.ingest_part(table.name, part.to_vec()).await.map_err(|error| failure(&error))?;
+        let count = rows(part);
+        loaded.rows += count;
+        course.add(file_bytes * count / all, loaded);
+    }
+    Ok(())
+}
+
+/// The files of events in the order of their days.
+fn days(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    if !folder.is_dir() {
+        return Ok(Vec::new());
+    }
+    let mut files: Vec<PathBuf> = std::fs::read_dir(folder)?
+        .filter_map(Result::ok)
+        .map(|entry| entry.path())
+        .filter(|path| path.extension().is_some_and(|extension| extension == "ndjson"))
+        .collect();
+    files.sort();
+    Ok(files)
+}
+
+async fn load_events(
+    file: &Path,
+    client: &Client,
+    (loaded, course): (&mut Loaded, &mut Course),
+) -> anyhow::Result<()> {
+    let answers = stream::iter(batches(file)?)
+        .map(|batch| async {
+            let (batch, bytes) = batch?;
+            Ok::<_, anyhow::Error>((client.append(batch).await?, bytes))
+        })
+        .buffered(REQUESTS_IN_FLIGHT);
+    let mut answers = std::pin::pin!(answers);
+    while let Some((answer, bytes)) = answers.try_next().await? {
+        loaded.sent.add(&answer);
+        course.add(bytes, loaded);
+    }
+    Ok(())
+}
+
+/// Keeps an old alarm from being taken for a live one with a wrong clock.
+fn as_history(mut event: features::Event, plan: &rules::Plan) -> Event {
+    if plan.kinds.find(&event.kind).is_some_and(|kind| plan.is_alarm(kind, event.value)) {
+        formats::envelope::mark(&mut event.attributes, features::marks::BACKLOG, "");
+    }
+    event.into()
+}
+
+/// The events of a file, request by request, with the bytes that they take in it.
+fn batches(file: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<(Vec<Event>, u64)>>> {
+    let mut lines = BufReader::new(File::open(file)?).lines();
+    let built_in = std::sync::Arc::clone(rules::Conditions::default().plan());
+    Ok(std::iter::from_fn(move || {
+        let (mut batch, mut bytes) = (Vec::with_capacity(EVENTS_PER_REQUEST), 0);
+        while batch.len() < EVENTS_PER_REQUEST
+            && let Some(line) = lines.next()
+        {
+            match line.map_err(|error| error.to_string()).and_then(|line| {
+                bytes += line.len() as u64 + 1;
+                events::ndjson(line.as_bytes())
+            }) {
+                Ok(events) => batch.extend(events.into_iter().map(|it| as_history(it, &built_in))),
+                Err(said) => return Some(Err(Failure::refused(said).into())),
+            }
+        }
+        (!batch.is_empty()).then_some(Ok((batch, bytes)))
+    }))
+}
+
+/// Waits until every node's warehouse shows what is in the log now; false where one is still behind. It
+/// loses nothing then, and comes after by itself.
+pub(crate) async fn wait_recorded(client: &Client) -> anyhow::Result<bool> {
+    let status = client.status().await?;
+    // The node that answers may be behind the others.
+    let members = status.members;
+    let applied = members.iter().map(|it| it.matched_index).fold(status.applied_index, u64::max);
+    let (begun, mut progress) = (Instant::now(), Progress::start());
+    for member in members.iter().filter(|member| !member.flight.is_empty()) {
+        let address = &member.flight;
+        // A node that is away, or goes, catches up by itself when it is back.
+        let Ok(mut node) = client.login().flight(address).await else { continue };
+        node.wait_for(applied);
+        while let Err(error) = node.query("SELECT 1").await {
+            if matches!(error, warehouse::Error::Unavailable(_)) {
+                break;
+            }
+            if !error.is_retryable() {
+                let said = format!("{address}: {MIN_LOG_INDEX_HEADER} {applied}: {error}");
+                return Err(Failure::refused(said).into());
+            }
+            if begun.elapsed() > RECORDED_WITHIN {
+                return Ok(false);
+            }
+            if progress.is_due() {
+                let said =
+                    format!("all is taken; waiting until {} can be asked: {error}", member.flight);
+                progress.say(&said, (0, 0));
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+    Ok(true)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_sent_to_the_command_that_takes_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("a.csv");
+        let told = |text: &str| {
+            std::fs::write(&file, text).unwrap();
+            instead_of_load(&file)
+        };
+        let said = told("时间,设备编号,数值\n2026-11-30 08:00,d1,12\n");
+        assert!(said.ends_with("a.csv --mapping M.toml` takes them"), "{said}");
+        let said = told("居民编号,性别\nr1,女\n");
+        assert!(said.contains("`hearth feed load FEED ") && !said.contains('\n'), "{said}");
+    }
+}

@@ -1,0 +1,394 @@
+//! `hearth payout`: batches of payouts, the bank's file and its answer, budgets, and meals at canteens.
+
+use super::claim::fen;
+use super::policy_texts::yuan;
+use crate::args::Remote;
+use crate::terminal::output::{Failure, Format, print_rows};
+use clap::{Args, Subcommand};
+use client::{Client, subsidies_client};
+use formats::Encoding;
+use proto::hearth::{
+    DecideMealRequest, ListBatchesRequest, PayoutBatch, ReadBatchFileRequest, StepPayoutRequest,
+    StepPayoutResponse,
+};
+use replica::clock::now_us;
+use serde_json::{Value, json};
+use std::io::{Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum PayoutCommand {
+    /// Sets what a policy may spend in a year
+    Fund {
+        policy: String,
+        #[arg(long)]
+        year: u32,
+        /// What it may spend up to now
+        #[arg(long, default_value = "0")]
+        from: String,
+        #[arg(long)]
+        to: String,
+        #[command(flatten)]
+        said: Said,
+    },
+    /// Makes a batch of all that is due for a month and neither paid nor on its way
+    Draft {
+        batch: String,
+        #[arg(long)]
+        month: String,
+        #[command(flatten)]
+        said: Said,
+    },
+    /// The next steps of a batch: approve by another person, seal, send, cancel, close
+    Do {
+        #[arg(value_parser = ["approve", "cancel", "seal", "send", "close"])]
+        step: String,
+        batch: String,
+        /// The columns of the bank's file, as TOML
+        #[arg(long)]
+        form: Option<PathBuf>,
+        /// Why more is spent than the budget has: to approve
+        #[arg(long, default_value = "")]
+        over_budget: String,
+        #[command(flatten)]
+        said: Said,
+    },
+    /// One person's money: hold it up to the batches of a month, release it, give_back what came back to the
+    /// budget, or withdraw the lines of a batch that is not sealed
+    One {
+        #[arg(value_parser = ["hold", "release", "give_back", "withdraw"])]
+        step: String,
+        resident: String,
+        #[arg(long, default_value = "")]
+        policy: String,
+        #[arg(long, default_value = "")]
+        batch: String,
+        #[arg(long, default_value = "")]
+        month: String,
+        #[arg(long, default_value_t = 0)]
+        year: u32,
+        #[command(flatten)]
+        said: Said,
+    },
+    /// Money that is wanted back: propose it, take_up the proposal, collect, write_off or drop it
+    Recover(RecoverArgs),
+    /// The bank's file of a sealed batch: the same bytes from every node
+    File { batch: String },
+    /// Reads the bank's answer
+    Answer {
+        batch: String,
+        file: PathBuf,
+        /// The columns and words of the answer, as TOML
+        #[arg(long)]
+        form: Option<PathBuf>,
+        /// What the file is written in: gb18030 for many banks
+        #[arg(long)]
+        encoding: Option<Encoding>,
+    },
+    /// What became of lines of which the bank says nothing; it holds once two people have said the same
+    Vouch {
+        batch: String,
+        #[arg(value_parser = ["paid", "returned"])]
+        word: String,
+        #[command(flatten)]
+        said: Said,
+    },
+    /// Holds our book, finance's release and the bank's statement against each other
+    Reconcile {
+        batch: String,
+        #[arg(long)]
+        release: PathBuf,
+        #[arg(long)]
+        statement: PathBuf,
+        /// The columns and words of both files, as TOML
+        #[arg(long)]
+        form: Option<PathBuf>,
+        /// What both are written in
+        #[arg(long)]
+        encoding: Option<Encoding>,
+        /// The case of whoever looks after the differences
+        #[arg(long, default_value = "")]
+        case: String,
+        #[command(flatten)]
+        said: Said,
+    },
+    /// Batches, or with --accounts where the money is
+    List {
+        #[arg(long)]
+        accounts: bool,
+    },
+    /// Sets what holds at all canteens: meal times, subsidy, who is entitled
+    Canteen {
+        /// TOML
+        file: PathBuf,
+        #[command(flatten)]
+        said: Said,
+    },
+    /// Somebody eats at a canteen now: what the meal costs, and why
+    Meal {
+        resident: String,
+        #[arg(long)]
+        canteen: String,
+        #[arg(long)]
+        price: String,
+        /// The terminal's own, so that it can say it twice
+        #[arg(long)]
+        id: Option<String>,
+    },
+}
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct Said {
+    /// Who does it
+    #[arg(long, env = "USER", default_value = "operator")]
+    by: String,
+    /// Why
+    #[arg(long, default_value = "")]
+    why: String,
+}
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct RecoverArgs {
+    #[arg(value_parser = ["propose", "take_up", "collect", "write_off", "drop"])]
+    step: String,
+    /// An id of yours
+    recovery: String,
+    #[arg(long, default_value = "")]
+    resident: String,
+    #[arg(long, default_value = "")]
+    policy: String,
+    /// The first month that was paid too much, or the month of a collection
+    #[arg(long, default_value = "")]
+    month: String,
+    /// The last month that was paid too much
+    #[arg(long, default_value = "")]
+    to_month: String,
+    /// To propose: without it, all that was paid. To take up: the most in a month
+    #[arg(long, default_value = "0")]
+    yuan: String,
+    /// Which collection it is, from 1
+    #[arg(long, default_value_t = 0)]
+    turn: u32,
+    /// repaid, or offset against something else that is due
+    #[arg(long, default_value = "repaid")]
+    how: String,
+    #[command(flatten)]
+    said: Said,
+}
+
+/// A bank's file, in whatever encoding the bank writes.
+fn read(file: &Path, encoding: Option<Encoding>) -> anyhow::Result<String> {
+    let mut text = String::new();
+    let mut lines = formats::open_text(file, encoding)?;
+    lines
+        .read_to_string(&mut text)
+        .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))?;
+    Ok(text)
+}
+
+fn form(file: Option<PathBuf>) -> anyhow::Result<String> {
+    file.map_or_else(|| Ok(String::new()), |file| read(&file, None))
+}
+
+fn request(action: &str, batch: String, said: Said) -> StepPayoutRequest {
+    StepPayoutRequest {
+        action: action.to_owned(),
+        batch_id: batch,
+        actor: said.by,
+        reason: said.why,
+        ..StepPayoutRequest::default()
+    }
+}
+
+fn recover(args: RecoverArgs) -> Result<StepPayoutRequest, Failure> {
+    Ok(StepPayoutRequest {
+        recovery_id: args.recovery,
+        resident: args.resident,
+        policy_id: args.policy,
+        month: args.month,
+        to_month: args.to_month,
+        fen: fen(&args.yuan)?,
+        turn: args.turn,
+        word: args.how,
+        ..request(&args.step, String::new(), args.said)
+    })
+}
+
+pub(crate) async fn run(command: PayoutCommand, remote: &Remote) -> anyhow::Result<()> {
+    let client = remote.client()?;
+    let asked = match command {
+        PayoutCommand::Fund { policy, year, from, to, said } => StepPayoutRequest {
+            policy_id: policy,
+            year,
+            from_fen: fen(&from)?,
+            to_fen: fen(&to)?,
+            ..request("fund", String::new(), said)
+        },
+        PayoutCommand::Draft { batch, month, said } => {
+            StepPayoutRequest { month, ..request("draft", batch, said) }
+        }
+        PayoutCommand::Do { step, batch, form: file, over_budget, said } => {
+            StepPayoutRequest { form: form(file)?, over_budget, ..request(&step, batch, said) }
+        }
+        PayoutCommand::Answer { batch, file, form: layout, encoding } => {
+            let said = Said { by: String::new(), why: String::new() };
+            StepPayoutRequest {
+                answer: read(&file, encoding)?,
+                form: form(layout)?,
+                ..request("answer", batch, said)
+            }
+        }
+        PayoutCommand::Vouch { batch, word, said } => {
+            StepPayoutRequest { word, ..request("vouch", batch, said) }
+        }
+        PayoutCommand::Reconcile {
+            batch,
+            release,
+            statement,
+            form: layout,
+            encoding,
+            case,
+            said,
+        } => StepPayoutRequest {
+            release: read(&release, encoding)?,
+            statement: read(&statement, encoding)?,
+            form: form(layout)?,
+            case_id: case,
+            ..request("reconcile", batch, said)
+        },
+        PayoutCommand::Canteen { file, said } => StepPayoutRequest {
+            form: read(&file, None)?,
+            ..request("canteen", String::new(), said)
+        },
+        PayoutCommand::One { step, resident, policy, batch, month, year, said } => {
+            let policy_id = policy;
+            StepPayoutRequest { resident, policy_id, month, year, ..request(&step, batch, said) }
+        }
+        PayoutCommand::Recover(args) => recover(args)?,
+        PayoutCommand::File { batch } => return file(&client, batch).await,
+        PayoutCommand::List { accounts } => return list(&client, accounts, remote).await,
+        PayoutCommand::Meal { resident, canteen, price, id } => {
+            return meal(&client, (resident, canteen, fen(&price)?), id).await;
+        }
+    };
+    let done = client
+        .call(|channel| {
+            let asked = asked.clone();
+            async move { Ok(subsidies_client(channel).step_payout(asked).await?.into_inner()) }
+        })
+        .await?;
+    say(&done, remote.format);
+    Ok(())
+}
+
+fn say(done: &StepPayoutResponse, format: Format) {
+    if done.taken + done.known > 0 || !done.odd.is_empty() {
+        eprintln!(
+            "{} lines taken, {} known already, {} odd",
+            done.taken,
+            done.known,
+            done.odd.len() as u64 + done.odd_left_out
+        );
+        done.odd.iter().for_each(|odd| eprintln!("{odd}"));
+        if done.odd_left_out > 0 {
+            eprintln!("{} more are odd: send the answer in parts to see them", done.odd_left_out);
+        }
+    }
+    if let Some(batch) = &done.batch {
+        print(std::slice::from_ref(batch), format);
+    }
+}
+
+fn print(batches: &[PayoutBatch], format: Format) {
+    let headings = [
+        "batch",
+        "month",
+        "state",
+        "lines",
+        "yuan",
+        "paid",
+        "returned",
+        "unknown",
+        "left_out",
+        "drafted_by",
+        "approved_by",
+        "sha256",
+    ];
+    let row = |batch: &PayoutBatch| -> Vec<Value> {
+        vec![
+            json!(batch.batch_id),
+            json!(batch.month),
+            json!(batch.state),
+            json!(batch.lines),
+            json!(yuan(batch.fen)),
+            json!(batch.paid),
+            json!(batch.returned),
+            json!(batch.unknown),
+            json!(batch.left_out),
+            json!(batch.drafted_by),
+            json!(batch.approved_by),
+            json!(batch.sha256),
+        ]
+    };
+    print_rows(format, &headings, &batches.iter().map(row).collect::<Vec<_>>());
+}
+
+async fn list(client: &Client, accounts: bool, remote: &Remote) -> anyhow::Result<()> {
+    let known = client
+        .call(|channel| async move {
+            let asked = ListBatchesRequest::default();
+            Ok(subsidies_client(channel).list_batches(asked).await?.into_inner())
+        })
+        .await?;
+    if accounts {
+        let rows: Vec<Vec<Value>> = known
+            .accounts
+            .iter()
+            .map(|account| vec![json!(account.account), json!(yuan(account.fen))])
+            .collect();
+        print_rows(remote.format, &["account", "yuan"], &rows);
+    } else {
+        print(&known.batches, remote.format);
+    }
+    Ok(())
+}
+
+async fn file(client: &Client, batch_id: String) -> anyhow::Result<()> {
+    let mut parts = client
+        .call(|channel| {
+            let asked = ReadBatchFileRequest { batch_id: batch_id.clone() };
+            async move { Ok(subsidies_client(channel).read_batch_file(asked).await?.into_inner()) }
+        })
+        .await?;
+    let mut out = std::io::stdout().lock();
+    while let Some(part) = parts.message().await? {
+        out.write_all(&part.data)?;
+    }
+    Ok(())
+}
+
+async fn meal(
+    client: &Client,
+    (resident, canteen, price): (String, String, i64),
+    id: Option<String>,
+) -> anyhow::Result<()> {
+    let time_us = now_us();
+    let meal_id = id.unwrap_or_else(|| format!("{canteen}-{resident}-{time_us}"));
+    let price_fen =
+        u32::try_from(price).map_err(|_| Failure::usage("a meal does not cost so much"))?;
+    let asked =
+        DecideMealRequest { meal_id, canteen, resident, time_us, price_fen, offline: false };
+    let said = client
+        .call(|channel| {
+            let asked = asked.clone();
+            async move { Ok(subsidies_client(channel).decide_meal(asked).await?.into_inner()) }
+        })
+        .await?;
+    let why = if said.cause.is_empty() { String::new() } else { format!(" ({})", said.cause) };
+    println!(
+        "pays {} yuan, the office {}{why}",
+        yuan(said.pays_fen.into()),
+        yuan(said.subsidy_fen.into())
+    );
+    Ok(())
+}

@@ -1,0 +1,282 @@
+//! `hearth policy` on a cluster: texts that are pushed and approved, who matches them, and what one would cost.
+
+use crate::args::Remote;
+use crate::terminal::output::{Failure, print_rows, time_text};
+use crate::terminal::paging;
+use crate::terminal::progress::Progress;
+use clap::{Args, Subcommand};
+use client::{Client, subsidies_client};
+use proto::hearth::{
+    ChangePolicyRequest, CountTakeUpRequest, ListPoliciesRequest, MatchRequest, PolicyMatch,
+    PolicyText, PushPolicyRequest, TakeUp, TryPolicyRequest,
+};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum TextCommand {
+    /// Hands policies in; each is in force once somebody else has approved it
+    Push {
+        #[arg(required = true)]
+        files: Vec<PathBuf>,
+        /// Who wrote them
+        #[arg(long, env = "USER", default_value = "operator")]
+        author: String,
+    },
+    /// Puts the text that waits in force
+    Approve(ChangeArgs),
+    /// Ends a text that waits or is in force
+    Withdraw(ChangeArgs),
+    /// The policies, and how many people match them
+    List {
+        /// Also texts that were replaced or withdrawn
+        #[arg(long)]
+        all: bool,
+    },
+    /// What somebody is entitled to, or who is entitled by a policy
+    Match(MatchArgs),
+    /// Who is entitled and who is reached, by policy and street
+    TakeUp {
+        #[arg(long, default_value = "")]
+        policy: String,
+    },
+    /// What a text would cost in a month beside the one in force, who gains and who loses
+    Try {
+        file: PathBuf,
+        /// As 2027-01
+        #[arg(long)]
+        month: String,
+    },
+}
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct ChangeArgs {
+    #[arg(required = true)]
+    policies: Vec<String>,
+    /// Which of its texts: how its SHA-256 begins
+    #[arg(long, default_value = "")]
+    digest: String,
+    /// Who does it: to approve, another person than the author
+    #[arg(long)]
+    actor: String,
+    /// Why
+    #[arg(long, default_value = "")]
+    why: String,
+}
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct MatchArgs {
+    /// Somebody, by the key in the register
+    #[arg(long, required_unless_present = "policy")]
+    resident: Option<String>,
+    /// By this policy
+    #[arg(long)]
+    policy: Option<String>,
+    /// Those of whom something is missing
+    #[arg(long, conflicts_with = "resident")]
+    partial: bool,
+}
+
+pub(crate) async fn run(command: TextCommand, remote: &Remote) -> anyhow::Result<()> {
+    let client = remote.client()?;
+    match command {
+        TextCommand::Push { files, author } => push(&client, &files, &author).await,
+        TextCommand::Approve(args) => change(&client, args, "approve").await,
+        TextCommand::Withdraw(args) => change(&client, args, "withdraw").await,
+        TextCommand::List { all } => list(&client, all, remote).await,
+        TextCommand::TakeUp { policy } => take_up(&client, policy, remote).await,
+        TextCommand::Match(args) => matches(&client, args, remote).await,
+        TextCommand::Try { file, month } => trial(&client, &file, month, remote).await,
+    }
+}
+
+/// The text of a policy that is in force; where none is, the one that waits.
+pub(crate) async fn text(policy: &str, remote: &Remote) -> anyhow::Result<String> {
+    let asked = ListPoliciesRequest { policy_id: policy.to_owned(), all: false };
+    let known = listed(&remote.client()?, asked).await?;
+    let in_force = known.iter().find(|text| text.state == "in_force").or(known.first());
+    Ok(in_force.map(|text| text.text.clone()).unwrap_or_default())
+}
+
+fn read(file: &Path) -> Result<String, Failure> {
+    std::fs::read_to_string(file)
+        .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))
+}
+
+async fn push(client: &Client, files: &[PathBuf], author: &str) -> anyhow::Result<()> {
+    for file in files {
+        let request = PushPolicyRequest { text: read(file)?, author: author.to_owned() };
+        let known = client
+            .call(|channel| {
+                let request = request.clone();
+                async move { Ok(subsidies_client(channel).push_policy(request).await?.into_inner()) }
+            })
+            .await
+            .map_err(|error| anyhow::Error::from(error).context(file.display().to_string()))?;
+        for warning in &known.warnings {
+            eprintln!("{}: {warning}", file.display());
+        }
+        say(&known);
+    }
+    Ok(())
+}
+
+fn say(known: &PolicyText) {
+    let digest = known.digest.get(..12).unwrap_or_default();
+    println!("{} {}: {} ({digest})", known.policy_id, known.name, known.state.replace('_', " "));
+    warn_of_missing_setting(std::slice::from_ref(known));
+}
+
+fn warn_of_missing_setting(texts: &[PolicyText]) {
+    let mut in_force = texts.iter().filter(|text| text.state == "in_force");
+    if let Some(text) = in_force.find(|text| !text.missing_setting.is_empty()) {
+        eprintln!("{}: {}", text.policy_id, text.missing_setting);
+    }
+}
+
+async fn change(client: &Client, args: ChangeArgs, action: &str) -> anyhow::Result<()> {
+    for policy in &args.policies {
+        let request = ChangePolicyRequest {
+            policy_id: policy.clone(),
+            digest: args.digest.clone(),
+            action: action.to_owned(),
+            actor: args.actor.clone(),
+            reason: args.why.clone(),
+        };
+        let known =
+            client
+                .call(|channel| {
+                    let request = request.clone();
+                    async move {
+                        Ok(subsidies_client(channel).change_policy(request).await?.into_inner())
+                    }
+                })
+                .await?;
+        say(&known);
+    }
+    Ok(())
+}
+
+async fn listed(client: &Client, request: ListPoliciesRequest) -> anyhow::Result<Vec<PolicyText>> {
+    let answer = client
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(subsidies_client(channel).list_policies(request).await?.into_inner()) }
+        })
+        .await?;
+    warn_of_missing_setting(&answer.policies);
+    Ok(answer.policies)
+}
+
+async fn list(client: &Client, all: bool, remote: &Remote) -> anyhow::Result<()> {
+    let policies = listed(client, ListPoliciesRequest { policy_id: String::new(), all }).await?;
+    let headings =
+        ["policy", "name", "state", "entitled", "open", "author", "approver", "since", "digest"];
+    let row = |text: &PolicyText| -> Vec<Value> {
+        vec![
+            json!(text.policy_id),
+            json!(text.name),
+            json!(text.state),
+            json!(text.entitled),
+            json!(text.open),
+            json!(text.author),
+            json!(text.approver),
+            time_text(text.changed_us),
+            json!(text.digest.get(..12)),
+        ]
+    };
+    print_rows(remote.format, &headings, &policies.iter().map(row).collect::<Vec<_>>());
+    Ok(())
+}
+
+async fn take_up(client: &Client, policy_id: String, remote: &Remote) -> anyhow::Result<()> {
+    let counted = client
+        .call(|channel| {
+            let asked = CountTakeUpRequest { policy_id: policy_id.clone() };
+            async move { Ok(subsidies_client(channel).count_take_up(asked).await?.into_inner()) }
+        })
+        .await?;
+    let row = |count: &TakeUp| -> Vec<Value> {
+        vec![
+            json!(count.policy_id),
+            json!(count.name),
+            json!(count.street),
+            json!(count.entitled),
+            json!(count.reached),
+            json!(count.open),
+            json!(count.given),
+        ]
+    };
+    let headings = ["policy", "name", "street", "entitled", "reached", "open", "given"];
+    print_rows(remote.format, &headings, &counted.counts.iter().map(row).collect::<Vec<_>>());
+    Ok(())
+}
+
+async fn matches(client: &Client, args: MatchArgs, remote: &Remote) -> anyhow::Result<()> {
+    let request = MatchRequest {
+        resident: args.resident.unwrap_or_default(),
+        policy_id: args.policy.unwrap_or_default(),
+        state: if args.partial { "partial" } else { "full" }.to_owned(),
+        ..MatchRequest::default()
+    };
+    let (found, _) = paging::collect(client, 0, 10_000, |channel, behind, limit| {
+        let request = MatchRequest { behind, limit, ..request.clone() };
+        async move {
+            let page = subsidies_client(channel).r#match(request).await?.into_inner();
+            Ok((page.matches, page.behind, page.left_out))
+        }
+    })
+    .await?;
+    if request.resident.is_empty() {
+        let rows: Vec<Vec<Value>> = found.iter().map(|one| vec![json!(one.resident)]).collect();
+        print_rows(remote.format, &["resident"], &rows);
+        return Ok(());
+    }
+    // What somebody has no claim to at all is long, and seldom asked for.
+    let is_asked = |one: &&PolicyMatch| !request.policy_id.is_empty() || one.state != "none";
+    let row = |one: &PolicyMatch| -> Vec<Value> {
+        vec![
+            json!(one.policy_id),
+            json!(one.name),
+            json!(one.state),
+            json!(yuan(one.amount_fen)),
+            json!(one.missing.join("; ")),
+            json!(one.next_date),
+            json!(one.reasons.join("; ")),
+        ]
+    };
+    let headings =
+        ["policy", "name", "state", "yuan_a_month", "missing", "can_change_on", "reasons"];
+    print_rows(
+        remote.format,
+        &headings,
+        &found.iter().filter(is_asked).map(row).collect::<Vec<_>>(),
+    );
+    Ok(())
+}
+
+/// Fen as people write money.
+pub(crate) fn yuan(fen: i64) -> String {
+    let sign = if fen < 0 { "-" } else { "" };
+    format!("{sign}{}.{:02}", fen.unsigned_abs() / 100, fen.unsigned_abs() % 100)
+}
+
+async fn trial(client: &Client, file: &Path, month: String, remote: &Remote) -> anyhow::Result<()> {
+    let request = TryPolicyRequest { text: read(file)?, month };
+    let mut answers = client
+        .call(|channel| {
+            let request = request.clone();
+            async move { Ok(subsidies_client(channel).try_policy(request).await?.into_inner()) }
+        })
+        .await?;
+    let mut progress = Progress::start();
+    while let Some(said) = answers.message().await? {
+        if !said.result.is_empty() {
+            return super::policy_trial::print(&said.result, remote);
+        }
+        if progress.is_due() {
+            progress.say(&format!("{} people", said.people), (said.people, said.of));
+        }
+    }
+    Err(Failure::refused("the node stopped before the result was there: ask again").into())
+}

@@ -1,0 +1,92 @@
+//! `hearth settings`: the district's code and its holidays.
+
+use crate::args::Remote;
+use crate::terminal::output::{print_rows, time_text};
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+use client::subsidies_client;
+use proto::hearth::change_setting_request::Value;
+use proto::hearth::{ChangeSettingRequest, DistrictSetting, GetSettingsRequest};
+use serde_json::json;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+/// More than a node accepts, so that the node names its limit.
+const READ_BYTES_MAX: u64 = 1 << 20;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum SettingsCommand {
+    /// Every setting, and who set it
+    Show,
+    /// Sets the own district, which policies call 本区
+    District {
+        /// Its administrative code, such as 330109
+        code: String,
+        /// Confirms that it replaces another district; everybody is matched anew
+        #[arg(long)]
+        replace: bool,
+        #[command(flatten)]
+        by: SettingActor,
+    },
+    /// Loads the holidays of one or more years from a TOML file; deadlines of open applications follow
+    Holidays {
+        file: PathBuf,
+        #[command(flatten)]
+        by: SettingActor,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SettingActor {
+    /// Who sets it
+    #[arg(long, env = "USER", default_value = "operator")]
+    actor: String,
+}
+
+pub(crate) async fn run(command: SettingsCommand, remote: &Remote) -> anyhow::Result<()> {
+    let request = |value, replace, by: SettingActor| ChangeSettingRequest {
+        value: Some(value),
+        replace,
+        actor: by.actor,
+    };
+    let change = match command {
+        SettingsCommand::Show => None,
+        SettingsCommand::District { code, replace, by } => {
+            Some(request(Value::District(code), replace, by))
+        }
+        SettingsCommand::Holidays { file, by } => {
+            Some(request(Value::Holidays(read(&file)?), false, by))
+        }
+    };
+    let client = remote.client()?;
+    let answer = client.call(|channel| {
+        let change = change.clone();
+        async move {
+            let mut node = subsidies_client(channel);
+            let response = match change {
+                Some(change) => node.change_setting(change).await?,
+                None => node.get_settings(GetSettingsRequest {}).await?,
+            };
+            Ok(response.into_inner())
+        }
+    });
+    let answer = answer.await?;
+    let row = |each: &DistrictSetting| {
+        vec![json!(each.name), json!(each.set_by), time_text(each.set_us), json!(each.value)]
+    };
+    let rows: Vec<_> = answer.settings.iter().map(row).collect();
+    print_rows(remote.format, &["setting", "set_by", "since", "value"], &rows);
+    for warning in &answer.warnings {
+        eprintln!("{warning}");
+    }
+    Ok(())
+}
+
+/// UTF-8 where the file is that, else GB18030.
+fn read(file: &Path) -> anyhow::Result<String> {
+    let fallback = file.is_file().then_some("gb18030").and_then(|name| name.parse().ok());
+    let mut reader = formats::open_text(file, fallback)?.take(READ_BYTES_MAX);
+    let mut text = String::new();
+    reader.read_to_string(&mut text).with_context(|| file.display().to_string())?;
+    Ok(text)
+}

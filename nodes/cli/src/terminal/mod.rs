@@ -1,0 +1,6 @@
+//! Output formats, escaping, paging and progress.
+
+pub(crate) mod harmless;
+pub(crate) mod output;
+pub(crate) mod paging;
+pub(crate) mod progress;

@@ -1,0 +1,19 @@
+//! Files in a node's data folder that both the node and the commands use.
+
+use std::path::Path;
+
+/// The file of the cluster's keys.
+pub const CLUSTER_FILE: &str = "cluster.pem";
+/// The account whose password is in [`FIRST_PASSWORD`].
+pub const OWNER: &str = "owner";
+/// In the data folder of the node that led when there was nobody; to be deleted once it was read.
+pub const FIRST_PASSWORD: &str = "first-password";
+/// Stands in the data folder until the node votes.
+pub const JOINING: &str = "joining";
+/// In the data folder from `hearth new` until the cluster is founded.
+pub const FOUNDING: &str = "founding";
+
+/// Lets the next start of a sole member found a cluster at once.
+pub fn allow_founding(dir: &Path) -> std::io::Result<()> {
+    std::fs::write(dir.join(FOUNDING), "")
+}

@@ -1,0 +1,202 @@
+//! The configuration of one node: every key typed, unknown keys refused with the nearest known one.
+
+pub mod data_dir;
+pub mod keys;
+pub mod local_path;
+mod server;
+
+pub use self::server::{Limits, Listen, Oidc, Security};
+use crate::keys::Keys;
+pub use mqtt::Mqtt;
+pub use notify::OutboxSettings;
+pub use replica::config::{Cluster, Member, Node, Raft};
+pub use replica::lake::Config as Lake;
+use rules::Rules;
+use serde::{Deserialize, Serialize};
+pub use serving::config::{Group, Models, Native, Watch};
+pub use serving::validator::ValidatorLimits;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use tls::{Mode, Way};
+
+/// Why a configuration was refused.
+#[derive(Debug, thiserror::Error)]
+pub enum ConfigError {
+    #[error("configuration {file} cannot be read: {source}")]
+    Unreadable { file: PathBuf, source: std::io::Error },
+    #[error("configuration {file}: {said}")]
+    Invalid { file: PathBuf, said: String },
+    #[error("{0}")]
+    Keys(String),
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Config {
+    pub node: Node,
+    pub listen: Listen,
+    pub cluster: Cluster,
+    #[serde(default)]
+    pub native: Native,
+    #[serde(default)]
+    pub limits: Limits,
+    #[serde(default, skip_serializing_if = "is_open")]
+    pub security: Security,
+    #[serde(default)]
+    pub raft: Raft,
+    #[serde(default)]
+    pub watch: Watch,
+    #[serde(default)]
+    pub models: Models,
+    #[serde(default)]
+    pub outbox: OutboxSettings,
+    #[serde(default, skip_serializing_if = "Lake::is_default")]
+    pub lake: Lake,
+    /// Brokers that events are taken from, by the leader.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mqtt: Vec<Mqtt>,
+    /// The alert rules that a new cluster starts with; later ones go through the log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rules: Option<Rules>,
+}
+
+impl Config {
+    pub fn read(file: &Path) -> Result<Self, ConfigError> {
+        let text = std::fs::read_to_string(file)
+            .map_err(|source| ConfigError::Unreadable { file: file.to_owned(), source })?;
+        Self::parse(&text).map_err(|said| ConfigError::Invalid { file: file.to_owned(), said })
+    }
+
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let config: Self = toml::from_str(text).map_err(|error| one_line(&error))?;
+        config.check()?;
+        Ok(config)
+    }
+
+    /// What the member of the district is started with.
+    pub fn replica(&self, keys: &Keys) -> Result<replica::Settings, String> {
+        let usual = warehouse::Settings::default();
+        let threads = self.limits.warehouse_threads;
+        let mut settings = replica::Settings {
+            node: self.node.clone(),
+            cluster: self.cluster.clone(),
+            raft: self.raft.clone(),
+            listen: self.listen.raft,
+            warehouse: warehouse::Settings {
+                memory_bytes_max: (self.limits.warehouse_mib as u64) << 20,
+                threads: if threads == 0 { usual.threads } else { threads },
+                query_time_max: Duration::from_millis(self.limits.query_ms),
+                lake_dir: self.lake.dir.clone(),
+                ..usual
+            },
+            visible_goal: Duration::from_millis(self.watch.visible_goal_ms),
+            rules: self.rules.clone(),
+            keyring: keys.keyring.clone(),
+            peers: keys.peers.clone(),
+            way: Way::default(),
+        };
+        let id = settings.resolve_id().unwrap_or(self.node.id);
+        let way = keys.way(&self.node.cluster_id, id);
+        settings.way = way.map_err(|error| error.to_string())?;
+        Ok(settings)
+    }
+
+    /// The same of a node that does not run, for whoever looks at its data.
+    pub fn stopped(&self) -> Result<replica::Settings, ConfigError> {
+        let keys = Keys::open(self).map_err(|error| ConfigError::Keys(error.to_string()))?;
+        self.replica(&keys).map_err(ConfigError::Keys)
+    }
+
+    /// What models are run with.
+    pub fn serving(&self) -> serving::Settings {
+        serving::Settings {
+            native: self.native.clone(),
+            watch: self.watch.clone(),
+            models: self.models.clone(),
+            inferences_in_flight: self.limits.inferences_in_flight,
+            waiting_inferences: self.limits.waiting_inferences,
+        }
+    }
+
+    fn check(&self) -> Result<(), String> {
+        self.node.check(&self.cluster)?;
+        for (key, dir) in [("node.dir", Some(&self.node.dir)), ("lake.dir", self.lake.dir.as_ref())]
+        {
+            if let Some(dir) = dir {
+                local_path::check(dir).map_err(|why| format!("{key}: {why}"))?;
+            }
+        }
+        self.raft.check()?;
+        self.watch.check()?;
+        self.models.check()?;
+        self.limits.check()?;
+        self.lake.check()?;
+        mqtt::check(&self.mqtt)?;
+        self.listen.check(self.security.is_closed(), self.node.insecure)?;
+        self.outbox.check(self.node.insecure)
+    }
+}
+
+/// Older programs refuse a section that they do not know.
+fn is_open(security: &Security) -> bool {
+    security.tls == Mode::Off && !security.sign_in && !security.seal
+}
+
+/// The parser's word in one line; an unknown key with the nearest known one.
+fn one_line(error: &toml::de::Error) -> String {
+    let message = error.message().trim().to_owned();
+    let Some(rest) = message.strip_prefix("unknown field `") else { return message };
+    let Some((unknown, known)) = rest.split_once('`') else { return message };
+    let nearest = known.split('`').skip(1).step_by(2).max_by(|a, b| {
+        strsim::jaro_winkler(unknown, a).total_cmp(&strsim::jaro_winkler(unknown, b))
+    });
+    match nearest {
+        Some(nearest) => format!("unknown key `{unknown}`: did you mean `{nearest}`?"),
+        None => format!("unknown key `{unknown}`"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const GOOD: &str = r#"
+        [node]
+        id = 1
+        cluster_id = "c"
+        dir = "d"
+        [listen]
+        grpc = "127.0.0.1:1"
+        flight = "127.0.0.1:2"
+        raft = "127.0.0.1:3"
+        http = "127.0.0.1:4"
+        [cluster]
+        members = []
+    "#;
+
+    #[test]
+    fn an_unknown_key_names_the_nearest() {
+        assert!(Config::parse(GOOD).is_ok());
+        let said = Config::parse(&GOOD.replace("dir =", "dirr =")).unwrap_err();
+        assert_eq!(said, "unknown key `dirr`: did you mean `dir`?");
+        let said = Config::parse(&GOOD.replace("flight =", "fligth =")).unwrap_err();
+        assert!(said.contains("did you mean `flight`?"), "{said}");
+    }
+
+    #[test]
+    fn peers_may_have_other_addresses_from_here() {
+        let dial = |to: &str| format!("{GOOD}\n[raft.dial]\n\"node2:7003\" = \"{to}\"\n");
+        let config = Config::parse(&dial("10.0.0.2:9")).unwrap();
+        assert_eq!(config.raft.dial["node2:7003"], "10.0.0.2:9");
+        let said = Config::parse(&dial("10.0.0.2")).unwrap_err();
+        assert!(said.contains("raft.dial") && said.contains("host:port"), "{said}");
+    }
+
+    #[test]
+    fn off_loopback_needs_a_word() {
+        let open = GOOD.replace("127.0.0.1:1", "0.0.0.0:1");
+        let said = Config::parse(&open).unwrap_err();
+        assert!(said.contains("insecure"), "{said}");
+        assert!(Config::parse(&open.replace("id = 1", "id = 1\ninsecure = true")).is_ok());
+    }
+}
