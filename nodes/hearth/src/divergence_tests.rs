@@ -5,7 +5,6 @@ use client::{cluster_client, events_client};
 use config::{Cluster, Config, Limits, Listen, Member, Native, Raft, Watch};
 use proto::hearth::{AppendRequest, StatusRequest, StatusResponse};
 use raft::{Position, StateMachine as _};
-use server::server;
 use state::Command;
 use std::net::TcpListener;
 use std::path::Path;
@@ -84,7 +83,7 @@ async fn a_planted_divergence_is_found_and_takes_the_leader_out_of_service() {
     let mut nodes = Vec::new();
     for config in &configs {
         let node = Node::start(config.clone()).await.unwrap();
-        let ports = server::start(&node.doors).await.unwrap();
+        let ports = server::server::start(&node.doors).await.unwrap();
         nodes.push((node, ports));
     }
     let agreed = async || {

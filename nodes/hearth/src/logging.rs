@@ -21,37 +21,18 @@ use tracing_subscriber::{EnvFilter, Layer as _, Registry};
 
 /// What is said if `RUST_LOG` says nothing.
 const USUAL: &str = "info,openraft=warn,raft_log=warn,chunked_wal=warn,ort=warn";
-/// The crates of a node. `RUST_LOG` names one of them, or `nodes` for all.
-const NODES: [&str; 26] = [
-    "access",
-    "cases",
-    "claims",
-    "doors",
-    "entitlements",
-    "formats",
-    "fuzz",
-    "hearth",
-    "inference",
-    "ledger",
-    "oidc",
-    "payouts",
-    "planning",
-    "policies",
-    "portrait",
-    "proto",
-    "registers",
-    "replica",
-    "rules",
-    "saved",
-    "scores",
-    "sealing",
-    "serving",
-    "simulate",
-    "state",
-    "tls",
-];
+/// The log targets that `nodes` stands for in `RUST_LOG`. [`MOVED`] expands `doors`.
+const NODES: [&str; 6] = ["doors", "hearth", "inference", "replica", "serving", "tls"];
 /// What verbose levels are about beside them.
-const LIBRARIES: [&str; 6] = ["features", "flight", "models", "raft", "registry", "reports"];
+const LIBRARIES: [&str; 1] = ["raft"];
+/// Log targets of released programs, and where that code is now.
+const MOVED: [(&str, &str); 5] = [
+    ("doors", "server"),
+    ("doors::cluster::bucket", "s3"),
+    ("doors::events::mqtt", "mqtt"),
+    ("doors::notices", "notify"),
+    ("hearth::cli::serve", "hearth::serve"),
+];
 /// A file that has grown to this is kept once more under its name with `.before`.
 const FILE_BYTES_MAX: u64 = 64 << 20;
 const FILE_NAME_MAX: usize = 64;
@@ -90,10 +71,9 @@ pub(crate) fn start() {
     }
 }
 
-/// Directives of `RUST_LOG` with each for `nodes`, or for a module of it, put as one for every crate of a node.
-fn by_crate(directives: &str) -> String {
+fn split(directives: &str) -> impl Iterator<Item = &str> {
     let mut depth = 0_u32;
-    let parts = directives.split(|letter| {
+    directives.split(move |letter| {
         match letter {
             '[' | '{' => depth += 1,
             ']' | '}' => depth = depth.saturating_sub(1),
@@ -101,8 +81,29 @@ fn by_crate(directives: &str) -> String {
         }
         // The fields of a span have commas between them, too.
         letter == ',' && depth == 0
-    });
-    let spread = parts.flat_map(|part| {
+    })
+}
+
+/// Repeats each directive for the new names of the code that it used to cover.
+fn with_moved_targets(directives: &str) -> String {
+    let mut added = Vec::new();
+    for part in split(directives).map(str::trim) {
+        let (target, rest) = part.split_at(part.find(['[', '=']).unwrap_or(part.len()));
+        for (old, new) in MOVED {
+            let covers = !target.is_empty() && old.starts_with(target);
+            if let Some(module) = target.strip_prefix(old).or(covers.then_some("")) {
+                added.push((target.len(), format!("{new}{module}{rest},")));
+            }
+        }
+    }
+    // The last directive for a target wins, so the most specific one goes last.
+    added.sort_by_key(|(length, _)| *length);
+    added.into_iter().map(|(_, directive)| directive).collect::<String>() + directives
+}
+
+/// Directives of `RUST_LOG` with each for `nodes`, or for a module of it, put as one for every crate of a node.
+fn by_crate(directives: &str) -> String {
+    let spread = split(directives).flat_map(|part| {
         let rest = part.trim().strip_prefix("nodes");
         let Some(rest) = rest.filter(|rest| rest.is_empty() || rest.starts_with([':', '[', '=']))
         else {
@@ -159,7 +160,7 @@ impl Levels {
         };
         let raised = NODES.iter().chain(&LIBRARIES).filter(|_| !level.is_empty());
         let text = raised.fold(usual.to_owned(), |text, own| text + "," + own + "=" + level);
-        let usual = EnvFilter::builder().parse_lossy(text);
+        let usual = EnvFilter::builder().parse_lossy(with_moved_targets(&text));
         let Switches { info, warning, error, .. } = *switches;
         Self { usual, info, warning, error }
     }
@@ -313,12 +314,34 @@ mod tests {
 
     #[test]
     fn every_crate_is_told_of() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
-        for entry in std::fs::read_dir(root.join("nodes")).unwrap().map(Result::unwrap) {
-            let name = entry.file_name().into_string().unwrap();
-            let is_crate = entry.path().join("Cargo.toml").exists();
-            assert!(!is_crate || NODES.contains(&name.as_str()), "{name}");
+        let moved = MOVED.map(|(_, new)| new);
+        let known = [NODES.as_slice(), &LIBRARIES, &moved].concat();
+        let packages = include_str!("../../../Cargo.lock").split("[[package]]");
+        let ours = packages.filter(|package| !package.contains("source = "));
+        for package in ours.filter(|package| package.contains("\"tracing\",")) {
+            let name = package.split('"').nth(1).unwrap();
+            assert!(known.contains(&name), "{name} logs, and no verbose level covers it");
         }
+    }
+
+    #[test]
+    fn released_targets_follow_the_code_that_moved() {
+        let on = |directives: &str| {
+            let filter = Levels::new(&by_crate(directives), &Switches::default());
+            let log = tracing_subscriber::fmt::layer().with_writer(io::sink).with_filter(filter);
+            tracing::subscriber::with_default(tracing_subscriber::registry().with(log), || {
+                [
+                    tracing::enabled!(target: "server::http", Level::DEBUG),
+                    tracing::enabled!(target: "mqtt::session", Level::DEBUG),
+                    tracing::enabled!(target: "notify::outbox", Level::DEBUG),
+                ]
+            })
+        };
+        assert_eq!(on("info"), [false; 3]);
+        assert_eq!(on("info,doors=debug"), [true; 3]);
+        assert_eq!(on("mqtt=warn,nodes=debug"), [true, false, true]);
+        assert_eq!(on("info,doors::events=debug"), [false, true, false]);
+        assert_eq!(on("doors::notices=debug,doors=warn"), [false, false, true]);
     }
 
     #[test]

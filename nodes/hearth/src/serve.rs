@@ -4,7 +4,7 @@ use crate::node::{Node, NodeError};
 use crate::rebuild::{self, Damage};
 use cli::{Failure, PARENT_PIPE, Serve, exit, told_to_stop};
 use config::Config;
-use server::{Invitation, server};
+use server::Invitation;
 use std::io::IsTerminal as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
@@ -32,7 +32,7 @@ async fn serve(file: &Path, rebuilds: bool, invites: bool) -> anyhow::Result<i32
     let node = Box::pin(start(config, rebuilds)).await?;
     // Whoever hears from a port may stop the node at once, and expects it to hand over.
     let told = told_to_stop();
-    let servers = server::start(&node.doors).await.map_err(NodeError::from)?;
+    let servers = server::server::start(&node.doors).await.map_err(NodeError::from)?;
     tracing::info!(node = node.replica.id(), grpc = %node.config().listen.grpc, "serving");
     if invites {
         tokio::spawn(invite(Arc::clone(&node)));
