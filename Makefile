@@ -147,6 +147,12 @@ test-python-package: $(VENV)/.ready ## The tests of the Python package
 	$(call step,pytest models/python/tests)
 	@$(PYTEST) models/python/tests
 
+.PHONY: test-install
+PROFILE := release
+test-install: HEARTH := $(if $(filter dev,$(PROFILE)),$(HEARTH),$(HEARTH_RELEASE))
+test-install: native $(VENV)/.ready ## The main job by the Debian package and by `cargo install --git`; PROFILE=dev is quicker
+	@deploy/test-install $(PROFILE) $(abspath $(TARGET)) $(PYTEST) $(END_TO_END)/test_package.py
+
 test-ballista: program venv ## The lake's analyses on a scheduler and two executors of Ballista, which is compiled once
 	@deploy/ballista/build
 	@$(PYTEST) $(END_TO_END)/test_lake_engines.py

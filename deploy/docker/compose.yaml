@@ -5,7 +5,7 @@ name: hearth
 
 x-node: &node
   image: hearth
-  build: { context: ../.., dockerfile: deploy/docker/Dockerfile }
+  build: { context: ../.., dockerfile: deploy/docker/Dockerfile, args: [HEARTH_COMMIT] }
   restart: on-failure
   stop_grace_period: 60s
   # Each node is the same but for its number. One whose volume was removed begins anew from the others.

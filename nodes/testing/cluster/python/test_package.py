@@ -1,9 +1,12 @@
-"""The Debian package: the main job by the program in it, with nothing set and far from the checkout."""
+"""The Debian package and `cargo install`: the main job, with nothing set and far from the checkout."""
 
 import json
+import os
+import re
 import shutil
 import subprocess
 import tomllib
+from pathlib import Path
 
 import pytest
 from conftest import HEARTH, REPOSITORY, Dev
@@ -16,17 +19,33 @@ def unpacked(tmp_path_factory):
     if not shutil.which("dpkg-deb"):
         pytest.skip("no dpkg-deb here: Debian packages are made on Debian")
     folder = tmp_path_factory.mktemp("package")
-    made = subprocess.run([PACKAGE / "build", "--draft", "--program", HEARTH, "--out", folder],
-                          capture_output=True, text=True, check=False)
-    assert made.returncode == 0, made.stderr
-    package = made.stdout.strip()
+    package = os.environ.get("HEARTH_PACKAGE") or subprocess.check_output(
+        [PACKAGE / "build", "--draft", "--program", HEARTH, "--out", folder], text=True).strip()
     subprocess.run(["dpkg-deb", "--extract", package, folder / "root"], check=True)
     subprocess.run(["dpkg-deb", "--control", package, folder / "control"], check=True)
     return folder
 
 
-def test_the_installed_program_does_the_main_job(unpacked, tmp_path):
-    program = unpacked / "root/usr/bin/hearth"
+@pytest.fixture(params=["package", "git"])
+def program(request):
+    if request.param == "package":
+        return request.getfixturevalue("unpacked") / "root/usr/bin/hearth"
+    if "HEARTH_INSTALLED" not in os.environ:
+        pytest.skip("an install from git compiles the program again: `make test-install` runs this")
+    return Path(os.environ["HEARTH_INSTALLED"])
+
+
+def test_the_version_names_the_commit(program):
+    if not (REPOSITORY / ".git").exists():
+        pytest.skip("these sources are not a git checkout")
+    commit = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=REPOSITORY, text=True)
+    version = subprocess.check_output([program, "--version"], env={}, text=True)
+    assert re.fullmatch(rf"hearth \d+\.\d+\.\d+ \({commit[:7]}\)\n", version)
+
+
+def test_the_installed_program_does_the_main_job(program, tmp_path):
+    libraries = subprocess.check_output(["ldd", program], env={}, text=True)
+    assert "libduckdb" in libraries and f"{REPOSITORY}/" not in libraries and "/git/checkouts/" not in libraries
     dev = Dev("nodes", nodes=1, program=program, env={}, cwd=tmp_path)
     try:
         address = dev.ready().grpc[0]
@@ -39,9 +58,10 @@ def test_the_installed_program_does_the_main_job(unpacked, tmp_path):
 
         run("simulate", "--people", "50", "--days", "1", "--out", "district")
         run("load", "district")
+        assert json.loads(run("sql", "SELECT count(*) AS n FROM sensor_event", "--format", "json"))[0]["n"] > 0
         rows = run("sql", "SELECT resident_key FROM resident ORDER BY birth_ym LIMIT 1", "--format", "json")
         resident = json.loads(rows)[0]["resident_key"]
-        assert "fall_risk" in run("score", "fall_risk", resident)
+        assert 0 < json.loads(run("score", "fall_risk", resident, "--format", "json"))["score"] < 1
     finally:
         dev.stop()
 
