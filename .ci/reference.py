@@ -203,7 +203,7 @@ def tables() -> Page:
     titles = {name: entry for file in files for name, entry in toml(f"{DICTIONARY}/{file}").items()}
     shared, classes, topics = (toml(f"{DICTIONARY}/{name}.toml") for name in ("shared", "classes", "table_notes"))
     of_portrait = topics.pop("Table functions")["portrait"]
-    keys = dict(re.findall(r"^    \w+ (\w+) \[(\d)\]", read("features/schema/src/civil.rs"), re.M))
+    keys = dict(re.findall(r"^    \w+ (\w+) \[(\d)\]", read("features/schema/src/tables/civil.rs"), re.M))
     if odd := {name for topic in topics.values() for name in topic} ^ {column["table_name"] for column in columns}:
         sys.exit(f"table_notes.toml and the schema differ in {odd}")
     yield ("[SQL](sql.md) explains what applies to all tables. A column's [class](../concepts/security.md) decides who "

@@ -1,14 +1,11 @@
 //! Every aggregate over every window, through a view, against a plain recomputation from the readings:
 //! shuffled, late, early, twice, and with views that come and go.
-#![allow(clippy::unwrap_used, reason = "a test may stop at once")]
-
-mod oracle;
 
 use std::collections::BTreeMap;
 
+use crate::oracle::{BASE_US, Event, KEY, check, event, record, restored, span, view};
 use features::window::{DAY_US, HOUR_US, MINUTE_US};
 use features::{FeatureView, Kind, Store, Window};
-use oracle::{BASE_US, Event, KEY, check, event, record, restored, span, view};
 use proptest::prelude::*;
 
 fn views() -> Vec<FeatureView> {

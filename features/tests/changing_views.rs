@@ -1,15 +1,14 @@
 //! Views that come and go at any moment, shallow, deep, of counts alone and of values: what is not said to
 //! be partial is exact, nothing that came after a view is missing in it, and no view changes another.
-#![allow(clippy::unwrap_used, reason = "a test may stop at once")]
-
-mod oracle;
 
 use std::fmt::Write as _;
 
+use crate::oracle::{
+    BASE_US, Event, KEY, check, event, of_kind, recompute, record, restored, span, view,
+};
 use features::backfill::{self, History};
 use features::window::{DAY_US, MINUTE_US};
 use features::{Aggregate, FeatureView, Source, Status, Store, Window};
-use oracle::{BASE_US, Event, KEY, check, event, of_kind, recompute, record, restored, span, view};
 use proptest::prelude::*;
 
 #[derive(Clone, Debug)]

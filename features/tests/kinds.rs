@@ -1,5 +1,4 @@
 //! The page of events says of each kind what the doors do.
-#![allow(clippy::expect_used, reason = "a test may stop at once")]
 
 use features::Kind;
 

@@ -1,5 +1,4 @@
 //! Views that are in force after readings came.
-#![allow(clippy::unwrap_used, reason = "a test may stop at once")]
 
 use features::Status::{Default, Partial, Present, Unheard};
 use features::{EntityKind, FeatureView, Kind, Store};

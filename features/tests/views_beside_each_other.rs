@@ -1,5 +1,4 @@
 //! A view that is pushed or retired changes nothing of those in force, and what comes after it counts.
-#![allow(clippy::unwrap_used, reason = "a test may stop at once")]
 
 use features::Status::{Default, Partial, Present, Unheard};
 use features::{EntityKind, FeatureView, Kind, Status, Store};

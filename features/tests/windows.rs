@@ -1,5 +1,4 @@
 //! The store against a plain recomputation from the readings, whatever the order they came in.
-#![allow(clippy::unwrap_used, reason = "a test may stop at once")]
 
 use features::window::{DAY_US, HOUR_US, MINUTE_US};
 use features::{EntityKind, FeatureView, Kind, Landing, Reading, Store, Summary, Window, fixed};

@@ -1,7 +1,7 @@
 //! Time, limits and memory of the store.
 
 use super::*;
-use crate::window::{HOUR_US, MINUTE_US};
+use schema::calendar::{HOUR_US, MINUTE_US};
 
 const NOW_US: i64 = 1_800_000_000_000_000;
 

@@ -19,7 +19,7 @@ impl Scoring {
         let known = KnownView::try_from(record);
         let known = known.map_err(|error| Refusal::Invalid(error.to_string()))?;
         let earlier = self.views.iter().map(|earlier| &*earlier.view);
-        let checked = store.kinds().check_view(&known.view, earlier);
+        let checked = known.view.check_kinds(store.kinds(), earlier);
         checked.map_err(|error| Refusal::Invalid(error.to_string()))?;
         self.take_view_in(known, store, changes)
     }

@@ -1,7 +1,7 @@
 //! Whoever changes cases in an entry: what it may read, and what it may touch.
 
 use crate::{Alerts, Cases, Casework};
-use features::{Changes, Deadlines, Maintenance, Severity, Store};
+use features::{Changes, Deadlines, Maintenance, Severity, EntitySlots};
 use registers::{Directory, Homes, Rows};
 use std::collections::BTreeSet;
 
@@ -31,7 +31,7 @@ pub struct Writer<'a> {
     pub(crate) keeps_history: bool,
     pub(crate) reads_relation_words: bool,
     pub(crate) rows: &'a Rows,
-    pub(crate) features: &'a Store,
+    pub(crate) features: &'a dyn EntitySlots,
     /// How long people may silence what they work on.
     pub(crate) maintenance: &'a Maintenance,
     pub(crate) watchers: &'a mut dyn Watchers,

@@ -1,13 +1,13 @@
 //! Who and what the registers know, by the slots that the store of features gives them.
 
 use crate::Rows;
-use features::{EntityKind, Store};
+use features::{EntityKind, EntitySlots};
 
 /// Where names are looked up.
 #[derive(Clone, Copy, Debug)]
 pub struct Directory<'a> {
     pub rows: &'a Rows,
-    pub store: &'a Store,
+    pub store: &'a dyn EntitySlots,
 }
 
 impl Directory<'_> {

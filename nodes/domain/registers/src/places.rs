@@ -5,7 +5,7 @@
 //! known already: looking a place up gives slots to exactly those residents who are recorded next.
 
 use crate::{Homes, extend_to};
-use features::{EntityKind, Store, prefetch};
+use features::{EntityKind, EntitySlots, prefetch};
 
 /// A dwelling's residents by slot, in the order of their keys.
 #[derive(Clone, Debug, Default)]
@@ -69,7 +69,7 @@ impl Places {
         slot: usize,
         device: &str,
         homes: Homes<'_>,
-        store: &mut Store,
+        store: &mut dyn EntitySlots,
     ) -> Hung<'_> {
         let seen = homes.changes();
         extend_to(&mut self.devices, slot + 1, Known { seen: 0, dwelling: NOWHERE });

@@ -71,8 +71,7 @@ impl Views for ViewsService {
         let view = FeatureView::parse(&text)
             .map_err(|error| Status::invalid_argument(error.to_string()))?;
         let kinds = self.inference.replica.machine().event_check().kinds;
-        kinds
-            .check_view(&view, std::iter::empty())
+        view.check_kinds(&kinds, std::iter::empty())
             .map_err(|error| Status::invalid_argument(error.to_string()))?;
         let command = Command::PushView { text, author };
         self.change(&command, view.name(), view.version()).await?;

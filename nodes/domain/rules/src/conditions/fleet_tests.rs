@@ -7,7 +7,7 @@ use super::tick::TICK_US;
 use super::verdict::{Spot, What};
 use crate::set::{DeviceClass, Rules};
 use features::table::Cell;
-use features::{EntityKind, Kind, Store, civil};
+use features::{EntityKind, Kind, EntitySlots as _, SlotTable, civil};
 use registers::Directory;
 use registers::Rows;
 
@@ -57,7 +57,7 @@ fn a_district_of_heartbeat_timers_is_small_and_exact() {
     let table = civil::table("device").unwrap();
     let mut row = vec![Cell::Null; table.columns.len()];
     row[table.position("kind").unwrap()] = Cell::text("door");
-    let (mut rows, mut store) = (Rows::default(), Store::default());
+    let (mut rows, mut store) = (Rows::default(), SlotTable::default());
     // The class is read from the register once a device: one row serves them all here.
     row[0] = Cell::text("d");
     rows.upsert(table, &row).unwrap();

@@ -11,7 +11,7 @@ use features::Severity;
 use features::event::REPLAY;
 use features::table::{Cell, RowError, Table};
 use features::{
-    EntityKind, Event, EventRef, Kind, Kinds, Quality, Store, effective_time_us, fixed,
+    EntityKind, Event, EventRef, Kind, Kinds, Quality, EntitySlots as _, SlotTable, effective_time_us, fixed,
 };
 use registers::Directory;
 use registers::Rows;
@@ -44,7 +44,7 @@ pub struct Found {
 pub struct Trial {
     conditions: Conditions,
     rows: Rows,
-    store: Store,
+    store: SlotTable,
     now_us: i64,
     /// Open finds by kind and place.
     open: BTreeMap<(String, String), usize>,
@@ -62,8 +62,7 @@ impl Trial {
 
     /// A trial of rules that may name declared kinds.
     pub fn with_kinds(rules: &Rules, kinds: Kinds, handled_us: i64) -> Self {
-        let (rows, mut store) = (Rows::default(), Store::default());
-        *store.kinds_mut() = kinds;
+        let (rows, store) = (Rows::default(), SlotTable::new(kinds));
         let registers = Directory { rows: &rows, store: &store };
         let mut conditions = Conditions::restore(Kept::default(), rules, registers);
         conditions.previous_mut().since_us = Some(0);

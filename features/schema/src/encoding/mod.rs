@@ -1,0 +1,9 @@
+//! Binary and text encodings of rows and numbers.
+
+pub(crate) mod cell_ref;
+pub(crate) mod encoded_rows;
+pub mod fixed;
+pub mod hex;
+pub mod row_bytes;
+pub mod shorthand;
+pub mod varint;

@@ -1,0 +1,57 @@
+//! The data model that all crates share: events, tables, the dictionary, row encoding and the calendar.
+//!
+//! No IO, clock, async or threads in here, and nothing whose result depends on the order in which
+//! events arrive, so replicas that applied the same log hold the same bits.
+#![cfg_attr(
+    test,
+    allow(
+        clippy::unwrap_used,
+        clippy::expect_used,
+        clippy::panic,
+        reason = "a test may stop at once"
+    )
+)]
+
+pub mod calendar;
+mod collections;
+pub mod dictionary;
+mod encoding;
+pub mod entity;
+mod entity_slots;
+mod entry;
+mod events;
+#[cfg(test)]
+mod garbage;
+mod nearest;
+mod response;
+pub mod scales;
+mod tables;
+pub mod utc;
+mod words;
+
+pub use collections::interner::{Interner, Keys};
+pub use collections::key::{Key, hash_of};
+pub use collections::keyed::Keyed;
+pub use collections::paged::Paged;
+pub use collections::prefetch;
+pub use encoding::cell_ref::{CellRef, Cells};
+pub use encoding::encoded_rows::EncodedRows;
+pub use encoding::shorthand::{Shorthand, Vocabulary};
+pub use encoding::{fixed, hex, row_bytes, shorthand, varint};
+pub use entity::EntityKind;
+pub use entity_slots::{ENTITIES_MAX, EntitySlots, SlotTable, is_entity_key};
+pub use entry::{At, Change, Changes, Refusal};
+pub use events::event::{Event, EventError, Quality, effective_time_us};
+pub use events::event_columns::{EventColumns, EventRow, Texts};
+pub use events::event_ref::EventRef;
+pub use events::kind::{Kind, UnknownKind};
+pub use events::kinds::{DeclaredKind, KindName, Kinds};
+pub use events::measure::Measure;
+pub use events::{event, kind, marks, measure, samples};
+pub use nearest::nearest;
+pub use response::{Deadlines, Maintenance};
+pub use tables::chronicle::{CHRONICLES, Chronicle, ROWS_READ_MAX};
+pub use tables::class::Class;
+pub use tables::row_source::{RowPredicate, RowQuery, RowSource};
+pub use tables::{civil, derived, lake, table};
+pub use words::{Condition, OUTAGE, Severity};

@@ -1,0 +1,25 @@
+//! Rows that the cluster derives from its cases and claims, so that views read them like register rows.
+//!
+//! They are not SQL tables. Their changes are recorded in `register_history` under the names given here.
+
+use std::sync::LazyLock;
+
+use crate::calendar::DAY_US;
+use crate::civil;
+use crate::table::{Mode, Table};
+
+/// A claim, with the columns of `subsidy`.
+pub static CLAIM: LazyLock<Table> = LazyLock::new(|| shaped_like("claim_row", "subsidy"));
+/// A case, with the columns of `alert`.
+pub static CASE: LazyLock<Table> = LazyLock::new(|| shaped_like("case_row", "alert"));
+
+/// Columns of `alert` that are not kept for features, because they are large or change with every step.
+pub const CASE_COLUMNS_OMITTED: [&str; 5] =
+    ["evidence", "outcome", "reference", "due_ts", "log_index"];
+/// How long a case is kept: the longest window and its hop.
+pub const CASE_RETENTION_US: i64 = (365 + 7) * DAY_US;
+
+fn shaped_like(name: &'static str, other: &str) -> Table {
+    let columns = civil::table(other).map_or(&[][..], |table| table.columns);
+    Table { name, mode: Mode::Current, key: 1, columns }
+}

@@ -1,0 +1,9 @@
+//! Table definitions, and the interface for reading their rows.
+
+pub(crate) mod chronicle;
+pub mod civil;
+pub(crate) mod class;
+pub mod derived;
+pub mod lake;
+pub(crate) mod row_source;
+pub mod table;

@@ -1,0 +1,7 @@
+//! Aggregates, and the mergeable partial results that they are computed from.
+
+pub mod aggregate;
+pub(crate) mod exact;
+pub mod part;
+pub(crate) mod statistic;
+pub mod summary;

@@ -1,0 +1,225 @@
+//! The sequence feature: the last seconds of a signal, resampled to a fixed rate.
+//!
+//! This file defines a window. `flight/warehouse/src/point_in_time/sequences.rs` repeats the definition in SQL.
+
+mod backfill;
+mod buffer;
+mod packet;
+mod read;
+
+pub use backfill::RecordedSample;
+pub(crate) use backfill::SequenceHistory;
+pub use buffer::SampleBuffer;
+
+use crate::views::view::{FeatureDef, FeatureError, FeatureView, Source};
+use crate::views::view_text::FeatureText;
+use packet::Sample;
+use schema::samples::AXES;
+use schema::{EntityKind, Kind, KindName};
+
+/// What a feature's `aggregate` says for a sequence.
+pub(crate) const AGGREGATE: &str = "sequence";
+const STEPS_MAX: f64 = 6_000.0;
+const RATE_MAX_HZ: f64 = 100.0;
+/// The longest window, stride and gap, in seconds.
+const DURATION_MAX_S: f64 = 86_400.0;
+/// The same for acceleration, whose samples take far more memory.
+const ACCELERATION_MAX_S: f64 = 120.0;
+
+/// A checked definition of a sequence feature.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Sequence {
+    pub kind: KindName,
+    /// Points in time that a window has.
+    pub steps: usize,
+    pub rate_hz: f64,
+    /// Distance between the ends of the windows that a model scores.
+    pub stride_us: i64,
+    /// Samples that are further apart belong to different recordings.
+    pub max_gap_us: i64,
+}
+
+/// Part of a view's fingerprint, so the wording is fixed.
+impl std::fmt::Display for Sequence {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { kind, steps, rate_hz, .. } = self;
+        let [stride_s, gap_s] = [self.stride_us, self.max_gap_us].map(schema::fixed::from_micros);
+        write!(out, "{kind} sequence {steps} at {rate_hz} Hz, stride {stride_s} s, gap {gap_s} s")
+    }
+}
+
+impl FeatureDef {
+    /// The steps and channels of a sequence feature.
+    pub fn sequence_shape(&self) -> Option<(usize, usize)> {
+        let Source::Sequence(sequence) = &self.source else { return None };
+        Some((sequence.steps, sequence.channels()))
+    }
+}
+
+impl FeatureView {
+    /// The sequence features, each with its position.
+    pub fn sequences(&self) -> &[(usize, Sequence)] {
+        &self.plan().sequences
+    }
+
+    pub fn has_sequence(&self) -> bool {
+        !self.sequences().is_empty()
+    }
+}
+
+fn invalid(problem: impl Into<String>) -> FeatureError {
+    FeatureError::Sequence(problem.into())
+}
+
+impl Sequence {
+    /// The sequence that a feature's text defines; `None` if it defines something else.
+    pub(crate) fn parse(text: &FeatureText) -> Result<Option<Self>, FeatureError> {
+        let FeatureText { seconds, samples, rate_hz, stride_s, max_gap_s, .. } = *text;
+        if text.aggregate.as_deref() != Some(AGGREGATE) {
+            if samples.is_some() || seconds.or(rate_hz).or(stride_s).or(max_gap_s).is_some() {
+                return Err(invalid(
+                    "seconds, samples, rate_hz, stride_s and max_gap_s need aggregate = \"sequence\"",
+                ));
+            }
+            return Ok(None);
+        }
+        let known = FeatureText {
+            name: text.name.clone(),
+            kind: text.kind.clone(),
+            aggregate: text.aggregate.clone(),
+            ttl_us: text.ttl_us,
+            seconds,
+            samples,
+            rate_hz,
+            stride_s,
+            max_gap_s,
+            ..FeatureText::default()
+        };
+        if [seconds, rate_hz, stride_s, max_gap_s].into_iter().flatten().any(f64::is_nan) {
+            return Err(invalid("a sequence needs lengths and a rate_hz above 0, not nan"));
+        }
+        if known != *text {
+            return Err(invalid(
+                "a sequence takes only kind, seconds or samples, rate_hz, stride_s, max_gap_s and ttl_us",
+            ));
+        }
+        let kind = text.kind.as_deref().filter(|kind| *kind != "any");
+        let kind: KindName = kind.ok_or_else(|| invalid("a sequence needs one kind"))?.parse()?;
+        let rate_hz =
+            rate_hz.filter(|rate| *rate > 0.0 && *rate <= RATE_MAX_HZ).ok_or_else(|| {
+                invalid(format!("a sequence needs rate_hz above 0 and up to {RATE_MAX_HZ}"))
+            })?;
+        let steps = match (seconds, samples) {
+            (Some(seconds), None) => (seconds * rate_hz).round(),
+            (None, Some(samples)) => f64::from(samples),
+            _ => return Err(invalid("a sequence needs either seconds or samples")),
+        };
+        if !(1.0..=STEPS_MAX).contains(&steps) {
+            return Err(invalid(format!(
+                "the sequence has {steps} samples: it may have 1 to {STEPS_MAX}"
+            )));
+        }
+        let is_acceleration = kind.builtin() == Some(Kind::Acceleration);
+        let most = if is_acceleration { ACCELERATION_MAX_S } else { DURATION_MAX_S };
+        let micros = |name: &str, seconds: f64| {
+            let micros = (0.01..=most).contains(&seconds).then(|| (seconds * 1e6).round() as i64);
+            micros.ok_or_else(|| invalid(format!("{name} is {seconds} s: give 0.01 to {most}")))
+        };
+        let length_s = steps / rate_hz;
+        micros("the window", length_s)?;
+        let stride_us = micros("stride_s", stride_s.unwrap_or(length_s.min(1.0)))?;
+        let usual_gap_s = if is_acceleration { 1.0 } else { length_s };
+        let max_gap_us = micros("max_gap_s", max_gap_s.unwrap_or(usual_gap_s))?;
+        Ok(Some(Self { kind, steps: steps as usize, rate_hz, stride_us, max_gap_us }))
+    }
+
+    pub(crate) fn write(&self, text: &mut FeatureText) {
+        text.kind = Some(self.kind.to_string());
+        text.aggregate = Some(AGGREGATE.to_owned());
+        text.samples = Some(self.steps as u32);
+        text.rate_hz = Some(self.rate_hz);
+        text.stride_s = Some(self.stride_us as f64 / 1e6);
+        text.max_gap_s = Some(self.max_gap_us as f64 / 1e6);
+    }
+
+    pub(crate) fn check(&self, entity: EntityKind) -> Result<(), FeatureError> {
+        if self.is_acceleration() && entity != EntityKind::Device {
+            return Err(invalid(
+                "a sequence of acceleration needs entity = \"device\": a home may have several watches",
+            ));
+        }
+        entity.has_readings().then_some(()).ok_or(FeatureError::NoReadings(entity))
+    }
+
+    pub fn is_acceleration(&self) -> bool {
+        self.kind.builtin() == Some(Kind::Acceleration)
+    }
+
+    pub fn channels(&self) -> usize {
+        if self.is_acceleration() { AXES } else { 1 }
+    }
+
+    /// Distance between two steps. Nanoseconds keep a rate such as 30 Hz from drifting.
+    pub fn step_ns(&self) -> i64 {
+        (1e9 / self.rate_hz).round() as i64
+    }
+
+    /// From the first step of a window to its last.
+    fn span_us(&self) -> i64 {
+        (self.steps as i64 - 1) * self.step_ns() / 1_000
+    }
+
+    /// How far before a window's end a sample can still affect it.
+    pub fn reach_us(&self) -> i64 {
+        self.span_us() + self.max_gap_us
+    }
+
+    /// The samples after the last gap.
+    fn last_recording<'a>(&self, samples: &'a [Sample]) -> &'a [Sample] {
+        let mut recordings =
+            samples.chunk_by(|one, next| next.at_us - one.at_us <= self.max_gap_us);
+        recordings.next_back().unwrap_or_default()
+    }
+
+    /// The window that ends at the last sample, as `[time, channel]`. Steps before the first sample repeat it.
+    fn resample(&self, recording: &[Sample]) -> Vec<f32> {
+        let Some(last) = recording.last() else { return Vec::new() };
+        let (channels, step_ns, mut at) = (self.channels(), self.step_ns(), 0);
+        let mut window = Vec::with_capacity(self.steps * channels);
+        for back in (0..self.steps as i64).rev() {
+            let time_us = last.at_us - back * step_ns / 1_000;
+            while recording.get(at + 1).is_some_and(|next| next.at_us <= time_us) {
+                at += 1;
+            }
+            let before = &recording[at];
+            let Some(after) = recording.get(at + 1).filter(|_| before.at_us < time_us) else {
+                window.extend_from_slice(&before.values[..channels]);
+                continue;
+            };
+            let share = (time_us - before.at_us) as f64 / (after.at_us - before.at_us) as f64;
+            window.extend(before.values.iter().zip(after.values).take(channels).map(
+                |(from, to)| (f64::from(*from) + (f64::from(to) - f64::from(*from)) * share) as f32,
+            ));
+        }
+        window
+    }
+
+    /// Adds the ends of the windows that a sample received after `after_index` affects. A window ends at the
+    /// last sample at or before each multiple of the stride, and at the last sample of a recording.
+    fn add_ends(&self, samples: &[Sample], after_index: u64, ends: &mut Vec<i64>) {
+        let stride = |sample: &Sample| (sample.at_us - 1).div_euclid(self.stride_us);
+        let span_us = self.span_us();
+        for recording in samples.chunk_by(|one, next| next.at_us - one.at_us <= self.max_gap_us) {
+            let mut affected_until_us = i64::MIN;
+            for (at, sample) in recording.iter().enumerate() {
+                if sample.log_index > after_index {
+                    affected_until_us = sample.at_us + span_us;
+                }
+                let is_end = recording.get(at + 1).is_none_or(|next| stride(next) > stride(sample));
+                if is_end && sample.at_us <= affected_until_us {
+                    ends.push(sample.at_us);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! What has to be kept of the readings, and since when it is: what the views in force ask for, and
+//! nothing else.
+
+use std::collections::BTreeMap;
+
+use crate::aggregates::part::Part;
+use crate::views::view::{FeatureView, Source};
+use crate::windows::topic::Topic;
+use crate::windows::window::Window;
+use crate::windows::zones::{ALWAYS_MIN, Reach, Zones};
+use schema::calendar::MINUTE_US;
+use schema::{EntityKind, Kind, Kinds};
+
+/// Which series of an entity.
+pub(crate) type Place = (EntityKind, Topic, Part);
+
+/// One series that every entity of a kind keeps.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Demand {
+    pub(crate) reach: Reach,
+    /// From when on `last` and the lifetime count know every reading.
+    pub(crate) since_us: i64,
+    /// Which asking this is; a series that answers another one was given up, or is in `former`.
+    pub(crate) generation: u8,
+    /// Millions of series cannot change in one entry of the log: each does when it is next written to, and
+    /// until then is read as if it had.
+    former: Vec<Heritage>,
+}
+
+/// What a demand that has changed finds in a series of before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Heritage {
+    generation: u8,
+    /// Tiles before that minute had outgrown their windows: they may lie there or not, and do not count.
+    pub(crate) from_min: i64,
+    /// Nobody looked at what its readings were.
+    pub(crate) is_unseen: bool,
+}
+
+impl Demand {
+    pub(crate) fn new(reach: Reach, since_us: i64, generation: u8) -> Self {
+        Self { reach, since_us, generation, former: Vec::new() }
+    }
+
+    /// What a series keeps that is of an earlier generation; nothing where that was given up.
+    pub(crate) fn heritage(&self, generation: u8) -> Option<Heritage> {
+        self.former.iter().find(|former| former.generation == generation).copied()
+    }
+
+    /// Whether a series of that generation is one of this demand.
+    pub(crate) fn knows(&self, generation: u8) -> bool {
+        self.generation == generation || self.heritage(generation).is_some()
+    }
+
+    /// Whether it holds every reading ever received, as deep and as detailed as `wanted` asks.
+    pub(crate) fn covers(&self, wanted: &Self) -> bool {
+        let since_min = |window| {
+            if wanted.reach.counts_only() {
+                self.reach.since_min(window)
+            } else {
+                self.reach.seen_since_min(window)
+            }
+        };
+        self.since_us == i64::MIN
+            && wanted.reach.deepest().is_none_or(|window| since_min(window) == ALWAYS_MIN)
+    }
+
+    /// The same demand as if it had been there from the first reading on.
+    pub(crate) fn with_history(&self) -> Self {
+        let reach = Reach::new(self.reach.deepest(), ALWAYS_MIN).counting(self.reach.counts_only());
+        Self::new(reach, i64::MIN, self.generation)
+    }
+
+    /// As it is from now on. Nothing that it held is lost where more is asked for.
+    fn changed(&self, wish: Wish, now: &Now) -> Self {
+        let mut demand = self.clone();
+        let is_unseen = wish.values && self.reach.counts_only();
+        if is_unseen || wish.deepest > self.reach.deepest() || is_round(now.generation) {
+            let from_min = self.reach.kept_from_min(&now.zones);
+            demand.former.retain(|former| former.generation != now.generation);
+            demand.former.push(Heritage {
+                generation: self.generation,
+                from_min: ALWAYS_MIN,
+                is_unseen: false,
+            });
+            for former in &mut demand.former {
+                former.from_min = former.from_min.max(from_min);
+                former.is_unseen |= is_unseen;
+            }
+            demand.generation = now.generation;
+        }
+        demand.reach.change(wish.deepest, &now.zones, now.next_min);
+        if is_unseen {
+            demand.reach = demand.reach.seeing(now.next_min);
+        }
+        demand
+    }
+}
+
+/// Generations are counted in a byte. Before one comes back every demand takes a new one, and with it every
+/// series that is still asked for; the others go.
+pub(crate) fn is_round(generation: u8) -> bool {
+    generation.is_multiple_of(128)
+}
+
+/// When demands change.
+struct Now {
+    zones: Zones,
+    /// The first minute of which every reading will be known.
+    next_min: i64,
+    /// Of what begins, or begins to hold more.
+    generation: u8,
+}
+
+/// A demand as a reading of its kind meets it.
+#[derive(Clone, Debug)]
+pub(crate) struct Kept {
+    pub(crate) topic: Topic,
+    pub(crate) part: Part,
+    pub(crate) demand: Demand,
+}
+
+/// Every demand, by place.
+#[derive(Clone, Debug)]
+pub(crate) struct Demands {
+    all: BTreeMap<Place, Demand>,
+    /// By place, as [`dense`] numbers them: the demand's place in `list`, one higher; 0 for none.
+    index: Vec<u16>,
+    list: Vec<Demand>,
+    /// How often something was asked for that was not kept; it tells series that were given up.
+    generation: u8,
+    /// By entity kind and kind of reading: what a reading goes into, in the order of the series.
+    of_kind: Vec<Vec<Kept>>,
+    /// By entity kind: whether any reading of it is asked for.
+    wanted: [bool; EntityKind::ALL.len()],
+}
+
+impl Demands {
+    /// What the views ask for, known from the first reading on.
+    pub(crate) fn of<'a>(views: impl Iterator<Item = &'a FeatureView>, kinds: &Kinds) -> Self {
+        let demand = |wish: Wish| {
+            let reach = Reach::new(wish.deepest, ALWAYS_MIN).counting(!wish.values);
+            Demand::new(reach, i64::MIN, 0)
+        };
+        let all =
+            wanted(views, kinds).into_iter().map(|(place, wish)| (place, demand(wish))).collect();
+        Self::with(all, 0)
+    }
+
+    pub(crate) fn with(all: BTreeMap<Place, Demand>, generation: u8) -> Self {
+        let mut of_kind = vec![Vec::new(); EntityKind::ALL.len() * Kind::CODES];
+        let mut index = vec![0; EntityKind::ALL.len() * (Kind::CODES + 1) * Part::ALL.len()];
+        let mut list = Vec::with_capacity(all.len());
+        let mut wanted = [false; EntityKind::ALL.len()];
+        for ((entity, topic, part), demand) in &all {
+            list.push(demand.clone());
+            wanted[*entity as usize] = true;
+            index[dense((*entity, *topic, *part))] = list.len() as u16;
+            let kinds = (0..=u8::MAX).filter_map(Kind::from_code);
+            for kind in kinds.filter(|kind| topic.kind().is_none_or(|of| of == *kind)) {
+                of_kind[by_kind(*entity, kind)].push(Kept {
+                    topic: *topic,
+                    part: *part,
+                    demand: demand.clone(),
+                });
+            }
+        }
+        Self { all, index, list, generation, of_kind, wanted }
+    }
+
+    /// What these views ask for from now on. What was kept goes on as it was; what is new begins now.
+    pub(crate) fn change<'a>(
+        &mut self,
+        views: impl Iterator<Item = &'a FeatureView>,
+        kinds: &Kinds,
+        now_us: i64,
+    ) {
+        let generation = self.generation.wrapping_add(1);
+        let now = Now {
+            zones: Zones::at(now_us),
+            // Of the minute that has begun nobody knows the beginning.
+            next_min: now_us.div_euclid(MINUTE_US).saturating_add(1),
+            generation,
+        };
+        let demand = |(place, wish): (Place, Wish)| {
+            let begun = || {
+                let reach = Reach::new(wish.deepest, now.next_min).counting(!wish.values);
+                // At this very time there may have been readings already.
+                Demand::new(reach, now_us.saturating_add(1), generation)
+            };
+            let demand = self.all.get(&place).map(|demand| demand.changed(wish, &now));
+            (place, demand.unwrap_or_else(begun))
+        };
+        let all: BTreeMap<_, _> = wanted(views, kinds).into_iter().map(demand).collect();
+        let is_new = all.values().any(|demand| demand.generation == generation);
+        *self = Self::with(all, if is_new { generation } else { self.generation });
+    }
+
+    /// Notes that every series now holds all of its readings.
+    pub(crate) fn mark_backfilled(&mut self) {
+        let mut all = std::mem::take(&mut self.all);
+        for demand in all.values_mut() {
+            *demand =
+                Demand { former: std::mem::take(&mut demand.former), ..demand.with_history() };
+        }
+        *self = Self::with(all, self.generation);
+    }
+
+    pub(crate) fn get(&self, place: Place) -> Option<&Demand> {
+        let at = usize::from(*self.index.get(dense(place))?);
+        self.list.get(at.checked_sub(1)?)
+    }
+
+    /// What a reading of an entity goes into.
+    pub(crate) fn of_kind(&self, entity: EntityKind, kind: Kind) -> &[Kept] {
+        self.of_kind.get(by_kind(entity, kind)).map_or(&[], Vec::as_slice)
+    }
+
+    /// Whether any reading of such an entity is asked for.
+    pub(crate) fn wants(&self, entity: EntityKind) -> bool {
+        self.wanted[entity as usize]
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Place, &Demand)> {
+        self.all.iter()
+    }
+
+    pub(crate) fn generation(&self) -> u8 {
+        self.generation
+    }
+}
+
+fn dense((entity, topic, part): Place) -> usize {
+    // Every kind together comes behind the last of them.
+    let topic = topic.kind().map_or(Kind::CODES, Kind::index);
+    (entity as usize * (Kind::CODES + 1) + topic) * Part::ALL.len() + part as usize
+}
+
+fn by_kind(entity: EntityKind, kind: Kind) -> usize {
+    entity as usize * Kind::CODES + kind.index()
+}
+
+/// What views ask for at a place.
+#[derive(Clone, Copy, Debug, Default)]
+struct Wish {
+    /// The deepest window that any feature reads; `None` where only the newest reading counts.
+    deepest: Option<Window>,
+    /// Some feature asks what the readings were, and not only how many.
+    values: bool,
+}
+
+/// What is asked for, by place.
+fn wanted<'a>(
+    views: impl Iterator<Item = &'a FeatureView>,
+    kinds: &Kinds,
+) -> BTreeMap<Place, Wish> {
+    let mut all: BTreeMap<Place, Wish> = BTreeMap::new();
+    // The newest reading of each kind is what a portrait shows of a resident; a device's own state is
+    // none of it.
+    for kind in Kind::ALL
+        .iter()
+        .filter(|kind| !matches!(kind, Kind::Heartbeat | Kind::Battery | Kind::Acceleration))
+    {
+        all.insert((EntityKind::Resident, Topic::of(*kind), Part::Values), Wish::default());
+    }
+    for view in views {
+        for feature in view.definitions() {
+            let Source::Window { kind, aggregate, window, .. } = &feature.source else { continue };
+            let Some(topic) = Topic::named(kind.as_ref(), kinds) else { continue };
+            let deepest = window.filter(|_| aggregate.needs_tiles());
+            let mut want = |part, deepest: Option<Window>| {
+                let held = all.entry((view.entity(), topic, part)).or_default();
+                held.deepest = held.deepest.max(deepest);
+                // Every other part is made of the values themselves.
+                held.values |=
+                    part != Part::Values || aggregate.needs_values() && deepest.is_some();
+            };
+            want(aggregate.part(), deepest);
+            // Whether there was ever a reading is known by the newest one.
+            want(Part::Values, deepest.filter(|_| aggregate.part() == Part::Values));
+        }
+    }
+    all
+}

@@ -1,0 +1,445 @@
+//! How a view becomes a vector: windows from the store, cells from the registers.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::aggregates::part::Part;
+use crate::aggregates::statistic::statistic;
+use crate::aggregates::summary::Summary;
+use crate::store::Store;
+use crate::store::lookahead::{OWN_ROWS, own_rows};
+use crate::views::column::Transform;
+use crate::views::plan::{ExpressionPlan, Input, Plan, SeriesPlan};
+use crate::views::vector::{FeatureRows, FeatureVector, Payload, Status};
+use crate::views::view::{FeatureView, Source};
+use crate::windows::topic::Topic;
+use crate::windows::zones::Zones;
+use schema::calendar::MINUTE_US;
+use schema::{CellRef, Cells, EntityKind, Key, RowSource};
+
+/// Who is asked about, and with what.
+#[derive(Clone, Copy)]
+pub struct Asked<'a> {
+    pub key: &'a str,
+    pub as_of_us: i64,
+    pub rows: &'a dyn RowSource,
+    /// Values of the request, in the order of [`FeatureView::request`]; those left out are not sent.
+    pub request: &'a [Option<f64>],
+}
+
+impl std::fmt::Debug for Asked<'_> {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Asked").field("key", &self.key).finish_non_exhaustive()
+    }
+}
+
+/// A value that a caller puts in the place of a feature.
+#[derive(Clone, Debug)]
+pub struct Override {
+    /// Its position in [`FeatureView::definitions`].
+    pub feature: usize,
+    /// `None` makes it unknown.
+    pub value: Option<f32>,
+    pub payload: Option<Payload>,
+}
+
+impl Store {
+    /// The vector of a view for one entity. A time before the log time reads as of the log time, and
+    /// the vector says so in its `as_of_us`.
+    pub fn read(
+        &self,
+        view: &FeatureView,
+        key: &str,
+        as_of_us: i64,
+        rows: &dyn RowSource,
+    ) -> FeatureVector {
+        self.read_asked(view, &Asked { key, as_of_us, rows, request: &[] })
+    }
+
+    /// [`Store::read`] with values of the request.
+    pub fn read_asked(&self, view: &FeatureView, asked: &Asked<'_>) -> FeatureVector {
+        let mut read = FeatureRows::with_capacity(view.definitions().len());
+        self.read_asked_into(view, asked, &mut read);
+        FeatureVector {
+            view: Arc::clone(view.shared_name()),
+            fingerprint: Arc::clone(view.fingerprint()),
+            names: Arc::clone(view.names()),
+            values: read.values,
+            statuses: read.statuses,
+            event_times_us: read.event_times_us,
+            payloads: read.payloads,
+            as_of_us: asked.as_of_us.max(self.now_us),
+        }
+    }
+
+    /// Puts the row of one entity behind those that are there, and says whether the entity is known:
+    /// what [`Store::read`] gives, without a copy of what all rows of a view share.
+    pub fn read_into(
+        &self,
+        view: &FeatureView,
+        key: &str,
+        as_of_us: i64,
+        rows: &dyn RowSource,
+        into: &mut FeatureRows,
+    ) -> bool {
+        self.read_asked_into(view, &Asked { key, as_of_us, rows, request: &[] }, into)
+    }
+
+    /// [`Store::read_into`] with values of the request.
+    pub fn read_asked_into(
+        &self,
+        view: &FeatureView,
+        asked: &Asked<'_>,
+        into: &mut FeatureRows,
+    ) -> bool {
+        self.read_row(view, asked, None, &[], into)
+    }
+
+    /// [`Store::read_asked_into`] with sequences that end at one of [`Store::window_ends`].
+    pub fn read_window_into(
+        &self,
+        view: &FeatureView,
+        asked: &Asked<'_>,
+        end_us: i64,
+        into: &mut FeatureRows,
+    ) -> bool {
+        self.read_row(view, asked, Some(end_us), &[], into)
+    }
+
+    /// [`Store::read_asked_into`] with some values replaced. Expressions read the replacements.
+    pub fn read_overridden_into(
+        &self,
+        view: &FeatureView,
+        asked: &Asked<'_>,
+        overrides: &[Override],
+        into: &mut FeatureRows,
+    ) -> bool {
+        self.read_row(view, asked, None, overrides, into)
+    }
+
+    /// A row of no entity: the given values, expressions over them, and defaults for the rest.
+    pub fn read_given_into(
+        &self,
+        view: &FeatureView,
+        request: &[Option<f64>],
+        given: &[Override],
+        into: &mut FeatureRows,
+    ) {
+        Row::open(view.plan(), (self.now_us, self.zones), into).finish(given, request);
+        into.truncate(into.values.len() - view.helpers().len());
+    }
+
+    fn read_row(
+        &self,
+        view: &FeatureView,
+        asked: &Asked<'_>,
+        end_us: Option<i64>,
+        overrides: &[Override],
+        into: &mut FeatureRows,
+    ) -> bool {
+        let as_of_us = asked.as_of_us.max(self.now_us);
+        let (entity, plan, key) = (view.entity(), view.plan(), Key::of(asked.key));
+        let slot = self.rosters[entity as usize].find_key(key);
+        // Everything lies somewhere else in memory: it is asked for all together before any is read.
+        if let Some(series) = slot.and_then(|slot| self.rosters[entity as usize].series(slot)) {
+            series.prefetch();
+        }
+        let own = own_rows(plan, key, asked.rows);
+        let mut row = Row::open(plan, (as_of_us, self.zones_at(as_of_us)), into);
+        let mut is_known = row.read_registers(key, asked.rows, own) | slot.is_some();
+        if let Some(slot) = slot {
+            for series in &plan.series {
+                self.read_series((entity, slot), series, &mut row);
+            }
+            for (feature, sequence) in &plan.sequences {
+                let Some(window) = self.read_sequence((entity, slot), sequence, end_us) else {
+                    continue;
+                };
+                let steps = (!window.values.is_empty()).then_some(sequence.steps as f64);
+                row.put_of(*feature, steps, window.event_us, window.is_partial);
+                if steps.is_some() {
+                    row.payloads.insert(row.from + feature, Payload::Sequence(window.values));
+                }
+            }
+        }
+        // The entity's own row is asked for only where nothing else is known of it.
+        let row_is_there = |at| asked.rows.row(at, key).is_some();
+        is_known = is_known || entity.table_place().is_some_and(row_is_there);
+        if is_known {
+            for chronicle in &plan.chronicles {
+                let at = (as_of_us, row.zones);
+                let mut put = |feature, value, at_us| row.put(feature, value, at_us);
+                chronicle.read((key, asked.rows), at, &mut put);
+            }
+            row.finish(overrides, asked.request);
+        } else {
+            row.statuses.fill(Status::NotFound);
+        }
+        into.truncate(into.values.len() - view.helpers().len());
+        is_known
+    }
+
+    /// By definition of a view: from when on every reading is in it; 0 where all ever were, or where it is not
+    /// of readings. Before that, its windows say [`Status::Partial`].
+    pub fn since_us(&self, view: &FeatureView) -> Vec<i64> {
+        let since_us = |source: &Source| {
+            let Source::Window { kind, aggregate, window, .. } = source else { return 0 };
+            let Some(topic) = Topic::named(kind.as_ref(), &self.kinds) else { return 0 };
+            let place = (view.entity(), topic, aggregate.part());
+            let Some(demand) = self.demands.get(place) else { return 0 };
+            let window = window.filter(|_| aggregate.needs_tiles());
+            window.map_or(demand.since_us, |window| {
+                let reach = &demand.reach;
+                let since_min = if aggregate.needs_values() {
+                    reach.seen_since_min(window)
+                } else {
+                    reach.since_min(window)
+                };
+                since_min.saturating_mul(MINUTE_US)
+            })
+        };
+        view.definitions().iter().map(|feature| since_us(&feature.source).max(0)).collect()
+    }
+
+    fn read_series(&self, of: (EntityKind, usize), plan: &SeriesPlan, row: &mut Row<'_>) {
+        let as_of_us = row.as_of_us;
+        let Some(topic) = Topic::named(plan.kind.as_ref(), &self.kinds) else { return };
+        let demand = |part| self.demands.get((of.0, topic, part));
+        let Some(values) = demand(Part::Values) else { return };
+        let place = (topic, Part::Values);
+        let series = self.series_at(of, place, values, as_of_us);
+        // A silent sensor counts 0; a sensor that never spoke is not there, and says nothing.
+        let Some((series, last)) =
+            series.and_then(|series| series.last().map(|last| (series, last)))
+        else {
+            Self::read_nothing(plan, values.since_us, row);
+            return;
+        };
+        // Windows stand in the order of their lengths, so one walk over the tiles serves all.
+        let mut walk = series.walk();
+        for (window, features) in &plan.windows {
+            let Some(window) = *window else {
+                for (feature, aggregate) in features {
+                    let value = series.life().value(*aggregate, last.at_us, as_of_us);
+                    let is_partial = if aggregate.needs_tiles() {
+                        values.since_us != i64::MIN
+                    } else {
+                        last.at_us < values.since_us
+                    };
+                    row.put_of(*feature, value, last.at_us, is_partial);
+                }
+                continue;
+            };
+            let start_us = row.zones.start_us(window);
+            let is_partial = values.reach.is_partial(window, start_us);
+            let is_kept = values.reach.deepest() >= Some(window);
+            let summary = if is_kept {
+                walk.down_to(start_us)
+            } else {
+                // Only the newest reading is asked for.
+                let last = Some(last).filter(|last| last.at_us >= start_us);
+                Summary { last, ..Summary::default() }
+            };
+            for (feature, aggregate) in features {
+                let needs_tiles = aggregate.needs_tiles();
+                let value = summary.value(*aggregate, start_us, as_of_us);
+                let is_known = !values.reach.counts_only() || !aggregate.needs_values();
+                let value = value.filter(|_| is_known && is_kept || !needs_tiles);
+                let is_partial = if needs_tiles {
+                    is_partial || (summary.unseen > 0 && aggregate.needs_values())
+                } else {
+                    // What came before this was kept may be newer than what came late since.
+                    last.at_us.max(start_us) < values.since_us
+                };
+                row.put_of(*feature, value, last.at_us, is_partial);
+            }
+        }
+        for part in &plan.parts {
+            let Some(demand) = demand(part.part) else { continue };
+            if demand.reach.deepest() < Some(part.window) {
+                continue;
+            }
+            let start_us = row.zones.start_us(part.window);
+            let is_partial = demand.reach.is_partial(part.window, start_us);
+            let place = (topic, part.part);
+            let series = self.series_at(of, place, demand, as_of_us);
+            let value = statistic(series.as_ref(), part, as_of_us);
+            row.put_of(part.feature, value, last.at_us, is_partial);
+        }
+    }
+
+    /// Nothing was read since the newest reading is kept: where a window began before, there may have been
+    /// some. That its tiles are kept for less long is no matter.
+    fn read_nothing(plan: &SeriesPlan, since_us: i64, row: &mut Row<'_>) {
+        if since_us == i64::MIN {
+            return;
+        }
+        let parts = plan.parts.iter().map(|part| (part.feature, Some(part.window)));
+        let windows = plan.windows.iter().flat_map(|(window, features)| {
+            features.iter().map(move |(feature, _)| (*feature, *window))
+        });
+        for (feature, window) in windows.chain(parts) {
+            let start_us = window.map_or(i64::MIN, |window| row.zones.start_us(window));
+            row.put_of(feature, None, 0, start_us < since_us);
+        }
+    }
+}
+
+/// Cells of a view that need no memory of their own while they are read.
+const CELLS_FEW: usize = 24;
+
+/// One row while it is being read.
+struct Row<'a> {
+    plan: &'a Plan,
+    as_of_us: i64,
+    /// Where each window begins.
+    zones: Zones,
+    values: &'a mut [f32],
+    statuses: &'a mut [Status],
+    event_times_us: &'a mut [i64],
+    /// Keyed by `from` plus the feature's position.
+    payloads: &'a mut BTreeMap<usize, Payload>,
+    from: usize,
+}
+
+impl<'a> Row<'a> {
+    /// A row of defaults behind those that are there.
+    fn open(plan: &'a Plan, (as_of_us, zones): (i64, Zones), into: &'a mut FeatureRows) -> Self {
+        let from = into.values.len();
+        into.extend(&plan.blank);
+        Self {
+            plan,
+            as_of_us,
+            zones,
+            values: &mut into.values[from..],
+            statuses: &mut into.statuses[from..],
+            event_times_us: &mut into.event_times_us[from..],
+            payloads: &mut into.payloads,
+            from,
+        }
+    }
+
+    /// A value that may rest on too few readings, or the default where there is none.
+    fn put_of(&mut self, feature: usize, value: Option<f64>, at_us: i64, is_partial: bool) {
+        if let Some(value) = value {
+            self.put(feature, value, at_us);
+        }
+        if is_partial {
+            self.statuses[feature] = match (value, self.statuses[feature]) {
+                (None, _) => Status::Unheard,
+                (_, Status::Stale) => Status::Stale,
+                _ => Status::Partial,
+            };
+        }
+    }
+
+    /// Applies the overrides, then evaluates the expressions that are not overridden themselves.
+    fn finish(&mut self, overrides: &[Override], request: &[Option<f64>]) {
+        let plan = self.plan;
+        for Override { feature, value, payload } in overrides {
+            self.values[*feature] = value.unwrap_or(plan.blank.values[*feature]);
+            self.statuses[*feature] = value.map_or(Status::Default, |_| Status::Present);
+            self.event_times_us[*feature] = 0;
+            match payload {
+                Some(payload) => self.payloads.insert(self.from + feature, payload.clone()),
+                None => self.payloads.remove(&(self.from + feature)),
+            };
+        }
+        let mut stack = Vec::new();
+        for expression in &plan.expressions {
+            if overrides.iter().all(|given| given.feature != expression.feature) {
+                self.work_out(expression, request, &mut stack);
+            }
+        }
+    }
+
+    /// A feature out of others, which stand in the row as the vector shows them.
+    fn work_out(&mut self, plan: &ExpressionPlan, request: &[Option<f64>], stack: &mut Vec<f64>) {
+        let result = plan.expression.evaluate(stack, |at| match plan.inputs[at] {
+            Input::Feature(from) => {
+                self.statuses[from].is_found().then_some(f64::from(self.values[from]))
+            }
+            Input::Request(from, default) => request.get(from).copied().flatten().or(default),
+            Input::ClockHour(offset_h) => {
+                let minute = self.as_of_us.div_euclid(MINUTE_US) + 60 * i64::from(offset_h);
+                Some(minute.rem_euclid(24 * 60) as f64 / 60.0)
+            }
+        });
+        let value = result.filter(|value| (*value as f32).is_finite());
+        let (mut at_us, mut is_stale, mut is_partial) = (0, false, false);
+        for input in &plan.inputs {
+            if let Input::Feature(from) = *input {
+                at_us = self.event_times_us[from].max(at_us);
+                is_stale |= self.statuses[from] == Status::Stale;
+                is_partial |= matches!(self.statuses[from], Status::Partial | Status::Unheard);
+            }
+        }
+        self.put_of(plan.feature, value, at_us, is_partial);
+        if is_stale && value.is_some() {
+            self.statuses[plan.feature] = Status::Stale;
+        }
+    }
+
+    /// A value without a time is taken as fresh: a register row without `as_of` says nothing about its
+    /// age.
+    fn put(&mut self, feature: usize, value: f64, at_us: i64) {
+        let age_us = self.as_of_us.saturating_sub(at_us);
+        let stale = at_us != 0 && self.plan.ttls_us[feature].is_some_and(|ttl_us| age_us > ttl_us);
+        self.values[feature] = value as f32;
+        self.statuses[feature] = if stale { Status::Stale } else { Status::Present };
+        self.event_times_us[feature] = at_us;
+    }
+
+    /// Says whether any row was there.
+    fn read_registers<'b>(
+        &mut self,
+        entity: Key<'b>,
+        source: &'b dyn RowSource,
+        mut own: [Option<Cells<'b>>; OWN_ROWS],
+    ) -> bool {
+        let plan = self.plan;
+        let (mut few, mut many) = ([CellRef::Null; CELLS_FEW], Vec::new());
+        let cells = if let Some(cells) = few.get_mut(..plan.cells) {
+            cells
+        } else {
+            many.resize(plan.cells, CellRef::Null);
+            many.as_mut_slice()
+        };
+        let mut is_known = false;
+        for (at, row) in plan.rows.iter().enumerate() {
+            let key = match row.key.map(|cell| cells[cell]) {
+                None => entity,
+                Some(CellRef::Text(key)) => Key::of(key),
+                Some(_) => continue,
+            };
+            let found = match own.get_mut(at) {
+                Some(own) if row.key.is_none() => own.take(),
+                _ => source.row(row.table, key),
+            };
+            let Some(mut stored) = found else { continue };
+            is_known = true;
+            let mut passed = 0;
+            for (cell, column) in cells[row.first..].iter_mut().zip(&row.columns) {
+                *cell = stored.nth(column - passed).unwrap_or_default();
+                passed = column + 1;
+            }
+            let held_us = match row.held.map(|cell| cells[cell]) {
+                Some(CellRef::Time(at_us)) => at_us,
+                _ => 0,
+            };
+            for feature in &row.features {
+                let cell = cells[feature.cell];
+                if let Some(value) = feature.transform.apply(cell, self.as_of_us) {
+                    self.put(feature.feature, value, held_us);
+                    if let (Transform::Text, CellRef::Text(text)) = (&feature.transform, cell) {
+                        self.payloads.insert(self.from + feature.feature, Payload::text(text));
+                    }
+                }
+            }
+        }
+        is_known
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,74 @@
+//! Which register rows a view reads, and the way from an entity to each of them.
+
+use crate::views::column::{Step, Transform};
+use crate::views::view::{FeatureView, Source};
+use schema::{EntityKind, civil};
+
+/// A view reads the rows of `table` whose `column` holds the key that `path` leads to.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Dependency {
+    pub table: &'static str,
+    pub column: usize,
+    /// Starts at the entity's key. Empty where that key is the one.
+    pub path: Vec<Step>,
+    /// A time column: only entities that are later than a row read it.
+    pub earlier_by: Option<usize>,
+}
+
+impl FeatureView {
+    /// Each once, those that are found by the entity's own key first.
+    pub fn dependencies(&self) -> Vec<Dependency> {
+        let entity = self.entity();
+        let by_key = |table, path: &[Step]| Dependency {
+            table,
+            column: 0,
+            path: path.to_vec(),
+            earlier_by: None,
+        };
+        let mut all = vec![by_key(entity.table_name(), &[])];
+        if entity.includes_claims() {
+            all.push(by_key("benefit_claim", &[]));
+        }
+        let mut add = |dependency| {
+            if !all.contains(&dependency) {
+                all.push(dependency);
+            }
+        };
+        for feature in self.definitions() {
+            let steps = match &feature.source {
+                Source::Column { path, .. } => path.steps(),
+                Source::Rows { of, .. } => {
+                    let Some(rows) = of.selection(entity) else { continue };
+                    add(Dependency {
+                        table: civil::TABLES[rows.chronicle.table].name,
+                        column: rows.chronicle.owner,
+                        path: of.via_steps().to_vec(),
+                        earlier_by: rows.only_earlier.then_some(rows.chronicle.time),
+                    });
+                    of.via_steps()
+                }
+                _ => continue,
+            };
+            for (at, step) in steps.iter().enumerate() {
+                add(by_key(step.table.name, &steps[..at]));
+            }
+        }
+        all.sort_by_key(|dependency| dependency.path.len());
+        all
+    }
+
+    /// Whether a change to this table can change a value of the view, or add an entity to it.
+    pub fn reads_table(&self, table: &str) -> bool {
+        self.dependencies().iter().any(|dependency| dependency.table == table)
+    }
+
+    /// Whether it has an entity, or reads registers in a way, that programs below level 8 do not know.
+    pub fn reads_extended_rows(&self) -> bool {
+        !EntityKind::ORIGINAL.contains(&self.entity())
+            || self.definitions().iter().any(|feature| match &feature.source {
+                Source::Column { transform, .. } => *transform == Transform::Length,
+                Source::Rows { of, .. } => of.is_extended(self.entity()),
+                _ => false,
+            })
+    }
+}

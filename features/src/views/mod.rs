@@ -1,0 +1,14 @@
+//! Feature views: their definition, validation and read plan, and the vectors they produce.
+
+pub mod builtin;
+pub(crate) mod chronicle;
+pub mod column;
+pub(crate) mod dependency;
+pub(crate) mod event_kinds;
+pub(crate) mod plan;
+pub(crate) mod row_filter;
+pub(crate) mod value_type;
+pub mod vector;
+pub mod view;
+pub(crate) mod view_error;
+pub(crate) mod view_text;

@@ -1,0 +1,191 @@
+//! A view in the words of its TOML text, which are also what is stored of it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::expressions::Expression;
+use crate::sequences::Sequence;
+use crate::views::chronicle::RowsColumn;
+use crate::views::column::Transform;
+use crate::views::view::{
+    FeatureDef, FeatureError, FeatureView, Head, RequestValue, Source, ViewError,
+};
+
+/// What a feature's `kind` says when it means every kind.
+const ANY_KIND: &str = "any";
+
+/// A view as it is written.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ViewText {
+    pub(crate) name: String,
+    pub(crate) entity: String,
+    pub(crate) version: u32,
+    #[serde(default)]
+    pub(crate) utc_offset_h: i8,
+    #[serde(default)]
+    pub(crate) request: Vec<RequestValue>,
+    #[serde(default)]
+    pub(crate) helper: Vec<FeatureText>,
+    pub(crate) feature: Vec<FeatureText>,
+}
+
+/// A feature as it is written: from a window, from rows, from a column, or from other features.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct FeatureText {
+    pub(crate) name: String,
+    #[serde(default)]
+    pub(crate) kind: Option<String>,
+    #[serde(default)]
+    pub(crate) rows: Option<String>,
+    #[serde(default)]
+    pub(crate) of: Option<String>,
+    #[serde(default)]
+    pub(crate) via: Option<String>,
+    #[serde(default, rename = "where")]
+    pub(crate) filter: Option<toml::Table>,
+    #[serde(default)]
+    pub(crate) aggregate: Option<String>,
+    #[serde(default)]
+    pub(crate) window: Option<String>,
+    #[serde(default)]
+    pub(crate) hour: Option<u8>,
+    #[serde(default)]
+    pub(crate) column: Option<String>,
+    #[serde(default)]
+    pub(crate) transform: Option<String>,
+    #[serde(default)]
+    pub(crate) expression: Option<String>,
+    #[serde(default)]
+    pub(crate) default: f64,
+    #[serde(default)]
+    pub(crate) ttl_us: Option<i64>,
+    #[serde(default)]
+    pub(crate) seconds: Option<f64>,
+    #[serde(default)]
+    pub(crate) samples: Option<u32>,
+    #[serde(default)]
+    pub(crate) rate_hz: Option<f64>,
+    #[serde(default)]
+    pub(crate) stride_s: Option<f64>,
+    #[serde(default)]
+    pub(crate) max_gap_s: Option<f64>,
+}
+
+impl TryFrom<ViewText> for FeatureView {
+    type Error = ViewError;
+
+    fn try_from(text: ViewText) -> Result<Self, ViewError> {
+        let features =
+            text.feature.into_iter().map(FeatureDef::try_from).collect::<Result<_, _>>()?;
+        let head = Head {
+            name: &text.name,
+            entity: text.entity.parse()?,
+            version: text.version,
+            utc_offset_h: text.utc_offset_h,
+            request: text.request,
+            helpers: text.helper.into_iter().map(FeatureDef::try_from).collect::<Result<_, _>>()?,
+        };
+        Self::new(head, features)
+    }
+}
+
+impl From<FeatureView> for ViewText {
+    fn from(view: FeatureView) -> Self {
+        let feature = view.features().iter().cloned().map(FeatureText::from).collect();
+        Self {
+            name: view.name().to_owned(),
+            entity: view.entity().to_string(),
+            version: view.version(),
+            utc_offset_h: view.utc_offset_h(),
+            request: view.request().to_vec(),
+            helper: view.helpers().iter().cloned().map(FeatureText::from).collect(),
+            feature,
+        }
+    }
+}
+
+impl TryFrom<FeatureText> for FeatureDef {
+    type Error = ViewError;
+
+    fn try_from(text: FeatureText) -> Result<Self, ViewError> {
+        let source =
+            text.source().map_err(|why| ViewError::Feature { feature: text.name.clone(), why })?;
+        Ok(Self { name: text.name, source, default: text.default, ttl_us: text.ttl_us })
+    }
+}
+
+impl FeatureText {
+    fn source(&self) -> Result<Source, FeatureError> {
+        if let Some(sequence) = Sequence::parse(self)? {
+            return Ok(Source::Sequence(sequence));
+        }
+        if self.rows.is_some() || self.of.is_some() || self.via.is_some() || self.filter.is_some() {
+            return self.rows();
+        }
+        match (&self.kind, &self.aggregate, &self.column, &self.expression) {
+            (Some(kind), Some(aggregate), None, None) if self.transform.is_none() => {
+                let kind = if kind == ANY_KIND { None } else { Some(kind.parse()?) };
+                let window = self.window.as_deref().map(str::parse).transpose()?;
+                Ok(Source::Window { kind, aggregate: aggregate.parse()?, window, hour: self.hour })
+            }
+            (None, None, Some(column), None) if self.window.is_none() && self.hour.is_none() => {
+                let transform =
+                    self.transform.as_deref().map_or(Ok(Transform::Number), str::parse)?;
+                Ok(Source::Column { path: column.parse()?, transform })
+            }
+            (None, None, None, Some(text))
+                if self.window.is_none() && self.hour.is_none() && self.transform.is_none() =>
+            {
+                Ok(Source::Expression(Expression::parse(text)?))
+            }
+            _ => Err(FeatureError::Source),
+        }
+    }
+
+    fn rows(&self) -> Result<Source, FeatureError> {
+        let others = [&self.kind, &self.column, &self.transform, &self.expression];
+        match (&self.rows, &self.of, &self.aggregate) {
+            (Some(rows), Some(of), Some(aggregate))
+                if others.iter().all(|other| other.is_none()) && self.hour.is_none() =>
+            {
+                let of = RowsColumn::parse(rows, of, self.via.as_deref(), self.filter.as_ref())?;
+                let window = self.window.as_deref().map(str::parse).transpose()?;
+                Ok(Source::Rows { of, aggregate: aggregate.parse()?, window })
+            }
+            _ => Err(FeatureError::Source),
+        }
+    }
+}
+
+impl From<FeatureDef> for FeatureText {
+    fn from(def: FeatureDef) -> Self {
+        let FeatureDef { name, source, default, ttl_us } = def;
+        let mut text = Self { name, default, ttl_us, ..Self::default() };
+        match source {
+            Source::Window { kind, aggregate, window, hour } => {
+                text.kind = Some(kind.as_ref().map_or(ANY_KIND, |kind| kind.as_str()).to_owned());
+                text.aggregate = Some(aggregate.to_string());
+                text.window = window.map(|over| over.to_string());
+                text.hour = hour;
+            }
+            Source::Rows { of, aggregate, window } => {
+                text.rows = Some(of.table().name.to_owned());
+                text.of = Some(of.column().name.to_owned());
+                text.via = of.via.map(|path| path.as_str().to_owned());
+                text.filter = of.filter.written().cloned();
+                text.aggregate = Some(aggregate.to_string());
+                text.window = window.map(|over| over.to_string());
+            }
+            Source::Column { path, transform } => {
+                text.column = Some(path.as_str().to_owned());
+                text.transform = Some(transform.to_string());
+            }
+            Source::Sequence(sequence) => sequence.write(&mut text),
+            Source::Expression(expression) => {
+                text.expression = Some(expression.as_str().to_owned());
+            }
+        }
+        text
+    }
+}

@@ -1,0 +1,10 @@
+//! The integration tests of the feature store, linked as one program.
+#![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test may stop at once")]
+
+mod aggregates;
+mod changing_views;
+mod kinds;
+mod late_views;
+mod oracle;
+mod views_beside_each_other;
+mod windows;
