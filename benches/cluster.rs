@@ -110,7 +110,7 @@ impl Cluster {
         let begin_us = now_us - feed.now_us();
         let client = Client::by(&self.login, &self.grpc)?;
         for part in all.chunks(EVENTS_PER_REQUEST) {
-            let later = |event: &features::Event| {
+            let later = |event: &schema::Event| {
                 let mut message = proto::hearth::Event::from(event.clone());
                 message.event_time_us += begin_us;
                 message

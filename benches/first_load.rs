@@ -11,7 +11,7 @@ mod usage;
 
 use anyhow::Context as _;
 use cluster::Cluster;
-use features::civil;
+use schema::civil;
 use stages::Stages;
 use std::path::Path;
 use std::time::Instant;

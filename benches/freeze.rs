@@ -3,8 +3,8 @@
 
 use anyhow::Context as _;
 use benches::{BEGIN_US, Feed, registers};
-use features::At;
-use features::table::encode_row;
+use schema::At;
+use schema::table::encode_row;
 use state::{Command, State};
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};

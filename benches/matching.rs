@@ -1,8 +1,8 @@
 //! How long the log waits while a whole district is matched with its policies, and what a changed row costs then.
 #![allow(clippy::expect_used, clippy::print_stdout, reason = "a bench may stop at once")]
 
-use features::table::{Cell, decode_row, encode_row};
-use features::{At, civil};
+use schema::table::{Cell, decode_row, encode_row};
+use schema::{At, civil};
 use simulate::{District, Plan};
 use state::{Command, Level, Reply, State};
 use std::time::{Duration, Instant};

@@ -12,13 +12,12 @@
 //! hazards, and everybody is scored once.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a measuring program may stop at once")]
 
-use features::At;
-use features::event::Event;
-use features::table::{Cell, Table, encode_row};
-use features::window::{DAY_US, HOUR_US, MINUTE_US};
-use features::{EntityKind, Kind};
 use rand::Rng as _;
 use rand_chacha::ChaCha8Rng;
+use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
+use schema::event::Event;
+use schema::table::{Cell, Table, encode_row};
+use schema::{At, EntityKind, Kind};
 use scores::ScoreRecord;
 use simulate::{District, Plan, Sink};
 use state::{Command, Dedup, Level, State};

@@ -4,7 +4,7 @@
 mod usage;
 
 use benches::{BEGIN_US, Feed};
-use features::{EventColumns, EventRow};
+use schema::{EventColumns, EventRow};
 use std::fmt::Write as _;
 use std::path::Path;
 use usage::Usage;

@@ -2,8 +2,8 @@
 
 use crate::Hazard;
 use anyhow::Context as _;
-use features::event::Event;
-use features::table::Cell;
+use schema::event::Event;
+use schema::table::Cell;
 use simulate::District;
 use std::collections::{BTreeMap, HashMap};
 

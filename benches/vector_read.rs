@@ -6,9 +6,10 @@
 use benches::{BEGIN_US, resident_key, rng, state_of};
 use criterion::measurement::WallTime;
 use criterion::{BenchmarkGroup, Criterion, criterion_group, criterion_main};
-use features::{EntityKind, FeatureRows, Kind, RowSource, Store};
+use features::{FeatureRows, Store};
 use rand::Rng as _;
 use rand::seq::SliceRandom as _;
+use schema::{EntityKind, Kind, RowSource};
 use state::State;
 use std::hint::black_box;
 use std::time::{Duration, Instant};

@@ -3,8 +3,9 @@
 
 use benches::{resident_key, rng, state_of};
 use criterion::{Criterion, criterion_group, criterion_main};
-use features::{EntityKind, Status};
+use features::Status;
 use rand::Rng as _;
+use schema::EntityKind;
 use serving::watch::{Codes, Counter, Groups, of_rows};
 use std::hint::black_box;
 

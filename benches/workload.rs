@@ -6,12 +6,11 @@ mod environment;
 
 pub use environment::{asked, keep};
 
-use features::At;
-use features::civil;
-use features::event::Event;
-use features::table::{Cell, ColumnType, Table, encode_row};
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
+use schema::event::Event;
+use schema::table::{Cell, ColumnType, Table, encode_row};
+use schema::{At, civil};
 use state::{Command, State};
 use std::collections::BTreeMap;
 use std::ops::Range;

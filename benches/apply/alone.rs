@@ -4,7 +4,8 @@
 
 use crate::clock;
 use crate::district::Stream;
-use features::{EntityKind, Event, Kind, Store, effective_time_us};
+use features::Store;
+use schema::{EntityKind, Event, Kind, effective_time_us};
 use state::State;
 use std::time::Duration;
 

@@ -3,12 +3,11 @@
 //! the rate is its steady one.
 
 use benches::{BEGIN_US, resident_key, rng};
-use features::civil;
-use features::event::Event;
-use features::table::{Cell, Table, encode_row};
-use features::{EntityKind, Kind};
 use rand::Rng as _;
 use rand_chacha::ChaCha8Rng;
+use schema::event::Event;
+use schema::table::{Cell, Table, encode_row};
+use schema::{EntityKind, Kind, civil};
 use state::{Command, State};
 use std::collections::{BTreeMap, VecDeque};
 

@@ -12,9 +12,8 @@ mod district;
 
 use benches::BEGIN_US;
 use district::Stream;
-use features::At;
-use features::Event;
 use rustix::time::{ClockId, clock_gettime};
+use schema::{At, Event};
 use state::{Command, State};
 use std::collections::HashMap;
 use std::fmt::Write as _;
@@ -65,7 +64,7 @@ fn main() -> anyhow::Result<()> {
         "\nApply: {residents} residents, {homes} homes, {} devices heard, {} events before, {} remembered, {} cases, {} MB resident\n\n\
          | commands of events | an event | events/s | decoding | bytes copied and a line changed | counted by name | over the floor |\n\
          |---|---|---|---|---|---|---|\n",
-        state.features().entity_count(features::EntityKind::Device),
+        state.features().entity_count(schema::EntityKind::Device),
         state.events_total(),
         state.dedup().len(),
         state.cases().alerts_total,

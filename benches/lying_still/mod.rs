@@ -7,8 +7,8 @@ mod recorded_flats;
 
 pub(crate) use model::HazardModel;
 
-use features::Event;
 use recorded_flats::{DAY_US, FLATS, days, events, found, is_in, rules};
+use schema::Event;
 
 const HOUR_US: i64 = DAY_US / 24;
 /// The time zone of the model's view. A flat's events are moved so that they keep their local time in it.

@@ -1,8 +1,9 @@
 //! `home_hazard` over a stream of events, without a cluster: when it would open a case.
 
 use anyhow::Context as _;
-use features::{EntityKind, Event, FeatureView, Store, effective_time_us};
+use features::{FeatureView, Store};
 use models::{Alert, LinfaModel, Model as _, Package, VIEW};
+use schema::{EntityKind, Event, effective_time_us};
 use std::collections::BTreeMap;
 use std::path::Path;
 

@@ -9,9 +9,9 @@ use benches::resident_mb;
 use benches::{EVENTS, PERIOD};
 use client::Client;
 use client::subscriber::Subscriber;
-use features::table::Cell;
 use parking_lot::Mutex;
 use proto::hearth::{Event, WatchScoresRequest};
+use schema::table::Cell;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -42,7 +42,7 @@ impl District {
             "csv",
         ])?;
         let traffic = Traffic::new(&homes.lines().skip(1).map(str::to_owned).collect::<Vec<_>>());
-        let width = features::civil::table("device").context("no table device")?.columns.len();
+        let width = schema::civil::table("device").context("no table device")?.columns.len();
         let row = |watch: &String| {
             let mut row =
                 vec![Cell::text(watch), Cell::text(dwelling_of(watch)), Cell::text("wear")];

@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 
 use crate::oracle::{BASE_US, Event, KEY, check, event, record, restored, span, view};
-use features::window::{DAY_US, HOUR_US, MINUTE_US};
-use features::{FeatureView, Kind, Store, Window};
+use features::{FeatureView, Store, Window};
 use proptest::prelude::*;
+use schema::Kind;
+use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 
 fn views() -> Vec<FeatureView> {
     ["respiration", "door", "any"].map(|kind| view(kind, &Window::ALL)).into()

@@ -7,9 +7,9 @@ use crate::oracle::{
     BASE_US, Event, KEY, check, event, of_kind, recompute, record, restored, span, view,
 };
 use features::backfill::{self, History};
-use features::window::{DAY_US, MINUTE_US};
 use features::{Aggregate, FeatureView, Source, Status, Store, Window};
 use proptest::prelude::*;
+use schema::calendar::{DAY_US, MINUTE_US};
 
 #[derive(Clone, Debug)]
 enum Step {
@@ -134,7 +134,7 @@ proptest! {
         let mut in_force: Vec<Option<usize>> = vec![None; pool.len()];
         let mut eager = Store::new();
         eager.advance(begun_us);
-        eager.slot(features::EntityKind::Resident, KEY);
+        eager.slot(schema::EntityKind::Resident, KEY);
         eager.serve(std::iter::empty());
         let mut lazy = eager.clone();
         let (mut events, mut now_us): (Vec<Event>, i64) = (Vec::new(), begun_us);
@@ -179,7 +179,7 @@ fn chunks_of(store: &Store, recorded: &[Event]) -> Vec<Vec<u8>> {
     let mut history = History::for_backfill(store).unwrap();
     let needs = history.needs().remove(0);
     for event in recorded.iter().filter(|event| event.at_us <= needs.until_us) {
-        let value = features::fixed::to_micros(event.value).unwrap();
+        let value = schema::fixed::to_micros(event.value).unwrap();
         let reading = features::Reading { at_us: event.at_us, value };
         history.add((needs.entity, KEY), event.kind.as_str(), reading, 0);
     }
@@ -208,7 +208,7 @@ proptest! {
         let mut live = Store::serving(std::iter::empty());
         for store in [&mut always, &mut live] {
             store.advance(BASE_US);
-            store.slot(features::EntityKind::Resident, KEY);
+            store.slot(schema::EntityKind::Resident, KEY);
         }
         let mut replica = live.clone();
         let (mut in_force, mut events) = (vec![false; pool.len()], Vec::new());

@@ -1,6 +1,6 @@
 //! The page of events says of each kind what the doors do.
 
-use features::Kind;
+use schema::Kind;
 
 /// What stands of a kind in the table, up to its meaning.
 fn row(kind: Kind) -> String {

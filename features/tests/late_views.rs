@@ -1,7 +1,8 @@
 //! Views that are in force after readings came.
 
 use features::Status::{Default, Partial, Present, Unheard};
-use features::{EntityKind, FeatureView, Kind, Store};
+use features::{FeatureView, Store};
+use schema::{EntityKind, Kind};
 
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;

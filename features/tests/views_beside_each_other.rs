@@ -1,7 +1,8 @@
 //! A view that is pushed or retired changes nothing of those in force, and what comes after it counts.
 
 use features::Status::{Default, Partial, Present, Unheard};
-use features::{EntityKind, FeatureView, Kind, Status, Store};
+use features::{FeatureView, Status, Store};
+use schema::{EntityKind, Kind};
 
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;

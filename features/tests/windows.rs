@@ -1,8 +1,9 @@
 //! The store against a plain recomputation from the readings, whatever the order they came in.
 
-use features::window::{DAY_US, HOUR_US, MINUTE_US};
-use features::{EntityKind, FeatureView, Kind, Landing, Reading, Store, Summary, Window, fixed};
+use features::{FeatureView, Landing, Reading, Store, Summary, Window};
 use proptest::prelude::*;
+use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
+use schema::{EntityKind, Kind, fixed};
 use std::fmt::Write as _;
 
 /// An hour's edge, so that small steps cross the edges of every hop.

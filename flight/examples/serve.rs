@@ -13,8 +13,9 @@ mod fake_node;
 use std::{io::Read, sync::Arc};
 
 use fake_node::{FakeNode, blank_row};
-use features::{civil, table::Cell};
 use flight::{incoming, server_builder, service};
+use schema::civil;
+use schema::table::Cell;
 use warehouse::Live;
 
 const DWELLINGS: i64 = 1000;

@@ -17,8 +17,8 @@ use arrow_flight::{
     decode::FlightRecordBatchStream, encode::FlightDataEncoderBuilder, error::FlightError,
 };
 use bytes::Bytes;
-use features::table::Cell;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
+use schema::table::Cell;
 use tonic::{Response, Status, metadata::MetadataMap};
 use warehouse::{Error, Warehouse};
 

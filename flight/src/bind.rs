@@ -8,7 +8,7 @@ use arrow::{
         Time64MicrosecondType, TimeUnit, UInt64Type,
     },
 };
-use features::table::{Cell, ColumnType};
+use schema::table::{Cell, ColumnType};
 use warehouse::{Error, Parameter, read_column};
 
 /// Each set of parameters is a run of the statement.

@@ -4,10 +4,8 @@
 use std::sync::Arc;
 
 use arrow::{array::RecordBatch, compute::cast};
-use features::{
-    civil,
-    table::{Cell, ColumnType, Mode, Table},
-};
+use schema::civil;
+use schema::table::{Cell, ColumnType, Mode, Table};
 use warehouse::{
     Checked, Error, Parameter,
     lexer::{Token, tokens, trimmed},

@@ -10,7 +10,7 @@ use arrow::datatypes::{DataType, Field, Schema};
 use arrow_flight::sql::{
     CommandGetCatalogs, CommandGetDbSchemas, CommandGetTableTypes, CommandGetTables,
 };
-use features::dictionary::{column_remark, table_remark};
+use schema::dictionary::{column_remark, table_remark};
 use warehouse::{CATALOG, Error, Names, SCHEMA};
 
 use super::analyst::Analyst;

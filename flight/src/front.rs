@@ -10,9 +10,9 @@ use arrow_flight::{
     flight_service_server::FlightService,
     sql::{Any, Command, CommandStatementQuery, ProstMessageExt, TicketStatementQuery},
 };
-use features::civil;
 use futures::{StreamExt, stream};
 use prost::Message;
+use schema::civil;
 use tonic::{Request, Response, Status, Streaming, metadata::MetadataMap};
 use warehouse::{CATALOG, Live, SCHEMA, Warehouse, export_history, portrait_schema};
 

@@ -167,7 +167,7 @@ fn number_of(handle: &[u8]) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use features::table::Cell;
+    use schema::table::Cell;
 
     use super::*;
 

@@ -6,12 +6,10 @@ use arrow_flight::{
     error::FlightError,
     sql::{CommandStatementIngest, TableExistsOption, server::PeekableFlightDataStream},
 };
-use features::{
-    civil,
-    table::{Mode, RowError, Table, encode_row},
-};
 use flight_client::MORE_OPTION;
 use futures::{StreamExt, TryStreamExt};
+use schema::civil;
+use schema::table::{Mode, RowError, Table, encode_row};
 use std::time::Duration;
 use tonic::{Request, Status};
 use warehouse::{CATALOG, Error, SCHEMA, nearest, rows_of};

@@ -7,7 +7,7 @@ use arrow::{
     datatypes::{DataType, Field, Schema, SchemaRef},
 };
 use arrow_flight::sql::CommandGetPrimaryKeys;
-use features::civil;
+use schema::civil;
 use warehouse::{CATALOG, Error, SCHEMA};
 
 static PRIMARY: LazyLock<SchemaRef> = LazyLock::new(|| {

@@ -11,9 +11,9 @@ use arrow_flight::{
         DoPutPreparedStatementResult, ProstMessageExt, server::PeekableFlightDataStream,
     },
 };
-use features::table::Cell;
 use futures::TryStreamExt;
 use prost::Message;
+use schema::table::Cell;
 use tonic::{Request, Response, Status, metadata::MetadataMap};
 use warehouse::{Change, Error, Parameter, lexer::trimmed, portrait_schema};
 

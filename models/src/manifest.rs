@@ -270,7 +270,7 @@ impl Manifest {
         self.watch.check()?;
         if let Some(alert) = &self.alert {
             check_name("alert.kind", &alert.kind)?;
-            if self.entity.parse().is_ok_and(|kind: features::EntityKind| !kind.has_place()) {
+            if self.entity.parse().is_ok_and(|kind: schema::EntityKind| !kind.has_place()) {
                 return Err(refuse(&format!(
                     "alert needs an entity with a place, and a {} has none",
                     self.entity

@@ -5,7 +5,7 @@ use arrow::array::{Array, ArrayRef, AsArray as _, RecordBatch};
 use arrow::compute::cast;
 use arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMicrosecondType};
 use arrow::util::display::{ArrayFormatter, FormatOptions};
-use features::table::Cell;
+use schema::table::Cell;
 
 /// A rendered report.
 #[derive(Debug)]

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use features::window::{DAY_US, HOUR_US, MINUTE_US};
-use features::{Aggregate, EntityKind, FeatureView, Kind, Source, Status, Store, Window, fixed};
+use features::{Aggregate, FeatureView, Source, Status, Store, Window};
 use proptest::prelude::*;
+use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
+use schema::{EntityKind, Kind, fixed};
 
 /// Not a whole minute, so that edges are met on purpose only.
 pub(crate) const BASE_US: i64 = 1_800_000_000_000_000 + 12_345_678;

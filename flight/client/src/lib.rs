@@ -10,8 +10,9 @@ use arrow_flight::{
         client::FlightSqlServiceClient,
     },
 };
-use features::{civil, table::Cell};
 use futures::{StreamExt, TryStreamExt, stream};
+use schema::civil;
+use schema::table::Cell;
 use tls::Way;
 use tonic::transport::{Channel, Endpoint};
 use warehouse::{Error, LOG_INDEX_KEY, MIN_LOG_INDEX_HEADER, READ_HEADER, rows_to_batch};

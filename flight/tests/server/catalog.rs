@@ -13,9 +13,9 @@ use arrow_flight::{
         CommandStatementQuery, ProstMessageExt, SqlInfo,
     },
 };
-use features::civil;
 use futures::TryStreamExt;
 use prost::Message;
+use schema::civil;
 use warehouse::LOG_INDEX_KEY;
 
 use crate::running::*;

@@ -10,11 +10,9 @@ use std::{
     time::Duration,
 };
 
-use features::{
-    civil,
-    table::{Cell, Table},
-};
 use parking_lot::Mutex;
+use schema::civil;
+use schema::table::{Cell, Table};
 use tokio::sync::watch;
 use warehouse::{
     Error, FeatureRow, Indicator, LastEvent, Live, NodeRow, Portrait, Recording, Seen, Settings,
@@ -140,7 +138,7 @@ impl Live for FakeNode {
     }
 
     async fn ingest(&self, table: &'static Table, rows: Vec<Vec<u8>>) -> Result<u64, Error> {
-        let decoded = rows.iter().map(|row| features::table::decode_row(row));
+        let decoded = rows.iter().map(|row| schema::table::decode_row(row));
         Ok(self.write(table, decoded.collect::<Result<_, _>>()?) + *self.ahead.lock())
     }
 

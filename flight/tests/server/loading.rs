@@ -7,8 +7,9 @@ use arrow::{
     array::{ArrayRef, AsArray, Int64Array, RecordBatch, StringArray},
     datatypes::Float64Type,
 };
-use features::{civil, table::Cell};
 use futures::TryStreamExt;
+use schema::civil;
+use schema::table::Cell;
 
 use crate::running::*;
 

@@ -10,10 +10,11 @@ use arrow::{
 use arrow_flight::{
     FlightClient, FlightInfo, error::FlightError, sql::client::FlightSqlServiceClient,
 };
-use features::{civil, table::Cell};
 use flight::{incoming, server_builder, service};
 use flight_client::Client;
 use futures::TryStreamExt;
+use schema::civil;
+use schema::table::Cell;
 use tonic::{
     Code,
     transport::{Channel, Endpoint},

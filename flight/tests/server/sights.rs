@@ -6,9 +6,10 @@ use arrow_flight::{
     FlightClient, Ticket,
     sql::client::{FlightSqlServiceClient, PreparedStatement},
 };
-use features::{Class, civil, table::Cell};
 use flight_client::Client;
 use futures::TryStreamExt;
+use schema::table::Cell;
+use schema::{Class, civil};
 use tonic::{Code, transport::Channel};
 use warehouse::{Error, PURPOSE_HEADER, Sight, Visitor};
 

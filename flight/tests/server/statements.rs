@@ -10,9 +10,9 @@ use arrow_flight::{
     Ticket,
     sql::{CommandPreparedStatementQuery, ProstMessageExt},
 };
-use features::civil;
 use futures::TryStreamExt;
 use prost::Message;
+use schema::civil;
 use tonic::Code;
 use warehouse::Error;
 

@@ -7,7 +7,7 @@ use arrow::{
     compute::{CastOptions, cast_with_options},
     datatypes::{DataType, Date32Type, Float64Type, Int64Type, TimeUnit, TimestampMicrosecondType},
 };
-use features::table::{Cell, ColumnType};
+use schema::table::{Cell, ColumnType};
 
 /// A microsecond is the finest time that is kept.
 const TIME: DataType = DataType::Timestamp(TimeUnit::Microsecond, None);

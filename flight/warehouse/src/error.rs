@@ -110,8 +110,8 @@ impl From<ArrowError> for Error {
     }
 }
 
-impl From<features::table::RowError> for Error {
-    fn from(error: features::table::RowError) -> Self {
+impl From<schema::table::RowError> for Error {
+    fn from(error: schema::table::RowError) -> Self {
         Self::Invalid(error.to_string())
     }
 }

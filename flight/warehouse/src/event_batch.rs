@@ -8,7 +8,8 @@ use arrow::{
     },
     buffer::{NullBuffer, OffsetBuffer},
 };
-use features::{EventColumns, Texts, table::Table};
+use schema::table::Table;
+use schema::{EventColumns, Texts};
 
 use crate::{Error, table_schema};
 
@@ -61,7 +62,7 @@ fn texts(column: Texts, nulls: Option<NullBuffer>) -> Result<ArrayRef, Error> {
 
 #[cfg(test)]
 mod tests {
-    use features::{EventRow, civil};
+    use schema::{EventRow, civil};
 
     use super::*;
     use crate::rows_to_batch;

@@ -1,9 +1,7 @@
 //! What a peer missed: rows of history tables by the log index that they were written at.
 
-use features::{
-    lake::SEALED_TABLE,
-    table::{Mode, Table},
-};
+use schema::lake::SEALED_TABLE;
+use schema::table::{Mode, Table};
 
 use crate::{Answer, CATALOG, Checked, Error, SCHEMA, Warehouse, database::lake::EVENTS_OF};
 

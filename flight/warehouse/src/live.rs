@@ -2,10 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use features::{
-    FeatureView,
-    table::{Cell, Table},
-};
+use features::FeatureView;
+use schema::table::{Cell, Table};
 
 use crate::{Error, Names, Online, Portrait, Predictor, Seen, Visitor};
 
@@ -77,7 +75,7 @@ pub trait Live: Send + Sync + 'static {
     }
 
     /// Replicates rows of a reference table, upserting by key; gives the index they are at. They are checked, fit one
-    /// entry of the log, and are as [`features::table::encode_row`] makes them.
+    /// entry of the log, and are as [`schema::table::encode_row`] makes them.
     async fn ingest(&self, table: &'static Table, rows: Vec<Vec<u8>>) -> Result<u64, Error>;
 
     /// Returns once the warehouse has recorded `index`, or [`Error::Late`] after `timeout`.

@@ -10,10 +10,8 @@ use arrow::{
     },
     datatypes::{DataType, Field, Fields, Schema, SchemaRef, TimeUnit},
 };
-use features::{
-    EncodedRows,
-    table::{Cell, ColumnType, Table, decode_into},
-};
+use schema::EncodedRows;
+use schema::table::{Cell, ColumnType, Table, decode_into};
 
 use crate::{Error, cast::read_column};
 

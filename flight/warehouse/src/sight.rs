@@ -1,6 +1,7 @@
 //! What a caller may see of people, and what is written down when somebody is looked at.
 
-use features::{Class, dictionary::class};
+use schema::Class;
+use schema::dictionary::class;
 
 use crate::Error;
 

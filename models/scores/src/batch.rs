@@ -1,8 +1,8 @@
 //! Scores of one model version, as the leader's scorer writes them into the log.
 
 use crate::{ScoreAlert, ScoreRecord};
-use features::EntityKind;
-use features::table::Cell;
+use schema::EntityKind;
+use schema::table::Cell;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -111,7 +111,7 @@ impl ScoreBatch {
         &self,
         score: &EntityScore,
         (log_index, seq): (u64, u32),
-        changes: &mut features::Changes,
+        changes: &mut schema::Changes,
     ) {
         let row = self.record(score).into_row(log_index);
         if self.entity_kind == EntityKind::Resident {

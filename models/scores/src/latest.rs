@@ -2,7 +2,7 @@
 
 use crate::newest_scores::{NewestScore, Said};
 use crate::{EntityScore, ScoreBatch};
-use features::{At, Changes, EntityKind, Keyed};
+use schema::{At, Changes, EntityKind, Keyed};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -1,9 +1,9 @@
 //! What the tables say of models: `model_version`, `model_history`, `model_validation`, `model_shadow`.
 
 use crate::Scoring;
-use features::table::Cell;
-use features::{At, Changes, civil};
 use registry::{Change, Status, Verdict, Version};
+use schema::table::Cell;
+use schema::{At, Changes, civil};
 use std::collections::BTreeSet;
 
 impl Scoring {

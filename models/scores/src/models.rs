@@ -1,8 +1,8 @@
 //! Models into the replicated registry, and from one state of it to the next.
 
 use crate::Scoring;
-use features::{At, Changes, Refusal, words};
 use registry::{By, Compared, Digests, Error, Gates, Push, Verdict};
+use schema::{At, Changes, Refusal, words};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -4,8 +4,8 @@
 //! This is the layout below level 8, which the released programs store and hash. `latest.rs` replaces it.
 
 use crate::ScoreRecord;
-use features::hex;
 use imbl::{OrdSet, Vector};
+use schema::hex;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use sha2::{Digest as _, Sha256};

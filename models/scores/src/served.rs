@@ -1,7 +1,7 @@
 //! Scores that calls were answered with, as rows of the table `served_score`.
 
-use features::table::Cell;
-use features::{At, Changes};
+use schema::table::Cell;
+use schema::{At, Changes};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

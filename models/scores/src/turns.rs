@@ -2,9 +2,10 @@
 
 use crate::newest_scores::{NewestScore, NewestScores};
 use crate::{EntityScore, LatestScores, ScoreBatch};
-use features::table::Cell;
-use features::{At, Changes, EntityKind, Paged, Severity, Store};
+use features::Store;
 use imbl::OrdSet;
+use schema::table::Cell;
+use schema::{At, Changes, EntityKind, Paged, Severity};
 use serde::{Deserialize, Serialize};
 
 /// The alert that a score asks for, by its model's manifest.

@@ -2,9 +2,9 @@
 //! leaders. Nodes count on their own and put what they counted into the log; here it is only added.
 
 use crate::Scoring;
-use features::At;
 use imbl::OrdMap;
 use ledger::ObservedRecord;
+use schema::At;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;

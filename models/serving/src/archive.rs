@@ -54,7 +54,7 @@ pub async fn version_of(
     if let Some(loaded) = models.archive.lock().find(&record.model_sha256) {
         return Ok(loaded);
     }
-    let blob = features::hex::decode32(&record.package_sha256).ok_or_else(|| {
+    let blob = schema::hex::decode32(&record.package_sha256).ok_or_else(|| {
         ServingError::Failed(format!("decision {} names no package", record.decision_id))
     })?;
     let loaded = Arc::new(bring_in(serving, &blob).await?);

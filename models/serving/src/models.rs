@@ -7,9 +7,10 @@ use crate::watch::{self, Counter, Groups};
 use crate::wording::Wording;
 use crate::{Loaded, Row, RowRules, Runs, Scored, ServingError, Shadows};
 use bytes::Bytes;
-use features::{Asked, EntityKind, FeatureVector, FeatureView};
+use features::{Asked, FeatureVector, FeatureView};
 use models::{Batch, Manifest, Outcome, Repository, Runtime, Verdict};
 use parking_lot::{Mutex, RwLock};
+use schema::EntityKind;
 use scores::Views;
 use state::State;
 use std::collections::BTreeMap;
@@ -266,7 +267,7 @@ impl Models {
         let files = package;
         let package =
             repository.load(self.runtime()?, &manifest.name, &manifest.version, &digests)?;
-        let sha256 = features::hex::decode32(&package.digests.model).unwrap_or_default();
+        let sha256 = schema::hex::decode32(&package.digests.model).unwrap_or_default();
         let rules = view.as_ref().map(|view| RowRules::of(&package.manifest, view));
         let (sha256_hex, rules) = (package.digests.model.clone(), rules.unwrap_or_default());
         let watch = watch_of(files, &package);

@@ -47,7 +47,7 @@ fn hash(fingerprint: &str, row: Batch<'_>) -> String {
             None => {}
         }
     }
-    features::hex::encode(&hash.finalize()[..16])
+    schema::hex::encode(&hash.finalize()[..16])
 }
 
 /// Status of a value that nobody measured: the view's default stood in.

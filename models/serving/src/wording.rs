@@ -3,10 +3,11 @@
 //! A manifest gives one label for a feature, often a statement such as "lives alone". The view says whether
 //! the number is a flag, a code, an amount or a length, and that decides what the label may claim.
 
-use features::dictionary::{self, Code, Described};
-use features::table::{Column, ColumnType};
 use features::{Aggregate, Expression, FeatureView, Operation, Source, Step, Transform};
 use models::Manifest;
+use schema::dictionary;
+use schema::dictionary::{Code, Described};
+use schema::table::{Column, ColumnType};
 use std::collections::BTreeMap;
 
 /// A reason in both languages.

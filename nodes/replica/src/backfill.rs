@@ -2,8 +2,8 @@
 //! [`features::backfill`] explains why the result is exact.
 
 use crate::replica::Replica;
-use features::Refusal;
 use features::backfill::{History, Needs, Progress, Step};
+use schema::Refusal;
 use state::{Command, Reply};
 use std::ops::Range;
 use std::sync::Arc;

@@ -7,8 +7,8 @@
 //! lets entries gather between two of them, unless a reader waits for one or the room runs out.
 
 use crate::overflow::Overflow;
-use features::Change;
 use parking_lot::{Condvar, Mutex};
+use schema::Change;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
@@ -263,8 +263,8 @@ impl Backlog {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
-    use features::table::Cell;
+    use schema::civil;
+    use schema::table::Cell;
     use std::sync::Arc;
 
     /// Far beyond what a test may take.

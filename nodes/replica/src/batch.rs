@@ -1,7 +1,7 @@
 //! The rows of one transaction of the warehouse: how many it takes, and how long the next ones gather.
 
-use features::table::Table;
-use features::{Change, EncodedRows, EventColumns};
+use schema::table::Table;
+use schema::{Change, EncodedRows, EventColumns};
 use std::collections::BTreeMap;
 use std::iter::repeat;
 use std::time::Duration;
@@ -177,8 +177,8 @@ fn let_go(table: &Table, gone: Gone, upserts: Option<&mut EncodedRows>) -> Encod
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
-    use features::table::Cell as Value;
+    use schema::civil;
+    use schema::table::Cell as Value;
 
     #[test]
     fn rows_gather_longer_while_many_come_and_not_at_all_while_some_wait() {

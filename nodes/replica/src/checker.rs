@@ -90,8 +90,8 @@ impl Replica {
         Some(format!(
             "its state differed from what most voters hold at log index {}: {} here, {} there",
             found.index,
-            features::hex::encode(&found.held),
-            features::hex::encode(&found.expected)
+            schema::hex::encode(&found.held),
+            schema::hex::encode(&found.expected)
         ))
     }
 }

@@ -1,7 +1,7 @@
 //! What the entry points need from the state to check an event, readable without the state's lock.
 
-use features::samples::SamplesError;
-use features::{EventError, EventRef, Kinds};
+use schema::samples::SamplesError;
+use schema::{EventError, EventRef, Kinds};
 use state::{Level, State};
 
 /// Checks events against what the cluster accepts now.
@@ -28,7 +28,7 @@ impl EventCheck {
         if event.samples.is_some() && !self.takes_samples {
             return Err(SamplesError::Upgrading.into());
         }
-        if !self.takes_totals && event.has(features::marks::CUMULATIVE) {
+        if !self.takes_totals && event.has(schema::marks::CUMULATIVE) {
             return Err(EventError::TotalsDuringUpgrade);
         }
         event.settle(now_us, &self.kinds).map(drop)

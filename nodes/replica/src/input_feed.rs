@@ -1,8 +1,8 @@
 //! Hands the changes of each applied entry to the leader's scorer, and wakes it.
 
-use features::table::Table;
-use features::{Change, EncodedRows};
 use parking_lot::{Condvar, Mutex};
+use schema::table::Table;
+use schema::{Change, EncodedRows};
 use state::Touch;
 use std::collections::BTreeSet;
 

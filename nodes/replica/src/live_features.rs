@@ -59,8 +59,8 @@ pub fn shown(value: f32) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::table::{Cell, encode_row};
-    use features::{At, EntityKind, Event, civil};
+    use schema::table::{Cell, encode_row};
+    use schema::{At, EntityKind, Event, civil};
     use state::Command;
     use std::collections::BTreeMap;
 

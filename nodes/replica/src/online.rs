@@ -1,8 +1,9 @@
 //! Every online value as of one log index: a copy of the features and the registers, which costs next
 //! to nothing to take, is read while the log goes on.
 
-use features::{EntityKind, FeatureView, Payload, Store};
+use features::{FeatureView, Payload, Store};
 use registers::FrozenRows;
+use schema::EntityKind;
 use state::State;
 use std::sync::Arc;
 use warehouse::{Online, OnlineRow, status_code};

@@ -1,7 +1,7 @@
 //! The newest rows of the table `score`, kept in memory so that subscribers need not wait for the warehouse.
 
-use features::{Change, EncodedRows};
 use parking_lot::Mutex;
+use schema::{Change, EncodedRows};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -81,14 +81,14 @@ impl RecentScores {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::table::Cell;
+    use schema::table::Cell;
 
     #[test]
     fn evicted_entries_are_referred_to_the_warehouse() {
         let recent = RecentScores::default();
         let mut rows = EncodedRows::default();
         rows.push(&[Cell::text("x".repeat(BYTES_MAX * 2 / 5))]);
-        let changes = [Change::Append { table: features::civil::table("score").unwrap(), rows }];
+        let changes = [Change::Append { table: schema::civil::table("score").unwrap(), rows }];
         for index in [3, 5, 9] {
             recent.put(index, &changes);
         }

@@ -8,8 +8,8 @@ use crate::batch::{Batch, GATHER, Rows};
 use crate::error::{End, Fatal};
 use crate::machine::Machine;
 use cases::Alert;
-use features::table::Mode;
-use features::{DeclaredKind, EncodedRows, EventColumns, civil};
+use schema::table::Mode;
+use schema::{DeclaredKind, EncodedRows, EventColumns, civil};
 use state::State;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
@@ -242,8 +242,8 @@ fn rows_in(recording: &Recording) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::Changes;
-    use features::table::Cell as Value;
+    use schema::Changes;
+    use schema::table::Cell as Value;
     use warehouse::{Settings, WAREHOUSE_FILE};
 
     #[test]

@@ -22,7 +22,7 @@ impl Writable {
             return Self::Nothing(out_of_service(why));
         }
         if status.majority_lost_us > 0 {
-            let since = features::utc::text(status.majority_lost_us);
+            let since = schema::utc::text(status.majority_lost_us);
             return Self::Nothing(format!(
                 "no majority since {since}: no event and no alert can come in"
             ));

@@ -1,6 +1,6 @@
 //! Applications of the last year that were not granted. All shares and effects are assumptions.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::cells::{Row, from, int, text, year_month};
 use super::dice::{Dice, logistic};

@@ -1,7 +1,7 @@
 //! Days, months and hours of the district's own clock.
 
-use features::calendar;
-use features::table::Cell;
+use schema::calendar;
+use schema::table::Cell;
 
 use super::cells::{month_name, month_of};
 use super::life::Day;

@@ -1,7 +1,7 @@
 //! Short ways to write the cells of a row.
 
-use features::calendar::Day;
-use features::table::Cell;
+use schema::calendar::Day;
+use schema::table::Cell;
 
 use super::departments::DEPARTMENTS;
 use super::dice::rounded;

@@ -1,7 +1,7 @@
 //! Contributions to the pension insurance of those who work, as three offices have them in their books, and what
 //! is wrong in these.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::calendar::{first_of, moment};
 use super::cells::{Row, from, int, month_name, month_of, text};

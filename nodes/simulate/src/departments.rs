@@ -1,6 +1,6 @@
 //! The departments that send registers, and what each of them knew when it did.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::cells::{Row, text};
 use super::dice::{Dice, Realm};

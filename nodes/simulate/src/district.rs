@@ -3,9 +3,9 @@
 use std::ops::Range;
 use std::sync::OnceLock;
 
-use features::civil;
-use features::event::Event;
-use features::table::Table;
+use schema::civil;
+use schema::event::Event;
+use schema::table::Table;
 
 use super::cells::Row;
 use super::entitled::Matches;

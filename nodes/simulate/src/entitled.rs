@@ -1,6 +1,6 @@
 //! Who is entitled to what: by the facts, and by what the registers say.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::cells::{Row, int, month_of, text};
 use super::district::{District, people};

@@ -12,7 +12,7 @@ use std::fmt;
 use std::ops::{Deref, Range};
 use std::vec;
 
-use features::event::Event;
+use schema::event::Event;
 
 use super::dice::{Dice, Realm};
 use super::district::District;

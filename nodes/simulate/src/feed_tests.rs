@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use features::event::Event;
-use features::kind::Kind;
+use schema::event::Event;
+use schema::kind::Kind;
 
 use super::feed::{Arrival, Feed};
 use super::habit::Habit;

@@ -1,6 +1,6 @@
 //! The sensors of a home, and the habits and hazards that they will show.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::cells::{Row, from, real, text, time_before, year};
 use super::dice::{Dice, Realm};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use features::event::Event;
-use features::kind::Kind;
+use schema::event::Event;
+use schema::kind::Kind;
 
 use super::district::District;
 use super::feed::{Arrival, Feed};

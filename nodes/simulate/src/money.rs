@@ -1,6 +1,6 @@
 //! Rows of policies and of what was granted under them; and who should have been granted it.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::applications::unsuccessful;
 use super::calendar::moment;

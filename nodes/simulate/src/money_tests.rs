@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::calendar::first_of;
 use super::cells::{Row, month_of, text};

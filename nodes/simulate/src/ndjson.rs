@@ -5,8 +5,8 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use features::event::Event;
-use features::table::{Cell, Table};
+use schema::event::Event;
+use schema::table::{Cell, Table};
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 

@@ -1,6 +1,6 @@
 //! Who goes out by the front door: journeys, errands at night, and people who wander.
 
-use features::kind::Kind;
+use schema::kind::Kind;
 
 use super::dice::{Dice, Realm};
 use super::habit::Habit;

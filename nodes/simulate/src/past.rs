@@ -2,9 +2,9 @@
 //!
 //! Each part is a bounded sample. Its events carry the attribute `replay`, so they raise no case.
 
-use features::event::Event;
-use features::table::{Cell, Table};
-use features::{Kind, civil};
+use schema::event::Event;
+use schema::table::{Cell, Table};
+use schema::{Kind, civil};
 
 use super::cells::{Row, from, text, time_before};
 use super::dice::{Dice, Realm};

@@ -1,6 +1,6 @@
 //! Rows of the people: residents, health, assessments.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::cells::{Row, date_before, from, int, real, text, time_before, year_month};
 use super::departments::{Report, Subject};

@@ -1,6 +1,6 @@
 //! Rows of the places: regions, grids, buildings, dwellings, households.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::cells::{Row, date_before, from, int, real, text, year};
 use super::dice::{Dice, Realm};

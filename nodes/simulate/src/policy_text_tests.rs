@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use features::civil;
-use features::table::Cell;
 use policies::{Date, Month, Outcome, Policy as Text};
+use schema::civil;
+use schema::table::Cell;
 
 use super::cells::{Row, month_of, year_month};
 use super::entitled::{By, facts};

@@ -1,6 +1,6 @@
 //! What the sensors of a home read in an hour.
 
-use features::kind::Kind;
+use schema::kind::Kind;
 
 use super::air::ppm;
 use super::dice::{Dice, Realm, rounded};

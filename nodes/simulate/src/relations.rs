@@ -1,6 +1,6 @@
 //! Rows of who belongs to whom.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::cells::{Row, from, real, text};
 use super::dice::{Dice, Realm};

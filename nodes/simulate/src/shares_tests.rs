@@ -1,7 +1,7 @@
 //! The district against published figures; `nodes/simulate/DATASET.md` lists them.
 
-use features::civil;
-use features::table::Cell;
+use schema::civil;
+use schema::table::Cell;
 
 use super::economy::Class;
 use super::{District, Plan};

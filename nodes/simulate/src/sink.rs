@@ -1,7 +1,7 @@
 //! Where a simulated district is written to.
 
-use features::event::Event;
-use features::table::{Cell, Table};
+use schema::event::Event;
+use schema::table::{Cell, Table};
 
 use super::district::{District, Maker};
 use super::feed::Feed;

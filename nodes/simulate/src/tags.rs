@@ -1,6 +1,6 @@
 //! Rows of the tags that rules give to people.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::cells::{Row, date_before, from, int, text};
 use super::dice::{Dice, Realm};

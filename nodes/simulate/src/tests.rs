@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use features::civil;
-use features::table::Cell;
+use schema::civil;
+use schema::table::Cell;
 
 use super::cells::Row;
 use super::departments::DEPARTMENTS;
@@ -26,7 +26,7 @@ fn share(count: usize, of: usize) -> f64 {
 }
 
 /// The keys of a table, each seen once.
-fn keys(table: &features::table::Table, rows: &[Row]) -> BTreeSet<Vec<u8>> {
+fn keys(table: &schema::table::Table, rows: &[Row]) -> BTreeSet<Vec<u8>> {
     let keys: BTreeSet<_> = rows.iter().map(|row| table.key_of(row).unwrap()).collect();
     assert_eq!(keys.len(), rows.len(), "two rows of {} have one key", table.name);
     keys

@@ -1,6 +1,6 @@
 //! What no model may see: the tables that models are measured against.
 
-use features::table::{Cell, Column, ColumnType, Mode, Table};
+use schema::table::{Cell, Column, ColumnType, Mode, Table};
 
 use super::cells::{Row, int, real, text};
 use super::district::{District, Maker, everybody, homes, households, people};

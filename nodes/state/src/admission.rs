@@ -4,10 +4,10 @@ use super::dedup::{fingerprint, with_content};
 use super::doubts::UNSET_CLOCK_US;
 use super::lookahead::Coming;
 use super::{Level, State};
-use features::event::ID_BYTES_MAX;
-use features::window::{HOUR_US, MINUTE_US};
-use features::{EventRef, Kind, marks};
 use rules::{is_replay, is_undated};
+use schema::calendar::{HOUR_US, MINUTE_US};
+use schema::event::ID_BYTES_MAX;
+use schema::{EventRef, Kind, marks};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 /// In place of a period: an alarm of a replay paged nobody, so the same alarm sent live is no duplicate of it.

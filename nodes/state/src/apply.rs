@@ -9,12 +9,13 @@ use super::subsidies::{Subsidies, reply};
 use super::{Checks, Command, Dedup, Level, Once, Recent, Reply};
 use access::Access;
 use cases::Cases;
-use features::lake::Seals;
-use features::{At, Change, Changes, EventRef, Refusal, Store};
+use features::Store;
 use ledger::{Ledger, Observed, ObservedRecord, Written};
 use registers::{Places, Registers};
 use rules::Monitor;
 use saved::Shelf;
+use schema::lake::Seals;
+use schema::{At, Change, Changes, EventRef, Refusal};
 use scores::Scoring;
 
 /// Everything that the log says, held in memory: the rooms, and what the log itself needs.

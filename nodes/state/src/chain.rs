@@ -39,7 +39,7 @@ impl Link {
 mod tests {
     use super::*;
     use crate::{Command, State};
-    use features::{At, hex};
+    use schema::{At, hex};
 
     /// The sums are by Python's hashlib and xxHash 0.8.4, which has four ways by the length of what it is given.
     #[test]

@@ -2,7 +2,7 @@
 //! and reports the digest through the log. Whoever differs from what most voters hold has diverged.
 
 use super::State;
-use features::At;
+use schema::At;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

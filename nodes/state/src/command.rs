@@ -5,13 +5,13 @@ use access::{AccessStep, Seen, Stepped};
 use cases::{Alert, CaseStep, Delivery, Linkage, PlaceSilence, Roster, SilenceWanted};
 use claims::{Claim, ClaimStep};
 use entitlements::PolicyText;
-use features::{Event, Refusal};
 use ledger::{DecisionRecord, ObservedRecord, ReviewRecord, Written};
 use payouts::{CanteenRules, Done, Meal, MealOutcome, PayoutStep};
 use registers::{DeadLetter, Fed, FeedSpec, ToldRow};
 use registry::Compared;
 use rules::RulePush;
 use saved::SavedStep;
+use schema::{Event, Refusal};
 use scores::{ModelPush, ModelReport, ModelStep, ScoreRecord, WatchDelta};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -31,10 +31,10 @@ pub enum Command {
     IngestEvents {
         events: Vec<Event>,
     },
-    /// Rows of a reference table in the encoding of [`features::table::encode_row`].
+    /// Rows of a reference table in the encoding of [`schema::table::encode_row`].
     UpsertRows {
         table: String,
-        #[serde(with = "features::row_bytes")]
+        #[serde(with = "schema::row_bytes")]
         rows: Vec<Vec<u8>>,
     },
     SetRules(Never),
@@ -181,14 +181,14 @@ pub enum Command {
         by: saved::By,
     },
     /// Readings of a closed month are these files from now on.
-    SealMonth(features::lake::Seal),
+    SealMonth(schema::lake::Seal),
     /// How [`Self::IngestEvents`] is written when some events have samples: these follow, each with the position of
     /// its event.
     IngestSamples {
         events: Vec<Event>,
-        samples: Vec<(usize, features::samples::Samples)>,
+        samples: Vec<(usize, schema::samples::Samples)>,
     },
-    DeclareKind(Box<features::DeclaredKind>),
+    DeclareKind(Box<schema::DeclaredKind>),
     /// How long raw samples are kept after their receipt.
     SetSampleRetention {
         seconds: u32,

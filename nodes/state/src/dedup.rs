@@ -5,7 +5,7 @@
 //! that repeats an event after that many others is counted again; the horizon is stated in README.md.
 
 use super::sha256;
-use features::prefetch;
+use schema::prefetch;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use triomphe::Arc;

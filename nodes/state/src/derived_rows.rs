@@ -1,11 +1,11 @@
-//! Turns cases and claims into the rows that views read ([`features::derived`]), from level 8 on.
+//! Turns cases and claims into the rows that views read ([`schema::derived`]), from level 8 on.
 
 use crate::{Level, State};
 use claims::{Claim, Claims, Outcome, State as ClaimState};
-use features::At;
-use features::derived::CLAIM;
-use features::table::Cell;
 use registers::Rows;
+use schema::At;
+use schema::derived::CLAIM;
+use schema::table::Cell;
 
 /// The registers from which policies read facts about an applicant.
 pub(crate) const CLAIM_INPUTS: [&str; 5] =

@@ -1,10 +1,10 @@
 //! Alarms whose envelope is wrong: why they are doubtful, and whether an old time is a wrong clock.
 
 use super::State;
-use features::event::{BACKFILL_US, CLOCK_AHEAD_US};
-use features::window::DAY_US;
-use features::{EventRef, Kind, marks, utc};
 use rules::is_replay;
+use schema::calendar::DAY_US;
+use schema::event::{BACKFILL_US, CLOCK_AHEAD_US};
+use schema::{EventRef, Kind, marks, utc};
 
 /// A clock that is so far behind was never set.
 pub const UNSET_CLOCK_US: i64 = 365 * DAY_US;

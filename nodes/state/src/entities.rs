@@ -2,11 +2,12 @@
 
 use crate::derived_rows::{CLAIM_INPUTS, claims_reading};
 use claims::Claims;
-use features::column::Step;
-use features::derived::CLAIM;
-use features::table::{Cell, Table};
-use features::{Chronicle, Dependency, EntityKind, FeatureView, Store};
+use features::views::column::Step;
+use features::{Dependency, FeatureView, Store};
 use registers::Rows;
+use schema::derived::CLAIM;
+use schema::table::{Cell, Table};
+use schema::{Chronicle, EntityKind};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Beyond this many entities, following references costs more than a sweep.

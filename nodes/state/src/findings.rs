@@ -3,9 +3,9 @@
 
 use super::State;
 use cases::{Hazard, RULES, Raise};
-use features::{At, Condition, EntityKind, EventRef, Kind, OUTAGE, Severity, fixed};
 use registers::Directory;
 use rules::{PlaceId, Sight, Spot, Verdict, What, is_replay};
+use schema::{At, Condition, EntityKind, EventRef, Kind, OUTAGE, Severity, fixed};
 
 const HOUR_US: i64 = 3_600_000_000;
 
@@ -90,7 +90,7 @@ impl State {
         conditions.see_hazard(&sight, &mut verdicts);
         for verdict in &mut verdicts {
             if let What::Fire { reason, .. } = &mut verdict.what {
-                let (hours, time) = (behind_us / HOUR_US, features::utc::text(event.event_time_us));
+                let (hours, time) = (behind_us / HOUR_US, schema::utc::text(event.event_time_us));
                 *reason =
                     format!("{reason}; {time} by its own clock, which is {hours} hours behind");
             }

@@ -3,8 +3,8 @@
 
 use super::State;
 use super::command::{COMMAND_VERSION, UnknownCommand};
-use features::samples::Samples;
-use features::{EventRef, varint};
+use schema::samples::Samples;
+use schema::{EventRef, varint};
 
 /// The place of `IngestEvents` in the list of commands.
 const INGEST_EVENTS: u8 = 0;
@@ -197,9 +197,9 @@ impl State {
 mod tests {
     use super::*;
     use crate::Command;
-    use features::Event;
     use proptest::prelude::*;
     use rules::{RulePush, Rules};
+    use schema::Event;
 
     fn any_event() -> impl Strategy<Value = Event> {
         let texts = (".{0,40}", "[a-z0-9-]{0,140}", ".{0,9}", ".{0,5}", "[a-z]{0,20}");

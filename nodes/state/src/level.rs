@@ -6,8 +6,9 @@
 
 use super::Command;
 use super::command::place_of;
-use features::{FeatureView, Kind, Source};
+use features::{FeatureView, Source};
 use rules::Rules;
+use schema::Kind;
 use serde::{Deserialize, Serialize};
 
 /// Everything up to a number. 0 is the program of commit a796ad9. One above [`Level::NEWEST`] is not read: a
@@ -99,15 +100,11 @@ fn extends_registers(command: &[u8]) -> bool {
     fn extends(command: &Command) -> bool {
         match command {
             Command::Once { command, .. } => extends(command),
-            Command::UpsertRows { table, rows } => features::civil::table(table)
+            Command::UpsertRows { table, rows } => schema::civil::table(table)
                 .is_some_and(|table| rows.iter().any(|row| table.has_added_cells(row))),
-            Command::DeclareFeed(spec) => {
-                features::civil::table(&spec.table).is_some_and(|table| {
-                    spec.columns
-                        .iter()
-                        .any(|name| table.position(name) >= Some(table.original_width()))
-                })
-            }
+            Command::DeclareFeed(spec) => schema::civil::table(&spec.table).is_some_and(|table| {
+                spec.columns.iter().any(|name| table.position(name) >= Some(table.original_width()))
+            }),
             Command::PushView { text, .. } => {
                 FeatureView::parse(text).is_ok_and(|view| view.reads_extended_rows())
             }
@@ -172,8 +169,8 @@ fn text_since(command: &[u8]) -> Level {
 mod tests {
     use super::*;
     use crate::command::COMMAND_VERSION;
-    use features::Severity;
     use rules::{OutingRule, RulePush, When};
+    use schema::Severity;
 
     #[test]
     fn rules_over_outings_wait_until_every_node_can_read_them() {

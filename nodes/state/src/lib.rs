@@ -1,7 +1,7 @@
 //! The replicated state: a function of the log and of nothing else.
 //!
 //! `apply` hands each command to the room that it is for, and findings of the rules to the cases. What a
-//! command changes in tables leaves as [`Change`](features::Change)s, which the recorder writes to the
+//! command changes in tables leaves as [`Change`](schema::Change)s, which the recorder writes to the
 //! warehouse.
 #![cfg_attr(
     test,

@@ -7,7 +7,7 @@
 
 use super::State;
 use super::dedup::fingerprint;
-use features::{EntityKind, EventRef, Kind};
+use schema::{EntityKind, EventRef, Kind};
 
 /// Events that are looked at together: enough to overlap their waits, few enough to stay in the cache.
 pub(super) const AHEAD: usize = 64;
@@ -83,10 +83,9 @@ impl State {
 #[cfg(test)]
 mod tests {
     use crate::{Command, State};
-    use features::At;
-    use features::table::{Cell, encode_row};
-    use features::{Event, civil};
     use proptest::prelude::*;
+    use schema::table::{Cell, encode_row};
+    use schema::{At, Event, civil};
 
     const NOW_US: i64 = 1_790_000_000_000_000;
     const SECOND_US: i64 = 1_000_000;

@@ -91,7 +91,7 @@ impl State {
         &self.saved
     }
 
-    pub fn seals(&self) -> &features::lake::Seals {
+    pub fn seals(&self) -> &schema::lake::Seals {
         &self.seals
     }
 
@@ -135,6 +135,6 @@ impl State {
 
     /// What is added to a time to compare it with a day of death. Older programs compare the day in UTC.
     pub(crate) fn day_offset_us(&self) -> i64 {
-        if self.level >= Level::INTEGRITY { features::calendar::LOCAL_OFFSET_US } else { 0 }
+        if self.level >= Level::INTEGRITY { schema::calendar::LOCAL_OFFSET_US } else { 0 }
     }
 }

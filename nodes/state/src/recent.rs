@@ -1,6 +1,6 @@
 //! The newest events, for eyes only: a short list and a rate. Not part of the replicated state.
 
-use features::{Event, EventRef};
+use schema::{Event, EventRef};
 use std::collections::VecDeque;
 
 /// Seconds over which the rate is taken.

@@ -1,10 +1,11 @@
 //! What the rooms may ask of each other while they are written to.
 
 use super::{Level, State, Subsidies};
-use features::table::Table;
-use features::{At, Deadlines, Severity, Store};
+use features::Store;
 use registers::{Directory, Follower, Rows};
 use rules::{Conditions, Rules};
+use schema::table::Table;
+use schema::{At, Deadlines, Severity};
 use std::collections::BTreeSet;
 
 /// The rules learn of each register row before the next one comes; so do the policies.

@@ -1,9 +1,9 @@
 //! Raw samples and declared kinds: what they change in the store and in the warehouse.
 
 use super::{Level, State};
-use features::samples::{AXES, Samples};
-use features::table::Cell;
-use features::{At, DeclaredKind, EntityKind, EventRef, Refusal, fixed};
+use schema::samples::{AXES, Samples};
+use schema::table::Cell;
+use schema::{At, DeclaredKind, EntityKind, EventRef, Refusal, fixed};
 
 /// Lets samples age; called before each entry's commands.
 pub(crate) fn advance(state: &mut State, at: At) {

@@ -2,7 +2,7 @@
 
 use super::{Level, State};
 use cases::Raise;
-use features::{At, EntityKind};
+use schema::{At, EntityKind};
 use scores::{Finding, ScoreBatch, ScoreRecord};
 
 impl State {

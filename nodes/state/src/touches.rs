@@ -1,6 +1,6 @@
 //! Which entities received a reading in the last entry. The leader's scorer follows this; it is not replicated.
 
-use features::{EntityKind, Kind};
+use schema::{EntityKind, Kind};
 
 /// One reading, as it reached one entity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

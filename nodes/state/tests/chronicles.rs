@@ -1,11 +1,12 @@
 //! Features of rows that somebody has several of: what all the rows say, looked at one by one, while they are
 //! corrected, taken back and given to somebody else.
 
-use features::table::{Cell, encode_row};
-use features::{At, FeatureVector, FeatureView, RowSource, Status, civil};
+use features::{FeatureVector, FeatureView, Status};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use registers::{FeedRow, FeedSpec, ToldRow};
+use schema::table::{Cell, encode_row};
+use schema::{At, RowSource, civil};
 use state::{Command, Level, Reply, State};
 
 const DAY_US: i64 = 86_400_000_000;

@@ -9,10 +9,10 @@
 
 use claims::{Application, ClaimStep, Grant, Said};
 use entitlements::Matched;
-use features::At;
-use features::table::encode_row;
 use payouts::{ANSWERS_MAX, BankLine, BatchState, Done, Form, PayoutStep, Word};
 use policies::Date;
+use schema::At;
+use schema::table::encode_row;
 use simulate::{District, Plan};
 use state::{Command, Level, Reply, State};
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! Of somebody who is forgotten no identifier is left, and none comes back.
 
-use features::table::{Cell, encode_row};
-use features::{At, Refusal, civil};
 use registers::{DeadLetter, FeedRow, FeedSpec, ToldRow};
+use schema::table::{Cell, encode_row};
+use schema::{At, Refusal, civil};
 use state::{Command, Level, Reply, State};
 
 const BEGIN_US: i64 = 1_780_000_000_000_000;

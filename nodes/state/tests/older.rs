@@ -3,8 +3,8 @@
 //! `SetFeedReading` shows how a command and a section are added (README.md): neither is written before the
 //! nodes agree on the level that has them.
 
-use features::At;
 use flate2::read::GzDecoder;
+use schema::At;
 use state::{Command, Level, Reply, State};
 use std::io::Read as _;
 

@@ -1,13 +1,11 @@
 //! The replicated state as a function of its log: the same entries, the same bits.
 
 use cases::{Action, Alert, CaseStep, Delivery, Work};
-use features::At;
-use features::civil;
-use features::table::{Cell, encode_row};
-use features::{Change, Condition};
-use features::{EntityKind, Event, Kind, Window};
+use features::Window;
 use proptest::prelude::*;
 use rules::Rules;
+use schema::table::{Cell, encode_row};
+use schema::{At, Change, Condition, EntityKind, Event, Kind, civil};
 use state::{Command, Reply, State};
 
 const NOW_US: i64 = 1_790_000_000_000_000;

@@ -3,9 +3,9 @@
 mod settings;
 
 use claims::{Application, ClaimStep, Grant, Said, State as ClaimState};
-use features::table::{Cell, encode_row};
-use features::{At, Change, civil};
 use payouts::{BankLine, BatchState, Cause, Done, Form, Meal, PayoutStep, Word};
+use schema::table::{Cell, encode_row};
+use schema::{At, Change, civil};
 use state::{Command, Level, Reply, State};
 
 const POLICY: &str = r#"

@@ -1,11 +1,10 @@
 //! Feature views in the replicated state: pushed, bound, retired, restored.
 
-use features::At;
+use features::Status;
 use features::backfill::{History, Step};
-use features::event::Event;
-use features::table::{Cell, encode_row};
-use features::{Change, Refusal};
-use features::{EntityKind, Status, civil};
+use schema::event::Event;
+use schema::table::{Cell, encode_row};
+use schema::{At, Change, EntityKind, Refusal, civil};
 use scores::{ModelPush, ModelRecord};
 use state::{Command, Level, Reply, State};
 

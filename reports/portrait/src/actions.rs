@@ -4,9 +4,8 @@
 use crate::in_force::InForce;
 use crate::row::{cell, date, text, time};
 use entitlements::Matched;
-use features::calendar::LOCAL_OFFSET_US;
-use features::table::Cell;
-use features::window::DAY_US;
+use schema::calendar::{DAY_US, LOCAL_OFFSET_US};
+use schema::table::Cell;
 use state::State;
 use warehouse::{NextAction, Portrait};
 

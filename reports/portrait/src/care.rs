@@ -3,12 +3,10 @@
 use crate::gather::cut;
 use crate::in_force::InForce;
 use crate::row::{Row, date, text};
-use features::calendar::LOCAL_OFFSET_US;
-use features::table::Cell;
-use features::window::DAY_US;
-use features::{
-    Chronicle, EntityKind, Key, ROWS_READ_MAX, RowFilter, RowQuery, RowSource as _, Status, civil,
-};
+use features::{RowFilter, Status};
+use schema::calendar::{DAY_US, LOCAL_OFFSET_US};
+use schema::table::Cell;
+use schema::{Chronicle, EntityKind, Key, ROWS_READ_MAX, RowQuery, RowSource as _, civil};
 use state::State;
 use std::collections::{BTreeMap, BTreeSet};
 use warehouse::Indicator;
@@ -106,7 +104,7 @@ fn newest(
     let filter = &RowFilter::default();
     let rows =
         state.rows().select(&RowQuery { of, owner: Key::of(resident), span_us, filter, limit });
-    let key = |(at_us, mut cells): (i64, features::Cells<'_>)| {
+    let key = |(at_us, mut cells): (i64, schema::Cells<'_>)| {
         Some((at_us, std::str::from_utf8(cells.next_text()?).ok()?.to_owned()))
     };
     rows.into_iter().filter_map(key).collect()

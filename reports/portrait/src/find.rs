@@ -3,9 +3,9 @@
 //! The registers are walked through in a copy that costs next to nothing, so that nobody waits for a search. What was
 //! found is read in the present state.
 
-use features::dictionary::plain;
-use features::{Cells, Key, RowSource as _, civil};
 use registers::FrozenRows;
+use schema::dictionary::plain;
+use schema::{Cells, Key, RowSource as _, civil};
 use state::State;
 use std::collections::BTreeSet;
 
@@ -227,8 +227,8 @@ fn walk(rows: &FrozenRows, table: &str, passes: impl Fn(&Cells<'_>) -> bool) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::At;
-    use features::table::{Cell, encode_row};
+    use schema::At;
+    use schema::table::{Cell, encode_row};
     use state::Command;
 
     fn upsert(table: &str, rows: &[&[(&str, &str)]]) -> Command {

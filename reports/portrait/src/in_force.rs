@@ -2,10 +2,9 @@
 //! `v_tags_active` and `v_next_actions` of the warehouse say the same.
 
 use crate::row::{cell, date, text};
-use features::calendar::LOCAL_OFFSET_US;
-use features::civil;
-use features::table::Cell;
-use features::window::DAY_US;
+use schema::calendar::{DAY_US, LOCAL_OFFSET_US};
+use schema::civil;
+use schema::table::Cell;
 use state::State;
 use std::collections::BTreeMap;
 
@@ -90,9 +89,8 @@ impl<'a> InForce<'a> {
 
 #[cfg(test)]
 mod tests {
-    use features::At;
-    use features::civil;
-    use features::table::{Cell, encode_row};
+    use schema::table::{Cell, encode_row};
+    use schema::{At, civil};
     use scores::NewestScore;
     use state::{Command, State};
     use warehouse::Reason;

@@ -3,11 +3,11 @@
 use crate::gather::cut;
 use crate::row::{Row, cell, date, text, time};
 use crate::sheet::day;
-use features::table::Cell;
 use proto::hearth::{
     Happening, Person, PersonAbility, PersonAction, PersonBenefit, PersonCase, PersonContact,
     PersonDevice, PersonHealth, PersonHome, PersonPortrait, PersonReason, PersonRisk, PersonTag,
 };
+use schema::table::Cell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use warehouse::{Indicator, NextAction, Portrait};

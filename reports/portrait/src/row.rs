@@ -1,7 +1,7 @@
 //! Cells of a register's row by their names.
 
-use features::civil;
-use features::table::Cell;
+use schema::civil;
+use schema::table::Cell;
 
 pub(crate) type Row = Vec<Cell>;
 

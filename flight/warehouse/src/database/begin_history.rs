@@ -1,7 +1,7 @@
 //! The first words of a table's history: its rows as they stand, in the form in which changes are written
 //! from then on.
 
-use features::table::{Column, ColumnType, Table};
+use schema::table::{Column, ColumnType, Table};
 
 use super::layout::{full_name, quoted};
 use crate::{CATALOG, SCHEMA};

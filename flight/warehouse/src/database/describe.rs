@@ -2,7 +2,7 @@
 
 use arrow::datatypes::{DataType, Field, Schema, TimeUnit};
 use duckdb::{Connection, Statement, core::LogicalTypeId, params_from_iter};
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::{
     Parameter,

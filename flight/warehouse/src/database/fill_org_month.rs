@@ -3,7 +3,8 @@
 //! The values exist in the warehouse only. The register keeps what departments sent, so a score never changes a
 //! model's input.
 
-use features::{Cells, EncodedRows, table::Table};
+use schema::table::Table;
+use schema::{Cells, EncodedRows};
 
 use super::record::Recording;
 

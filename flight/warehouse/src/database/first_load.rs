@@ -9,8 +9,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use features::{EncodedRows, hash_of, table::Table};
 use hashbrown::hash_table::{Entry, HashTable};
+use schema::table::Table;
+use schema::{EncodedRows, hash_of};
 
 use crate::Error;
 

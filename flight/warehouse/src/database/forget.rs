@@ -1,6 +1,6 @@
 //! The past of the registers keeps no identifier of somebody who is forgotten.
 
-use features::civil::IDENTIFIERS;
+use schema::civil::IDENTIFIERS;
 
 /// The table by whose new rows it happens, also on a node that copies them from a peer.
 pub(super) const FORGOTTEN: &str = "forgotten";

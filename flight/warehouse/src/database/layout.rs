@@ -1,15 +1,13 @@
-//! What the file holds: the tables of `features::civil`, the views over them, and `internal.meta`.
+//! What the file holds: the tables of `schema::civil`, the views over them, and `internal.meta`.
 
 use std::{collections::BTreeMap, path::Path};
 
 use arrow::datatypes::{DataType, SchemaRef};
 use duckdb::{Connection, params};
-use features::{
-    civil,
-    dictionary::{column_remark, table_remark},
-    lake::SEALED_TABLE,
-    table::{ColumnType, Table},
-};
+use schema::civil;
+use schema::dictionary::{column_remark, table_remark};
+use schema::lake::SEALED_TABLE;
+use schema::table::{ColumnType, Table};
 
 use super::{lake::OPEN_TABLE, open::one_line};
 use crate::{CATALOG, Error, SCHEMA, table_schema};

@@ -11,11 +11,9 @@ use std::{
 
 use arrow::array::RecordBatch;
 use duckdb::{Config, Connection};
-use features::{
-    civil,
-    table::{Cell, Table},
-};
 use parking_lot::Mutex;
+use schema::civil;
+use schema::table::{Cell, Table};
 
 use super::{
     Recording, Relation,

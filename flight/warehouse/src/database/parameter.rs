@@ -1,7 +1,7 @@
 //! What a statement is run with.
 
 use duckdb::types::{TimeUnit, Value};
-use features::table::Cell;
+use schema::table::Cell;
 
 use crate::Error;
 

@@ -11,7 +11,7 @@ use arrow::{
     datatypes::{Field, Schema, SchemaRef},
 };
 use duckdb::{Config, Connection};
-use features::table::{Cell, Table};
+use schema::table::{Cell, Table};
 
 use super::{
     held::CHUNK_ROWS,
@@ -269,7 +269,7 @@ fn unreadable(path: &Path, error: &duckdb::Error) -> Error {
 
 #[cfg(test)]
 mod tests {
-    use features::civil;
+    use schema::civil;
 
     use super::*;
 

@@ -9,8 +9,8 @@ use std::{
 };
 
 use duckdb::Connection;
-use features::table::Cell;
 use parking_lot::Mutex;
+use schema::table::Cell;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::{

@@ -3,7 +3,7 @@
 use std::sync::{Arc, atomic::Ordering};
 
 use arrow::datatypes::{DataType, SchemaRef};
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::{
     Parameter,

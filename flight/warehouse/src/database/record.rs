@@ -4,10 +4,8 @@ use std::{borrow::Cow, collections::BTreeMap, path::Path};
 
 use arrow::array::RecordBatch;
 use duckdb::{Connection, params};
-use features::{
-    EncodedRows, EventColumns, civil,
-    table::{Cell, Table},
-};
+use schema::table::{Cell, Table};
+use schema::{EncodedRows, EventColumns, civil};
 
 use super::{
     begin_history::begin_history,

@@ -55,7 +55,7 @@ impl Scratch {
             })
             .collect::<Result<Vec<_>, Error>>()?;
         self.run(&format!("CREATE TABLE hearth.civil.{} ({})", quoted(table), columns.join(", ")))?;
-        if table == features::lake::SEALED_TABLE {
+        if table == schema::lake::SEALED_TABLE {
             self.run(&format!("CREATE SCHEMA hearth.internal; {}", in_order(false)))?;
         }
         Ok(())

@@ -10,7 +10,7 @@ mod tests;
 
 use std::ops::Range;
 
-use features::dictionary;
+use schema::dictionary;
 
 pub use arguments::{Argument, with_arguments};
 pub use change::{Change, Definition, IfThere};

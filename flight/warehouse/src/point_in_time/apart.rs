@@ -4,7 +4,8 @@
 
 use std::{borrow::Cow, sync::Arc};
 
-use features::{EntityKind, FeatureView};
+use features::FeatureView;
+use schema::EntityKind;
 
 use super::{
     Give, Question,

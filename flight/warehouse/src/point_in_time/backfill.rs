@@ -6,11 +6,10 @@ use arrow::{
     array::{AsArray, RecordBatch},
     datatypes::Int64Type,
 };
-use features::{
-    EntityKind, Reading,
-    backfill::{History, Needs},
-};
+use features::Reading;
+use features::backfill::{History, Needs};
 use futures::TryStreamExt;
+use schema::EntityKind;
 
 use super::{readings, text};
 use crate::{Checked, Error, Warehouse, database::lake::EVENTS_OF};

@@ -4,11 +4,11 @@
 use std::fmt::Write as _;
 
 use features::{
-    Aggregate, ColumnCondition, EntityKind, RowSelection, RowsColumn, Transform, Window, civil,
-    derived, reads_numbers,
-    table::{ColumnType, Table},
-    window::DAY_US,
+    Aggregate, ColumnCondition, RowSelection, RowsColumn, Transform, Window, reads_numbers,
 };
+use schema::calendar::DAY_US;
+use schema::table::{ColumnType, Table};
+use schema::{EntityKind, civil, derived};
 
 use super::{
     registers::{self, PLACE, Registers, number},

@@ -3,7 +3,8 @@
 
 use std::fmt::Write as _;
 
-use features::{EntityKind, event::CLOCK_AHEAD_US};
+use schema::EntityKind;
+use schema::event::CLOCK_AHEAD_US;
 
 use super::windows::{Packed, Windows};
 use crate::database::lake::{IN_ORDER, MIXED};

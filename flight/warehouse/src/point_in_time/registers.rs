@@ -3,11 +3,10 @@
 
 use std::fmt::Write as _;
 
-use features::{
-    ColumnPath, EntityKind, Transform,
-    derived::CLAIM,
-    table::{Column, ColumnType, Table},
-};
+use features::{ColumnPath, Transform};
+use schema::EntityKind;
+use schema::derived::CLAIM;
+use schema::table::{Column, ColumnType, Table};
 
 use super::{sql::Made, text};
 

@@ -2,7 +2,8 @@
 
 use std::fmt::Write as _;
 
-use features::{FeatureView, Sequence, event::CLOCK_AHEAD_US};
+use features::{FeatureView, Sequence};
+use schema::event::CLOCK_AHEAD_US;
 
 use super::{sql::Made, text};
 

@@ -3,7 +3,8 @@
 
 use std::fmt::Write as _;
 
-use features::{EntityKind, FeatureDef, FeatureView, Source, ValueType};
+use features::{FeatureDef, FeatureView, Source, ValueType};
+use schema::EntityKind;
 
 use super::{
     chronicles::Chronicles, quoted, readings, registers::Registers, sequences, text,

@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use features::{Aggregate, KindName, Window};
+use features::{Aggregate, Window};
+use schema::KindName;
 
 use super::{
     quoted, text,

@@ -4,7 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use features::{Aggregate, KindName, Window, window::DAY_US};
+use features::{Aggregate, Window};
+use schema::KindName;
+use schema::calendar::DAY_US;
 
 use super::{quoted, sql::Made, statistics::Statistics, text};
 
@@ -159,7 +161,7 @@ impl Windows {
         Made { value: format!("CASE WHEN {newest} IS NOT NULL THEN {value} END"), event_us }
     }
 
-    /// Of each reading, in which windows it is: the edge rule of `features::window`.
+    /// Of each reading, in which windows it is: the edge rule of `features::windows::window`.
     pub(super) fn flags(&self) -> String {
         let mut flags = String::from("us <= at_us AS in_life");
         for window in self.reaches().into_iter().flatten() {

@@ -14,10 +14,8 @@ use arrow::{
     buffer::{NullBuffer, OffsetBuffer},
     datatypes::{DataType, Field, Fields, Schema, SchemaRef, TimeUnit},
 };
-use features::{
-    civil,
-    table::{Cell, Mode, Table},
-};
+use schema::civil;
+use schema::table::{Cell, Mode, Table};
 
 use super::{Indicator, Portrait, Reason};
 use crate::{

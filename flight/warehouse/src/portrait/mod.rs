@@ -5,13 +5,15 @@ mod columns;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use columns::{portrait_batch, portrait_schema};
-use features::{Class, civil, dictionary::class, table::Cell};
+use schema::dictionary::class;
+use schema::table::Cell;
+use schema::{Class, civil};
 
 use crate::Sight;
 
 type Row = Vec<Cell>;
 
-/// One resident, whole. Rows are in the column order of their tables in [`features::civil`]. Those that happened are
+/// One resident, whole. Rows are in the column order of their tables in [`schema::civil`]. Those that happened are
 /// few, the newest first.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Portrait {

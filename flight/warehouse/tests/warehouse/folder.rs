@@ -6,10 +6,8 @@ use arrow::{
     array::{AsArray, RecordBatch},
     datatypes::Int64Type,
 };
-use features::{
-    civil,
-    table::{Cell, ColumnType, Table},
-};
+use schema::civil;
+use schema::table::{Cell, ColumnType, Table};
 use warehouse::{Error, Settings, WAREHOUSE_FILE, Warehouse};
 
 pub(crate) fn settings() -> Settings {

@@ -9,11 +9,9 @@ use std::{
     },
 };
 
-use features::{
-    At, Change, Changes,
-    lake::{LakeFile, Month, Seal, Seals},
-    table::Cell,
-};
+use schema::lake::{LakeFile, Month, Seal, Seals};
+use schema::table::Cell;
+use schema::{At, Change, Changes};
 use warehouse::{
     Bucket, FileError, FileFault, Place, Recording, Warehouse, batch_to_rows, export_history,
 };

@@ -1,8 +1,8 @@
 //! Tables as they were known at a moment.
 
 use arrow::array::{Array as _, AsArray as _};
-use features::Class;
-use features::table::Cell;
+use schema::Class;
+use schema::table::Cell;
 use warehouse::{Recording, Sight, Warehouse};
 
 use crate::folder::*;

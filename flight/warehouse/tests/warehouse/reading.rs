@@ -7,7 +7,7 @@ use arrow::{
     datatypes::{DataType, DurationMicrosecondType, Int64Type, TimeUnit},
     util::pretty::pretty_format_batches,
 };
-use features::table::Cell;
+use schema::table::Cell;
 use warehouse::{Error, Recording, Settings, Sight, WAREHOUSE_FILE, Warehouse, table_schema};
 
 use crate::folder::*;

@@ -3,10 +3,8 @@
 use std::sync::Arc;
 
 use arrow::{array::AsArray, datatypes::Int64Type};
-use features::{
-    EventRow, civil,
-    table::{Cell, Mode},
-};
+use schema::table::{Cell, Mode};
+use schema::{EventRow, civil};
 use warehouse::{
     Error, LOG_INDEX_KEY, Recording, WAREHOUSE_FILE, Warehouse, batch_to_rows, export_history,
     rows_to_batch, write_parquet,
@@ -319,7 +317,7 @@ async fn a_bulk_of_events_survives_a_crash_in_its_order() {
     let (folder, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let warehouse = open(folder.path());
     for (through, numbers) in [(1, 0..10), (2, 10..240_010), (3, 240_010..240_020)] {
-        let events = vec![features::EventColumns::default(); 500];
+        let events = vec![schema::EventColumns::default(); 500];
         let mut recording = Recording { through, events, ..Recording::default() };
         for seq in numbers {
             recording.events[seq as usize / 500].push(&EventRow {

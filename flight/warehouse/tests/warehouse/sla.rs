@@ -2,7 +2,7 @@
 
 use crate::folder::*;
 use arrow::util::pretty::pretty_format_batches;
-use features::table::Cell;
+use schema::table::Cell;
 use warehouse::{Recording, Warehouse};
 
 const MINUTE_US: i64 = 60_000_000;

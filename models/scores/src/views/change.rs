@@ -2,7 +2,8 @@
 
 use super::{KnownView, VIEW_TEXTS_BYTES_MAX, VIEWS_MAX, ViewRecord};
 use crate::{ModelRecord, Scoring};
-use features::{At, Changes, Refusal, Store};
+use features::Store;
+use schema::{At, Changes, Refusal};
 use std::sync::Arc;
 
 impl Scoring {

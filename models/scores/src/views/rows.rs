@@ -2,8 +2,8 @@
 
 use super::KnownView;
 use crate::Scoring;
-use features::Changes;
-use features::table::Cell;
+use schema::Changes;
+use schema::table::Cell;
 
 impl Scoring {
     /// Writes every version: which one is `current` depends on the others.

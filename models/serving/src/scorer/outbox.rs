@@ -3,8 +3,8 @@
 
 use crate::{Loaded, Serving};
 use bytes::Bytes;
-use features::{EntityKind, Severity};
 use replica::{InputFeed, Replica};
+use schema::{EntityKind, Severity};
 use scores::{EntityScore, ScoreAlert, ScoreBatch};
 use state::{Command, Level, State};
 use std::collections::hash_map::{Entry, HashMap};

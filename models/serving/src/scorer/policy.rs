@@ -1,7 +1,7 @@
 //! Whether a new score is stored, and whether it opens a case.
 
-use features::EntityKind;
 use models::Manifest;
+use schema::EntityKind;
 use std::ops::BitOr;
 
 /// The least change by time alone that is stored where the manifest states none: this much, or this share of a

@@ -4,7 +4,7 @@
 //! of entities.
 
 use super::policy::Causes;
-use features::Keyed;
+use schema::Keyed;
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet, VecDeque};
 

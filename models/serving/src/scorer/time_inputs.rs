@@ -1,9 +1,9 @@
 //! When a row of features changes next if nothing happens: windows move on, values age, stillness grows.
 
 use super::sweep::REFRESH_EVERY;
-use features::window::{HOUR_US, MINUTE_US};
 use features::{Aggregate, FeatureView, Source, Window};
 use models::Manifest;
+use schema::calendar::{HOUR_US, MINUTE_US};
 
 const SECOND_US: i64 = 1_000_000;
 /// Continuous inputs are read so often that all timers together fire about so many times a second, but each at

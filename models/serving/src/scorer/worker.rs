@@ -3,9 +3,9 @@
 use super::job::Job;
 use crate::Serving;
 use crate::admission::yield_to_others;
-use features::{EntityKind, civil};
 use models::Priority;
 use replica::InputFeed;
+use schema::{EntityKind, civil};
 use state::{Level, State};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -5,10 +5,10 @@
 
 use crate::Loaded;
 use crate::config;
-use features::table::Cell;
-use features::table::Table;
-use features::{ColumnPath, EntityKind, Transform};
+use features::{ColumnPath, Transform};
 use parking_lot::RwLock;
+use schema::EntityKind;
+use schema::table::{Cell, Table};
 use scores::watched::{GROUP_COLUMNS_MAX, GROUP_VALUES_MAX, OTHER};
 use state::State;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -197,8 +197,8 @@ fn read(state: &State, table: &Table, key: &str, column: usize) -> Option<Cell> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::table::encode_row;
-    use features::{At, civil};
+    use schema::table::encode_row;
+    use schema::{At, civil};
     use state::Command;
 
     const JANUARY_2027_US: i64 = 1_800_000_000_000_000;

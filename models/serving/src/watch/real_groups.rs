@@ -4,9 +4,9 @@
 mod real_data;
 
 use super::{calibration, rate};
-use features::At;
 use ledger::ObservedRecord;
 use real_data::real;
+use schema::At;
 use state::{Command, Reply, State};
 
 /// Mortgage applications in Boston, 1990 (Munnell and others, 1996; Stock and Watson): 28.3 % of Black

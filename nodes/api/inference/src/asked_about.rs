@@ -3,8 +3,8 @@
 use crate::Inference;
 use crate::caller::{current, note, sees_region, unseen};
 use access::{Caller, CallerKind, PEOPLE_MAX, Seen};
-use features::EntityKind;
 use parking_lot::Mutex;
+use schema::EntityKind;
 use state::{Command, State};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

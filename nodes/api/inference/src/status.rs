@@ -1,7 +1,7 @@
 //! The one place where an outcome becomes a gRPC status.
 
-use features::Refusal;
 use proto::FINAL;
+use schema::Refusal;
 use serving::ServingError;
 use serving::admission::Refused;
 use tonic::metadata::{MetadataMap, MetadataValue};

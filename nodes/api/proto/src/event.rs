@@ -1,8 +1,8 @@
 //! Events as messages and back.
 
 use crate::hearth;
-use features::samples::Samples;
-use features::{Event, EventRef};
+use schema::samples::Samples;
+use schema::{Event, EventRef};
 
 impl From<Event> for hearth::Event {
     fn from(event: Event) -> Self {

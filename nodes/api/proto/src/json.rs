@@ -6,7 +6,7 @@ use crate::hearth::{
 };
 use serde_json::{Value, json};
 
-/// An event as [`features::Event`] reads it.
+/// An event as [`schema::Event`] reads it.
 pub fn event(event: &Event) -> Value {
     let mut fields = json!({
         "event_id": event.event_id, "device_id": event.device_id, "kind": event.kind,
@@ -16,7 +16,7 @@ pub fn event(event: &Event) -> Value {
     });
     if event.interval_us != 0 || !event.values.is_empty() {
         fields["interval_us"] = json!(event.interval_us);
-        fields["values"] = json!(event.values.chunks(features::samples::AXES).collect::<Vec<_>>());
+        fields["values"] = json!(event.values.chunks(schema::samples::AXES).collect::<Vec<_>>());
     }
     fields
 }
@@ -101,13 +101,13 @@ pub fn status(status: &StatusResponse) -> Value {
         "term": status.term, "last_log_index": status.last_log_index,
         "committed_index": status.committed_index, "applied_index": status.applied_index,
         "snapshot_index": status.snapshot_index, "recorded_index": status.recorded_index,
-        "scored_index": status.scored_index, "state_hash": features::hex::encode(&status.state_hash),
+        "scored_index": status.scored_index, "state_hash": schema::hex::encode(&status.state_hash),
         "state_hash_index": status.state_hash_index, "checked_index": status.checked_index,
-        "checked_hash": features::hex::encode(&status.checked_hash), "quarantined": status.quarantined,
+        "checked_hash": schema::hex::encode(&status.checked_hash), "quarantined": status.quarantined,
         "identity": status.identity, "foreign_node_ids": status.foreign_node_ids,
         "next_node_id": status.next_node_id, "left_node_ids": status.left_node_ids,
         "standing": status.standing, "can_finish_upgrade": status.can_finish_upgrade, "ledger_seq": status.ledger_seq,
-        "ledger_head": features::hex::encode(&status.ledger_head),
+        "ledger_head": schema::hex::encode(&status.ledger_head),
         "diverged": status.diverged.iter().map(|found| json!({
             "id": found.id, "log_index": found.log_index, "found_us": found.found_us,
         })).collect::<Vec<_>>(),
@@ -124,7 +124,7 @@ pub fn status(status: &StatusResponse) -> Value {
 pub fn score(score: &ScoreResponse) -> Value {
     json!({
         "entity": score.entity, "model": score.model, "version": score.version,
-        "model_sha256": features::hex::encode(&score.model_sha256), "score": score.score, "band": score.band,
+        "model_sha256": schema::hex::encode(&score.model_sha256), "score": score.score, "band": score.band,
         "contributions": score.contributions.iter().map(|each| json!({
             "feature": each.feature, "value": each.value, "contribution": each.contribution, "reason": each.reason,
             "reason_zh": each.reason_zh, "reason_en": each.reason_en, "status": each.status,
@@ -159,10 +159,10 @@ pub fn decision(of: &Decision) -> Value {
         "package_sha256": of.package_sha256,
         "reviews": of.reviews.iter().map(|each| json!({
             "reviewer": each.reviewer, "verdict": each.verdict, "reason": each.reason,
-            "reviewed_us": each.reviewed_us, "seq": each.seq, "hash": features::hex::encode(&each.hash),
+            "reviewed_us": each.reviewed_us, "seq": each.seq, "hash": schema::hex::encode(&each.hash),
         })).collect::<Vec<_>>(),
         "outcomes": of.outcomes.iter().map(outcome).collect::<Vec<_>>(),
-        "previous_hash": features::hex::encode(&of.previous_hash), "hash": features::hex::encode(&of.hash),
+        "previous_hash": schema::hex::encode(&of.previous_hash), "hash": schema::hex::encode(&of.hash),
     })
 }
 
@@ -171,6 +171,6 @@ pub fn outcome(of: &ObservedOutcome) -> Value {
         "decision_id": of.decision_id, "entity": of.entity, "model": of.model, "version": of.version,
         "score": of.score, "scored_us": of.scored_us, "observed": of.observed,
         "observed_us": of.observed_us, "source": of.source, "seq": of.seq,
-        "hash": features::hex::encode(&of.hash),
+        "hash": schema::hex::encode(&of.hash),
     })
 }

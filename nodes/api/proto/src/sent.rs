@@ -1,12 +1,12 @@
 //! Events as they were sent, read where they lie: a text of one is copied once, into the log.
 
 use crate::hearth;
-use features::EventRef;
-use features::event::ATTRIBUTES_MAX;
-use features::samples::Samples;
 use prost::bytes::{Buf as _, Bytes};
 use prost::encoding::{self, DecodeContext, WireType};
 use prost::{DecodeError, Message as _};
+use schema::EventRef;
+use schema::event::ATTRIBUTES_MAX;
+use schema::samples::Samples;
 use std::ops::Range;
 use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder};

@@ -1,7 +1,7 @@
 //! Rows of the registers as JSON.
 
-use features::civil;
-use features::table::Cell;
+use schema::civil;
+use schema::table::Cell;
 use serde_json::{Map, Value, json};
 use warehouse::Portrait;
 
@@ -19,8 +19,8 @@ pub(crate) fn portrait(portrait: &Portrait) -> Value {
         "devices": rows("device", &portrait.devices),
         "indicators": portrait.indicators.iter().map(|each| json!({
             "name": each.name, "value": each.value, "band": each.band, "model": each.model, "version": each.version,
-            "event_time": each.event_time_us.map(features::utc::text),
-            "known_at": each.known_us.map(features::utc::text), "status": each.status,
+            "event_time": each.event_time_us.map(schema::utc::text),
+            "known_at": each.known_us.map(schema::utc::text), "status": each.status,
             "log_index": each.log_index,
             "reasons": each.reasons.iter().map(|reason| json!({
                 "feature": reason.feature, "value": reason.value, "contribution": reason.contribution,
@@ -29,7 +29,7 @@ pub(crate) fn portrait(portrait: &Portrait) -> Value {
         })).collect::<Vec<_>>(),
         "alerts": rows("alert", &portrait.alerts),
         "events": portrait.events.iter().map(|each| json!({
-            "kind": each.kind, "ts": features::utc::text(each.ts_us), "value": each.value,
+            "kind": each.kind, "ts": schema::utc::text(each.ts_us), "value": each.value,
         })).collect::<Vec<_>>(),
         "relations": rows("relation", &portrait.relations),
         "subsidies": rows("subsidy", &portrait.subsidies),
@@ -41,7 +41,7 @@ pub(crate) fn portrait(portrait: &Portrait) -> Value {
         "services": rows("service_record", &portrait.services),
         "meals": rows("meal", &portrait.meals),
         "actions": portrait.actions.iter().map(|each| json!({
-            "action": each.action, "due": each.due_us.map(features::utc::text), "what": each.what, "id": each.id,
+            "action": each.action, "due": each.due_us.map(schema::utc::text), "what": each.what, "id": each.id,
         })).collect::<Vec<_>>(),
         "names": portrait.names,
         "left_out": portrait.left_out,

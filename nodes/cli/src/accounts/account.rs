@@ -8,11 +8,11 @@ use client::login::Login;
 use client::{Client, access_client};
 use config::Config;
 use config::keys::Keys;
-use features::utc;
 use proto::hearth::{
     BreakGlassRequest, IssueJoinLineRequest, IssueTokenRequest, ListAccountsRequest,
     ListAccountsResponse, StepAccountRequest, StepAccountResponse,
 };
+use schema::utc;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 

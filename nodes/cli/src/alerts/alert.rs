@@ -277,7 +277,7 @@ async fn family(client: &Client, relative_key: String) -> anyhow::Result<()> {
                 json!({
                     "alert_id": update.alert_id, "resident_key": update.resident_key,
                     "kind": update.kind, "level": update.level, "state": update.state,
-                    "at": features::utc::text(update.at_us), "log_index": update.log_index,
+                    "at": schema::utc::text(update.at_us), "log_index": update.log_index,
                 })
             ),
             Ok(None) => return Ok(()),

@@ -5,8 +5,8 @@ use crate::args::Remote;
 use cases::Work;
 use clap::Args;
 use client::{Client, alerts_client};
-use features::Severity;
 use proto::hearth::{Alert, ListAlertsRequest};
+use schema::Severity;
 
 /// Alerts of one answer: each has its history with it.
 const PAGE: u32 = 200;

@@ -5,8 +5,8 @@ use crate::args::Remote;
 use crate::terminal::output::{Format, print_rows};
 use clap::Args;
 use client::{Client, cluster_client};
-use features::utc;
 use proto::hearth::{GetNoticesHoldRequest, NoticesHold, ReleaseNoticesRequest};
+use schema::utc;
 use serde_json::json;
 
 #[derive(Debug, Args)]

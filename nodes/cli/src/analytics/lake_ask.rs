@@ -6,10 +6,10 @@ use crate::terminal::output::{Failure, print_rows};
 use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
 use clap::Args;
-use features::lake::{Month, SEALED_TABLE};
-use features::table::ColumnType;
 use flight_client::{Answered, Client};
 use reports::LakeAnalysis;
+use schema::lake::{Month, SEALED_TABLE};
+use schema::table::ColumnType;
 use serde_json::json;
 use warehouse::literal;
 
@@ -138,7 +138,7 @@ async fn reach(address: &str, location: &str) -> Result<Client, warehouse::Error
     engine.sign_in("hearth", "").await?;
     let files = literal(&format!("{}/{SEALED_TABLE}/", location.trim_end_matches('/')));
     // DataFusion infers no schema from files of which only some declare their times as UTC.
-    let columns = features::civil::table(SEALED_TABLE).into_iter().flat_map(|table| table.columns);
+    let columns = schema::civil::table(SEALED_TABLE).into_iter().flat_map(|table| table.columns);
     let columns = columns.map(|column| {
         let kind = match column.kind {
             ColumnType::Time => "TIMESTAMP(6)",

@@ -7,13 +7,13 @@ use crate::exit;
 use crate::terminal::output::{Failure, Format, print_rows};
 use clap::{Args, Subcommand};
 use client::{Channel, Client, ClientError, cluster_client, scores_client};
-use features::hex;
 use ledger::Hash;
 use proto::hearth::{
     Decision, GetDecisionRequest, LedgerHead, LedgerHeadRequest, ReadLedgerRequest,
     RecordOutcomeRequest, RecordReviewRequest, StatusRequest,
 };
 use proto::json as messages;
+use schema::hex;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 

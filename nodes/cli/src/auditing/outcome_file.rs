@@ -7,9 +7,9 @@ use crate::terminal::paging::RefusalPrinter;
 use crate::terminal::progress::Progress;
 use anyhow::{Context as _, bail, ensure};
 use client::{Client, scores_client};
-use features::EntityKind;
 use formats::is_nothing;
 use proto::hearth::{RecordOutcomeRequest as Outcome, RecordOutcomesRequest};
+use schema::EntityKind;
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
 
@@ -168,7 +168,7 @@ fn parse(
         if outcome_id.is_empty() && *observed_us != 0 {
             let digest =
                 Sha256::digest(format!("{entity}\n{model}\n{version}\n{scored_us}\n{observed_us}"));
-            outcome.outcome_id = features::hex::encode(&digest[..16]);
+            outcome.outcome_id = schema::hex::encode(&digest[..16]);
         }
     }
     Ok(Some(outcome))

@@ -5,8 +5,8 @@ use crate::terminal::output::print_rows;
 use crate::terminal::paging;
 use clap::Args;
 use client::access_client;
-use features::utc;
 use proto::hearth::ReadAccessLogRequest;
+use schema::utc;
 use serde_json::json;
 
 #[derive(Debug, Args)]

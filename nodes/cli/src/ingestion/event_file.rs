@@ -6,13 +6,13 @@ use crate::terminal::output::Failure;
 use anyhow::Context as _;
 use arrow::datatypes::DataType;
 use client::Client;
-use features::civil;
-use features::event::Event;
-use features::table::{Cell, Table};
 use formats::Encoding;
 use formats::LineError;
 use formats::TextLines;
 use formats::events;
+use schema::civil;
+use schema::event::Event;
+use schema::table::{Cell, Table};
 use std::path::Path;
 
 pub(crate) type Events = Box<dyn Iterator<Item = Result<(u64, Event), LineError>> + Send>;

@@ -3,12 +3,12 @@
 use super::event_file::to_replay;
 use super::feed_parquet::ParquetRows;
 use crate::terminal::output::Failure;
-use features::table::{Mode, Table};
 use formats::{
     Around, Encoding, FeedColumns, FeedReading, FeedWords, LineError, Meaning, Opening, Sheet,
     TextLines, Told,
 };
 use registers::FeedSpec;
+use schema::table::{Mode, Table};
 use std::path::Path;
 
 /// How a file is read: what its feed says, and what whoever loads it adds.

@@ -5,8 +5,8 @@ use crate::files::table_input::TableInput;
 use arrow::array::{Array, AsArray as _};
 use arrow::datatypes::DataType;
 use arrow::util::display::{ArrayFormatter, FormatOptions};
-use features::table::Table;
 use formats::{CUT_OFF, LineError};
+use schema::table::Table;
 use std::collections::VecDeque;
 use std::path::Path;
 

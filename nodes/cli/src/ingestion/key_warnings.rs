@@ -2,9 +2,9 @@
 
 use crate::files::table_input::TableInput;
 use client::{Client, ClientError, feeds_client};
-use features::table::Table;
 use formats::KeyChecks;
 use proto::hearth::FindUnknownKeysRequest;
+use schema::table::Table;
 use std::path::Path;
 use tonic::Code;
 

@@ -4,10 +4,10 @@ use crate::args::Remote;
 use crate::terminal::output::print_rows;
 use clap::Subcommand;
 use client::kinds_client;
-use features::{DeclaredKind, Kinds};
 use proto::hearth::{
     DeclareKindRequest, EventKind, KindList, ListKindsRequest, SetSampleRetentionRequest,
 };
+use schema::{DeclaredKind, Kinds};
 use serde_json::json;
 
 #[derive(Debug, Subcommand)]

@@ -42,7 +42,7 @@ fn row(model: &ModelVersion) -> Vec<Value> {
         time_text(model.changed_us),
         json!(model.ready),
         json!(model.killed),
-        json!(features::hex::encode(&model.model_sha256)),
+        json!(schema::hex::encode(&model.model_sha256)),
         json!(reasons.join("; ")),
     ]
 }

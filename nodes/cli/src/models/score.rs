@@ -116,7 +116,7 @@ pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
         time_text(answer.oldest_feature_us),
         json!(answer.missing_features.join(" ")),
         json!(answer.stale_features.join(" ")),
-        json!(features::hex::encode(&answer.model_sha256)),
+        json!(schema::hex::encode(&answer.model_sha256)),
         json!(answer.decision_id),
         json!(if answer.departed { "deceased or moved away" } else { "" }),
     ];

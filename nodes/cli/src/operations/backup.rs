@@ -9,7 +9,6 @@ use client::cluster_client;
 use config::Config;
 use config::keys::keyring;
 use encryption::Keyring;
-use features::hex;
 use notify::hold_from_now_on;
 use proto::hearth::SnapshotRequest;
 use replica::backup::{
@@ -17,6 +16,7 @@ use replica::backup::{
     verify_node as verify_folder,
 };
 use replica::clock::now_us;
+use schema::hex;
 use serde_json::json;
 use std::io::Write as _;
 use std::path::Path;

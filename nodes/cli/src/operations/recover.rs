@@ -3,9 +3,9 @@
 use crate::operations::backup_files::NewConfig;
 use crate::terminal::output::{Failure, Format, print_rows};
 use config::Config;
-use features::{hex, utc};
 use raft::StoppedNode;
 use replica::backup::{Progress, Survivor, finish_recovery, is_recovery_prepared};
+use schema::{hex, utc};
 use serde_json::json;
 use std::path::Path;
 use std::time::Duration;

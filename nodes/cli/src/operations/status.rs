@@ -5,11 +5,11 @@ use crate::args::Remote;
 use crate::exit;
 use crate::terminal::output::{Failure, Format, print_rows, time_text};
 use client::{Client, ClientError, status_of};
-use features::utc;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use proto::hearth::{Member, StatusResponse};
 use proto::json as messages;
+use schema::utc;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -238,7 +238,7 @@ fn print_head(status: &StatusResponse) {
     println!(
         "ledger: {} entries, head {}",
         status.ledger_seq,
-        features::hex::encode(&status.ledger_head)
+        schema::hex::encode(&status.ledger_head)
     );
     print_visible(status);
 }

@@ -5,13 +5,13 @@ use crate::ingestion::refused_lines::RefusedLines;
 use crate::terminal::output::{Failure, Format, csv, print_rows, time_text};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use features::civil;
-use features::dictionary::column_of;
-use features::scales::{self, Answers, Language, Outcome, Question, Scale};
-use features::table::{Cell, Table};
 use formats::cell::cell_of;
 use formats::cell_text;
 use formats::{LineError, Opening, Sheet};
+use schema::dictionary::column_of;
+use schema::scales::{Answers, Language, Outcome, Question, Scale};
+use schema::table::{Cell, Table};
+use schema::{civil, scales};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 

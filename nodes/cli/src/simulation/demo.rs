@@ -304,7 +304,7 @@ async fn score(tour: &Tour, resident: &str) -> anyhow::Result<()> {
             answer.version,
             answer.score,
             answer.band,
-            &features::hex::encode(&answer.model_sha256)[..12],
+            &schema::hex::encode(&answer.model_sha256)[..12],
             answer.log_index
         );
     }

@@ -3,12 +3,12 @@
 use super::demo::step;
 use crate::subsidies::policy_texts::yuan;
 use client::{Client, subsidies_client};
-use features::lake::Month;
 use proto::hearth::{
     ChangePolicyRequest, GetPaperRequest, ListBatchesRequest, MatchRequest, PushPolicyRequest,
     ReadBatchFileRequest, StepClaimRequest, StepPayoutRequest, StepPayoutResponse,
 };
 use replica::clock::now_us;
+use schema::lake::Month;
 use std::path::Path;
 
 /// The simulated district's help with meals for people of 80 and more who live alone.

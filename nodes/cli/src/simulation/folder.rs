@@ -3,8 +3,8 @@
 
 use crate::terminal::progress::Progress;
 use anyhow::Context as _;
-use features::Event;
-use features::table::{Cell, Table};
+use schema::Event;
+use schema::table::{Cell, Table};
 use sha2::{Digest as _, Sha256};
 use simulate::{Past, Sink, write_event};
 use std::collections::BTreeMap;
@@ -73,7 +73,7 @@ impl Folder {
 
     /// Writes `past/`, in place of the past of a district that was here before.
     pub(crate) fn past(&mut self, past: Past) -> anyhow::Result<()> {
-        let tables = features::civil::TABLES.iter().map(|it| format!("{PAST}/{}.parquet", it.name));
+        let tables = schema::civil::TABLES.iter().map(|it| format!("{PAST}/{}.parquet", it.name));
         let files = tables.chain([PAST_EVENTS.to_owned()]).map(|name| self.out.join(name));
         files.filter(|file| file.exists()).try_for_each(std::fs::remove_file)?;
         if past.tables.is_empty() {
@@ -160,7 +160,7 @@ fn sha256_of(path: &Path) -> anyhow::Result<String> {
     loop {
         let read = file.read(&mut block)?;
         if read == 0 {
-            return Ok(features::hex::encode(&hash.finalize()));
+            return Ok(schema::hex::encode(&hash.finalize()));
         }
         hash.update(&block[..read]);
     }

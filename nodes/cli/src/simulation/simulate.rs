@@ -13,12 +13,12 @@ use arrow::array::RecordBatch;
 use chrono::NaiveDate;
 use clap::Args;
 use client::Client;
-use features::civil;
-use features::table::{Mode, Table};
 use formats::events;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use proto::hearth::Event;
 use replica::clock::now_us;
+use schema::civil;
+use schema::table::{Mode, Table};
 use simulate::{District, Past, Plan};
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
@@ -238,9 +238,9 @@ async fn load_events(
 }
 
 /// Keeps an old alarm from being taken for a live one with a wrong clock.
-fn as_history(mut event: features::Event, plan: &rules::Plan) -> Event {
+fn as_history(mut event: schema::Event, plan: &rules::Plan) -> Event {
     if plan.kinds.find(&event.kind).is_some_and(|kind| plan.is_alarm(kind, event.value)) {
-        formats::envelope::mark(&mut event.attributes, features::marks::BACKLOG, "");
+        formats::envelope::mark(&mut event.attributes, schema::marks::BACKLOG, "");
     }
     event.into()
 }

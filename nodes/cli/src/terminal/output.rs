@@ -178,7 +178,7 @@ fn quoted(text: &str) -> String {
 
 /// Microseconds since 1970 as UTC text.
 pub(crate) fn time_text(us: i64) -> Value {
-    if us == 0 { Value::Null } else { Value::String(features::utc::text(us)) }
+    if us == 0 { Value::Null } else { Value::String(schema::utc::text(us)) }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use crate::args::Remote;
 use crate::terminal::output::{Failure, Format};
 use crate::views::parity::{Limits, Outcome, Part, verify};
 use clap::Args;
-use features::utc;
+use schema::utc;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::time::Instant;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use features::event::{Event, REPLAY};
-use features::kind::Kind;
-use features::marks;
-use features::window::MINUTE_US;
+use schema::calendar::MINUTE_US;
+use schema::event::{Event, REPLAY};
+use schema::kind::Kind;
+use schema::marks;
 use sha2::{Digest, Sha256};
 use toml::Value;
 

@@ -1,7 +1,7 @@
 //! Days, months and times as offices, programs and spreadsheets write them.
 
 use chrono::{Datelike as _, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta};
-use features::dictionary::plain;
+use schema::dictionary::plain;
 
 const DAY_S: f64 = 86_400.0;
 /// The number that a spreadsheet has for 1970-01-01.

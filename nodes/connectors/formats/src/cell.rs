@@ -1,7 +1,8 @@
 //! A value of a feed as a cell, however the program or the person writes it that the row comes from.
 
-use features::dictionary::{self, Described, clean, input_code_of, plain};
-use features::table::{Cell, Column, ColumnType, Table};
+use schema::dictionary;
+use schema::dictionary::{Described, clean, input_code_of, plain};
+use schema::table::{Cell, Column, ColumnType, Table};
 use serde_json::Value;
 
 pub use crate::calendar::exported;

@@ -67,7 +67,7 @@ fn a_time_that_no_client_can_hold_is_refused() {
 
 /// A value of a row as it is stored.
 fn stored(table: &str, column: &str, value: impl Into<Value>) -> Result<Cell, String> {
-    let table = features::civil::table(table).unwrap();
+    let table = schema::civil::table(table).unwrap();
     cell_of(table, table.position(column).unwrap(), &value.into(), 480)
 }
 

@@ -90,7 +90,7 @@ impl Clock {
                 let (first_us, last_us) = by_pattern(text, pattern, zone)
                     .or_else(|| by_pattern(&with_signs_of(pattern, text)?, pattern, zone))?;
                 let is_second =
-                    first_us < from_us && from_us <= last_us + features::window::HOUR_US;
+                    first_us < from_us && from_us <= last_us + schema::calendar::HOUR_US;
                 Some(if is_second { last_us } else { first_us })
             }
         }

@@ -32,7 +32,7 @@ pub(super) fn outcomes(block: &Block, row: &Row, spot: Spot<'_>) -> Vec<Outcome>
         *row.pointer_mut(pointer)? = json!({ "#": name, "*": element });
         let outcome = block.event(&row, Spot { text: &text, from_us, ..spot })?;
         if let Ok(event) = &outcome {
-            from_us = event.event_time_us.saturating_sub(features::window::MINUTE_US);
+            from_us = event.event_time_us.saturating_sub(schema::calendar::MINUTE_US);
         }
         Some(outcome)
     };

@@ -4,11 +4,11 @@
 use crate::content_id;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use features::event::{
+use schema::calendar::DAY_US;
+use schema::event::{
     ATTRIBUTES_BYTES_MAX, ATTRIBUTES_MAX, EVENT_AHEAD_MAX_US, ID_BYTES_MAX, REPLAY, TIME_MIN_US,
 };
-use features::window::DAY_US;
-use features::{Event, EventRef, marks};
+use schema::{Event, EventRef, marks};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 

@@ -4,7 +4,7 @@
 use crate::lines::{NOT_UTF8, numbered};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use features::Event;
+use schema::Event;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 

@@ -4,8 +4,8 @@ use crate::cell::to_cell;
 use crate::feed_day::Around;
 use crate::feed_reading::{Day, FeedReading, KEPT, Rest, meant};
 use crate::feed_row::{FeedWords, Meaning};
-use features::dictionary::plain;
-use features::table::{Cell, ColumnType, Table};
+use schema::dictionary::plain;
+use schema::table::{Cell, ColumnType, Table};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
@@ -334,7 +334,7 @@ impl Headings<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
+    use schema::civil;
 
     struct File<'a> {
         table: &'a str,

@@ -1,6 +1,6 @@
 //! The day of a whole file, as its name or its title has it.
 
-use features::dictionary::plain;
+use schema::dictionary::plain;
 
 /// Words behind which a title says since when the rows hold. Any other day in it may be that of printing.
 const SINCE: [&str; 2] = ["截至", "截止"];

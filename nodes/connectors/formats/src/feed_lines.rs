@@ -3,9 +3,9 @@
 use crate::feed_record::{Now, cell_text, parse};
 use crate::{FeedReading, FeedWords, KeyChecks};
 use chrono::SecondsFormat;
-use features::table::{Cell, Table, decode_row};
 use registers::ToldRow;
 use registers::feeds::{FeedSpec, bit};
+use schema::table::{Cell, Table, decode_row};
 use serde_json::{Map, Value};
 use std::sync::Arc;
 

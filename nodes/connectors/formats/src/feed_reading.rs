@@ -12,8 +12,8 @@
 //! ```
 
 use crate::feed_unit::Factor;
-use features::dictionary::{input_code_of, plain};
-use features::table::{ColumnType, Table};
+use schema::dictionary::{input_code_of, plain};
+use schema::table::{ColumnType, Table};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -142,7 +142,7 @@ impl Unit {
                 Factor::of_number(*factor).ok_or_else(|| "a factor is a number above 0".to_owned())
             }
             Self::Known(unit) => {
-                let own = features::dictionary::column(table.name, column.name);
+                let own = schema::dictionary::column(table.name, column.name);
                 let own = own.and_then(|column| column.unit.as_deref()).unwrap_or_default();
                 Factor::between(unit, own).map_err(|said| format!("unit {unit:?}: {said}"))
             }
@@ -244,7 +244,7 @@ pub(crate) fn meant<'a>(word: &str, known: impl Iterator<Item = &'a str>) -> Str
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
+    use schema::civil;
 
     const DECLARATION: &str = r#"
 feed = "homes"

@@ -1,10 +1,10 @@
 //! One line of a feed: `{"seq":17,"time":"2026-11-22T08:00:00+08:00","row":{"resident_key":"r1",...}}`.
 
 use crate::cell::{COARSE_MAX, cell_of, exported, literal_key, parse_time};
-use features::event::{TIME_AHEAD_MAX_US, TIME_MIN_US};
-use features::table::{Cell, ColumnType, Mode, Table, encode_row};
 use registers::feeds::{FeedSpec, NO_WAY_BACK, bit};
 use registers::{FeedRow, ToldRow};
+use schema::event::{TIME_AHEAD_MAX_US, TIME_MIN_US};
+use schema::table::{Cell, ColumnType, Mode, Table, encode_row};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -136,7 +136,7 @@ fn check_time(line: &Line, time_us: i64, now: Now) -> Result<(), String> {
         None if time_us.unsigned_abs() < COARSE_MAX.unsigned_abs() => {
             return Err(format!("time_us {time_us} is before 1990: send microseconds"));
         }
-        None => format!("time {}", features::utc::text(time_us)),
+        None => format!("time {}", schema::utc::text(time_us)),
     };
     if time_us < TIME_MIN_US {
         let said = "a row holds from then on at the earliest; an older day has a column of its own";
@@ -206,8 +206,8 @@ pub fn cell_json(cell: &Cell) -> Value {
         Cell::Int(value) => json!(value),
         Cell::Real(value) => json!(value),
         Cell::Text(value) => json!(value),
-        Cell::Time(us) => json!(features::utc::text(*us)),
-        Cell::Date(days) => json!(features::utc::text(i64::from(*days) * 86_400_000_000).chars().take(10).collect::<String>()),
+        Cell::Time(us) => json!(schema::utc::text(*us)),
+        Cell::Date(days) => json!(schema::utc::text(i64::from(*days) * 86_400_000_000).chars().take(10).collect::<String>()),
         Cell::Texts(values) => json!(values),
         Cell::Ints(values) => json!(values),
         Cell::Reasons(reasons) => reasons
@@ -220,7 +220,7 @@ pub fn cell_json(cell: &Cell) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::table::decode_row;
+    use schema::table::decode_row;
 
     const NOW: Now = Now { us: 1_790_000_000_000_000, offset_min: 480 };
     /// 2026-05-28T16:00:00Z, since when every record stands here.
@@ -266,7 +266,7 @@ mod tests {
     fn what_a_row_names_is_what_it_says() {
         let line = r#"{"time":"2026-05-29","row":{"resident_key":"r","living":null,"edu":"high"}}"#;
         let told = read("resident", &[], line).unwrap();
-        let table = features::civil::table("resident").unwrap();
+        let table = schema::civil::table("resident").unwrap();
         let named = ["living", "edu"].map(|name| bit(table.position(name).unwrap()));
         assert_eq!(told.said, named[0] | named[1]);
         assert_eq!(told.row.time_us, 1_779_984_000_000_000, "the day begins in Hangzhou");

@@ -3,8 +3,8 @@
 use crate::feed_reading::{FeedReading, Rest};
 use crate::feed_unit::Factor;
 use crate::is_nothing;
-use features::dictionary::{column_of, plain};
-use features::table::Table;
+use schema::dictionary::{column_of, plain};
+use schema::table::Table;
 use serde_json::{Map, Value};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -160,7 +160,7 @@ impl FeedWords {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
+    use schema::civil;
     use serde_json::json;
 
     fn read(table: &str, declaration: &str, row: &Value) -> Result<Value, String> {

@@ -1,6 +1,6 @@
 //! A department's unit as the one that a column is kept in, in exact decimals: money must not lose a fen.
 
-use features::dictionary::plain;
+use schema::dictionary::plain;
 
 /// What is measured, the names of a unit, and how many of the measure's first unit it has: a fraction.
 type Known = (&'static str, &'static [&'static str], i128, i128);

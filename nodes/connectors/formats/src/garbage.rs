@@ -35,10 +35,10 @@ fn message(reader: &Reader, payload: &[u8]) -> Said {
     let attributes = [("id".to_owned(), "7".to_owned()), ("source".to_owned(), "g".to_owned())];
     for attributes in [&[][..], &attributes] {
         let message = Message { topic: "hz/南星/d1", payload, is_retained: false, attributes };
-        let all = reader.read(message, NOW_US, &features::Kinds::default())?;
+        let all = reader.read(message, NOW_US, &schema::Kinds::default())?;
         assert_eq!(
             format!("{all:?}"),
-            format!("{:?}", reader.read(message, NOW_US, &features::Kinds::default()).unwrap())
+            format!("{:?}", reader.read(message, NOW_US, &schema::Kinds::default()).unwrap())
         );
         for read in all {
             if let Err((reason, _)) = read {
@@ -144,7 +144,7 @@ fn an_inference_request_is_read_or_refused() {
 
 fn samples(input: &[u8]) -> Said {
     let (mut event, kinds) =
-        (events::event(text(input)?).map_err(at_the_door)?, features::Kinds::default());
+        (events::event(text(input)?).map_err(at_the_door)?, schema::Kinds::default());
     event.settle(NOW_US, &kinds).map_err(|error| error.to_string())?;
     let settled = event.clone();
     event.settle(NOW_US, &kinds).unwrap();

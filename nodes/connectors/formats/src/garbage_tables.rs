@@ -2,10 +2,10 @@
 
 use crate::cell::{cell_of, parse_time};
 use crate::{Around, FeedColumns, FeedReading, Opening, Sheet, Told};
-use features::civil;
-use features::table::{Cell, Table};
 use fuzz::{Said, Target, at_the_door, text};
 use rust_xlsxwriter::{Format, Workbook};
+use schema::civil;
+use schema::table::{Cell, Table};
 use std::io::{Cursor, Read as _, Write as _};
 use std::sync::LazyLock;
 

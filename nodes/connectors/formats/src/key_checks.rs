@@ -1,7 +1,7 @@
 //! Warnings about the keys of one file or request: keys that occur twice, and references to rows that do not exist.
 
-use features::dictionary::referenced_table;
-use features::table::{Cell, Mode, Table, encode_row};
+use schema::dictionary::referenced_table;
+use schema::table::{Cell, Mode, Table, encode_row};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
 
@@ -173,7 +173,7 @@ mod tests {
 
     #[test]
     fn repeats_and_unknown_keys_are_named_across_parts() {
-        let mut checks = KeyChecks::new(features::civil::table("region").unwrap(), "line");
+        let mut checks = KeyChecks::new(schema::civil::table("region").unwrap(), "line");
         let rows = [("a", "b", 1), ("a", "b", 1), ("a", "x", 2), ("b", "x", 1), ("b", "a", 1)];
         for ((key, parent, time_us), line) in rows.into_iter().zip(2..) {
             checks.add(line, time_us, &[Cell::text(key), Cell::text(parent)]);

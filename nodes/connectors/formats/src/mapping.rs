@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use features::kind::UnknownKind;
-use features::window::MINUTE_US;
+use schema::calendar::MINUTE_US;
+use schema::kind::UnknownKind;
 use toml::{Table, Value};
 
 use super::block::{Block, Outcome, Receipt, Refusal, Spot};

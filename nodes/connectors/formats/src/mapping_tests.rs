@@ -1,5 +1,5 @@
 use super::*;
-use features::event::REPLAY;
+use schema::event::REPLAY;
 
 fn refused(text: &str) -> String {
     Mapping::parse(text).unwrap_err().to_string()

@@ -1,6 +1,6 @@
 //! Numbers and truths as offices write them.
 
-use features::dictionary::plain;
+use schema::dictionary::plain;
 
 const YES: [&str; 12] = ["true", "1", "是", "有", "对", "y", "yes", "t", "√", "✓", "✔", "☑"];
 const NO: [&str; 12] = ["false", "0", "否", "无", "不是", "没有", "n", "no", "f", "×", "✗", "✘"];

@@ -1,8 +1,8 @@
 //! Finds levels that their source numbers differently: by the other cells of a row, and by all numbers of a file.
 
 use crate::{FeedReading, FeedWords};
-use features::table::{Cell, Table};
-use features::{dictionary, scales};
+use schema::table::{Cell, Table};
+use schema::{dictionary, scales};
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     fn refused(table: &str, column: &str, values: &[&str]) -> usize {
-        let table = features::civil::table(table).unwrap();
+        let table = schema::civil::table(table).unwrap();
         let mut numbering = Numbering::new(table, &FeedReading::default());
         let line = |value: &str| format!(r#"{{"row":{{"{column}":"{value}"}}}}"#);
         for value in values {

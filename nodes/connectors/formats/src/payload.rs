@@ -4,7 +4,7 @@ use crate::events;
 use crate::lines::{NOT_UTF8, numbered, without_mark};
 use crate::senml::{Pack, RECORDS_MAX};
 use crate::{Mapping, Receipt, Refusal, content_id};
-use features::{Event, Kinds};
+use schema::{Event, Kinds};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};

@@ -5,7 +5,7 @@ use std::fmt;
 use std::io::{self, BufRead, Read};
 use std::path::Path;
 
-use features::event::Event;
+use schema::event::Event;
 
 use super::block::{Outcome, Receipt, Spot};
 use super::encoding::open_text;
@@ -160,7 +160,7 @@ impl Reader {
                 text: &text,
                 receipt: Receipt::default(),
                 // Rows of several devices are not strictly in order.
-                from_us: self.previous_us.saturating_sub(features::window::MINUTE_US),
+                from_us: self.previous_us.saturating_sub(schema::calendar::MINUTE_US),
                 is_lenient: false,
             };
             let outcomes = self.mapping.events(spot).map_err(|reason| self.refuse(&reason))?;

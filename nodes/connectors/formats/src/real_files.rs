@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use features::event::Event;
+use schema::event::Event;
 
 use super::{Mapping, Reader, builtin};
 use crate::real_data::real;

@@ -5,7 +5,7 @@
 
 use crate::payload::Read;
 use crate::{Receipt, content_id, mark_replay, minute};
-use features::{Event, Kind, Kinds};
+use schema::{Event, Kind, Kinds};
 use serde_json::{Map, Value, json};
 
 /// Records in one pack.
@@ -96,7 +96,7 @@ impl<'a> Pack<'a> {
             }
         };
         if !is_absolute {
-            crate::envelope::mark(&mut event.attributes, features::marks::RECEIVED, "");
+            crate::envelope::mark(&mut event.attributes, schema::marks::RECEIVED, "");
         }
         let number = format!("{when}:{}", value.to_bits());
         event.event_id = content_id(&[self.source, self.topic, &name, &number]);
@@ -171,7 +171,7 @@ fn device_and_kind(name: &str, unit: &str, kinds: &Kinds) -> Option<(String, Kin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::event::REPLAY;
+    use schema::event::REPLAY;
     use serde_json::value::RawValue;
 
     const NOW_US: i64 = 1_790_000_000_000_000;

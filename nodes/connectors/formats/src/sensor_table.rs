@@ -1,9 +1,9 @@
 //! Whether a table is what sensors said, and no register of a department.
 
 use crate::{Opening, Sheet};
-use features::civil;
-use features::dictionary::{column_of, plain};
-use features::table::{Mode, Table};
+use schema::civil;
+use schema::dictionary::{column_of, plain};
+use schema::table::{Mode, Table};
 use std::collections::BTreeSet;
 use std::path::Path;
 

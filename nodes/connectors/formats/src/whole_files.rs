@@ -2,7 +2,7 @@
 
 use std::io::Cursor;
 
-use features::event::Event;
+use schema::event::Event;
 
 use super::{Mapping, Reader};
 

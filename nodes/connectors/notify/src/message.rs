@@ -1,7 +1,7 @@
 //! A notice as the JSON that a webhook gets. The same notice gives the same bytes, at every attempt.
 
 use cases::{Notice, hears_the_minimum};
-use features::utc::text;
+use schema::utc::text;
 use serde_json::{Map, Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -12,7 +12,7 @@ const ID_BYTES: usize = 16;
 /// that people choose.
 pub(super) fn webhook_id(notice_id: &str) -> String {
     let digest = Sha256::digest(notice_id.as_bytes());
-    format!("msg_{}", features::hex::encode(&digest[..ID_BYTES]))
+    format!("msg_{}", schema::hex::encode(&digest[..ID_BYTES]))
 }
 
 pub(super) fn body(notice: &Notice) -> String {
@@ -53,7 +53,7 @@ pub(super) fn body(notice: &Notice) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::Severity;
+    use schema::Severity;
 
     fn notice(role: &str, level: u32) -> Notice {
         Notice {

@@ -6,7 +6,7 @@
 use super::release::still_goes;
 use crate::Notifier;
 use cases::{Notice, Outbox};
-use features::Severity;
+use schema::Severity;
 use state::State;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -67,12 +67,9 @@ pub(super) fn still_goes(state: &State, notice: &Notice, released_us: i64, only_
 mod tests {
     use super::*;
     use cases::{Action, CaseStep, Delivery};
-    use features::At;
-    use features::Event;
-    use features::Severity;
-    use features::civil;
-    use features::table::{Cell, encode_row};
     use rules::{AlertRule, RulePush, Rules};
+    use schema::table::{Cell, encode_row};
+    use schema::{At, Event, Severity, civil};
     use state::Command;
 
     const NOW_US: i64 = 1_790_000_000_000_000;

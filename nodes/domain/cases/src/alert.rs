@@ -8,8 +8,8 @@
 //! ```
 
 use super::RULES;
-use features::{Condition, Severity, words};
 use imbl::{OrdMap, OrdSet};
+use schema::{Condition, Severity, words};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

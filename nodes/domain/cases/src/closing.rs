@@ -4,7 +4,7 @@ use super::notices::Telling;
 use crate::duty::Person;
 use crate::raise::Actor;
 use crate::{Alert, Writer};
-use features::At;
+use schema::At;
 use std::collections::BTreeSet;
 
 /// Who has heard that it is over, and for which resident.

@@ -2,7 +2,7 @@
 
 use crate::raise::MACHINE;
 use crate::{Alert, Writer};
-use features::At;
+use schema::At;
 use std::collections::BTreeSet;
 
 /// What somebody is to a case who was given it and is nothing else to it.

@@ -3,8 +3,7 @@
 use crate::notices::Telling;
 use crate::raise::MACHINE;
 use crate::{Alert, Transition, Work, Writer};
-use features::At;
-use features::Severity;
+use schema::{At, Severity};
 
 /// The highest level there is to climb to.
 const LEVEL_MAX: u32 = 3;
@@ -56,7 +55,7 @@ impl Writer<'_> {
     /// nobody was sent after counts no longer.
     fn miss_deadline(&mut self, at: At, mut alert: Alert) {
         let (from, step) = (alert.work, awaited(alert.work));
-        let missed = format!("no {step} by {}", features::utc::text(alert.due_us));
+        let missed = format!("no {step} by {}", schema::utc::text(alert.due_us));
         alert.miss(step);
         if alert.work == Work::L1Ack {
             alert.work = Work::L1Notified;

@@ -2,9 +2,9 @@
 
 use super::linkage::LEVELS;
 use crate::{Alert, Writer};
-use features::civil;
-use features::table::Cell;
 use registers::Rows;
+use schema::civil;
+use schema::table::Cell;
 
 /// People told at one level.
 const PEOPLE_MAX: usize = 16;
@@ -90,7 +90,7 @@ impl Writer<'_> {
             for row in self.rows.with_first_key(table, resident, RELATIONS_MAX) {
                 let text = |at: usize| row.get(at).and_then(Cell::as_text).unwrap_or_default();
                 // The grid worker is of level 2.
-                let code = features::dictionary::code_of(table.name, "kind", text(kind));
+                let code = schema::dictionary::code_of(table.name, "kind", text(kind));
                 let code = code.ok().flatten().filter(|_| self.reads_relation_words);
                 if code.unwrap_or(text(kind)) != "grid_worker" {
                     see(text(other), text(kind), row.get(consent) == Some(&Cell::Bool(true)));

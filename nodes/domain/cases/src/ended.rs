@@ -1,7 +1,7 @@
 //! A case is closed, or the work on it done, while what it was about may go on.
 
 use crate::{Alert, Writer};
-use features::OUTAGE;
+use schema::OUTAGE;
 
 impl Writer<'_> {
     /// Has the rules go on watching what a case was about that has just been closed or has got its feedback,

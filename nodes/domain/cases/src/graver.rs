@@ -6,8 +6,7 @@ use super::notices::{NOT_TOLD, Telling};
 use crate::duty::Person;
 use crate::raise::Hazard;
 use crate::{Alert, Told, Writer};
-use features::At;
-use features::OUTAGE;
+use schema::{At, OUTAGE};
 
 /// Whom an addition to a case makes a difference to.
 #[derive(Clone, Copy, Debug)]

@@ -3,8 +3,7 @@
 
 use super::silences::{Scope, SilenceWanted};
 use crate::{Alert, Writer};
-use features::EntityKind;
-use features::{Refusal, Severity};
+use schema::{EntityKind, Refusal, Severity};
 
 /// A name by which something is silenced.
 type Place = (Scope, String);

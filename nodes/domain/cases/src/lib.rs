@@ -55,7 +55,7 @@ pub use silences::{PlaceSilence, PlaceSilences, Scope, SilenceMode, SilenceWante
 pub use steps::{Action, CaseStep, possible};
 pub use writer::{Watchers, Writer};
 
-use features::{At, Changes, civil};
+use schema::{At, Changes, civil};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

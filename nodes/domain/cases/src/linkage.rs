@@ -5,7 +5,7 @@
 
 use super::moment::{LocalTime, Minute};
 use crate::Work;
-use features::{Deadlines, OUTAGE, Severity};
+use schema::{Deadlines, OUTAGE, Severity};
 use serde::{Deserialize, Serialize};
 
 /// Levels there are: 1 family and neighbours, 2 the community's grid, 3 the district centre.

@@ -5,8 +5,7 @@ use super::notices::Telling;
 use crate::alert::EVIDENCE_MAX;
 use crate::raise::{Actor, Hazard, MACHINE, Raise};
 use crate::{Alert, Told, Transition, Work, Writer};
-use features::At;
-use features::{Condition, Refusal};
+use schema::{At, Condition, Refusal};
 
 /// What comes to an open case from elsewhere.
 struct Addition<'a> {

@@ -47,7 +47,7 @@ impl TryFrom<String> for Moment {
 
 impl From<Moment> for String {
     fn from(moment: Moment) -> Self {
-        features::utc::text(moment.0)
+        schema::utc::text(moment.0)
     }
 }
 

@@ -5,7 +5,7 @@ use super::duty::Person;
 use super::outbox::{Notice, NoticeState, Settled};
 use crate::raise::MACHINE;
 use crate::{Alert, Writer};
-use features::At;
+use schema::At;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

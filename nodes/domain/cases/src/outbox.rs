@@ -1,9 +1,8 @@
 //! Notices on their way to people: kept here until they are delivered, dead or of no use any more.
 
 use super::linkage::Delivering;
-use features::Severity;
-use features::words;
 use imbl::{OrdMap, OrdSet, Vector};
+use schema::{Severity, words};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -4,9 +4,7 @@
 use super::alert::StepTimes;
 use crate::notices::Telling;
 use crate::{Alert, Transition, Work, Writer};
-use features::At;
-use features::EntityKind;
-use features::{Condition, Severity};
+use schema::{At, Condition, EntityKind, Severity};
 use std::collections::BTreeSet;
 
 /// What asks for a case.

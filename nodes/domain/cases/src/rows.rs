@@ -1,9 +1,9 @@
 //! An alert's row and its history for the warehouse.
 
 use crate::{Alert, Writer};
-use features::civil;
-use features::table::Cell;
 use registers::keep_history;
+use schema::civil;
+use schema::table::Cell;
 
 impl Writer<'_> {
     /// Keeps an alert and writes its row and its new transitions down. However a case comes to be closed, or

@@ -1,8 +1,8 @@
 //! What people work on is silenced for a stated time: by whom, why, and until when is replicated, and it
 //! ends by itself.
 
-use features::words;
 use imbl::{OrdMap, OrdSet, Vector};
+use schema::words;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

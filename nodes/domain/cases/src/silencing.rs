@@ -3,10 +3,8 @@
 use super::silences::{PlaceSilence, Scope, SilenceMode, SilenceWanted};
 use crate::raise::{Actor, Hazard, MACHINE};
 use crate::{Alert, Transition, Work, Writer};
-use features::At;
-use features::EntityKind;
-use features::table::Cell;
-use features::{Condition, Refusal};
+use schema::table::Cell;
+use schema::{At, Condition, EntityKind, Refusal};
 
 /// The shortest that is worth a command.
 const SECONDS_MIN: u32 = 60;

@@ -4,9 +4,7 @@ use crate::duty::Person;
 use crate::notices::Telling;
 use crate::raise::{Actor, Hazard};
 use crate::{Alert, Transition, Work, Writer};
-use features::At;
-use features::Refusal;
-use features::words;
+use schema::{At, Refusal, words};
 use serde::{Deserialize, Serialize};
 
 // Stored by its place in this list: new ones go last.

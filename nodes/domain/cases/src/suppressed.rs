@@ -3,7 +3,7 @@
 
 use crate::raise::{Hazard, MACHINE, Raise};
 use crate::{Work, Writer};
-use features::At;
+use schema::At;
 
 impl Writer<'_> {
     /// An outage explains the case: no deadline runs and nobody is told while that lasts. What people
@@ -57,7 +57,7 @@ impl Writer<'_> {
     /// More of an open case that people know of, seen by what is silenced: it wakes nobody anew.
     pub fn add_in_silence(&mut self, at: At, alert_id: &str, raise: &Raise, silence: &str) {
         let Some(mut alert) = self.alerts.get(alert_id).cloned() else { return };
-        alert.condition = features::Condition::Firing;
+        alert.condition = schema::Condition::Firing;
         alert.add_evidence(raise.evidence.iter().cloned());
         let why = format!("{}: {}; nobody is told: silence {silence}", raise.kind, raise.reason);
         let said = self.said(at, &alert, MACHINE, why);

@@ -1,8 +1,8 @@
 //! Whoever changes cases in an entry: what it may read, and what it may touch.
 
 use crate::{Alerts, Cases, Casework};
-use features::{Changes, Deadlines, Maintenance, Severity, EntitySlots};
 use registers::{Directory, Homes, Rows};
+use schema::{Changes, Deadlines, EntitySlots, Maintenance, Severity};
 use std::collections::BTreeSet;
 
 /// What cases ask of the rules in force, and of whoever watches devices by them.

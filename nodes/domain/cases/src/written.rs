@@ -3,9 +3,8 @@
 use super::outbox::{Notice, NoticeState};
 use crate::Writer;
 use crate::{Linkage, Policy, Roster};
-use features::At;
-use features::Refusal;
-use features::table::Cell;
+use schema::table::Cell;
+use schema::{At, Refusal};
 use std::sync::Arc;
 
 fn text_or_null(value: &str) -> Cell {

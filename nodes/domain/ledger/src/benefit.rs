@@ -4,8 +4,8 @@ use super::chain::Hash;
 use super::entry::What;
 use super::resident::{Ledger, Written};
 use super::rows::Row;
-use features::table::Cell;
-use features::{At, Changes};
+use schema::table::Cell;
+use schema::{At, Changes};
 use serde::{Deserialize, Serialize};
 
 /// One decision about a grant. Months are written as `2027-03`; one that is not said is empty.
@@ -101,7 +101,7 @@ impl Ledger {
 mod tests {
     use super::*;
     use crate::{Chain, DecisionRecord, Entry, ZERO, entry_of};
-    use features::Change;
+    use schema::Change;
 
     const AT: At = At { index: 1, term: 1, time_us: 5 };
 

@@ -81,16 +81,16 @@ impl Chain {
         if *previous != self.hash {
             return Err(misfit(format!(
                 "it says that it follows hash {}, but the entry before it has {}",
-                features::hex::encode(previous),
-                features::hex::encode(&self.hash)
+                schema::hex::encode(previous),
+                schema::hex::encode(&self.hash)
             )));
         }
         let made = link(previous, content);
         if made != *hash {
             return Err(misfit(format!(
                 "its content gives hash {}, the ledger says {}: the content or the hash was changed",
-                features::hex::encode(&made),
-                features::hex::encode(hash)
+                schema::hex::encode(&made),
+                schema::hex::encode(hash)
             )));
         }
         self.seq = seq;
@@ -110,8 +110,8 @@ impl Chain {
         if self.seq > seq || self.hash != *hash {
             return misfit(format!(
                 "its hash is {}, but the head of the ledger is entry {seq} with {}",
-                features::hex::encode(&self.hash),
-                features::hex::encode(hash)
+                schema::hex::encode(&self.hash),
+                schema::hex::encode(hash)
             ));
         }
         Ok(())

@@ -121,7 +121,7 @@ pub(super) mod hash {
         to: S,
     ) -> Result<S::Ok, S::Error> {
         if to.is_human_readable() {
-            features::hex::encode(hash).serialize(to)
+            schema::hex::encode(hash).serialize(to)
         } else {
             hash.serialize(to)
         }
@@ -132,8 +132,7 @@ pub(super) mod hash {
     ) -> Result<[u8; 32], D::Error> {
         if from.is_human_readable() {
             let text = String::deserialize(from)?;
-            features::hex::decode32(&text)
-                .ok_or_else(|| D::Error::custom("a hash has 64 hex digits"))
+            schema::hex::decode32(&text).ok_or_else(|| D::Error::custom("a hash has 64 hex digits"))
         } else {
             <[u8; 32]>::deserialize(from)
         }

@@ -8,8 +8,8 @@ use super::chain::Hash;
 use super::entry::{ObservedRecord, What};
 use super::resident::Written;
 use crate::Ledger;
-use features::{At, Changes, Refusal};
 use imbl::{OrdMap, Vector};
+use schema::{At, Changes, Refusal};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 

@@ -4,8 +4,8 @@
 use super::chain::{Hash, ZERO, link};
 use super::entry::{DecisionRecord, Entry, ReviewRecord, VERDICTS, What};
 use super::outcomes::Outcomes;
-use features::{At, Changes, Refusal};
 use imbl::{OrdMap, Vector};
+use schema::{At, Changes, Refusal};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -264,7 +264,7 @@ mod tests {
         let mut chain = Chain::after(0, ZERO);
         let mut entries = Vec::new();
         for change in book.changes.take() {
-            let features::Change::Append { table, rows } = change else { continue };
+            let schema::Change::Append { table, rows } = change else { continue };
             entries.extend(rows.decoded().map(|row| entry_of(table.name, &row).unwrap()));
         }
         // Decisions and reviews have a table each.

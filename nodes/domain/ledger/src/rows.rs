@@ -3,8 +3,8 @@
 use super::benefit::BenefitRecord;
 use super::chain::Hash;
 use super::entry::{DecisionRecord, Entry, ObservedRecord, ReviewRecord, What};
-use features::civil;
-use features::table::{Cell, Table};
+use schema::civil;
+use schema::table::{Cell, Table};
 
 /// The tables that together hold the ledger.
 pub const ENTRY_TABLES: [&str; 4] =
@@ -18,7 +18,7 @@ pub fn row_of(entry: &Entry) -> (&'static str, Vec<Cell>) {
         What::Outcome(each) => (ENTRY_TABLES[2], outcome_cells(each)),
         What::Benefit(each) => (ENTRY_TABLES[3], each.cells()),
     };
-    let hex = |hash: &Hash| Cell::Text(features::hex::encode(hash));
+    let hex = |hash: &Hash| Cell::Text(schema::hex::encode(hash));
     let of_all = [
         ("seq", Cell::Int(entry.seq as i64)),
         (time_column(table), Cell::Time(entry.at_us)),
@@ -76,7 +76,7 @@ fn review_cells(of: &ReviewRecord) -> Vec<(&'static str, Cell)> {
     vec![
         ("decision_id", Cell::text(&of.decision_id)),
         ("decision_seq", Cell::Int(of.decision_seq as i64)),
-        ("decision_hash", Cell::Text(features::hex::encode(&of.decision_hash))),
+        ("decision_hash", Cell::Text(schema::hex::encode(&of.decision_hash))),
         ("entity", Cell::text(&of.entity)),
         ("reviewer", Cell::text(&of.reviewer)),
         ("verdict", Cell::text(&of.verdict)),
@@ -220,7 +220,7 @@ impl Row<'_> {
     }
 
     fn hash(&self, column: &str) -> Result<Hash, String> {
-        features::hex::decode32(&self.text(column)?).ok_or_else(|| self.wrong(column))
+        schema::hex::decode32(&self.text(column)?).ok_or_else(|| self.wrong(column))
     }
 
     /// The text itself must be what this program would write: a changed blank is a change too.

@@ -1,8 +1,8 @@
 //! What was sent and could not be taken, with the reason: the newest of it, and how much there was.
 
 use crate::Writer;
-use features::table::Cell;
 use imbl::OrdMap;
+use schema::table::Cell;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;

@@ -1,9 +1,9 @@
-//! Keeps the rows of [`features::derived`] and records their history.
+//! Keeps the rows of [`schema::derived`] and records their history.
 
 use crate::{Registers, keep_history};
-use features::derived::{CASE, CASE_COLUMNS_OMITTED, CASE_RETENTION_US, CLAIM};
-use features::table::{Cell, Table};
-use features::{At, CellRef, Changes, civil};
+use schema::derived::{CASE, CASE_COLUMNS_OMITTED, CASE_RETENTION_US, CLAIM};
+use schema::table::{Cell, Table};
+use schema::{At, CellRef, Changes, civil};
 
 /// How many expired cases one changed case removes at most.
 const EXPIRED_AT_ONCE: usize = 8;

@@ -1,7 +1,7 @@
 //! Who and what the registers know, by the slots that the store of features gives them.
 
 use crate::Rows;
-use features::{EntityKind, EntitySlots};
+use schema::{EntityKind, EntitySlots};
 
 /// Where names are looked up.
 #[derive(Clone, Copy, Debug)]

@@ -1,10 +1,10 @@
 //! People of whom the registers keep no identifier: neither one that came before, nor one that comes later.
 
 use crate::Writer;
-use features::Refusal;
-use features::civil::{self, IDENTIFIERS};
-use features::table::{Cell, Table};
 use imbl::OrdSet;
+use schema::civil::IDENTIFIERS;
+use schema::table::{Cell, Table};
+use schema::{Refusal, civil};
 use serde::{Deserialize, Serialize};
 
 /// People in one command.

@@ -2,9 +2,9 @@
 
 use crate::feeds::Standing;
 use crate::{FeedSpec, Rows};
-use features::civil;
-use features::table::{Cell, decode_row};
 use fuzz::{Said, Target, at_the_door, text};
+use schema::civil;
+use schema::table::{Cell, decode_row};
 
 fn rows(input: &[u8]) -> Said {
     let rows: Rows = postcard::from_bytes(input).map_err(at_the_door)?;

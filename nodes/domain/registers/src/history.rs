@@ -2,8 +2,8 @@
 //! features can be made again as of a moment in the past.
 
 use crate::{Registers, Writer};
-use features::table::{Cell, ColumnType, Mode, Table};
-use features::{At, CellRef, Changes, Chronicle, EntityKind, civil, derived};
+use schema::table::{Cell, ColumnType, Mode, Table};
+use schema::{At, CellRef, Changes, Chronicle, EntityKind, civil, derived};
 use serde::{Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -1,7 +1,7 @@
 //! Who lives where, and which device hangs in which home: read off the register rows.
 
 use super::Rows;
-use features::{Cells, civil};
+use schema::{Cells, civil};
 
 /// A look at the rows. What belongs to something comes in the order of its keys.
 #[derive(Clone, Copy, Debug)]
@@ -85,7 +85,7 @@ pub(super) fn belonging_of(table: &str) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::table::Cell;
+    use schema::table::Cell;
 
     fn learn(rows: &mut Rows, table: &str, cells: [(&str, &str); 2]) {
         let table = civil::table(table).unwrap();

@@ -3,9 +3,9 @@
 
 use super::page::Page;
 use super::shelf::{Put, Shelf};
-use features::hash_of;
-use features::table::Table;
 use hashbrown::HashTable;
+use schema::hash_of;
+use schema::table::Table;
 
 /// Columns whose texts lead to rows: keys that views and rules ask for, and who belongs to whom.
 const INDEXED: [(&str, &str); 14] = [
@@ -148,8 +148,8 @@ mod tests {
     use super::*;
     use crate::Rows;
     use crate::feeds::{Version, Write};
-    use features::civil;
-    use features::table::Cell;
+    use schema::civil;
+    use schema::table::Cell;
 
     /// A row that its only feed takes back.
     fn gone(rows: &mut Rows, table: &Table, key: &str) {

@@ -47,7 +47,7 @@ pub use rows::Rows;
 pub use stored::FrozenRows;
 pub use writer::{Follower, Writer};
 
-use features::{At, Changes};
+use schema::{At, Changes};
 use std::collections::BTreeSet;
 
 /// Everything that came from departments.
@@ -76,7 +76,7 @@ impl Registers {
 
     /// The columns of a table that all nodes know, one bit each.
     fn agreed_columns(&self, table: &str) -> u64 {
-        let older = (!self.has_added_columns).then(|| features::civil::table(table)).flatten();
+        let older = (!self.has_added_columns).then(|| schema::civil::table(table)).flatten();
         older.map_or(u64::MAX, |table| feeds::bit(table.original_width()).wrapping_sub(1))
     }
 

@@ -6,7 +6,7 @@
 //! ```
 //! A mark is eight bits of the key's hash: most rows need no second look.
 
-use features::prefetch;
+use schema::prefetch;
 use std::sync::Arc;
 
 /// A page with more than one row is not larger: two KiB with the two counters of its handle.

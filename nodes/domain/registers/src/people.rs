@@ -1,8 +1,8 @@
 //! Who is alive and lives in the district, as the register of residents has it.
 
 use crate::Registers;
-use features::window::DAY_US;
-use features::{CellRef, Cells, Key, RowSource as _, civil};
+use schema::calendar::DAY_US;
+use schema::{CellRef, Cells, Key, RowSource as _, civil};
 use std::sync::LazyLock;
 
 /// Words of `resident.status` for who has died, and for who has moved away.

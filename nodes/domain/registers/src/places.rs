@@ -5,7 +5,7 @@
 //! known already: looking a place up gives slots to exactly those residents who are recorded next.
 
 use crate::{Homes, extend_to};
-use features::{EntityKind, EntitySlots, prefetch};
+use schema::{EntityKind, EntitySlots, prefetch};
 
 /// A dwelling's residents by slot, in the order of their keys.
 #[derive(Clone, Debug, Default)]

@@ -1,7 +1,7 @@
 //! Whose relative may see what: the rows of `relation` with consent, by the relative's key.
 
 use super::Rows;
-use features::{CellRef, civil};
+use schema::{CellRef, civil};
 
 /// Residents that one relative may follow.
 const RESIDENTS_MAX: usize = 64;
@@ -31,7 +31,7 @@ impl Rows {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::table::Cell;
+    use schema::table::Cell;
 
     fn learn(rows: &mut Rows, (resident, other, kind): (&str, &str, &str), consent: Cell) {
         let table = civil::table(RELATION).unwrap();

@@ -11,10 +11,10 @@ use super::stored::{FrozenRows, entity_keys, keys_of};
 use super::timeline::{Timeline, newest};
 use crate::feeds::{Merged, Stamp, Standing, Write, is_taken_back, merge, sign};
 use crate::forgotten::identifiers;
-use features::derived::CLAIM;
-use features::shorthand::has_plain_key;
-use features::table::{Cell, Mode, ROW_BYTES_MAX, ROW_VERSION, RowError, Table};
-use features::{Cells, EntityKind, Key, RowQuery, RowSource, Shorthand, civil, hash_of};
+use schema::derived::CLAIM;
+use schema::shorthand::has_plain_key;
+use schema::table::{Cell, Mode, ROW_BYTES_MAX, ROW_VERSION, RowError, Table};
+use schema::{Cells, EntityKind, Key, RowQuery, RowSource, Shorthand, civil, hash_of};
 use std::sync::Arc;
 
 /// Rows of every reference table, packed; reads decode the one row they need.
@@ -142,7 +142,7 @@ impl Rows {
         let length: usize = row.iter().map(Cell::bytes).sum();
         if length > ROW_BYTES_MAX / 2 {
             // The limit is of the row as it is stored, which is made where it may be near.
-            features::table::encode_row(table.trimmed(row))?;
+            schema::table::encode_row(table.trimmed(row))?;
         }
         let mut brief = Vec::with_capacity(128);
         shorthand.put(row, &mut shelf.words, &mut brief);

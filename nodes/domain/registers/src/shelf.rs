@@ -1,10 +1,10 @@
 //! The rows of one table: pages in the order of their keys. A copy shares everything with it.
 
 use super::page::{Marked, Page, pages_of};
-use features::shorthand::has_plain_key;
-use features::table::{Cell, ROW_VERSION, RowError, Table, decode_row};
-use features::{CellRef, Cells, Key, Paged, Vocabulary, hash_of, prefetch};
 use imbl::OrdMap;
+use schema::shorthand::has_plain_key;
+use schema::table::{Cell, ROW_VERSION, RowError, Table, decode_row};
+use schema::{CellRef, Cells, Key, Paged, Vocabulary, hash_of, prefetch};
 use std::ops::Bound;
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! What the registers of a district take, and that every row of it comes back.
 
 use super::Rows;
-use features::table::{Mode, encode_row};
+use schema::table::{Mode, encode_row};
 use simulate::{District, Plan};
 use std::collections::BTreeMap;
 

@@ -1,11 +1,11 @@
-//! Rows in a snapshot: by table and key, in the form of [`features::table::encode_row`]. How they lie in
+//! Rows in a snapshot: by table and key, in the form of [`schema::table::encode_row`]. How they lie in
 //! memory is not in it: two nodes that hold the same rows write the same bytes.
 
 use super::rows::{Rows, claim_instead, tables};
 use super::shelf::Shelf;
 use super::timeline::{Timeline, newest};
-use features::derived::CLAIM;
-use features::{Cells, EntityKind, Key, RowQuery, RowSource};
+use schema::derived::CLAIM;
+use schema::{Cells, EntityKind, Key, RowQuery, RowSource};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, Visitor};
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use std::fmt;
@@ -140,7 +140,7 @@ impl<'de> Deserialize<'de> for Rows {
 /// One table on its way into the rows.
 struct Table<'a> {
     rows: &'a mut Rows,
-    table: &'static features::table::Table,
+    table: &'static schema::table::Table,
 }
 
 impl<'de> serde::de::DeserializeSeed<'de> for Table<'_> {
@@ -170,8 +170,8 @@ impl<'de> Visitor<'de> for Table<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
-    use features::table::{Cell, Mode, encode_row};
+    use schema::civil;
+    use schema::table::{Cell, Mode, encode_row};
     use std::collections::BTreeMap;
 
     /// Rows of several tables, in an order that is not that of their keys; some of them twice.

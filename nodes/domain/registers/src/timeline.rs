@@ -3,9 +3,9 @@
 
 use super::page::{Marked, Page};
 use super::shelf::{Put, Shelf};
-use features::table::Table;
-use features::{Cells, Chronicle, Key, RowQuery, hash_of};
 use imbl::OrdSet;
+use schema::table::Table;
+use schema::{Cells, Chronicle, Key, RowQuery, hash_of};
 
 const SECOND_US: i64 = 1_000_000;
 
@@ -99,7 +99,7 @@ impl Timeline {
         })
     }
 
-    /// As [`features::RowSource::select`]. The rows of one second are looked at together.
+    /// As [`schema::RowSource::select`]. The rows of one second are looked at together.
     fn newest<'a>(&self, shelf: &'a Shelf, query: &RowQuery<'_>) -> Vec<(i64, Cells<'a>)> {
         let (from_us, to_us) = (query.span_us.0.max(1), query.span_us.1);
         let mut found: Vec<(i64, Cells<'a>)> = Vec::new();
@@ -154,8 +154,8 @@ pub(super) fn newest<'a>(
 mod tests {
     use super::*;
     use crate::Rows;
-    use features::civil;
-    use features::table::Cell;
+    use schema::civil;
+    use schema::table::Cell;
 
     #[test]
     fn a_timeline_holds_what_the_pages_hold_and_nothing_else() {

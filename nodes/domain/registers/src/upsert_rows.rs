@@ -2,8 +2,8 @@
 
 use crate::Writer;
 use crate::history::key_text;
-use features::table::{Cell, Mode, RowError, Table, decode_into};
-use features::{Refusal, civil};
+use schema::table::{Cell, Mode, RowError, Table, decode_into};
+use schema::{Refusal, civil};
 
 impl Writer<'_> {
     pub fn upsert_rows(&mut self, table: &str, rows: &[Vec<u8>]) -> Result<u32, Refusal> {

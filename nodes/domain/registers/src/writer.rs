@@ -1,8 +1,8 @@
 //! Whoever changes the registers in an entry, and who hears of it.
 
 use crate::{Registers, Rows};
-use features::table::Table;
-use features::{At, Changes};
+use schema::table::Table;
+use schema::{At, Changes};
 
 /// Hears of each row as soon as it stands, before the next one comes.
 pub trait Follower {

@@ -1,8 +1,7 @@
 //! When an edition is due, by the district's clocks.
 
-use features::Refusal;
-use features::calendar::{Day, LOCAL_OFFSET_US};
-use features::window::DAY_US;
+use schema::Refusal;
+use schema::calendar::{DAY_US, Day, LOCAL_OFFSET_US};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -107,7 +106,7 @@ impl fmt::Display for Schedule {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::utc;
+    use schema::utc;
 
     /// Friday, 2026-12-25 08:00 in the district.
     const NOW_US: i64 = 20_812 * DAY_US;

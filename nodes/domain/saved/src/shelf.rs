@@ -1,9 +1,9 @@
 //! What is kept, and the steps that change it.
 
 use crate::Schedule;
-use features::table::Cell;
-use features::{At, Changes, Refusal};
 use imbl::OrdMap;
+use schema::table::Cell;
+use schema::{At, Changes, Refusal};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
 //! A simulated district after its days, in the state that a node has, and the rows that a view gives of it.
 
-use features::At;
 use features::FeatureView;
-use features::table::{Cell, encode_row};
+use schema::At;
+use schema::table::{Cell, encode_row};
 use simulate::{District, Plan};
 use state::{Command, Level, State};
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,7 +68,7 @@ pub(crate) fn people(plan: &Plan, view: &str) -> (FeatureView, Vec<Person>) {
 }
 
 fn levels(district: &District) -> BTreeMap<String, i64> {
-    let table = features::civil::table("assessment").expect("there is one");
+    let table = schema::civil::table("assessment").expect("there is one");
     let [key, level] =
         ["resident_key", "level1_5"].map(|name| table.position(name).expect("is in it"));
     let rows = district.rows("assessment").unwrap_or_default();

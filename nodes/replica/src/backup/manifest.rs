@@ -5,7 +5,7 @@ use super::sealed::{self, context};
 use super::sums::Sums;
 use crate::config::Member;
 use encryption::{Keyring, Reader};
-use features::hex;
+use schema::hex;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::fs::File;
@@ -219,7 +219,7 @@ impl Manifest {
             cluster: head.cluster_id,
             group: head.group,
             node: head.node_id,
-            time: features::utc::text(head.time_us),
+            time: schema::utc::text(head.time_us),
             index: head.log_index,
             term: head.term,
             state_hash: hex::encode(&head.state_hash),

@@ -13,7 +13,7 @@ use super::verify::{Verified, backup, file_name};
 use crate::recorder::add_current;
 use crate::settings::Settings;
 use encryption::{Keyring, private_folder};
-use features::civil;
+use schema::civil;
 use state::State;
 use std::fs::File;
 use std::io::Read as _;

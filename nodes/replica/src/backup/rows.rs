@@ -10,7 +10,7 @@ use arrow::datatypes::SchemaRef;
 use arrow::ipc::reader::StreamReader;
 use arrow::ipc::writer::StreamWriter;
 use encryption::Keyring;
-use features::table::Table;
+use schema::table::Table;
 use std::path::Path;
 use warehouse::{ParquetWriter, Warehouse, table_schema};
 use zstd::stream::{read::Decoder, write::Encoder};

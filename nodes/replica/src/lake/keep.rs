@@ -5,7 +5,7 @@
 
 use super::scrub::{ROUND_BYTES, Scrubbed};
 use super::{Lake, LakeError, disk};
-use features::lake::LakeFile;
+use schema::lake::LakeFile;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::Path;

@@ -13,8 +13,8 @@ mod seal;
 mod verify;
 
 use crate::replica::Replica;
-use features::lake::{LakeFile, Month};
 use parking_lot::Mutex;
+use schema::lake::{LakeFile, Month};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -104,7 +104,7 @@ pub enum LakeError {
     #[error(transparent)]
     Warehouse(#[from] warehouse::Error),
     #[error(transparent)]
-    Refused(#[from] features::Refusal),
+    Refused(#[from] schema::Refusal),
     #[error("{}: {source}", path.display())]
     Disk { path: PathBuf, source: std::io::Error },
     #[error(transparent)]

@@ -2,7 +2,7 @@
 //! another reading: each file is held against its hash when it changes, and again each week.
 
 use super::Lake;
-use features::lake::LakeFile;
+use schema::lake::LakeFile;
 use std::time::{Duration, Instant, SystemTime};
 
 const AGAIN: Duration = Duration::from_hours(7 * 24);

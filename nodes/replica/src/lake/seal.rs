@@ -2,10 +2,10 @@
 
 use super::{Lake, LakeError, disk};
 use crate::reading::reach_level;
-use features::Refusal;
-use features::lake::{LakeFile, Month, SEAL_FILES_MAX, Seal, Slice};
-use features::window::DAY_US;
 use raft::ReadLevel;
+use schema::Refusal;
+use schema::calendar::DAY_US;
+use schema::lake::{LakeFile, Month, SEAL_FILES_MAX, Seal, Slice};
 use state::{Command, Level, Reply};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -139,7 +139,7 @@ impl Lake {
 
     /// Where a file waits that was made here.
     pub(super) fn made(&self, file: &LakeFile) -> PathBuf {
-        self.work().join(features::hex::encode(&file.sha256))
+        self.work().join(schema::hex::encode(&file.sha256))
     }
 
     /// The format of new files, which every node must be able to reproduce, and then the other one.

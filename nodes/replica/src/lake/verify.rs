@@ -2,7 +2,7 @@
 
 use super::keep::upload_may_help;
 use super::{Lake, LakeError};
-use features::lake::LakeFile;
+use schema::lake::LakeFile;
 use std::sync::Arc;
 use warehouse::{FileError, FileFault, Place, Sealed};
 

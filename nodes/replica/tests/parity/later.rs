@@ -1,10 +1,10 @@
 //! History that was loaded after it happened, asked for as it is known now.
 
 use arrow::util::pretty::pretty_format_batches;
-use features::At;
-use features::table::{Cell, encode_row};
-use features::{Event, FeatureView, civil};
+use features::FeatureView;
 use registers::{FeedRow, FeedSpec, ToldRow};
+use schema::table::{Cell, encode_row};
+use schema::{At, Event, civil};
 use state::{Command, Level, State};
 use warehouse::{Give, Question, Settings, WAREHOUSE_FILE, Warehouse, features_sql};
 

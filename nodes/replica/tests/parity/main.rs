@@ -13,7 +13,8 @@ mod view;
 
 use arrow::array::{AsArray as _, RecordBatch};
 use arrow::datatypes::Int64Type;
-use features::{EntityKind, FeatureView};
+use features::FeatureView;
+use schema::EntityKind;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use street::{CLOCK_US, Street};
@@ -208,8 +209,8 @@ fn seeds() -> Vec<u64> {
 }
 
 /// What the recorder writes of some changes.
-fn recording(through: u64, changes: Vec<features::Change>) -> Recording {
-    use features::Change;
+fn recording(through: u64, changes: Vec<schema::Change>) -> Recording {
+    use schema::Change;
     let mut recording = Recording { through, ..Recording::default() };
     for change in changes {
         match change {

@@ -1,14 +1,12 @@
 //! A street whose people move, whose devices are wrong about the time and whose gateways repeat
 //! themselves, in a real state and a real warehouse.
 
-use features::At;
-use features::Change;
-use features::table::{Cell, encode_row};
-use features::{EntityKind, Event, civil};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use registers::{FeedRow, FeedSpec, ToldRow};
+use schema::table::{Cell, encode_row};
+use schema::{At, Change, EntityKind, Event, civil};
 use state::{Command, Level, State};
 use tempfile::TempDir;
 use warehouse::{Settings, WAREHOUSE_FILE, Warehouse};

@@ -4,7 +4,7 @@ use crate::area::Area;
 use crate::check::{self, invalid};
 use crate::right::Rights;
 use crate::role::{Role, Roles};
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -87,7 +87,7 @@ impl Grant {
 impl fmt::Display for Grant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} in {} for {}", self.role, self.area, self.purpose)?;
-        self.ends_us.map_or(Ok(()), |us| write!(f, " until {}", features::utc::text(us)))
+        self.ends_us.map_or(Ok(()), |us| write!(f, " until {}", schema::utc::text(us)))
     }
 }
 

@@ -1,7 +1,7 @@
 //! For which part of the district somebody works.
 
 use crate::check::invalid;
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 

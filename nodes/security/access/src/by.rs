@@ -2,7 +2,7 @@
 
 use crate::check;
 use core::net::IpAddr;
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,7 +9,7 @@ use crate::right::{Right, Rights};
 use crate::role::Roles;
 use crate::step::Use;
 use core::net::IpAddr;
-use features::{Class, Refusal};
+use schema::{Class, Refusal};
 
 /// What nobody in particular is called.
 const ANYBODY: &str = "anonymous";

@@ -1,7 +1,7 @@
 //! The one table of calls and the rights that open them, from `rights.toml`.
 
 use crate::right::{Right, Rights};
-use features::dictionary::Words;
+use schema::dictionary::Words;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;

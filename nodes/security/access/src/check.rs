@@ -1,6 +1,6 @@
 //! Refusals, and what holds for every short text.
 
-use features::Refusal;
+use schema::Refusal;
 
 pub(crate) const NAME_BYTES_MAX: usize = 64;
 /// Of titles, labels, purposes and keys of residents.

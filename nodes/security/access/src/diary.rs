@@ -2,9 +2,9 @@
 //! of the decision ledger.
 
 use crate::check::{self, invalid};
-use features::table::Cell;
-use features::{At, Changes, Refusal};
 use ledger::{Hash, ZERO, content_digest, link};
+use schema::table::Cell;
+use schema::{At, Changes, Refusal};
 use serde::{Deserialize, Serialize};
 
 pub const TABLE: &str = "access_log";
@@ -97,7 +97,7 @@ impl Entry {
     }
 
     fn row(self, previous: &Hash, hash: &Hash) -> Vec<Cell> {
-        let hex = |hash: &Hash| Cell::Text(features::hex::encode(hash));
+        let hex = |hash: &Hash| Cell::Text(schema::hex::encode(hash));
         let Self { seq, at_us, log_index, seen } = self;
         vec![
             Cell::Int(seq as i64),
@@ -160,7 +160,7 @@ impl Entry {
         };
         let (seq, log_index) = (u64::try_from(*seq).ok()?, u64::try_from(*log_index).ok()?);
         let entry = Self { seq, at_us: *at_us, log_index, seen };
-        Some((entry, features::hex::decode32(previous)?, features::hex::decode32(hash)?))
+        Some((entry, schema::hex::decode32(previous)?, schema::hex::decode32(hash)?))
     }
 }
 
@@ -207,7 +207,7 @@ mod tests {
             r#"{"hearth_access":1,"seq":7,"at_us":2,"log_index":4,"seen":{"who":"wang","role":"","purpose":"","came_from":"","action":"portrait","object":"","detail":"","tables":[],"people":["r\"1"],"region":"","rows":1,"reason":"老人摔倒"}}"#
         );
         let row = entry.clone().row(&[1; 32], &[2; 32]);
-        features::civil::table(TABLE).unwrap().check(&row).unwrap();
+        schema::civil::table(TABLE).unwrap().check(&row).unwrap();
         assert_eq!(Entry::of_row(&row), Some((entry, [1; 32], [2; 32])));
         assert_eq!(Entry::of_row(&row[1..]), None);
     }

@@ -1,8 +1,8 @@
 //! What was done past the usual way: it waits here until somebody who audits has looked at it.
 
 use crate::check::{full, missing};
-use features::Refusal;
 use imbl::OrdMap;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 
 use crate::check::{full, refuse};
 use crate::pass::Digest;
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

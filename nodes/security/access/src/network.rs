@@ -2,7 +2,7 @@
 
 use crate::check::invalid;
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 

@@ -6,8 +6,8 @@ use crate::check::{self, invalid};
 use crate::network::Network;
 use crate::right::Rights;
 use core::net::IpAddr;
-use features::Refusal;
 use imbl::{OrdMap, OrdSet};
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
@@ -29,12 +29,12 @@ pub fn digest(text: &str) -> Digest {
 
 /// A service token: `hrt_<id>_<secret>`. The random numbers are the caller's.
 pub fn token_text(id: &str, random: &[u8; 20]) -> String {
-    checked(format!("{TOKEN}_{id}_{}", features::hex::encode(random)))
+    checked(format!("{TOKEN}_{id}_{}", schema::hex::encode(random)))
 }
 
 /// What a person bears after signing in: `hrs_<secret>`.
 pub fn sign_in_text(random: &[u8; 20]) -> String {
-    checked(format!("{SIGN_IN}_{}", features::hex::encode(random)))
+    checked(format!("{SIGN_IN}_{}", schema::hex::encode(random)))
 }
 
 /// Whether a text is whole: a typing error or a cut end is told without looking it up.
@@ -45,7 +45,7 @@ pub fn is_whole(text: &str) -> bool {
 }
 
 fn checked(mut text: String) -> String {
-    let check = features::hex::encode(&digest(&text));
+    let check = schema::hex::encode(&digest(&text));
     text.push_str(&check[..CHECK_LETTERS]);
     text
 }

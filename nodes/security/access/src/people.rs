@@ -9,7 +9,7 @@ use crate::pass::What;
 use crate::right::Right;
 use crate::room::{Access, Done};
 use crate::settings::Settings;
-use features::{At, Refusal};
+use schema::{At, Refusal};
 use std::sync::Arc;
 
 const ACCOUNTS_MAX: usize = 20_000;
@@ -254,7 +254,7 @@ impl Access {
         let (resident, reason) = (resident.to_owned(), reason.trim().to_owned());
         let cause = Cause::Glass { resident: resident.clone(), until_us, reason: reason.clone() };
         let number = self.emergencies.add(emergency(at, by, cause))?;
-        let detail = format!("until {}", features::utc::text(until_us));
+        let detail = format!("until {}", schema::utc::text(until_us));
         let people = vec![resident];
         let emergency = Some(number);
         Ok(Done { object: format!("emergency {number}"), detail, people, reason, emergency })

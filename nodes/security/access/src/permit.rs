@@ -9,7 +9,7 @@ use crate::room::Access;
 use crate::settings::Settings;
 use crate::step::AccessStep;
 use core::net::IpAddr;
-use features::{At, Refusal};
+use schema::{At, Refusal};
 use std::sync::Arc;
 
 const MINUTE_US: i64 = 60 * 1_000_000;
@@ -196,7 +196,7 @@ impl Access {
         let account = self.known(&pass.account)?;
         let name = &account.name;
         if let Some(lock) = &account.locked {
-            let since = features::utc::text(lock.at_us);
+            let since = schema::utc::text(lock.at_us);
             return refuse(format!("{name} was locked by {} at {since}: ask them", lock.by));
         }
         match &pass.what {
@@ -214,7 +214,7 @@ impl Access {
             What::Token(token) => {
                 let id = &pass.id;
                 if now_us >= token.ends_us {
-                    let ended = features::utc::text(token.ends_us);
+                    let ended = schema::utc::text(token.ends_us);
                     return refuse(format!(
                         "token hrt_{id} of {name} ended at {ended}: issue another"
                     ));

@@ -2,8 +2,8 @@
 
 use crate::check::{full, missing};
 use crate::step::AccessStep;
-use features::Refusal;
 use imbl::OrdMap;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -2,8 +2,8 @@
 
 use crate::calls;
 use crate::check::invalid;
-use features::Refusal;
-use features::dictionary::Words;
+use schema::Refusal;
+use schema::dictionary::Words;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 

@@ -2,8 +2,8 @@
 
 use crate::check;
 use crate::right::{Right, Rights};
-use features::{Class, Refusal};
 use imbl::OrdMap;
+use schema::{Class, Refusal};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -163,7 +163,7 @@ mod tests {
             .values()
             .map(|role| (&role.name, &role.purpose, role.class, role.free_sql, role.rights));
         let bytes = postcard::to_stdvec(&decisive.collect::<Vec<_>>()).unwrap();
-        let digest = features::hex::encode(&ledger::content_digest(&bytes));
+        let digest = schema::hex::encode(&ledger::content_digest(&bytes));
         assert_eq!(digest, "c5e5171e9299e52f0ea2e1a1e07a56b32886491f98b4b00e07f872c790f1688e");
     }
 

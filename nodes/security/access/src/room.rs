@@ -12,9 +12,9 @@ use crate::proposal::{Proposal, Proposals};
 use crate::role::Roles;
 use crate::settings::Settings;
 use crate::step::{AccessStep, Stepped};
-use features::{At, Changes, Refusal};
 use imbl::{OrdMap, OrdSet};
 use ledger::Hash;
+use schema::{At, Changes, Refusal};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 
 use crate::check::{invalid, missing};
 use crate::network::Network;
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

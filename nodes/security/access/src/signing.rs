@@ -10,7 +10,7 @@ use crate::right::{Right, Rights};
 use crate::room::{Access, Done};
 use crate::step::{AccessStep, NewSignIn, Provided};
 use core::net::IpAddr;
-use features::{At, Refusal};
+use schema::{At, Refusal};
 use std::sync::Arc;
 
 /// The oldest sign-in of somebody makes room for a new one. Every connection of a database tool is one.
@@ -264,7 +264,7 @@ impl Access {
         }
         let longest_us = now_us.saturating_add(TOKEN_DAYS_MAX * DAY_US);
         if wanted.ends_us <= now_us || wanted.ends_us > longest_us {
-            let longest = features::utc::text(longest_us);
+            let longest = schema::utc::text(longest_us);
             return refuse(format!("a token ends some time, {longest} at the latest"));
         }
         self.places_for(&account, wanted, now_us)?;
@@ -279,7 +279,7 @@ impl Access {
             "{} for {purpose}: {} until {}",
             token.label,
             token.scope,
-            features::utc::text(token.ends_us)
+            schema::utc::text(token.ends_us)
         );
         let pass = Pass {
             id: wanted.id.clone(),

@@ -7,7 +7,7 @@ use crate::pass::{Digest, WantedToken};
 use crate::role::Role;
 use crate::settings::Settings;
 use core::net::IpAddr;
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 
 /// Uses, and failed sign-ins, in one step.

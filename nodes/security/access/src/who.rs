@@ -11,7 +11,7 @@ use crate::right::{Right, Rights};
 use crate::room::Access;
 use crate::step::Use;
 use core::net::IpAddr;
-use features::{Class, Refusal};
+use schema::{Class, Refusal};
 use std::collections::BTreeSet;
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;

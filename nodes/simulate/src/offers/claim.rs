@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::meal::{LUNCH, Meal, eaten};
 use super::organisation::{Kind, id, of_kind};

@@ -1,6 +1,6 @@
 //! Invented comments on services, put together from a few phrases. All shares are assumptions.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use crate::cells::text;
 use crate::dice::Dice;

@@ -1,6 +1,6 @@
 //! What follows a death: one case of five steps, by a funeral firm and a cemetery.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::Stream;
 use super::organisation::{Kind, id, near, of_kind};

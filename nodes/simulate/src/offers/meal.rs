@@ -1,6 +1,6 @@
 //! Meals of the last 90 days: enough to see weekdays, season and regulars, few enough to be held.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::claim::{Claim, Claims};
 use super::organisation::{Kind, id, near};

@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::vitality::Course;
 use super::{Stream, words};

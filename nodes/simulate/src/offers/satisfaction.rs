@@ -1,6 +1,6 @@
 //! From what somebody experiences to the mark that they give, or do not give.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::provider::Provider;
 use crate::cells::int;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use features::civil;
-use features::table::Cell;
+use schema::civil;
+use schema::table::Cell;
 
 use super::organisation::{Kind, of_kind};
 use super::provider::Provider;

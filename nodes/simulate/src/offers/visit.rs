@@ -1,6 +1,6 @@
 //! Visits of grid workers in the last weeks, and the next one that is due.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::Stream;
 use crate::calendar::{moment, weekday, working_day};

@@ -1,6 +1,6 @@
 //! How alive a social organisation is, month by month, and what its reports show of that.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::Stream;
 use super::organisation::{Kind, id, kind_of};

@@ -15,8 +15,7 @@ use cases::{Alerts, Cases, Casework};
 use claims::Claims;
 use entitlements::PolicyTexts;
 use features::backfill::Job;
-use features::lake::Seals;
-use features::{FrozenStore, Kinds, SampleBuffer, Store};
+use features::{FrozenStore, SampleBuffer, Store};
 use imbl::OrdMap;
 use ledger::Ledger;
 use payouts::{Canteen, Payouts};
@@ -26,6 +25,8 @@ use registers::{
 use registry::Registry;
 use rules::{Conditions, Kept, Monitor, RuleHistory, Rules};
 use saved::Shelf;
+use schema::Kinds;
+use schema::lake::Seals;
 use scores::{ModelRecord, Scores, Scoring, Views, Watched};
 use section::Section;
 use serde::{Deserialize, Serialize};

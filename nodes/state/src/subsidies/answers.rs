@@ -51,7 +51,7 @@ impl<'a> Answers<'a> {
     }
 
     /// How a resident matches every policy in force.
-    pub fn of(&self, resident: &str) -> Result<Vec<entitlements::Due>, features::Refusal> {
+    pub fn of(&self, resident: &str) -> Result<Vec<entitlements::Due>, schema::Refusal> {
         self.with_records(|entitlements, records| entitlements.of(resident, self.now_us, records))
     }
 
@@ -134,7 +134,7 @@ fn outcome_of(answer: &policies::Answer) -> Outcome {
                 ask: lack
                     .ask
                     .iter()
-                    .map(|who| features::dictionary::office(who).to_owned())
+                    .map(|who| schema::dictionary::office(who).to_owned())
                     .collect(),
             });
             Outcome::Partial(missing.collect())
@@ -185,7 +185,7 @@ fn written(
             input.name.clone()
         },
         value: input.value.clone(),
-        source: features::dictionary::office(&input.source).to_owned(),
+        source: schema::dictionary::office(&input.source).to_owned(),
         day: input.day.clone(),
     });
     let document = in_force.basis().document.clone();

@@ -5,11 +5,11 @@
 
 use super::{Answers, Subsidies, answers};
 use claims::{Books, Claims};
-use features::{At, Changes, Refusal};
 use ledger::Ledger;
 use payouts::{Done, PayoutStep};
 use policies::Month;
 use registers::Rows;
+use schema::{At, Changes, Refusal};
 use serde::{Deserialize, Serialize};
 
 /// So many grants are looked at within one entry, and so many applications are asked for what is due.

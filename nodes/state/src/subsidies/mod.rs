@@ -12,13 +12,13 @@ use super::{Level, Reply, State};
 use claims::{Books, Claim, ClaimStep, Claims, Lists};
 use drafting::{Drafting, Entry};
 use entitlements::{Entitlements, Matched, Matching, Money, Pace, PolicyTexts, Records};
-use features::table::Cell;
-use features::{At, CellRef, Key, Refusal, RowSource as _, civil};
 use payouts::{
     BatchState, Canteen, Diner, Done, Kept, Meal, MealOutcome, PaidMonths, PayoutStep, Payouts,
 };
 use policies::{Date, Month, Together};
 use registers::{Rows, has_died};
+use schema::table::Cell;
+use schema::{At, CellRef, Key, Refusal, RowSource as _, civil};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -105,7 +105,7 @@ impl Subsidies {
     }
 
     /// A register row has changed.
-    pub(crate) fn follow(&mut self, table: &features::table::Table, key: &str, rows: &Rows) {
+    pub(crate) fn follow(&mut self, table: &schema::table::Table, key: &str, rows: &Rows) {
         self.entitlements.follow(table, key, rows);
         let waiting = crate::derived_rows::claims_reading(rows, &self.claims, table.name, key);
         self.claims_to_match.extend(waiting.into_iter().map(str::to_owned));

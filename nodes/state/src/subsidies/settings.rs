@@ -4,9 +4,9 @@ use super::MACHINE;
 use crate::Level;
 use claims::Calendar;
 use entitlements::DistrictSource;
-use features::table::Cell;
-use features::{At, Refusal};
 use registers::Rows;
+use schema::table::Cell;
+use schema::{At, Refusal};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -104,7 +104,7 @@ impl Settings {
 
 /// False where the regions of a neighbour were merely loaded first.
 fn has_residents_of(code: &str, rows: &Rows) -> bool {
-    let column = features::civil::table("resident").and_then(|it| it.position("hukou_code12"));
+    let column = schema::civil::table("resident").and_then(|it| it.position("hukou_code12"));
     let Some(at) = column else { return false };
     let mut sample = rows.scan("resident").take(RESIDENTS_SAMPLED);
     sample.any(|row| matches!(row.get(at), Some(Cell::Text(hukou)) if hukou.starts_with(code)))

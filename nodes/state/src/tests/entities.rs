@@ -1,9 +1,10 @@
 //! Entities of every register, and features over cases and over another entity's rows.
 
 use crate::{Affected, Command, Cursor, Level, Place, State};
-use features::table::{Cell, encode_row};
-use features::window::DAY_US;
-use features::{At, EntityKind, Event, FeatureView, civil};
+use features::FeatureView;
+use schema::calendar::DAY_US;
+use schema::table::{Cell, encode_row};
+use schema::{At, EntityKind, Event, civil};
 
 const NOW_US: i64 = 1_800_000_000_000_000;
 

@@ -2,7 +2,7 @@
 
 use crate::{Command, State};
 use cases::{Action, CaseStep, Raise, Work};
-use features::{At, Condition, Severity};
+use schema::{At, Condition, Severity};
 
 const NOW_US: i64 = 1_790_000_000_000_000;
 

@@ -1,8 +1,8 @@
 //! Register rows among the events of their entry.
 
 use crate::{Command, State};
-use features::table::{Cell, encode_row};
-use features::{At, Change, Event, civil};
+use schema::table::{Cell, encode_row};
+use schema::{At, Change, Event, civil};
 
 #[test]
 fn a_change_says_how_many_events_of_its_entry_came_before() {

@@ -2,7 +2,7 @@
 
 use crate::State;
 use cases::{Notice, Raise, WAITING_MAX};
-use features::{At, Severity};
+use schema::{At, Severity};
 
 fn raise(place: &str, severity: Severity) -> Raise {
     Raise {

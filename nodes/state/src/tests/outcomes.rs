@@ -1,8 +1,8 @@
 //! Outcomes in the ledger and in the calibration.
 
 use crate::State;
-use features::At;
 use ledger::{OUTCOME_ID_BYTES_MAX, ObservedRecord};
+use schema::At;
 use scores::watched::Tenth;
 
 const AT: At = At { index: 1, term: 1, time_us: 5 };

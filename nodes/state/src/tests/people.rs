@@ -1,10 +1,9 @@
 //! Who is in the register, and who is here.
 
 use crate::{Command, State};
-use features::At;
-use features::civil;
-use features::table::{Cell, encode_row};
-use features::window::DAY_US;
+use schema::calendar::DAY_US;
+use schema::table::{Cell, encode_row};
+use schema::{At, civil};
 
 fn register(state: &mut State, key: &str, more: &[(&str, Cell)]) {
     let table = civil::table("resident").unwrap();
@@ -27,7 +26,7 @@ fn everybody_comes_by_in_the_order_of_the_register() {
     }
     let (mut all, mut cursor) = (Vec::new(), crate::Cursor::default());
     loop {
-        let some = state.entities().keys_after(features::EntityKind::Resident, &mut cursor, 2);
+        let some = state.entities().keys_after(schema::EntityKind::Resident, &mut cursor, 2);
         if some.is_empty() {
             break;
         }
@@ -57,7 +56,7 @@ fn who_has_died_or_left_is_not_here() {
 fn a_day_of_death_begins_at_local_midnight_once_all_nodes_agree() {
     let mut state = State::new();
     register(&mut state, "r1", &[("death_date", Cell::Date(20_001))]);
-    state.clock_us = 20_001 * DAY_US - features::calendar::LOCAL_OFFSET_US;
+    state.clock_us = 20_001 * DAY_US - schema::calendar::LOCAL_OFFSET_US;
     state.level = crate::Level::STREAM_SCORING;
     assert!(state.lives_here("r1"));
     state.level = crate::Level::INTEGRITY;

@@ -4,10 +4,8 @@ use crate::{Command, Reply, State};
 use cases::{
     Action, Alert, CaseStep, Delivery, Linkage, Notice, RULES, Raise, Scope, SilenceWanted, Work,
 };
-use features::At;
-use features::Severity;
-use features::table::{Cell, encode_row};
-use features::{Event, civil};
+use schema::table::{Cell, encode_row};
+use schema::{At, Event, Severity, civil};
 use std::sync::Arc;
 
 const SECOND_US: i64 = 1_000_000;

@@ -1,8 +1,9 @@
 //! Samples through the log: windows, memory limits, snapshots and levels.
 
 use crate::{Command, Level, Reply, State};
-use features::{Asked, At, DeclaredKind, Event, FeatureRows, FeatureView, Kinds, Payload, Status};
+use features::{Asked, FeatureRows, FeatureView, Payload, Status};
 use proptest::prelude::*;
+use schema::{At, DeclaredKind, Event, Kinds};
 
 const SECOND_US: i64 = 1_000_000;
 const NOW_US: i64 = 1_800_000_000 * SECOND_US;

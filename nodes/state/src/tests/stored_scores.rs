@@ -1,7 +1,7 @@
 //! Scores in the log: repeated, reordered, and taken over from before level 8.
 
 use crate::{Command, Level, State};
-use features::{At, Change, Severity};
+use schema::{At, Change, Severity};
 use scores::{ScoreAlert, ScoreBatch, ScoreRecord};
 
 fn record(score: f64, read_index: u64) -> ScoreRecord {

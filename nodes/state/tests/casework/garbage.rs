@@ -3,9 +3,10 @@
 
 use super::street::{Street, street};
 use cases::Linkage;
-use features::{At, Event, FeatureView};
+use features::FeatureView;
 use fuzz::{Said, Target, at_the_door, blocks, file, files, text};
 use rules::{RulePush, Rules};
+use schema::{At, Event};
 use state::{Command, Reply};
 
 /// A few hours at one door, then days in which time alone passes.

@@ -2,8 +2,8 @@
 
 use super::street::{SECOND_US, Street, street};
 use cases::{Action, CaseStep, Linkage, Work};
-use features::Severity;
 use rules::{AlertRule, RulePush};
+use schema::Severity;
 use state::Command;
 
 /// What waits for an alert: person and kind.

@@ -2,7 +2,7 @@
 
 use super::street::{SECOND_US, street};
 use cases::{Action, CaseStep, Linkage, Work};
-use features::Severity;
+use schema::Severity;
 
 #[test]
 fn what_fires_again_soon_after_closing_is_the_same_case() {

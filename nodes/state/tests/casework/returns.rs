@@ -2,8 +2,8 @@
 
 use super::street::{SECOND_US, Street, device, street};
 use cases::{Action, CaseStep, Linkage, Scope, SilenceWanted, Work};
-use features::{Condition, Severity};
 use rules::{AlertRule, RulePush, Rules};
+use schema::{Condition, Severity};
 use state::Command;
 
 const DONE: [Action; 4] = [Action::Ack, Action::Dispatch, Action::Arrive, Action::Feedback];

@@ -4,8 +4,8 @@ use super::street::{SECOND_US, Street, street};
 use cases::{
     Action, CaseStep, Linkage, PlaceSilence, Policy, Scope, SilenceMode, SilenceWanted, Work,
 };
-use features::Condition;
 use rules::{RulePush, Rules};
+use schema::Condition;
 use state::{Command, Reply};
 
 fn wanted(scope: Scope, key: &str, for_s: u32) -> SilenceWanted {

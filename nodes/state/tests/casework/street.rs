@@ -1,12 +1,9 @@
 //! Two homes in the registers, and what happens there.
 
 use cases::{Action, Alert, CaseStep, Delivery, Linkage, Roster};
-use features::At;
-use features::Event;
-use features::civil;
-use features::table::{Cell, encode_row};
-use features::{Change, Severity};
 use rules::{AlertRule, RulePush, Rules};
+use schema::table::{Cell, encode_row};
+use schema::{At, Change, Event, Severity, civil};
 use state::{Command, Level, Reply, State};
 
 pub(crate) const NOW_US: i64 = 1_790_000_000_000_000;

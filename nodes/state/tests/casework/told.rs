@@ -2,8 +2,8 @@
 
 use super::street::{SECOND_US, Street, relation, resident, street};
 use cases::{Action, CaseStep, Linkage, Policy, StepDeadlines, Work};
-use features::Severity;
 use rules::Rules;
+use schema::Severity;
 use scores::{ScoreAlert, ScoreRecord};
 use state::{Command, Reply};
 

@@ -1,8 +1,8 @@
 //! Breath and heart only where somebody lies in bed, and who does not come back to it.
 
 use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::Condition;
 use rules::Rules;
+use schema::Condition;
 use state::Command;
 
 fn street() -> Street {

@@ -1,8 +1,8 @@
 //! Devices: heartbeats that are missing, batteries, and outages that explain many at once.
 
 use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::Condition;
 use rules::{DeviceClass, Outage, Rules};
+use schema::Condition;
 use state::{Command, State};
 
 fn class(class: &str, heartbeat_s: u32, missed: u32) -> DeviceClass {
@@ -333,8 +333,8 @@ fn an_outage_inhibits_what_was_told_of_its_devices_and_releases_what_stays_silen
 
 #[test]
 fn how_grave_a_fault_of_devices_is_stands_in_the_rules() {
-    use features::Severity;
     use rules::Grade;
+    use schema::Severity;
     let mut grave = rules();
     let grade = |severity, level| Grade { severity, level };
     grave.device_alerts.offline = grade(Severity::Major, 2);

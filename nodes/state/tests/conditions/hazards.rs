@@ -1,7 +1,7 @@
 //! The suggested set over a simulated district: what it finds of the truth, and what it tells for nothing.
 
-use features::table::Cell;
 use rules::{Found, Rules, Trial};
+use schema::table::Cell;
 use simulate::{Detail, District, Feed, Plan};
 
 const HOUR_US: i64 = 3_600_000_000;

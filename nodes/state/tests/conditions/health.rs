@@ -1,9 +1,9 @@
 //! Whether devices are sound: batteries that fall, tampering, age, and those that are taken away.
 
 use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::table::{Cell, encode_row};
-use features::{Condition, Severity};
 use rules::{DeviceClass, Grade, Rules};
+use schema::table::{Cell, encode_row};
+use schema::{Condition, Severity};
 use state::{Command, State};
 
 fn class(class: &str, heartbeat_s: u32) -> DeviceClass {
@@ -36,7 +36,7 @@ fn installed(
     ago_us: i64,
     health: &str,
 ) {
-    let table = features::civil::table("device").unwrap();
+    let table = schema::civil::table("device").unwrap();
     let mut row = vec![Cell::Null; table.columns.len()];
     let mut set = |name: &str, cell| row[table.position(name).unwrap()] = cell;
     set("device_id", Cell::text(id));

@@ -2,8 +2,8 @@
 
 use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use cases::{Scope, SilenceWanted};
-use features::{Condition, Severity};
 use rules::{InactivityRule, Rules};
+use schema::{Condition, Severity};
 use state::{Command, Reply};
 
 fn still(limit_h: f64, habit_times: f64) -> InactivityRule {

@@ -2,9 +2,9 @@
 //! nobody when they are old.
 
 use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::event::REPLAY;
-use features::{Condition, Severity};
 use rules::{AlertRule, Rules};
+use schema::event::REPLAY;
+use schema::{Condition, Severity};
 use state::Command;
 
 fn rule(count: u32, within_s: u32) -> AlertRule {

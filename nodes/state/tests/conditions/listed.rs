@@ -2,8 +2,8 @@
 
 use super::street::{SECOND_US, Street};
 use cases::Alert;
-use features::Severity;
 use rules::{AlertRule, Rules};
+use schema::Severity;
 use std::ops::Range;
 
 #[test]

@@ -1,8 +1,8 @@
 //! Nights that are unlike the home's own.
 
 use super::street::{HOUR_US, MINUTE_US, Street, TEN_US};
-use features::Condition;
 use rules::Rules;
+use schema::Condition;
 use state::State;
 
 fn street() -> Street {

@@ -1,8 +1,8 @@
 //! Sensors that speak often: what they say of no matter does not push out what does.
 
 use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::Severity;
 use rules::{AlertRule, Part, Rules, TogetherRule};
+use schema::Severity;
 
 fn rule(count: u32, within_s: u32) -> AlertRule {
     AlertRule::counting(("gas", "found"), 5.0, (count, within_s), (Severity::Major, 1))

@@ -1,8 +1,8 @@
 //! Who leaves by the front door at night, and who comes back.
 
 use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::{Condition, Severity};
 use rules::{DeviceClass, OutingRule, Rules, When};
+use schema::{Condition, Severity};
 use state::{Command, Level};
 
 const GONE: &str = "gone";
@@ -136,7 +136,7 @@ fn nobody_is_missed_whose_sensors_cannot_be_heard_or_on_the_word_of_a_recording(
     assert_eq!(street.alerts(GONE).len(), 0);
     let mut street = at_two(&rules());
     let mut event = street.event("front", "door", 1.0, street.now_us);
-    event.attributes.insert(features::event::REPLAY.to_owned(), "true".to_owned());
+    event.attributes.insert(schema::event::REPLAY.to_owned(), "true".to_owned());
     street.apply(&Command::IngestEvents { events: vec![event] });
     street.wait(2 * HOUR_US);
     assert_eq!(street.count(), 0);

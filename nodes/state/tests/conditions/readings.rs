@@ -1,8 +1,8 @@
 //! Rules over readings.
 
 use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::{Condition, Severity};
 use rules::{AlertRule, FlappingRule, Part, Rules, TogetherRule};
+use schema::{Condition, Severity};
 
 fn rule(kind: &str, threshold: f64, count: u32, within_s: u32) -> AlertRule {
     AlertRule::counting((kind, "found"), threshold, (count, within_s), (Severity::Major, 1))

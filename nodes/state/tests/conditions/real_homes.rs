@@ -2,8 +2,8 @@
 //! falls there would wait. A flat without its data is skipped and says so.
 
 use super::recorded_flats::{DAY_US, FLATS, days, events, found, is_in, rules};
-use features::Event;
 use rules::Found;
+use schema::Event;
 
 /// False alarms of inactivity a home and day.
 const GOAL: f64 = 0.05;

@@ -4,12 +4,11 @@
 #[path = "../../../connectors/formats/src/real_data.rs"]
 mod real_data;
 
-use features::Event;
-use features::civil;
-use features::table::Cell;
 use formats::{Mapping, Reader, builtin};
 use real_data::real;
 use rules::{Found, Rules, Trial};
+use schema::table::Cell;
+use schema::{Event, civil};
 
 pub(super) const DAY_US: i64 = 86_400_000_000;
 const WEEK_US: i64 = 7 * DAY_US;

@@ -2,9 +2,9 @@
 //! once nor by what it would have begun.
 
 use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::event::REPLAY;
-use features::{Condition, Severity};
 use rules::Rules;
+use schema::event::REPLAY;
+use schema::{Condition, Severity};
 use scores::{ScoreAlert, ScoreRecord};
 use state::Command;
 

@@ -1,8 +1,8 @@
 //! Devices that forget their counter or clock, and bridges that send state again.
 
 use super::street::{DAY_US, HOUR_US, MINUTE_US, Street};
-use features::{Event, marks};
 use rules::Rules;
+use schema::{Event, marks};
 use state::{Command, IngestCounts, Level};
 
 const YEAR_2000_US: i64 = 946_684_800_000_000;

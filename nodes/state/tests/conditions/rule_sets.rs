@@ -1,8 +1,8 @@
 //! Rule sets as files, and as versions of the log.
 
 use super::street::{SECOND_US, Street};
-use features::{Condition, Severity};
 use rules::{AlertRule, RulePush, Rules};
+use schema::{Condition, Severity};
 use state::{Command, Reply, State};
 
 #[test]
@@ -35,7 +35,7 @@ fn a_set_in_toml_needs_only_what_it_says() {
     assert!(rules.devices.is_empty(), "a family that is not named is off");
     let refused = |from: &str, to: &str| Rules::parse(&text.replace(from, to)).unwrap_err();
     let misspelt = Rules::parse(&text.replace("\"gas\"", "\"gaz\"")).unwrap();
-    let unknown = misspelt.check_kinds(&features::Kinds::default()).unwrap_err();
+    let unknown = misspelt.check_kinds(&schema::Kinds::default()).unwrap_err();
     assert!(unknown.contains("nearest known kind is \"gas\""));
     assert!(refused("level = 3", "level = 4").contains("alerts[0] (gas_leak): level must be"));
     assert!(refused("level = 3", "level = 3\nfro_s = 1").contains("fro_s"));

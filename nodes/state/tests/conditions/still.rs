@@ -1,8 +1,8 @@
 //! People who lie still, and people who only seem to: the default rule over days made by hand.
 
 use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
-use features::Condition;
 use rules::Rules;
+use schema::Condition;
 use state::Command;
 
 /// The default set without what speaks of doors that stay shut and of batteries.

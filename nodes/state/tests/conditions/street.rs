@@ -1,12 +1,9 @@
 //! A street by hand: homes, devices, and a log whose clock the test turns.
 
 use cases::Alert;
-use features::At;
-use features::Condition;
-use features::Event;
-use features::civil;
-use features::table::{Cell, encode_row};
 use rules::{RulePush, Rules};
+use schema::table::{Cell, encode_row};
+use schema::{At, Condition, Event, civil};
 use state::{Command, Reply, State};
 use std::collections::BTreeMap;
 

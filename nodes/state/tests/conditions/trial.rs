@@ -2,10 +2,9 @@
 
 use super::street::{HOUR_US, SECOND_US, TEN_US};
 use cases::Linkage;
-use features::Severity;
-use features::table::Cell;
-use features::{Event, civil};
 use rules::{AlertRule, Found, Rules, Trial};
+use schema::table::Cell;
+use schema::{Event, Severity, civil};
 
 /// What a set finds in one home, of readings of (seconds, kind, value).
 fn found(linkage: Linkage, readings: &[(i64, &str, f64)]) -> Vec<Found> {

@@ -1,8 +1,8 @@
 //! One reading that several gateways hear is one, and a detector that speaks once is heard.
 
 use super::street::{MINUTE_US, SECOND_US, Street};
-use features::{Condition, Severity};
 use rules::{AlertRule, Rules};
+use schema::{Condition, Severity};
 use state::Command;
 
 fn rules() -> Rules {

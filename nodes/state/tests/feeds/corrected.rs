@@ -1,9 +1,9 @@
 //! Rows that correct others, and rows that say something of some columns only.
 
 use super::{BEGIN_US, DAY_US, Replica, cells, living, resident, rows, spec};
-use features::civil;
-use features::table::Cell;
 use registers::{Fed, FeedRow, ToldRow};
+use schema::civil;
+use schema::table::Cell;
 use state::{Command, Reply};
 
 #[test]

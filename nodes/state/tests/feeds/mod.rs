@@ -5,14 +5,12 @@ mod corrected;
 mod offline;
 mod withdrawn;
 
-use features::At;
-use features::civil;
-use features::table::{Cell, ColumnType, Mode, Table, encode_row};
-use features::{Change, Refusal};
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use registers::feeds::FeedStatus;
 use registers::{DeadLetter, Fed, FeedRow, FeedSpec, ToldRow};
+use schema::table::{Cell, ColumnType, Mode, Table, encode_row};
+use schema::{At, Change, Refusal, civil};
 use state::{Command, Reply, State};
 use std::collections::BTreeMap;
 
@@ -279,7 +277,7 @@ fn newest_by_column(said: &[Sent]) -> BTreeMap<(&'static str, Vec<u8>, usize), (
         if table.mode == Mode::History {
             continue;
         }
-        let row = features::table::decode_row(&sent.row.row).unwrap();
+        let row = schema::table::decode_row(&sent.row.row).unwrap();
         let key = table.key_of(&row).unwrap();
         let turn = (sent.row.time_us, sent.row.seq, sent.gone);
         let is_told =

@@ -1,12 +1,13 @@
 //! Grids whose telephones are away for days, and then all at once are not.
 
 use super::{BEGIN_US, DAY_US, HOUR_US, Replica, cells, rows, seed, spec};
-use features::table::Cell;
-use features::{EntityKind, Event, Window};
+use features::Window;
 use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use registers::{FeedRow, FeedSpec};
+use schema::table::Cell;
+use schema::{EntityKind, Event};
 use state::Command;
 
 /// R49: 47 grids of an island, three days without a network, then everything at once: some of it sent

@@ -1,11 +1,10 @@
 //! Records that their departments take back.
 
 use super::{BEGIN_US, HOUR_US, Replica, cells, resident, rows, spec};
-use features::At;
-use features::Change;
-use features::table::{Cell, encode_row};
-use features::{EntityKind, Event, FeatureView, Status, civil};
+use features::{FeatureView, Status};
 use registers::{Fed, FeedRow, FeedSpec, ToldRow};
+use schema::table::{Cell, encode_row};
+use schema::{At, Change, EntityKind, Event, civil};
 use state::{Command, Reply};
 
 const NOON_US: i64 = BEGIN_US + 12 * HOUR_US;

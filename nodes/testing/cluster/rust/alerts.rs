@@ -5,9 +5,9 @@ use crate::local::{Cluster, Process, Shape, eventually};
 use crate::people::settle;
 use crate::tables::{number, rows};
 use client::alerts_client;
-use features::{Deadlines, Severity};
 use proto::hearth::{ActRequest, Alert, Event, ListAlertsRequest};
 use rules::{AlertRule, Rules};
+use schema::{Deadlines, Severity};
 use tonic::{Code, Status};
 
 /// What the node tells, once it has applied an index.

@@ -158,7 +158,7 @@ async fn what_is_missing_or_stale_goes_by_the_manifest() {
     assert_eq!(answer.missing_features.join(","), words["missing_features"]);
     assert_eq!(answer.stale_features.join(","), words["stale_features"]);
     assert_eq!(answer.oldest_feature_us, oldest_us);
-    assert_eq!(features::hex::encode(&answer.model_sha256), words["model_sha256"]);
+    assert_eq!(schema::hex::encode(&answer.model_sha256), words["model_sha256"]);
     // A default in the place of a stale value is another row, and gives another score.
     let defaulted = infer(node, asking("defaults", &["r1"])).await.unwrap();
     assert_eq!(told(&defaulted)["stale_features"], words["stale_features"]);

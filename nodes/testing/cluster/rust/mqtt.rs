@@ -298,7 +298,7 @@ async fn formats_wills_retained_and_oversized_messages() {
     mosquitto.publish("plain/2", batch.as_bytes(), &["-V", "mqttv5"]);
     let cloud = format!(
         r#"{{"specversion":"1.0","id":"c1","source":"/cloud","time":"{}","data":{{"device_id":"c","kind":"door","value":1}}}}"#,
-        features::utc::text(now_ms * 1_000)
+        schema::utc::text(now_ms * 1_000)
     );
     mosquitto.publish("plain/3", cloud.as_bytes(), &[]);
     let senml = format!(
@@ -403,7 +403,7 @@ async fn a_cloud_event_names_itself_in_user_properties() {
     let cluster = Cluster::shaped(Shape { nodes: 1, mqtt, ..Shape::default() }).await;
     let node = &cluster.nodes[0];
     subscribed(node).await;
-    let time = features::utc::text(replica::clock::now_us() - 60 * SECOND_US);
+    let time = schema::utc::text(replica::clock::now_us() - 60 * SECOND_US);
     let event = r#"{"device_id":"c","kind":"door","value":1}"#;
     let send = |topic: &str, payload: &str, attributes: &[(&str, &str)]| {
         let mut more = vec!["-V", "mqttv5", "-D", "publish", "content-type", "application/json"];

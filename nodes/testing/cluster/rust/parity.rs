@@ -4,13 +4,13 @@
 use crate::local::{Cluster, Process, Shape, eventually, hearth};
 use crate::people::settle;
 use crate::tables::{number, rows};
-use features::civil;
-use features::table::Cell;
 use proto::hearth::Event;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use replica::clock::now_us;
+use schema::civil;
+use schema::table::Cell;
 
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;

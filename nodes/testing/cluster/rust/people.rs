@@ -1,8 +1,8 @@
 //! A small street in the registers: who lives where, with which devices.
 
 use crate::local::Process;
-use features::table::Cell;
-use features::{civil, table::Table};
+use schema::civil;
+use schema::table::{Cell, Table};
 
 /// A row by the names of its columns; the rest is empty.
 fn row(table: &Table, cells: &[(&str, Cell)]) -> Vec<Cell> {

@@ -108,7 +108,7 @@ pub(crate) async fn same_tables(cluster: &Cluster, tables: &[&str]) {
         node.wait_recorded(index).await;
     }
     for table in tables {
-        let by_register = features::civil::table(table).unwrap().position("log_index").is_none();
+        let by_register = schema::civil::table(table).unwrap().position("log_index").is_none();
         let upto = if by_register { 0 } else { index };
         eventually(&format!("equal rows of {table}"), async || {
             let mut seen = Vec::new();

@@ -5,11 +5,10 @@ use crate::gather::reading;
 use crate::local::{Cluster, Shape, eventually};
 use crate::people::settle;
 use client::alerts_client;
-use features::Severity;
-use features::civil;
-use features::table::Cell;
 use proto::hearth::{Alert, Event, ListAlertsRequest};
 use rules::{AlertRule, DeviceClass, Rules};
+use schema::table::Cell;
+use schema::{Severity, civil};
 use std::process::Output;
 
 fn said(output: &Output) -> String {

@@ -2,8 +2,7 @@
 
 use crate::local::{Cluster, within};
 use crate::tables::rows;
-use features::calendar::LOCAL_OFFSET_US;
-use features::window::DAY_US;
+use schema::calendar::{DAY_US, LOCAL_OFFSET_US};
 use std::time::Duration;
 
 const REPORT: &str = r#"

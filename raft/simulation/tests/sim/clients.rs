@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use features::Event;
-use features::civil;
-use features::table::{Cell, encode_row};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
+use schema::table::{Cell, encode_row};
+use schema::{Event, civil};
 use state::{Command, Reply};
 
 use crate::node::{Answer, Question};

@@ -5,10 +5,10 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{Error, Read, Result, Write};
 
 use bytes::Bytes;
-use features::At;
 use parking_lot::Mutex;
 use raft::sim::{Mutation, breaks};
 use raft::{Frozen, Position, StateMachine};
+use schema::At;
 use state::{Command, Reply, State};
 
 use crate::seen::{Journal, Seen};

@@ -2,11 +2,11 @@
 
 mod parts;
 
-use features::calendar::LOCAL_OFFSET_US;
-use features::utc;
 use parts::Said;
 use proto::hearth::{Person, PersonPortrait};
 use reports::Language;
+use schema::calendar::LOCAL_OFFSET_US;
+use schema::utc;
 use std::fmt::Write as _;
 
 /// One resident on one sheet.

@@ -1,9 +1,9 @@
 //! The parts of a sheet, each with as many lines as there is room for.
 
 use super::{Line, Part, day, moment};
-use features::dictionary;
 use proto::hearth::{Happening, Person, PersonPortrait, PersonRisk};
 use reports::{Language, term};
+use schema::dictionary;
 
 const ACTIONS_MAX: usize = 8;
 const CASES_MAX: usize = 5;

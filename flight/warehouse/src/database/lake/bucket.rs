@@ -1,6 +1,6 @@
 //! The object store behind the lake, and the four reasons why a file cannot be read or stored.
 
-use features::lake::LakeFile;
+use schema::lake::LakeFile;
 use sha2::{Digest, Sha256};
 
 /// A store of files by their paths that several machines reach. Its calls block, and must be made outside of an

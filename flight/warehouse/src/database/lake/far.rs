@@ -19,12 +19,10 @@ use duckdb::{
         to_duckdb_logical_type_for_field,
     },
 };
-use features::{
-    civil,
-    lake::{LakeFile, SEALED_TABLE},
-    table::{ColumnType, Table},
-};
 use parking_lot::{Mutex, RwLock};
+use schema::civil;
+use schema::lake::{LakeFile, SEALED_TABLE};
+use schema::table::{ColumnType, Table};
 
 use super::{Bucket, FileFault, is_whole};
 use crate::{

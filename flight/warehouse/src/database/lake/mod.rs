@@ -20,12 +20,10 @@ use std::{
 };
 
 use duckdb::{Connection, params};
-use features::{
-    civil, hex,
-    lake::{LakeFile, SEALED_TABLE, Slice},
-    table::ColumnType,
-};
 use parking_lot::RwLock;
+use schema::lake::{LakeFile, SEALED_TABLE, Slice};
+use schema::table::ColumnType;
+use schema::{civil, hex};
 use sha2::{Digest, Sha256};
 
 use self::{far::Far, view::Moved};

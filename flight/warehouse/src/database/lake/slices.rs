@@ -3,11 +3,9 @@
 use std::{collections::BTreeMap, ops::Range, path::Path};
 
 use arrow::array::RecordBatch;
-use features::{
-    calendar::LOCAL_OFFSET_US,
-    civil,
-    lake::{LakeFile, Month, SEALED_TABLE, Slice},
-};
+use schema::calendar::LOCAL_OFFSET_US;
+use schema::civil;
+use schema::lake::{LakeFile, Month, SEALED_TABLE, Slice};
 
 use super::{broken, measure, with_times};
 use crate::{Error, ParquetWriter, Warehouse, database::layout::quoted};

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use features::lake::{LakeFile, Month, SEALED_TABLE};
+use schema::lake::{LakeFile, Month, SEALED_TABLE};
 
 use super::{far, slices::within, stored_time, with_times};
 use crate::database::paths::pattern;

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use duckdb::Connection;
-use features::table::Cell;
+use schema::table::Cell;
 use serde_json::Value;
 
 use super::{ZONELESS, edited, has_offset, is_offset_parameter, through_timestamptz};

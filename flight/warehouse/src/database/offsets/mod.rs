@@ -8,7 +8,7 @@ mod explicit;
 mod implicit;
 
 use duckdb::Connection;
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::{
     Parameter,

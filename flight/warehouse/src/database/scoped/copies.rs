@@ -5,10 +5,8 @@
 //! hidden a view leaves them empty.
 
 use arrow::datatypes::{DataType, SchemaRef};
-use features::{
-    civil,
-    dictionary::{Belongs, Owner, belonging, class},
-};
+use schema::civil;
+use schema::dictionary::{Belongs, Owner, belonging, class};
 
 use super::{
     narrow::Filter,

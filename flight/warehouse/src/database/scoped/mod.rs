@@ -24,7 +24,8 @@ mod views;
 use std::{collections::BTreeSet, sync::Arc};
 
 use duckdb::Connection;
-use features::{Class, dictionary::is_classed};
+use schema::Class;
+use schema::dictionary::is_classed;
 
 use self::{
     copies::TableCopy,

@@ -7,13 +7,9 @@ use std::collections::BTreeMap;
 
 use arrow::compute::kernels::cast_utils::string_to_timestamp_nanos;
 use duckdb::Connection;
-use features::{
-    calendar::LOCAL_OFFSET_US,
-    civil,
-    table::{ColumnType, Mode, Table},
-    utc,
-    window::DAY_US,
-};
+use schema::calendar::{DAY_US, LOCAL_OFFSET_US};
+use schema::table::{ColumnType, Mode, Table};
+use schema::{civil, utc};
 
 use super::super::{
     layout::{full_name, quoted, sql_type},

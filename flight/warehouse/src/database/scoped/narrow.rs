@@ -5,7 +5,7 @@
 //! its own type, that stand alone or with AND in the WHERE of a plain FROM. The statement makes them again.
 
 use arrow::datatypes::{DataType, TimeUnit};
-use features::table::Cell;
+use schema::table::Cell;
 
 use crate::Parameter;
 use serde_json::Value;
@@ -229,7 +229,7 @@ fn cell(value: &Cell) -> Operand {
         Cell::Text(value) if !value.chars().any(char::is_control) => Operand::Text(value.clone()),
         Cell::Int(value) => Operand::Whole(*value),
         Cell::Time(us) if (0..TIME_US_MAX).contains(us) => {
-            Operand::Moment(features::utc::text(*us), "TIMESTAMP")
+            Operand::Moment(schema::utc::text(*us), "TIMESTAMP")
         }
         _ => Operand::Parameter(usize::MAX),
     }

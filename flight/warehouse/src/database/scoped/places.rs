@@ -15,8 +15,8 @@ use arrow::{
     datatypes::{DataType, Field, Schema},
 };
 use duckdb::Connection;
-use features::dictionary::Owner;
 use parking_lot::Mutex;
+use schema::dictionary::Owner;
 
 use super::super::{
     Recording,

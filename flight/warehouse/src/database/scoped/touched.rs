@@ -2,10 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use features::{
-    dictionary::{Owner, belonging, is_classed},
-    lake::SEALED_TABLE,
-};
+use schema::dictionary::{Owner, belonging, is_classed};
+use schema::lake::SEALED_TABLE;
 
 use super::{World, functions::PORTRAIT, tree::Found};
 use crate::database::lake::has_readings;

@@ -29,7 +29,7 @@ pub(super) fn definition(name: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use features::dictionary::is_classed;
+    use schema::dictionary::is_classed;
 
     use super::*;
 

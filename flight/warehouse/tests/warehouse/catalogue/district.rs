@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use features::table::Cell;
+use schema::table::Cell;
 use warehouse::{Recording, Warehouse};
 
 use crate::folder::table;
@@ -142,7 +142,7 @@ impl District {
         for (name, rows) in &self.0 {
             let known = table(name);
             let cells = |row: &Row| {
-                let cell = |column: &features::table::Column| row.get(column.name).cloned();
+                let cell = |column: &schema::table::Column| row.get(column.name).cloned();
                 known
                     .columns
                     .iter()
@@ -151,7 +151,7 @@ impl District {
             };
             let rows = (known, rows.iter().map(cells).collect());
             match known.mode {
-                features::table::Mode::History => recording.appends.push(rows),
+                schema::table::Mode::History => recording.appends.push(rows),
                 _ => recording.upserts.push(rows),
             }
         }

@@ -23,8 +23,8 @@ use arrow::{
     datatypes::{DataType, Float64Type, Int64Type, TimeUnit},
     util::display::{ArrayFormatter, FormatOptions},
 };
-use features::table::Cell;
 use reports::{Answer, Audience, Binding, Fewest, Kind, Language, Output, Rendered, Report, Value};
+use schema::table::Cell;
 use warehouse::Warehouse;
 
 use crate::folder::open;

@@ -1,7 +1,7 @@
 //! What offices know beside homes and people: how often somebody is to be seen, incomes, contacts, organisations and
 //! their months, meals, graves, contributions. With limits on both sides of each border.
 
-use features::table::Cell;
+use schema::table::Cell;
 
 use super::district::{DAY_US, Dice, District, HOMES, HOUR_US, PEOPLE, TODAY, midnight};
 

@@ -3,7 +3,7 @@
 use std::time::SystemTime;
 
 use arrow::util::pretty::pretty_format_batches;
-use features::table::Cell;
+use schema::table::Cell;
 use warehouse::Warehouse;
 
 use super::district::{DAY_US, District, HOUR_US, LOCAL_US, midnight};

@@ -2,11 +2,9 @@
 
 use std::path::Path;
 
-use features::{
-    civil,
-    dictionary::{Owner, belonging, class},
-    table::{Cell, Column, ColumnType, Table},
-};
+use schema::civil;
+use schema::dictionary::{Owner, belonging, class};
+use schema::table::{Cell, Column, ColumnType, Table};
 use warehouse::{Recording, Sight, Warehouse};
 
 use crate::folder::open;

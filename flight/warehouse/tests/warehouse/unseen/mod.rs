@@ -5,7 +5,8 @@ mod pace;
 mod questions;
 
 use arrow::util::pretty::pretty_format_batches;
-use features::{Class, civil, dictionary::belonging};
+use schema::dictionary::belonging;
+use schema::{Class, civil};
 use warehouse::{Reader, Sight, Warehouse};
 
 use crate::folder::*;
@@ -123,9 +124,9 @@ async fn a_move_takes_the_history_along() {
     assert!(count(&here).await.contains("| 1 ") && count(&there).await.contains("| 0 "));
     let resident = table("resident");
     let mut moved = row(resident, 1);
-    moved[0] = features::table::Cell::text("resident_key 0.1");
+    moved[0] = schema::table::Cell::text("resident_key 0.1");
     moved[resident.position("household_id").unwrap()] =
-        features::table::Cell::text("household_id 1.0");
+        schema::table::Cell::text("household_id 1.0");
     let recording = warehouse::Recording {
         through: 8,
         upserts: vec![(resident, vec![moved].into())],

@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use features::{Class, table::Cell};
+use schema::Class;
+use schema::table::Cell;
 use warehouse::{Reader, Recording, Sight};
 
 use crate::folder::*;
@@ -16,7 +17,7 @@ fn rows(
     name: &str,
     count: usize,
     on: (&str, &str, usize),
-) -> (&'static features::table::Table, features::EncodedRows) {
+) -> (&'static schema::table::Table, schema::EncodedRows) {
     let table = table(name);
     let (column, start, others) = on;
     let column = table.position(column).unwrap();

@@ -1,9 +1,7 @@
 //! Questions by chance: most of them may fail on some row, in every place where an expression stands.
 
-use features::{
-    civil,
-    table::{ColumnType, Table},
-};
+use schema::civil;
+use schema::table::{ColumnType, Table};
 
 use super::district::Dice;
 

@@ -83,7 +83,7 @@ pub(crate) async fn write_down(
     let is_benefit = record.effect == EFFECT_BENEFIT;
     let record = DecisionRecord {
         decision_id: inference.replica.fresh_id("d"),
-        package_sha256: blob.map(|blob| features::hex::encode(&blob)).unwrap_or_default(),
+        package_sha256: blob.map(|blob| schema::hex::encode(&blob)).unwrap_or_default(),
         caller: asked.caller.clone(),
         purpose: asked.purpose.clone(),
         human_reviewer: asked.reviewer.clone(),
@@ -121,7 +121,7 @@ pub(crate) async fn find(
     let view = &first.decision().ok_or_else(none)?.view;
     let kind =
         inference.replica.machine().read().scoring().views.named(view).map(|view| view.entity());
-    let about = [(kind.unwrap_or(features::EntityKind::Resident), first.entity())];
+    let about = [(kind.unwrap_or(schema::EntityKind::Resident), first.entity())];
     let seen = crate::asked_about::asked_about(inference, ("decision", id), about).await;
     seen.map_err(
         |status| if status.code() == tonic::Code::PermissionDenied { none() } else { status },
@@ -184,7 +184,7 @@ pub(crate) fn score_message(record: &DecisionRecord) -> ScoreResponse {
         entity: record.entity.clone(),
         model: record.model.clone(),
         version: record.version.clone(),
-        model_sha256: features::hex::decode32(&record.model_sha256).unwrap_or_default().to_vec(),
+        model_sha256: schema::hex::decode32(&record.model_sha256).unwrap_or_default().to_vec(),
         score: record.score,
         band: record.band.clone(),
         contributions: (0..)

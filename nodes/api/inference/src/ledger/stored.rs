@@ -1,11 +1,11 @@
 //! Entries as the warehouse of this node holds them.
 
 use crate::Inference;
-use features::civil;
-use features::table::{Cell, Table};
 use futures::TryStreamExt as _;
 use ledger::Entry;
 use ledger::{ENTRY_TABLES, entry_of};
+use schema::civil;
+use schema::table::{Cell, Table};
 use std::sync::Arc;
 use std::time::Duration;
 use tonic::Status;

@@ -3,10 +3,10 @@
 use super::apart::apart;
 use super::stored::{level, rows};
 use crate::Inference;
-use features::civil;
-use features::table::{Cell, Table};
 use ledger::{ENTRY_TABLES, entry_of, time_column};
 use proto::hearth::{LedgerEntry, LedgerHead, LedgerPart, ReadLedgerRequest};
+use schema::civil;
+use schema::table::{Cell, Table};
 use std::sync::Arc;
 use tokio::sync::mpsc;
 use tonic::Status;

@@ -44,7 +44,7 @@ pub(super) fn describe(
         format: record.format.clone(),
         entity: record.entity.clone(),
         view: record.view.clone(),
-        model_sha256: features::hex::decode32(&record.digests.model).unwrap_or_default().to_vec(),
+        model_sha256: schema::hex::decode32(&record.digests.model).unwrap_or_default().to_vec(),
         package_sha256: record.blob.to_vec(),
         author: known.author.clone(),
         approver: known.approver.clone(),

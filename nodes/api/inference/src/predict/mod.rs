@@ -56,7 +56,7 @@ impl Job {
         Ok(Self { inference: Arc::clone(inference), routed, columns: columns.to_vec(), input })
     }
 
-    fn key(&self) -> Option<(features::EntityKind, usize)> {
+    fn key(&self) -> Option<(schema::EntityKind, usize)> {
         let Input::View(mapping) = &self.input else { return None };
         Some((mapping.view.entity(), mapping.key?))
     }

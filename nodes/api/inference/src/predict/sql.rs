@@ -4,7 +4,7 @@ use super::{Job, Row, route};
 use crate::Inference;
 use crate::caller::{current, within};
 use access::{Caller, Right};
-use features::dictionary::class;
+use schema::dictionary::class;
 use serving::Routed;
 use std::sync::Arc;
 use tokio::runtime::Handle;

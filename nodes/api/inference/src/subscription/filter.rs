@@ -1,9 +1,9 @@
 //! Which scores a subscriber has asked for.
 
 use crate::Inference;
-use features::Cells;
-use features::table::Cell;
 use proto::hearth::{ScoreReason, ScoreUpdate, WatchScoresRequest};
+use schema::Cells;
+use schema::table::Cell;
 use std::collections::BTreeSet;
 use tonic::Status;
 

@@ -10,11 +10,11 @@ use crate::reading::APPLY_WITHIN;
 use crate::status::from_raft;
 use crate::{Inference, asked_about, ledger, out_of_service};
 use access::{Caller, Right};
-use features::table::{Cell, decode_row};
 use filter::{Filter, update_of};
 use futures::stream::{self, BoxStream, StreamExt as _};
 use proto::hearth::{ScoreUpdate, WatchScoresRequest};
 use replica::NextScores;
+use schema::table::{Cell, decode_row};
 use state::Level;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -102,7 +102,7 @@ async fn check_last_score(
 /// A subscription lists who there is, so it takes more than scoring a key that the caller knows already.
 fn check_rights(caller: &Caller) -> Result<(), Status> {
     caller.may(Right::Score).map_err(|why| Status::permission_denied(why.to_string()))?;
-    if caller.class < features::Class::Personal {
+    if caller.class < schema::Class::Personal {
         let said =
             format!("{} may not see personal data, and scores name people and homes", caller.name);
         return Err(Status::permission_denied(said));

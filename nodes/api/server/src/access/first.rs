@@ -33,7 +33,7 @@ pub(crate) async fn found(doors: Arc<Doors>) {
 }
 
 async fn make(doors: &Doors) -> Result<(), Status> {
-    let password = features::hex::encode(&random::<12>()?);
+    let password = schema::hex::encode(&random::<12>()?);
     let settings = doors.replica.machine().read().access().settings().clone();
     let phc = doors.guard.passwords.hash(&settings, OWNER, &password).await?;
     let file = doors.replica.settings().node.dir.join(FIRST_PASSWORD);

@@ -171,7 +171,7 @@ pub(crate) fn now(doors: &Doors) -> i64 {
 
 /// A refusal of somebody who is known.
 #[expect(clippy::needless_pass_by_value, reason = "for map_err")]
-pub(crate) fn denied(why: features::Refusal) -> Status {
+pub(crate) fn denied(why: schema::Refusal) -> Status {
     Status::permission_denied(why.to_string())
 }
 

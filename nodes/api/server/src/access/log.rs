@@ -4,10 +4,10 @@ use super::people::note;
 use crate::doors::Doors;
 use crate::paging::{self, number_at, text_at};
 use access::Seen;
-use features::table::Cell;
 use inference::caller::current;
 use proto::hearth::{AccessEntry, ReadAccessLogRequest, ReadAccessLogResponse};
 use reports::Value;
+use schema::table::Cell;
 use tonic::Status;
 
 const ENTRIES_MAX: u32 = 1_000;

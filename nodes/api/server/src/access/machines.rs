@@ -20,7 +20,7 @@ const VERSION: &str = "hearth1";
 
 pub(crate) async fn join_line(doors: &Doors, by: By) -> Result<String, Status> {
     let authority = authority(doors)?;
-    let secret = features::hex::encode(&random::<16>()?);
+    let secret = schema::hex::encode(&random::<16>()?);
     step(doors, AccessStep::IssueJoin(by, digest(&secret))).await?;
     let status = doors.replica.raft().status();
     let own = status.members.iter().find(|member| member.id == status.node_id);

@@ -3,14 +3,13 @@
 use access::{
     Access, Account, Area, Caller, CallerKind, Cause, Emergency, Grant, Pass, Proposal, Role,
 };
-use features::Class;
-use features::calendar::LOCAL_OFFSET_US;
-use features::window::DAY_US;
 use inference::status::from_refusal;
 use policies::Date;
 use proto::hearth::{
     AccountEntry, ListAccountsRequest, ListAccountsResponse, Myself, PassEntry, RoleEntry, Waiting,
 };
+use schema::Class;
+use schema::calendar::{DAY_US, LOCAL_OFFSET_US};
 use tonic::Status;
 
 pub(crate) fn myself(caller: &Caller) -> Myself {

@@ -3,10 +3,10 @@
 use super::guard::now;
 use crate::doors::Doors;
 use access::{Caller, Opened, Seen};
-use features::Class;
 use inference::caller::current;
 pub(crate) use inference::caller::{region_of, sees};
 use inference::status::from_refusal;
+use schema::Class;
 use tonic::Status;
 use warehouse::Portrait;
 

@@ -112,7 +112,7 @@ impl Access for AccessService {
         let caller = current();
         let days = if days == 0 { TOKEN_DAYS } else { days };
         let ends_us = now(&self.doors) + i64::from(days) * DAY_US;
-        let id = features::hex::encode(&random::<5>()?);
+        let id = schema::hex::encode(&random::<5>()?);
         let token = token_text(&id, &random()?);
         let networks = networks.iter().map(|each| Network::parse(each)).collect::<Result<_, _>>();
         let scope = Rights::named(rights.iter().map(String::as_str)).map_err(from_refusal)?;

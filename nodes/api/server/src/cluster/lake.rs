@@ -1,10 +1,10 @@
 //! Sealing and verifying the lake, a step a file.
 
 use crate::doors::Doors;
-use features::lake::{LakeFile, Month};
 use inference::status::{from_raft, from_refusal};
 use proto::hearth::LakeStep;
 use replica::lake::{Found, LakeError};
+use schema::lake::{LakeFile, Month};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio_stream::wrappers::UnboundedReceiverStream;

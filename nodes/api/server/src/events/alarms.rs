@@ -1,11 +1,11 @@
 //! Alarms at the entry points: accepted despite a wrong envelope, and told apart from uploads of history.
 
 use crate::doors::Doors;
-use features::event::{BACKFILL_US, REPLAY};
-use features::window::MINUTE_US;
-use features::{Event, EventRef, marks};
 use formats::envelope::{likely_time_us, repair};
 use rules::Plan;
+use schema::calendar::MINUTE_US;
+use schema::event::{BACKFILL_US, REPLAY};
+use schema::{Event, EventRef, marks};
 use std::sync::Arc;
 
 /// Live events of one request are closer in time than this, whatever their clock shows.

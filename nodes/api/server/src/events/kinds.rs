@@ -1,8 +1,6 @@
 //! The gRPC service `Kinds`: declaring event kinds, listing them, and the retention of raw samples.
 
 use crate::doors::Doors;
-use features::event::{ID_BYTES_MAX, VALUE_MAX};
-use features::{DeclaredKind, Kind};
 use inference::caller::acting;
 use inference::reading::{APPLY_WITHIN, reach};
 use inference::status::from_raft;
@@ -11,6 +9,8 @@ use proto::hearth::{
     DeclareKindRequest, EventKind, KindList, ListKindsRequest, SetSampleRetentionRequest,
 };
 use raft::ReadLevel;
+use schema::event::{ID_BYTES_MAX, VALUE_MAX};
+use schema::{DeclaredKind, Kind};
 use state::Command;
 use std::sync::Arc;
 use tonic::{Request, Response, Status};

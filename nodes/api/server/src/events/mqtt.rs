@@ -4,13 +4,13 @@ use crate::doors::Doors;
 use crate::events::alarms::{Alarms, denies_replay};
 use crate::feeds::take_lines;
 use bytes::Bytes;
-use features::{Event, EventRef, Kinds};
 use formats::lines::{numbered, without_mark};
 use formats::payload::{self, Reader};
 use futures::future::BoxFuture;
 use mqtt::{Figure, Message, Mqtt, PayloadFormat, Sink, add};
 use proto::json::event as event_json;
 use registers::DeadLetter;
+use schema::{Event, EventRef, Kinds};
 use state::{Command, IngestCounts, Reply, ingest_bytes};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -92,7 +92,7 @@ impl Intake {
         }
         if *is_retained {
             // A retained message with an old or invalid time is not from a wrong clock of now.
-            let recent = alarms.oldest_us..=alarms.now_us + features::event::EVENT_AHEAD_MAX_US;
+            let recent = alarms.oldest_us..=alarms.now_us + schema::event::EVENT_AHEAD_MAX_US;
             for event in read.iter_mut().flatten().filter(|it| !recent.contains(&it.event_time_us))
             {
                 formats::mark_replay(&mut event.attributes);

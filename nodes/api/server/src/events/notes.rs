@@ -1,10 +1,10 @@
 //! What a sender should know about events that were accepted.
 
 use crate::doors::Doors;
-use features::EventRef;
-use features::samples::{AXES, Samples};
-use features::window::HOUR_US;
 use proto::hearth::AppendResponse;
+use schema::EventRef;
+use schema::calendar::HOUR_US;
+use schema::samples::{AXES, Samples};
 
 /// Notes on samples as they were sent: each names the first device that it applies to.
 pub(super) fn on_samples(doors: &Doors, events: &[EventRef<'_>]) -> Vec<String> {

@@ -3,7 +3,6 @@
 use super::references::unknown_keys;
 use super::repeats::refuse_others;
 use crate::doors::Doors;
-use features::table::{Cell, Table};
 use formats::lines::NOT_UTF8;
 use formats::{FeedLines, KeyChecks, check_keys};
 use inference::status::{from_raft, from_refusal};
@@ -12,6 +11,7 @@ use raft::ReadLevel;
 use registers::feeds::FeedSpec;
 use registers::{DeadLetter, Fed, ToldRow};
 use replica::reading::reach_level;
+use schema::table::{Cell, Table};
 use state::{Command, Level, Reply};
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -1,10 +1,10 @@
 //! Looks up the keys that rows refer to.
 
 use crate::doors::Doors;
-use features::civil;
-use features::dictionary::referenced_table;
-use features::table::Table;
 use formats::cell::full_region_code;
+use schema::civil;
+use schema::dictionary::referenced_table;
+use schema::table::Table;
 
 /// The table of this name, if a column refers to it.
 pub(super) fn target(name: &str) -> Option<&'static Table> {

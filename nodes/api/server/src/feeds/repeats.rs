@@ -2,9 +2,9 @@
 //! number: so one that differs from what came under the number is no repeat, and must not pass for one.
 
 use crate::doors::Doors;
-use features::table::{Cell, Mode, Table, decode_row};
 use futures::TryStreamExt as _;
 use registers::ToldRow;
+use schema::table::{Cell, Mode, Table, decode_row};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tonic::Status;
@@ -130,9 +130,9 @@ async fn standing(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
-    use features::table::encode_row;
     use registers::FeedRow;
+    use schema::civil;
+    use schema::table::encode_row;
 
     #[expect(clippy::unnecessary_wraps, reason = "as the rows of a request are read")]
     fn told(seq: u64, time_us: i64, check: &str) -> Read {

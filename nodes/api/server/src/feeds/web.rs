@@ -42,7 +42,7 @@ fn message(answer: &Answer) -> Value {
 
 /// `GET /v1/feeds`.
 pub(crate) async fn list(State(doors): State<Arc<Doors>>) -> axum::Json<Value> {
-    let time = |us: Option<i64>| us.map_or(Value::Null, |us| json!(features::utc::text(us)));
+    let time = |us: Option<i64>| us.map_or(Value::Null, |us| json!(schema::utc::text(us)));
     let rows = feed_rows(&doors);
     axum::Json(rows.iter().map(|feed| json!({
         "feed": feed.feed, "department": feed.department, "table": feed.table,

@@ -3,10 +3,10 @@
 use crate::access::people::{open, region_of};
 use crate::doors::Doors;
 use crate::paging::{self, number_at, text_at};
-use features::dictionary::class;
-use features::table::Cell;
 use proto::hearth::{Happening, ListHappeningsRequest, ListHappeningsResponse};
 use reports::Value;
+use schema::dictionary::class;
+use schema::table::Cell;
 use tonic::Status;
 
 const LISTED: usize = 50;

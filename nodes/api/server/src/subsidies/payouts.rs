@@ -273,7 +273,7 @@ fn batch_message(batch: &Batch) -> PayoutBatch {
         state: batch.state.as_str().to_owned(),
         lines: batch.lines,
         fen: batch.fen,
-        sha256: if is_sealed { features::hex::encode(&batch.sha256) } else { String::new() },
+        sha256: if is_sealed { schema::hex::encode(&batch.sha256) } else { String::new() },
         drafted_by: batch.drafted_by.clone(),
         approved_by: batch.approved_by.clone(),
         paid: batch.paid.lines,

@@ -5,13 +5,13 @@ use super::unexpected;
 use crate::doors::Doors;
 use crate::paging::{self, Page};
 use entitlements::{Due, Matched, PolicyText as Known};
-use features::dictionary::office;
 use inference::caller::{acting, check_sees, current, sees};
 use inference::status::from_refusal;
 use proto::hearth::{
     ChangePolicyRequest, ListPoliciesRequest, ListPoliciesResponse, MatchRequest, MatchResponse,
     PolicyMatch, PolicyText, PushPolicyRequest, TakeUp, TakeUpCounts,
 };
+use schema::dictionary::office;
 use state::{Command, Reply, State};
 use std::collections::BTreeMap;
 use tonic::Status;

@@ -76,7 +76,7 @@ impl Trailer {
         Self {
             from_seq: checked.seq + 1 - checked.entries,
             to_seq: checked.seq,
-            head: features::hex::encode(&checked.head),
+            head: schema::hex::encode(&checked.head),
             sha256: String::new(),
         }
     }
@@ -101,7 +101,7 @@ impl Trailer {
         if checked.entries == 0 {
             return misfit("it is missing: there is no entry at all".to_owned());
         }
-        match features::hex::decode32(&self.head) {
+        match schema::hex::decode32(&self.head) {
             Some(head) => checker.ends_at(self.to_seq, &head),
             None => misfit("the last line's head is no SHA-256".to_owned()),
         }
@@ -203,7 +203,7 @@ impl ExportFile {
         let checked = self.checker.checked();
         let mut trailer = Trailer::of(&checked);
         if let To::Lines { hash, .. } = &self.to {
-            trailer.sha256 = features::hex::encode(&hash.clone().finalize());
+            trailer.sha256 = schema::hex::encode(&hash.clone().finalize());
         }
         self.line(&text(&trailer))?;
         let io = |source| FileError::Io { file: self.file.clone(), source };
@@ -241,10 +241,10 @@ fn entry_line(entry: &LedgerEntry) -> Result<String, String> {
     };
     Ok(text(&Line {
         seq: entry.seq,
-        previous_hash: features::hex::encode(&entry.previous_hash),
-        hash: features::hex::encode(&entry.hash),
+        previous_hash: schema::hex::encode(&entry.previous_hash),
+        hash: schema::hex::encode(&entry.hash),
         entry: raw,
-        content_sha256: raw.is_none().then(|| features::hex::encode(&entry.content_sha256)),
+        content_sha256: raw.is_none().then(|| schema::hex::encode(&entry.content_sha256)),
     }))
 }
 
@@ -264,7 +264,7 @@ pub(crate) fn read(file: &Path) -> Result<(Header, Checked), FileError> {
         };
         if let Ok(trailer) = serde_json::from_str::<Trailer>(&line) {
             trailer.check(&checker).map_err(|misfit| reading.misfit(misfit))?;
-            let sha256 = features::hex::encode(&digest);
+            let sha256 = schema::hex::encode(&digest);
             if text(&Trailer { sha256, ..Trailer::of(&checker.checked()) }) != line {
                 return Err(reading.damaged(
                     "the chain in it holds, but its last line names another SHA-256 of the bytes before it: something beside the entries was changed",
@@ -317,7 +317,7 @@ impl<'a> Reading<'a> {
         let read: Line<'_> =
             serde_json::from_str(line).map_err(|error| damaged(&error.to_string()))?;
         let bytes = |hex: &str| {
-            let found = features::hex::decode32(hex).map(|hash| hash.to_vec());
+            let found = schema::hex::decode32(hex).map(|hash| hash.to_vec());
             found.ok_or_else(|| damaged("a hash has 64 hex digits"))
         };
         Ok(LedgerEntry {

@@ -4,10 +4,10 @@
 
 use super::file::{FileError, Header, Trailer, text};
 use super::{Checked, Checker};
-use features::table::{Cell, Column, ColumnType, Mode, Table};
 use ledger::Entry;
 use ledger::{What, ZERO};
 use proto::hearth::LedgerEntry;
+use schema::table::{Cell, Column, ColumnType, Mode, Table};
 use std::path::Path;
 use warehouse::{ParquetWriter, batch_to_rows, read_parquet_batches, rows_to_batch, table_schema};
 
@@ -80,7 +80,7 @@ fn frame(kind: &str, text: String) -> Vec<Cell> {
 }
 
 fn row(of: &LedgerEntry) -> Vec<Cell> {
-    let hex = |bytes: &[u8]| Cell::Text(features::hex::encode(bytes));
+    let hex = |bytes: &[u8]| Cell::Text(schema::hex::encode(bytes));
     let mut row = vec![Cell::Int(of.seq as i64), Cell::text("left out")];
     row.resize(8, Cell::Null);
     if let Ok(entry) = Entry::parse(&of.text, ZERO, ZERO) {
@@ -182,7 +182,7 @@ fn take(checker: &mut Checker, row: &[Cell]) -> Result<(), Wrong> {
         return Err(Wrong::Said("a row has no number".to_owned()));
     };
     let hash =
-        |at: usize| row[at].as_text().and_then(features::hex::decode32).map(|hash| hash.to_vec());
+        |at: usize| row[at].as_text().and_then(schema::hex::decode32).map(|hash| hash.to_vec());
     let entry = LedgerEntry {
         seq: seq.unsigned_abs(),
         text: row[8].as_text().unwrap_or_default().to_owned(),

@@ -4,8 +4,8 @@ use super::super::event_file::{Events, own_events};
 use super::progress::Progress;
 use super::{ReplayArgs, read_mapping};
 use crate::terminal::output::Failure;
-use features::event::Event;
 use formats::{LineError, Mapping, Reader, Seen, open_text, usual_name};
+use schema::event::Event;
 use std::io::BufRead as _;
 
 /// A file that is read as events, each with its line.

@@ -2,11 +2,11 @@
 
 use arrow::array::RecordBatch;
 use client::login::Login;
-use features::civil;
-use features::table::Table;
 use futures::{Stream, TryStreamExt as _};
 use replica::backup::{BackupError, Draft, FileEntry, Progress, RowsFile, Tail};
 use replica::is_history_of_the_log;
+use schema::civil;
+use schema::table::Table;
 use std::pin::pin;
 use warehouse::{Warehouse, export_history};
 

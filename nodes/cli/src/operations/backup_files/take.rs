@@ -4,12 +4,12 @@ use super::history::{self, Nodes, Source};
 use crate::exit;
 use client::{Client, ClientError, cluster_client};
 use encryption::Keyring;
-use features::hex;
 use proto::hearth::backup_part::Part;
 use proto::hearth::{BackupFile, BackupHead, BackupPart, BackupRequest};
 use replica::backup::{
     BackupError, Draft, DraftFile, FileEntry, Manifest, Progress, STATE_FILE, Survivor,
 };
+use schema::hex;
 use std::path::Path;
 use tonic::{Code, Status, Streaming};
 

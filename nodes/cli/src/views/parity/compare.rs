@@ -4,7 +4,7 @@ use super::copy::Copied;
 use super::{Limits, Outcome};
 use arrow::array::{ArrayRef, RecordBatch};
 use features::FeatureView;
-use features::utc;
+use schema::utc;
 use std::fmt;
 use warehouse::{Error, Give, OnlineRow, Question, Scratch, features_sql, online_rows};
 

@@ -47,7 +47,7 @@ pub(super) async fn copy(
     let wanted = (EVENTS, part.of_events());
     let events =
         copy_rows(client, scratch, ("sensor_event", &wanted, &events()), log_index).await?;
-    if let Some(table) = features::civil::table("sample_packet")
+    if let Some(table) = schema::civil::table("sample_packet")
         && views.iter().any(FeatureView::has_sequence)
     {
         let wanted = ("FROM sample_packet", format!(" AND {}", part.has("device_id")));

@@ -5,12 +5,12 @@ use super::{Merged, Version, Write};
 use crate::Writer;
 use crate::dead_letters::DeadLetter;
 use crate::history::key_text;
-use features::Refusal;
-use features::table::{Cell, Mode, Table, decode_row};
+use schema::Refusal;
+use schema::table::{Cell, Mode, Table, decode_row};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// One row as it came, in the encoding of [`features::table::encode_row`].
+/// One row as it came, in the encoding of [`schema::table::encode_row`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FeedRow {
     /// The feed's own number of the row, from 1; 0 where it has none.

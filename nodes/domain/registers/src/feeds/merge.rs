@@ -8,7 +8,7 @@
 
 use super::spec::bit;
 use super::version::{Stamp, Version, Write};
-use features::table::{Cell, RowError};
+use schema::table::{Cell, RowError};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 

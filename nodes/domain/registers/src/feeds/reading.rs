@@ -2,7 +2,7 @@
 
 use super::Feeds;
 use super::ingest_rows::undeclared;
-use features::Refusal;
+use schema::Refusal;
 
 /// The longest such text. Every node holds those of all feeds in memory.
 pub const READING_BYTES_MAX: usize = 64 << 10;

@@ -1,7 +1,7 @@
 //! What a feed is: a department, a table, and the columns of it that the department owns.
 
-use features::civil;
-use features::table::{Mode, Table};
+use schema::civil;
+use schema::table::{Mode, Table};
 use serde::{Deserialize, Serialize};
 
 /// The longest name of a feed, in bytes.

@@ -1,8 +1,8 @@
 //! Rows that their departments took back: what is left of each are its versions, so that an older row
 //! that comes late does not bring it back.
 
-use features::table::Table;
 use imbl::OrdMap;
+use schema::table::Table;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -67,7 +67,7 @@ fn place(table: &Table, key: &[u8]) -> Bytes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
+    use schema::civil;
 
     #[test]
     fn the_oldest_are_forgotten_past_the_limit() {

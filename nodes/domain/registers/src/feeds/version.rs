@@ -5,7 +5,7 @@
 //! behind the row itself.
 
 use super::spec::{KEPT_BY_STATE, bit};
-use features::table::{Cell, Column, Table};
+use schema::table::{Cell, Column, Table};
 use serde::{Deserialize, Serialize};
 
 /// Beside the feed's number: it took back what it had said.

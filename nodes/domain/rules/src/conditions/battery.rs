@@ -5,8 +5,8 @@ use super::engine::Conditions;
 use super::plan::ClassPlan;
 use super::sight::Sight;
 use super::verdict::{Spot, Verdict, What};
-use features::Kind;
 use registers::Directory;
+use schema::Kind;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -10,9 +10,8 @@ use super::sight::Sight;
 use super::tick;
 use super::verdict::{Spot, Verdict, What};
 use crate::set::When;
-use features::EventRef;
-use features::Severity;
-use features::event::REPLAY;
+use schema::event::REPLAY;
+use schema::{EventRef, Severity};
 use std::sync::Arc;
 
 /// What stands as the kind of such a [`Flap`]: its `last_us` is how far the device is behind, its
@@ -162,7 +161,7 @@ impl Conditions {
         );
         if let Some(since_us) = unheard_since_us {
             (severity, level) = (Severity::Critical, CENTRE);
-            let since = features::utc::text(since_us);
+            let since = schema::utc::text(since_us);
             reason = format!(
                 "call the home: a critical alarm of this device came after {since} and woke nobody, as its \
                  clock was not known yet; {reason}"

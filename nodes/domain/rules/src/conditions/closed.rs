@@ -10,8 +10,8 @@ use super::outings;
 use super::sight::PlaceId;
 use super::tick;
 use super::verdict::{Spot, Verdict};
-use features::EntityKind;
 use registers::Directory;
+use schema::EntityKind;
 use std::sync::Arc;
 
 /// How long to wait where nothing could be heard of the home.

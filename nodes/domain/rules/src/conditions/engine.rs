@@ -14,9 +14,9 @@ use super::tick;
 use super::verdict::{Spot, Verdict, What};
 use super::wheel::Wheel;
 use crate::set::Rules;
-use features::{Kind, Kinds};
 use imbl::OrdMap;
 use registers::Directory;
+use schema::{Kind, Kinds};
 use std::sync::Arc;
 
 /// A log without an entry for so long was a cluster without a leader: a running one ticks twice a
@@ -252,7 +252,7 @@ impl Conditions {
         if self.plan.is_movement(kind) || kind == Kind::Respiration && self.plan.has_breath {
             self.kept.homes.prefetch(slot);
             // A home is longer than its two ends.
-            self.kept.homes.get(slot).inspect(|home| features::prefetch::one(&home.moved));
+            self.kept.homes.get(slot).inspect(|home| schema::prefetch::one(&home.moved));
         }
     }
 

@@ -1,7 +1,7 @@
 //! A device whose readings change sides too often: its fault, and no hazard.
 
 use super::plan::FlapPlan;
-use features::Kind;
+use schema::Kind;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use smallvec::SmallVec;
 

@@ -2,7 +2,7 @@
 //! it, and each old event does: a tree would cost more than all other rules together.
 
 use super::flapping::Flap;
-use features::Paged;
+use schema::Paged;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 use std::collections::BTreeMap;

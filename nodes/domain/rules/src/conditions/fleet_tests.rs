@@ -6,10 +6,10 @@ use super::sight::{PlaceId, Sight};
 use super::tick::TICK_US;
 use super::verdict::{Spot, What};
 use crate::set::{DeviceClass, Rules};
-use features::table::Cell;
-use features::{EntityKind, Kind, EntitySlots as _, SlotTable, civil};
 use registers::Directory;
 use registers::Rows;
+use schema::table::Cell;
+use schema::{EntityKind, EntitySlots as _, Kind, SlotTable, civil};
 
 const DEVICES: u32 = 1_664_000;
 const BYTES_MAX: usize = 100_000_000;

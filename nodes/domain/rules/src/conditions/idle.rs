@@ -9,8 +9,8 @@ use super::plan::Plan;
 use super::sight::{PlaceId, Sight};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
-use features::Kind;
 use registers::Directory;
+use schema::Kind;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -189,7 +189,7 @@ impl Conditions {
                 continue;
             }
             let what = if is_late {
-                let time = features::utc::text(sight.at_us);
+                let time = schema::utc::text(sight.at_us);
                 let reason = format!("event {} of {time} came late: somebody moved", sight.id);
                 What::Wrong { event_us: sight.at_us, reason }
             } else {

@@ -5,8 +5,7 @@ use super::hours::{DAY_US, HOUR_US, Hours};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::What;
 use crate::set::{InactivityRule, Rules};
-use features::Severity;
-use features::utc;
+use schema::{Severity, utc};
 use std::sync::Arc;
 
 /// Hours of habit that are looked through: two weeks.

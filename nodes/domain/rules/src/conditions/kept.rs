@@ -12,8 +12,8 @@ use super::previous::Previous;
 use super::sight::PlaceId;
 use super::timers::Timers;
 use super::watch::Watch;
-use features::Paged;
 use imbl::{OrdMap, OrdSet, Vector};
+use schema::Paged;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -193,7 +193,7 @@ mod tests {
     use super::*;
     use crate::Rules;
     use crate::set::{NightRule, When};
-    use features::Severity;
+    use schema::Severity;
 
     fn plan(sd: f64, percentile: u32) -> NightPlan {
         let rule = NightRule {
@@ -214,7 +214,7 @@ mod tests {
         };
         let rules = Rules { nights: vec![rule], ..Rules::bare() };
         rules.check().unwrap();
-        super::super::plan::Plan::new(&rules, &features::Kinds::default()).nights.remove(0)
+        super::super::plan::Plan::new(&rules, &schema::Kinds::default()).nights.remove(0)
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use super::device::{Device, Life};
 use super::groups::{Group, Groups};
 use super::plan::{ClassPlan, OutagePlan};
-use features::Paged;
+use schema::Paged;
 use std::collections::HashMap;
 
 /// What a group says about a silence.

@@ -8,8 +8,8 @@ use super::sight::{PlaceId, Sight};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
 use crate::set::{Rules, When};
-use features::{Kind, Severity, utc};
 use registers::Directory;
+use schema::{Kind, Severity, utc};
 use std::sync::Arc;
 
 /// Where rules over outings begin among the rules of [`super::kept::Kept::idle`].

@@ -7,8 +7,7 @@ use super::tick::TICKS_PER_S;
 use crate::set::{
     AlertRule, BedExit, DeviceAlerts, Grade, NightMeasure, PRESENCE, Rules, TogetherRule, When,
 };
-use features::Severity;
-use features::{Kind, Kinds, fixed};
+use schema::{Kind, Kinds, Severity, fixed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -270,7 +269,7 @@ impl Plan {
             hours: Hours::new(rules.hours),
             words: Words {
                 offline: "device_offline".into(),
-                outage: features::OUTAGE.into(),
+                outage: schema::OUTAGE.into(),
                 fault: "device_fault".into(),
                 battery: "battery_low".into(),
                 age: "end_of_life".into(),
@@ -327,8 +326,8 @@ impl Plan {
     }
 
     /// Whether an event counts even if its value has not changed. A running total says nothing by its size.
-    pub fn is_alarm_state(&self, kind: Kind, event: &features::EventRef<'_>) -> bool {
-        !event.has(features::marks::CUMULATIVE) && self.is_alarm(kind, event.value)
+    pub fn is_alarm_state(&self, kind: Kind, event: &schema::EventRef<'_>) -> bool {
+        !event.has(schema::marks::CUMULATIVE) && self.is_alarm(kind, event.value)
     }
 
     #[inline]

@@ -2,10 +2,10 @@
 
 use super::sight::Sight;
 use super::tick;
-use features::event::REPLAY;
-use features::fixed::{self, MICROS};
-use features::{EventRef, Kind, Paged, marks};
 use imbl::OrdMap;
+use schema::event::REPLAY;
+use schema::fixed::MICROS;
+use schema::{EventRef, Kind, Paged, fixed, marks};
 use serde::{Deserialize, Serialize};
 
 /// Devices whose newest doubtful alarm is remembered.

@@ -1,7 +1,7 @@
 //! One event as rules look at it, and the place it is from.
 
-use features::{EntityKind, Kind};
 use registers::Directory;
+use schema::{EntityKind, Kind};
 use serde::{Deserialize, Serialize};
 
 /// A home by its slot, or a device that hangs in none by its own.

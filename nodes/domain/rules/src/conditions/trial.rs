@@ -7,14 +7,14 @@ use super::previous::Novelty;
 use super::sight::{PlaceId, Sight};
 use super::verdict::{Spot, Verdict, What};
 use crate::set::Rules;
-use features::Severity;
-use features::event::REPLAY;
-use features::table::{Cell, RowError, Table};
-use features::{
-    EntityKind, Event, EventRef, Kind, Kinds, Quality, EntitySlots as _, SlotTable, effective_time_us, fixed,
-};
 use registers::Directory;
 use registers::Rows;
+use schema::event::REPLAY;
+use schema::table::{Cell, RowError, Table};
+use schema::{
+    EntityKind, EntitySlots as _, Event, EventRef, Kind, Kinds, Quality, Severity, SlotTable,
+    effective_time_us, fixed,
+};
 use std::collections::BTreeMap;
 
 /// A running cluster lets its clock move more often; rules cannot tell the difference.

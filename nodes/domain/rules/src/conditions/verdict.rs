@@ -1,8 +1,8 @@
 //! What the engine says.
 
 use super::sight::PlaceId;
-use features::Severity;
 use registers::Directory;
+use schema::Severity;
 use std::sync::Arc;
 
 /// Where something was found.

@@ -10,7 +10,7 @@ use super::tick;
 use super::verdict::{Spot, Verdict, What};
 use super::watch::{Judgement, Look, Phase, Watch};
 use crate::set::When;
-use features::Severity;
+use schema::Severity;
 use std::sync::Arc;
 
 impl Conditions {
@@ -165,7 +165,7 @@ impl Conditions {
             }
             Judgement::Over => What::Over,
             Judgement::Wrong => {
-                let time = features::utc::text(sight.at_us);
+                let time = schema::utc::text(sight.at_us);
                 let reason =
                     format!("event {} of {time} came late: it was not {}", sight.id, judge.says);
                 What::Wrong { event_us: sight.at_us, reason }

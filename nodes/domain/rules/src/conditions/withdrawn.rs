@@ -10,8 +10,8 @@ use super::groups::Group;
 use super::kept::Timer;
 use super::verdict::{Spot, Verdict, What};
 use super::watch::Watch;
-use features::{CellRef, Key, Kind, RowSource as _, civil};
 use registers::Directory;
+use schema::{CellRef, Key, Kind, RowSource as _, civil};
 use std::sync::{Arc, LazyLock};
 
 /// What stands as the health of a device of which no row is left.
@@ -191,7 +191,7 @@ impl Conditions {
         }
         self.kept.worn.insert(Arc::clone(&name));
         let grade = self.plan.grades.end_of_life;
-        let ended = features::utc::text(ends_us.unwrap_or_default());
+        let ended = schema::utc::text(ends_us.unwrap_or_default());
         let what = What::Fire {
             severity: grade.severity,
             level: grade.level,

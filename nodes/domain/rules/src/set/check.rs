@@ -3,7 +3,7 @@
 use super::{
     AlertRule, FlappingRule, InactivityRule, NightRule, OutingRule, Rules, TogetherRule, When,
 };
-use features::Kinds;
+use schema::Kinds;
 
 /// Rules of all families together.
 const RULES_MAX: usize = 200;
@@ -200,7 +200,7 @@ fn level(level: u32) -> Result<(), String> {
 }
 
 fn finite(name: &str, value: f64) -> Result<(), String> {
-    if value.abs() <= features::event::VALUE_MAX {
+    if value.abs() <= schema::event::VALUE_MAX {
         return Ok(());
     }
     Err(format!("{name} must be between -1e9 and 1e9"))

@@ -1,7 +1,7 @@
 //! A set's words of the device register, with the codes that are stored for them.
 
 use super::{DeviceClass, Rules};
-use features::dictionary::code_of;
+use schema::dictionary::code_of;
 
 impl Rules {
     /// The set as it is to be pushed: one that says `烟感` says `smoke`, too. The word stays, since rows that came

@@ -6,7 +6,7 @@ use super::{
     NightMeasure, NightRule, Outage, Part, Rules, TogetherRule, When,
 };
 use Severity::{Critical, Major, Minor};
-use features::{Deadlines, Maintenance, Severity};
+use schema::{Deadlines, Maintenance, Severity};
 
 const HOUR_S: u32 = 3_600;
 const DAY_S: u32 = 86_400;

@@ -5,8 +5,8 @@
 
 use super::Rules;
 use crate::Monitor;
-use features::{At, Kinds, Refusal};
 use imbl::Vector;
+use schema::{At, Kinds, Refusal};
 use serde::{Deserialize, Serialize};
 
 /// Versions that are remembered.

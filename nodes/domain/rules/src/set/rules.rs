@@ -1,6 +1,6 @@
 //! The rules as they are written in a file. Every number is configuration that a district decides.
 
-use features::{Deadlines, Maintenance, Severity};
+use schema::{Deadlines, Maintenance, Severity};
 use serde::{Deserialize, Deserializer, Serialize};
 
 /// In the place of a kind: any movement in the home.

@@ -2,7 +2,7 @@
 //! changes, because logs rest on it; a site looks at this one, changes it and pushes it.
 
 use super::{AlertRule, OutingRule, Rules, When};
-use features::Severity::{Critical, Major, Minor};
+use schema::Severity::{Critical, Major, Minor};
 
 const CO: &str = "carbon_monoxide";
 

@@ -1,6 +1,6 @@
 use super::*;
-use features::Change;
-use features::window::DAY_US;
+use schema::Change;
+use schema::calendar::DAY_US;
 
 /// 08:00 in the district.
 const NOW_US: i64 = 20_812 * DAY_US;

@@ -2,9 +2,9 @@
 
 use crate::assessor::{Answer, Assessor, Question, Verdict};
 use crate::room::Claims;
-use features::Refusal;
 use ledger::BenefitRecord;
 use policies::{Date, Month};
+use schema::Refusal;
 
 /// A month for which something else was paid than is due. A proposal: nothing follows from it by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,8 +5,8 @@
 //! decision says of earlier months is the difference.
 
 use crate::stored;
-use features::words;
 use policies::{Date, Month, Pays};
+use schema::words;
 use serde::{Deserialize, Serialize};
 
 words! { State {

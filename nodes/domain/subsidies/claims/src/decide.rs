@@ -5,8 +5,8 @@ use crate::claim::{Act, Claim, Effect, Rate, State};
 use crate::desk::{Decided, Desk};
 use crate::room::Claims;
 use crate::step::{Grant, Said};
-use features::Refusal;
 use policies::{Month, Pays};
+use schema::Refusal;
 
 /// Nobody met the needs so long ago: what is asked for is the first month by the policy's other rules.
 const ALWAYS_MONTHS: i32 = 1_800;

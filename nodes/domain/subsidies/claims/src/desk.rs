@@ -3,10 +3,10 @@
 use crate::assessor::{Assessment, Assessor, Beside, Question, Terms, Verdict};
 use crate::claim::{Claim, Effect, Rate};
 use crate::step::Said;
-use features::table::Cell;
-use features::{At, Changes, Refusal};
 use ledger::{BenefitRecord, Ledger};
 use policies::{Date, Month};
+use schema::table::Cell;
+use schema::{At, Changes, Refusal};
 
 /// Who acts where a policy's text or a register does.
 pub(crate) const MACHINE: &str = "hearth";

@@ -10,8 +10,8 @@ use crate::highest::Highest;
 use crate::room::Claims;
 use crate::step::Said;
 use crate::stored;
-use features::{At, Refusal};
 use policies::{Date, Month};
+use schema::{At, Refusal};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

@@ -5,8 +5,8 @@ use crate::decide::not_alone;
 use crate::desk::{Decided, Desk};
 use crate::room::Claims;
 use crate::step::Said;
-use features::Refusal;
 use policies::Date;
+use schema::Refusal;
 
 impl Claim {
     /// Time to object begins with a delivery that is proved.

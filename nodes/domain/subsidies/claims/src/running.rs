@@ -4,8 +4,8 @@ use crate::claim::{Act, Claim, Effect, Hold, Look, Rate, State};
 use crate::desk::{Decided, Desk};
 use crate::room::Claims;
 use crate::step::Said;
-use features::Refusal;
 use policies::{Date, Month};
+use schema::Refusal;
 
 /// The longest time for which money is kept back. After it a person decides, or it is paid.
 const HOLD_MONTHS_MAX: i32 = 12;

@@ -1,8 +1,8 @@
 //! Everything that happens to an application, as the log has it.
 
 use crate::stored;
-use features::Refusal;
 use policies::{Date, Month};
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 
 const ID_BYTES_MAX: usize = 128;

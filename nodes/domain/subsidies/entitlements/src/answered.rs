@@ -11,9 +11,9 @@ use crate::person::Person;
 use crate::policies_in_force::Known;
 use crate::round::members;
 use crate::source::Source;
-use features::{CellRef, Cells, Refusal};
 use policies::{Answer, Date, Fact, Given, Month, Outcome, People, Policy, Verdict};
 use registers::has_gone;
+use schema::{CellRef, Cells, Refusal};
 
 /// What is asked of a policy.
 #[derive(Clone, Copy, Debug)]
@@ -253,7 +253,7 @@ fn told_instead(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use features::civil;
+    use schema::civil;
 
     #[test]
     fn every_register_says_who_told_it_and_when() {

@@ -1,8 +1,8 @@
 //! The assessments of people, the newest first.
 
 use crate::layout::{LAYOUT, Register};
-use features::{Cells, Chronicle, Key, ROWS_READ_MAX, RowSource as _, hash_of};
 use registers::Rows;
+use schema::{Cells, Chronicle, Key, ROWS_READ_MAX, RowSource as _, hash_of};
 use std::cmp::Reverse;
 
 /// How assessments are found: the same ones in the same order.

@@ -1,7 +1,7 @@
 //! What a text must hold before people are matched by it.
 
-use features::Refusal;
 use policies::Policy;
+use schema::Refusal;
 
 /// So many faults are told of one text.
 const FAULTS_TOLD: usize = 20;

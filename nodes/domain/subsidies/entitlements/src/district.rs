@@ -1,7 +1,7 @@
 //! Which district is the office's own.
 
-use features::table::Cell;
 use registers::Rows;
+use schema::table::Cell;
 
 /// Where the six digits of the own district come from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl DistrictSource {
 /// The first six digits of a code are a district's, and end with 00 above it. Nothing where a column has codes of
 /// several districts, or none.
 fn only_district(rows: &Rows, table: &str, column: &str) -> Option<String> {
-    let at = features::civil::table(table)?.position(column)?;
+    let at = schema::civil::table(table)?.position(column)?;
     let mut districts = rows.scan(table).filter_map(|row| match row.get(at)? {
         Cell::Text(code) => code.get(..6).filter(|code| !code.ends_with("00")).map(str::to_owned),
         _ => None,

@@ -14,7 +14,7 @@ pub(crate) fn help_of(records: Records<'_>, resident: &str) -> Vec<String> {
     if rows.is_empty() {
         return given;
     }
-    let text = |cells: &features::Cells<'_>, column| {
+    let text = |cells: &schema::Cells<'_>, column| {
         let text = cells.clone().text_at(column).and_then(|text| std::str::from_utf8(text).ok());
         text.unwrap_or_default().to_owned()
     };

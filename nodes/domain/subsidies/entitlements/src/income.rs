@@ -6,9 +6,9 @@ use crate::layout::{LAYOUT, Register};
 use crate::moment::Moment;
 use crate::policies_in_force::{Known, PoliciesInForce};
 use crate::source::Source;
-use features::{CellRef, Cells, Key, RowSource as _};
 use policies::{Date, Fact, Given, Kind, Month, Span, Unit};
 use registers::has_gone;
+use schema::{CellRef, Cells, Key, RowSource as _};
 
 /// What decisions give somebody in a month by one policy.
 #[derive(Clone, Debug, PartialEq, Eq)]

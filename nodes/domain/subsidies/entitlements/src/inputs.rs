@@ -1,7 +1,7 @@
 //! What an answer was made of, as texts: stored with a decision, it gives the same answer for ever.
 
-use features::Refusal;
 use policies::{Answer, Date, Failure, Month, Outcome, Policy, Told};
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 
 /// What an input says something of.

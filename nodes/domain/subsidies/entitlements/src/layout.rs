@@ -1,6 +1,6 @@
 //! Where the registers have what is read here: looked up by name once.
 
-use features::{Chronicle, EntityKind, civil};
+use schema::{Chronicle, EntityKind, civil};
 use std::sync::LazyLock;
 
 /// The registers that say something of a person that a policy may ask for.

@@ -1,7 +1,7 @@
 //! What is kept of who matches what: 20 bytes a person behind a hash of the key.
 
-use features::hash_of;
 use policies::Date;
+use schema::hash_of;
 use std::collections::BTreeMap;
 
 /// How somebody matches a policy.

@@ -6,8 +6,8 @@ use crate::marks::{Everybody, Marks, Matched};
 use crate::moment::Moment;
 use crate::policies_in_force::{PoliciesInForce, Turns};
 use crate::round::{Round, earlier};
-use features::hash_of;
 use policies::Date;
+use schema::hash_of;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

@@ -5,9 +5,9 @@ use crate::layout::{LAYOUT, Register};
 use crate::moment::Moment;
 use crate::policies_in_force::PoliciesInForce;
 use crate::source::Source;
-use features::{CellRef, Cells, Key, RowSource as _};
 use policies::{Absence, Date, Given};
 use registers::Rows;
+use schema::{CellRef, Cells, Key, RowSource as _};
 
 /// The rows of one person; those that nobody asks for are not looked up.
 #[derive(Clone, Debug)]

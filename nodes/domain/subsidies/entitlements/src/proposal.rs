@@ -7,8 +7,8 @@ use crate::moment::Moment;
 use crate::policies_in_force::{Known, PoliciesInForce};
 use crate::round::Round;
 use crate::take_up::street_of;
-use features::Refusal;
 use policies::{Date, Given, Month, People, Policy, Trial};
+use schema::Refusal;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

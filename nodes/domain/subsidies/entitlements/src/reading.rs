@@ -8,9 +8,9 @@ use crate::marks::Matched;
 use crate::moment::Moment;
 use crate::person::Person;
 use crate::round::earlier;
-use features::{Cells, Refusal};
 use policies::{Date, Exact, Lack, Outcome, Policy, Rounding};
 use registers::{Rows, has_gone};
+use schema::{Cells, Refusal};
 use std::collections::BTreeMap;
 
 /// So many people are looked at for a page: nobody who writes has to wait for it.

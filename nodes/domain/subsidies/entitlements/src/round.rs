@@ -9,9 +9,9 @@ use crate::marks::Marks;
 use crate::matches::View;
 use crate::person::Person;
 use crate::policies_in_force::{Placed, PoliciesInForce};
-use features::{CellRef, Cells, Key, RowSource as _};
 use policies::{Date, Exact, Given, InForce, Month, People, Verdict};
 use registers::has_gone;
+use schema::{CellRef, Cells, Key, RowSource as _};
 
 pub(crate) struct Round<'a> {
     records: Records<'a>,

@@ -3,10 +3,10 @@
 //! An empty cell is unknown, never no. Only the register's own word says that there is none.
 
 use crate::layout::{Register, column};
-use features::dictionary::{self, Described};
-use features::table::{ColumnType, Table};
-use features::{CellRef, civil};
 use policies::{Absence, Date, Fact, Facts, Given, Kind, Month, Span, Unit};
+use schema::dictionary::Described;
+use schema::table::{ColumnType, Table};
+use schema::{CellRef, civil, dictionary};
 
 pub(crate) const ABSENT: Given = Given::Missing(Absence::Absent);
 

@@ -7,7 +7,7 @@ use crate::layout::Register;
 use crate::marks::{Everybody, Marks};
 use crate::matches::{Matches, View};
 use crate::round::Round;
-use features::hash_of;
+use schema::hash_of;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

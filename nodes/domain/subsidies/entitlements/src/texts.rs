@@ -1,9 +1,9 @@
 //! The texts of policies: pushed by one person, approved by another, kept for as long as decisions name them.
 
 use crate::check::check;
-use features::table::Cell;
-use features::{At, Changes, Refusal, hex};
 use imbl::OrdMap;
+use schema::table::Cell;
+use schema::{At, Changes, Refusal, hex};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;

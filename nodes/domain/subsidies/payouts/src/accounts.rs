@@ -2,8 +2,8 @@
 
 use crate::names::Names;
 use crate::rows::{Booking, posting_row};
-use features::{At, Changes};
 use imbl::OrdMap;
+use schema::{At, Changes};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;

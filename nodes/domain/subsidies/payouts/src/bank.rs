@@ -7,8 +7,8 @@ use crate::payout::{Open, Place};
 use crate::payouts::{Payouts, Writer, is_past, not_now};
 use crate::rows::{Booking, PayoutRow, payout_row};
 use crate::{ANSWERS_MAX, Account, Answered, BankLine, BatchState, Done, Odd, Tally, Word, check};
-use features::Refusal;
 use imbl::Vector;
+use schema::Refusal;
 use std::sync::Arc;
 
 /// What an answer changes in a batch's head, and where its money goes.

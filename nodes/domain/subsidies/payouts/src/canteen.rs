@@ -5,9 +5,9 @@ use crate::meal::{CanteenRules, Cause, Diner, Meal, MealOutcome};
 use crate::names::Names;
 use crate::rows::text;
 use crate::tally::number_of;
-use features::table::Cell;
-use features::{At, Changes, Refusal};
 use imbl::OrdMap;
+use schema::table::Cell;
+use schema::{At, Changes, Refusal};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

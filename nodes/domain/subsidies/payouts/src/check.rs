@@ -1,6 +1,6 @@
 //! What of a step is refused before anything else is looked at.
 
-use features::Refusal;
+use schema::Refusal;
 
 /// Longest name of a person, a policy or a case, and longest code of the bank, in bytes.
 pub(crate) const NAME_BYTES_MAX: usize = 128;

@@ -2,7 +2,7 @@
 
 use crate::batch::Line;
 use crate::csv::{push_number, push_text, push_yuan};
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 
 /// Columns of a file.

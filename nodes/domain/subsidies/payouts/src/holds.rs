@@ -5,8 +5,8 @@ use crate::payout::{Grant, Payout, Place};
 use crate::payouts::{Payouts, Writer, account_of};
 use crate::rows::Booking;
 use crate::{Account, Done, Month, Part, check};
-use features::Refusal;
-use features::table::Cell;
+use schema::Refusal;
+use schema::table::Cell;
 use serde::{Deserialize, Serialize};
 
 /// Holds at a time.

@@ -1,7 +1,7 @@
 //! A meal at a canteen, who eats it, and what the rules are.
 
 use crate::check;
-use features::Refusal;
+use schema::Refusal;
 use serde::{Deserialize, Serialize};
 
 /// Minutes of a day.

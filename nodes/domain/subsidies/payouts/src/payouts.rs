@@ -11,8 +11,8 @@ use crate::rows::{Booking, batch_row};
 use crate::{
     Account, Batch, BatchState, Claim, Done, Due, Month, PaidMonths, Part, PayoutStep, Word, check,
 };
-use features::{At, Changes, Refusal};
 use imbl::{OrdMap, Vector};
+use schema::{At, Changes, Refusal};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -4,7 +4,7 @@
 //! Legs come in any order and as often as they like. What is missing heals when its leg comes.
 
 use crate::Tally;
-use features::hash_of;
+use schema::hash_of;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::Bound;

@@ -6,8 +6,8 @@ use crate::payout::Grant;
 use crate::payouts::{Payouts, Writer};
 use crate::rows::{Booking, text};
 use crate::{Account, Done, Month, check};
-use features::table::Cell;
-use features::{At, Refusal};
+use schema::table::Cell;
+use schema::{At, Refusal};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -3,8 +3,8 @@
 use crate::batch::Line;
 use crate::names::Names;
 use crate::{Account, Batch, Due};
-use features::table::Cell;
-use features::{At, hex};
+use schema::table::Cell;
+use schema::{At, hex};
 use std::borrow::Cow;
 
 /// Why an entry is booked.

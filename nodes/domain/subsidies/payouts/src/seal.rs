@@ -5,7 +5,7 @@ use crate::batch::Line;
 use crate::payouts::{Payouts, Writer, is_past, not_now};
 use crate::rows::Booking;
 use crate::{Account, BatchState, Done, Form, Word, check};
-use features::Refusal;
+use schema::Refusal;
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 
 use crate::payouts::{Payouts, Writer, is_past, not_now};
 use crate::{Batch, BatchState, Class, Difference, Done, Tally, Word, check};
-use features::Refusal;
+use schema::Refusal;
 
 /// Differences of one batch that are still open when it is reconciled.
 const DIFFERENCES_MAX: usize = 10_000;

@@ -2,7 +2,7 @@
 
 use crate::office::{Office, program, role};
 use access::{AccessStep, Caller, Grant, Right};
-use features::Class;
+use schema::Class;
 
 #[test]
 fn roles_add_up_for_one_purpose_only() {

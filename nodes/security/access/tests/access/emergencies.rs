@@ -2,7 +2,7 @@
 
 use crate::office::{Bearer, HOUR_US, MINUTE_US, Office, phc, role};
 use access::{AccessStep, By, Cause, NewSignIn, Opened, Right, Settings, Stepped};
-use features::Class;
+use schema::Class;
 
 const FAR: &str = "110105009001";
 

@@ -2,9 +2,9 @@
 
 use crate::office::{Office, address, role};
 use access::{AccessStep, Entry, Failure, PEOPLE_MAX, Seen, TABLE};
-use features::table::Cell;
-use features::{Change, Changes};
 use ledger::{Chain, Misfit, ZERO};
+use schema::table::Cell;
+use schema::{Change, Changes};
 
 fn rows(changes: &mut Changes) -> Vec<Vec<Cell>> {
     let rows = |change| match change {

@@ -5,7 +5,7 @@ use access::{
     Rights, Settings, Stepped, Wanted, WantedToken, digest,
 };
 use core::net::IpAddr;
-use features::{At, Changes, Refusal};
+use schema::{At, Changes, Refusal};
 
 pub(crate) const MINUTE_US: i64 = 60_000_000;
 pub(crate) const HOUR_US: i64 = 60 * MINUTE_US;

@@ -62,17 +62,17 @@ fn steps_keep_their_places_and_their_bytes() {
         let bytes = postcard::to_stdvec(step).unwrap();
         assert_eq!(usize::from(bytes[0]), place, "{step:?}");
         assert_eq!(&postcard::from_bytes::<AccessStep>(&bytes).unwrap(), step);
-        writeln!(told, "{}", features::hex::encode(&bytes)).unwrap();
+        writeln!(told, "{}", schema::hex::encode(&bytes)).unwrap();
     }
     let lock = "03046368656e01000a0000070103732d310477616e67\n";
     assert_eq!(told.split_inclusive('\n').nth(3), Some(lock));
     assert_eq!(
-        features::hex::encode(&digest(&told)),
+        schema::hex::encode(&digest(&told)),
         "56366b937521c8e621cff602e766894c1032c98c61c2e6c93bfcf2fde2b55509"
     );
     let seen =
         Seen { who: "chen".to_owned(), action: "query".to_owned(), rows: 300, ..Seen::default() };
-    let bytes = features::hex::encode(&postcard::to_stdvec(&seen).unwrap());
+    let bytes = schema::hex::encode(&postcard::to_stdvec(&seen).unwrap());
     assert_eq!(bytes, "046368656e0000000571756572790000000000ac0200");
 }
 
@@ -100,7 +100,7 @@ fn the_room_keeps_its_bytes() {
     let bytes = postcard::to_stdvec(&office.access).unwrap();
     assert!(postcard::from_bytes::<Access>(&bytes).unwrap() == office.access);
     assert_eq!(
-        features::hex::encode(&ledger::content_digest(&bytes)),
+        schema::hex::encode(&ledger::content_digest(&bytes)),
         "c0f1f63a434d50345c08bee4a4b606b621ffdefd3f22a409f7519a5acce1c756"
     );
     assert_eq!(

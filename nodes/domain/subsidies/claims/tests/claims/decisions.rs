@@ -138,7 +138,7 @@ fn every_decision_is_chained_and_made_again_bit_for_bit() {
 
     let mut chain = Chain::after(0, ZERO);
     for change in district.changes.take() {
-        let features::Change::Append { table, rows } = change else { panic!("{change:?}") };
+        let schema::Change::Append { table, rows } = change else { panic!("{change:?}") };
         for row in rows.decoded().filter(|_| table.name == "benefit_decision") {
             let entry = entry_of(table.name, &row).unwrap();
             let content = entry.content_digest();

@@ -2,9 +2,9 @@
 
 use crate::policy_book::PolicyBook;
 use claims::{Application, Books, Claim, ClaimStep, Claims, DrawnUp, Grant, Said};
-use features::{At, Changes, Refusal};
 use ledger::Ledger;
 use policies::{Date, Month};
+use schema::{At, Changes, Refusal};
 
 /// 100 yuan from 80 on, 200 from 90 on.
 pub(crate) const OLD_AGE: &str = r#"

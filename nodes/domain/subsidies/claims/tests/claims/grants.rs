@@ -5,9 +5,9 @@ use claims::{
     Answer, Application, Assessment, Assessor, Books, ClaimStep, Claims, Grant, Outcome, Question,
     Said, State, Terms, Verdict,
 };
-use features::{At, Changes};
 use ledger::Ledger;
 use policies::{Date, Life, Month};
+use schema::{At, Changes};
 
 #[test]
 fn the_first_list_has_the_months_before_the_decision() {

@@ -42,7 +42,7 @@ impl PolicyBook {
 }
 
 fn digest_of(text: &str) -> String {
-    features::hex::encode(&ledger::content_digest(text.as_bytes()))
+    schema::hex::encode(&ledger::content_digest(text.as_bytes()))
 }
 
 fn told(policy: &Policy, inputs: &[(String, String)]) -> Told {

@@ -1,9 +1,9 @@
 use crate::district::{District, records, row};
 use crate::sample;
 use entitlements::{Asked, Input, Matched, Of, Records, TakeUp};
-use features::Refusal;
-use features::table::Cell;
 use policies::{Date, Month, Outcome};
+use schema::Refusal;
+use schema::table::Cell;
 use std::collections::BTreeMap;
 
 fn text(text: &str) -> Cell {

@@ -1,10 +1,10 @@
 //! Registers and entitlements together, as a state holds them.
 
 use entitlements::{Entitlements, Matching, Money, Pace, PolicyText, Records, Transition};
-use features::table::{Cell, Table, encode_row};
-use features::{At, Changes, civil};
 use policies::{Month, Together};
 use registers::{Follower, Registers, Rows, Writer};
+use schema::table::{Cell, Table, encode_row};
+use schema::{At, Changes, civil};
 use std::collections::BTreeMap;
 
 /// 2026-06-15T04:00:00Z: noon where the district lies.

@@ -4,9 +4,9 @@
 use crate::district::{DAY_US, District};
 use crate::sample;
 use entitlements::Matched;
-use features::civil;
-use features::table::Cell;
 use policies::{Date, Month, Outcome, Policy, Told};
+use schema::civil;
+use schema::table::Cell;
 use simulate::{District as Simulated, Plan};
 use std::collections::BTreeMap;
 

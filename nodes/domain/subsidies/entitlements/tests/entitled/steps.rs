@@ -2,11 +2,11 @@
 
 use crate::district::{DAY_US, District, NOON_US, row};
 use crate::sample;
-use features::civil;
-use features::table::{Cell, encode_row};
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use registers::{FeedRow, FeedSpec, ToldRow};
+use schema::civil;
+use schema::table::{Cell, encode_row};
 
 const SEEDS: u64 = 3;
 const STEPS: usize = 1_000;

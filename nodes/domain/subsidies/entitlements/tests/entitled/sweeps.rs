@@ -4,8 +4,8 @@
 use crate::district::{DAY_US, District, row};
 use crate::sample;
 use entitlements::Matched;
-use features::Refusal;
-use features::table::Cell;
+use schema::Refusal;
+use schema::table::Cell;
 
 const PEOPLE: usize = 50;
 

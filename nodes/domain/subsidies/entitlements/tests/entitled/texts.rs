@@ -1,8 +1,8 @@
 use crate::district::{District, row};
 use crate::sample;
 use entitlements::{IN_FORCE_MAX, Matched, PolicyTexts, TEXT_BYTES_MAX, TextState};
-use features::table::Cell;
-use features::{Change, Refusal};
+use schema::table::Cell;
+use schema::{Change, Refusal};
 
 /// What a push of a text is refused with.
 fn refused(text: &str) -> String {

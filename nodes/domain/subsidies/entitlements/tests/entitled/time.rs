@@ -1,7 +1,7 @@
 use crate::district::{DAY_US, District, NOON_US};
 use crate::sample;
 use entitlements::Matched;
-use features::table::Cell;
+use schema::table::Cell;
 
 fn text(text: &str) -> Cell {
     Cell::text(text)

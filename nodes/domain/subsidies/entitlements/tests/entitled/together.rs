@@ -3,8 +3,8 @@
 use crate::district::{District, records};
 use crate::sample;
 use entitlements::{Asked, Matched, Money, Of, Records};
-use features::table::Cell;
 use policies::{Date, Month, Outcome, Together};
+use schema::table::Cell;
 
 fn text(text: &str) -> Cell {
     Cell::text(text)

@@ -1,11 +1,11 @@
 //! The way of a batch, and what is refused on it.
 
 use crate::desk::{Desk, due, month, paid, returned};
-use features::Refusal;
 use payouts::{
     ANSWERS_MAX, Account, BatchState, Book, Books, Column, Difference, Done, Due, Field, Form,
     Kept, Leg, Part, PayoutStep, Payouts, RETURN_MONTHS, Standing, Tally, Word,
 };
+use schema::Refusal;
 
 fn said<T: std::fmt::Debug>(result: Result<T, Refusal>) -> String {
     result.unwrap_err().to_string()

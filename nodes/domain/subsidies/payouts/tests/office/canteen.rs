@@ -1,9 +1,9 @@
 //! A meal at the reduced price: once a meal time, and nobody goes without one.
 
-use features::{At, Changes};
 use payouts::{Canteen, CanteenRules, Cause, Diner, Meal, MealOutcome};
 use rand::SeedableRng as _;
 use rand::seq::SliceRandom as _;
+use schema::{At, Changes};
 
 const HOUR_US: i64 = 3_600_000_000;
 const DAY_US: i64 = 24 * HOUR_US;
@@ -44,7 +44,7 @@ fn a_meal_time_is_taken_once_in_all_canteens() {
     assert_eq!(till.tell(17, &meal("3", "west", 17), FINE).cause, None, "dinner");
     assert_eq!(till.tell(36, &meal("4", "west", 36), FINE).cause, None, "the next day");
     let changes = till.changes.take();
-    assert!(matches!(&changes[..], [features::Change::Append { rows, .. }] if rows.len() == 4));
+    assert!(matches!(&changes[..], [schema::Change::Append { rows, .. }] if rows.len() == 4));
 }
 
 #[test]

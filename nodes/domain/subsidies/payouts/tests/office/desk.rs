@@ -1,10 +1,10 @@
 //! An office with a log: its steps are carried out one after another, as a replica does.
 
-use features::{At, Change, Changes, Refusal};
 use payouts::{
     Account, Answered, BankLine, Batch, Done, Due, Form, Month, Part, PayoutStep, Payouts, Tally,
     Word,
 };
+use schema::{At, Change, Changes, Refusal};
 
 #[derive(Default)]
 pub(crate) struct Desk {
@@ -135,7 +135,7 @@ impl Desk {
     }
 
     /// The rows of a table that came since the last look.
-    pub(crate) fn rows(&mut self, name: &str) -> Vec<Vec<features::table::Cell>> {
+    pub(crate) fn rows(&mut self, name: &str) -> Vec<Vec<schema::table::Cell>> {
         let rows = self.changes.take().into_iter().flat_map(|change| match change {
             Change::Append { table, rows } if table.name == name => rows.decoded().collect(),
             _ => Vec::new(),

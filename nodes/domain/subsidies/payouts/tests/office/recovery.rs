@@ -1,8 +1,8 @@
 //! What was paid and not due comes back by people's decisions only.
 
 use crate::desk::{Desk, due, month, paid};
-use features::Refusal;
 use payouts::{Account, ClaimState, CollectedBy, Done, Month, PayoutStep, RecoveryStep};
+use schema::Refusal;
 
 /// Somebody was paid 100 yuan in each of these months.
 fn paid_months(people: &[&str], months: u16) -> (Desk, Month) {
