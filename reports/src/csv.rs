@@ -2,9 +2,6 @@
 
 use crate::{Rendered, Value};
 
-/// What makes a spreadsheet take a cell for a formula.
-const FORMULA_STARTS: [char; 6] = ['=', '+', '-', '@', '\t', '\r'];
-
 impl Rendered<'_> {
     /// UTF-8 with a byte order mark, lines ended by CRLF. Numbers stand bare, as they are stored. What is said of
     /// numbers that are not told is the first cell of the last line.
@@ -46,14 +43,7 @@ fn push_line(out: &mut String, cells: &[String]) {
 }
 
 fn quote_text(text: &str) -> String {
-    let armed = text.trim_start_matches(' ').starts_with(FORMULA_STARTS);
-    if armed {
-        format!("\"'{}\"", text.replace('"', "\"\""))
-    } else if text.contains([',', '"', '\n', '\r']) {
-        format!("\"{}\"", text.replace('"', "\"\""))
-    } else {
-        text.to_owned()
-    }
+    schema::csv::text_cell(text, ',').into_owned()
 }
 
 #[cfg(test)]

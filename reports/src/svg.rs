@@ -5,8 +5,8 @@
 use crate::ChartKind;
 use crate::chart::{Plot, Series};
 use crate::html::escape;
-use crate::xlsx::width_of;
 use std::fmt::Write;
+use unicode_width::UnicodeWidthStr as _;
 
 const WIDTH: f64 = 760.0;
 const HEIGHT: f64 = 300.0;
@@ -224,11 +224,11 @@ fn short_number(value: f64) -> String {
 
 fn shorten(text: &str, letters: usize) -> String {
     let letters = letters.max(4);
-    if width_of(text) <= letters {
+    if text.width() <= letters {
         return text.to_owned();
     }
     let ends = text.char_indices().map(|(at, _)| at);
-    let fits = |end: &usize| width_of(&text[..*end]) < letters;
+    let fits = |end: &usize| text[..*end].width() < letters;
     let end = ends.take_while(fits).last().unwrap_or(0);
     format!("{}…", &text[..end])
 }

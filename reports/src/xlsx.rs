@@ -7,6 +7,7 @@ use rust_xlsxwriter::{
     Color, DocProperties, ExcelDateTime, Format, FormatAlign, FormatBorder, Workbook, Worksheet,
     XlsxError,
 };
+use unicode_width::UnicodeWidthStr as _;
 
 /// Column widths in characters; a Han character takes two.
 const WIDTH_MIN: usize = 8;
@@ -129,26 +130,9 @@ impl Rendered<'_> {
 
     fn width(&self, column: usize, heading: &str) -> usize {
         let cells = self.answer.rows.iter().take(WIDTH_ROWS_MAX);
-        let widest = cells.map(|row| width_of(&self.text(column, &row[column]))).max();
-        (widest.unwrap_or(0).max(width_of(heading)) + 2).clamp(WIDTH_MIN, WIDTH_MAX)
+        let widest = cells.map(|row| self.text(column, &row[column]).width()).max();
+        (widest.unwrap_or(0).max(heading.width()) + 2).clamp(WIDTH_MIN, WIDTH_MAX)
     }
-}
-
-/// Characters across: two for Han, kana, Hangul and full-width forms.
-pub(crate) fn width_of(text: &str) -> usize {
-    text.chars()
-        .map(|letter| match u32::from(letter) {
-            0x1100..=0x115F
-            | 0x2E80..=0xA4CF
-            | 0xAC00..=0xD7A3
-            | 0xF900..=0xFAFF
-            | 0xFE30..=0xFE6F
-            | 0xFF00..=0xFF60
-            | 0xFFE0..=0xFFE6
-            | 0x2_0000..=0x3_FFFD => 2,
-            _ => 1,
-        })
-        .sum()
 }
 
 fn column_format(format: CellFormat) -> Format {
@@ -189,8 +173,6 @@ mod tests {
 
     #[test]
     fn a_han_character_is_two_wide() {
-        assert_eq!(width_of("ab"), 2);
-        assert_eq!(width_of("金额（元）"), 10);
         let (report, binding, answer) = sample();
         let rendered = Rendered::new(&report, &binding, &answer, Language::Zh).unwrap();
         assert_eq!(rendered.width(3, "金额（元）"), 12);

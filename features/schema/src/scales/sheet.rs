@@ -2,6 +2,7 @@
 
 use super::{Band, Kind, Question, Scale};
 use crate::dictionary::Words;
+use unicode_width::UnicodeWidthStr as _;
 
 /// Columns of a question before its answers, of a level's points, and of its name.
 const QUESTION_WIDTH: usize = 46;
@@ -71,7 +72,7 @@ impl Question {
         let name = format!("  {}", language.of(&self.name));
         let hint = self.hint.as_ref().map(|hint| language.of(hint));
         let beside = hint.map(|hint| format!("{name} {hint}"));
-        let beside = beside.filter(|line| width(line) < QUESTION_WIDTH);
+        let beside = beside.filter(|line| line.width() < QUESTION_WIDTH);
         let below = hint.filter(|_| beside.is_none()).map(|hint| format!("      {hint}"));
         let line = padded(&beside.unwrap_or(name), QUESTION_WIDTH);
         let answers = padded(&self.answers(language), 18);
@@ -105,11 +106,5 @@ impl Band {
 
 /// At least one space follows.
 fn padded(text: &str, wide: usize) -> String {
-    format!("{text}{}", " ".repeat(wide.saturating_sub(width(text)).max(1)))
-}
-
-/// Columns on paper: a Han character takes two.
-fn width(text: &str) -> usize {
-    let is_wide = |letter: char| ('\u{2e80}'..='\u{ffef}').contains(&letter);
-    text.chars().map(|letter| 1 + usize::from(is_wide(letter))).sum()
+    format!("{text}{}", " ".repeat(wide.saturating_sub(text.width()).max(1)))
 }

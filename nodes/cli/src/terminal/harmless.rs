@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
-/// What makes a spreadsheet take a cell for a formula; spreadsheets of East Asia know the wide signs, too.
-const FORMULA_STARTS: [char; 10] = ['=', '+', '-', '@', '＝', '＋', '－', '＠', '\t', '\r'];
+/// East Asian spreadsheets also start a formula at these.
+const WIDE_SIGNS: [char; 4] = ['＝', '＋', '－', '＠'];
 
 /// What tells a terminal to do something, or turns the direction in which the rest of a line is read.
 fn is_command(letter: char) -> bool {
@@ -30,7 +30,8 @@ pub(crate) fn on_lines(text: &str) -> String {
 
 /// For a cell that a spreadsheet may open: with an apostrophe before what would be a formula. A number is none.
 pub(crate) fn in_a_cell(text: &str) -> Cow<'_, str> {
-    let is_formula = text.trim_start_matches(' ').starts_with(FORMULA_STARTS);
+    let is_formula =
+        schema::csv::is_formula(text) || text.trim_start_matches(' ').starts_with(WIDE_SIGNS);
     if is_formula && text.parse::<f64>().is_err() {
         return Cow::Owned(format!("'{text}"));
     }

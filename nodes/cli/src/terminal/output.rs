@@ -127,37 +127,13 @@ fn csv_cell(value: &Value) -> String {
 
 fn table(headings: &[&str], rows: &[Vec<Value>]) -> String {
     let shown = |value: &Value| on_a_line(&plain(value)).into_owned();
-    let cells: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(shown).collect()).collect();
-    let widths: Vec<usize> = headings
-        .iter()
-        .enumerate()
-        .map(|(at, name)| {
-            let widest = cells
-                .iter()
-                .filter_map(|row| row.get(at))
-                .map(|cell| width(cell))
-                .max()
-                .unwrap_or(0);
-            widest.max(width(name))
-        })
-        .collect();
-    let line = |cells: &mut dyn Iterator<Item = &str>| {
-        let padded: Vec<String> = cells
-            .zip(&widths)
-            .map(|(cell, wide)| format!("{cell}{}", " ".repeat(wide.saturating_sub(width(cell)))))
-            .collect();
-        format!("{}\n", padded.join("  ").trim_end())
-    };
-    let mut text = line(&mut headings.iter().copied());
-    for row in &cells {
-        text.push_str(&line(&mut row.iter().map(String::as_str)));
+    let mut table = comfy_table::Table::new();
+    table.load_preset(comfy_table::presets::NOTHING).force_no_tty().set_header(headings);
+    table.add_rows(rows.iter().map(|row| row.iter().take(headings.len()).map(shown)));
+    for column in table.column_iter_mut() {
+        column.set_padding((0, 2));
     }
-    text
-}
-
-/// Columns on a terminal: a Han character takes two.
-fn width(text: &str) -> usize {
-    text.chars().map(|letter| if ('\u{1100}'..='\u{ffef}').contains(&letter) { 2 } else { 1 }).sum()
+    table.trim_fmt() + "\n"
 }
 
 fn plain(value: &Value) -> String {
@@ -169,11 +145,7 @@ fn plain(value: &Value) -> String {
 }
 
 fn quoted(text: &str) -> String {
-    if text.contains(['"', ',', '\n', '\r']) {
-        format!("\"{}\"", text.replace('"', "\"\""))
-    } else {
-        text.to_owned()
-    }
+    schema::csv::cell(text, ',').into_owned()
 }
 
 /// Microseconds since 1970 as UTC text.
@@ -206,5 +178,8 @@ mod tests {
     fn columns_line_up_with_han_letters() {
         let rows = [vec![Value::from("王"), Value::from(1)], vec![Value::from("ab"), Value::Null]];
         assert_eq!(table(&["n", "v"], &rows), "n   v\n王  1\nab\n");
+        let rows = ["𠮷", "—"].map(|text| vec![Value::from(text), Value::from(1)]);
+        assert_eq!(table(&["n", "v"], &rows), "n   v\n𠮷  1\n—   1\n");
+        assert_eq!(table(&["n", "v"], &[]), "n  v\n");
     }
 }

@@ -119,11 +119,7 @@ pub(crate) fn workbook_text(file: &Path, between: char) -> Result<Option<String>
 
 /// A cell that stays one, in one line.
 fn quoted(cell: &str, between: char) -> String {
-    let cell = cell.replace(['\n', '\r'], " ");
-    if cell.contains(between) || cell.contains('"') {
-        return format!("\"{}\"", cell.replace('"', "\"\""));
-    }
-    cell
+    schema::csv::cell(&cell.replace(['\n', '\r'], " "), between).into_owned()
 }
 
 impl Sheet {

@@ -3,24 +3,8 @@
 use std::iter::Peekable;
 use std::str::Chars;
 
-/// What makes a spreadsheet take a cell for a formula.
-const FORMULA_STARTS: [u8; 6] = *b"=+-@\t\r";
-
 pub(crate) fn push_text(out: &mut String, text: &str, separator: char) {
-    let begins = text.bytes().find(|byte| *byte != b' ');
-    let is_formula = begins.is_some_and(|first| FORMULA_STARTS.contains(&first));
-    let is_special =
-        |byte: u8| matches!(byte, b'"' | b'\n' | b'\r') || separator == char::from(byte);
-    if !is_formula && !text.bytes().any(is_special) {
-        out.push_str(text);
-        return;
-    }
-    out.push('"');
-    if is_formula {
-        out.push('\'');
-    }
-    out.push_str(&text.replace('"', "\"\""));
-    out.push('"');
+    out.push_str(&schema::csv::text_cell(text, separator));
 }
 
 /// A number of at least so many digits. Files and rows have millions of them.
