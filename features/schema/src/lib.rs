@@ -14,6 +14,7 @@
 
 pub mod calendar;
 mod collections;
+pub mod csv;
 pub mod dictionary;
 mod encoding;
 pub mod entity;
