@@ -13,6 +13,7 @@ use arrow_flight::{
 use futures::{StreamExt, stream};
 use prost::Message;
 use schema::civil;
+use schema::sql::{identifier, literal};
 use tonic::{Request, Response, Status, Streaming, metadata::MetadataMap};
 use warehouse::{CATALOG, Live, SCHEMA, Warehouse, export_history, portrait_schema};
 
@@ -95,12 +96,11 @@ impl Front {
         if descriptor.r#type() != DescriptorType::Path {
             return Ok(descriptor.clone());
         }
-        let quoted = warehouse::quoted;
         let query = match descriptor.path.as_slice() {
             [portrait, key] if portrait == "portrait" => {
-                format!("SELECT * FROM portrait({})", warehouse::literal(key))
+                format!("SELECT * FROM portrait({})", literal(key))
             }
-            [name] => format!("SELECT * FROM {CATALOG}.{SCHEMA}.{}", quoted(name)),
+            [name] => format!("SELECT * FROM {CATALOG}.{SCHEMA}.{}", identifier(name)),
             _ => {
                 return Err(Status::invalid_argument(
                     "a path is the name of a table, or portrait and a key",

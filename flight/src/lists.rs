@@ -20,6 +20,7 @@ use arrow_flight::{
 };
 use futures::TryStreamExt;
 use parking_lot::Mutex;
+use schema::sql::{identifier, literal};
 use tonic::Status;
 use warehouse::{
     Error, List, hold,
@@ -138,12 +139,16 @@ impl Lists {
         let own = held.range_mut(from..).take_while(|((owner, _), _)| owner == session);
         let mut named = String::new();
         for ((_, name), list) in own {
-            let quoted = format!("\"{name}\"");
+            let quoted = identifier(name);
             if words.iter().any(|word| word.is(name) || word.is(&quoted)) {
                 list.used = Instant::now();
                 let comma = if named.is_empty() { "" } else { ", " };
                 // Writing into a string cannot fail.
-                let _ = write!(named, "{comma}{quoted} AS (FROM hearth_list('{}'))", list.handle);
+                let _ = write!(
+                    named,
+                    "{comma}{quoted} AS (FROM hearth_list({}))",
+                    literal(&list.handle)
+                );
             }
         }
         if named.is_empty() { Cow::Borrowed(sql) } else { with(sql, &words, &named) }

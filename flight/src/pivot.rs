@@ -5,6 +5,7 @@ use std::{ops::Range, sync::Arc};
 
 use arrow::array::{AsArray, RecordBatch};
 use futures::TryStreamExt;
+use schema::sql::{identifier, literal};
 use warehouse::{
     Error,
     lexer::{Token, tokens},
@@ -60,7 +61,7 @@ async fn ask(analyst: &Analyst, caller: &Caller, sql: &str) -> Result<String, Er
         answer.collect().await?
     };
     let texts = batches.iter().filter_map(|batch| batch.column(0).as_string_opt::<i32>());
-    let values: Vec<String> = texts.flatten().flatten().map(warehouse::literal).collect();
+    let values: Vec<String> = texts.flatten().flatten().map(literal).collect();
     match values.len() {
         // DuckDB wants one.
         0 => Ok("NULL".to_owned()),
@@ -94,7 +95,8 @@ fn open(sql: &str) -> Option<Open> {
         // Under the expression's name: keys of residents are known by it.
         let name = words[*expression.last()?].name().unwrap_or_else(|| "value".to_owned());
         let values = format!(
-            "SELECT DISTINCT ({of})::VARCHAR AS \"{name}\" FROM {source} WHERE ({of}) IS NOT NULL"
+            "SELECT DISTINCT ({of})::VARCHAR AS {} FROM {source} WHERE ({of}) IS NOT NULL",
+            identifier(&name)
         );
         let values = around(&words, at).fold(values, |inner, first| {
             format!("{} FROM ({inner}\n)", tables_before(sql, &words, first..at))

@@ -1,6 +1,8 @@
 //! From a definition file to a [`Report`]: shared SQL is put in, named parameters become numbered
 //! ones, and whatever does not fit together is refused before it can be asked.
 
+use schema::sql::identifier;
+
 use crate::answer::MARK;
 use crate::disclosure::Figures;
 use crate::error::nearest_hint;
@@ -154,7 +156,7 @@ impl Definition {
             .filter(|rest| rest.starts_with(char::is_whitespace));
         let rest = rest.ok_or("`select` needs SQL that begins with SELECT")?;
         let more: String = more.iter().fold(String::new(), |mut text, (name, sql)| {
-            let _ = write!(text, "{sql} AS \"{name}\", ");
+            let _ = write!(text, "{sql} AS {}, ", identifier(name));
             text
         });
         self.settled(&format!("SELECT {more}{}", rest.trim_start()), &mut Sha256::new()).map(Some)

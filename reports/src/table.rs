@@ -1,5 +1,7 @@
 //! A report as a table in SQL: its rows, with the values of its parameters written in.
 
+use schema::sql::identifier;
+
 use crate::calendar::show_date;
 use crate::paging::ROWS;
 use crate::source::put_parameters;
@@ -26,17 +28,14 @@ impl Report {
             Value::Int(value) => format!("({value}::BIGINT)"),
             Value::Date(days) => format!("(DATE '{}')", show_date(*days)),
             Value::Time(us) => format!("make_timestamp({us}::BIGINT)"),
-            Value::Text(text) => format!("('{}')", text.replace('\'', "''")),
+            Value::Text(text) => format!("({})", schema::sql::literal(text)),
             // No kind of parameter has such values.
             Value::Null | Value::Bool(_) | Value::Real(_) | Value::List(_) => "NULL".to_owned(),
         };
         let rows = put_parameters(&self.rows_sql, &self.parameters, literal)
             .map_err(|reason| Error::Definition { report: self.id.clone(), reason })?;
-        let columns: Vec<String> = self
-            .columns
-            .iter()
-            .map(|column| format!("\"{}\"", column.name.replace('"', "\"\"")))
-            .collect();
+        let columns: Vec<String> =
+            self.columns.iter().map(|column| identifier(&column.name)).collect();
         Ok(format!("SELECT {} FROM (\n{rows}\n)", columns.join(", ")))
     }
 }

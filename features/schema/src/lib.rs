@@ -26,6 +26,7 @@ mod garbage;
 mod nearest;
 mod response;
 pub mod scales;
+pub mod sql;
 mod tables;
 pub mod utc;
 mod words;

@@ -76,7 +76,7 @@ impl fmt::Display for RowFilter {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         fn text(value: &Value) -> String {
             match value {
-                Value::String(text) => format!("'{}'", text.replace('\'', "''")),
+                Value::String(text) => schema::sql::literal(text),
                 Value::Array(all) => all.iter().map(text).collect::<Vec<_>>().join("|"),
                 other => other.to_string(),
             }

@@ -1,6 +1,7 @@
 //! What a peer missed: rows of history tables by the log index that they were written at.
 
 use schema::lake::SEALED_TABLE;
+use schema::sql::identifier;
 use schema::table::{Mode, Table};
 
 use crate::{Answer, CATALOG, Checked, Error, SCHEMA, Warehouse, database::lake::EVENTS_OF};
@@ -29,7 +30,7 @@ pub async fn export_history(
     let source = if table.name == SEALED_TABLE {
         format!("{EVENTS_OF}({after}, {through})")
     } else {
-        format!("{CATALOG}.{SCHEMA}.\"{}\"", table.name)
+        format!("{CATALOG}.{SCHEMA}.{}", identifier(table.name))
     };
     let sql =
         format!("SELECT * FROM {source} WHERE log_index > {after} AND log_index <= {through}");

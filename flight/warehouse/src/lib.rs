@@ -30,9 +30,8 @@ pub use database::{
     Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, List, Parameter,
     ParquetWriter, Place, Reader, Recording, Relation, SQL_BYTES_MAX, Scratch, Sealed, Settings,
     Touched, WAREHOUSE_FILE, Warehouse, describe_parquet, has_utc_times, hold, is_whole, lexer,
-    literal, moment_of, on_deep_stack, predict_function::Registered, quoted, read_local_parquet,
-    read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index, write_batches,
-    write_parquet,
+    moment_of, on_deep_stack, predict_function::Registered, read_local_parquet, read_parquet,
+    read_parquet_batches, read_parquet_by_key, with_log_index, write_batches, write_parquet,
 };
 pub use error::Error;
 pub use history::export_history;

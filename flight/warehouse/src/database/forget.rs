@@ -1,6 +1,7 @@
 //! The past of the registers keeps no identifier of somebody who is forgotten.
 
 use schema::civil::IDENTIFIERS;
+use schema::sql::literal;
 
 /// The table by whose new rows it happens, also on a node that copies them from a peer.
 pub(super) const FORGOTTEN: &str = "forgotten";
@@ -13,9 +14,10 @@ pub(super) fn forget(recorded: u64) -> impl Iterator<Item = String> {
         // A key of several cells has bars between them. What a patch sets to null is taken out.
         format!(
             "UPDATE hearth.civil.register_history SET cells = json_merge_patch(cells, '{{{}}}') \
-             WHERE register = '{table}' AND json_valid(cells) AND list_has_any([key] || string_split(key, '|')[1:2], \
+             WHERE register = {} AND json_valid(cells) AND list_has_any([key] || string_split(key, '|')[1:2], \
              (SELECT list(resident_key) FROM hearth.civil.{FORGOTTEN} WHERE log_index > {recorded}))",
-            gone.join(",")
+            gone.join(","),
+            literal(table)
         )
     })
 }

@@ -7,6 +7,7 @@ use duckdb::{Connection, params};
 use schema::civil;
 use schema::dictionary::{column_remark, table_remark};
 use schema::lake::SEALED_TABLE;
+use schema::sql::{identifier, literal};
 use schema::table::{ColumnType, Table};
 
 use super::{lake::OPEN_TABLE, open::one_line};
@@ -26,15 +27,6 @@ pub struct Relation {
     pub schema: SchemaRef,
 }
 
-pub fn quoted(name: &str) -> String {
-    format!("\"{}\"", name.replace('"', "\"\""))
-}
-
-/// A text as SQL writes it.
-pub fn literal(text: &str) -> String {
-    format!("'{}'", text.replace('\'', "''"))
-}
-
 /// What the table is called that a table's new rows go to.
 pub(super) fn stored_name(table: &Table, has_lake: bool) -> &'static str {
     if has_lake && table.name == SEALED_TABLE { OPEN_TABLE } else { table.name }
@@ -47,7 +39,7 @@ pub(super) fn has_lake(connection: &Connection) -> duckdb::Result<bool> {
 
 /// A table's full name.
 pub(super) fn full_name(table: &Table) -> String {
-    format!("{CATALOG}.{SCHEMA}.{}", quoted(table.name))
+    format!("{CATALOG}.{SCHEMA}.{}", identifier(table.name))
 }
 
 pub(super) fn sql_type(kind: ColumnType) -> &'static str {
@@ -90,7 +82,7 @@ pub(super) fn sql_type_of(kind: &DataType) -> Result<String, Error> {
         }
         DataType::Struct(fields) => {
             let part = |field: &std::sync::Arc<arrow::datatypes::Field>| {
-                Ok(format!("{} {}", quoted(field.name()), sql_type_of(field.data_type())?))
+                Ok(format!("{} {}", identifier(field.name()), sql_type_of(field.data_type())?))
             };
             format!(
                 "STRUCT({})",
@@ -109,7 +101,7 @@ fn create_table(table: &Table) -> String {
         .iter()
         .map(|each| {
             let packed = compression(table.name, each.name);
-            format!("{} {}{packed}", quoted(each.name), sql_type(each.kind))
+            format!("{} {}{packed}", identifier(each.name), sql_type(each.kind))
         })
         .collect();
     format!("CREATE TABLE {} ({})", full_name(table), columns.join(", "))
@@ -194,9 +186,9 @@ fn arrange_columns(
     stored: &str,
     found: &[String],
 ) -> duckdb::Result<()> {
-    let stored = format!("{CATALOG}.{SCHEMA}.{}", quoted(stored));
+    let stored = format!("{CATALOG}.{SCHEMA}.{}", identifier(stored));
     for column in table.columns.iter().filter(|each| !found.iter().any(|name| name == each.name)) {
-        let name = quoted(column.name);
+        let name = identifier(column.name);
         connection.execute_batch(&format!(
             "ALTER TABLE {stored} ADD COLUMN {name} {}",
             sql_type(column.kind)
@@ -205,7 +197,7 @@ fn arrange_columns(
     let wanted: Vec<&str> = table.columns.iter().map(|each| each.name).collect();
     if found != wanted {
         // Appends go by position, so the order in the file has to be this program's.
-        let columns = wanted.iter().map(|each| quoted(each)).collect::<Vec<_>>().join(", ");
+        let columns = wanted.iter().map(|each| identifier(each)).collect::<Vec<_>>().join(", ");
         connection.execute_batch(&format!(
             "CREATE OR REPLACE TABLE {stored} AS SELECT {columns} FROM {stored}"
         ))?;
@@ -251,11 +243,11 @@ fn describe(connection: &Connection) -> duckdb::Result<()> {
 fn remark(kind: &str, table: &str, column: &str) -> Option<(String, String)> {
     let (remark, part) = match column {
         "" => (table_remark(table)?, String::new()),
-        name => (column_remark(table, name)?, format!(".{}", quoted(name))),
+        name => (column_remark(table, name)?, format!(".{}", identifier(name))),
     };
     let sql = format!(
         "COMMENT ON {kind} {CATALOG}.{SCHEMA}.{}{part} IS {};\n",
-        quoted(table),
+        identifier(table),
         literal(&remark)
     );
     Some((remark, sql))
@@ -284,7 +276,7 @@ pub(super) fn relations(connection: &Connection) -> duckdb::Result<Vec<Relation>
     let views: Vec<String> =
         statement.query_map([SCHEMA], |row| row.get(0))?.collect::<duckdb::Result<_>>()?;
     for name in views.into_iter().filter(|name| civil::table(name).is_none()) {
-        let sql = format!("SELECT * FROM {CATALOG}.{SCHEMA}.{} LIMIT 0", quoted(&name));
+        let sql = format!("SELECT * FROM {CATALOG}.{SCHEMA}.{} LIMIT 0", identifier(&name));
         let mut statement = connection.prepare(&sql)?;
         let schema = statement.stream_arrow([])?.get_schema();
         relations.push(Relation { name, kind: "VIEW", schema });

@@ -13,6 +13,7 @@ use arrow::array::RecordBatch;
 use duckdb::{Config, Connection};
 use parking_lot::Mutex;
 use schema::civil;
+use schema::sql::literal;
 use schema::table::{Cell, Table};
 
 use super::{
@@ -29,7 +30,7 @@ use super::{
     record::Writer,
     scoped,
 };
-use crate::{Error, Live, literal};
+use crate::{Error, Live};
 
 /// The name that the file must have: DuckDB calls the catalog by it.
 pub const WAREHOUSE_FILE: &str = "hearth.duckdb";

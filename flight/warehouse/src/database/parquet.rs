@@ -11,14 +11,10 @@ use arrow::{
     datatypes::{Field, Schema, SchemaRef},
 };
 use duckdb::{Config, Connection};
+use schema::sql::{identifier, literal};
 use schema::table::{Cell, Table};
 
-use super::{
-    held::CHUNK_ROWS,
-    layout::{quoted, sql_type_of},
-    open::one_line,
-    paths,
-};
+use super::{held::CHUNK_ROWS, layout::sql_type_of, open::one_line, paths};
 use crate::{Error, batch_to_rows, cast::at_place, rows_to_batch, table_schema};
 
 const MEMORY: &str = "1GB";
@@ -40,7 +36,7 @@ impl ParquetWriter {
             .fields()
             .iter()
             .map(|field| {
-                Ok(format!("{} {}", quoted(field.name()), sql_type_of(field.data_type())?))
+                Ok(format!("{} {}", identifier(field.name()), sql_type_of(field.data_type())?))
             })
             .collect::<Result<Vec<_>, Error>>()?;
         let sql = format!("CREATE TABLE rows ({})", columns.join(", "));
@@ -252,7 +248,7 @@ fn private(spill: &Path) -> Result<Connection, Error> {
 }
 
 fn text(path: &Path) -> String {
-    crate::literal(&paths::absolute(path).to_string_lossy())
+    literal(&paths::absolute(path).to_string_lossy())
 }
 
 fn unwritten(path: &Path, error: &duckdb::Error) -> Error {

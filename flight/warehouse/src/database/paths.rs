@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::{Error, literal};
+use schema::sql::literal;
+
+use crate::Error;
 
 const GLOB: [char; 3] = ['*', '?', '['];
 

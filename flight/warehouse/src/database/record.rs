@@ -4,6 +4,7 @@ use std::{borrow::Cow, collections::BTreeMap, path::Path};
 
 use arrow::array::RecordBatch;
 use duckdb::{Connection, params};
+use schema::sql::identifier;
 use schema::table::{Cell, Table};
 use schema::{EncodedRows, EventColumns, civil};
 
@@ -13,7 +14,7 @@ use super::{
     first_load::FirstLoads,
     forget::{FORGOTTEN, forget},
     held::CHUNK_ROWS,
-    layout::{self, full_name, quoted, stored_name},
+    layout::{self, full_name, stored_name},
     open::one_line,
     parquet::read_parquet_batches,
 };
@@ -195,8 +196,8 @@ impl Writer {
             return Ok(());
         }
         let (keys, name) = (key_columns(table), format!("staged_{}", table.name));
-        let names: Vec<String> = keys.columns.iter().map(|each| quoted(each.name)).collect();
-        let (staged, names, table) = (quoted(&name), names.join(", "), full_name(table));
+        let names: Vec<String> = keys.columns.iter().map(|each| identifier(each.name)).collect();
+        let (staged, names, table) = (identifier(&name), names.join(", "), full_name(table));
         self.run(&format!(
             "CREATE OR REPLACE TEMP TABLE {staged} AS SELECT {names} FROM {table} LIMIT 0"
         ))?;
@@ -263,7 +264,7 @@ impl Writer {
 
     pub(super) fn read_whole(&self, table: &Table) -> Result<u64, Error> {
         // A hash of the row needs every column of it.
-        let table = quoted(stored_name(table, self.has_lake));
+        let table = identifier(stored_name(table, self.has_lake));
         let sql = format!("SELECT count(*), bit_xor(hash(t)) FROM {CATALOG}.{SCHEMA}.{table} AS t");
         self.connection
             .query_row(&sql, [], |row| row.get(0))
@@ -289,7 +290,7 @@ fn key_columns(table: &Table) -> Table {
 }
 
 fn same_key(table: &Table) -> String {
-    let same = |name: &str| format!("t.{0} = s.{0}", quoted(name));
+    let same = |name: &str| format!("t.{0} = s.{0}", identifier(name));
     table
         .columns
         .iter()

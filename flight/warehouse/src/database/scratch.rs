@@ -5,13 +5,9 @@ use std::path::Path;
 
 use arrow::{array::RecordBatch, datatypes::Schema};
 use duckdb::{Config, Connection};
+use schema::sql::identifier;
 
-use super::{
-    held::CHUNK_ROWS,
-    lake::in_order,
-    layout::{quoted, sql_type_of},
-    open::one_line,
-};
+use super::{held::CHUNK_ROWS, lake::in_order, layout::sql_type_of, open::one_line};
 use crate::Error;
 
 /// The name of the file: DuckDB calls the catalog by it.
@@ -51,10 +47,14 @@ impl Scratch {
             .fields()
             .iter()
             .map(|field| {
-                Ok(format!("{} {}", quoted(field.name()), sql_type_of(field.data_type())?))
+                Ok(format!("{} {}", identifier(field.name()), sql_type_of(field.data_type())?))
             })
             .collect::<Result<Vec<_>, Error>>()?;
-        self.run(&format!("CREATE TABLE hearth.civil.{} ({})", quoted(table), columns.join(", ")))?;
+        self.run(&format!(
+            "CREATE TABLE hearth.civil.{} ({})",
+            identifier(table),
+            columns.join(", ")
+        ))?;
         if table == schema::lake::SEALED_TABLE {
             self.run(&format!("CREATE SCHEMA hearth.internal; {}", in_order(false)))?;
         }

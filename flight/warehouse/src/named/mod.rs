@@ -11,6 +11,7 @@ mod tests;
 use std::ops::Range;
 
 use schema::dictionary;
+use schema::sql::{identifier, literal};
 
 pub use arguments::{Argument, with_arguments};
 pub use change::{Change, Definition, IfThere};
@@ -99,8 +100,10 @@ fn views_listed(words: &[Token<'_>], names: &dyn Names) -> Vec<Found> {
         .filter(|it| it.parts == ["information_schema", "tables"])
         .collect();
     let views = if asked.is_empty() { Vec::new() } else { names.views() };
-    let rows: Vec<String> =
-        views.iter().map(|view| format!("('{}')", view.replace('.', "', '"))).collect();
+    let rows: Vec<String> = views
+        .iter()
+        .map(|view| format!("({})", view.split('.').map(literal).collect::<Vec<_>>().join(", ")))
+        .collect();
     let query = format!(
         "SELECT * FROM information_schema.tables UNION ALL BY NAME SELECT '{CATALOG}' AS table_catalog, *, \
          'VIEW' AS table_type FROM (VALUES {}) AS kept(table_schema, table_name)",
@@ -127,8 +130,11 @@ fn put(sql: &str, words: &[Token<'_>], found: &[Found]) -> String {
         let is_described =
             words[at.start - 1].is_one_of(&["describe", "desc", "show", "summarize"]);
         let from = if is_described { "FROM " } else { "" };
-        let alias =
-            if has_alias(words, at.end) { String::new() } else { format!(" AS \"{}\"", parts[1]) };
+        let alias = if has_alias(words, at.end) {
+            String::new()
+        } else {
+            format!(" AS {}", identifier(&parts[1]))
+        };
         // The line break ends a comment that the query may end with.
         edits.push((
             words[at.start].start..words[at.end - 1].end(),

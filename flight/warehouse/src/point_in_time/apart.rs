@@ -6,11 +6,11 @@ use std::{borrow::Cow, sync::Arc};
 
 use features::FeatureView;
 use schema::EntityKind;
+use schema::sql::identifier;
 
 use super::{
     Give, Question,
     call::{Call, Views, each_replaced},
-    quoted,
     sql::written,
 };
 use crate::{
@@ -47,7 +47,7 @@ pub fn take_apart<'a>(sql: &'a str, view: Views<'_>) -> Result<(Cow<'a, str>, Ve
             give: call.give,
             table: table.clone(),
         });
-        Ok(format!("temp.main.{}", quoted(&table)))
+        Ok(format!("temp.main.{}", identifier(&table)))
     })?;
     Ok((sql, apart))
 }
@@ -60,7 +60,7 @@ impl Apart {
 
     /// What gives the features; `seen` is a test of `entity`.
     pub(crate) fn features_sql(&self, seen: &str) -> String {
-        let list = format!("temp.main.{}", quoted(&self.made_list()));
+        let list = format!("temp.main.{}", identifier(&self.made_list()));
         let question = Question {
             view: &self.view,
             list: &list,

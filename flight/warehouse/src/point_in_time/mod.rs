@@ -20,4 +20,4 @@ pub use call::expand;
 pub(crate) use sql::of_the_list;
 pub use sql::{Give, Question, features_sql};
 
-use crate::{database::quoted, literal as text};
+use schema::sql::literal as text;

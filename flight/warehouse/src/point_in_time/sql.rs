@@ -5,10 +5,11 @@ use std::fmt::Write as _;
 
 use features::{FeatureDef, FeatureView, Source, ValueType};
 use schema::EntityKind;
+use schema::sql::identifier;
 
 use super::{
-    chronicles::Chronicles, quoted, readings, registers::Registers, sequences, text,
-    windows::Windows, worked::Worked,
+    chronicles::Chronicles, readings, registers::Registers, sequences, text, windows::Windows,
+    worked::Worked,
 };
 
 /// What is asked for.
@@ -239,7 +240,7 @@ fn give(sql: &mut String, question: &Question<'_>) {
     // Writing into a string cannot fail.
     let _ = match question.give {
         Give::Values => features().try_for_each(|(at, feature)| {
-            write!(sql, ",\n{} AS {}", known_value_of(at, feature), quoted(&feature.name))
+            write!(sql, ",\n{} AS {}", known_value_of(at, feature), identifier(&feature.name))
         }),
         Give::Provenance => {
             let words = ["'present'", "'default'", "'stale'", "'not_found'"];
@@ -248,10 +249,10 @@ fn give(sql: &mut String, question: &Question<'_>) {
                     sql,
                     ",\n{} AS {}, make_timestamp(nullif(v.t{at}, 0)) AS {}, {} AS {}",
                     known_value_of(at, feature),
-                    quoted(&feature.name),
-                    quoted(&format!("{}_event_time", feature.name)),
+                    identifier(&feature.name),
+                    identifier(&format!("{}_event_time", feature.name)),
                     status_of(at, words),
-                    quoted(&format!("{}_status", feature.name))
+                    identifier(&format!("{}_status", feature.name))
                 );
             }
             let view = text(question.view.name());

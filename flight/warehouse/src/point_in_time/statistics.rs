@@ -6,9 +6,10 @@ use std::fmt::Write as _;
 
 use features::{Aggregate, Window};
 use schema::KindName;
+use schema::sql::identifier;
 
 use super::{
-    quoted, text,
+    text,
     windows::{Packed, start_of},
 };
 
@@ -117,7 +118,7 @@ impl Statistics {
         }
         self.windows.insert(window);
         self.columns.insert(name.clone(), format!("{made} FILTER ({only})"));
-        format!("m.{}", quoted(&name))
+        format!("m.{}", identifier(&name))
     }
 
     fn profile(&mut self, of: Profile, aggregate: Aggregate) -> String {
@@ -145,7 +146,7 @@ impl Statistics {
         if !self.columns.is_empty() {
             sql.push_str(",\nhearth_more AS (SELECT ask");
             for (name, made) in &self.columns {
-                let _ = write!(sql, ",\n {made} AS {}", quoted(name));
+                let _ = write!(sql, ",\n {made} AS {}", identifier(name));
             }
             sql.push_str(" FROM hearth_seen GROUP BY ask)");
         }

@@ -7,8 +7,9 @@ use std::fmt::Write as _;
 use features::{Aggregate, Window};
 use schema::KindName;
 use schema::calendar::DAY_US;
+use schema::sql::identifier;
 
-use super::{quoted, sql::Made, statistics::Statistics, text};
+use super::{sql::Made, statistics::Statistics, text};
 
 /// 2^64: the time stands before it and the value, made positive, behind.
 const WIDE: &str = "18446744073709551616::HUGEINT";
@@ -109,7 +110,7 @@ impl Windows {
             base.as_str()
         );
         self.read.insert((kind, reach, base), name.clone());
-        format!("w.{}", quoted(&name))
+        format!("w.{}", identifier(&name))
     }
 
     /// `hour` is of the UTC day.
@@ -191,7 +192,7 @@ impl Windows {
             let reach = reach.map_or("life", Window::as_str);
             let name = format!("{reach} {}", base.as_str());
             let made = base.of_readings(&format!("in_{reach}"), are_together);
-            let _ = write!(sql, ", {made} AS {}", quoted(&name));
+            let _ = write!(sql, ", {made} AS {}", identifier(&name));
         }
         sql.push_str(" FROM hearth_seen GROUP BY ask, kind)");
         sql.push_str(",\nhearth_wide AS (SELECT ask, max(log_index) AS log_index");
@@ -200,8 +201,13 @@ impl Windows {
             let only = kind.map_or_else(String::new, |kind| {
                 format!(" FILTER (kind = {})", text(kind.as_str()))
             });
-            let _ =
-                write!(sql, ",\n {}({}){only} AS {}", base.of_kinds(), quoted(&from), quoted(name));
+            let _ = write!(
+                sql,
+                ",\n {}({}){only} AS {}",
+                base.of_kinds(),
+                identifier(&from),
+                identifier(name)
+            );
         }
         sql.push_str(" FROM hearth_kind GROUP BY ask)");
         self.statistics.write(sql);

@@ -144,7 +144,7 @@ async fn a_statement_sees_each_reading_once_while_rows_become_files() {
     }
     let by_name = format!(
         "FROM {}",
-        warehouse::literal(&warehouse.lake_dir().join(files[0].path()).to_string_lossy())
+        schema::sql::literal(&warehouse.lake_dir().join(files[0].path()).to_string_lossy())
     );
     assert!(ask(&warehouse, &by_name).await.unwrap_err().to_string().contains("no file is read"));
 

@@ -11,6 +11,7 @@ mod folder;
 mod garbage;
 mod lake;
 mod past;
+mod quoting;
 mod reading;
 mod recording;
 mod sla;

@@ -9,9 +9,9 @@ use clap::Args;
 use flight_client::{Answered, Client};
 use reports::LakeAnalysis;
 use schema::lake::{Month, SEALED_TABLE};
+use schema::sql::{identifier, literal};
 use schema::table::ColumnType;
 use serde_json::json;
-use warehouse::literal;
 
 #[derive(Debug, Args)]
 pub(crate) struct AskArgs {
@@ -146,7 +146,7 @@ async fn reach(address: &str, location: &str) -> Result<Client, warehouse::Error
             ColumnType::Real => "DOUBLE",
             _ => "VARCHAR",
         };
-        format!("\"{}\" {kind}", column.name)
+        format!("{} {kind}", identifier(column.name))
     });
     let columns = columns.collect::<Vec<_>>().join(", ");
     engine

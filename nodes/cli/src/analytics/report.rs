@@ -98,7 +98,7 @@ async fn push(
     let text = text.trim_start_matches('\u{feff}');
     let report =
         reports::Report::parse(text).map_err(|error| Failure::refused(error.to_string()))?;
-    let quoted = warehouse::literal;
+    let quoted = schema::sql::literal;
     let (name, private) =
         (format!("own.{}", report.table_name()), if private { "PRIVATE " } else { "" });
     let schedule =

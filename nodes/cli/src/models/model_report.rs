@@ -83,7 +83,7 @@ async fn draw(asked: &ReportArgs, table: String) -> anyhow::Result<()> {
 
 /// A line for each outcome that stands: of several about one score the newest counts.
 fn sql(name: &str, version: Option<&str>) -> String {
-    let text = warehouse::literal;
+    let text = schema::sql::literal;
     let version = version.map_or_else(
         || {
             format!(

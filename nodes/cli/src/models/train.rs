@@ -159,7 +159,7 @@ pub(crate) async fn run(mut args: TrainArgs) -> anyhow::Result<()> {
     }
     args.asked = match &args.rows {
         Some(rows) => {
-            let view = warehouse::literal(&args.view);
+            let view = schema::sql::literal(&args.view);
             let known_at = args.known_at.as_ref();
             let known_at =
                 known_at.map_or_else(String::new, |time| format!(", known_at := {time}"));

@@ -1,5 +1,7 @@
 //! `hearth demo`: the whole job on a simulated street, on three nodes of this machine.
 
+use schema::sql::literal;
+
 use super::demo_wrist::Recording;
 use super::simulate::{load_district, wait_recorded, write_district};
 use super::{demo_scores, demo_subsidy};
@@ -172,8 +174,8 @@ async fn stream(tour: &mut Tour, time: Option<Duration>) -> anyhow::Result<()> {
 
 async fn resident_of(tour: &mut Tour, dwelling: &str) -> anyhow::Result<String> {
     let sql = format!(
-        "SELECT resident_key FROM resident JOIN household USING (household_id) WHERE status = 'living' AND dwelling_id = '{}'",
-        dwelling.replace('\'', "''")
+        "SELECT resident_key FROM resident JOIN household USING (household_id) WHERE status = 'living' AND dwelling_id = {}",
+        literal(dwelling)
     );
     first_value(&tour.remote, &sql).await
 }
@@ -193,8 +195,9 @@ pub(crate) async fn first_value(remote: &Remote, sql: &str) -> anyhow::Result<St
 async fn features(tour: &mut Tour, resident: &str) -> anyhow::Result<()> {
     step(&format!("features of resident {resident} as they move"));
     let query = format!(
-        "SELECT feature, value, event_time, status FROM feature_current WHERE entity_key = '{resident}' \
-         AND status = 'present' AND view = 'resident_activity' AND (feature LIKE '%_1h' OR feature LIKE '%_5m') ORDER BY feature LIMIT 8"
+        "SELECT feature, value, event_time, status FROM feature_current WHERE entity_key = {} \
+         AND status = 'present' AND view = 'resident_activity' AND (feature LIKE '%_1h' OR feature LIKE '%_5m') ORDER BY feature LIMIT 8",
+        literal(resident)
     );
     sql::run(&query, &tour.remote).await
 }

@@ -1,5 +1,7 @@
 //! The demo's last step: data changes, and a subscriber receives the new score of each model.
 
+use schema::sql::literal;
+
 use super::demo::{first_value, step, wait_for_case};
 use super::demo_wrist::Recording;
 use crate::analytics::sql::{connect, failure};
@@ -47,8 +49,10 @@ pub(crate) async fn run(
     recording: &Recording,
 ) -> anyhow::Result<()> {
     step("all models on the stream: data changes, and a subscriber gets the new score");
-    let watch =
-        format!("SELECT '{WATCH}' AS device_id, '{dwelling}' AS dwelling_id, 'wear' AS kind");
+    let watch = format!(
+        "SELECT '{WATCH}' AS device_id, {} AS dwelling_id, 'wear' AS kind",
+        literal(dwelling)
+    );
     upsert(remote, "device", &watch).await?;
     println!("  a watch sends {}", recording.origin);
     let mut scores = subscribe(client, "fall_detect", WATCH, 0).await?;

@@ -22,14 +22,14 @@ use duckdb::{
 use parking_lot::{Mutex, RwLock};
 use schema::civil;
 use schema::lake::{LakeFile, SEALED_TABLE};
+use schema::sql::identifier;
 use schema::table::{ColumnType, Table};
 
 use super::{Bucket, FileFault, is_whole};
 use crate::{
     Error,
     database::{
-        held::Held, layout::quoted, live_lists::random_handle, live_tables::Failure,
-        parquet::select_of_parquet,
+        held::Held, live_lists::random_handle, live_tables::Failure, parquet::select_of_parquet,
     },
     table_schema,
 };
@@ -217,7 +217,7 @@ fn begin(
 ) -> Result<Receiver<Chunk>, Failure> {
     let column = |(place, at): (usize, &usize)| match bound.table.columns.get(*at) {
         Some(column) if column.kind == ColumnType::Time => super::stored_time(column.name),
-        Some(column) => quoted(column.name),
+        Some(column) => identifier(column.name),
         // Where rows are only counted DuckDB asks for a column that is not there.
         None if output.flat_vector(place).logical_type().id() == LogicalTypeId::Boolean => {
             "true".to_owned()

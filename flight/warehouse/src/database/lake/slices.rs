@@ -6,9 +6,10 @@ use arrow::array::RecordBatch;
 use schema::calendar::LOCAL_OFFSET_US;
 use schema::civil;
 use schema::lake::{LakeFile, Month, SEALED_TABLE, Slice};
+use schema::sql::identifier;
 
 use super::{broken, measure, with_times};
-use crate::{Error, ParquetWriter, Warehouse, database::layout::quoted};
+use crate::{Error, ParquetWriter, Warehouse};
 
 /// No slice is cut within a minute.
 const MINUTE_US: i64 = 60_000_000;
@@ -99,7 +100,8 @@ impl Warehouse {
         let table =
             civil::table(SEALED_TABLE).ok_or_else(|| Error::Internal(SEALED_TABLE.to_owned()))?;
         // Every column is in the order, so that no two nodes differ in it.
-        let columns: Vec<String> = table.columns.iter().map(|column| quoted(column.name)).collect();
+        let columns: Vec<String> =
+            table.columns.iter().map(|column| identifier(column.name)).collect();
         let select = match times {
             LakeTimes::Utc => with_times(|name| format!("make_timestamptz(epoch_us({name}))")),
             LakeTimes::Zoneless => "*".to_owned(),

@@ -3,10 +3,11 @@
 use std::{collections::BTreeMap, path::Path};
 
 use schema::lake::{LakeFile, Month, SEALED_TABLE};
+use schema::sql::literal;
 
 use super::{far, slices::within, stored_time, with_times};
+use crate::database::layout::remarks_of_view;
 use crate::database::paths::pattern;
-use crate::{database::layout::remarks_of_view, literal};
 
 /// What the table is called once its name is that of the view.
 pub(in crate::database) const OPEN_TABLE: &str = "sensor_event_open";

@@ -1,13 +1,11 @@
 //! The lexer against DuckDB's parser, on seeded random texts.
 
 use duckdb::Connection;
+use schema::sql::{identifier, literal};
 use serde_json::Value;
 
 use super::{is_letter, tokens, with_ascii_spaces};
-use crate::{
-    database::{quoted, scoped::tree_of},
-    literal,
-};
+use crate::database::scoped::tree_of;
 
 const TEXTS: u64 = 3_000;
 const PIECES: &str = " |\n|\r|\t|\x0c|\x0b|\u{a0}|\u{3000}|\u{200b}|\u{feff}|\u{2028}|\u{85}|--|/*|*/|'|''|\"|\\|\\'|\
@@ -46,7 +44,7 @@ fn respelled(sql: &str) -> String {
         let is_unusual = text.starts_with(is_letter) && (!text.is_ascii() || text.contains('$'));
         let spelled = match super::strings::scan(text) {
             Some((_, Some(value))) => literal(&value),
-            None if is_unusual => quoted(text),
+            None if is_unusual => identifier(text),
             _ => text.to_owned(),
         };
         out.push_str(&spelled);

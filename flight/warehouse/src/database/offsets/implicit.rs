@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use duckdb::Connection;
+use schema::sql::literal;
 use schema::table::Cell;
 use serde_json::Value;
 
@@ -17,7 +18,6 @@ use crate::{
         query::classify,
         scoped::json_of,
     },
-    literal,
 };
 
 const ADVICE: &str = "the UTC offset of a time in this statement could be lost; cast the text to TIMESTAMPTZ, as in \

@@ -7,6 +7,7 @@
 use arrow::datatypes::{DataType, SchemaRef};
 use schema::civil;
 use schema::dictionary::{Belongs, Owner, belonging, class};
+use schema::sql::{identifier, literal};
 
 use super::{
     narrow::Filter,
@@ -15,10 +16,7 @@ use super::{
 };
 use crate::{
     CATALOG, Error, Parameter, SCHEMA, Sight,
-    database::{
-        Relation,
-        layout::{quoted, sql_type_of},
-    },
+    database::{Relation, layout::sql_type_of},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,7 +52,7 @@ impl TableCopy {
             columns: columns(&name, &relation.schema, sight, found),
             rows,
             filters: filters.cloned().collect(),
-            source: format!("{CATALOG}.{SCHEMA}.{}", quoted(&name)),
+            source: format!("{CATALOG}.{SCHEMA}.{}", identifier(&name)),
             name,
         }
     }
@@ -70,7 +68,7 @@ impl TableCopy {
 
     /// Whether a column may be needed to decide which rows are seen.
     pub(super) fn tests(&self, column: &str) -> bool {
-        self.rows.as_ref().is_some_and(|rows| rows.contains(&quoted(column)))
+        self.rows.as_ref().is_some_and(|rows| rows.contains(&identifier(column)))
     }
 
     pub(super) fn needs_keys(&self) -> bool {
@@ -79,7 +77,7 @@ impl TableCopy {
 
     /// The statement that makes it; `bound` is what its parameters have, where they have one value each.
     pub(super) fn sql(&self, keys: &Keys, bound: Option<&[Parameter]>) -> Result<String, Error> {
-        let (table, name) = (&self.source, quoted(&self.name));
+        let (table, name) = (&self.source, identifier(&self.name));
         let Some(rows) = &self.rows else {
             let all = self.columns.iter().map(Column::sql).collect::<Result<Vec<_>, _>>()?;
             return Ok(format!(
@@ -108,15 +106,15 @@ impl TableCopy {
     /// The statement that makes it without rows, for who only asks for its columns.
     pub(super) fn empty_sql(&self) -> Result<String, Error> {
         let column =
-            |each: &Column| Ok(format!("{} {}", quoted(&each.name), sql_type_of(&each.kind)?));
+            |each: &Column| Ok(format!("{} {}", identifier(&each.name), sql_type_of(&each.kind)?));
         let all = self.columns.iter().map(column).collect::<Result<Vec<_>, Error>>()?;
-        Ok(format!("CREATE TEMP TABLE {} ({})", quoted(&self.name), all.join(", ")))
+        Ok(format!("CREATE TEMP TABLE {} ({})", identifier(&self.name), all.join(", ")))
     }
 }
 
 impl Column {
     fn sql(&self) -> Result<String, Error> {
-        let name = quoted(&self.name);
+        let name = identifier(&self.name);
         if self.is_shown {
             return Ok(name);
         }
@@ -144,9 +142,9 @@ fn seen_rows(table: &str, regions: &[String]) -> Option<String> {
     }
     let test = |line: &Belongs| {
         let only = line.only.as_ref().map_or_else(String::new, |(column, value)| {
-            format!(" AND {} = '{value}'", quoted(column))
+            format!(" AND {} = {}", identifier(column), literal(value))
         });
-        let column = quoted(&line.column);
+        let column = identifier(&line.column);
         format!(" WHEN {column} IS NOT NULL{only} THEN {}", owned(line, regions))
     };
     let tests = lines.iter().map(test).collect::<Vec<_>>().concat();
@@ -155,7 +153,7 @@ fn seen_rows(table: &str, regions: &[String]) -> Option<String> {
 
 /// Whether whom a column names is in the regions.
 fn owned(line: &Belongs, regions: &[String]) -> String {
-    let column = quoted(&line.column);
+    let column = identifier(&line.column);
     match &line.owner {
         Owner::Anybody => "true".to_owned(),
         Owner::Region => in_regions(&column, regions),
@@ -170,7 +168,7 @@ fn row_of(table: &str, key: &str, column: &str, regions: &[String]) -> String {
     let Some(other) = civil::table(table) else { return "false".to_owned() };
     let named = if other.position(column).is_some() { column } else { other.columns[0].name };
     let rows = seen_rows(table, regions).unwrap_or_else(|| "true".to_owned());
-    let (named, source) = (quoted(named), format!("{CATALOG}.{SCHEMA}.{}", quoted(table)));
+    let (named, source) = (identifier(named), format!("{CATALOG}.{SCHEMA}.{}", identifier(table)));
     let seen = format!("{key} IN (SELECT {named} FROM {source} WHERE {rows})");
     if table != "subsidy" {
         return seen;

@@ -26,6 +26,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use duckdb::Connection;
 use schema::Class;
 use schema::dictionary::is_classed;
+use schema::sql::identifier;
 
 use self::{
     copies::TableCopy,
@@ -38,7 +39,6 @@ use self::{
 use super::{
     Relation,
     guard::Checked,
-    layout::quoted,
     pool::Pool,
     query::{begin, classify},
 };
@@ -204,7 +204,10 @@ fn tables(
     let step = |(name, view): (String, Option<String>)| {
         if let Some(text) = view {
             let text = at_us.map_or(text.clone(), |at_us| moment::on_that_day(&text, at_us));
-            return Some(Ok(Step::Text(format!("CREATE TEMP VIEW {} AS {text}", quoted(&name)))));
+            return Some(Ok(Step::Text(format!(
+                "CREATE TEMP VIEW {} AS {text}",
+                identifier(&name)
+            ))));
         }
         let copy = TableCopy::of(world.table(&name)?, sight, &found);
         let Some(at_us) = at_us else { return Some(Ok(Step::Copy(copy))) };
@@ -249,7 +252,7 @@ fn features(sight: &Sight, apart: &[Apart], lists: Vec<String>) -> Result<Vec<St
         let Some(regions) = regions.filter(|_| sight.class == Class::Sensitive) else {
             return Err(Error::Denied(FEATURES.to_owned()));
         };
-        let made = quoted(&each.made_list());
+        let made = identifier(&each.made_list());
         steps.push(Step::Text(format!("CREATE TEMP TABLE {made} AS {list}")));
         let seen = copies::sees_entity("entity", each.entity.as_str(), regions);
         steps.push(Step::Features(each.table.clone(), each.features_sql(&seen)));
@@ -325,7 +328,7 @@ impl Step {
             Self::Features(name, text) => {
                 let text = keys.fill_in(text);
                 let end = if has_rows { "" } else { " LIMIT 0" };
-                Ok(format!("CREATE TEMP TABLE {} AS {text}{end}", quoted(name)))
+                Ok(format!("CREATE TEMP TABLE {} AS {text}{end}", identifier(name)))
             }
         }
     }

@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 use arrow::compute::kernels::cast_utils::string_to_timestamp_nanos;
 use duckdb::Connection;
 use schema::calendar::{DAY_US, LOCAL_OFFSET_US};
+use schema::sql::{identifier, literal};
 use schema::table::{ColumnType, Mode, Table};
 use schema::{civil, utc};
 
 use super::super::{
-    layout::{full_name, quoted, sql_type},
+    layout::{full_name, sql_type},
     lexer::{Token, tokens},
     query::classify,
 };
@@ -85,7 +86,7 @@ pub(super) fn source(
 fn register(table: &Table, at_us: i64, reads: &dyn Fn(&str) -> bool) -> String {
     let (mut kinds, mut columns) = (Vec::new(), Vec::new());
     for column in table.columns {
-        let name = quoted(column.name);
+        let name = identifier(column.name);
         if !reads(column.name) {
             columns.push(format!("NULL::{} AS {name}", sql_type(column.kind)));
             continue;
@@ -105,7 +106,7 @@ fn register(table: &Table, at_us: i64, reads: &dyn Fn(&str) -> bool) -> String {
         kinds.push(format!("\"{}\":{kind}", column.name));
         columns.push(format!("{value} AS {name}"));
     }
-    let (columns, kinds, name) = (columns.join(", "), kinds.join(","), table.name);
+    let (columns, kinds, name) = (columns.join(", "), kinds.join(","), literal(table.name));
     let known = if kinds.is_empty() {
         "newest.cells".to_owned()
     } else {
@@ -115,7 +116,7 @@ fn register(table: &Table, at_us: i64, reads: &dyn Fn(&str) -> bool) -> String {
     format!(
         "(SELECT {columns} FROM (SELECT {known} AS cells FROM \
          (SELECT arg_max({{'cells': cells}}, {{'at': log_index, 'seq': seq}}) AS newest FROM {HISTORY} \
-         WHERE register = '{name}' AND recv_ts <= make_timestamp({at_us}) GROUP BY key) \
+         WHERE register = {name} AND recv_ts <= make_timestamp({at_us}) GROUP BY key) \
          WHERE newest.cells IS NOT NULL))"
     )
 }

@@ -5,13 +5,13 @@
 //! its own type, that stand alone or with AND in the WHERE of a plain FROM. The statement makes them again.
 
 use arrow::datatypes::{DataType, TimeUnit};
+use schema::sql::{identifier, literal};
 use schema::table::Cell;
 
 use crate::Parameter;
 use serde_json::Value;
 
 use super::tree::{Node, has_items, part, text};
-use crate::database::layout::quoted;
 
 /// The last microsecond that is a time everywhere: of the year 9999.
 const TIME_US_MAX: i64 = 253_402_300_799_999_999;
@@ -184,7 +184,7 @@ impl Filter {
     pub(super) fn sql(&self, kind: &DataType, bound: Option<&[Parameter]>) -> Option<String> {
         let values = self.values.iter().map(|value| value.sql(kind, bound));
         let values = values.collect::<Option<Vec<_>>>()?.join(", ");
-        let column = quoted(&self.column);
+        let column = identifier(&self.column);
         let test = match self.sign {
             "IN" => format!("{column} IN ({values})"),
             sign => format!("{column} {sign} {values}"),
@@ -199,7 +199,7 @@ impl Filter {
 
 impl Operand {
     fn sql(&self, kind: &DataType, bound: Option<&[Parameter]>) -> Option<String> {
-        let text = crate::literal;
+        let text = literal;
         let moment = |value: &str, kind: &str| match kind {
             // As in the statement itself, an offset counts.
             "TIMESTAMP" => {

@@ -17,6 +17,7 @@ use arrow::{
 use duckdb::Connection;
 use parking_lot::Mutex;
 use schema::dictionary::Owner;
+use schema::sql::literal;
 
 use super::super::{
     Recording,
@@ -156,7 +157,7 @@ fn mark(table: &str) -> String {
 
 /// A test of a column that has codes of regions.
 pub(super) fn in_regions(column: &str, regions: &[String]) -> String {
-    let one = |region: &String| format!("starts_with({column}, {})", crate::literal(region));
+    let one = |region: &String| format!("starts_with({column}, {})", literal(region));
     let all: Vec<String> = regions.iter().map(one).collect();
     if all.is_empty() { "false".to_owned() } else { format!("({})", all.join(" OR ")) }
 }

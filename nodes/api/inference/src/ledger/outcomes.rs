@@ -9,11 +9,11 @@ use ledger::{OUTCOME_ID_BYTES_MAX, ObservedRecord, What};
 use proto::hearth::{ObservedOutcome, RecordOutcomeRequest as Request};
 use raft::ReadLevel;
 use schema::EntityKind;
+use schema::sql::literal;
 use schema::table::Cell;
 use state::Command;
 use std::collections::BTreeMap;
 use tonic::Status;
-use warehouse::literal;
 
 const OUTCOMES_MAX: usize = 500;
 /// Proposals in flight, which share log entries.

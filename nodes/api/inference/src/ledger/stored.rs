@@ -5,6 +5,7 @@ use futures::TryStreamExt as _;
 use ledger::Entry;
 use ledger::{ENTRY_TABLES, entry_of};
 use schema::civil;
+use schema::sql::identifier;
 use schema::table::{Cell, Table};
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +32,7 @@ pub(crate) async fn rows(
     rest: &str,
     params: Vec<Cell>,
 ) -> Result<Vec<Vec<Cell>>, Status> {
-    let sql = format!("SELECT * FROM {CATALOG}.{SCHEMA}.\"{}\" {rest}", table.name);
+    let sql = format!("SELECT * FROM {CATALOG}.{SCHEMA}.{} {rest}", identifier(table.name));
     query(inference, table, &sql, params).await
 }
 

@@ -6,6 +6,7 @@ use crate::Inference;
 use ledger::{ENTRY_TABLES, entry_of, time_column};
 use proto::hearth::{LedgerEntry, LedgerHead, LedgerPart, ReadLedgerRequest};
 use schema::civil;
+use schema::sql::identifier;
 use schema::table::{Cell, Table};
 use std::sync::Arc;
 use tokio::sync::mpsc;
@@ -111,8 +112,10 @@ async fn bound(
     let order = if pick == "min" { "ASC" } else { "DESC" };
     let mut found: Option<u64> = None;
     for table in tables() {
-        let rest =
-            format!("WHERE \"{}\" {side} ? ORDER BY seq {order} LIMIT 1", time_column(table.name));
+        let rest = format!(
+            "WHERE {} {side} ? ORDER BY seq {order} LIMIT 1",
+            identifier(time_column(table.name))
+        );
         let row = rows(inference, table, &rest, vec![Cell::Time(us)]).await?;
         let seq = row.first().and_then(|row| seq_of(table, row));
         found = match (found, seq) {

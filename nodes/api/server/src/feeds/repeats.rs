@@ -4,6 +4,7 @@
 use crate::doors::Doors;
 use futures::TryStreamExt as _;
 use registers::ToldRow;
+use schema::sql::identifier;
 use schema::table::{Cell, Mode, Table, decode_row};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -114,8 +115,8 @@ async fn standing(
         keys.resize(ROWS_PER_LOOK, key.clone());
     }
     let places = vec!["?"; keys.len()].join(", ");
-    let (name, key) = (table.name, column.name);
-    let sql = format!("SELECT * FROM {CATALOG}.{SCHEMA}.\"{name}\" WHERE \"{key}\" IN ({places})");
+    let (name, key) = (identifier(table.name), identifier(column.name));
+    let sql = format!("SELECT * FROM {CATALOG}.{SCHEMA}.{name} WHERE {key} IN ({places})");
     let read = async {
         let mut answer = doors.replica.warehouse().reader().query(&sql, keys).await?;
         let mut found = Vec::new();

@@ -148,7 +148,7 @@ async fn tried(doors: &Doors, wanted: &Definition) -> Result<Push, Error> {
 
 /// A row a report.
 fn catalogue(doors: &Doors) -> String {
-    let text = warehouse::literal;
+    let text = schema::sql::literal;
     let row = |report: &Report, name: &str, saved: Option<&Saved>| {
         let parameters = report.parameters.iter().map(|each| {
             let default = each.default.as_deref().map_or_else(|| "NULL".to_owned(), text);
