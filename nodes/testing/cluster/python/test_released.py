@@ -105,19 +105,25 @@ def rows_until(log_index, name, columns):
     return f"SELECT {listed} FROM {name}" + (f" WHERE log_index <= {log_index}" if "log_index" in columns else "")
 
 
+def digest_of(cursor, query):
+    """The number of rows and their digest."""
+    cursor.execute(query)
+    rows = zip(*(column.to_pylist() for column in cursor.fetch_arrow_table().columns))
+    found = sorted("|".join(text_of(cell) for cell in row if cell is not None) for row in rows)
+    return len(found), hashlib.sha256("\n".join(found).encode()).hexdigest()
+
+
+def check_tables(cursor, answers):
+    tables = answers["tables"].items()
+    found = {name: digest_of(cursor, rows_until(answers["log_index"], name, was["columns"])) for name, was in tables}
+    assert found == {name: (was["rows"], was["sha256"]) for name, was in tables}
+
+
 def test_every_table_has_its_rows(opened):
     nodes, answers = opened
     for node in nodes:
-        different = []
         with connect(node.flight, {"hearth-read": "linearizable"}) as connection, connection.cursor() as cursor:
-            for name, was in answers["tables"].items():
-                cursor.execute(rows_until(answers["log_index"], name, was["columns"]))
-                rows = zip(*(column.to_pylist() for column in cursor.fetch_arrow_table().columns))
-                found = sorted("|".join(text_of(cell) for cell in row if cell is not None) for row in rows)
-                digest = hashlib.sha256("\n".join(found).encode()).hexdigest()
-                if (len(found), digest) != (was["rows"], was["sha256"]):
-                    different.append(f"{name}: {len(found)} rows, were {was['rows']}; the first {found[:1]}")
-        assert not different, f"{node.config}: {different}"
+            check_tables(cursor, answers)
 
 
 def test_decisions_can_be_run_again(opened):
