@@ -24,11 +24,10 @@ DICTIONARY = "features/schema/src/dictionary"
 ACCESS = "nodes/security/access/src"
 # The files with the structs of node.toml; the first has the root.
 CONFIGURATION = (
-    "nodes/hearth/src/config.rs",
+    "nodes/config/src/lib.rs",
     "nodes/replica/src/config.rs",
     "nodes/replica/src/lake/mod.rs",
-    "nodes/api/server/src/config.rs",
-    "nodes/api/server/src/access/provider.rs",
+    "nodes/config/src/server.rs",
     "nodes/connectors/mqtt/src/config.rs",
     "nodes/connectors/notify/src/settings.rs",
     "nodes/security/tls/src/site.rs",
@@ -104,7 +103,7 @@ def cli() -> Page:
     yield "## Common options\n\nCommands that call a cluster take these options. `--version` comes before any command."
     yield table("Option, Description", dict.fromkeys(common + options(root)))
     yield "## Exit statuses\n\nAn error is one line on standard error."
-    statuses = re.findall(r"/// (.*)\npub const \w+: i32 = (\d+)", read("nodes/hearth/src/exit.rs"))
+    statuses = re.findall(r"/// (.*)\npub const \w+: i32 = (\d+)", read("nodes/cli/src/exit.rs"))
     yield table("Status, Meaning", map(reversed, statuses))
     for words, text in commands:
         yield f"{'#' * (len(words) + 1)} hearth {' '.join(words)}"

@@ -3,7 +3,6 @@
 
 mod aggregates;
 mod changing_views;
-mod kinds;
 mod late_views;
 mod oracle;
 mod views_beside_each_other;

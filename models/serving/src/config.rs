@@ -9,10 +9,11 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Native {
-    /// Full path of ONNX Runtime's library; `ORT_DYLIB_PATH` wins.
+    /// The path of ONNX Runtime's library; `ORT_DYLIB_PATH` overrides it. Without either, hearth searches `lib/` beside
+    /// the program's `bin/`, then the folder of DuckDB's library.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub onnxruntime: Option<PathBuf>,
-    /// ONNX Runtime alone evaluates models, even those for which our evaluator gives the same bits.
+    /// Runs trees and linear models on ONNX Runtime too, instead of hearth's bit-identical evaluator.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_onnxruntime: bool,
 }
@@ -25,11 +26,11 @@ pub struct Models {
     pub four_eyes: bool,
     /// Refuses packages without `intended_use` or `card.md`, bare files among them.
     pub require_card: bool,
-    /// Most that the packages of all versions may take together, on each node. They are never removed.
+    /// The total size of the packages of all versions. They are never removed; a push beyond it is refused.
     pub packages_mib: u64,
-    /// What a file may take while it is validated.
+    /// Resource limits for validating a version. A version that exceeds them is refused.
     pub validator: ValidatorLimits,
-    /// Asked of every version beside its manifest's own.
+    /// What every version must achieve in shadow before promotion. The stricter of these and its manifest's applies.
     pub gates: Gates,
 }
 
@@ -49,33 +50,39 @@ impl Default for Models {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Watch {
-    /// How often a node puts what it counted into the log.
+    /// How often a node writes its counts to the log; at least 100.
     pub flush_ms: u64,
-    /// The first scores of a version whose package has no background.csv or golden.csv of 200 rows:
-    /// later ones are compared with them.
+    /// How many first scores (200 to 4,000) are the drift reference of a version whose package has no background.csv or
+    /// golden.csv of 200 rows.
     pub reference_scores: usize,
-    /// What a version must keep to be promoted, where its manifest does not say.
+    /// The fewest scores that a version needs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min_scores: Option<u64>,
+    /// The largest population stability index.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub psi_max: Option<f64>,
+    /// The largest Kolmogorov-Smirnov distance.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ks_max: Option<f64>,
+    /// The largest share of missing values of a feature.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missing_max: Option<f64>,
+    /// The largest expected calibration error.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ece_max: Option<f64>,
+    /// The smallest ratio between the selection rates of two groups.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group_ratio_min: Option<f64>,
-    /// Columns of the registers whose values are groups of residents.
+    /// Register columns that divide residents into groups: by default sex, age and type of household.
     pub groups: Vec<Group>,
-    /// 99 of 100 events should be readable so soon after they came in.
+    /// The target for the 99th percentile of the time from receiving an event until it is readable.
     pub visible_goal_ms: u64,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Group {
+    /// The name of the grouping in `model_groups`.
     pub name: String,
     /// A path from the resident, such as `resident.household_id>household.type`.
     pub column: String,

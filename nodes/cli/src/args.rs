@@ -112,11 +112,11 @@ enum Command {
     Serve {
         #[arg(long)]
         config: PathBuf,
-        /// Where this node's data are damaged or wrong: moves them aside and begins anew from the peers
+        /// If this node's data are damaged or have diverged, moves them aside and copies the state from its peers.
         #[arg(long)]
         rebuild: bool,
     },
-    /// Founds a cluster on this machine: encrypted, and for those who sign in; prints how others come in
+    /// Founds a cluster with TLS and authentication on this machine, and prints how to sign in and join.
     New(found::NewArgs),
     /// Joins this machine to a cluster, by the line that `hearth new` has printed
     Join(found::JoinArgs),
@@ -127,7 +127,7 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Accounts: who may do what, tokens for programs, emergencies
+    /// Manages accounts, roles, service tokens and emergency access.
     Account {
         #[command(subcommand)]
         command: account::AccountCommand,
@@ -148,40 +148,40 @@ enum Command {
     },
     /// Replays a sensor file of any layout that a mapping file describes
     Replay(events::ReplayArgs),
-    /// Department feeds: declare, load, see how far they have come
+    /// Declares and loads department feeds, and shows their progress.
     Feed {
         #[command(subcommand)]
         command: feed::FeedCommand,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Events that could not be taken
+    /// Inspects rejected events.
     Events {
         #[command(subcommand)]
         command: dead_letters::EventsCommand,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Whether everything is well, and how each node stands; ends with 4 where no majority answers
+    /// Shows the health of the cluster and of each node; exits with 4 while writes are refused.
     Status {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Who belongs to the cluster; backups of it, and a new one from them
+    /// Manages membership, backups and recovery.
     Cluster {
         #[command(subcommand)]
         command: cluster::ClusterCommand,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Closed months of readings as Parquet files: seal, verify, ask
+    /// Archives closed months of readings as Parquet files, and verifies and queries them.
     Lake {
         #[command(subcommand)]
         command: crate::analytics::lake::LakeCommand,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Model files: push, look at, approve, activate
+    /// Manages the model registry: push, inspect, approve, activate.
     Model {
         #[command(subcommand)]
         command: model::ModelCommand,
@@ -195,7 +195,7 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Feature views: push, look at, retire
+    /// Manages feature views: push, inspect, retire.
     View {
         #[command(subcommand)]
         command: view::ViewCommand,
@@ -205,11 +205,11 @@ enum Command {
     /// Looks at one package within limits; nodes start it for themselves
     #[command(hide = true)]
     ValidateModel(ValidateArgs),
-    /// Fits a model by linfa from the answer of a query, measures it and writes a package
+    /// Trains a model with linfa on the result of a query, evaluates it and writes a package.
     Train(train::TrainArgs),
     /// Scores one entity, or the rows of a file
     Score(score::ScoreArgs),
-    /// The decision ledger: verify, export, review
+    /// Verifies, exports and reviews the decision ledger, and reads the audit log.
     Audit {
         #[command(subcommand)]
         command: audit::AuditCommand,
@@ -218,9 +218,9 @@ enum Command {
     },
     /// The 360 portrait of a resident: as data, or as a sheet to print
     Portrait(portrait::PortraitArgs),
-    /// Takes what says who somebody is out of the registers and their past, for good
+    /// Permanently erases a person's identifiers from the registers and their history.
     Forget(forget::ForgetArgs),
-    /// Asks the warehouse
+    /// Runs a SQL query.
     Sql {
         query: String,
         #[command(flatten)]
@@ -235,7 +235,7 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Early screens and scales of care: list, print, score; asks no cluster
+    /// Lists, prints and scores screening and care scales; needs no cluster.
     Scale(scale::ScaleArgs),
     /// Alerts: list, watch, act
     Alert {
@@ -244,7 +244,7 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// What raises an alert: show, push, try on recorded events
+    /// Shows, pushes and backtests alert rules.
     Rules {
         #[command(subcommand)]
         command: rules::RulesCommand,

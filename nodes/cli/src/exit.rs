@@ -5,15 +5,15 @@ use replica::backup::BackupError;
 use tonic::Code;
 use warehouse::{FileError, FileFault};
 
-/// Done.
+/// Success. A node was asked to stop.
 pub const DONE: i32 = 0;
-/// Wrong usage.
+/// Wrong usage or configuration. Do not restart a node until its file is corrected.
 pub const USAGE: i32 = 2;
-/// Refused, or not found.
+/// The request was refused or its object was not found, or a node cannot start.
 pub const REFUSED: i32 = 3;
-/// Nobody could answer.
+/// No node could answer. For a node, a port is in use or the disk fails: restart it.
 pub const UNAVAILABLE: i32 = 4;
-/// Data on disk is damaged.
+/// Data are damaged, lost or diverged (start the node with `--rebuild`), or were written by a newer program.
 pub const DAMAGED: i32 = 5;
 /// The bucket does not have a file of the lake.
 pub const ABSENT: i32 = 6;

@@ -33,29 +33,40 @@ pub enum ConfigError {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
+    /// The identity and data folder of this node.
     pub node: Node,
+    /// The addresses that this node listens on.
     pub listen: Listen,
+    /// The members, and how the cluster is founded.
     pub cluster: Cluster,
+    /// Native libraries.
     #[serde(default)]
     pub native: Native,
+    /// Limits of requests, connections and queries. A refusal names the limit.
     #[serde(default)]
     pub limits: Limits,
+    /// TLS, authentication and encryption at rest.
     #[serde(default, skip_serializing_if = "is_open")]
     pub security: Security,
+    /// Timing of replication, snapshots and the disk reserve.
     #[serde(default)]
     pub raft: Raft,
+    /// Model monitoring. The thresholds gate promotion where a model's manifest sets none.
     #[serde(default)]
     pub watch: Watch,
+    /// The model registry.
     #[serde(default)]
     pub models: Models,
+    /// Delivery of notices to people. Use the same settings on all nodes.
     #[serde(default)]
     pub outbox: OutboxSettings,
+    /// Closed months of readings as Parquet files.
     #[serde(default, skip_serializing_if = "Lake::is_default")]
     pub lake: Lake,
-    /// Brokers that events are taken from, by the leader.
+    /// An MQTT broker to ingest from. Use the same settings on all nodes; only the leader connects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mqtt: Vec<Mqtt>,
-    /// The alert rules that a new cluster starts with; later ones go through the log.
+    /// Alert rules, adopted if their `version` is higher than that of the active set. Prefer `hearth rules push`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rules: Option<Rules>,
 }

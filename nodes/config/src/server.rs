@@ -11,22 +11,22 @@ use tls::{Mode, SiteFiles, Source};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Security {
-    /// Whether connections are encrypted: off, transitional (both are taken) or on.
+    /// TLS on all ports: `off`, `on`, or `transitional`, which accepts both during a migration. Default: `"off"`.
     pub tls: Mode,
-    /// Callers say who they are, and do what their roles allow.
+    /// Requires authentication, and authorizes each call by the caller's roles.
     pub sign_in: bool,
-    /// What is stored can be read with the cluster's keys only.
+    /// Encrypts the log, snapshots and model packages with the cluster's data key.
     pub seal: bool,
-    /// The cluster's authority and keys; `cluster.pem` in the data folder where nothing is said.
+    /// The cluster's certificate authority and data keys. Default: `cluster.pem` in `node.dir`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster_file: Option<PathBuf>,
-    /// Certificates of the site's own authority, in place of the cluster's.
+    /// Certificates from the site's own authority instead of the cluster's. They are reloaded every minute.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub site: Option<SiteFiles>,
-    /// By which clients call this machine, beside its addresses.
+    /// Host names for this node's certificate, besides its addresses and `localhost`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
-    /// The site's identity provider.
+    /// The site's OpenID Connect provider.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oidc: Option<Oidc>,
 }
@@ -35,22 +35,26 @@ pub struct Security {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Oidc {
-    /// As the provider's tokens write it.
+    /// The `iss` claim of the provider's tokens.
     pub issuer: String,
+    /// The `aud` claim of the provider's tokens.
     pub client_id: String,
-    /// Where the provider wants a secret of its clients.
+    /// The client secret. Without it hearth is a public client.
     pub secret_file: Option<PathBuf>,
-    /// The authority of the provider's certificate, where it is no public one.
+    /// The authority of the provider's certificate, if it is not a public one.
     pub ca_file: Option<PathBuf>,
-    /// By which browsers call the cockpit, where a proxy stands before it.
+    /// The cockpit's public URL, if it is behind a proxy.
     pub cockpit_url: Option<String>,
+    /// The scopes to request; some providers need `groups`. Default: `"openid profile"`.
     pub scopes: Option<String>,
+    /// The claim with the account name. Default: `"preferred_username"`.
     pub name_claim: Option<String>,
+    /// The claim with the groups; a dot selects a member, as in `realm_access.roles`. Default: `"groups"`.
     pub groups_claim: Option<String>,
-    /// Values of `acr` that vouch for a second factor.
+    /// Values of `acr` that count as a second factor, besides `mfa` in `amr`.
     #[serde(default)]
     pub strong_acr: Vec<String>,
-    /// Roles by group, as `hearth account set --role` takes them.
+    /// Roles by group, written as for `hearth account set --role`. A new user in none of the groups is refused.
     #[serde(default)]
     pub groups: BTreeMap<String, Vec<String>>,
 }
@@ -80,9 +84,13 @@ impl Security {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Listen {
+    /// The gRPC API, for services and the command line; usually port 7400.
     pub grpc: SocketAddr,
+    /// Arrow Flight SQL, for analysts, backups and the other nodes; usually port 7401.
     pub flight: SocketAddr,
+    /// Replication, for the other nodes only; usually port 7402.
     pub raft: SocketAddr,
+    /// The HTTP API, cockpit, health checks and metrics; usually port 7403.
     pub http: SocketAddr,
 }
 
@@ -90,31 +98,32 @@ pub struct Listen {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Limits {
-    /// Events in one AppendRequest.
+    /// Events or rows in one request. More give INVALID_ARGUMENT or 413.
     pub events_per_request: usize,
-    /// Bytes of one request to the gRPC port, and of a body to the HTTP port.
+    /// The unpacked size of a gRPC request or HTTP body. More gives RESOURCE_EXHAUSTED or 413.
     pub request_bytes: usize,
-    /// Bodies of events and rows that are read and worked on at once by the HTTP port.
+    /// HTTP bodies being processed (except small ones to `/v2`), or being read if over 64 KiB. More give 503.
     pub bodies_at_once: usize,
-    /// Events and rows of all doors that are on their way into the log, in MiB.
+    /// Events and rows from all endpoints that wait for the log; an eighth is for requests up to 64 KiB. Larger gRPC
+    /// requests being read get the same budget again, once for ingestion and once for scoring and features.
     pub intake_mib: usize,
-    /// Connections at once to each of the ports for gRPC, Flight and HTTP.
+    /// Connections to each of the gRPC, Flight and HTTP ports. Further ones are closed at once.
     pub connections_per_port: usize,
-    /// Calls at once on one connection.
+    /// Concurrent calls on one connection, which has a window of 16 MiB. Further ones wait.
     pub calls_per_connection: usize,
-    /// Entities in one ScoreMany.
+    /// Entities in one `ScoreMany`. More give INVALID_ARGUMENT.
     pub entities_per_request: usize,
-    /// Rows in one ModelInfer.
+    /// Rows in one inference, but 256 if it is recorded. More give INVALID_ARGUMENT.
     pub rows_per_request: usize,
-    /// Inferences that are under way or wait, all together.
+    /// Running and queued inferences together. More give RESOURCE_EXHAUSTED.
     pub inferences_in_flight: usize,
-    /// Inferences of one priority that wait while more urgent ones come in.
+    /// Queued inferences of one priority. More give RESOURCE_EXHAUSTED.
     pub waiting_inferences: usize,
-    /// DuckDB's memory, in MiB.
+    /// DuckDB's memory for all queries. They spill up to 16 GiB to disk, then fail with RESOURCE_EXHAUSTED.
     pub warehouse_mib: usize,
     /// DuckDB's threads; 0 means one for each processor.
     pub warehouse_threads: usize,
-    /// A query is stopped after this time.
+    /// A query fails with DEADLINE_EXCEEDED after this time.
     pub query_ms: u64,
 }
 

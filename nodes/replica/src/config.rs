@@ -7,15 +7,16 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Node {
-    /// Never given to another node, not even after this one was removed.
+    /// 1 or more. An id is never reused, not even for a replacement.
     pub id: u64,
-    /// The district. One cluster will hold several.
+    /// The district, which labels every metric. The same on all nodes.
     #[serde(default = "default_group")]
     pub group: String,
+    /// The cluster's name, the same on all nodes. Nodes of another cluster are refused.
     pub cluster_id: String,
-    /// Everything this node keeps.
+    /// The data folder. Give it a disk of its own.
     pub dir: PathBuf,
-    /// Allows listening off loopback without TLS and tokens. Said loudly at every start.
+    /// Allows listening beyond loopback without TLS and authentication. Logs a warning at every start.
     #[serde(default)]
     pub insecure: bool,
 }
@@ -23,9 +24,10 @@ pub struct Node {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Cluster {
-    /// The first members; later changes go through `hearth cluster`.
+    /// The initial members, as peers and clients reach them. Later changes go through `hearth cluster`.
     pub members: Vec<Member>,
-    /// Forms the cluster once all its members are up for the first time, from the lowest id among them.
+    /// Founds the cluster once all members have answered; ignored on a node that joins later. `hearth new` and `hearth
+    /// join` write false.
     #[serde(default = "default_true")]
     pub bootstrap: bool,
 }
@@ -34,10 +36,15 @@ pub struct Cluster {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Member {
+    /// The member's `node.id`.
     pub id: u64,
+    /// `host:port` of its gRPC API.
     pub grpc: String,
+    /// `host:port` of its Flight SQL server.
     pub flight: String,
+    /// `host:port` for replication.
     pub raft: String,
+    /// `host:port` of its HTTP API.
     pub http: String,
 }
 
@@ -55,16 +62,19 @@ impl Member {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Raft {
+    /// The interval of the leader's heartbeats.
     pub heartbeat_ms: u64,
+    /// The shortest election timeout, at least three heartbeats. Raise it for a slow network or disk.
     pub election_min_ms: u64,
+    /// The longest election timeout.
     pub election_max_ms: u64,
-    /// A snapshot after this much log.
+    /// A snapshot is taken after this much log.
     pub snapshot_mib: u64,
+    /// A snapshot is taken after this many entries.
     pub snapshot_entries: u64,
-    /// And after so long, if anything was applied since; 0 for never.
+    /// A snapshot is taken after this time if anything was applied; 0 for never.
     pub snapshot_seconds: u64,
-    /// The nodes write snapshots in turn, each for so long, until one has twice as much log; 0 for no
-    /// turns.
+    /// Nodes start snapshots in turns of this length, unless one has twice the log limit; 0 disables turns.
     pub snapshot_turn_seconds: u64,
     /// How fast a snapshot is sent to a node that was away, in MiB a second; 0 for no limit.
     pub snapshot_mib_per_s: u64,
@@ -72,14 +82,13 @@ pub struct Raft {
     pub keep_entries: u64,
     /// A leader whose disk takes longer than this for one flush hands over.
     pub flush_stall_ms: u64,
-    /// With less free disk only hazards are taken; 256 if not set. Not written unless set, as older
-    /// programs refuse keys that they do not know.
+    // Not written unless set, as older programs refuse keys that they do not know.
+    /// With less free disk only hazards are accepted; at least 128. Default: 256.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk_reserve_mib: Option<u64>,
-    /// How often the replicas compare their whole states, at the most often.
+    /// The shortest interval at which replicas compare hashes of their whole state.
     pub check_seconds: u64,
-    /// By which `host:port` this node reaches the raft port of a peer, by that port's address in the
-    /// membership, where the two differ: behind an address translation, for one.
+    /// Maps a peer's raft address in the membership to the `host:port` by which this node reaches it, as behind NAT.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub dial: BTreeMap<String, String>,
 }

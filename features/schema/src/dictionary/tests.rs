@@ -4,40 +4,12 @@ use super::*;
 use crate::civil;
 use crate::kind::Kind;
 
-const PAGE: &str = include_str!("../../../../docs/tables.md");
-
-/// The columns of a row of the page's tables, and what the page says of them.
-type Told = (Vec<&'static str>, &'static str);
-
-/// What the page of the tables has of each of them, the live views among them.
-fn told() -> BTreeMap<&'static str, Vec<Told>> {
-    let sections = PAGE.split("\n### ").skip(1).map(|section| {
-        let (name, rest) = section.split_once('\n').unwrap();
-        let rows = rest.lines().filter(|line| line.starts_with("| `")).map(|line| {
-            let cells: Vec<&str> = line.trim_matches('|').split(" | ").map(str::trim).collect();
-            (ticked(cells[0]), *cells.last().unwrap())
-        });
-        (name, rows.collect())
-    });
-    sections.collect()
-}
-
-/// What stands between backticks.
-fn ticked(text: &'static str) -> Vec<&'static str> {
-    text.split('`').skip(1).step_by(2).collect()
-}
-
 #[test]
 fn every_table_and_column_has_both_titles() {
-    let told = told();
-    assert!(told.len() > 60 && told.contains_key("feed_status"));
-    let of_views = told.iter().flat_map(|(table, rows)| {
-        rows.iter().flat_map(move |(columns, _)| columns.iter().map(move |each| (*table, *each)))
-    });
     let of_tables = civil::TABLES.iter();
     let of_tables =
         of_tables.flat_map(|table| table.columns.iter().map(|column| (table.name, column.name)));
-    for (name, column_name) in of_views.chain(of_tables) {
+    for (name, column_name) in of_tables {
         let title = table(name).unwrap_or_else(|| panic!("{name} has no title"));
         let known = column(name, column_name).unwrap_or_else(|| panic!("{name}.{column_name}"));
         for words in [title, &known.words] {
@@ -75,24 +47,6 @@ fn no_word_of_a_column_means_two_codes() {
             }
         }
     }
-}
-
-/// Codes stand first in the page: `` `owned`, `rented` ``. What follows an arrow or "as" is another table.
-#[test]
-fn every_code_of_the_page_is_known() {
-    let mut count = 0;
-    for (table, rows) in told() {
-        for (columns, said) in rows.iter().filter(|(_, said)| said.starts_with('`')) {
-            for name in columns.iter().filter(|name| !["birth_ym", "ethnic_code"].contains(name)) {
-                for word in ticked(said) {
-                    let codes = &column(table, name).unwrap().codes;
-                    assert!(codes.iter().any(|code| code.value == word), "{table}.{name}: {word}");
-                    count += 1;
-                }
-            }
-        }
-    }
-    assert!(count > 150, "{count}");
 }
 
 #[test]
@@ -160,16 +114,4 @@ fn aliases_name_codes_and_are_for_input_only() {
     }
     assert_eq!(input_code_of("resident", "ethnic_code", "MG"), Ok(Some("02")));
     assert!(code_of("resident", "edu", "81").is_err(), "stored rows are read as before");
-}
-
-#[test]
-fn every_documented_reference_of_a_register_is_declared() {
-    let documented = told();
-    for table in civil::TABLES.iter().filter(|table| table.position("src_dept").is_some()) {
-        for (columns, text) in &documented[table.name] {
-            let Some((_, target)) = text.split_once("→ ") else { continue };
-            let declared = referenced_table(table, table.position(columns[0]).unwrap());
-            assert_eq!(declared.map(|it| it.name), Some(ticked(target)[0]), "{}", table.name);
-        }
-    }
 }

@@ -18,13 +18,13 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccountCommand {
-    /// Everybody, and what waits for somebody else's word
+    /// Lists accounts, pending proposals and emergency accesses that await review.
     List {
         /// The roles instead, with what each may do
         #[arg(long)]
         roles: bool,
     },
-    /// Makes an account or changes what it may do
+    /// Creates an account or changes its roles.
     Set(SetArgs),
     /// Sets a password: your own, or one for somebody who then chooses another
     Password {
@@ -32,7 +32,7 @@ pub(crate) enum AccountCommand {
         #[arg(long)]
         password_file: Option<PathBuf>,
     },
-    /// Lets somebody in again who has lost their password: on a node's machine, by whoever can read its data
+    /// Resets a lost password; run it on a node's machine as a user who can read its data.
     Reset {
         name: String,
         /// The configuration of the node on this machine
@@ -41,36 +41,38 @@ pub(crate) enum AccountCommand {
         #[arg(long)]
         password_file: Option<PathBuf>,
     },
-    /// Ends all sign-ins of an account, and lets none begin
+    /// Ends all sessions of an account and blocks new ones.
     Lock {
         name: String,
     },
+    /// Allows an account to sign in again.
     Unlock {
         name: String,
     },
-    /// For good: the name is never given again
+    /// Removes an account permanently; its name is never reused.
     Remove {
         name: String,
     },
-    /// Ends a sign-in or a token, by its id
+    /// Revokes a session or a token by its id.
     End {
         id: String,
     },
-    /// A token for a program; it is shown once
+    /// Issues a service token, which is shown only once.
     Token(TokenArgs),
-    /// Agrees to what somebody else has proposed
+    /// Approves a change that another administrator has proposed.
     Agree {
         number: u64,
     },
+    /// Rejects a proposed change.
     Decline {
         number: u64,
     },
-    /// Says what was found about an emergency
+    /// Records the review of an emergency access.
     Review {
         number: u64,
         found: String,
     },
-    /// How strictly the doors are kept: nist or dengbao-3
+    /// Sets the password and session policy: nist or dengbao-3.
     Settings {
         preset: String,
     },
@@ -79,7 +81,7 @@ pub(crate) enum AccountCommand {
         resident: String,
         reason: String,
     },
-    /// A line by which three machines can join within an hour
+    /// Prints a join token that is valid for three machines and one hour.
     Invite,
 }
 
@@ -89,17 +91,17 @@ pub(crate) struct SetArgs {
     /// A role, such as caseworker, caseworker@110105001,110105002 or "planner@all until 2027-01-31"
     #[arg(long = "role")]
     roles: Vec<String>,
-    /// What people call them
+    /// The display name.
     #[arg(long, default_value = "")]
     title: String,
-    /// It is a program: it gets tokens and no password
+    /// Makes it a service account, which has tokens and no password.
     #[arg(long)]
     program: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct TokenArgs {
-    /// The account that bears it
+    /// The account that owns the token.
     name: String,
     /// What it is for, in your words
     #[arg(long)]
@@ -109,7 +111,7 @@ pub(crate) struct TokenArgs {
     rights: Vec<String>,
     #[arg(long, default_value_t = 90)]
     days: u32,
-    /// Where it may come from, such as 10.0.9.0/24
+    /// A network from which it may be used, such as 10.0.9.0/24.
     #[arg(long = "from")]
     networks: Vec<String>,
 }

@@ -21,7 +21,7 @@ pub(crate) struct LoginArgs {
     /// What you sign in for, where you have roles for several purposes
     #[arg(long, default_value = "")]
     purpose: String,
-    /// The file that the password stands in; otherwise it is asked for, or read from a pipe
+    /// A file with the password; otherwise it is prompted for, or read from a pipe.
     #[arg(long)]
     password_file: Option<PathBuf>,
     #[command(flatten)]

@@ -36,7 +36,7 @@ pub(crate) enum AlertCommand {
         #[arg(long, default_value_t = 100)]
         limit: u32,
     },
-    /// Tells nobody of a place that people work on or test, for a stated time
+    /// Suppresses notices about a place for a stated time, during maintenance or a test.
     Silence(super::silence::SilenceArgs),
     /// Ends a silence before its time
     Unsilence(super::silence::UnsilenceArgs),
@@ -47,10 +47,10 @@ pub(crate) enum AlertCommand {
         /// The relative's key: `relation.other_key`
         relative_key: String,
     },
-    /// Who is told, and how long each step may take
+    /// Shows or sets the escalation policy: who is notified, and the deadline of each step.
     #[command(subcommand)]
     Linkage(super::casework::LinkageCommand),
-    /// Who is on duty
+    /// Shows or sets duty rosters.
     #[command(subcommand)]
     Roster(super::casework::RosterCommand),
 }
@@ -62,7 +62,7 @@ pub(crate) struct ActArgs {
     /// Who acts
     #[arg(long, env = "USER", default_value = "operator")]
     actor: String,
-    /// What they are to the case; by default what it knows them as
+    /// The actor's role in the case; by default the role that the case has recorded.
     #[arg(long, default_value = "")]
     role: String,
     #[arg(long, default_value = "")]
@@ -70,7 +70,7 @@ pub(crate) struct ActArgs {
     /// What it was; needed to close
     #[arg(long, default_value = "")]
     outcome: String,
-    /// dispatch, reassign: who is sent, or has it in hand
+    /// dispatch, reassign: the assignee.
     #[arg(long, default_value = "")]
     to: String,
     /// feedback: a photo, a report or its hash

@@ -30,7 +30,7 @@ pub(crate) enum RulesCommand {
         /// Who pushes
         #[arg(long, env = "USER", default_value = "operator")]
         actor: String,
-        /// Why; it stands in the history
+        /// The reason, which is recorded in the history.
         #[arg(long, default_value = "")]
         note: String,
     },

@@ -12,7 +12,7 @@ pub(crate) struct SilenceArgs {
     /// What is worked on
     #[arg(value_parser = ["device", "dwelling", "building", "gateway"])]
     scope: String,
-    /// Its id in the register; of a gateway, the source that its devices are heard by
+    /// Its id in the register; for a gateway, the source of its events.
     key: String,
     /// How long; smoke, gas and what else the rules name are silenced for no longer than they say
     #[arg(long)]
@@ -23,7 +23,7 @@ pub(crate) struct SilenceArgs {
     /// Only these kinds of alerts
     #[arg(long, value_delimiter = ',')]
     kinds: Vec<String>,
-    /// A test: what fires in it is closed as the test, and not told at its end
+    /// Marks a test: alerts that fire are closed as tests, and nobody is notified at its end.
     #[arg(long)]
     test: bool,
     /// Who silences it

@@ -24,9 +24,9 @@ pub(crate) enum LakeCommand {
     },
     /// The months that are sealed
     List,
-    /// Holds every node's files, and the bucket's, against their hashes, and mends one copy from the other
+    /// Checks the files of every node and of the bucket against their hashes, and repairs one copy from the other.
     Verify,
-    /// An analysis of sealed months, by the cluster or by a distributed engine; without a name, which there are
+    /// Runs an analysis of sealed months on the cluster or a distributed engine; without a name, lists the analyses.
     Ask(AskArgs),
 }
 

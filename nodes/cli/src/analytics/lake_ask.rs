@@ -28,7 +28,7 @@ pub(crate) struct AskArgs {
     /// Where the engine's machines find the lake: a folder, or s3://bucket/prefix
     #[arg(long, requires = "engine")]
     location: Option<String>,
-    /// Prints the SQL and asks nobody for its answer
+    /// Prints the SQL without running it.
     #[arg(long, conflicts_with = "engine")]
     print: bool,
 }

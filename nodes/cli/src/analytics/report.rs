@@ -29,7 +29,7 @@ pub(crate) enum ReportCommand {
         #[arg(long)]
         private: bool,
     },
-    /// Asks and renders one report into a file
+    /// Runs one report and renders it into a file.
     Render {
         id: String,
         /// A parameter, name=value; may be given several times. A list of keys may be in a file: name=@file

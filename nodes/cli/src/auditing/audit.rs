@@ -38,7 +38,7 @@ pub(crate) enum AuditCommand {
     Show { decision_id: String },
     /// Runs a decision again from its record and compares bit for bit
     Replay { decision_id: String },
-    /// A person's word on a decision
+    /// Records a human review of a decision.
     Review {
         decision_id: String,
         /// uphold, overturn or refer
@@ -50,9 +50,9 @@ pub(crate) enum AuditCommand {
         #[arg(long)]
         reason: String,
     },
-    /// Who saw somebody: portraits, answers with their row, emergencies
+    /// Reads the audit log of a resident or an account: portraits, query results and emergency access.
     WhoSaw(who_saw::WhoSawArgs),
-    /// What became of it: of a decision, or of the newest score of an entity by a model
+    /// Records the observed outcome of a decision, or of an entity's newest score by a model.
     Outcome(OutcomeArgs),
 }
 
@@ -94,7 +94,7 @@ pub(crate) struct OutcomeArgs {
     /// When it happened
     #[arg(long)]
     when: Option<String>,
-    /// Who says so
+    /// The source of the observation.
     #[arg(long, env = "USER", default_value = "")]
     source: String,
     /// Your own id for it: sent again, it changes nothing

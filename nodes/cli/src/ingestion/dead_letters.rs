@@ -19,16 +19,16 @@ const ALL: u32 = 0;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum EventsCommand {
-    /// What could not be taken, newest first, with the reason
+    /// Lists rejected input with the reason, newest first.
     DeadLetters {
-        /// Only what came in here
+        /// Only what arrived at this endpoint.
         #[arg(long, value_parser = ["mqtt", "http", "grpc", "feed"])]
         door: Option<String>,
         /// Only the newest so many, 0 for all; if left out, 100 are listed and all are sent again
         #[arg(long)]
         limit: Option<u32>,
-        /// Sends again those that are whole events or rows by now: after an update, say, that knows a kind.
-        /// What a mapping refused has to be published again
+        /// Resends those that are now valid events or rows, as after declaring a kind. Messages that a mapping rejected
+        /// must be published again.
         #[arg(long)]
         retry: bool,
     },

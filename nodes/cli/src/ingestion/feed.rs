@@ -16,9 +16,9 @@ use std::path::{Path, PathBuf};
 pub(crate) enum FeedCommand {
     /// Declares a feed, or a later version of it, from a TOML file
     Push { file: PathBuf },
-    /// How far every feed has come
+    /// Shows the progress of every feed.
     List,
-    /// One feed: its declaration and how far it has come
+    /// Shows the declaration and progress of one feed.
     Show { feed: String },
     /// Loads a table as an office saves it (.csv, .txt, .xlsx), or .ndjson or .parquet. A second run changes
     /// nothing

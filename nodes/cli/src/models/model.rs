@@ -13,8 +13,8 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ModelCommand {
-    /// Checks a package and makes it known: a folder with manifest.toml and the model file, a bare .onnx file,
-    /// or an MLflow model folder
+    /// Validates and registers a package: a folder with manifest.toml and the model file, a bare .onnx file, or an
+    /// MLflow model folder.
     Push {
         path: PathBuf,
         /// Who pushes
@@ -35,7 +35,7 @@ pub(crate) enum ModelCommand {
     /// One model, or one version of it, with what the nodes found, its comparison in shadow, its card and
     /// its history
     Show { name: String, version: Option<String> },
-    /// How good it is by what came true: calibration, visits and groups on one HTML page
+    /// Evaluates a model against recorded outcomes: calibration, visits and groups on one HTML page.
     Report(ReportArgs),
     /// Prints scores as the cluster stores them, and goes on at another node if one fails
     Watch(super::model_watch::WatchArgs),
@@ -63,7 +63,7 @@ pub(crate) enum ModelCommand {
         /// Percent of the entities, 1 to 99; 0 ends it
         #[arg(long, value_parser = clap::value_parser!(u32).range(0..=99))]
         share: u32,
-        /// Goes through closed gates; needs --reason
+        /// Overrides failed promotion gates; needs --reason.
         #[arg(long)]
         force: bool,
         #[command(flatten)]
@@ -73,7 +73,7 @@ pub(crate) enum ModelCommand {
     Activate {
         name: String,
         version: String,
-        /// Goes through closed gates; needs --reason
+        /// Overrides failed promotion gates; needs --reason.
         #[arg(long)]
         force: bool,
         #[command(flatten)]
@@ -114,7 +114,7 @@ pub(crate) struct By {
     /// Who acts
     #[arg(long, env = "USER", default_value = "operator")]
     actor: String,
-    /// Why; it stands in the history
+    /// The reason, which is recorded in the history.
     #[arg(long, default_value = "")]
     reason: String,
 }

@@ -42,7 +42,7 @@ pub(crate) struct ScoreArgs {
     /// The version; empty for what the routing policy says
     #[arg(long, default_value = "")]
     version: String,
-    /// Says what each feature added
+    /// Shows the contribution of each feature.
     #[arg(long)]
     explain: bool,
     /// Gives each feature's value with its times and its status

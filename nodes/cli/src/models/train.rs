@@ -77,22 +77,22 @@ pub(crate) struct Knobs {
     /// elastic-net: the share of the penalty that is absolute
     #[arg(long, default_value_t = Settings::default().l1_ratio)]
     l1_ratio: f64,
-    /// tree, forest: levels of questions
+    /// tree, forest: the greatest depth.
     #[arg(long, default_value_t = Settings::default().max_depth)]
     max_depth: usize,
     /// tree, forest: rows that a leaf holds at least
     #[arg(long, default_value_t = Settings::default().min_leaf)]
     min_leaf: usize,
-    /// forest
+    /// forest: the number of trees.
     #[arg(long, default_value_t = Settings::default().trees)]
     trees: usize,
     /// forest: the share of the features that each tree may ask
     #[arg(long, default_value_t = Settings::default().feature_share)]
     feature_share: f64,
-    /// k-means
+    /// k-means: the number of clusters.
     #[arg(long, default_value_t = Settings::default().clusters)]
     clusters: usize,
-    /// pca
+    /// pca: the number of components.
     #[arg(long, default_value_t = Settings::default().components)]
     components: usize,
     /// scorecard: where a feature's bands after the first begin, as age=65,75,85; once for each such feature

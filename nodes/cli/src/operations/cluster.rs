@@ -36,7 +36,7 @@ pub(crate) enum ClusterCommand {
     Replace { lost: u64, by: u64 },
     /// Hands the leadership to another voter
     TransferLeader { to: u64 },
-    /// After an upgrade: writes as the new program does; no older one can come back then
+    /// Finishes a rolling upgrade; nodes cannot be downgraded afterwards.
     FinishUpgrade,
     /// Has the node that answers write a snapshot now
     Snapshot,
@@ -45,10 +45,10 @@ pub(crate) enum ClusterCommand {
         /// A local folder that is not there yet
         #[arg(long)]
         out: PathBuf,
-        /// The file with the cluster's keys, cluster.pem, that the backup is sealed with
+        /// The cluster's key file, cluster.pem, with which the backup is encrypted.
         #[arg(long, env = "HEARTH_KEYS")]
         keys: Option<PathBuf>,
-        /// Leaves it open: whoever has it reads everything about everybody
+        /// Leaves the backup unencrypted, so that whoever has it can read all personal data.
         #[arg(long, conflicts_with = "keys")]
         open: bool,
         /// Reads the folder of this stopped node, which needs no majority and no sign-in
@@ -60,7 +60,7 @@ pub(crate) enum ClusterCommand {
         /// A backup's folder
         #[arg(required_unless_present = "config")]
         dir: Option<PathBuf>,
-        /// The file with the cluster's keys, where the backup is sealed
+        /// The cluster's key file, if the backup is encrypted.
         #[arg(long, env = "HEARTH_KEYS")]
         keys: Option<PathBuf>,
         /// The configuration of a node that is not running
@@ -71,7 +71,7 @@ pub(crate) enum ClusterCommand {
     Restore {
         /// A backup's folder
         dir: PathBuf,
-        /// The file with the keys of the cluster that the backup is of, where it is sealed
+        /// The key file of the cluster that was backed up, if the backup is encrypted.
         #[arg(long, env = "HEARTH_KEYS")]
         keys: Option<PathBuf>,
         /// The configuration of the new node

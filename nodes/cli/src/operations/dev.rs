@@ -49,7 +49,7 @@ pub(crate) struct DevArgs {
     /// Starts a node again when its process dies
     #[arg(long)]
     pub(crate) supervise: bool,
-    /// Shows it all as it is off this machine: encrypted, sealed, and for those who sign in
+    /// Turns on TLS, authentication and encryption at rest, as in production.
     #[arg(long)]
     pub(crate) secure: bool,
     /// Does not push the models that come with the program

@@ -23,7 +23,7 @@ pub(crate) struct ForgetArgs {
     /// Also keys that no register has now
     #[arg(long)]
     even_unknown: bool,
-    /// It cannot be taken back
+    /// Confirms the erasure, which cannot be undone.
     #[arg(long)]
     yes: bool,
     #[command(flatten)]

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClaimCommand {
-    /// Somebody applies for a subsidy
+    /// Opens an application for a subsidy.
     Open {
         claim: String,
         #[arg(long)]

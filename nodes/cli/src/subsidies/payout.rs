@@ -70,7 +70,7 @@ pub(crate) enum PayoutCommand {
         #[command(flatten)]
         said: Said,
     },
-    /// Money that is wanted back: propose it, take_up the proposal, collect, write_off or drop it
+    /// Recovers an overpayment: propose, take_up the proposal, collect, write_off or drop it.
     Recover(RecoverArgs),
     /// The bank's file of a sealed batch: the same bytes from every node
     File { batch: String },
@@ -85,7 +85,7 @@ pub(crate) enum PayoutCommand {
         #[arg(long)]
         encoding: Option<Encoding>,
     },
-    /// What became of lines of which the bank says nothing; it holds once two people have said the same
+    /// Records the result of lines that the bank did not report; two people must agree.
     Vouch {
         batch: String,
         #[arg(value_parser = ["paid", "returned"])]
@@ -93,7 +93,7 @@ pub(crate) enum PayoutCommand {
         #[command(flatten)]
         said: Said,
     },
-    /// Holds our book, finance's release and the bank's statement against each other
+    /// Reconciles hearth's accounts with the finance department's release and the bank's statement.
     Reconcile {
         batch: String,
         #[arg(long)]
@@ -117,21 +117,21 @@ pub(crate) enum PayoutCommand {
         #[arg(long)]
         accounts: bool,
     },
-    /// Sets what holds at all canteens: meal times, subsidy, who is entitled
+    /// Sets the rules of all canteens: meal times, subsidy and eligibility.
     Canteen {
         /// TOML
         file: PathBuf,
         #[command(flatten)]
         said: Said,
     },
-    /// Somebody eats at a canteen now: what the meal costs, and why
+    /// Records a canteen meal and shows its price with the reason.
     Meal {
         resident: String,
         #[arg(long)]
         canteen: String,
         #[arg(long)]
         price: String,
-        /// The terminal's own, so that it can say it twice
+        /// The terminal's idempotency key.
         #[arg(long)]
         id: Option<String>,
     },

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PolicyCommand {
-    /// Says all that is wrong with policies, runs their cases and names what no case looks at
+    /// Validates policies, runs their test cases and reports what no case covers.
     Check {
         #[arg(required = true)]
         files: Vec<PathBuf>,

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TextCommand {
-    /// Hands policies in; each is in force once somebody else has approved it
+    /// Submits policies; each takes effect once another person has approved it.
     Push {
         #[arg(required = true)]
         files: Vec<PathBuf>,
@@ -23,7 +23,7 @@ pub(crate) enum TextCommand {
         #[arg(long, env = "USER", default_value = "operator")]
         author: String,
     },
-    /// Puts the text that waits in force
+    /// Approves the pending text, which takes effect.
     Approve(ChangeArgs),
     /// Ends a text that waits or is in force
     Withdraw(ChangeArgs),

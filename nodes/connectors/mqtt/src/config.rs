@@ -16,7 +16,7 @@ const MESSAGE_BYTES_MAX: usize = 4 << 20;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Mqtt {
-    /// Stands in figures and logs.
+    /// The broker's name in metrics and logs.
     pub name: String,
     /// The source of events that do not say their own; `name` where it is empty. Brokers that carry the
     /// same messages have the same one, so that each event counts once.
@@ -24,6 +24,7 @@ pub struct Mqtt {
     pub source: String,
     /// `host:port`.
     pub address: String,
+    /// The protocol version, `"5"` or `"3.1.1"`. Default: `"5"`.
     #[serde(default)]
     pub version: MqttVersion,
     /// The same on all nodes: the session belongs to the cluster. `hearth-NAME` where it is empty.
@@ -31,12 +32,13 @@ pub struct Mqtt {
     pub client_id: String,
     /// Topic filters; for MQTT 5 also `$share/GROUP/FILTER`.
     pub topics: Vec<String>,
-    /// Filters that once stood in `topics`: the session has them until they are taken back.
+    /// Filters that were removed from `topics`, so that the session unsubscribes from them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_topics: Vec<String>,
+    /// How messages are parsed: `auto`, `mapping` or `feed`. Default: `"auto"`.
     #[serde(default)]
     pub payload: PayloadFormat,
-    /// For `payload = "mapping"`: a file as `docs/reference/mapping-files.md` describes, `format = "message"`.
+    /// For `payload = "mapping"`: a mapping file with `format = "message"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mapping: Option<PathBuf>,
     /// For `payload = "feed"`: rows of this department's feed.
@@ -45,6 +47,7 @@ pub struct Mqtt {
     /// A file of one line, `user:password`; read again at each connection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub credentials: Option<PathBuf>,
+    /// The MQTT keep-alive interval.
     #[serde(default = "half_a_minute")]
     pub keep_alive_s: u16,
     /// How long the broker keeps what waits for a cluster that is away, for MQTT 5.
@@ -53,10 +56,10 @@ pub struct Mqtt {
     /// Messages taken from the broker and not acknowledged yet.
     #[serde(default = "in_flight")]
     pub in_flight: u16,
-    /// A larger message is a dead letter.
+    /// A larger message becomes a dead letter. Values below 64 KiB count as 64 KiB.
     #[serde(default = "message_bytes")]
     pub message_bytes: usize,
-    /// Speaks TLS with the broker.
+    /// Connects to the broker by TLS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<Tls>,
 }
@@ -65,11 +68,12 @@ pub struct Mqtt {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Tls {
-    /// The authority that the broker's certificate has to be of.
+    /// The authority that verifies the broker's certificate.
     pub ca: PathBuf,
-    /// Shown to a broker that asks for one, with its `key`.
+    /// A client certificate, for a broker that requires one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate: Option<PathBuf>,
+    /// The private key of the client certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<PathBuf>,
 }

@@ -8,10 +8,11 @@ const IN_FLIGHT_MAX: usize = 256;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct OutboxSettings {
-    /// Takes every notice as a signed POST. Without one notices wait until they are given up.
+    /// Receives every notice as a signed POST. It must be https, unless it is on this machine or `node.insecure` is
+    /// set. Without it nobody is notified.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub webhook: Option<String>,
-    /// Holds the key of the signatures.
+    /// The signing key; two lines are two keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret_file: Option<PathBuf>,
     /// Certificates (PEM) to trust instead of the well-known ones.
@@ -23,7 +24,7 @@ pub struct OutboxSettings {
     pub directory: Option<String>,
     /// How long one attempt may take.
     pub timeout_ms: u64,
-    /// Attempts at once.
+    /// Concurrent attempts, at most 256.
     pub in_flight: usize,
 }
 

@@ -32,16 +32,17 @@ const ROUND: Duration = Duration::from_mins(1);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Config {
-    /// Where the files lie, if not in `lake` below the node's folder.
+    /// The folder of the files, which nodes without a bucket may share. Default: `lake` in `node.dir`.
     pub dir: Option<PathBuf>,
     /// The leader seals a month so many days after its end; without it only `hearth lake seal` does.
     pub seal_after_days: Option<u16>,
-    /// How often it looks whether there is such a month, or readings that came late.
+    /// How often the leader looks for such months and for late readings.
     pub seal_every_seconds: u64,
-    /// With a bucket: so many closed months stay in the folder, too.
+    /// With a bucket, how many closed months also stay in the folder.
     pub near_months: u32,
-    /// A file is cut at so many readings.
+    /// Readings per file, unless one minute has more.
     pub file_rows: u64,
+    /// An S3-compatible bucket, the same on all nodes.
     pub bucket: Option<BucketConfig>,
 }
 
@@ -51,10 +52,12 @@ pub struct Config {
 pub struct BucketConfig {
     /// `https://host`, without the bucket.
     pub endpoint: String,
+    /// The bucket's name.
     pub name: String,
-    /// Stands before every path.
+    /// The prefix of every object's path.
     #[serde(default)]
     pub prefix: String,
+    /// The region that requests are signed for.
     pub region: String,
     /// The access key's id in the first line, its secret in the second, a session token in the third. Read for each
     /// request.
@@ -62,7 +65,7 @@ pub struct BucketConfig {
     /// The bucket is a part of the host's name, not of the path.
     #[serde(default)]
     pub virtual_host: bool,
-    /// Authorities that are believed in place of the public ones.
+    /// Certificate authorities to trust instead of the public ones.
     #[serde(default)]
     pub ca_file: Option<PathBuf>,
 }

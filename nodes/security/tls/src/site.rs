@@ -23,10 +23,11 @@ const SOON: Duration = Duration::from_hours(14 * 24);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SiteFiles {
-    /// The certificate, and those between it and the authority's.
+    /// The node's certificate, followed by any intermediate certificates.
     pub cert_file: PathBuf,
+    /// Its private key.
     pub key_file: PathBuf,
-    /// The authorities that other nodes and clients are held to.
+    /// The authorities that verify the certificates of other nodes and clients.
     pub ca_file: PathBuf,
 }
 
