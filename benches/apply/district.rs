@@ -1,5 +1,5 @@
 //! A district as apply meets it: its registers, what its devices have said in the last week, and the
-//! events that come now. Seeded; the shares are those of `nodes/simulate/DATASET.md` and of the district,
+//! events that come now. Seeded; the shares are those of `docs/reference/simulated-data.md` and of the district,
 //! the rate is its steady one.
 
 use benches::{BEGIN_US, resident_key, rng};

@@ -1,4 +1,4 @@
-//! The district against published figures; `nodes/simulate/DATASET.md` lists them.
+//! The district against published figures; `docs/reference/simulated-data.md` lists them.
 
 use schema::civil;
 use schema::table::Cell;

@@ -1,5 +1,5 @@
 //! How well the best possible model can do: the area under the curve of a ranking by all that can be
-//! known. `nodes/simulate/DATASET.md` says the same numbers.
+//! known. `docs/reference/simulated-data.md` says the same numbers.
 
 use super::economy::Economy;
 use super::entitled::{By, facts};
