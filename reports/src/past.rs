@@ -1,8 +1,8 @@
 //! Every report can be asked as it was known at a moment.
 
-use crate::calendar::LOCAL_OFFSET_US;
 use crate::calendar::{parse_date, parse_time, show_seconds};
 use crate::{Error, Report};
+use schema::calendar::LOCAL_OFFSET_US;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 

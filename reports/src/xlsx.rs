@@ -1,12 +1,12 @@
 //! A workbook: one sheet of typed cells that prints well, one sheet that says what it is.
 
-use crate::calendar::LOCAL_OFFSET_US;
 use crate::words::Label;
 use crate::{Error, Format as CellFormat, Rendered, Value};
 use rust_xlsxwriter::{
     Color, DocProperties, ExcelDateTime, Format, FormatAlign, FormatBorder, Workbook, Worksheet,
     XlsxError,
 };
+use schema::calendar::LOCAL_OFFSET_US;
 use unicode_width::UnicodeWidthStr as _;
 
 /// Column widths in characters; a Han character takes two.

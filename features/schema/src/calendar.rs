@@ -1,11 +1,35 @@
 //! Dates without a clock: days since 1970 to year, month and day, and whole years between two of them.
 
+use chrono::{Datelike as _, Month, NaiveDate};
+
 pub const MINUTE_US: i64 = 60_000_000;
 pub const HOUR_US: i64 = 60 * MINUTE_US;
 pub const DAY_US: i64 = 24 * HOUR_US;
 
 /// What the district's clocks are ahead of UTC.
 pub const LOCAL_OFFSET_US: i64 = 8 * 3_600_000_000;
+
+/// The Gregorian calendar repeats every 400 years. Stored values can lie beyond chrono's range, so chrono is
+/// given the same date in a cycle that it covers.
+const CYCLE_YEARS: i64 = 400;
+const CYCLE_DAYS: i64 = 146_097;
+
+/// The length of a month (1 is January), or 0 if there is no such month.
+#[inline]
+pub fn days_in_month(year: i64, month: u8) -> u8 {
+    let month = Month::try_from(month).ok();
+    month.and_then(|month| month.num_days((year % CYCLE_YEARS) as i32)).unwrap_or(0)
+}
+
+/// The weekday of a day counted from 1970-01-01. Monday is 0.
+pub fn weekday(days: i64) -> u8 {
+    within_cycle(days).weekday().num_days_from_monday() as u8
+}
+
+#[inline]
+fn within_cycle(days: i64) -> NaiveDate {
+    NaiveDate::from_epoch_days((days % CYCLE_DAYS) as i32).unwrap_or_default()
+}
 
 /// A day of the calendar in UTC. A birth that is known to the month only is on its first day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,6 +40,7 @@ pub struct Day {
 }
 
 impl Day {
+    #[inline]
     pub fn of_time(at_us: i64) -> Self {
         Self::of_days(at_us.div_euclid(DAY_US))
     }
@@ -34,29 +59,24 @@ impl Day {
         self.month
     }
 
-    /// The day so many days after 1970-01-01, in the Gregorian calendar.
-    pub fn of_days(days: i64) -> Self {
-        // Counted from 0000-03-01, so that a leap day ends its year; 400 years have 146,097 days.
-        let shifted = days.saturating_add(719_468);
-        let era = shifted.div_euclid(146_097);
-        let in_era = shifted.rem_euclid(146_097);
-        let year_of_era = (in_era - in_era / 1_460 + in_era / 36_524 - in_era / 146_096) / 365;
-        let in_year = in_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-        // March is 0; the months from March on have 153 days in five.
-        let from_march = (5 * in_year + 2) / 153;
-        let day = (in_year - (153 * from_march + 2) / 5 + 1) as u8;
-        let month = if from_march < 10 { from_march + 3 } else { from_march - 9 } as u8;
-        Self { year: era * 400 + year_of_era + i64::from(month <= 2), month, of_month: day }
+    pub const fn of_month(self) -> u8 {
+        self.of_month
     }
 
-    /// Days since 1970-01-01: what [`Day::of_days`] was made of.
+    /// The day so many days after 1970-01-01, in the Gregorian calendar.
+    #[inline]
+    pub fn of_days(days: i64) -> Self {
+        let date = within_cycle(days);
+        let year = i64::from(date.year()) + days / CYCLE_DAYS * CYCLE_YEARS;
+        Self { year, month: date.month() as u8, of_month: date.day() as u8 }
+    }
+
+    /// Days since 1970-01-01. A day beyond the end of its month counts into the next.
+    #[inline]
     pub fn days(self) -> i64 {
-        let from_march = i64::from((self.month + 9) % 12);
-        let year = self.year - i64::from(self.month <= 2);
-        let (era, year_of_era) = (year.div_euclid(400), year.rem_euclid(400));
-        let in_year = (153 * from_march + 2) / 5 + i64::from(self.of_month) - 1;
-        let in_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + in_year;
-        era * 146_097 + in_era - 719_468
+        let first = NaiveDate::from_ymd_opt((self.year % CYCLE_YEARS) as i32, self.month.into(), 1);
+        let in_cycle = first.unwrap_or_default().to_epoch_days() + i32::from(self.of_month) - 1;
+        self.year / CYCLE_YEARS * CYCLE_DAYS + i64::from(in_cycle)
     }
 
     /// The day that `YYYY-MM` or `YYYY-MM-DD` names.
@@ -104,6 +124,23 @@ mod tests {
         assert_eq!(Day::of_time(1_800_000_000_000_000), day("2027-01-15"));
         assert!((-40_000..40_000).all(|days| Day::of_days(days) < Day::of_days(days + 1)));
         assert!((-800_000..800_000).all(|days| Day::of_days(days).days() == days));
+    }
+
+    #[test]
+    fn stored_values_beyond_the_range_of_chrono_have_dates() {
+        for (days, date) in [
+            (i64::from(i32::MAX), Day::new(5_881_580, 7, 11)),
+            (i64::from(i32::MIN), Day::new(-5_877_641, 6, 23)),
+            (i64::MAX / DAY_US, Day::new(294_247, 1, 10)),
+        ] {
+            assert_eq!((Day::of_days(days), date.days()), (date, days));
+        }
+        assert_eq!([0, -4, 4, i64::MAX, i64::MIN].map(weekday), [3, 6, 0, 3, 2]);
+        assert_eq!(
+            [1900, 2000, -4, 4_000_100].map(|year| days_in_month(year, 2)),
+            [28, 29, 29, 28]
+        );
+        assert_eq!(day("2027-02-31").days(), day("2027-03-03").days());
     }
 
     #[test]

@@ -10,9 +10,9 @@ use super::plan::{DAY_US, HOUR_US, Plan};
 pub(super) const SATURDAY: usize = 5;
 pub(super) const SUNDAY: usize = 6;
 
-/// Monday is 0, Sunday 6; 1970 began on a Thursday.
+/// Monday is 0, Sunday 6.
 pub(super) fn weekday(day: Day) -> usize {
-    (day + 3).rem_euclid(7) as usize
+    calendar::weekday(day.into()).into()
 }
 
 /// The day itself, or the Monday after it.

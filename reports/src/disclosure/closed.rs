@@ -2,7 +2,7 @@
 //! one day or one birthday.
 
 use crate::binding::{is_period, read_date, region_prefix};
-use crate::calendar::{date_of, local_day, parse_date, parse_time, show_date, show_seconds};
+use crate::calendar::{local_day, parse_date, parse_time, show_date, show_seconds};
 use crate::{Binding, Error, Parameter, ParameterKind, Report};
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -143,7 +143,7 @@ impl Choice {
 }
 
 fn month_start(day: i32) -> i32 {
-    day + 1 - date_of(day).2 as i32
+    day + 1 - i32::from(schema::calendar::Day::of_days(day.into()).of_month())
 }
 
 fn month_end(day: i32) -> i32 {

@@ -62,9 +62,8 @@ pub(super) struct LocalTime {
 impl LocalTime {
     pub(super) fn of(at_us: i64, utc_offset_min: i32) -> Self {
         let minutes = at_us.div_euclid(MINUTE_US) + i64::from(utc_offset_min);
-        // 1970-01-01 was a Thursday.
-        let day = (minutes.div_euclid(DAY_MIN) + 3).rem_euclid(7) + 1;
-        Self { day: day as u8, minute: minutes.rem_euclid(DAY_MIN) as u16 }
+        let day = schema::calendar::weekday(minutes.div_euclid(DAY_MIN)) + 1;
+        Self { day, minute: minutes.rem_euclid(DAY_MIN) as u16 }
     }
 
     /// The days on which `from..until` began, if it lies in there. What goes over midnight belongs to the

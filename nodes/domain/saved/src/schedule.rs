@@ -41,12 +41,8 @@ impl Schedule {
         let today = (at_us + LOCAL_OFFSET_US).div_euclid(DAY_US);
         let is_due = move |day: &i64| match self.days {
             Days::All => true,
-            // 1970 began on a Thursday.
-            Days::Weekday(weekday) => (day + 3).rem_euclid(7) == i64::from(weekday),
-            Days::OfMonth(of_month) => {
-                let date = Day::of_days(*day);
-                date == Day::new(date.year(), date.month(), of_month)
-            }
+            Days::Weekday(weekday) => schema::calendar::weekday(*day) == weekday,
+            Days::OfMonth(of_month) => Day::of_days(*day).of_month() == of_month,
         };
         let days = (today - GAP_DAYS_MAX..=today + GAP_DAYS_MAX).filter(is_due);
         days.map(move |day| {

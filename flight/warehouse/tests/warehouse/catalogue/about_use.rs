@@ -11,9 +11,9 @@ use super::people::{
 };
 use super::{Asked, Found};
 
-/// Monday is 0; the calendar of computers began on a Thursday.
+/// Monday is 0.
 fn weekday(day: i64) -> usize {
-    (day + 3).rem_euclid(7) as usize
+    schema::calendar::weekday(day).into()
 }
 
 /// On average, by weekday.

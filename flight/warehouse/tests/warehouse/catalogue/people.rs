@@ -30,22 +30,10 @@ pub(super) fn count(number: usize) -> Value {
     Value::Int(number as i64)
 }
 
-/// Year, month and day, by going through the years and months since 1970.
+/// Year, month and day.
 pub(super) fn date_of(day: i32) -> (i64, i64, i64) {
-    let (mut year, mut left) = (1970, i64::from(day));
-    let is_leap = |year: i64| year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    while left >= 365 + i64::from(is_leap(year)) {
-        left -= 365 + i64::from(is_leap(year));
-        year += 1;
-    }
-    let months = [31, 28 + i64::from(is_leap(year)), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-    for (month, days) in (1..).zip(months) {
-        if left < days {
-            return (year, month, left + 1);
-        }
-        left -= days;
-    }
-    unreachable!("a year has twelve months")
+    let date = schema::calendar::Day::of_days(day.into());
+    (date.year(), date.month().into(), date.of_month().into())
 }
 
 /// The latest time in a column of a table.

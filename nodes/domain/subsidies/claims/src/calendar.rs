@@ -90,8 +90,7 @@ impl YearText {
 }
 
 fn is_weekend(day: Date) -> bool {
-    // 1970-01-01 was a Thursday.
-    matches!((day.days() + 3).rem_euclid(7), 5 | 6)
+    matches!(schema::calendar::weekday(day.days().into()), 5 | 6)
 }
 
 /// Days count from 1970-01-01. Commands and snapshots store this form.

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use schema::calendar::{DAY_US, Day, LOCAL_OFFSET_US, days_in_month};
+
 /// A day, kept as the number `20270331`: days compare as numbers do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Date(i32);
@@ -9,16 +11,6 @@ pub struct Date(i32);
 /// A month, counted from the year 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Month(i32);
-
-/// From 1 March of the year 0 to 1970-01-01.
-const DAYS_TO_1970: i32 = 719_468;
-/// All of China keeps one time, eight hours before UTC, without summer time.
-const AHEAD_US: i64 = 8 * 3_600_000_000;
-const DAY_US: i64 = 86_400_000_000;
-
-fn is_leap(year: i32) -> bool {
-    year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
-}
 
 impl Month {
     /// A month of the years 1 to 9999.
@@ -57,11 +49,7 @@ impl Month {
     }
 
     pub fn last(self) -> Date {
-        let days = match self.number() {
-            2 => 28 + i32::from(is_leap(self.year())),
-            4 | 6 | 9 | 11 => 30,
-            _ => 31,
-        };
+        let days = i32::from(days_in_month(self.year().into(), self.number() as u8));
         Date(self.first().0 + days - 1)
     }
 }
@@ -85,25 +73,19 @@ impl Date {
 
     /// The day so many days after 1970-01-01; nothing beyond the years 1 to 9999.
     pub fn of_days(days: i32) -> Option<Self> {
-        let since = days.checked_add(DAYS_TO_1970)?;
-        // 400 years have 146,097 days, and years that begin in March have their leap day at the end.
-        let (era, in_era) = (since.div_euclid(146_097), since.rem_euclid(146_097));
-        let year_of_era = (in_era - in_era / 1_460 + in_era / 36_524 - in_era / 146_096) / 365;
-        let in_year = in_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-        let since_march = (5 * in_year + 2) / 153;
-        let day = in_year - (153 * since_march + 2) / 5 + 1;
-        let month = Month((era * 400 + year_of_era) * 12 + since_march + 2);
-        Self::new(month.year(), month.number(), day)
+        let day = Day::of_days(days.into());
+        Self::new(day.year() as i32, day.month().into(), day.of_month().into())
     }
 
     /// Days since 1970-01-01, as registers count them.
     pub fn days(self) -> i32 {
-        self.count() - DAYS_TO_1970
+        let month = self.month();
+        Day::new(month.year().into(), month.number() as u8, 1).days() as i32 + self.day() - 1
     }
 
     /// The day in China at a time in microseconds since 1970; nothing beyond the years 1 to 9999.
     pub fn of_time(time_us: i64) -> Option<Self> {
-        let days = time_us.saturating_add(AHEAD_US).div_euclid(DAY_US);
+        let days = time_us.saturating_add(LOCAL_OFFSET_US).div_euclid(DAY_US);
         i32::try_from(days).ok().and_then(Self::of_days)
     }
 
@@ -155,7 +137,7 @@ impl Date {
     pub fn years_to(self, later: Self) -> i32 {
         let years = (later.0 - self.0).div_euclid(10_000);
         let lacks_the_day =
-            later.0 % 10_000 == 228 && self.0 % 10_000 == 229 && !is_leap(later.0 / 10_000);
+            later.0 % 10_000 == 228 && self.0 % 10_000 == 229 && later == later.month().last();
         years + i32::from(lacks_the_day)
     }
 
@@ -168,15 +150,7 @@ impl Date {
 
     /// Days from here to `later`.
     pub fn days_to(self, later: Self) -> i32 {
-        later.count() - self.count()
-    }
-
-    /// Days since 1 March of the year 0; a year that begins in March has its leap day at the end.
-    fn count(self) -> i32 {
-        let since_march = self.month().0 - 2;
-        let (year, month) = (since_march.div_euclid(12), since_march.rem_euclid(12));
-        let of_years = year * 365 + year / 4 - year / 100 + year / 400;
-        of_years + (month * 153 + 2) / 5 + self.day() - 1
+        later.days() - self.days()
     }
 }
 
