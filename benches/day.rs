@@ -3,30 +3,25 @@
 //! them. The simulator runs meanwhile, on the same processors. Every two seconds there is a leak of gas
 //! somewhere, also while the registers are loaded: somebody must be told at once, whatever else goes in.
 //!
-//! `make day`; `HEARTH_PEOPLE` is how many residents. Without it, as in `make bench`, nothing is done.
+//! `make day`; `HEARTH_PEOPLE` is how many residents.
 
-mod leaks;
-#[expect(dead_code, reason = "the day is not sent at a steady rate")]
-mod steady;
-#[expect(dead_code, reason = "no node is killed on this day")]
-mod trio;
-
+use crate::support::leaks::Leaks;
+use crate::support::steady::{Call, quantiles};
+use crate::support::trio;
+use crate::support::trio::Trio;
 use anyhow::Context as _;
 use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
 use client::Client;
 use config::Raft;
-use leaks::Leaks;
 use proto::hearth::{Event, StatusResponse};
 use simulate::{District, Feed, Plan};
 use std::collections::HashSet;
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 use std::time::{Duration, Instant};
-use steady::{Call, quantiles};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
-use trio::Trio;
 
 const SEED: u64 = 11;
 const DAY_US: i64 = 86_400_000_000;
@@ -45,11 +40,8 @@ const LATER: Duration = Duration::from_hours(24);
 /// What is wanted.
 const GOAL_S: f64 = 180.0;
 
-fn main() -> anyhow::Result<()> {
-    let Some(people) = benches::asked("HEARTH_PEOPLE")? else {
-        println!("day: left out, `make day` runs it");
-        return Ok(());
-    };
+pub(crate) fn main() -> anyhow::Result<()> {
+    let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(416_000);
     let plan = Plan { people, days: 1, seed: SEED, ..Plan::default() };
     // The last day that is over; what is older than others' memory would be refused.
     let days = (replica::clock::now_us() - plan.start_us) / DAY_US - 1;

@@ -1,18 +1,13 @@
 //! The registers of a whole district into one new node by `hearth load`, until all of them can be queried; beside
 //! DuckDB alone, which reads the same files into the same tables and keeps no log, no rows in memory and no history.
 //!
-//! `make day`; `HEARTH_PEOPLE` is how many residents. Without it, as in `make bench`, nothing is done.
+//! `make day`; `HEARTH_PEOPLE` is how many residents.
 
-#[expect(dead_code, reason = "it is filled by the program itself")]
-mod cluster;
-mod stages;
-#[expect(dead_code, reason = "only the stages are counted")]
-mod usage;
-
+use crate::support::cluster::Cluster;
+use crate::support::stages;
+use crate::support::stages::Stages;
 use anyhow::Context as _;
-use cluster::Cluster;
 use schema::civil;
-use stages::Stages;
 use std::path::Path;
 use std::time::Instant;
 use warehouse::{Settings, WAREHOUSE_FILE, Warehouse};
@@ -20,11 +15,8 @@ use warehouse::{Settings, WAREHOUSE_FILE, Warehouse};
 /// What is wanted.
 const GOAL_S: f64 = 60.0;
 
-fn main() -> anyhow::Result<()> {
-    let Some(people) = benches::asked("HEARTH_PEOPLE")? else {
-        println!("first_load: left out, `make day` runs it");
-        return Ok(());
-    };
+pub(crate) fn main() -> anyhow::Result<()> {
+    let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(416_000);
     let own = std::env::current_exe()?;
     // Beside the program, so that the logs lie on the disk that is measured.
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;

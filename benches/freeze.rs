@@ -17,10 +17,8 @@ const EVENTS: usize = 500;
 const ENTRIES_BEFORE: usize = 5_000;
 const ENTRIES: usize = 400;
 const REPETITIONS: usize = 3;
-/// The file that `summary` reads, in `CRITERION_HOME`.
-const TABLE: &str = "freeze.md";
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn main() -> anyhow::Result<()> {
     let mut state = State::new();
     for from in (0..HOMES).step_by(HOMES_AT_ONCE as usize) {
         for (table, rows) in registers(from..from + HOMES_AT_ONCE) {
@@ -62,7 +60,7 @@ fn main() -> anyhow::Result<()> {
         );
     }
     println!("{text}");
-    benches::keep(TABLE, &text)
+    Ok(())
 }
 
 /// Only counts: what the disk takes is measured elsewhere.

@@ -28,7 +28,7 @@ fn upsert(table: &str, rows: Vec<Vec<u8>>) -> Command {
     Command::UpsertRows { table: table.to_owned(), rows }
 }
 
-fn main() {
+pub(crate) fn main() {
     let plan = Plan { people: PEOPLE, days: 0, ..Plan::default() };
     let district = District::generate(&plan).expect("a district");
     let mut state = State::new();

@@ -1,6 +1,6 @@
 //! What the state of a node takes at the size of a district, by part.
 //!
-//! `cargo bench --bench memory [-- PEOPLE...]`: 52,000 and quiet, then busy, unless it is told otherwise.
+//! `make bench-memory [ARGS=PEOPLE]`: 52,000 and quiet, then busy, unless it is told otherwise.
 //! An eighth of the district is as good as all of it: tables grow by doubling, and an eighth is as full.
 //!
 //! The registers are those of `hearth simulate`, with sensors in so many homes that there are four devices
@@ -31,8 +31,6 @@ const ROWS_A_COMMAND: usize = 5_000;
 const EVENTS_A_COMMAND: usize = 1_000;
 /// One event in so many is a leak of gas in some home.
 const LEAKS: u32 = 4_000;
-/// The file that `summary` reads, in `CRITERION_HOME`.
-const TABLE: &str = "memory.md";
 
 /// How often a device is heard, and how often it beats.
 type Rhythm = fn(Kind) -> (i64, i64);
@@ -53,7 +51,7 @@ fn busy(kind: Kind) -> (i64, i64) {
     (own_us, 5 * MINUTE_US)
 }
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn main() -> anyhow::Result<()> {
     let asked: Vec<u32> = std::env::args().filter_map(|word| word.parse().ok()).collect();
     let asked = if asked.is_empty() { vec![USUAL] } else { asked };
     let mut text = String::new();
@@ -63,7 +61,7 @@ fn main() -> anyhow::Result<()> {
         }
     }
     println!("{text}");
-    benches::keep(TABLE, &text)
+    Ok(())
 }
 
 fn measure(people: u32, (name, rhythm): (&str, Rhythm)) -> anyhow::Result<String> {

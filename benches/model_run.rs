@@ -7,7 +7,7 @@
 #![allow(clippy::expect_used, reason = "a bench may stop at once")]
 
 use benches::rng;
-use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
+use criterion::{BenchmarkId, Criterion, Throughput};
 use models::{Explainer, Loaded, Model, OnnxModel, Package, Runtime, load_package};
 use rand::Rng as _;
 use std::hint::black_box;
@@ -239,5 +239,6 @@ fn short() -> Criterion {
         .measurement_time(Duration::from_secs(2))
 }
 
-criterion_group! { name = all; config = short(); targets = benches }
-criterion_main!(all);
+pub(crate) fn main() {
+    benches(&mut short().configure_from_args());
+}

@@ -3,7 +3,7 @@
 #![allow(clippy::expect_used, clippy::panic, reason = "a bench may stop at once")]
 
 use benches::rng;
-use criterion::{Criterion, Throughput, criterion_group, criterion_main};
+use criterion::{Criterion, Throughput};
 use policies::{Date, Given, InForce, Month, People, Policy, Trial, Verdict};
 use rand::Rng as _;
 use std::hint::black_box;
@@ -303,5 +303,6 @@ fn benches(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(all, benches);
-criterion_main!(all);
+pub(crate) fn main() {
+    benches(&mut Criterion::default().configure_from_args());
+}

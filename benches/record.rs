@@ -1,13 +1,12 @@
 //! Rows of events into the warehouse: processor time an event, by how many share a transaction, all
 //! threads of DuckDB counted.
 
-mod usage;
-
+use crate::support::usage;
+use crate::support::usage::Usage;
 use benches::{BEGIN_US, Feed};
 use schema::{EventColumns, EventRow};
 use std::fmt::Write as _;
 use std::path::Path;
-use usage::Usage;
 use warehouse::{Recording, Settings, WAREHOUSE_FILE, Warehouse};
 
 const HOMES: u32 = 3_334;
@@ -17,10 +16,8 @@ const THREADS: [usize; 2] = [1, 2];
 const SIZES: [(usize, usize); 3] = [(500, 200), (5_000, 40), (50_000, 4)];
 const ENTRY_EVENTS: usize = 500;
 const REPETITIONS: usize = 3;
-/// The file that `summary` reads, in `CRITERION_HOME`.
-const TABLE: &str = "record.md";
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn main() -> anyhow::Result<()> {
     let own = std::env::current_exe()?;
     // Beside the program, so that the file lies on the disk that is measured.
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
@@ -36,7 +33,7 @@ fn main() -> anyhow::Result<()> {
         measure(&warehouse, threads, &mut text)?;
     }
     println!("{text}");
-    benches::keep(TABLE, &text)
+    Ok(())
 }
 
 fn measure(warehouse: &Warehouse, threads: usize, text: &mut String) -> anyhow::Result<()> {

@@ -4,9 +4,9 @@
 //! Arrivals are timed, not answered ones: a call that is late because the one before was slow counts
 //! from when it should have been sent.
 
-mod steady;
-mod trio;
-
+use crate::support::steady;
+use crate::support::steady::{Call, quantiles};
+use crate::support::trio::{ASK_EVERY, NODES, Trio};
 use anyhow::Context as _;
 use benches::{EVENTS, Feed, PERIOD};
 use client::Client;
@@ -16,10 +16,8 @@ use proto::hearth::{AppendRequest, Visible};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use steady::{Call, quantiles};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 use tonic::transport::Channel;
-use trio::{ASK_EVERY, NODES, Trio};
 
 /// Three devices and one resident each.
 const HOMES: u32 = 30_000;
@@ -44,10 +42,8 @@ const NEAR: u64 = 500;
 /// What is wanted: of the usual p99.
 const GOAL_SNAPSHOT: f64 = 3.0;
 const GOAL_CATCH_UP: f64 = 2.0;
-/// The file that `summary` reads, in `CRITERION_HOME`.
-const TABLE: &str = "stalls.md";
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn main() -> anyhow::Result<()> {
     let own = std::env::current_exe()?;
     // Beside the program, so that the logs lie on the disk that is measured.
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
@@ -55,7 +51,7 @@ fn main() -> anyhow::Result<()> {
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let text = runtime.block_on(measure(folder.path()))?;
     println!("{text}");
-    benches::keep(TABLE, &text)
+    Ok(())
 }
 
 async fn measure(folder: &Path) -> anyhow::Result<String> {

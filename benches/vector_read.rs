@@ -5,7 +5,7 @@
 
 use benches::{BEGIN_US, resident_key, rng, state_of};
 use criterion::measurement::WallTime;
-use criterion::{BenchmarkGroup, Criterion, criterion_group, criterion_main};
+use criterion::{BenchmarkGroup, Criterion};
 use features::{FeatureRows, Store};
 use rand::Rng as _;
 use rand::seq::SliceRandom as _;
@@ -155,5 +155,6 @@ fn short() -> Criterion {
         .measurement_time(Duration::from_secs(3))
 }
 
-criterion_group! { name = all; config = short(); targets = benches }
-criterion_main!(all);
+pub(crate) fn main() {
+    benches(&mut short().configure_from_args());
+}

@@ -2,7 +2,7 @@
 #![allow(clippy::expect_used, reason = "a bench may stop at once")]
 
 use benches::{resident_key, rng, state_of};
-use criterion::{Criterion, criterion_group, criterion_main};
+use criterion::Criterion;
 use features::Status;
 use rand::Rng as _;
 use schema::EntityKind;
@@ -52,5 +52,6 @@ fn watch(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, watch);
-criterion_main!(benches);
+pub(crate) fn main() {
+    watch(&mut Criterion::default().configure_from_args());
+}

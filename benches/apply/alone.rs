@@ -2,8 +2,8 @@
 //! goes into the series of the device and of those who live where it hangs. Where that is, is looked up
 //! before the clock starts.
 
-use crate::clock;
-use crate::district::Stream;
+use super::clock;
+use super::district::Stream;
 use features::Store;
 use schema::{EntityKind, Event, Kind, effective_time_us};
 use state::State;
@@ -20,7 +20,7 @@ struct Entry {
 }
 
 /// What so many events in entries of so many take.
-pub(crate) fn took(
+pub(super) fn took(
     state: &mut State,
     stream: &mut Stream,
     (entries, events): (usize, usize),

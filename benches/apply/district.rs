@@ -31,7 +31,7 @@ const AHEAD_MAX_US: i64 = 240_000_000;
 /// How far back a double reaches.
 const DOUBLES_KEPT: usize = 5_000;
 /// Between what was said before and the first event that is applied.
-pub(crate) const PAUSE_US: i64 = 10_000_000;
+pub(super) const PAUSE_US: i64 = 10_000_000;
 const ROWS_PER_COMMAND: usize = 4_000;
 /// Prime to every number of homes that it does not divide.
 const SPREAD: u64 = 104_729;
@@ -61,7 +61,7 @@ fn has(home: u32, kind: usize) -> bool {
     (kind as u32) < COMMON || home.is_multiple_of(SMOKE_EVERY)
 }
 
-pub(crate) fn residents_of(home: u32) -> u32 {
+pub(super) fn residents_of(home: u32) -> u32 {
     RESIDENTS[home as usize % RESIDENTS.len()]
 }
 
@@ -73,7 +73,7 @@ fn first_resident(home: u32) -> u32 {
 }
 
 /// The registers as commands, home by home.
-pub(crate) fn registers(homes: u32, mut put: impl FnMut(Vec<u8>)) {
+pub(super) fn registers(homes: u32, mut put: impl FnMut(Vec<u8>)) {
     let mut tables: BTreeMap<&str, Vec<Vec<u8>>> = BTreeMap::new();
     let mut add = |name: &'static str, cells: &[(&str, String)]| {
         let row = civil::table(name).and_then(|table| encode_row(&row(table, cells)).ok());
@@ -126,7 +126,7 @@ fn row(table: &Table, given: &[(&str, String)]) -> Vec<Cell> {
 }
 
 /// What was said in the week before, so that every series has its tiles: some in each zone.
-pub(crate) fn history(state: &mut State, homes: u32) {
+pub(super) fn history(state: &mut State, homes: u32) {
     let mut rng = rng(11);
     let ages_us: Vec<i64> = (0..7)
         .map(|n| n * 60_000_000)
@@ -167,7 +167,7 @@ fn value(rng: &mut ChaCha8Rng, kind: &str) -> f64 {
 }
 
 /// The events of the district, in the order of their arrival.
-pub(crate) struct Stream {
+pub(super) struct Stream {
     rng: ChaCha8Rng,
     homes: u32,
     sent: u64,
@@ -176,15 +176,15 @@ pub(crate) struct Stream {
 }
 
 impl Stream {
-    pub(crate) fn new(homes: u32) -> Self {
+    pub(super) fn new(homes: u32) -> Self {
         Self { rng: rng(12), homes, sent: 0, now_us: BEGIN_US, newest: VecDeque::new() }
     }
 
-    pub(crate) fn now_us(&self) -> i64 {
+    pub(super) fn now_us(&self) -> i64 {
         self.now_us
     }
 
-    pub(crate) fn take(&mut self, events: usize) -> Vec<Event> {
+    pub(super) fn take(&mut self, events: usize) -> Vec<Event> {
         (0..events).map(|_| self.event()).collect()
     }
 
@@ -207,7 +207,7 @@ impl Stream {
     }
 
     /// What every device of a home says first.
-    pub(crate) fn of_home(&mut self, home: u32) -> Vec<Event> {
+    pub(super) fn of_home(&mut self, home: u32) -> Vec<Event> {
         let devices = MIX.iter().filter(|(_, kind, at)| has(home, *at) && *kind != "battery");
         let kinds: Vec<_> = devices.map(|(_, kind, at)| (*kind, *at)).collect();
         let first = kinds.into_iter().map(|(kind, at)| {

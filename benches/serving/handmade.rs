@@ -1,8 +1,8 @@
 //! The strongest rival that one makes by hand: a plain tonic service of the same messages that reads a
 //! resident's features with one GET over a pipelined connection to Redis and runs ONNX Runtime itself.
 
-use crate::onnx;
-use crate::rows::{Rows, packed};
+use super::rows::{Rows, packed};
+use crate::support::onnx;
 use anyhow::Context as _;
 use parking_lot::Mutex;
 use proto::inference::model_infer_response::InferOutputTensor;
@@ -24,17 +24,17 @@ use tonic::{Request, Response, Status};
 use tonic_prost::ProstCodec;
 
 /// The argument that makes this program the server; behind it Redis's port, the model and the library.
-pub(crate) const ROLE: &str = "--hand-made-server";
+pub(super) const ROLE: &str = "--hand-made-server";
 
 /// The running server; ends with this.
 #[derive(Debug)]
-pub(crate) struct HandMade {
+pub(super) struct HandMade {
     child: Child,
-    pub(crate) address: String,
+    pub(super) address: String,
 }
 
 impl HandMade {
-    pub(crate) fn start(redis: u16, model: &Path, library: &Path) -> anyhow::Result<Self> {
+    pub(super) fn start(redis: u16, model: &Path, library: &Path) -> anyhow::Result<Self> {
         let mut child = Command::new(std::env::current_exe()?)
             .args([ROLE, &redis.to_string()])
             .args([model, library])
@@ -49,7 +49,7 @@ impl HandMade {
         Ok(server)
     }
 
-    pub(crate) fn pid(&self) -> u32 {
+    pub(super) fn pid(&self) -> u32 {
         self.child.id()
     }
 }
@@ -62,7 +62,7 @@ impl Drop for HandMade {
 }
 
 /// Puts every resident's features into Redis, packed into one value.
-pub(crate) async fn fill(redis: u16, rows: &Rows) -> anyhow::Result<()> {
+pub(super) async fn fill(redis: u16, rows: &Rows) -> anyhow::Result<()> {
     let mut connection = connect(redis).await?;
     let mut all = redis::pipe();
     for row in &rows.all {
@@ -77,7 +77,7 @@ async fn connect(port: u16) -> anyhow::Result<MultiplexedConnection> {
 }
 
 /// The server's side: says where it listens, then serves until it is killed.
-pub(crate) fn serve(redis: u16, model: &Path, library: &Path) -> anyhow::Result<()> {
+pub(super) fn serve(redis: u16, model: &Path, library: &Path) -> anyhow::Result<()> {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let runners = onnx::runners(model, library, cores)?.into_iter().map(Mutex::new).collect();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;

@@ -1,9 +1,9 @@
 //! Open-loop load: calls begin at the moments of a Poisson process, whether or not earlier ones have been
 //! answered, and each is timed from the moment at which it was to begin.
 
-use crate::latency::Taken;
-use crate::pacer::Pacer;
-use crate::usage::Usage;
+use super::pacer::Pacer;
+use crate::support::latency::Taken;
+use crate::support::usage::Usage;
 use anyhow::Context as _;
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
 use proto::inference::{ModelInferRequest, ModelInferResponse};
@@ -23,31 +23,31 @@ const DRAIN: Duration = Duration::from_secs(10);
 
 /// Something that answers inferences.
 #[derive(Debug)]
-pub(crate) struct Target {
+pub(super) struct Target {
     clients: Vec<GrpcInferenceServiceClient<Channel>>,
     /// The servers' processes.
-    pub(crate) pids: Vec<u32>,
+    pub(super) pids: Vec<u32>,
     /// One for each resident, in the same order for every target.
-    pub(crate) requests: Vec<ModelInferRequest>,
+    pub(super) requests: Vec<ModelInferRequest>,
 }
 
 /// What one run of load took.
 #[derive(Clone, Debug)]
-pub(crate) struct Run {
-    pub(crate) answered: f64,
-    pub(crate) p50_us: f64,
-    pub(crate) p99_us: f64,
+pub(super) struct Run {
+    pub(super) answered: f64,
+    pub(super) p50_us: f64,
+    pub(super) p99_us: f64,
     /// Of the client itself: how long after its moment a call was begun, at the 99th percentile.
-    pub(crate) late_us: f64,
-    pub(crate) servers_us: f64,
-    pub(crate) client_us: f64,
-    pub(crate) others: f64,
+    pub(super) late_us: f64,
+    pub(super) servers_us: f64,
+    pub(super) client_us: f64,
+    pub(super) others: f64,
     /// Every call was answered, and well.
-    pub(crate) whole: bool,
+    pub(super) whole: bool,
 }
 
 impl Target {
-    pub(crate) async fn connect(
+    pub(super) async fn connect(
         address: &str,
         pids: Vec<u32>,
         requests: Vec<ModelInferRequest>,
@@ -60,14 +60,14 @@ impl Target {
         Ok(Self { clients, pids, requests })
     }
 
-    pub(crate) async fn ask(&self, at: usize) -> anyhow::Result<ModelInferResponse> {
+    pub(super) async fn ask(&self, at: usize) -> anyhow::Result<ModelInferResponse> {
         let request = self.requests.get(at).context("no such resident")?.clone();
         let mut client = self.clients.first().context("no connection")?.clone();
         Ok(client.model_infer(request).await?.into_inner())
     }
 
     /// So many calls a second for so long.
-    pub(crate) async fn load(
+    pub(super) async fn load(
         &self,
         rate: f64,
         length: Duration,

@@ -1,6 +1,6 @@
 //! The rows that every system scores: residents' features as hearth recorded them with its own scores.
 
-use crate::messages::by_entity;
+use crate::support::messages::by_entity;
 use anyhow::Context as _;
 use benches::resident_key;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
@@ -12,39 +12,39 @@ use std::fmt::Write as _;
 use std::path::Path;
 use tonic::transport::Channel;
 
-pub(crate) const MODEL: &str = "fall_risk";
+pub(super) const MODEL: &str = "fall_risk";
 /// Decisions on their way at once.
 const AT_ONCE: usize = 32;
 /// What an output may differ by.
-pub(crate) const TOLERANCE: f64 = 1e-6;
+pub(super) const TOLERANCE: f64 = 1e-6;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Row {
-    pub(crate) resident: String,
-    pub(crate) features: Vec<f32>,
-    pub(crate) score: f64,
+pub(super) struct Row {
+    pub(super) resident: String,
+    pub(super) features: Vec<f32>,
+    pub(super) score: f64,
 }
 
 #[derive(Debug)]
-pub(crate) struct Rows {
-    pub(crate) names: Vec<String>,
-    pub(crate) all: Vec<Row>,
+pub(super) struct Rows {
+    pub(super) names: Vec<String>,
+    pub(super) all: Vec<Row>,
 }
 
 impl Rows {
     /// Has the first residents scored by key and reads back what they were scored on.
-    pub(crate) async fn read(scores: &ScoresClient<Channel>, homes: u32) -> anyhow::Result<Self> {
+    pub(super) async fn read(scores: &ScoresClient<Channel>, homes: u32) -> anyhow::Result<Self> {
         let decisions = stream::iter(0..homes).map(|home| decide(scores.clone(), home));
         let decided: Vec<_> = decisions.buffered(AT_ONCE).try_collect().await?;
         let names = decided.first().map(|(names, _)| names.clone()).context("no residents")?;
         Ok(Self { names, all: decided.into_iter().map(|(_, row)| row).collect() })
     }
 
-    pub(crate) fn by_entity(&self, model: &str) -> Vec<ModelInferRequest> {
+    pub(super) fn by_entity(&self, model: &str) -> Vec<ModelInferRequest> {
         self.all.iter().map(|row| by_entity(model, &row.resident)).collect()
     }
 
-    pub(crate) fn by_features(&self, model: &str) -> Vec<ModelInferRequest> {
+    pub(super) fn by_features(&self, model: &str) -> Vec<ModelInferRequest> {
         let request = |row: &Row| ModelInferRequest {
             model_name: model.to_owned(),
             inputs: vec![InferInputTensor {
@@ -59,7 +59,7 @@ impl Rows {
         self.all.iter().map(request).collect()
     }
 
-    pub(crate) fn write_csv(&self, path: &Path) -> anyhow::Result<()> {
+    pub(super) fn write_csv(&self, path: &Path) -> anyhow::Result<()> {
         let mut text = format!("resident_key,{}\n", self.names.join(","));
         for row in &self.all {
             // Writing into a string cannot fail; the shortest form of a float reads back as the same one.
@@ -93,12 +93,12 @@ async fn decide(
     Ok((names, Row { resident, features, score: answer.score }))
 }
 
-pub(crate) fn packed(features: &[f32]) -> Vec<u8> {
+pub(super) fn packed(features: &[f32]) -> Vec<u8> {
     features.iter().flat_map(|value| value.to_le_bytes()).collect()
 }
 
 /// The score of an answer, raw or typed.
-pub(crate) fn score_of(answer: &ModelInferResponse) -> anyhow::Result<f64> {
+pub(super) fn score_of(answer: &ModelInferResponse) -> anyhow::Result<f64> {
     let at = answer.outputs.iter().position(|output| output.name == "score");
     let at = at.context("an answer without a score")?;
     let raw = answer.raw_output_contents.get(at).and_then(|raw| raw.as_chunks::<4>().0.first());

@@ -1,26 +1,26 @@
 //! The figures of a run as one table, and what is said about them.
 
-use crate::latency::middle;
-use crate::open_loop::Run;
+use super::open_loop::Run;
+use crate::support::latency::middle;
 use std::fmt::Write as _;
 
 /// A rate is sustained where every call is answered and the 99th percentile stays below this.
-pub(crate) const SUSTAINED_P99_US: f64 = 10_000.0;
+pub(super) const SUSTAINED_P99_US: f64 = 10_000.0;
 /// Rates that every system is asked at, calls a second.
-pub(crate) const RATES: [f64; 4] = [100.0, 500.0, 2_000.0, 8_000.0];
+pub(super) const RATES: [f64; 4] = [100.0, 500.0, 2_000.0, 8_000.0];
 
 /// One system's figures.
 #[derive(Debug)]
-pub(crate) struct Line {
-    pub(crate) system: String,
+pub(super) struct Line {
+    pub(super) system: String,
     /// What a call carries.
-    pub(crate) call: &'static str,
+    pub(super) call: &'static str,
     /// Runs at each of [`RATES`] as far as it came.
-    pub(crate) fixed: Vec<Vec<Run>>,
-    pub(crate) most: Option<Run>,
+    pub(super) fixed: Vec<Vec<Run>>,
+    pub(super) most: Option<Run>,
 }
 
-pub(crate) fn is_sustained(run: &Run) -> bool {
+pub(super) fn is_sustained(run: &Run) -> bool {
     // Timed from the moment at which it was to begin, a call that waits behind others shows it.
     run.whole && run.p99_us <= SUSTAINED_P99_US
 }
@@ -29,7 +29,7 @@ fn of(runs: &[Run], figure: impl Fn(&Run) -> f64) -> f64 {
     middle(runs.iter().map(figure).collect())
 }
 
-pub(crate) fn table(lines: &[Line]) -> String {
+pub(super) fn table(lines: &[Line]) -> String {
     let mut text = "| system | a call carries |".to_owned();
     for rate in RATES {
         let _ = write!(text, " p50, p99 at {rate:.0}/s |");
@@ -78,7 +78,7 @@ fn time(us: f64) -> String {
 }
 
 /// How true the figures are: the client's own lateness and what else the machine did.
-pub(crate) fn conditions(lines: &[Line]) -> String {
+pub(super) fn conditions(lines: &[Line]) -> String {
     let runs = || lines.iter().flat_map(|line| line.fixed.iter().flatten().chain(&line.most));
     let most = |figure: fn(&Run) -> f64| runs().map(figure).fold(0.0, f64::max);
     format!(

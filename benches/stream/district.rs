@@ -1,9 +1,9 @@
 //! hearth's side: three nodes with a whole simulated district, and the loads that they are measured under.
 
-use crate::cluster::Cluster;
-use crate::latency::{Taken, closed_loop};
-use crate::traffic::{Stopwatch, Traffic, dwelling_of};
-use crate::{RUN, RUNS};
+use super::traffic::{Stopwatch, Traffic, dwelling_of};
+use super::{RUN, RUNS};
+use crate::support::cluster::Cluster;
+use crate::support::latency::{Taken, closed_loop};
 use anyhow::Context as _;
 use benches::resident_mb;
 use benches::{EVENTS, PERIOD};
@@ -26,14 +26,14 @@ const IN_FLIGHT_MAX: usize = 64;
 /// The scorer has nothing left when no score has come for so long.
 const QUIET: Duration = Duration::from_secs(5);
 
-pub(crate) struct District {
+pub(super) struct District {
     pub cluster: Cluster,
     pub traffic: Traffic,
     client: Client,
 }
 
 impl District {
-    pub(crate) async fn load(cluster: Cluster, files: &str) -> anyhow::Result<Self> {
+    pub(super) async fn load(cluster: Cluster, files: &str) -> anyhow::Result<Self> {
         eprint!("stream: {}", cluster.run(&["load", files])?);
         let homes = cluster.run(&[
             "sql",
@@ -64,7 +64,7 @@ impl District {
     }
 
     /// Waits until the scorer is quiet and the warehouse has caught up.
-    pub(crate) async fn settle(&self) -> anyhow::Result<()> {
+    pub(super) async fn settle(&self) -> anyhow::Result<()> {
         let (mut scores, begun) = (self.subscribe("").await?, Instant::now());
         while let Ok(score) = timeout(QUIET, scores.next()).await {
             score?;
@@ -78,7 +78,7 @@ impl District {
     }
 
     /// Durable events a second in each of some bursts.
-    pub(crate) async fn bursts(&mut self) -> anyhow::Result<Vec<f64>> {
+    pub(super) async fn bursts(&mut self) -> anyhow::Result<Vec<f64>> {
         let ((lanes, calls, events), mut rates) = (BURST, Vec::new());
         for _ in 0..RUNS {
             let traffic = Mutex::new(&mut self.traffic);
@@ -117,7 +117,7 @@ impl District {
     }
 
     /// For each run the times of the appends and, where models are live, of the probes' scores.
-    pub(crate) async fn latencies(
+    pub(super) async fn latencies(
         &mut self,
         period: Duration,
         has_models: bool,
@@ -148,7 +148,7 @@ impl District {
 
     /// Switches a model on that has scored nobody yet, under the steady load. Gives how many entities a
     /// subscriber received, and when it had the last.
-    pub(crate) async fn activate(&mut self, model: &str) -> anyhow::Result<(usize, Duration)> {
+    pub(super) async fn activate(&mut self, model: &str) -> anyhow::Result<(usize, Duration)> {
         let mut scores = self.subscribe(model).await?;
         let begun = Instant::now();
         self.cluster.run(&["model", "revive", model])?;
@@ -168,7 +168,7 @@ impl District {
     }
 
     /// The resident memory of the three nodes together, in MB.
-    pub(crate) fn memory_mb(&self) -> u64 {
+    pub(super) fn memory_mb(&self) -> u64 {
         self.cluster.pids.iter().copied().filter_map(resident_mb).sum()
     }
 }

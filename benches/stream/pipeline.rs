@@ -4,11 +4,12 @@
 //! It does less than hearth: one logistic model over the last reading of each kind, with no windows, rules,
 //! deduplication, reasons or history, and its features are neither replicated nor on disk.
 
-use crate::latency::Taken;
-use crate::nats::{Connection, Flush, Nats};
-use crate::rivals::Redis;
-use crate::traffic::{Stopwatch, Traffic, dwelling_of};
-use crate::{RUN, RUNS, onnx};
+use super::traffic::{Stopwatch, Traffic, dwelling_of};
+use super::{RUN, RUNS};
+use crate::support::latency::Taken;
+use crate::support::nats::{Connection, Flush, Nats};
+use crate::support::onnx;
+use crate::support::rivals::Redis;
 use benches::EVENTS;
 use prost::Message as _;
 use proto::hearth::AppendRequest;
@@ -18,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// A logistic regression of the size of `home_hazard`, which itself is no ONNX file.
-pub(crate) const MODEL: &str =
+pub(super) const MODEL: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../models/zoo/subsidy_triage/model.onnx");
 const WIDTH: usize = 9;
 /// The kinds that are read, each with the value above which it counts as a danger.
@@ -26,7 +27,7 @@ const KINDS: [(&str, f32); 5] =
     [("respiration", 23.0), ("motion", 1.0), ("gas", 1.0), ("door", 1.0), ("heartbeat", 1.0)];
 
 /// From sending an event until a subscriber has its score, in each run.
-pub(crate) async fn measure(
+pub(super) async fn measure(
     folder: &Path,
     (flush, period): (Flush, Duration),
     runner: onnx::Runner,

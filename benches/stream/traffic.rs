@@ -1,6 +1,6 @@
 //! The events of the benchmark, and the probes among them whose scores are timed.
 
-use crate::latency::Taken;
+use crate::support::latency::Taken;
 use benches::rng;
 use parking_lot::Mutex;
 use proto::hearth::Event;
@@ -21,7 +21,7 @@ const SECOND_US: i64 = 1_000_000;
 
 /// The same seeded events for every system.
 #[derive(Clone)]
-pub(crate) struct Traffic {
+pub(super) struct Traffic {
     /// The numbers of the homes with sensors: dwelling `w<N>` has the devices `d<N>-<kind>`.
     quiet: Vec<String>,
     probed: Vec<String>,
@@ -32,14 +32,14 @@ pub(crate) struct Traffic {
 }
 
 impl Traffic {
-    pub(crate) fn new(dwellings: &[String]) -> Self {
+    pub(super) fn new(dwellings: &[String]) -> Self {
         let mut quiet: Vec<String> = dwellings.iter().map(|key| key[1..].to_owned()).collect();
         let probed = quiet.split_off(quiet.len() - quiet.len() / PROBED_EVERY);
         let watches = quiet.iter().take(WATCHES).map(|home| format!("d{home}-watch")).collect();
         Self { quiet, probed, watches, rng: rng(40), sent: 0, probes: 0 }
     }
 
-    pub(crate) fn watches(&self) -> &[String] {
+    pub(super) fn watches(&self) -> &[String] {
         &self.watches
     }
 
@@ -58,7 +58,7 @@ impl Traffic {
     }
 
     /// Ordinary readings of homes drawn at random.
-    pub(crate) fn ordinary(&mut self, count: usize) -> Vec<Event> {
+    pub(super) fn ordinary(&mut self, count: usize) -> Vec<Event> {
         let one = |_| {
             let (device, kind, value) = match self.rng.random_range(0..100) {
                 0..50 => ("resp", "respiration", self.rng.random_range(12.0..20.0_f64).round()),
@@ -74,7 +74,7 @@ impl Traffic {
     }
 
     /// Ordinary readings, one watch's samples and, last, one probe; and the dwelling of the probe.
-    pub(crate) fn with_probe(&mut self, count: usize) -> (Vec<Event>, String) {
+    pub(super) fn with_probe(&mut self, count: usize) -> (Vec<Event>, String) {
         let mut events = self.ordinary(count - 2);
         let mut samples =
             self.event(self.watches[self.probes % self.watches.len()].clone(), "acceleration", 0.0);
@@ -91,26 +91,26 @@ impl Traffic {
     }
 }
 
-pub(crate) fn dwelling_of(device: &str) -> String {
+pub(super) fn dwelling_of(device: &str) -> String {
     format!("w{}", device[1..].split('-').next().unwrap_or_default())
 }
 
 /// The probes whose scores have not come yet, and how long the others took.
 #[derive(Default)]
-pub(crate) struct Stopwatch(Mutex<(HashMap<String, Instant>, Vec<Duration>)>);
+pub(super) struct Stopwatch(Mutex<(HashMap<String, Instant>, Vec<Duration>)>);
 
 impl Stopwatch {
-    pub(crate) fn start(&self, dwelling: String) {
+    pub(super) fn start(&self, dwelling: String) {
         self.0.lock().0.insert(dwelling, Instant::now());
     }
 
-    pub(crate) fn stop(&self, dwelling: &str) {
+    pub(super) fn stop(&self, dwelling: &str) {
         let (waiting, took) = &mut *self.0.lock();
         took.extend(waiting.remove(dwelling).map(|sent| sent.elapsed()));
     }
 
     /// Waits for the last scores. A probe without a score fails the run.
-    pub(crate) async fn finish(&self) -> anyhow::Result<Taken> {
+    pub(super) async fn finish(&self) -> anyhow::Result<Taken> {
         let begun = Instant::now();
         while let lost @ 1.. = { self.0.lock().0.len() } {
             anyhow::ensure!(begun.elapsed() < Duration::from_mins(1), "{lost} probes got no score");

@@ -6,7 +6,7 @@
     reason = "a test may stop at once"
 )]
 
-#[path = "../../../benches/lying_still/mod.rs"]
+#[path = "../../../benches/recall/lying_still/mod.rs"]
 mod lying_still;
 #[path = "../examples/zoo_rows/served.rs"]
 mod served;

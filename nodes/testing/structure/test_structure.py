@@ -24,7 +24,7 @@ IMPURE = r"SystemTime|SystemRandom|(?:Instant|Utc|Local)::now|HashMap<f|std::(?:
 # A library, its crate, and where it may be named. The benches' baseline and the tests' publisher use theirs directly.
 WRAPPED = {
     "duckdb": ("warehouse", ("flight/warehouse/src/",)),
-    "ort": ("models", ("models/src/onnx/", "benches/onnx.rs")),
+    "ort": ("models", ("models/src/onnx/", "benches/support/onnx.rs")),
     "openraft": ("raft", ("raft/",)),
     "rumqttc": ("mqtt", ("nodes/connectors/mqtt/", "nodes/testing/cluster/rust/")),
 }

@@ -1,7 +1,7 @@
 //! One log entry after another into the replicated state of a whole district: all that a node does with
 //! an entry's bytes, from decoding them to the changes that go to the recorder.
 //!
-//! `cargo bench -p benches --bench apply [-- HOMES]`; 320,000 homes are 416,000 residents and 1,664,000
+//! `make bench-apply [ARGS=HOMES]`; 320,000 homes are 416,000 residents and 1,664,000
 //! devices. Time is this thread's on a processor, not the wall's: apply waits for nothing. The floors are
 //! of the same run and the same events: copying the entries' bytes and changing one line of a table by
 //! device, and counting events in a hash map by the device's name.
@@ -31,12 +31,10 @@ const REPETITIONS: usize = 3;
 const EVENTS_AT_ONCE: usize = 20_000;
 /// Entries whose features alone are timed together, and events in each.
 const ALONE: (usize, usize) = (80, 250);
-/// The file that `summary` reads, in `CRITERION_HOME`.
-const TABLE: &str = "apply.md";
 
 type Entry = (i64, Vec<Vec<u8>>);
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn main() -> anyhow::Result<()> {
     let homes = std::env::args().skip(1).find_map(|word| word.parse().ok()).unwrap_or(HOMES);
     let mut state = State::new();
     district::registers(homes, |command| {
@@ -99,7 +97,7 @@ fn main() -> anyhow::Result<()> {
         let _ = writeln!(text, "- {each:.0} ns an event, {:.0} k/s", 1e6 / each);
     }
     println!("{text}");
-    benches::keep(TABLE, &text)
+    Ok(())
 }
 
 fn put(state: &mut State, time_us: i64, commands: &[Vec<u8>]) {

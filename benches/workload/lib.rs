@@ -4,7 +4,7 @@
 
 mod environment;
 
-pub use environment::{asked, keep};
+pub use environment::asked;
 
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;

@@ -3,26 +3,24 @@
 //! an append took, how soon a case was told, and what memory each node holds. At the end every event is in
 //! every warehouse once and every leak is one case. Then 200 clients ask for portraits while events go on.
 //!
-//! `make soak`; `HEARTH_HOMES` makes it smaller. Without `HEARTH_MINUTES`, as in `make bench`, nothing is done.
+//! `make soak`; `HEARTH_HOMES` makes it smaller.
 
-mod leaks;
 mod portraits;
-mod steady;
-mod trio;
 
+use crate::support::leaks::Leaks;
+use crate::support::steady::{Call, quantiles};
+use crate::support::trio::{NODES, Trio};
+use crate::support::{leaks, steady};
 use anyhow::Context as _;
 use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
 use benches::{EVENTS, Feed, PERIOD};
 use client::Client;
 use config::Raft;
-use leaks::Leaks;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
-use steady::{Call, quantiles};
 use tokio::sync::watch;
-use trio::{NODES, Trio};
 
 /// One resident and three devices each.
 const HOMES: u32 = 416_000;
@@ -36,11 +34,8 @@ const PORTRAITS: Duration = Duration::from_secs(15);
 const PAUSES_MS: [u64; 3] = [1_000, 200, 0];
 const EQUAL_WITHIN: Duration = Duration::from_mins(3);
 
-fn main() -> anyhow::Result<()> {
-    let Some(minutes) = benches::asked("HEARTH_MINUTES")?.map(u64::from) else {
-        println!("soak: left out, `make soak` runs it");
-        return Ok(());
-    };
+pub(crate) fn main() -> anyhow::Result<()> {
+    let minutes = benches::asked("HEARTH_MINUTES")?.map_or(15, u64::from);
     let own = std::env::current_exe()?;
     // Beside the program, so that the logs lie on the disk that is measured.
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;

@@ -1,9 +1,9 @@
 //! Three NATS servers with one JetStream stream of three replicas, asked at its leader in NATS' own text
 //! protocol over one connection.
 
-use crate::latency::Taken;
-use crate::load::{Load, System};
-use crate::servers::{ASK_AGAIN, SERVERS, START_MAX, Servers, free_ports};
+use super::latency::Taken;
+use super::load::{Load, System};
+use super::servers::{ASK_AGAIN, SERVERS, START_MAX, Servers, free_ports};
 use anyhow::Context as _;
 use prost::Message as _;
 use proto::hearth::{AppendRequest, Event};
@@ -104,7 +104,6 @@ impl Nats {
     }
 }
 
-#[allow(dead_code, reason = "only the stream bench consumes")]
 impl Nats {
     /// A connection to the leader of the stream of this subject.
     pub(crate) fn connect(&self, subject: &str) -> anyhow::Result<Connection> {
@@ -278,7 +277,6 @@ impl Connection {
     }
 }
 
-#[allow(dead_code, reason = "only the stream bench consumes")]
 impl Connection {
     /// Publishes without asking for an acknowledgement.
     pub(crate) fn post(&mut self, subject: &str, body: &[u8]) -> anyhow::Result<()> {

@@ -10,7 +10,7 @@ const CLIENTS: u32 = 200;
 
 /// One line of a table. Each client has its own connection, to the nodes in turn, and asks once in `every` or as
 /// soon as it has its answer.
-pub(crate) async fn line(
+pub(super) async fn line(
     nodes: &[String],
     homes: u32,
     every: Duration,

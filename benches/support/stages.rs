@@ -1,6 +1,6 @@
 //! What the threads of a node use of the processors, by what they do.
 
-use crate::usage::stat_us;
+use super::usage::stat_us;
 use std::fmt::Write as _;
 
 /// Tokio gives one name to the threads that serve sockets, which it starts first, and to those that may block.

@@ -5,34 +5,21 @@
 //!
 //! `--quick` makes every run short. What cannot be started is left out, and the table says so.
 
-#[path = "../cluster.rs"]
-mod cluster;
-#[path = "../echo.rs"]
-mod echo;
 mod handmade;
-#[path = "../latency.rs"]
-#[allow(dead_code, reason = "its closed loops are for other benches")]
-mod latency;
-#[path = "../messages.rs"]
-mod messages;
-#[path = "../onnx.rs"]
-mod onnx;
 mod open_loop;
 mod pacer;
-mod rivals;
 mod rows;
 mod table;
-#[path = "../usage.rs"]
-mod usage;
 
+use crate::support::cluster::Cluster;
+use crate::support::echo::Echo;
+use crate::support::rivals::{MlServer, Redis};
+use crate::support::{echo, onnx, rivals};
 use anyhow::Context as _;
 use benches::rng;
-use cluster::Cluster;
-use echo::Echo;
 use handmade::HandMade;
 use open_loop::{Run, Target};
 use proto::hearth::scores_client::ScoresClient;
-use rivals::{MlServer, Redis};
 use rows::{MODEL, Rows, TOLERANCE, score_of};
 use serde_json::json;
 use std::fmt::Write as _;
@@ -43,8 +30,6 @@ use tonic::transport::Endpoint;
 
 /// Residents that are asked about.
 const RESIDENTS: u32 = 1_000;
-/// The file that is shown at the end of `make bench`, in `CRITERION_HOME`.
-const TABLE: &str = "serving.md";
 /// Where the search for the highest rate ends.
 const RATE_MAX: f64 = 128_000.0;
 /// How far apart the highest rate that is sustained and the lowest that is not may be.
@@ -61,7 +46,7 @@ struct Plan {
 const WHOLE: Plan = Plan { length: Duration::from_secs(3), repetitions: 3, warm_up_calls: 500 };
 const QUICK: Plan = Plan { length: Duration::from_millis(500), repetitions: 1, warm_up_calls: 50 };
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn main() -> anyhow::Result<()> {
     let words: Vec<_> = std::env::args_os().skip(1).collect();
     match words.first().and_then(|word| word.to_str()) {
         Some(echo::ROLE) => return echo::serve(Path::new(&words[1])),
@@ -71,18 +56,13 @@ fn main() -> anyhow::Result<()> {
         }
         _ => {}
     }
-    let named: Vec<_> =
-        words.iter().filter(|word| !word.to_string_lossy().starts_with('-')).collect();
-    if !named.is_empty() && named.iter().all(|word| *word != "serving") {
-        return Ok(());
-    }
     let plan = if words.iter().any(|word| word == "--quick") { QUICK } else { WHOLE };
     let folder = tempfile::tempdir()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let begun = Instant::now();
     let text = runtime.block_on(compare(folder.path(), plan))?;
     println!("{text}\nThis took {:.0} s.", begun.elapsed().as_secs_f64());
-    benches::keep(TABLE, &text)
+    Ok(())
 }
 
 /// One system is up at a time; hearth first, for its rows are what all others get.

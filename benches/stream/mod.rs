@@ -1,39 +1,18 @@
 //! Scores on the stream: from an event to a subscriber, beside the append alone and beside a pipeline of NATS,
 //! Redis and ONNX Runtime; and what live models cost in events a second and in memory.
 //!
-//! `make bench-stream`; `HEARTH_PEOPLE` is how many residents. Without it, as in `make bench`, nothing is done.
-#![allow(
-    dead_code,
-    reason = "the modules that it shares with other benches hold more than it needs"
-)]
+//! `make bench-stream`; `HEARTH_PEOPLE` is how many residents.
 
-#[path = "../cluster.rs"]
-mod cluster;
-#[path = "../disk.rs"]
-mod disk;
 mod district;
-#[path = "../latency.rs"]
-mod latency;
-#[path = "../load.rs"]
-mod load;
-#[path = "../nats.rs"]
-mod nats;
-#[path = "../onnx.rs"]
-mod onnx;
 mod pipeline;
-#[path = "../serving/rivals.rs"]
-mod rivals;
-#[path = "../servers.rs"]
-mod servers;
 mod traffic;
-#[path = "../usage.rs"]
-mod usage;
 
+use crate::support::cluster::Cluster;
+use crate::support::latency::{Taken, middle};
+use crate::support::nats::Flush;
+use crate::support::{nats, onnx, servers};
 use anyhow::Context as _;
-use cluster::Cluster;
 use district::District;
-use latency::{Taken, middle};
-use nats::Flush;
 use std::path::Path;
 use std::time::Duration;
 
@@ -46,11 +25,8 @@ const PERIODS: [Duration; 2] = [benches::PERIOD, benches::PERIOD.saturating_mul(
 const ACTIVATED: &str = "fall_risk";
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> anyhow::Result<()> {
-    let Some(people) = benches::asked("HEARTH_PEOPLE")? else {
-        println!("stream: left out, `make bench-stream` runs it");
-        return Ok(());
-    };
+pub(crate) async fn main() -> anyhow::Result<()> {
+    let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(416_000);
     // Beside the program, so that the logs lie on the disk that is measured.
     let temporary =
         tempfile::tempdir_in(std::env::current_exe()?.parent().unwrap_or(Path::new(".")))?;

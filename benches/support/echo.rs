@@ -51,7 +51,6 @@ impl Echo {
         Ok(Self { child, address: address.trim().to_owned() })
     }
 
-    #[allow(dead_code, reason = "not every bench asks")]
     pub(crate) fn pid(&self) -> u32 {
         self.child.id()
     }

@@ -1,6 +1,6 @@
 //! What the disk under the logs needs for one flush.
 
-use crate::latency::Taken;
+use super::latency::Taken;
 use std::fs::File;
 use std::io::{Result, Write as _};
 use std::path::Path;

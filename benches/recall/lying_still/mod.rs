@@ -2,7 +2,7 @@
 //! collapse is made by cutting the recording off while somebody is in.
 
 mod model;
-#[path = "../../nodes/state/tests/conditions/recorded_flats.rs"]
+#[path = "../../../nodes/state/tests/conditions/recorded_flats.rs"]
 mod recorded_flats;
 
 pub(crate) use model::HazardModel;

@@ -1,10 +1,10 @@
 //! The price of a locked cluster: scores, events and queries beside those of an open one, in turns.
 
-use crate::cluster::{Cluster, HOMES};
-use crate::echo::Echo;
-use crate::latency::{Taken, closed_loop};
-use crate::messages::by_entity;
-use crate::{INFER_CALLS, REPETITIONS, Table, p50, rate, time};
+use super::{INFER_CALLS, REPETITIONS, Table, p50, rate, time};
+use crate::support::cluster::{Cluster, HOMES};
+use crate::support::echo::Echo;
+use crate::support::latency::{Taken, closed_loop};
+use crate::support::messages::by_entity;
 use anyhow::Context as _;
 use benches::{Feed, resident_key};
 use client::Client;
@@ -30,7 +30,7 @@ struct Took {
     queries: Vec<Taken>,
 }
 
-pub(crate) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<()> {
+pub(super) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<()> {
     let data = folder.join("locked");
     let clusters = [
         Cluster::start_as(NODES, &data, &["--secure"])?,

@@ -14,8 +14,8 @@ use std::time::{Duration, Instant};
 const START_MAX: Duration = Duration::from_mins(2);
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 /// What MLServer runs, and what fills Feast; they stand beside this file.
-const RUNTIME: &str = include_str!("runtime.py");
-const FEAST_FILL: &str = include_str!("feast_fill.py");
+const RUNTIME: &str = include_str!("../serving/runtime.py");
+const FEAST_FILL: &str = include_str!("../serving/feast_fill.py");
 
 /// A process; ends with this.
 #[derive(Debug)]

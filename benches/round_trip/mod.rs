@@ -5,20 +5,16 @@
 //! `inference` or `locked` leaves out the others.
 
 mod appends;
-mod cluster;
-mod disk;
-mod echo;
 mod flood;
-mod latency;
 mod locked;
-mod messages;
-mod usage;
 
+use crate::support::cluster::{Cluster, HOMES};
+use crate::support::echo;
+use crate::support::echo::Echo;
+use crate::support::latency::{Taken, closed_loop, middle};
+use crate::support::messages::by_entity;
+use crate::support::usage::Usage;
 use benches::{resident_key, rng};
-use cluster::{Cluster, HOMES};
-use echo::Echo;
-use latency::{Taken, closed_loop, middle};
-use messages::by_entity;
 use proto::inference::ModelInferRequest;
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
 use rand::Rng as _;
@@ -26,7 +22,6 @@ use std::cell::RefCell;
 use std::fmt::Write as _;
 use std::path::Path;
 use tonic::transport::{Channel, Endpoint};
-use usage::Usage;
 
 const REPETITIONS: usize = 3;
 const WARM_UP_CALLS: usize = 500;
@@ -34,10 +29,8 @@ const INFER_CALLS: usize = 3_000;
 const BUSY_CONNECTIONS: usize = 4;
 const BUSY_LANES: usize = 64;
 const BUSY_CALLS: usize = 400;
-/// The file that `summary` reads, in `CRITERION_HOME`.
-const TABLE: &str = "round_trip.md";
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn main() -> anyhow::Result<()> {
     let mut words = std::env::args_os().skip(1);
     let first = words.next();
     if first.as_ref().is_some_and(|word| word == echo::ROLE) {
@@ -74,7 +67,7 @@ fn main() -> anyhow::Result<()> {
         "\n| what | figure | floor or peer | ratio |\n|---|---|---|---|\n{}{}",
         table.text, table.notes
     );
-    benches::keep(TABLE, &(table.text + &table.notes))
+    Ok(())
 }
 
 /// Markdown lines: what, figure, floor or peer, ratio.

@@ -1,10 +1,10 @@
 //! A hundred clients that score satisfaction without a pause, in a process of their own, beside one that
 //! asks for fall risk: what the second one waits then, by what it waits without them.
 
-use crate::cluster::{Cluster, HOMES};
-use crate::latency::Taken;
-use crate::messages::by_entity;
-use crate::{INFER_CALLS, Table, WARM_UP_CALLS, connect, infer, middle, p50, p99, rate, time};
+use super::{INFER_CALLS, Table, WARM_UP_CALLS, connect, infer, middle, p50, p99, rate, time};
+use crate::support::cluster::{Cluster, HOMES};
+use crate::support::latency::Taken;
+use crate::support::messages::by_entity;
 use anyhow::Context as _;
 use benches::{resident_key, rng};
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 use tonic::Code;
 
 /// The argument that makes this program the flood; behind it the address.
-pub(crate) const ROLE: &str = "--flood";
+pub(super) const ROLE: &str = "--flood";
 const CLIENTS: usize = 100;
 const REPETITIONS: usize = 3;
 /// Until the flood is in full spate.
@@ -29,7 +29,7 @@ const MODEL: &str = "satisfaction";
 const LIKE: &str = "subsidy_triage";
 
 /// Quiet and flooded in turn, so that both have the same machine.
-pub(crate) async fn measure(
+pub(super) async fn measure(
     table: &mut Table,
     cluster: &Cluster,
     folder: &Path,
@@ -114,7 +114,7 @@ impl Drop for Flood {
 }
 
 /// The side of the flood: asks until its standard input ends, then says how often.
-pub(crate) fn pour(address: &str) -> anyhow::Result<()> {
+pub(super) fn pour(address: &str) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let ended = runtime.spawn_blocking(|| std::io::stdin().read_to_end(&mut Vec::new()));
     let local = tokio::task::LocalSet::new();

@@ -51,10 +51,8 @@ const WATCHED: [(&str, &[&str]); 7] = [
     ("co", &["carbon_monoxide"]),
     ("wandering", &["gone_at_night", "wandering"]),
 ];
-/// The file that `summary` reads, in `CRITERION_HOME`.
-const TABLE: &str = "recall.md";
 
-fn main() -> anyhow::Result<()> {
+pub(crate) fn main() -> anyhow::Result<()> {
     let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(PEOPLE);
     let days = benches::asked("HEARTH_DAYS")?.unwrap_or(DAYS);
     let plan = Plan { people, days, seed: SEED, hazard_rate: HAZARD_RATE, ..Plan::default() };
@@ -79,7 +77,7 @@ fn main() -> anyhow::Result<()> {
     }
     let text = run.judge(&district)?;
     println!("{text}");
-    benches::keep(TABLE, &format!("{text}\n{flats}\n"))
+    Ok(())
 }
 
 /// A case, each time that it was opened.

@@ -1,8 +1,8 @@
 //! Three etcd servers, asked at their leader.
 
-use crate::latency::{Taken, closed_loop};
-use crate::load::{Load, System};
-use crate::servers::{ASK_AGAIN, SERVERS, START_MAX, Servers, free_ports};
+use crate::support::latency::{Taken, closed_loop};
+use crate::support::load::{Load, System};
+use crate::support::servers::{ASK_AGAIN, SERVERS, START_MAX, Servers, free_ports};
 use anyhow::Context as _;
 use etcd::kv_client::KvClient;
 use etcd::maintenance_client::MaintenanceClient;
@@ -17,9 +17,9 @@ use std::process::Command;
 use std::time::Instant;
 use tonic::transport::{Channel, Endpoint};
 
-pub(crate) const PROGRAM: &str = "etcd";
+pub(super) const PROGRAM: &str = "etcd";
 /// Operations that etcd takes in one transaction, if nothing else is configured.
-pub(crate) const TRANSACTION_MAX: usize = 128;
+pub(super) const TRANSACTION_MAX: usize = 128;
 /// More than a run leaves behind; etcd's own 2 GiB might end it.
 const STORE_BYTES_MAX: u64 = 8 << 30;
 
@@ -38,19 +38,19 @@ mod etcd {
 }
 
 #[derive(Debug)]
-pub(crate) struct Etcd {
+pub(super) struct Etcd {
     servers: Servers,
     leader: KvClient<Channel>,
 }
 
 #[derive(Debug)]
-pub(crate) enum Request {
+pub(super) enum Request {
     Put(PutRequest),
     Transaction(TxnRequest),
 }
 
 impl Etcd {
-    pub(crate) async fn start(folder: &Path) -> anyhow::Result<Self> {
+    pub(super) async fn start(folder: &Path) -> anyhow::Result<Self> {
         let (clients, peers) = (free_ports()?, free_ports()?);
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let all: Vec<_> =

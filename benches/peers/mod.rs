@@ -2,27 +2,18 @@
 //! then in turns, all processes and the one client on this machine, logs on one disk.
 //!
 //! Every loop is closed: the next request begins when one is answered. A peer that is not on the PATH is
-//! left out, and the table says so. Any word but `peers` leaves all of it out.
+//! left out, and the table says so.
 
-mod cluster;
-mod disk;
 mod etcd;
-mod latency;
 mod leader;
-mod load;
-mod nats;
-mod servers;
-mod stages;
-#[expect(dead_code, reason = "all calls count, whenever they were due")]
-mod steady;
-mod usage;
 
+use crate::support::load::{Load, REPETITIONS, Row, System, measure, stream, table};
+use crate::support::nats::{Flush, Nats};
+use crate::support::stages::Stages;
+use crate::support::{nats, servers, stages};
 use benches::Feed;
 use etcd::Etcd;
 use leader::Hearth;
-use load::{Load, REPETITIONS, Row, System, measure, stream, table};
-use nats::{Flush, Nats};
-use stages::Stages;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -45,14 +36,8 @@ const GOAL_BY_NATS: u32 = 2;
 /// Of all processors; with more of them somewhere else a run says little.
 const OTHERS_MAX: f64 = 0.1;
 const OPAQUE: &str = "500 events packed into one value, opaque to the server";
-/// The file that is shown at the end of `make bench`, in `CRITERION_HOME`.
-const TABLE: &str = "peers.md";
 
-fn main() -> anyhow::Result<()> {
-    let mut words = std::env::args().skip(1).filter(|word| !word.starts_with('-')).peekable();
-    if words.peek().is_some() && words.all(|word| word != "peers") {
-        return Ok(());
-    }
+pub(crate) fn main() -> anyhow::Result<()> {
     let own = std::env::current_exe()?;
     // Beside the program, so that the logs lie on the disk that is measured.
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
@@ -60,7 +45,7 @@ fn main() -> anyhow::Result<()> {
     let begun = Instant::now();
     let text = runtime.block_on(compare(folder.path()))?;
     println!("{text}\nThis took {:.0} s.", begun.elapsed().as_secs_f64());
-    benches::keep(TABLE, &text)
+    Ok(())
 }
 
 async fn compare(folder: &Path) -> anyhow::Result<String> {

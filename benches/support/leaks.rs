@@ -1,7 +1,7 @@
 //! Three gas readings in a home, now here, now there, and how long it takes from when they should have been
 //! sent until somebody who watches is told of the case.
 
-use crate::steady::Call;
+use super::steady::Call;
 use benches::device_id;
 use client::{Client, alerts_client};
 use proto::hearth::{Event, WatchAlertsRequest};

@@ -87,7 +87,6 @@ impl Cluster {
     }
 
     /// Runs the program's own command line against the leader; gives what it prints.
-    #[allow(dead_code, reason = "not every bench needs it")]
     pub(crate) fn run(&self, arguments: &[&str]) -> anyhow::Result<String> {
         let login = self.owner.iter().map(|_| ("HEARTH_LOGIN", self.data.join(LOGIN)));
         let mut command = Command::new(program()?);

@@ -1,10 +1,11 @@
 //! hearth as one of the systems that `peers` compares.
 
-use crate::cluster::{Cluster, HOMES};
-use crate::latency::{Taken, closed_loop};
-use crate::load::{Load, REPETITIONS, System};
-use crate::usage::Usage;
-use crate::{BATCH_EVENTS, NODES, OTHERS_MAX, steady};
+use super::{BATCH_EVENTS, NODES, OTHERS_MAX};
+use crate::support::cluster::{Cluster, HOMES};
+use crate::support::latency::{Taken, closed_loop};
+use crate::support::load::{Load, REPETITIONS, System};
+use crate::support::steady;
+use crate::support::usage::Usage;
 use anyhow::Context as _;
 use benches::Feed;
 use proto::hearth::events_client::EventsClient;
@@ -24,16 +25,16 @@ const GOAL_HALF_P99_MS: f64 = 50.0;
 
 /// The built program, asked at its leader.
 #[derive(Debug)]
-pub(crate) struct Hearth {
+pub(super) struct Hearth {
     cluster: Cluster,
     leader: EventsClient<Channel>,
     /// Sent so far.
-    pub(crate) events: usize,
+    pub(super) events: usize,
 }
 
 impl Hearth {
     /// Three nodes with a small district, whose events so far end at `now_us`.
-    pub(crate) async fn start(folder: &Path, now_us: i64) -> anyhow::Result<Self> {
+    pub(super) async fn start(folder: &Path, now_us: i64) -> anyhow::Result<Self> {
         let cluster = Cluster::start(NODES, folder)?;
         cluster.fill(now_us).await?;
         let address = format!("http://{}", cluster.grpc);
@@ -42,7 +43,7 @@ impl Hearth {
     }
 
     /// Waits until the warehouses have packed what they were given: that is a part of what an event costs.
-    pub(crate) async fn settle(&self) -> anyhow::Result<()> {
+    pub(super) async fn settle(&self) -> anyhow::Result<()> {
         let cluster = &self.cluster;
         let is_folded = |node: usize| {
             let log = cluster.data.join(format!("node{node}")).join("hearth.duckdb.wal");
@@ -61,7 +62,7 @@ impl Hearth {
     }
 
     /// An open loop of events that happen now: a call counts from when it should have been sent.
-    pub(crate) async fn at_half_of(&self, most: f64) -> anyhow::Result<String> {
+    pub(super) async fn at_half_of(&self, most: f64) -> anyhow::Result<String> {
         let pace = (BATCH_EVENTS, Duration::from_secs_f64(2.0 * BATCH_EVENTS as f64 / most));
         let append = |events| {
             let (mut leader, request) =

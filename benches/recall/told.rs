@@ -1,6 +1,6 @@
 //! What the events tell somebody who knows the truth: the best that a detector could do.
 
-use crate::Hazard;
+use super::Hazard;
 use anyhow::Context as _;
 use schema::event::Event;
 use schema::table::Cell;
@@ -16,7 +16,7 @@ const CO: (f64, usize) = (50.0, 3);
 const DOORS: usize = 1;
 
 #[derive(Debug, Default)]
-pub(crate) struct Told {
+pub(super) struct Told {
     dwelling_of: HashMap<String, String>,
     /// By kind of hazard and dwelling: when a reading told of one.
     signs: BTreeMap<(&'static str, String), Vec<i64>>,
@@ -25,7 +25,7 @@ pub(crate) struct Told {
 }
 
 impl Told {
-    pub(crate) fn of(district: &District) -> anyhow::Result<Self> {
+    pub(super) fn of(district: &District) -> anyhow::Result<Self> {
         let mut told = Self::default();
         for row in district.rows("device").context("the devices of the district")? {
             if let [Cell::Text(device), Cell::Text(dwelling), ..] = &row[..] {
@@ -35,7 +35,7 @@ impl Told {
         Ok(told)
     }
 
-    pub(crate) fn see(&mut self, event: &Event) {
+    pub(super) fn see(&mut self, event: &Event) {
         let Some(dwelling) = self.dwelling_of.get(&event.device_id) else { return };
         let sign = match event.kind.as_str() {
             "gas" if event.value >= GAS.0 => "gas",
@@ -56,7 +56,7 @@ impl Told {
 
     /// Whether the events show a hazard: enough readings of it, or a silence longer than any that this
     /// home had without one.
-    pub(crate) fn shows(&self, hazard: &Hazard, truth: &[Hazard]) -> bool {
+    pub(super) fn shows(&self, hazard: &Hazard, truth: &[Hazard]) -> bool {
         let signs = |kind: &'static str| {
             let all =
                 self.signs.get(&(kind, hazard.dwelling.clone())).map_or(&[][..], Vec::as_slice);

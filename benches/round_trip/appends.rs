@@ -1,11 +1,12 @@
 //! Events made durable on three nodes, the client on the same machine: how many, how soon, and what each
 //! process takes for one. Every run is shown, and how busy somebody else kept the machine meanwhile.
 
-use super::cluster::{Cluster, HOMES};
-use super::echo::Echo;
-use super::latency::{Taken, closed_loop};
-use super::usage::{Usage, Used};
-use super::{REPETITIONS, Table, connect, disk, p50, p99, rate, time};
+use super::{REPETITIONS, Table, connect, p50, p99, rate, time};
+use crate::support::cluster::{Cluster, HOMES};
+use crate::support::disk;
+use crate::support::echo::Echo;
+use crate::support::latency::{Taken, closed_loop};
+use crate::support::usage::{Usage, Used};
 use benches::Feed;
 use proto::hearth::AppendRequest;
 use proto::hearth::events_client::EventsClient;

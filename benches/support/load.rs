@@ -1,10 +1,10 @@
 //! The same stream of events for every system, in the batches that the system takes best, and what each
 //! run of it took.
 
-use crate::cluster::HOMES;
-use crate::disk;
-use crate::latency::{Taken, middle};
-use crate::usage::{Usage, Used};
+use super::cluster::HOMES;
+use super::disk;
+use super::latency::{Taken, middle};
+use super::usage::{Usage, Used};
 use benches::Feed;
 use proto::hearth::Event;
 use std::fmt::Write as _;

@@ -1,0 +1,50 @@
+//! All benchmarks in one program, so that shared code is compiled and linked once.
+//!
+//! `HEARTH_BENCH` selects one. It is a variable because the arguments belong to the benchmark, and because the
+//! helper processes that a benchmark starts from this program inherit it. `make bench` sets it.
+
+mod apply;
+mod day;
+mod first_load;
+mod freeze;
+mod matching;
+mod memory;
+mod model_run;
+mod peers;
+mod policies;
+mod recall;
+mod record;
+mod round_trip;
+mod serving;
+mod soak;
+mod stalls;
+mod stream;
+mod support;
+mod vector_read;
+mod watch;
+
+#[expect(clippy::disallowed_methods, reason = "the environment selects the benchmark")]
+fn main() -> anyhow::Result<()> {
+    match std::env::var("HEARTH_BENCH").unwrap_or_default().as_str() {
+        "apply" => apply::main()?,
+        "day" => day::main()?,
+        "first_load" => first_load::main()?,
+        "freeze" => freeze::main()?,
+        "matching" => matching::main(),
+        "memory" => memory::main()?,
+        "model_run" => model_run::main(),
+        "peers" => peers::main()?,
+        "policies" => policies::main(),
+        "recall" => recall::main()?,
+        "record" => record::main()?,
+        "round_trip" => round_trip::main()?,
+        "serving" => serving::main()?,
+        "soak" => soak::main()?,
+        "stalls" => stalls::main()?,
+        "stream" => stream::main()?,
+        "vector_read" => vector_read::main(),
+        "watch" => watch::main(),
+        other => anyhow::bail!("HEARTH_BENCH={other:?} names no benchmark: run `make bench`"),
+    }
+    Ok(())
+}
