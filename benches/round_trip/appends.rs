@@ -66,7 +66,6 @@ pub(super) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<
     }
     runs.sort_by_key(|run| run.lanes);
     let shown = show(&runs);
-    println!("{shown}");
     table.add(&shown);
     Ok(())
 }
