@@ -316,7 +316,6 @@ impl ChroniclePlan {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use crate::views::view::FeatureView;
 
     fn view(entity: &str, feature: &str) -> Result<FeatureView, String> {
