@@ -114,7 +114,7 @@ async fn measure(folder: &Path, plan: &Plan) -> anyhow::Result<String> {
          | acknowledged after | events/s | append p50, p99, longest | applied everywhere after | in every warehouse \
          after | goal |\n|--:|--:|--:|--:|--:|--:|\n\
          | {seconds:.0} s | {:.0} k | {:.0}, {:.0}, {:.0} ms | {:.0} s | {:.0} s | {GOAL_S:.0} s |\n\n\
-         A leak was told after p50, p99, longest: {} ms while {rows} rows of registers were loaded in {:.0} s \
+         A leak was reported after p50, p99, longest: {} ms while {rows} rows of registers were loaded in {:.0} s \
          ({} leaks), {} ms while the day went in ({}). Goal: p99 1,000 ms.\n",
         plan.people,
         events as f64 / seconds / 1e3,

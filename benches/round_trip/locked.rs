@@ -61,21 +61,21 @@ pub(super) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<
         }
     }
     let [locked, open] = &took;
-    let what = "locked, three nodes: a program's score by entity, p50";
+    let what = "secure, three nodes: a program's score by entity, p50";
     table.line(what, time, p50(&by_program), "gRPC echo with TLS", p50(&echoed));
     table.line(what, time, p50(&by_program), "open", p50(&open.scores));
-    let what = "locked, three nodes: a person's score, with its entry of who saw whom, p50";
+    let what = "secure, three nodes: a person's score, with its audit log entry, p50";
     table.line(what, time, p50(&locked.scores), "gRPC echo with TLS", p50(&echoed));
     let events = |took: &Took| {
         took.appends.iter().map(|it| it.per_second() * EVENTS_PER_REQUEST as f64).collect()
     };
-    table.line("locked, three nodes: durable events", rate, events(locked), "open", events(open));
-    let what = "locked, three nodes: a query, with its entry of who saw whom, p50";
+    table.line("secure, three nodes: durable events", rate, events(locked), "open", events(open));
+    let what = "secure, three nodes: a query, with its audit log entry, p50";
     table.line(what, time, p50(&locked.queries), "open", p50(&open.queries));
     Ok(())
 }
 
-/// A service's login: it does not wait for the entry of who saw whom, as the owner does.
+/// A service's login: it does not wait for the audit log entry, as the owner does.
 fn program(cluster: &Cluster) -> anyhow::Result<Login> {
     cluster.run(&["account", "set", "scorer", "--program", "--role", "service"])?;
     let token =

@@ -135,7 +135,7 @@ impl Soak {
         let minutes = log.len();
         let mut text = format!(
             "\n{homes} residents, {} devices, 20 k events/s for {minutes} minutes into three nodes\n\n\
-         | minute | killed | k events | append p50, p99, longest ms | leak told p50, p99, longest ms | \
+         | minute | killed | k events | append p50, p99, longest ms | leak reported p50, p99, longest ms | \
          resident MB of each node |\n|--:|---|--:|---|---|---|\n",
             homes * 3
         );
@@ -275,7 +275,7 @@ async fn check(
     }
     let _ = writeln!(
         text,
-        "\nOn every node: {events} events, each once; {leaks_made} leaks, each one case, told to level 3 \
+        "\nOn every node: {events} events, each once; {leaks_made} leaks, each one case, escalated to level 3 \
          (looked up in {:.0?}).",
         begun.elapsed()
     );

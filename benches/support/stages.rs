@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 /// Tokio gives one name to the threads that serve sockets, which it starts first, and to those that may block.
 const TOKIO: &str = "tokio-rt-worker";
-const STAGES: [&str; 5] = ["door and log", "flush", "apply", "record", "other"];
+const STAGES: [&str; 5] = ["API and log", "flush", "apply", "record", "other"];
 const DOOR_AND_LOG: usize = 0;
 const FLUSH: usize = 1;
 const APPLY: usize = 2;
