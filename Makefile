@@ -107,8 +107,7 @@ program: native
 
 .PHONY: docs test-manual
 
-docs: native $(VENV)/.ready ## Generate the reference pages of the manual from the code
-	@$(CLIPPY) build $(ALL) --bins --examples
+docs: program $(VENV)/.ready ## Generate the reference pages of the manual from the code
 	@$(VENV)/bin/python .ci/reference.py $(HEARTH) docs/reference
 
 test-manual: program venv ## The manual's code blocks, links and generated pages; ARGS="-k PAGE" runs one page

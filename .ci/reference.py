@@ -91,7 +91,7 @@ def help_texts(*words: str) -> Iterator[tuple[tuple[str, ...], str]]:
 def options(text: str) -> list[tuple[str, str]]:
     found = re.findall(r"^ {2,6}([-<\[].*?)(?:  +(.*))?$", re.sub(r"\n {10}", "  ", text), re.M)
     return [(code(name), about.replace(' [default: ""]', "").replace("=]", "]").replace("<", "&lt;"))
-            for name, about in found if "--help" not in name]
+            for name, about in found if "--help" not in name and (about or name.startswith("-"))]
 
 
 def cli() -> Page:
@@ -184,8 +184,7 @@ def ask_empty_node(*queries: str) -> list[list[Record]]:
 def column_row(column: Record, declared: Record, classes: Record, note: str) -> tuple[str, ...]:
     name = column["column_name"]
     chinese, _, english = column["comment"].partition(" · ")
-    if declared.get("codes"):
-        english = re.sub(r"(?<=[;,] )([^\s,]+)(?= \w*[一-鿿])", r"`\1`", english).replace("; `", ": `")
+    english = re.sub(r"(?<=[;,] )([^\s,]+)(?= \w*[一-鿿])", r"`\1`", english).replace("; `", ": `")
     if (target := declared.get("refers")) and target != column["table_name"]:
         english += f" → {contents([target])}"
     if limits := declared.get("range") or declared.get("levels"):
@@ -206,7 +205,8 @@ def tables() -> Page:
     if odd := {name for topic in topics.values() for name in topic} ^ {column["table_name"] for column in columns}:
         sys.exit(f"table_notes.toml and the schema differ in {odd}")
     yield ("[SQL](sql.md) explains what applies to all tables. A column's [class](../concepts/security.md) decides who "
-           "sees it. An arrow points to the table that a key refers to. Live views are read from the node's memory.")
+           "sees it. An arrow points to the table that a key refers to. Live views are read from the node's memory. "
+           "Other views show what the caller may see of their tables.")
     yield table("Topic, Tables", ((topic, contents(names)) for topic, names in topics.items()))
     for topic, described in topics.items():
         yield f"## {topic}"
@@ -321,7 +321,7 @@ def report_catalogue() -> Page:
         yield f"## {report['id']}\n\n**{report['title']['en']} · {report['title']['zh']}** {report['question']['zh']}"
         yield table("Parameter, Type, Default, Description", (
             (code(it["name"]), it["type"] + (f", {it['min']} to {it['max']}" if "min" in it else ""), it["default"],
-             it["help"]["en"]) for it in report["parameters"]))
+             it["help"]["en"]) for it in report.get("parameters", [])))
         yield "Columns: " + ", ".join(f"`{it['name']}` ({it['title']['en']})" for it in report["columns"]) + "."
 
 

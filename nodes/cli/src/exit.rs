@@ -5,7 +5,7 @@ use replica::backup::BackupError;
 use tonic::Code;
 use warehouse::{FileError, FileFault};
 
-/// Success. A node was asked to stop.
+/// The command succeeded, or a node was asked to stop.
 pub const DONE: i32 = 0;
 /// Wrong usage or configuration. Do not restart a node until its file is corrected.
 pub const USAGE: i32 = 2;

@@ -23,7 +23,8 @@ TERMS = {
 }
 # The same words in their everyday sense.
 LITERAL = re.compile(
-    r"(front|inner|openings of the) doors?|door (sensor|contact|event|open|not opened)|and a room|locked an account",
+    r"(front|inner|openings of the) doors?|door (sensor|contact|event|open|not opened)|locked an account"
+    r"|(and|and a|building,) room|\(room\)",
     re.I,
 )
 
@@ -102,9 +103,10 @@ def test_the_hand_written_prose_is_within_its_limit():
 
 
 def test_the_manual_uses_the_terms_of_the_field():
+    texts = {path: LITERAL.sub("", re.sub(r"`.*?`|https?://\S+", "", prose(text))) for path, text in MANUAL.items()}
     found = [f"{path.name}: {context!r}: write {term}, or put a name in backticks"
-             for path, text in MANUAL.items() for word, term in TERMS.items()
-             for context in re.findall(rf"\b{word}\b.{{0,30}}", LITERAL.sub("", re.sub("`.*?`", "", prose(text))), re.I)]
+             for path, text in texts.items() for word, term in TERMS.items()
+             for context in re.findall(rf"\b{word}\b.{{0,30}}", text, re.I)]
     assert not found, "\n".join(found)
 
 
