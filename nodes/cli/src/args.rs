@@ -110,6 +110,7 @@ impl Remote {
 enum Command {
     /// Runs one node
     Serve {
+        /// The node's configuration file
         #[arg(long)]
         config: PathBuf,
         /// If this node's data are damaged or have diverged, moves them aside and copies the state from its peers.

@@ -29,7 +29,7 @@ WRAPPED = {
     "rumqttc": ("mqtt", ("nodes/connectors/mqtt/", "nodes/testing/cluster/rust/")),
 }
 # Named only by generated code, or listed to switch on a feature.
-USED_INDIRECTLY = {"prost", "tonic-prost", "arrow-ipc"}
+USED_INDIRECTLY = {"prost", "prost-types", "tonic-prost", "arrow-ipc"}
 ALL_KINDS = (None, "dev", "build")
 
 SOURCES = {path: text for crate in CRATES.values() for path, text in crate.files.items()}

@@ -29,6 +29,7 @@ pub(crate) enum AccountCommand {
     /// Sets a password: your own, or one for somebody who then chooses another
     Password {
         name: Option<String>,
+        /// A file with the new password
         #[arg(long)]
         password_file: Option<PathBuf>,
     },
@@ -38,6 +39,7 @@ pub(crate) enum AccountCommand {
         /// The configuration of the node on this machine
         #[arg(long)]
         config: PathBuf,
+        /// A file with the new password
         #[arg(long)]
         password_file: Option<PathBuf>,
     },
@@ -109,6 +111,7 @@ pub(crate) struct TokenArgs {
     /// What it may do: `hearth account list --roles` names the rights
     #[arg(long = "right", required = true)]
     rights: Vec<String>,
+    /// Days until the token expires
     #[arg(long, default_value_t = 90)]
     days: u32,
     /// A network from which it may be used, such as 10.0.9.0/24.

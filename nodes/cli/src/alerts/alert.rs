@@ -19,8 +19,10 @@ pub(crate) enum AlertCommand {
     Show { alert_id: String },
     /// Every change as it happens, one JSON object a line, until interrupted
     Watch {
+        /// Only this region and its parts
         #[arg(long, default_value = "")]
         region: String,
+        /// Resumes from this log index
         #[arg(long, default_value_t = 0)]
         from_log_index: u64,
     },
@@ -65,6 +67,7 @@ pub(crate) struct ActArgs {
     /// The actor's role in the case; by default the role that the case has recorded.
     #[arg(long, default_value = "")]
     role: String,
+    /// A note for the case's history
     #[arg(long, default_value = "")]
     note: String,
     /// What it was; needed to close

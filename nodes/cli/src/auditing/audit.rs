@@ -47,6 +47,7 @@ pub(crate) enum AuditCommand {
         /// Who has looked at it
         #[arg(long, env = "USER")]
         reviewer: String,
+        /// The reason for the verdict
         #[arg(long)]
         reason: String,
     },
@@ -58,6 +59,7 @@ pub(crate) enum AuditCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
+    /// The file to write
     #[arg(long)]
     out: PathBuf,
     /// The first: an entry's number, a date (UTC), or a time as 2026-01-31T08:00:00Z
@@ -76,10 +78,13 @@ pub(crate) struct OutcomeArgs {
     /// A CSV, XLSX or Parquet file of outcomes, with the columns observed, and entity or decision
     #[arg(long, conflicts_with_all = ["decision", "entity", "observed", "id"])]
     file: Option<PathBuf>,
+    /// The decision's id
     #[arg(long, default_value = "")]
     decision: String,
+    /// The entity's key; needs --model
     #[arg(long, default_value = "")]
     entity: String,
+    /// The model that scored the entity
     #[arg(long, default_value = "")]
     model: String,
     /// Of the newest score by this version

@@ -31,8 +31,10 @@ pub(crate) struct TrainArgs {
     /// The column that is learned: a class or, for linear and elastic-net, a number; k-means and pca take none
     #[arg(long, default_value = "")]
     pub(crate) label: String,
+    /// The model's name
     #[arg(long)]
     pub(crate) name: String,
+    /// The model's version
     #[arg(long, default_value = "1")]
     pub(crate) version: String,
     /// A feature view of the cluster whose row the model reads; the columns must be its features

@@ -16,13 +16,16 @@ pub(crate) enum ClusterCommand {
     /// Adds a node as a learner: it receives everything and does not vote
     Add {
         id: u64,
-        /// host:port of its ports
+        /// host:port of its gRPC API
         #[arg(long)]
         grpc: String,
+        /// host:port of its Flight SQL server
         #[arg(long)]
         flight: String,
+        /// host:port for replication
         #[arg(long)]
         raft: String,
+        /// host:port of its HTTP API
         #[arg(long)]
         http: String,
     },

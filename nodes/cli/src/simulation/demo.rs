@@ -41,8 +41,10 @@ pub(crate) struct DemoArgs {
     /// Where the cluster and the district are kept; made anew
     #[arg(long, default_value = ".data/demo")]
     dir: PathBuf,
+    /// The first node's gRPC port
     #[arg(long, default_value_t = 7400)]
     base_port: u16,
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// The folder with umafall/wrist.csv.gz; without that file a golden window of the model is streamed

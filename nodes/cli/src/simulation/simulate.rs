@@ -46,6 +46,7 @@ pub(crate) struct SimulateArgs {
     /// Today in the district's time (UTC+8) where it is not given
     #[arg(long, value_name = "DATE")]
     until: Option<NaiveDate>,
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// The share of households with sensors, 0 to 1

@@ -17,8 +17,10 @@ pub(crate) enum ClaimCommand {
     /// Opens an application for a subsidy.
     Open {
         claim: String,
+        /// The resident's key
         #[arg(long)]
         resident: String,
+        /// The policy's id
         #[arg(long)]
         policy: String,
         /// How it came in: counter, telephone, found
@@ -26,6 +28,7 @@ pub(crate) enum ClaimCommand {
         channel: String,
         #[command(flatten)]
         told: ToldArgs,
+        /// Who records it
         #[arg(long, env = "USER", default_value = "operator")]
         by: String,
     },
@@ -34,6 +37,7 @@ pub(crate) enum ClaimCommand {
         claim: String,
         #[command(flatten)]
         told: ToldArgs,
+        /// Who records it
         #[arg(long, env = "USER", default_value = "operator")]
         by: String,
     },
@@ -46,8 +50,10 @@ pub(crate) enum ClaimCommand {
         /// likely to be granted as filed
         #[arg(long, default_value = "waiting")]
         state: String,
+        /// The resident's key
         #[arg(long, default_value = "")]
         resident: String,
+        /// The policy's id
         #[arg(long, default_value = "")]
         policy: String,
         /// So many at most; 0 for all
@@ -68,6 +74,7 @@ pub(crate) enum ClaimCommand {
     /// One sheet with all that a household was paid in a year, and what it could have
     Statement {
         household: String,
+        /// The year, such as 2027
         #[arg(long)]
         year: i32,
         #[command(flatten)]
@@ -90,6 +97,7 @@ pub(crate) struct OfficeArgs {
     /// The office that writes
     #[arg(long, default_value = "区民政局")]
     office: String,
+    /// The office's telephone number
     #[arg(long, default_value = "")]
     telephone: String,
     /// For a page instead of a printer

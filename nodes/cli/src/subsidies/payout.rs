@@ -21,11 +21,13 @@ pub(crate) enum PayoutCommand {
     /// Sets what a policy may spend in a year
     Fund {
         policy: String,
+        /// The year, such as 2027
         #[arg(long)]
         year: u32,
         /// What it may spend up to now
         #[arg(long, default_value = "0")]
         from: String,
+        /// The new budget, in yuan
         #[arg(long)]
         to: String,
         #[command(flatten)]
@@ -34,6 +36,7 @@ pub(crate) enum PayoutCommand {
     /// Makes a batch of all that is due for a month and neither paid nor on its way
     Draft {
         batch: String,
+        /// The month, such as 2027-03
         #[arg(long)]
         month: String,
         #[command(flatten)]
@@ -59,12 +62,16 @@ pub(crate) enum PayoutCommand {
         #[arg(value_parser = ["hold", "release", "give_back", "withdraw"])]
         step: String,
         resident: String,
+        /// The policy's id
         #[arg(long, default_value = "")]
         policy: String,
+        /// The batch's id
         #[arg(long, default_value = "")]
         batch: String,
+        /// The month, such as 2027-03
         #[arg(long, default_value = "")]
         month: String,
+        /// The year, such as 2027
         #[arg(long, default_value_t = 0)]
         year: u32,
         #[command(flatten)]
@@ -96,8 +103,10 @@ pub(crate) enum PayoutCommand {
     /// Reconciles hearth's accounts with the finance department's release and the bank's statement.
     Reconcile {
         batch: String,
+        /// The finance department's release file
         #[arg(long)]
         release: PathBuf,
+        /// The bank's statement file
         #[arg(long)]
         statement: PathBuf,
         /// The columns and words of both files, as TOML
@@ -114,6 +123,7 @@ pub(crate) enum PayoutCommand {
     },
     /// Batches, or with --accounts where the money is
     List {
+        /// Lists account balances instead
         #[arg(long)]
         accounts: bool,
     },
@@ -127,8 +137,10 @@ pub(crate) enum PayoutCommand {
     /// Records a canteen meal and shows its price with the reason.
     Meal {
         resident: String,
+        /// The canteen's id
         #[arg(long)]
         canteen: String,
+        /// The full price, in yuan
         #[arg(long)]
         price: String,
         /// The terminal's idempotency key.
@@ -153,8 +165,10 @@ pub(crate) struct RecoverArgs {
     step: String,
     /// An id of yours
     recovery: String,
+    /// The resident's key
     #[arg(long, default_value = "")]
     resident: String,
+    /// The policy's id
     #[arg(long, default_value = "")]
     policy: String,
     /// The first month that was paid too much, or the month of a collection

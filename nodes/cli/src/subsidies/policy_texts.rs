@@ -37,6 +37,7 @@ pub(crate) enum TextCommand {
     Match(MatchArgs),
     /// Who is entitled and who is reached, by policy and street
     TakeUp {
+        /// The policy's id
         #[arg(long, default_value = "")]
         policy: String,
     },

@@ -24,7 +24,7 @@ TERMS = {
 # The same words in their everyday sense.
 LITERAL = re.compile(
     r"(front|inner|openings of the) doors?|door (sensor|contact|event|open|not opened)|locked an account"
-    r"|(and|and a|building,) room|\(room\)",
+    r"|and a room|\(room\)",
     re.I,
 )
 
