@@ -2,7 +2,7 @@
 
 use crate::accounts::{account, login};
 use crate::alerts::{alert, rules};
-use crate::analytics::{report, sql};
+use crate::analytics::{lake, report, sql};
 use crate::auditing::audit;
 use crate::ingestion::{dead_letters, events, feed, kind};
 use crate::models::validate::{self, ValidateArgs};
@@ -10,7 +10,7 @@ use crate::models::{model, score, train};
 use crate::operations::{cluster, dev, found, status};
 use crate::residents::{forget, portrait, scale};
 use crate::simulation::{demo, simulate};
-use crate::subsidies::{claim, payout, policy};
+use crate::subsidies::{claim, payout, policy, settings};
 use crate::terminal::harmless::on_a_line;
 use crate::terminal::output::{Format, exit_code, while_read};
 use crate::views::{verify_parity, view};
@@ -178,7 +178,7 @@ enum Command {
     /// Archives closed months of readings as Parquet files, and verifies and queries them.
     Lake {
         #[command(subcommand)]
-        command: crate::analytics::lake::LakeCommand,
+        command: lake::LakeCommand,
         #[command(flatten)]
         remote: Remote,
     },
@@ -255,7 +255,7 @@ enum Command {
     /// The district's own code and its holidays: show, set, load
     Settings {
         #[command(subcommand)]
-        command: crate::subsidies::settings::SettingsCommand,
+        command: settings::SettingsCommand,
         #[command(flatten)]
         remote: Remote,
     },
@@ -366,7 +366,7 @@ async fn dispatch(command: Command, serve: RunNode) -> anyhow::Result<i32> {
         Command::Events { command, remote } => dead_letters::run(command, &remote).await?,
         Command::Status { remote } => status::run(&remote).await?,
         Command::Cluster { command, remote } => cluster::run(command, &remote).await?,
-        Command::Lake { command, remote } => crate::analytics::lake::run(command, &remote).await?,
+        Command::Lake { command, remote } => lake::run(command, &remote).await?,
         Command::Model { command, remote } => model::run(command, &remote).await?,
         Command::Kind { command, remote } => kind::run(command, &remote).await?,
         Command::View { command, remote } => view::run(command, &remote).await?,
@@ -383,9 +383,7 @@ async fn dispatch(command: Command, serve: RunNode) -> anyhow::Result<i32> {
         Command::Scale(args) => scale::run(&args)?,
         Command::Alert { command, remote } => alert::run(command, &remote).await?,
         Command::Rules { command, remote } => rules::run(command, &remote).await?,
-        Command::Settings { command, remote } => {
-            crate::subsidies::settings::run(command, &remote).await?
-        }
+        Command::Settings { command, remote } => settings::run(command, &remote).await?,
         Command::Policy { command, remote } => policy::run(command, &remote).await?,
         Command::Claim { command, remote } => claim::run(command, &remote).await?,
         Command::Payout { command, remote } => payout::run(command, &remote).await?,
