@@ -12,7 +12,6 @@ TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
 # The one place that says where the program is.
 HEARTH := $(abspath $(TARGET))/debug/hearth
 HEARTH_RELEASE := $(abspath $(TARGET))/release/hearth
-FIGURES := $(abspath $(TARGET))/criterion
 CARGO := cargo
 # Without jemalloc, which takes minutes to build: for what is tried or tested, not run for real.
 LEAN := --no-default-features
@@ -34,7 +33,7 @@ endif
 step = @printf '\n== %(%H:%M:%S)T  %s\n' -1 "$(1)"
 
 .NOTPARALLEL:
-.PHONY: help native venv build demo package test test-rust faults faults-long test-python test-ballista older upgrade sim sim-long lint lint-rust lint-python fmt bench bench-peers bench-serving bench-stream bench-flight soak day clean
+.PHONY: help native venv build demo package test test-rust faults faults-long test-python test-ballista older upgrade sim sim-long lint lint-rust lint-python fmt bench benchmarks soak day clean
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-20s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -127,8 +126,8 @@ test-structure: $(VENV)/.ready ## The rules of the workspace; compiles nothing
 	@$(PYTEST) nodes/testing/structure
 
 test-ci: $(VENV)/.ready .ci/js/node_modules/.package-lock.json
-	$(call step,pytest .ci/tests)
-	@$(PYTEST) .ci/tests
+	$(call step,pytest .ci/tests benches/tests)
+	@$(PYTEST) .ci/tests benches/tests
 
 faults: program ## Kills, cuts, slow disks and wrong clocks, each at least once; SEED=n repeats an order
 	$(call step,fault suite)
@@ -209,76 +208,32 @@ fmt: ## Format the code
 	@$(CARGO) fmt --all
 
 # The program and its benches in one selection, so that nothing is compiled twice.
-BENCHES := --package hearth --package benches --bench '*'
-ONE_BENCH := --package hearth --package benches --bench
-
+BENCHES := --package hearth --package benches --bench bench
 # What is on the PATH wins over what was fetched; Debian puts servers where only root's PATH looks.
 PEERS := $(CURDIR)/.native/peers
 # With huge pages, as deploy/ starts it.
-MEASURE := _RJEM_MALLOC_CONF=thp:always,metadata_thp:auto HEARTH_BIN=$(HEARTH_RELEASE) CRITERION_HOME=$(FIGURES) \
-	HEARTH_RIVALS=$(CURDIR)/.native/rivals \
-	PATH="$$PATH:/usr/sbin:$(PEERS)/usr/bin:$(PEERS)/usr/sbin" $(CARGO) bench
+MEASURE := _RJEM_MALLOC_CONF=thp:always,metadata_thp:auto HEARTH_BIN=$(HEARTH_RELEASE) \
+	HEARTH_RIVALS=$(CURDIR)/.native/rivals PATH="$$PATH:/usr/sbin:$(PEERS)/usr/bin:$(PEERS)/usr/sbin" \
+	$(VENV)/bin/python benches/figures.py --results $(TARGET)/figures --rust "$(CARGO) bench $(BENCHES) --" --args="$(ARGS)"
+
+benchmarks: native $(VENV)/.ready
+	@deploy/peers/fetch
+	@deploy/peers/fetch-serving
+	$(call step,cargo build --release)
+	@$(CARGO) build --release $(BENCHES) --bin hearth
+
+bench: benchmarks ## Run all benchmarks and write docs/figures.md; bench-NAME runs one
+	@$(MEASURE) $(filter serving,$(MAKECMDGOALS))
+
+bench-%: benchmarks
+	@$(MEASURE) $*
 
 # `make bench serving` is `make bench-serving`.
-ifneq ($(filter serving,$(MAKECMDGOALS)),)
-.PHONY: serving
-bench: bench-serving
 serving: ; @:
-else
-bench: native ## Performance tables, each figure beside its peer and its floor
-	@deploy/peers/fetch
-	@deploy/peers/fetch-serving
-	$(call step,cargo build --release)
-	@$(CARGO) build --release $(BENCHES) --bin hearth --bin summary
-	$(call step,cargo bench)
-	@rm -rf $(FIGURES)
-	@$(MEASURE) $(BENCHES) $(ARGS)
-	$(call step,figures of this run)
-	@$(abspath $(TARGET))/release/summary $(FIGURES)
-	@for table in peers serving; do if [ -f $(FIGURES)/$$table.md ]; then cat $(FIGURES)/$$table.md; fi; done
-endif
 
-bench-peers: native ## Only durable events on three nodes, beside etcd and NATS JetStream
-	@deploy/peers/fetch
-	$(call step,cargo build --release)
-	@$(CARGO) build --release $(BENCHES) --bin hearth
-	$(call step,hearth beside its peers)
-	@$(MEASURE) $(ONE_BENCH) peers
+soak: bench-soak ## A quarter of an hour of a whole district's events with kills: latency, cases, memory
 
-bench-serving: native ## Only scores by entity, beside MLServer, Feast with Redis, and a service made by hand
-	@deploy/peers/fetch-serving
-	$(call step,cargo build --release)
-	@$(CARGO) build --release $(BENCHES) --bin hearth
-	$(call step,hearth beside its rivals in serving; ARGS=--quick for a short look)
-	@$(MEASURE) $(ONE_BENCH) serving -- $(ARGS)
-
-bench-stream: native ## From an event to its score at a subscriber, beside NATS with Redis and ONNX Runtime
-	@deploy/peers/fetch
-	@deploy/peers/fetch-serving
-	$(call step,cargo build --release)
-	@$(CARGO) build --release $(ONE_BENCH) stream --bin hearth
-	$(call step,$(or $(HEARTH_PEOPLE),416000) residents with and without models)
-	@HEARTH_PEOPLE=$(or $(HEARTH_PEOPLE),416000) $(MEASURE) $(ONE_BENCH) stream
-
-bench-flight: native venv ## Only Arrow Flight SQL, beside a pyarrow server and DuckDB in process
-	$(call step,cargo build --release)
-	@$(CARGO) build --release $(BENCHES) --bin hearth
-	$(call step,$(or $(HEARTH_PEOPLE),416000) residents over Flight)
-	@$(VENV)/bin/python benches/flight.py $(HEARTH_RELEASE) $(HEARTH_PEOPLE)
-
-soak: native ## A quarter of an hour of a whole district's events with kills: latency, cases, memory
-	$(call step,cargo build --release)
-	@$(CARGO) build --release $(ONE_BENCH) soak --bin hearth
-	$(call step,soak of $(or $(HEARTH_MINUTES),15) minutes)
-	@HEARTH_MINUTES=$(or $(HEARTH_MINUTES),15) $(MEASURE) $(ONE_BENCH) soak
-
-day: native ## A whole district's registers into one node; then a day of it, 13 million events, into three
-	$(call step,cargo build --release)
-	@$(CARGO) build --release $(ONE_BENCH) first_load --bench day --bin hearth
-	$(call step,the registers of $(or $(HEARTH_PEOPLE),416000) residents)
-	@HEARTH_PEOPLE=$(or $(HEARTH_PEOPLE),416000) $(MEASURE) $(ONE_BENCH) first_load
-	$(call step,a day of $(or $(HEARTH_PEOPLE),416000) residents)
-	@HEARTH_PEOPLE=$(or $(HEARTH_PEOPLE),416000) $(MEASURE) $(ONE_BENCH) day
+day: bench-first_load bench-day ## A whole district's registers into one node; then a day of its events into three
 
 clean: ## Remove what was built; the libraries and clients in .native stay
 	@$(CARGO) clean

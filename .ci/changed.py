@@ -15,7 +15,7 @@ TARGETS = {
     "lint-js": r"\.[cm]?[jt]sx?$|^\.ci/js/",
     "lint-deps": r"Cargo\.(toml|lock)$|deny\.toml",
     "test-structure": r".",
-    "test-ci": r"^\.ci/|^ruff\.toml",
+    "test-ci": r"^benches/|^\.ci/|^ruff\.toml",
     "compile": r"^(benches|raft/simulation|.*/examples)/.*\.rs$|^Cargo\.toml|^\.cargo/config",
     "test-python-package": r"^models/python/.*\.py$",
 }

@@ -73,8 +73,8 @@ def peer_of(file: Path) -> Iterator[flight.FlightClient]:
 
 
 @contextmanager
-def node_with(program: str, district: Path) -> Iterator[tuple[str, int]]:
-    """Gives its Flight address and its process."""
+def node_with(program: str, district: Path) -> Iterator[dict]:
+    """Gives its addresses and its process."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
@@ -84,7 +84,7 @@ def node_with(program: str, district: Path) -> Iterator[tuple[str, int]]:
             assert dev.stdout
             node = json.loads(dev.stdout.readline())["nodes"][0]
             subprocess.run([program, "load", district, "--addr", node["grpc"]], stdout=sys.stderr, check=True)
-            yield node["flight"], node["pid"]
+            yield node
         finally:
             dev.terminate()
 
@@ -160,7 +160,7 @@ def measure(address: str, pid: int, peer: flight.FlightClient, here: duckdb.Duck
             line(f"{what} through ADBC", call, "a bare Flight call", bare, 200, goal)
 
 
-def main(program: str, people: str = "416000") -> None:
+def main(program: str, people: str = os.environ.get("HEARTH_PEOPLE", "416000")) -> None:
     with tempfile.TemporaryDirectory(dir=Path(program).parent) as folder:
         district, file = Path(folder, "district"), Path(folder, "peer.duckdb")
         words = ["simulate", "--people", people, "--days", "0", "--out", str(district)]
@@ -172,7 +172,7 @@ def main(program: str, people: str = "416000") -> None:
                 else:
                     table.unlink()
         with node_with(program, district) as node, peer_of(file) as peer, duckdb.connect(str(file), read_only=True) as here:
-            measure(*node, peer, here)
+            measure(node["flight"], node["pid"], peer, here)
 
 
 if __name__ == "__main__":

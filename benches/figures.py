@@ -1,0 +1,154 @@
+"""Runs benchmarks, stores each result, and writes docs/figures.md once all are of this commit and machine."""
+
+import argparse
+import json
+import os
+import platform
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+import tomllib
+from dataclasses import asdict, dataclass, field
+from itertools import groupby
+from pathlib import Path
+
+PAGE = Path("docs/figures.md")
+# These change a workload, which its method would then not describe.
+SIZE_VARIABLES = {"HEARTH_PEOPLE", "HEARTH_HOMES", "HEARTH_DAYS", "HEARTH_MINUTES"}
+HEADER = """<!-- Written by `make bench`. Edit the methods in benches/benchmarks.toml. -->
+# Figures
+
+Measured with a release build of commit {commit} on this machine: {machine}.
+
+Clients, nodes and peers share the machine, and the nodes ask for huge pages. A floor is a baseline that does the least
+possible work; ratios vary less between runs than times do. See [how to run the benchmarks](../benches/README.md).
+"""
+
+
+@dataclass
+class Benchmark:
+    title: str
+    method: str
+    script: str = ""
+    baselines: dict[str, list[str]] = field(default_factory=dict)
+
+
+@dataclass
+class Origin:
+    commit: str
+    machine: str
+    # Tells two machines of one type apart. It is not published.
+    host: str
+
+
+def source_commit() -> str:
+    """The last commit that changed more than the page; empty if there are uncommitted changes."""
+    def git(*words: str) -> str:
+        return subprocess.check_output(["git", *words, "--", ".", f":!{PAGE}"], text=True).strip()
+
+    return "" if git("status", "--porcelain") else git("log", "-1", "--format=%H")[:10]
+
+
+def machine() -> str:
+    model = re.search(r"^model name\s*: (.*)", Path("/proc/cpuinfo").read_text(), re.M)
+    memory_gib = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
+    return (f"{model[1] if model else platform.machine()}, {len(os.sched_getaffinity(0))} logical processors, "
+            f"{memory_gib:.0f} GiB, {platform.freedesktop_os_release()['PRETTY_NAME']}")
+
+
+def duration(ns: float) -> str:
+    for unit, size in (("s", 1e9), ("ms", 1e6), ("us", 1e3)):
+        if ns >= size:
+            return f"{ns / size:.2f} {unit}"
+    return f"{ns:.1f} ns"
+
+
+def criterion_table(folder: Path, baselines: dict[str, list[str]]) -> str:
+    medians = {}
+    for path in sorted(folder.glob("**/new/estimates.json")):
+        name = json.loads(path.with_name("benchmark.json").read_text())["full_id"]
+        medians[name] = json.loads(path.read_text())["median"]["point_estimate"]
+    rows = []
+    for name, ns in medians.items():
+        ratios = (f"{ns / medians[other]:.2f} times `{other}`" for other in baselines.get(name, []) if other in medians)
+        rows.append(f"| `{name}` | {duration(ns)} | {', '.join(ratios)} |")
+    return "\n".join(["| measurement | median | ratio |", "|---|--:|---|", *rows]) if rows else ""
+
+
+def markdown(output: list[str]) -> str:
+    """Keeps the rows of a table together and makes each other line a paragraph."""
+    blocks = []
+    for is_table, lines in groupby(map(str.strip, output), key=lambda line: line.startswith("|")):
+        blocks += ["\n".join(lines)] if is_table else [line for line in lines if line]
+    return "\n\n".join(blocks)
+
+
+def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
+    """Runs a benchmark and shows its output. Returns its figures, or nothing if it failed."""
+    with tempfile.TemporaryDirectory() as folder:
+        environment = os.environ | {"HEARTH_BENCH": name, "CRITERION_HOME": folder}
+        output = []
+        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
+            for line in process.stdout or ():
+                print(line, end="", flush=True)
+                output.append(line)
+        if process.returncode:
+            return ""
+        return criterion_table(Path(folder), benchmark.baselines) or markdown(output)
+
+
+def page(benchmarks: dict[str, Benchmark], results: Path, origin: Origin) -> str:
+    """Raises ValueError unless every benchmark has a result of this origin."""
+    stored = {path.stem: json.loads(path.read_text()) for path in results.glob("*.json")}
+    if lacking := [name for name in benchmarks if stored.get(name, {}).get("origin") != asdict(origin)]:
+        raise ValueError(f"no result of commit {origin.commit} on this machine for {', '.join(lacking)}")
+    text = HEADER.format(**asdict(origin))
+    for name, benchmark in benchmarks.items():
+        figures = stored[name]["figures"] or "**This benchmark failed**, so it has no figures."
+        text += f"\n## {benchmark.title}\n\n{benchmark.method} Run it with `make bench-{name}`.\n\n{figures}\n"
+    return text
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("names", nargs="*", help="the benchmarks to run; all by default")
+    parser.add_argument("--results", type=Path, required=True, help="the folder of stored results")
+    parser.add_argument("--rust", type=shlex.split, required=True, help="the command that runs main.rs")
+    parser.add_argument("--args", type=shlex.split, default=[], help="arguments for the benchmark")
+    options = parser.parse_args()
+    listed = tomllib.loads(Path("benches/benchmarks.toml").read_text("utf-8"))
+    benchmarks = {name: Benchmark(**keys) for name, keys in listed.items()}
+    if unknown := [name for name in options.names if name not in benchmarks]:
+        sys.exit(f"there is no benchmark {unknown[0]}: choose from {', '.join(benchmarks)}")
+    origin = Origin(source_commit(), machine(), platform.node())
+    is_trial = not origin.commit or options.args or SIZE_VARIABLES & os.environ.keys()
+    if is_trial:
+        print("Results will not be stored: there are uncommitted changes, arguments or a changed workload size.")
+    options.results.mkdir(parents=True, exist_ok=True)
+    failed = []
+    for name in options.names or benchmarks:
+        benchmark = benchmarks[name]
+        print(f"\n== {name}: {benchmark.title}", flush=True)
+        script = [sys.executable, f"benches/{benchmark.script}", os.environ["HEARTH_BIN"]]
+        figures = measure(name, benchmark, (script if benchmark.script else options.rust) + options.args)
+        if not figures:
+            failed.append(name)
+        if not is_trial:
+            if source_commit() != origin.commit:
+                sys.exit(f"the checkout changed while {name} ran, so its result is not stored")
+            result = {"origin": asdict(origin), "figures": figures}
+            (options.results / f"{name}.json").write_text(json.dumps(result))
+    if not is_trial:
+        try:
+            PAGE.write_text(page(benchmarks, options.results, origin), "utf-8")
+            print(f"wrote {PAGE}")
+        except ValueError as error:
+            print(f"{PAGE} is unchanged: {error}")
+    if failed:
+        sys.exit(f"failed: {', '.join(failed)}; run one again with `make bench-{failed[0]}`")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,104 @@
+"""The writer of docs/figures.md, in a scratch repository whose benchmarks print fixed text."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tomllib
+from pathlib import Path
+
+import pytest
+
+BENCHES = Path(__file__).resolve().parents[1]
+PAGE = Path("docs/figures.md")
+FILES = {
+    ".gitignore": "results",
+    PAGE: "old",
+    "benches/benchmarks.toml": """
+        plain = { title = "Plain", method = "First method." }
+        timed = { title = "Timed", method = "Second method.", baselines = { "g/1500" = ["g/500"] } }
+        python = { title = "Python", method = "Third method.", script = "script.py" }
+    """,
+    "benches/script.py": "import sys; print('measured', sys.argv[1])",
+    "rust.sh": r"""
+        printf 'before\n| a |\n|---|\n| 1 |\nafter\n'
+        [ $HEARTH_BENCH = timed ] && for ns in 1500 500; do
+            mkdir -p $CRITERION_HOME/g/$ns/new && cd $CRITERION_HOME/g/$ns/new
+            echo '{"full_id": "g/'$ns'"}' > benchmark.json
+            echo '{"median": {"point_estimate": '$ns'}}' > estimates.json
+        done
+        [ $HEARTH_BENCH = "$EDITS" ] && touch edited
+        [ $HEARTH_BENCH != "$FAILS" ]
+    """,
+}
+
+
+def commit():
+    subprocess.run("git add -A && git -c user.name=t -c user.email=t@example.org commit -qm t", shell=True, check=True)
+
+
+def bench(*words, **variables):
+    command = [sys.executable, BENCHES / "figures.py", "--results=results", "--rust=sh rust.sh", *words]
+    environment = {"PATH": os.environ["PATH"], "HEARTH_BIN": "program"} | variables
+    return subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+
+
+@pytest.fixture(autouse=True)
+def repository(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    for name, text in FILES.items():
+        Path(name).parent.mkdir(exist_ok=True)
+        Path(name).write_text(text)
+    subprocess.run(["git", "init", "-q"], check=True)
+    commit()
+
+
+def test_the_page_has_the_commit_and_each_method_beside_its_figures():
+    assert bench().returncode == 0
+    head, plain, timed, python = PAGE.read_text().split("\n## ")
+    assert subprocess.check_output(["git", "rev-parse", "HEAD"], text=True)[:10] in head
+    assert "First method." in plain and "before\n\n| a |\n|---|\n| 1 |\n\nafter" in plain
+    assert "Second method." in timed and "| `g/1500` | 1.50 us | 3.00 times `g/500` |" in timed
+    assert "measured program" in python
+
+
+def test_a_failure_keeps_the_other_results_and_can_be_run_again_alone():
+    failed = bench(FAILS="plain")
+    assert failed.returncode == 1 and "make bench-plain" in failed.stderr
+    _, plain, *others = PAGE.read_text().split("\n## ")
+    assert "failed" in plain and "| 1 |" not in plain and "1.50 us" in others[0]
+    commit()
+    assert bench("plain", FAILS="timed").returncode == 0
+    _, plain, *kept = PAGE.read_text().split("\n## ")
+    assert "| 1 |" in plain and kept == others
+
+
+@pytest.mark.parametrize("other", ["commit", "machine", "host"])
+def test_results_of_different_origins_are_not_mixed(other):
+    bench("plain")
+    if other == "commit":
+        Path("new").touch()
+        commit()
+    else:
+        result = json.loads(Path("results/plain.json").read_text())
+        result["origin"][other] = "another"
+        Path("results/plain.json").write_text(json.dumps(result))
+    assert bench("timed", "python").stdout.endswith("on this machine for plain\n")
+    assert PAGE.read_text() == "old"
+
+
+def test_a_changed_workload_or_checkout_stores_nothing():
+    assert "not be stored" in bench("--args=--quick").stdout
+    assert "not be stored" in bench(HEARTH_PEOPLE="10").stdout
+    assert "checkout changed" in bench(EDITS="plain").stderr
+    assert "not be stored" in bench().stdout
+    assert "choose from plain" in bench("plane").stderr
+    assert PAGE.read_text() == "old" and not list(Path("results").iterdir())
+
+
+def test_every_benchmark_has_a_method():
+    listed = tomllib.loads((BENCHES / "benchmarks.toml").read_text("utf-8"))
+    rust = re.findall(r'"(\w+)" =>', (BENCHES / "main.rs").read_text("utf-8"))
+    scripts = [path.name for path in BENCHES.glob("*.py") if path.name != "figures.py"]
+    assert {keys.get("script", name) for name, keys in listed.items() if keys["method"]} == {*rust, *scripts}
