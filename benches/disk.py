@@ -1,4 +1,4 @@
-"""Disk space, report times and the parity check on one small district. Usage: disk.py HEARTH [PEOPLE]"""
+"""Disk space, report times and the parity check on one small district. Arguments: HEARTH [PEOPLE]"""
 
 import csv
 import os
@@ -9,7 +9,8 @@ import time
 from pathlib import Path
 
 import duckdb
-from flight import node_with
+
+from benches.flight import node_with
 
 
 def main(program: str, people: str = os.environ.get("HEARTH_PEOPLE", "5000")) -> None:

@@ -81,8 +81,8 @@ def markdown(output: list[str]) -> str:
     """Keeps the rows of a table together and makes each other line a paragraph."""
     blocks = []
     for is_table, lines in groupby(map(str.strip, output), key=lambda line: line.startswith("|")):
-        blocks += ["\n".join(lines)] if is_table else [line for line in lines if line]
-    return "\n\n".join(blocks)
+        blocks.append(("\n" if is_table else "\n\n").join(filter(None, lines)))
+    return "\n\n".join(filter(None, blocks))
 
 
 def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
@@ -131,7 +131,7 @@ def main() -> None:
     for name in options.names or benchmarks:
         benchmark = benchmarks[name]
         print(f"\n== {name}: {benchmark.title}", flush=True)
-        script = [sys.executable, f"benches/{benchmark.script}", os.environ["HEARTH_BIN"]]
+        script = [sys.executable, "-m", f"benches.{Path(benchmark.script).stem}", os.environ["HEARTH_BIN"]]
         figures = measure(name, benchmark, (script if benchmark.script else options.rust) + options.args)
         if not figures:
             failed.append(name)
