@@ -91,8 +91,7 @@ async fn measure(folder: &Path, plan: &Plan) -> anyhow::Result<String> {
         let mut flight =
             flight_client::Client::connect(&format!("http://{}", member.flight)).await?;
         flight.wait_for(through);
-        let count = flight.query("SELECT count(*) FROM sensor_event");
-        let answered = count.await?;
+        let answered = flight.query("SELECT count(*) FROM sensor_event").await?;
         let batch = answered.batches.first().context("a count")?;
         let found = batch.column(0).as_primitive::<Int64Type>().value(0);
         let different = different as i64 + READINGS_OF_A_LEAK * leaks.len() as i64;

@@ -13,7 +13,7 @@ import pytest
 BENCHES = Path(__file__).resolve().parents[1]
 PAGE = Path("docs/figures.md")
 FILES = {
-    ".gitignore": "results",
+    ".gitignore": "results\n__pycache__",
     PAGE: "old",
     "benches/benchmarks.toml": """
         plain = { title = "Plain", method = "First method." }
