@@ -44,45 +44,25 @@ pub(crate) enum AccountCommand {
         password_file: Option<PathBuf>,
     },
     /// Ends all sessions of an account and blocks new ones.
-    Lock {
-        name: String,
-    },
+    Lock { name: String },
     /// Allows an account to sign in again.
-    Unlock {
-        name: String,
-    },
+    Unlock { name: String },
     /// Removes an account permanently; its name is never reused.
-    Remove {
-        name: String,
-    },
+    Remove { name: String },
     /// Revokes a session or a token by its id.
-    End {
-        id: String,
-    },
+    End { id: String },
     /// Issues a service token, which is shown only once.
     Token(TokenArgs),
     /// Approves a change that another administrator has proposed.
-    Agree {
-        number: u64,
-    },
+    Agree { number: u64 },
     /// Rejects a proposed change.
-    Decline {
-        number: u64,
-    },
+    Decline { number: u64 },
     /// Records the review of an emergency access.
-    Review {
-        number: u64,
-        found: String,
-    },
+    Review { number: u64, found: String },
     /// Sets the password and session policy: nist or dengbao-3.
-    Settings {
-        preset: String,
-    },
+    Settings { preset: String },
     /// Opens somebody's portrait in an emergency; an auditor looks at it afterwards
-    BreakGlass {
-        resident: String,
-        reason: String,
-    },
+    BreakGlass { resident: String, reason: String },
     /// Prints a join token that is valid for three machines and one hour.
     Invite,
 }
