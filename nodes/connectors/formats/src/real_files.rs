@@ -93,7 +93,7 @@ fn the_documented_example_works() {
     let page = String::from_utf8(fuzz::file("docs/reference/mapping-files.md")).unwrap();
     let example = page.split_once("## An example").unwrap().1;
     let mut blocks = example.split("```").skip(1).step_by(2);
-    let rows = blocks.next().unwrap().trim_start().to_owned();
+    let rows = blocks.next().unwrap().trim_start_matches("csv\n").to_owned();
     let mapping = Mapping::parse(blocks.next().unwrap().strip_prefix("toml").unwrap()).unwrap();
     let events: Vec<Event> = Reader::new(std::io::Cursor::new(rows), "export.csv", &mapping)
         .map(Result::unwrap)
