@@ -231,6 +231,7 @@ bench-%: benchmarks
 # `make bench serving` is `make bench-serving`.
 serving: ; @:
 
+soak: export HEARTH_MINUTES ?= 15
 soak: bench-soak ## A quarter of an hour of a whole district's events with kills: latency, cases, memory
 
 day: bench-first_load bench-day ## A whole district's registers into one node; then a day of its events into three

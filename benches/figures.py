@@ -32,6 +32,7 @@ class Benchmark:
     title: str
     method: str
     script: str = ""
+    variables: dict[str, str] = field(default_factory=dict)
     baselines: dict[str, list[str]] = field(default_factory=dict)
 
 
@@ -88,7 +89,7 @@ def markdown(output: list[str]) -> str:
 def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
     """Runs a benchmark and shows its output. Returns its figures, or nothing if it failed."""
     with tempfile.TemporaryDirectory() as folder:
-        environment = os.environ | {"HEARTH_BENCH": name, "CRITERION_HOME": folder}
+        environment = benchmark.variables | os.environ | {"HEARTH_BENCH": name, "CRITERION_HOME": folder}
         output = []
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
             for line in process.stdout or ():

@@ -18,9 +18,9 @@ FILES = {
     "benches/benchmarks.toml": """
         plain = { title = "Plain", method = "First method." }
         timed = { title = "Timed", method = "Second method.", baselines = { "g/1500" = ["g/500"] } }
-        python = { title = "Python", method = "Third method.", script = "script.py" }
+        python = { title = "Python", method = "Third method.", script = "script.py", variables = { N = "3" } }
     """,
-    "benches/script.py": "import sys; print('measured', sys.argv[1])",
+    "benches/script.py": "import os, sys; print('measured', sys.argv[1], os.environ['N'])",
     "rust.sh": r"""
         printf 'before\n| a |\n|---|\n| 1 |\nafter\n'
         [ $HEARTH_BENCH = timed ] && for ns in 1500 500; do
@@ -60,7 +60,7 @@ def test_the_page_has_the_commit_and_each_method_beside_its_figures():
     assert subprocess.check_output(["git", "rev-parse", "HEAD"], text=True)[:10] in head
     assert "First method." in plain and "before\n\n| a |\n|---|\n| 1 |\n\nafter" in plain
     assert "Second method." in timed and "| `g/1500` | 1.50 us | 3.00 times `g/500` |" in timed
-    assert "measured program" in python
+    assert "measured program 3" in python
 
 
 def test_a_failure_keeps_the_other_results_and_can_be_run_again_alone():
