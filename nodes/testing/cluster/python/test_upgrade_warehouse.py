@@ -64,7 +64,8 @@ def test_old_and_new_files_read_together_and_views_are_put_right(tmp_path, older
         for at in range(3):
             assert nodes.rows("SELECT ts FROM sensor_event WHERE ts = '2026-01-10 07:06:40+08'", at) == [(READ_AT,)] * 2
 
-        [create] = re.findall(r"CREATE EXTERNAL TABLE[^`]+", (REPOSITORY / "docs/how-to/use-the-lake.md").read_text("utf-8"))
+        page = (REPOSITORY / "docs/how-to/use-the-lake.md").read_text("utf-8")
+        [create] = re.findall(r"CREATE EXTERNAL TABLE[^`]+", page)
         engine = SessionContext()
         engine.sql(create.replace("'lake/", f"'{nodes.lake()}/"))
         assert engine.sql("SELECT ts FROM sensor_event").to_pylist() == [{"ts": READ_AT}] * 2
