@@ -6,7 +6,7 @@ import os
 import sys
 import time
 import tomllib
-from datetime import date
+from datetime import date, datetime, timedelta, timezone
 from pathlib import Path
 
 import numpy as np
@@ -29,7 +29,11 @@ MODELS = ("fall_risk", "fall_detect", "home_hazard")
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    with secure_cluster(tmp_path_factory.mktemp("sensors"), people=1_000, days=1) as site:
+    with secure_cluster(tmp_path_factory.mktemp("sensors")) as site:
+        # The events end at midnight in UTC+8. For the next six hours they would count as live and could open cases.
+        end = (datetime.now(timezone(timedelta(hours=8))) - timedelta(hours=6)).date()
+        site.done("simulate", "--people", 1_000, "--days", 1, "--until", end, "--out", site.folder / "district")
+        site.done("load", site.folder / "district")
         site.sam = site.person("sam", "data_scientist")
         yield site
 
