@@ -67,7 +67,9 @@ async fn what_was_acknowledged_is_there_after_all_nodes_died_at_once() {
     within(Duration::from_secs(30), "events before the kill", wanted(400)).await;
     let mut recorded = Vec::new();
     for node in &cluster.nodes {
-        recorded.push(node.status().await.unwrap().recorded_index);
+        // The status also counts entries without rows, whose index reaches the disk only later.
+        let newest = "SELECT max(log_index)::BIGINT FROM sensor_event";
+        recorded.push(number(node, answer.log_index, newest).await as u64);
     }
     for node in &mut cluster.nodes {
         node.kill();
