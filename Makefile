@@ -76,14 +76,18 @@ package: native ## A Debian package: the program with its libraries, and a node 
 CLIPPY := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__ $(CARGO)
 # Always the whole workspace: another selection changes features, and cargo would compile dependencies again.
 ALL := --workspace $(LEAN)
+# Cargo compiles a build dependency differently when a selected target also links it. These two tests link all such
+# crates, so a selection that includes them reuses what `make compile` built.
+SOME := $(ALL) --test zoo --test boxed
 LOGS := $(abspath $(TARGET))/test-logs
 END_TO_END := nodes/testing/cluster/python
 FILES := $(END_TO_END)
+TARGETS := $(ALL)
 WORKERS := 2
 BASE := HEAD
 PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(VENV)/bin/python -m pytest -q -rsfE \
 	--tb=short --timeout 900 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
-SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --test sim \
+SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --test boxed --test sim \
 	--config profile.dev.package.raft.opt-level=1 --config profile.dev.package.raft.codegen-units=4
 export PATH := $(PATH):$(CURDIR)/.native/tools/cargo-nextest/bin:$(CURDIR)/.native/tools/cargo-deny/bin
 
@@ -100,9 +104,8 @@ compile: native ## Compile the program, tests, benches and simulation with clipp
 	@$(CLIPPY) build $(ALL) --keep-going --bins --tests --examples --bench '*'
 	@$(SIMULATE) --no-run
 
-# Naming one test makes cargo choose the same features as for all tests.
 program: native
-	@$(CLIPPY) build $(ALL) --bin hearth --test zoo --examples
+	@$(CLIPPY) build $(SOME) --bin hearth --examples
 
 .PHONY: docs test-manual
 
@@ -115,11 +118,12 @@ test-manual: program venv ## The manual's code blocks, links and generated pages
 test-rust: program ## The Rust tests; ARGS names some of them
 	$(call step,cargo nextest)
 	@.ci/tool cargo-nextest 0.9.132
-	@$(CLIPPY) nextest run $(ALL) $(ARGS)
+	@$(CLIPPY) nextest run $(TARGETS) $(ARGS)
 
+# `--doc` would be another selection, so doctests are chosen by the `(line N)` in their names.
 test-doc: native ## The Rust examples in the crates' documentation
-	$(call step,cargo test --doc)
-	@$(CLIPPY) test $(ALL) --doc --no-fail-fast
+	$(call step,doctests)
+	@$(CLIPPY) test $(ALL) --quiet --no-fail-fast -- '(line' | grep -Ev '^$$|^running 0 tests|ok. 0 passed'
 
 test-structure: $(VENV)/.ready ## The rules of the workspace; compiles nothing
 	$(call step,pytest nodes/testing/structure)
@@ -131,11 +135,11 @@ test-ci: $(VENV)/.ready .ci/js/node_modules/.package-lock.json
 
 faults: program ## Kills, cuts, slow disks and wrong clocks, each at least once; SEED=n repeats an order
 	$(call step,fault suite)
-	@HEARTH_FAULTS_S=180 SEED=$(SEED) $(CLIPPY) test $(ALL) --test faults -- --ignored --nocapture --test-threads 1 fault_after_fault
+	@HEARTH_FAULTS_S=180 SEED=$(SEED) $(CLIPPY) test $(SOME) --test faults -- --ignored --nocapture --test-threads 1 fault_after_fault
 
 faults-long: program ## The same for at least half an hour, and then the leader is killed 200 times
 	$(call step,fault suite of 1800 s and 200 kills)
-	@HEARTH_FAULTS_S=1800 SEED=$(SEED) $(CLIPPY) test $(ALL) --test faults -- --ignored --nocapture --test-threads 1
+	@HEARTH_FAULTS_S=1800 SEED=$(SEED) $(CLIPPY) test $(SOME) --test faults -- --ignored --nocapture --test-threads 1
 
 test-python: program venv ## Python clients and the manual against real clusters; FILES names some test files
 	$(call step,pytest $(FILES))

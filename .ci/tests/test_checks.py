@@ -83,6 +83,6 @@ def test_every_stage_runs_and_the_end_repeats_failures_and_skips(run):
 def test_check_selects_what_a_change_touches(monkeypatch):
     monkeypatch.chdir(ROOT)
     assert changed.plan(["models/README.md"]) == [["test-structure"]]
-    *linters, (_, arguments) = changed.plan(["models/registry/src/lib.rs", f"{changed.CLUSTER}/rust/backup.rs"])
+    *linters, (*_, arguments) = changed.plan(["models/registry/src/lib.rs", f"{changed.CLUSTER}/rust/backup.rs"])
     assert linters == [["lint-format"], ["test-structure"]]
     assert "package(registry)" in arguments and "package(models)" not in arguments and "/^backup::/" in arguments
