@@ -57,6 +57,14 @@ pub(crate) fn own_events(
             format!("{file} is one JSON list: write one event a line, as `jq -c '.[]'` does");
         return Err(Failure::refused(said).into());
     }
+    if let Some(Ok((_, first))) = lines.peek()
+        && !first.contains('{')
+        && ["csv", "CSV", "tsv", "TSV"].into_iter().any(is_a)
+    {
+        let file = file.display();
+        let said = format!("{file} is not NDJSON: describe its columns with --mapping M.toml");
+        return Err(Failure::refused(said).into());
+    }
     Ok(Box::new(lines.map(|line| {
         let (line, text) = line?;
         let event = events::event(&text).map_err(|reason| LineError { line, reason })?;
@@ -173,5 +181,12 @@ mod tests {
         }
         std::fs::write(&file, "[2026] begun\n{}\n").unwrap();
         assert_eq!(own_events(&file, None, 0).unwrap().count(), 2);
+
+        let table = folder.path().join("e.csv");
+        std::fs::write(&table, "time,device,value\n2026-11-30 08:00,d,1\n").unwrap();
+        let said = own_events(&table, None, 0).err().unwrap().to_string();
+        assert!(said.contains("--mapping"), "{said}");
+        std::fs::write(&table, "{}\n").unwrap();
+        assert_eq!(own_events(&table, None, 0).unwrap().count(), 1, "NDJSON may have any name");
     }
 }
