@@ -334,7 +334,8 @@ def care_scales() -> Page:
 
 def default_rules() -> Page:
     """Default alert rules"""
-    yield "A new cluster starts with the built-in set. [Alert rules](alert-rules.md) explains the keys."
+    yield ("A new cluster starts with the built-in set. [rules.toml](../../deploy/examples/rules.toml) explains the"
+           " keys, and [Alert rules](alert-rules.md) how rules behave.")
     built_in, suggested = (tomllib.loads(hearth("rules", "show", flag)) for flag in ("--built-in", "--suggested"))
     changed = {key: value for key, value in suggested.items() if value != built_in.get(key)}
     for title, rules in (("The built-in set", built_in), ("What the suggested set replaces", changed)):
