@@ -51,7 +51,7 @@ def quoted(text):
 
 def rows(page, heading):
     """The body rows of the tables under a heading."""
-    section = "".join(re.findall(rf"^## (?:{heading})\n(.*?)(?=^## |\Z)", read(page), re.M | re.S))
+    section = "".join(re.findall(rf"^## {heading}\n(.*?)(?=^## |\Z)", read(page), re.M | re.S))
     section = re.sub(r"^\|.*\n\| ?--.*", "", section, flags=re.M)
     return [row.split("|") for row in re.findall(r"^\|(.*)\|$", section, re.M)]
 
@@ -148,7 +148,7 @@ def exists(proof):
 
 
 def test_every_invariant_names_a_test():
-    tables = {page: rows(page, "Invariants|Laws") for page in PAGES}
+    tables = {page: rows(page, "Invariants") for page in PAGES}
     invariants = [(page, row) for page, table in tables.items() for row in table]
     refuse([
         *(f"{page} states no invariant" for page, table in tables.items() if not table),

@@ -11,6 +11,7 @@ LISTED = subprocess.check_output(["git", "ls-files", "-zco", "--exclude-standard
 PAGES = {path: path.read_text("utf-8") for name in LISTED.split("\0") if (path := REPOSITORY / name).is_file()}
 DOCS = REPOSITORY / "docs"
 MANUAL = {path: text for path, text in PAGES.items() if path.parent == REPOSITORY or DOCS in path.parents}
+READMES = {path: text for path, text in PAGES.items() if path.name == "README.md" and "released" not in path.parts}
 FENCED = re.compile(r"^ *```(\w*)\n.*?^ *```", re.M | re.S)
 # The project's former words, and the terms that replace them.
 TERMS = {
@@ -18,13 +19,14 @@ TERMS = {
     "rooms?": "crate",
     "laws?": "invariant",
     "told": "notified",
+    "heard": "received",
     "locked": "TLS and authentication",
     "who saw whom": "audit log",
 }
 # The same words in their everyday sense.
 LITERAL = re.compile(
     r"(front|inner|openings of the) doors?|door (sensor|contact|event|open|not opened)|locked an account"
-    r"|and a room|\(room\)",
+    r"|and a room|\(room\)|devices heard|heard last",
     re.I,
 )
 
@@ -103,8 +105,9 @@ def test_the_hand_written_prose_is_within_its_limit():
 
 
 def test_the_manual_uses_the_terms_of_the_field():
-    texts = {path: LITERAL.sub("", re.sub(r"`.*?`|https?://\S+", "", prose(text))) for path, text in MANUAL.items()}
-    found = [f"{path.name}: {context!r}: write {term}, or put a name in backticks"
+    pages = MANUAL | READMES
+    texts = {path: LITERAL.sub("", re.sub(r"`.*?`|https?://\S+", "", prose(text))) for path, text in pages.items()}
+    found = [f"{path.relative_to(REPOSITORY)}: {context!r}: write {term}, or put a name in backticks"
              for path, text in texts.items() for word, term in TERMS.items()
              for context in re.findall(rf"\b{word}\b.{{0,30}}", text, re.I)]
     assert not found, "\n".join(found)
