@@ -11,12 +11,12 @@ impl Inference {
     /// Why this node should get no work, if it should not.
     pub fn readiness(&self) -> Result<(), String> {
         match self.replica.writable() {
-            Writable::All => self.readiness_for_hazards(),
+            Writable::All => self.readiness_for_hazards().and_then(|()| self.has_loaded_models()),
             Writable::Hazards(why) | Writable::Nothing(why) => Err(why),
         }
     }
 
-    /// The same for whoever routes alarms and people on duty: a node on its disk reserve is still ready.
+    /// The same for whoever routes alarms and people on duty: these need no model, and may use the disk reserve.
     pub fn readiness_for_hazards(&self) -> Result<(), String> {
         let status = self.replica.raft().status();
         if let Writable::Nothing(why) = Writable::of(&status, self.replica.quarantined()) {
@@ -30,6 +30,10 @@ impl Inference {
         if behind > LAG_MAX {
             return Err(format!("{behind} committed entries are not applied yet"));
         }
+        Ok(())
+    }
+
+    fn has_loaded_models(&self) -> Result<(), String> {
         self.serving.models.runtime().map_err(|error| error.to_string())?;
         let state = self.replica.machine().read();
         let active = state

@@ -124,7 +124,7 @@ impl Doors {
         self.knows_accounts()
     }
 
-    /// The same, but a node on its disk reserve is still ready.
+    /// The same, but a node on its disk reserve or without its models is still ready.
     pub(crate) fn readiness_for_hazards(&self) -> Result<(), String> {
         self.inference.readiness_for_hazards()?;
         self.knows_accounts()

@@ -135,6 +135,7 @@ async fn a_damaged_library_stops_models_and_nothing_else() {
     assert!(code == 503 && said.contains(file), "{code} {said}");
     assert_eq!(good.get("/readyz").await.0, 200);
     assert_eq!(bad.get("/livez").await.0, 200);
+    assert_eq!(bad.get("/readyz?for=hazards").await.0, 200);
 
     let events = (0..3).map(|n| reading("home", &format!("g{n}"), "gas1", "gas", 9.0)).collect();
     let request = AppendRequest { events, ..AppendRequest::default() };
