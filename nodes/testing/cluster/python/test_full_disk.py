@@ -19,6 +19,9 @@ def test_disks_fill_up_and_are_freed(tmp_path):
         site.join(2, 3)
         cli = site.at(1)
 
+        def metrics(node):
+            return dict(re.findall(r"^hearth_(\w+)\{.*\} (\d+)$", site.get(node, "/metrics")[1], re.MULTILINE))
+
         def leave(free_mib, states, writes):
             """Fills the disks, checks what every node says and does, and gives the first line of the status."""
             for node, mib in zip(NODES, free_mib, strict=True):
@@ -29,6 +32,8 @@ def test_disks_fill_up_and_are_freed(tmp_path):
                 return ([member["disk"] for member in status["members"]], status["writes"]) == (states.split(), writes)
 
             until(lambda: all(map(knows, NODES)))
+            # A node may have measured its disk while the filler was still growing.
+            until(lambda: all(0 < int(metrics(n)["disk_free_bytes"]) <= (free_mib[n - 1] + 5) << 20 for n in NODES))
             takes_all, takes_hazards = writes == "all", writes != "none"
             for node in NODES:
                 name = "-".join(map(str, (node, *free_mib)))
@@ -36,9 +41,8 @@ def test_disks_fill_up_and_are_freed(tmp_path):
                 assert site.post(node, event(f"m{name}"), event(f"s{name}", "sos")) == (200 if takes_hazards else 429)
                 assert site.get(node, "/readyz")[0] == (200 if takes_all else 503)
                 assert site.get(node, "/readyz?for=hazards")[0] == (200 if takes_hazards else 503)
-                gauges = dict(re.findall(r"^hearth_(\w+)\{.*\} (\d+)$", site.get(node, "/metrics")[1], re.MULTILINE))
+                gauges = metrics(node)
                 assert (int(gauges["takes_writes"]), int(gauges["takes_hazards"])) == (takes_all, takes_hazards)
-                assert 0 < int(gauges["disk_free_bytes"]) <= (free_mib[node - 1] + 5) << 20
             status = cli.run("status")
             assert status.returncode == (0 if takes_all else 4)
             return status.stdout.splitlines()[0]
