@@ -20,13 +20,13 @@ use std::path::PathBuf;
 pub(crate) enum AccountCommand {
     /// Lists accounts, pending proposals and emergency accesses that await review.
     List {
-        /// Lists the roles and their rights instead
+        /// The roles instead, with what each may do
         #[arg(long)]
         roles: bool,
     },
     /// Creates an account or changes its roles.
     Set(SetArgs),
-    /// Changes your password, or sets a temporary one for another account
+    /// Sets a password: your own, or one for somebody who then chooses another
     Password {
         name: Option<String>,
         /// A file with the new password
@@ -85,7 +85,7 @@ pub(crate) struct SetArgs {
 pub(crate) struct TokenArgs {
     /// The account that owns the token.
     name: String,
-    /// A label that describes the token's use
+    /// What it is for, in your words
     #[arg(long)]
     label: String,
     /// What it may do: `hearth account list --roles` names the rights

@@ -15,10 +15,10 @@ use std::path::{Path, PathBuf};
 pub(crate) struct LoginArgs {
     /// hearth1.<hash>@<address>, as `hearth new` has printed it; or an address beside --ca
     cluster: Option<String>,
-    /// Your account name
+    /// Your name there
     #[arg(long, env = "USER")]
     name: String,
-    /// The purpose of this session, if you have roles for several purposes
+    /// What you sign in for, where you have roles for several purposes
     #[arg(long, default_value = "")]
     purpose: String,
     /// A file with the password; otherwise it is prompted for, or read from a pipe.

@@ -9,15 +9,15 @@ use serde_json::{Value, json};
 
 #[derive(Debug, Args)]
 pub(crate) struct SilenceArgs {
-    /// The kind of place to silence
+    /// What is worked on
     #[arg(value_parser = ["device", "dwelling", "building", "gateway"])]
     scope: String,
     /// Its id in the register; for a gateway, the source of its events.
     key: String,
-    /// The duration; the rule set limits it for hazards such as smoke and gas
+    /// How long; smoke, gas and what else the rules name are silenced for no longer than they say
     #[arg(long)]
     minutes: u32,
-    /// The reason
+    /// Why
     #[arg(long)]
     why: String,
     /// Only these kinds of alerts
@@ -37,7 +37,7 @@ pub(crate) struct SilenceArgs {
 #[derive(Debug, Args)]
 pub(crate) struct UnsilenceArgs {
     silence_id: String,
-    /// The reason
+    /// Why
     #[arg(long, default_value = "")]
     why: String,
     /// Who ends it

@@ -32,16 +32,15 @@ pub(crate) struct ScaleArgs {
 
 #[derive(Debug, Subcommand)]
 enum ScaleCommand {
-    /// Lists the scales and their target groups
+    /// Every scale, and for whom it is
     List,
-    /// Prints a scale's blank questionnaire with its sources
+    /// A sheet to print and fill in, with the sources
     Show { id: String },
-    /// Scores answers and prints the points, level, recommended actions and unanswered questions; or converts a table
-    /// of answers into assessment rows
+    /// Points, level, what follows, and what is missing; or a table of assessments for the register
     Score {
         id: String,
-        /// QUESTION=ANSWER, by the question's id or title; or a table with one column per question, plus any answers
-        /// that apply to all its rows
+        /// QUESTION=ANSWER, by the question's id or title; or a table with a column a question, and answers that hold
+        /// for all of its rows
         #[arg(required = true)]
         answers: Vec<String>,
         /// The file for rows of the register `assessment`: .csv, or .parquet

@@ -36,13 +36,14 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub(crate) struct SimulateArgs {
-    /// The number of residents aged 60 or over
+    /// Residents of 60 and more
     #[arg(long)]
     people: u32,
     /// Days of sensor events
     #[arg(long)]
     days: u32,
-    /// The date of the registers, such as 2026-11-30; events end when that day begins. By default today (UTC+8)
+    /// The day of the registers, as 2026-11-30: the events end with the midnight at which it begins.
+    /// Today in the district's time (UTC+8) where it is not given
     #[arg(long, value_name = "DATE")]
     until: Option<NaiveDate>,
     /// The random seed

@@ -41,10 +41,10 @@ pub(crate) enum ClaimCommand {
         #[arg(long, env = "USER", default_value = "operator")]
         by: String,
     },
-    /// Records an action on an application: grant, refuse, deliver, object, uphold, overturn, hold, resume, stop,
-    /// annul, change, recover
+    /// What a person decides or does: grant, refuse, deliver, object, uphold, overturn, hold, resume, stop, annul,
+    /// change, recover
     Do(StepArgs),
-    /// Lists applications; waiting ones are ordered by urgency
+    /// Applications; of those that wait, the most pressing first
     List {
         /// waiting, granted, held, refused, stopped, ended; look: a person should look at it; fast_track: waiting, and
         /// likely to be granted as filed
@@ -56,22 +56,22 @@ pub(crate) enum ClaimCommand {
         /// The policy's id
         #[arg(long, default_value = "")]
         policy: String,
-        /// The maximum number to list; 0 for all
+        /// So many at most; 0 for all
         #[arg(long, default_value_t = 0)]
         limit: u32,
     },
-    /// Replays a recorded decision, and shows what current data would change
+    /// Makes a decision again from its record, and says what today's knowledge would change
     Again { decision: String },
-    /// Prints the decision letter for an application
+    /// The letter about a decision
     Letter {
         decision: String,
-        /// The addressee's full name; by default the masked name from the register
+        /// The whole name; without it the register's, with its middle hidden
         #[arg(long, default_value = "")]
         to: String,
         #[command(flatten)]
         office: OfficeArgs,
     },
-    /// Prints a household's annual statement of payments and unclaimed entitlements
+    /// One sheet with all that a household was paid in a year, and what it could have
     Statement {
         household: String,
         /// The year, such as 2027
@@ -87,7 +87,7 @@ pub(crate) struct ToldArgs {
     /// What the person says, as 异地已领=否; once for each fact
     #[arg(long, value_name = "FACT=VALUE")]
     given: Vec<String>,
-    /// A supporting document on file; repeat for each
+    /// A paper that is on file; once for each
     #[arg(long)]
     paper: Vec<String>,
 }
@@ -100,7 +100,7 @@ pub(crate) struct OfficeArgs {
     /// The office's telephone number
     #[arg(long, default_value = "")]
     telephone: String,
-    /// Prints HTML instead of plain text
+    /// For a page instead of a printer
     #[arg(long)]
     html: bool,
 }
@@ -119,13 +119,13 @@ pub(crate) struct StepArgs {
     /// Why, in plain words
     #[arg(long, default_value = "")]
     why: String,
-    /// The last month of a grant or hold, or the first of a stop or change, such as 2027-03
+    /// As 2027-03: the last one of a grant or hold, the first one of a stop or change
     #[arg(long, default_value = "")]
     month: String,
-    /// The day on which the letter was delivered, such as 2027-03-31
+    /// As 2027-03-31: when a letter was delivered
     #[arg(long, default_value = "")]
     day: String,
-    /// The monthly amount in yuan; for a grant, by default the policy's amount
+    /// A month; without it a grant has what the policy gives
     #[arg(long)]
     yuan: Option<String>,
 }

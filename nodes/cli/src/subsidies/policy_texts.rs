@@ -25,7 +25,7 @@ pub(crate) enum TextCommand {
     },
     /// Approves the pending text, which takes effect.
     Approve(ChangeArgs),
-    /// Withdraws a pending or active policy text
+    /// Ends a text that waits or is in force
     Withdraw(ChangeArgs),
     /// The policies, and how many people match them
     List {
@@ -33,18 +33,18 @@ pub(crate) enum TextCommand {
         #[arg(long)]
         all: bool,
     },
-    /// Lists a resident's entitlements, or the people entitled under a policy
+    /// What somebody is entitled to, or who is entitled by a policy
     Match(MatchArgs),
-    /// Counts entitled people and recipients, by policy and street
+    /// Who is entitled and who is reached, by policy and street
     TakeUp {
         /// The policy's id
         #[arg(long, default_value = "")]
         policy: String,
     },
-    /// Compares a draft policy with the active one: monthly cost, who gains and who loses
+    /// What a text would cost in a month beside the one in force, who gains and who loses
     Try {
         file: PathBuf,
-        /// The month, such as 2027-01
+        /// As 2027-01
         #[arg(long)]
         month: String,
     },
@@ -54,26 +54,26 @@ pub(crate) enum TextCommand {
 pub(crate) struct ChangeArgs {
     #[arg(required = true)]
     policies: Vec<String>,
-    /// Selects a text of the policy by a prefix of its SHA-256
+    /// Which of its texts: how its SHA-256 begins
     #[arg(long, default_value = "")]
     digest: String,
-    /// Who acts; the approver must not be the author
+    /// Who does it: to approve, another person than the author
     #[arg(long)]
     actor: String,
-    /// The reason
+    /// Why
     #[arg(long, default_value = "")]
     why: String,
 }
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct MatchArgs {
-    /// The resident's key
+    /// Somebody, by the key in the register
     #[arg(long, required_unless_present = "policy")]
     resident: Option<String>,
-    /// The policy's id
+    /// By this policy
     #[arg(long)]
     policy: Option<String>,
-    /// Lists people whose eligibility depends on missing facts
+    /// Those of whom something is missing
     #[arg(long, conflicts_with = "resident")]
     partial: bool,
 }

@@ -11,22 +11,22 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ViewCommand {
-    /// Activates a feature view from a TOML file on every node
+    /// Puts a view in force on every node: a TOML file
     Push {
         file: PathBuf,
         /// Who pushes
         #[arg(long, env = "USER", default_value = "operator")]
         author: String,
     },
-    /// Lists the versions of all views, or of one
+    /// Every version of every view, or of one
     List { name: Option<String> },
-    /// Shows a view's features and since when each is complete; --format json adds its definition
+    /// The features of a view, and from when on each knows every reading; with --format json its text, too
     Show {
         name: String,
-        /// The version; by default the newest active one
+        /// The newest in force where it is left out
         version: Option<u32>,
     },
-    /// Retires a version of a view
+    /// Takes a version out of force
     Retire {
         name: String,
         version: u32,
