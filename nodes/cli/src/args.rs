@@ -42,7 +42,7 @@ pub(crate) struct Remote {
     /// else 127.0.0.1:7400]
     #[arg(long, env = "HEARTH_ADDR", global = true)]
     addr: Option<String>,
-    /// The file with the certificates of the cluster's authority, for programs that have not signed in
+    /// The cluster's CA certificate file, for programs that have not signed in
     #[arg(long, env = "HEARTH_CA", global = true)]
     ca: Option<PathBuf>,
     /// A service token, in place of a sign-in
@@ -119,7 +119,7 @@ enum Command {
     },
     /// Founds a cluster with TLS and authentication on this machine, and prints how to sign in and join.
     New(found::NewArgs),
-    /// Joins this machine to a cluster, by the line that `hearth new` has printed
+    /// Joins this machine to a cluster, using the join token that `hearth new` printed
     Join(found::JoinArgs),
     /// Signs in to a cluster, for the commands that follow
     Login(login::LoginArgs),
@@ -137,9 +137,9 @@ enum Command {
     },
     /// Runs a local cluster, each node a child process; prints one line of JSON when it is ready
     Dev(dev::DevArgs),
-    /// Runs a local cluster and the whole job on a simulated street
+    /// Starts a local cluster and demonstrates the main features on a simulated street
     Demo(demo::DemoArgs),
-    /// Writes a simulated district: tables, events and, apart, the truth
+    /// Generates a simulated district: tables, events and separate ground truth
     Simulate(simulate::SimulateArgs),
     /// Loads a simulated district into a cluster
     Load {

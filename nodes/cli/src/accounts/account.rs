@@ -20,13 +20,13 @@ use std::path::PathBuf;
 pub(crate) enum AccountCommand {
     /// Lists accounts, pending proposals and emergency accesses that await review.
     List {
-        /// The roles instead, with what each may do
+        /// Lists the roles and their rights instead
         #[arg(long)]
         roles: bool,
     },
     /// Creates an account or changes its roles.
     Set(SetArgs),
-    /// Sets a password: your own, or one for somebody who then chooses another
+    /// Changes your password, or sets a temporary one for another account
     Password {
         name: Option<String>,
         /// A file with the new password
@@ -85,7 +85,7 @@ pub(crate) struct SetArgs {
 pub(crate) struct TokenArgs {
     /// The account that owns the token.
     name: String,
-    /// What it is for, in your words
+    /// A label that describes the token's use
     #[arg(long)]
     label: String,
     /// What it may do: `hearth account list --roles` names the rights

@@ -15,10 +15,10 @@ use std::path::{Path, PathBuf};
 pub(crate) struct LoginArgs {
     /// hearth1.<hash>@<address>, as `hearth new` has printed it; or an address beside --ca
     cluster: Option<String>,
-    /// Your name there
+    /// Your account name
     #[arg(long, env = "USER")]
     name: String,
-    /// What you sign in for, where you have roles for several purposes
+    /// The purpose of this session, if you have roles for several purposes
     #[arg(long, default_value = "")]
     purpose: String,
     /// A file with the password; otherwise it is prompted for, or read from a pipe.

@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AlertCommand {
-    /// Open alerts, the gravest first, and who is to act until when
+    /// Lists open alerts, most severe first, with who is responsible and the deadline
     List(super::alert_list::ListArgs),
-    /// One alert with its history and whom it has reached
+    /// Shows an alert, its history and who was notified
     Show { alert_id: String },
-    /// Every change as it happens, one JSON object a line, until interrupted
+    /// Streams alert changes, one JSON object per line, until interrupted
     Watch {
         /// Only this region and its parts
         #[arg(long, default_value = "")]
@@ -26,15 +26,15 @@ pub(crate) enum AlertCommand {
         #[arg(long, default_value_t = 0)]
         from_log_index: u64,
     },
-    /// One step: ack dispatch depart arrive feedback verify close reopen silence reassign escalate
-    /// inform merge
+    /// Acts on an alert: ack dispatch depart arrive feedback verify close reopen silence reassign escalate inform
+    /// merge
     Act(ActArgs),
-    /// Notices to people that are on their way; all there ever were are in the table `notice`
+    /// Lists pending notifications; the table `notice` has the full history
     Notices {
         /// Only those of one alert
         #[arg(default_value = "")]
         alert_id: String,
-        /// So many at most; 0 for all
+        /// The maximum number to list; 0 for all
         #[arg(long, default_value_t = 100)]
         limit: u32,
     },
@@ -42,9 +42,9 @@ pub(crate) enum AlertCommand {
     Silence(super::silence::SilenceArgs),
     /// Ends a silence before its time
     Unsilence(super::silence::UnsilenceArgs),
-    /// The silences that are on; all there ever were are in the table `silence`
+    /// Lists active silences; the table `silence` has the full history
     Silences,
-    /// What a relative sees, one JSON object a line, until interrupted or consent is withdrawn
+    /// Streams what a relative may see, one JSON object per line, until interrupted or consent is withdrawn
     Family {
         /// The relative's key: `relation.other_key`
         relative_key: String,
@@ -70,7 +70,7 @@ pub(crate) struct ActArgs {
     /// A note for the case's history
     #[arg(long, default_value = "")]
     note: String,
-    /// What it was; needed to close
+    /// The outcome of the case; required to close it
     #[arg(long, default_value = "")]
     outcome: String,
     /// dispatch, reassign: the assignee.

@@ -19,7 +19,7 @@ pub(crate) struct ListArgs {
     /// Only alerts in these states of work, such as closed; by default all that are open
     #[arg(long, value_delimiter = ',')]
     state: Vec<String>,
-    /// So many at most; 0 for all
+    /// The maximum number to list; 0 for all
     #[arg(long, default_value_t = 100)]
     limit: u32,
 }

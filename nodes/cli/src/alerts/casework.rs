@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum LinkageCommand {
-    /// The linkage that is in force, as TOML
+    /// Prints the current escalation policy as TOML
     Show,
-    /// Puts a file in force; its version must be higher
+    /// Applies a TOML file; its version must be higher than the current one
     Set {
         file: PathBuf,
         /// Who changes it
@@ -24,7 +24,7 @@ pub(crate) enum LinkageCommand {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RosterCommand {
-    /// Every roster, and who of it is on duty now
+    /// Lists the rosters and who is on duty now
     List,
     /// The roster of a level and region, as TOML
     Show {
@@ -32,7 +32,7 @@ pub(crate) enum RosterCommand {
         #[arg(default_value = "")]
         region: String,
     },
-    /// Puts a file in force; its version must be higher
+    /// Applies a TOML file; its version must be higher than the current one
     Set {
         file: PathBuf,
         /// Who changes it

@@ -12,9 +12,9 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RulesCommand {
-    /// The set in force as TOML (JSON with --format json), which `push` takes
+    /// Prints the active rule set as TOML (JSON with --format json), which `push` accepts
     Show {
-        /// An earlier one
+        /// An earlier version; 0 for the active one
         #[arg(long, default_value_t = 0)]
         version: u32,
         /// The set that comes with the program, without a cluster
@@ -24,7 +24,7 @@ pub(crate) enum RulesCommand {
         #[arg(long, conflicts_with = "built_in")]
         suggested: bool,
     },
-    /// Puts a set in force, on every node at once; its version must be a higher one
+    /// Activates a rule set on every node at once; its version must be higher than the current one
     Push {
         file: PathBuf,
         /// Who pushes
@@ -34,9 +34,9 @@ pub(crate) enum RulesCommand {
         #[arg(long, default_value = "")]
         note: String,
     },
-    /// The sets that were pushed, the newest first
+    /// Lists the pushed rule sets, newest first
     History,
-    /// Tries a set on recorded events beside the one in force, and lists what would change
+    /// Backtests a rule set on recorded events, and lists the differences from the active set
     Try(TryArgs),
 }
 

@@ -40,20 +40,20 @@ pub(crate) struct TryArgs {
     /// Events received from this time on, such as 2026-11-01 (UTC) or 2026-11-01T06:00:00Z
     #[arg(long)]
     from: Option<String>,
-    /// And before this one; now, where it is left out
+    /// Events received before this time; by default now
     #[arg(long)]
     to: Option<String>,
-    /// Hours before --from whose events teach habits and fill windows, but are not compared
+    /// Hours before --from whose events build baselines and fill windows, but are not compared
     #[arg(long, default_value_t = 48)]
     warm_up_h: u32,
-    /// A find of which nothing more is seen for so long counts as handled; the next one is another
+    /// Seconds without recurrence after which an alert counts as handled, so that the next one counts as new
     #[arg(long, default_value_t = 3_600)]
     handled_s: u32,
-    /// Events of a sensor file instead, as of one home that the file is about; needs --mapping. The set
-    /// is FILE or the built-in one; no cluster is asked
+    /// Uses a sensor file's events instead, treated as one home; needs --mapping. Tests FILE or the built-in set,
+    /// without a cluster
     #[arg(long)]
     replay: Option<PathBuf>,
-    /// How the sensor file is read: a mapping file or the name of one that comes along
+    /// The mapping for the sensor file: a file or a built-in name
     #[arg(long)]
     mapping: Option<String>,
 }

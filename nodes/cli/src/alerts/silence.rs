@@ -9,15 +9,15 @@ use serde_json::{Value, json};
 
 #[derive(Debug, Args)]
 pub(crate) struct SilenceArgs {
-    /// What is worked on
+    /// The kind of place to silence
     #[arg(value_parser = ["device", "dwelling", "building", "gateway"])]
     scope: String,
     /// Its id in the register; for a gateway, the source of its events.
     key: String,
-    /// How long; smoke, gas and what else the rules name are silenced for no longer than they say
+    /// The duration; the rule set limits it for hazards such as smoke and gas
     #[arg(long)]
     minutes: u32,
-    /// Why
+    /// The reason
     #[arg(long)]
     why: String,
     /// Only these kinds of alerts
@@ -37,7 +37,7 @@ pub(crate) struct SilenceArgs {
 #[derive(Debug, Args)]
 pub(crate) struct UnsilenceArgs {
     silence_id: String,
-    /// Why
+    /// The reason
     #[arg(long, default_value = "")]
     why: String,
     /// Who ends it

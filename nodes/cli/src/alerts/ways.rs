@@ -11,7 +11,7 @@ use serde_json::json;
 
 #[derive(Debug, Args)]
 pub(crate) struct ReleaseArgs {
-    /// Sends nothing of what waits, only what comes from now on
+    /// Skips pending notifications and sends only new ones
     #[arg(long)]
     only_new: bool,
     /// Says what would go out, and releases nothing

@@ -22,7 +22,7 @@ pub(crate) enum LakeCommand {
         #[arg(long)]
         month: Option<String>,
     },
-    /// The months that are sealed
+    /// Lists the sealed months
     List,
     /// Checks the files of every node and of the bucket against their hashes, and repairs one copy from the other.
     Verify,

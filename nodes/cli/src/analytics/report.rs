@@ -16,11 +16,11 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReportCommand {
-    /// The catalogue. With those that analysts keep: hearth sql "FROM planning.catalogue"
+    /// Lists the built-in reports; to include saved ones, run hearth sql "FROM planning.catalogue"
     List,
-    /// Keeps a report of your own in the cluster, or the next version of it, as own.ID
+    /// Saves a custom report, or a new version of it, in the cluster as own.ID
     Push {
-        /// Its definition, as those of the catalogue
+        /// The report's definition, in the TOML format of the built-in reports
         file: PathBuf,
         /// When an edition is due: "daily 07:00", "mon 07:00" or "monthly 1 07:00"
         #[arg(long)]

@@ -19,9 +19,9 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuditCommand {
-    /// Number and hash of the last entry: write it down elsewhere, and compare with --head later
+    /// Prints the last entry's number and hash; store the hash elsewhere for `verify --head`
     Head,
-    /// Walks the whole chain on every node, or in an export, and names the first entry that does not fit
+    /// Verifies the hash chain on every node, or in an export, and names the first invalid entry
     Verify {
         /// An export; without it the nodes' own tables are checked
         file: Option<PathBuf>,
@@ -32,9 +32,9 @@ pub(crate) enum AuditCommand {
         #[arg(long)]
         only: bool,
     },
-    /// Writes entries to a file that `verify` checks by itself: NDJSON, or Parquet where it ends so
+    /// Exports entries for offline verification, as NDJSON or, if the file name ends in .parquet, as Parquet
     Export(ExportArgs),
-    /// One decision, whole
+    /// Shows the full record of a decision
     Show { decision_id: String },
     /// Runs a decision again from its record and compares bit for bit
     Replay { decision_id: String },
@@ -68,7 +68,7 @@ pub(crate) struct ExportArgs {
     /// The end: the last entry's number, or a date or time that all entries are before
     #[arg(long)]
     to: Option<String>,
-    /// Only this entity's entries; of all others the digest, so that the chain can be followed
+    /// Exports only this entity's entries in full, and the others as digests so that the chain can be verified
     #[arg(long, default_value = "")]
     entity: String,
 }
@@ -87,10 +87,10 @@ pub(crate) struct OutcomeArgs {
     /// The model that scored the entity
     #[arg(long, default_value = "")]
     model: String,
-    /// Of the newest score by this version
+    /// Attaches the outcome to the newest score by this version
     #[arg(long, default_value = "", conflicts_with = "decision")]
     version: String,
-    /// Of the newest score at or before this time
+    /// Attaches the outcome to the newest score at or before this time
     #[arg(long)]
     at: Option<String>,
     /// 0 or 1, or a value
@@ -102,7 +102,7 @@ pub(crate) struct OutcomeArgs {
     /// The source of the observation.
     #[arg(long, env = "USER", default_value = "")]
     source: String,
-    /// Your own id for it: sent again, it changes nothing
+    /// An idempotency key: a repeat with the same id changes nothing
     #[arg(long, default_value = "")]
     id: String,
 }

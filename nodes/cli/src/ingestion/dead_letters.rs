@@ -24,7 +24,7 @@ pub(crate) enum EventsCommand {
         /// Only what arrived at this endpoint.
         #[arg(long, value_parser = ["mqtt", "http", "grpc", "feed"])]
         door: Option<String>,
-        /// Only the newest so many, 0 for all; if left out, 100 are listed and all are sent again
+        /// The maximum number, newest first; 0 for all. By default 100 are listed, and --retry resends all
         #[arg(long)]
         limit: Option<u32>,
         /// Resends those that are now valid events or rows, as after declaring a kind. Messages that a mapping rejected

@@ -29,18 +29,18 @@ const WAIT_MAX: Duration = Duration::from_secs(1);
 pub(crate) struct ReplayArgs {
     /// The sensor file; .gz is unpacked
     file: PathBuf,
-    /// A mapping file, or the name of one that comes along (kasteren-houseB, mavpad, ...); without it
-    /// the file holds events of hearth's own: .ndjson, .ndjson.gz, or .parquet as `sensor_event` is
+    /// A mapping file, or a built-in mapping (kasteren-houseB, mavpad, ...). Without it the file must hold native
+    /// events: .ndjson, .ndjson.gz, or .parquet with the columns of `sensor_event`
     #[arg(long)]
     mapping: Option<String>,
-    /// What the file is written in: gb18030 for an export of a Chinese Excel; UTF-8 if left out
+    /// The file's encoding, such as gb18030 for an export of Chinese Excel; by default UTF-8
     #[arg(long)]
     encoding: Option<Encoding>,
-    /// The file's name in the ids of events that have none of their own, where it was renamed since it was
-    /// last replayed; marks of a copy, as in `export (1).csv`, are left out without it
+    /// The file name used in generated event ids; give the old name of a renamed file to avoid duplicates. By default
+    /// the current name without copy marks, such as the (1) in `export (1).csv`
     #[arg(long, requires = "mapping")]
     name: Option<String>,
-    /// So many seconds of the file in one second; 0 for as fast as it goes
+    /// The playback speed: 1 for real time, 0 for as fast as possible
     #[arg(long, default_value_t = 0.0)]
     speed: f64,
     #[command(flatten)]

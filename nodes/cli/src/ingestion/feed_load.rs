@@ -35,22 +35,22 @@ pub(crate) struct LoadArgs {
     /// be refused
     #[arg(long)]
     check: bool,
-    /// The day since when all rows of the file hold, as 2026-11-30
+    /// The effective date of all rows, such as 2026-11-30
     #[arg(long, conflicts_with = "time")]
     day: Option<String>,
-    /// The column that says since when a row holds; `as_of` if left out, by any of its titles
+    /// The column with each row's effective time; by default `as_of`, under any of its titles
     #[arg(long)]
     time: Option<String>,
-    /// The column with the sender's number of the row, which rows of a history table must have
+    /// The column with the sender's sequence number; required for history tables
     #[arg(long)]
     seq: Option<String>,
-    /// The column that says `true` or `1` where the department took the record back
+    /// The column in which `true` or `1` marks a withdrawn record
     #[arg(long)]
     deleted: Option<String>,
     /// The sheet of a workbook; the first that has the feed's columns if left out
     #[arg(long)]
     sheet: Option<String>,
-    /// What the file is written in, where its letters do not show it: gb18030, gbk, big5, utf-16le or utf-8
+    /// The file's encoding, if it is not detected: gb18030, gbk, big5, utf-16le or utf-8
     #[arg(long)]
     encoding: Option<Encoding>,
 }

@@ -28,7 +28,7 @@ pub(crate) enum KindCommand {
         #[arg(long, env = "USER", default_value = "operator")]
         actor: String,
     },
-    /// Every kind that the cluster accepts
+    /// Lists the event kinds that the cluster accepts
     List,
     /// Shows or sets how long raw samples of acceleration are kept
     Retention {

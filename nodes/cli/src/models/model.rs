@@ -30,16 +30,15 @@ pub(crate) enum ModelCommand {
         #[arg(long, env = "HEARTH_PYTHON", default_value = "python3")]
         python: PathBuf,
     },
-    /// Every version and its state
+    /// Lists model versions and their states
     List,
-    /// One model, or one version of it, with what the nodes found, its comparison in shadow, its card and
-    /// its history
+    /// Shows a model or version: validation results, shadow comparison, card and history
     Show { name: String, version: Option<String> },
     /// Evaluates a model against recorded outcomes: calibration, visits and groups on one HTML page.
     Report(ReportArgs),
     /// Prints scores as the cluster stores them, and goes on at another node if one fails
     Watch(super::model_watch::WatchArgs),
-    /// Lets a validated version answer when it is named; by another person than its author
+    /// Approves a validated version, so that callers can request it; the approver must not be its author
     Approve {
         name: String,
         version: String,
@@ -56,7 +55,7 @@ pub(crate) enum ModelCommand {
         #[command(flatten)]
         by: By,
     },
-    /// Lets a version answer a share of the entities, always the same ones
+    /// Routes a fixed share of the entities to a version
     Canary {
         name: String,
         version: String,
@@ -69,7 +68,7 @@ pub(crate) enum ModelCommand {
         #[command(flatten)]
         by: By,
     },
-    /// Lets an approved version answer for the model, on every node at once
+    /// Makes an approved version the model's default, on every node at once
     Activate {
         name: String,
         version: String,

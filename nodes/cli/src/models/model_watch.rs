@@ -22,7 +22,7 @@ pub(crate) struct WatchArgs {
     /// Begins with the scores of this log entry instead of the next new one
     #[arg(long)]
     from_log_index: Option<u64>,
-    /// Ends after so many scores
+    /// Exits after this number of scores
     #[arg(long)]
     count: Option<u64>,
 }

@@ -21,8 +21,8 @@ pub(crate) struct TrainArgs {
     /// as they were at that time (`features_at`)
     #[arg(long, requires = "view")]
     rows: Option<String>,
-    /// With --rows: what was known at another time than the row's own, in SQL. `now()` for history that
-    /// was loaded later
+    /// With --rows: uses the data known at this time (a SQL expression) instead of each row's time. Use `now()` for
+    /// history that was loaded later
     #[arg(long, requires = "rows")]
     known_at: Option<String>,
     /// logistic, scorecard, linear, elastic-net, tree, forest, k-means, bayes or pca
@@ -40,7 +40,7 @@ pub(crate) struct TrainArgs {
     /// A feature view of the cluster whose row the model reads; the columns must be its features
     #[arg(long, default_value = "")]
     pub(crate) view: String,
-    /// What a row is about; empty for the view's own entity
+    /// The entity type of the rows; by default the view's
     #[arg(long, default_value = "")]
     pub(crate) entity: String,
     /// The class whose probability is the score; of two classes it is the second
@@ -55,7 +55,7 @@ pub(crate) struct TrainArgs {
     /// The share of the rows that is held out to measure the model; 0 measures on the training rows
     #[arg(long, default_value_t = 0.2)]
     pub(crate) holdout: f64,
-    /// Of the split, the forest and k-means
+    /// The random seed for the holdout split, forests and k-means
     #[arg(long, default_value_t = 0)]
     pub(crate) seed: u64,
     #[command(flatten)]
@@ -76,7 +76,7 @@ pub(crate) struct Knobs {
     /// elastic-net: strength of the penalty, features and label standardised
     #[arg(long, default_value_t = Settings::default().penalty)]
     penalty: f64,
-    /// elastic-net: the share of the penalty that is absolute
+    /// elastic-net: the L1 share of the penalty
     #[arg(long, default_value_t = Settings::default().l1_ratio)]
     l1_ratio: f64,
     /// tree, forest: the greatest depth.
@@ -88,7 +88,7 @@ pub(crate) struct Knobs {
     /// forest: the number of trees.
     #[arg(long, default_value_t = Settings::default().trees)]
     trees: usize,
-    /// forest: the share of the features that each tree may ask
+    /// forest: the share of the features that each tree may use
     #[arg(long, default_value_t = Settings::default().feature_share)]
     feature_share: f64,
     /// k-means: the number of clusters.
@@ -97,7 +97,7 @@ pub(crate) struct Knobs {
     /// pca: the number of components.
     #[arg(long, default_value_t = Settings::default().components)]
     components: usize,
-    /// scorecard: where a feature's bands after the first begin, as age=65,75,85; once for each such feature
+    /// scorecard: a feature's band boundaries, such as age=65,75,85; repeat for each feature
     #[arg(long, value_parser = bands)]
     bands: Vec<(String, Vec<f32>)>,
 }

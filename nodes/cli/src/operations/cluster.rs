@@ -41,7 +41,7 @@ pub(crate) enum ClusterCommand {
     TransferLeader { to: u64 },
     /// Finishes a rolling upgrade; nodes cannot be downgraded afterwards.
     FinishUpgrade,
-    /// Has the node that answers write a snapshot now
+    /// Writes a snapshot now on the node that receives the request
     Snapshot,
     /// Copies the state, the model files and the history, all up to one entry of the log, into a folder
     Backup {
@@ -84,7 +84,7 @@ pub(crate) enum ClusterCommand {
         #[arg(long, value_name = "NAME")]
         new_cluster_id: Option<String>,
     },
-    /// When most nodes are lost for good: a stopped node goes on as a new cluster. Says what may be missing
+    /// Turns a stopped node into a new cluster after permanent loss of the majority, and reports what may be missing
     Recover {
         /// The configuration of the surviving node; it is rewritten, and the old one kept beside it
         #[arg(long)]

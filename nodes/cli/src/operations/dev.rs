@@ -40,7 +40,7 @@ pub(crate) struct DevArgs {
     /// How many nodes, 1 to 9
     #[arg(long, default_value_t = 3)]
     pub(crate) nodes: u16,
-    /// Where the nodes keep their data; an existing cluster there goes on
+    /// The nodes' data folder; an existing cluster there is restarted
     #[arg(long, default_value = ".data/dev")]
     pub(crate) dir: PathBuf,
     /// Node i has its ports at base + 10 (i - 1): grpc, flight, raft, http
@@ -58,7 +58,7 @@ pub(crate) struct DevArgs {
     /// Where notices to people go, such as `http://127.0.0.1:9100/` of deploy/notify/webhook.py
     #[arg(long, requires = "webhook_secret")]
     pub(crate) webhook: Option<String>,
-    /// The file with the key that notices are signed by
+    /// The file with the key that signs notifications
     #[arg(long)]
     pub(crate) webhook_secret: Option<PathBuf>,
 }

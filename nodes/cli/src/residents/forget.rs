@@ -14,13 +14,13 @@ pub(crate) struct ForgetArgs {
     /// Keys of residents or relatives; @FILE for a file with a key a line
     #[arg(required = true)]
     keys: Vec<String>,
-    /// On what ground, such as the number of the request. It is kept: write no name into it
+    /// The reason, such as the request's number. It is stored, so do not include a name
     #[arg(long)]
     reason: String,
-    /// Who has it done
+    /// Who orders the erasure
     #[arg(long, env = "USER", default_value = "")]
     actor: String,
-    /// Also keys that no register has now
+    /// Also accepts keys that are in no register
     #[arg(long)]
     even_unknown: bool,
     /// Confirms the erasure, which cannot be undone.

@@ -19,7 +19,7 @@ pub(crate) struct PortraitArgs {
     /// The key of a resident, a home or a device; or what is known of somebody: a name, a building and a room
     #[arg(required = true, num_args = 1..)]
     resident: Vec<String>,
-    /// A sheet in place of all columns as data
+    /// Renders a printable sheet instead of the raw data
     #[arg(long = "as", value_name = "FORM")]
     form: Option<Form>,
     /// zh or en
@@ -28,7 +28,7 @@ pub(crate) struct PortraitArgs {
     /// With --as: the file, - for standard output
     #[arg(long, short, default_value = "-", requires = "form")]
     out: PathBuf,
-    /// Where several people are meant, so many are listed at most; 0 for all
+    /// The maximum number of matching people to list; 0 for all
     #[arg(long, default_value_t = 20)]
     limit: u32,
     #[command(flatten)]

@@ -32,15 +32,16 @@ pub(crate) struct ScaleArgs {
 
 #[derive(Debug, Subcommand)]
 enum ScaleCommand {
-    /// Every scale, and for whom it is
+    /// Lists the scales and their target groups
     List,
-    /// A sheet to print and fill in, with the sources
+    /// Prints a scale's blank questionnaire with its sources
     Show { id: String },
-    /// Points, level, what follows, and what is missing; or a table of assessments for the register
+    /// Scores answers and prints the points, level, recommended actions and unanswered questions; or converts a table
+    /// of answers into assessment rows
     Score {
         id: String,
-        /// QUESTION=ANSWER, by the question's id or title; or a table with a column a question, and answers that hold
-        /// for all of its rows
+        /// QUESTION=ANSWER, by the question's id or title; or a table with one column per question, plus any answers
+        /// that apply to all its rows
         #[arg(required = true)]
         answers: Vec<String>,
         /// The file for rows of the register `assessment`: .csv, or .parquet

@@ -36,14 +36,13 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub(crate) struct SimulateArgs {
-    /// Residents of 60 and more
+    /// The number of residents aged 60 or over
     #[arg(long)]
     people: u32,
     /// Days of sensor events
     #[arg(long)]
     days: u32,
-    /// The day of the registers, as 2026-11-30: the events end with the midnight at which it begins.
-    /// Today in the district's time (UTC+8) where it is not given
+    /// The date of the registers, such as 2026-11-30; events end when that day begins. By default today (UTC+8)
     #[arg(long, value_name = "DATE")]
     until: Option<NaiveDate>,
     /// The random seed

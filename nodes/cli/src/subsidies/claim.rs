@@ -41,10 +41,10 @@ pub(crate) enum ClaimCommand {
         #[arg(long, env = "USER", default_value = "operator")]
         by: String,
     },
-    /// What a person decides or does: grant, refuse, deliver, object, uphold, overturn, hold, resume, stop, annul,
-    /// change, recover
+    /// Records an action on an application: grant, refuse, deliver, object, uphold, overturn, hold, resume, stop,
+    /// annul, change, recover
     Do(StepArgs),
-    /// Applications; of those that wait, the most pressing first
+    /// Lists applications; waiting ones are ordered by urgency
     List {
         /// waiting, granted, held, refused, stopped, ended; look: a person should look at it; fast_track: waiting, and
         /// likely to be granted as filed
@@ -56,22 +56,22 @@ pub(crate) enum ClaimCommand {
         /// The policy's id
         #[arg(long, default_value = "")]
         policy: String,
-        /// So many at most; 0 for all
+        /// The maximum number to list; 0 for all
         #[arg(long, default_value_t = 0)]
         limit: u32,
     },
-    /// Makes a decision again from its record, and says what today's knowledge would change
+    /// Replays a recorded decision, and shows what current data would change
     Again { decision: String },
-    /// The letter about a decision
+    /// Prints the decision letter for an application
     Letter {
         decision: String,
-        /// The whole name; without it the register's, with its middle hidden
+        /// The addressee's full name; by default the masked name from the register
         #[arg(long, default_value = "")]
         to: String,
         #[command(flatten)]
         office: OfficeArgs,
     },
-    /// One sheet with all that a household was paid in a year, and what it could have
+    /// Prints a household's annual statement of payments and unclaimed entitlements
     Statement {
         household: String,
         /// The year, such as 2027
@@ -87,7 +87,7 @@ pub(crate) struct ToldArgs {
     /// What the person says, as 异地已领=否; once for each fact
     #[arg(long, value_name = "FACT=VALUE")]
     given: Vec<String>,
-    /// A paper that is on file; once for each
+    /// A supporting document on file; repeat for each
     #[arg(long)]
     paper: Vec<String>,
 }
@@ -100,7 +100,7 @@ pub(crate) struct OfficeArgs {
     /// The office's telephone number
     #[arg(long, default_value = "")]
     telephone: String,
-    /// For a page instead of a printer
+    /// Prints HTML instead of plain text
     #[arg(long)]
     html: bool,
 }
@@ -119,13 +119,13 @@ pub(crate) struct StepArgs {
     /// Why, in plain words
     #[arg(long, default_value = "")]
     why: String,
-    /// As 2027-03: the last one of a grant or hold, the first one of a stop or change
+    /// The last month of a grant or hold, or the first of a stop or change, such as 2027-03
     #[arg(long, default_value = "")]
     month: String,
-    /// As 2027-03-31: when a letter was delivered
+    /// The day on which the letter was delivered, such as 2027-03-31
     #[arg(long, default_value = "")]
     day: String,
-    /// A month; without it a grant has what the policy gives
+    /// The monthly amount in yuan; for a grant, by default the policy's amount
     #[arg(long)]
     yuan: Option<String>,
 }

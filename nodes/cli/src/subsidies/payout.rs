@@ -18,13 +18,13 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PayoutCommand {
-    /// Sets what a policy may spend in a year
+    /// Sets a policy's annual budget
     Fund {
         policy: String,
         /// The year, such as 2027
         #[arg(long)]
         year: u32,
-        /// What it may spend up to now
+        /// The current budget, in yuan
         #[arg(long, default_value = "0")]
         from: String,
         /// The new budget, in yuan
@@ -33,7 +33,7 @@ pub(crate) enum PayoutCommand {
         #[command(flatten)]
         said: Said,
     },
-    /// Makes a batch of all that is due for a month and neither paid nor on its way
+    /// Drafts a batch of all payouts that are due for a month and neither paid nor pending
     Draft {
         batch: String,
         /// The month, such as 2027-03
@@ -42,7 +42,7 @@ pub(crate) enum PayoutCommand {
         #[command(flatten)]
         said: Said,
     },
-    /// The next steps of a batch: approve by another person, seal, send, cancel, close
+    /// Advances a batch: approve (by another person), seal, send, cancel or close
     Do {
         #[arg(value_parser = ["approve", "cancel", "seal", "send", "close"])]
         step: String,
@@ -50,14 +50,14 @@ pub(crate) enum PayoutCommand {
         /// The columns of the bank's file, as TOML
         #[arg(long)]
         form: Option<PathBuf>,
-        /// Why more is spent than the budget has: to approve
+        /// approve: the reason for exceeding the budget
         #[arg(long, default_value = "")]
         over_budget: String,
         #[command(flatten)]
         said: Said,
     },
-    /// One person's money: hold it up to the batches of a month, release it, give_back what came back to the
-    /// budget, or withdraw the lines of a batch that is not sealed
+    /// Changes one person's payouts: hold them up to a month's batches, release them, give_back returned money to the
+    /// budget, or withdraw them from an unsealed batch
     One {
         #[arg(value_parser = ["hold", "release", "give_back", "withdraw"])]
         step: String,
@@ -79,16 +79,16 @@ pub(crate) enum PayoutCommand {
     },
     /// Recovers an overpayment: propose, take_up the proposal, collect, write_off or drop it.
     Recover(RecoverArgs),
-    /// The bank's file of a sealed batch: the same bytes from every node
+    /// Exports the bank's payment file for a sealed batch; it is identical on every node
     File { batch: String },
-    /// Reads the bank's answer
+    /// Imports the bank's response file
     Answer {
         batch: String,
         file: PathBuf,
-        /// The columns and words of the answer, as TOML
+        /// The columns and status values of the response file, as TOML
         #[arg(long)]
         form: Option<PathBuf>,
-        /// What the file is written in: gb18030 for many banks
+        /// The file's encoding; many banks use gb18030
         #[arg(long)]
         encoding: Option<Encoding>,
     },
@@ -109,19 +109,19 @@ pub(crate) enum PayoutCommand {
         /// The bank's statement file
         #[arg(long)]
         statement: PathBuf,
-        /// The columns and words of both files, as TOML
+        /// The columns and status values of both files, as TOML
         #[arg(long)]
         form: Option<PathBuf>,
-        /// What both are written in
+        /// The encoding of both files
         #[arg(long)]
         encoding: Option<Encoding>,
-        /// The case of whoever looks after the differences
+        /// The reference of the case in which the differences are investigated
         #[arg(long, default_value = "")]
         case: String,
         #[command(flatten)]
         said: Said,
     },
-    /// Batches, or with --accounts where the money is
+    /// Lists batches, or account balances with --accounts
     List {
         /// Lists account balances instead
         #[arg(long)]
@@ -129,7 +129,7 @@ pub(crate) enum PayoutCommand {
     },
     /// Sets the rules of all canteens: meal times, subsidy and eligibility.
     Canteen {
-        /// TOML
+        /// The canteen rules, as a TOML file
         file: PathBuf,
         #[command(flatten)]
         said: Said,
@@ -154,7 +154,7 @@ pub(crate) struct Said {
     /// Who does it
     #[arg(long, env = "USER", default_value = "operator")]
     by: String,
-    /// Why
+    /// The reason
     #[arg(long, default_value = "")]
     why: String,
 }
@@ -163,7 +163,7 @@ pub(crate) struct Said {
 pub(crate) struct RecoverArgs {
     #[arg(value_parser = ["propose", "take_up", "collect", "write_off", "drop"])]
     step: String,
-    /// An id of yours
+    /// An id that you choose for this recovery
     recovery: String,
     /// The resident's key
     #[arg(long, default_value = "")]
@@ -177,10 +177,10 @@ pub(crate) struct RecoverArgs {
     /// The last month that was paid too much
     #[arg(long, default_value = "")]
     to_month: String,
-    /// To propose: without it, all that was paid. To take up: the most in a month
+    /// propose: the amount, by default all that was paid. take_up: the monthly cap
     #[arg(long, default_value = "0")]
     yuan: String,
-    /// Which collection it is, from 1
+    /// The instalment's number, starting at 1
     #[arg(long, default_value_t = 0)]
     turn: u32,
     /// repaid, or offset against something else that is due

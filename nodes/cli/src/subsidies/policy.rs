@@ -14,8 +14,8 @@ pub(crate) enum PolicyCommand {
     Check {
         #[arg(required = true)]
         files: Vec<PathBuf>,
-        /// Prints the cases that a file lacks just below, on and just above each of its numbers. Compare
-        /// what they give with the document before you add them
+        /// Prints missing test cases just below, at and just above each threshold. Check their results against the
+        /// official document before you add them
         #[arg(long)]
         suggest: bool,
     },
@@ -23,14 +23,14 @@ pub(crate) enum PolicyCommand {
     Show {
         /// A file, or the id of a policy of the cluster
         policy: String,
-        /// The text itself instead
+        /// Prints the TOML source instead
         #[arg(long)]
         toml: bool,
-        /// Who reads it: a lawyer sees clauses beside what the program makes of them
+        /// The audience: lawyer shows each clause beside its interpretation
         #[arg(long = "for", value_enum, default_value_t = Reader::Lawyer)]
         reader: Reader,
     },
-    /// What somebody is given in a month, and why
+    /// Computes and explains a person's benefit for a month
     Explain(ExplainArgs),
     #[command(flatten)]
     Text(TextCommand),
@@ -44,7 +44,7 @@ pub(crate) enum Reader {
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {
     file: PathBuf,
-    /// As 2027-03
+    /// The month, such as 2027-03
     #[arg(long)]
     month: String,
     /// What is known, as 出生=1947-03-31; once for each fact
@@ -53,10 +53,10 @@ pub(crate) struct ExplainArgs {
     /// A member of the household, as 出生=2010-01-15,月收入=0元; once for each
     #[arg(long, value_name = "FACT=VALUE,...")]
     member: Vec<String>,
-    /// Another policy by which help is given
+    /// Another policy from which the person already benefits
     #[arg(long, value_name = "POLICY")]
     with: Vec<String>,
-    /// Answers by what the office knew on this day; without it, by all that the file says
+    /// Uses only the policy versions known on this day; by default all in the file
     #[arg(long)]
     known: Option<String>,
 }

@@ -25,7 +25,7 @@ pub(crate) enum TextCommand {
     },
     /// Approves the pending text, which takes effect.
     Approve(ChangeArgs),
-    /// Ends a text that waits or is in force
+    /// Withdraws a pending or active policy text
     Withdraw(ChangeArgs),
     /// The policies, and how many people match them
     List {
@@ -33,18 +33,18 @@ pub(crate) enum TextCommand {
         #[arg(long)]
         all: bool,
     },
-    /// What somebody is entitled to, or who is entitled by a policy
+    /// Lists a resident's entitlements, or the people entitled under a policy
     Match(MatchArgs),
-    /// Who is entitled and who is reached, by policy and street
+    /// Counts entitled people and recipients, by policy and street
     TakeUp {
         /// The policy's id
         #[arg(long, default_value = "")]
         policy: String,
     },
-    /// What a text would cost in a month beside the one in force, who gains and who loses
+    /// Compares a draft policy with the active one: monthly cost, who gains and who loses
     Try {
         file: PathBuf,
-        /// As 2027-01
+        /// The month, such as 2027-01
         #[arg(long)]
         month: String,
     },
@@ -54,26 +54,26 @@ pub(crate) enum TextCommand {
 pub(crate) struct ChangeArgs {
     #[arg(required = true)]
     policies: Vec<String>,
-    /// Which of its texts: how its SHA-256 begins
+    /// Selects a text of the policy by a prefix of its SHA-256
     #[arg(long, default_value = "")]
     digest: String,
-    /// Who does it: to approve, another person than the author
+    /// Who acts; the approver must not be the author
     #[arg(long)]
     actor: String,
-    /// Why
+    /// The reason
     #[arg(long, default_value = "")]
     why: String,
 }
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct MatchArgs {
-    /// Somebody, by the key in the register
+    /// The resident's key
     #[arg(long, required_unless_present = "policy")]
     resident: Option<String>,
-    /// By this policy
+    /// The policy's id
     #[arg(long)]
     policy: Option<String>,
-    /// Those of whom something is missing
+    /// Lists people whose eligibility depends on missing facts
     #[arg(long, conflicts_with = "resident")]
     partial: bool,
 }

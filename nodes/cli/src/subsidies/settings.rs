@@ -18,7 +18,7 @@ const READ_BYTES_MAX: u64 = 1 << 20;
 pub(crate) enum SettingsCommand {
     /// Every setting, and who set it
     Show,
-    /// Sets the own district, which policies call 本区
+    /// Sets this cluster's district, which policies call 本区
     District {
         /// Its administrative code, such as 330109
         code: String,

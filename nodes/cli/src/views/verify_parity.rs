@@ -24,8 +24,7 @@ pub(crate) struct VerifyParityArgs {
     /// Entities that are recomputed at once
     #[arg(long, default_value_t = 25_000)]
     entities: u64,
-    /// A part of the entities: K/M for the K-th of M, or M alone for the one whose turn it is today, so
-    /// that M nights verify all
+    /// Verifies one partition: K/M for the K-th of M, or M alone to rotate daily and cover all in M days
     #[arg(long)]
     part: Option<Part>,
     /// Where the copy of the events is kept meanwhile

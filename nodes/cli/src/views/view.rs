@@ -11,22 +11,22 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ViewCommand {
-    /// Puts a view in force on every node: a TOML file
+    /// Activates a feature view from a TOML file on every node
     Push {
         file: PathBuf,
         /// Who pushes
         #[arg(long, env = "USER", default_value = "operator")]
         author: String,
     },
-    /// Every version of every view, or of one
+    /// Lists the versions of all views, or of one
     List { name: Option<String> },
-    /// The features of a view, and from when on each knows every reading; with --format json its text, too
+    /// Shows a view's features and since when each is complete; --format json adds its definition
     Show {
         name: String,
-        /// The newest in force where it is left out
+        /// The version; by default the newest active one
         version: Option<u32>,
     },
-    /// Takes a version out of force
+    /// Retires a version of a view
     Retire {
         name: String,
         version: u32,
