@@ -33,16 +33,20 @@ impl Incoming {
         Arc::new(Self { folder, partial: Arc::default(), turn: watch::Sender::new(0) })
     }
 
-    /// How much of a snapshot is here, verified. Ends a transfer that still waits for its pieces:
+    /// Waits for an installation to finish. Ends a transfer that still waits for its pieces:
     /// its sender has given up, or there is another leader.
-    pub(super) async fn held(&self, name: Name) -> Result<u64, Status> {
+    pub(super) async fn take_turn(&self) -> Result<Turn, Status> {
+        self.turn.send_modify(|turn| *turn += 1);
+        timeout(TURN_TIMEOUT, self.partial.clone().lock_owned())
+            .await
+            .map_err(|_| Status::aborted("another snapshot is being installed"))
+    }
+
+    /// How much of a snapshot is here, verified.
+    pub(super) async fn held(&self, mut slot: Turn, name: Name) -> Result<u64, Status> {
         if name.size > SNAPSHOT_MAX_BYTES {
             return Err(Status::out_of_range("the snapshot is larger than the limit"));
         }
-        self.turn.send_modify(|turn| *turn += 1);
-        let mut slot = timeout(TURN_TIMEOUT, self.partial.lock())
-            .await
-            .map_err(|_| Status::aborted("another snapshot is being installed"))?;
         let known = slot.take().filter(|partial| *partial.name() == name);
         let folder = self.folder.clone();
         let (held, partial) = blocking(move || {

@@ -124,6 +124,13 @@ fn stopped(error: impl std::fmt::Display) -> Status {
     Status::unavailable(format!("the consensus core has stopped: {error}"))
 }
 
+/// This node's snapshot, if it ends at the same entry as the offered one. A leader that missed the reply to a
+/// completed transfer offers the snapshot again, and need not send it again.
+async fn installed(core: &Core, offered: &Name) -> Result<Option<Snapshot>, Status> {
+    let current = core.get_snapshot().await.map_err(stopped)?;
+    Ok(current.filter(|snapshot| snapshot.meta.last_log_id == offered.last_log_id))
+}
+
 async fn first(frames: &mut Streaming<Frame>) -> Result<Frame, Status> {
     next_piece(frames).await?.ok_or_else(|| Status::invalid_argument("an empty stream"))
 }
@@ -200,7 +207,11 @@ impl Peer for Service {
         if self.core.metrics().borrow_watched().vote > vote {
             return Err(Status::aborted("a later leader is known here"));
         }
-        let held = self.incoming.held(name).await?;
+        let turn = self.incoming.take_turn().await?;
+        let held = match installed(&self.core, &name).await? {
+            Some(_) => name.size,
+            None => self.incoming.held(turn, name).await?,
+        };
         Ok(self.reply(pack(Kind::SnapshotHeld, &held)?))
     }
 
@@ -211,6 +222,13 @@ impl Peer for Service {
         let mut frames = request.into_inner();
         let (vote, name, from): (Vote, Name, u64) =
             unpack(Kind::SnapshotFrom, first(&mut frames).await?)?;
+        if from == name.size
+            && let Some(snapshot) = installed(&self.core, &name).await?
+        {
+            // The core checks the vote and ignores a snapshot that it already has.
+            let reply = self.core.install_full_snapshot(vote, snapshot).await.map_err(stopped)?;
+            return Ok(self.reply(pack(Kind::SnapshotReply, &reply)?));
+        }
         let (partial, nobody_else) = self.incoming.receive(name, from, &mut frames).await?;
         let core = self.core.clone();
         // Goes on when the way is cut now and this call ends: the core counts on the file.

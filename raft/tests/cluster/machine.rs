@@ -23,11 +23,17 @@ pub(crate) struct Counters {
 pub(crate) struct Machine {
     pub(crate) state: Mutex<Counters>,
     pub(crate) durable: AtomicU64,
+    /// A restore waits while a test holds this lock.
+    pub(crate) restore_gate: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Machine {
     pub(crate) fn new() -> Arc<Self> {
-        Arc::new(Self { state: Mutex::default(), durable: AtomicU64::new(u64::MAX) })
+        Arc::new(Self {
+            state: Mutex::default(),
+            durable: AtomicU64::new(u64::MAX),
+            restore_gate: Arc::default(),
+        })
     }
 
     pub(crate) fn sum(&self, name: &str) -> u64 {
@@ -73,6 +79,7 @@ impl StateMachine for Machine {
     }
 
     fn restore(&self, at: Position, from: &mut dyn Read) -> Result<()> {
+        drop(futures::executor::block_on(self.restore_gate.lock()));
         let mut text = String::new();
         from.read_to_string(&mut text)?;
         let mut state = Counters {

@@ -69,6 +69,28 @@ async fn a_transfer_that_is_cut_goes_on_where_it_was() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_installed_snapshot_is_not_sent_again_when_the_reply_is_lost() {
+    let (mut group, raft, file) = group_with_snapshot(8, |_| {}).await;
+    let size = std::fs::metadata(&file).unwrap().len();
+    let fourth = start(settings(&group.dir, 4)).await.unwrap();
+    let proxy = Proxy::to(fourth.raft.local_addr()).await;
+    let paused = fourth.machine.restore_gate.clone().lock_owned().await;
+    let received = fourth.config.dir.join("snapshots").join(file.file_name().unwrap());
+    raft.add_learner(4, Member::new(proxy.address.to_string())).await.unwrap();
+    group.nodes.insert(4, fourth);
+    eventually("the whole snapshot has arrived", || received.exists()).await;
+    proxy.cut();
+    drop(paused);
+    // This entry reaches the learner only after the leader has had a reply to the snapshot.
+    raft.propose_within("n/last".into(), LONG).await.unwrap();
+    group.settle().await;
+    let (sent, _) = proxy.sent();
+    assert!(sent < size + size / 2, "{sent} bytes for a snapshot of {size}");
+    assert_eq!(files(received.parent().unwrap()), [received]);
+    group.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_restarts_within_a_transfer_goes_on_with_it() {
     let (mut group, raft, file) = group_with_snapshot(40, |_| {}).await;
     let size = std::fs::metadata(file).unwrap().len();
