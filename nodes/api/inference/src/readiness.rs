@@ -11,17 +11,21 @@ impl Inference {
     /// Why this node should get no work, if it should not.
     pub fn readiness(&self) -> Result<(), String> {
         match self.replica.writable() {
-            Writable::All => self.readiness_for_hazards().and_then(|()| self.has_loaded_models()),
+            Writable::All => self.has_caught_up().and_then(|()| self.has_loaded_models()),
             Writable::Hazards(why) | Writable::Nothing(why) => Err(why),
         }
     }
 
     /// The same for whoever routes alarms and people on duty: these need no model, and may use the disk reserve.
     pub fn readiness_for_hazards(&self) -> Result<(), String> {
-        let status = self.replica.raft().status();
-        if let Writable::Nothing(why) = Writable::of(&status, self.replica.quarantined()) {
-            return Err(why);
+        match self.replica.writable() {
+            Writable::All | Writable::Hazards(_) => self.has_caught_up(),
+            Writable::Nothing(why) => Err(why),
         }
+    }
+
+    fn has_caught_up(&self) -> Result<(), String> {
+        let status = self.replica.raft().status();
         // A new node knows its leader before it has the accounts.
         if status.applied == 0 || status.members.iter().all(|member| member.id != status.node_id) {
             return Err("this node has not received the cluster's data yet".to_owned());
