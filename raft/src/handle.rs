@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -70,8 +69,6 @@ pub(crate) struct Parts {
     pub(crate) admission: Admission,
     /// The node has a new id because its first folder was lost.
     pub(crate) started_over: bool,
-    /// This process has founded the group.
-    pub(crate) has_founded: AtomicBool,
 }
 
 impl std::fmt::Debug for Raft {
@@ -107,11 +104,7 @@ impl Raft {
             own.withdraw(&identity);
         }
         match outcome {
-            Ok(()) => {
-                self.parts.has_founded.store(true, Ordering::Relaxed);
-                Ok(())
-            }
-            Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
+            Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
             Err(RaftError::APIError(e)) => Err(Error::Refused(e.to_string())),
             Err(RaftError::Fatal(e)) => Err(Error::Fatal(e.to_string())),
         }
@@ -133,9 +126,9 @@ impl Raft {
         self.parts.progress.lineage.restores()
     }
 
-    /// Whether the group began with this very process, or with others like it at the same time.
-    pub fn has_founded(&self) -> bool {
-        self.parts.has_founded.load(Ordering::Relaxed)
+    /// Whether the group has an identity, from its founding or from [`Raft::require_identity`].
+    pub fn has_identity(&self) -> bool {
+        self.parts.progress.lineage.identity().is_some()
     }
 
     /// What the programs of all members understand, learners too ([`StateMachine::level`]); none while one

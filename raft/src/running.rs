@@ -1,7 +1,6 @@
 //! Starting and ending a node.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use tokio::sync::{Mutex, watch};
@@ -126,7 +125,6 @@ pub(crate) async fn start(config: Config, machine: Arc<dyn StateMachine>) -> Res
         failed,
         local_addr,
         started_over: stored.started_over,
-        has_founded: AtomicBool::new(false),
         confirmed: Confirmed::default(),
         roll: Arc::new(Roll::new(level)),
         admission,

@@ -45,7 +45,9 @@ pub(crate) async fn agree(replica: Arc<Replica>) {
             continue;
         };
         let is_settled = since.get_or_insert_with(Instant::now).elapsed() >= SETTLE;
-        if !is_settled && !replica.raft().has_founded() {
+        // Only founding gives an identity before the first agreement, so a restart does not hide a new cluster.
+        let is_new = level == Level::default() && replica.raft().has_identity();
+        if !is_settled && !is_new {
             continue;
         }
         match replica.propose(&Command::AgreeOn(understood)).await {

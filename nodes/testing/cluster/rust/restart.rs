@@ -2,7 +2,7 @@
 
 use crate::gather::{motions, reading};
 use crate::kill_leader::every_event_once;
-use crate::local::{Cluster, Shape, eventually, within};
+use crate::local::{Cluster, Process, Shape, eventually, within};
 use crate::models::{ready_everywhere, score, ship};
 use crate::people::settle;
 use crate::stream::{Told, append, bidirectional};
@@ -153,4 +153,18 @@ async fn what_a_killed_process_left_unfolded_is_folded_by_the_next() {
     cluster.nodes[0].wait_up().await;
     client.append(motions("after", 0..1)).await.unwrap();
     eventually("the log is folded", async || (bytes() < LONG).then_some(())).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_killed_right_after_its_founding_is_not_taken_for_an_upgraded_one() {
+    let mut cluster = Cluster::start().await;
+    cluster.nodes.iter_mut().for_each(Process::kill);
+    cluster.nodes.iter_mut().for_each(Process::start);
+    for node in &mut cluster.nodes {
+        node.wait_up().await;
+    }
+    // This command is refused until the nodes have agreed on a level.
+    let declare = ["kind", "declare", "spo2", "--unit", "%", "--min", "50", "--max", "100"];
+    let is_declared = async || cluster.run(&declare).await.status.success().then_some(());
+    eventually("a kind can be declared", is_declared).await;
 }
