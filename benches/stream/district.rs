@@ -139,8 +139,6 @@ impl District {
                 scores.push(stopwatch.finish().await?);
             }
         }
-        let rates: Vec<f64> = appends.iter().map(|run| run.per_second() * EVENTS as f64).collect();
-        println!("{EVENTS} events each {period:?}: {rates:.0?} events/s were taken");
         drop(reading);
         self.settle().await?;
         Ok((appends, scores))

@@ -12,6 +12,7 @@ use crate::support::latency::{Taken, middle};
 use crate::support::nats::Flush;
 use crate::support::{nats, onnx, servers};
 use anyhow::Context as _;
+use benches::EVENTS;
 use district::District;
 use std::path::Path;
 use std::time::Duration;
@@ -52,24 +53,16 @@ pub(crate) async fn main() -> anyhow::Result<()> {
     let traffic = live.traffic.clone();
     live.settle().await?;
     let (scored, took) = live.activate(ACTIVATED).await?;
-    println!(
-        "{ACTIVATED} scored {scored} residents within {took:.1?} of its activation; goal 10 s"
-    );
+    eprintln!("stream: {scored} residents scored within {took:.1?} of the activation");
     live.settle().await?;
-    let mut latencies = Vec::new();
+    let mut rates = Vec::new();
     for period in PERIODS {
         let (appends, scores) = live.latencies(period, true).await?;
-        let floor = report("append, models live", &appends);
-        let own = report("event to subscriber", &scores);
-        println!(
-            "  by the append: p50 {:.2}, p99 {:.2}; goal 2.5",
-            own[0] / floor[0],
-            own[1] / floor[1]
-        );
-        latencies.push((period, own));
+        let taken = middle(appends.iter().map(|run| run.per_second() * EVENTS as f64).collect());
+        let baselines = vec![("the append in the same run".to_owned(), quantiles_ms(&appends))];
+        rates.push(Rate { period, taken, to_subscriber: quantiles_ms(&scores), baselines });
     }
-    let (rates, memory_mb) = (live.bursts().await?, live.memory_mb());
-    println!("with models: {rates:.0?} durable events/s, {memory_mb} MB on three nodes");
+    let (live_rate, live_mb) = (middle(live.bursts().await?), live.memory_mb());
     let data = live.cluster.data.clone();
     drop(live);
     std::fs::remove_dir_all(data)?;
@@ -78,47 +71,89 @@ pub(crate) async fn main() -> anyhow::Result<()> {
     let mut bare =
         District::load(Cluster::start_as(NODES, &folder.join("bare"), &["--bare"])?, files).await?;
     bare.settle().await?;
-    for period in PERIODS {
-        report("append, no models", &bare.latencies(period, false).await?.0);
+    for rate in &mut rates {
+        let appends = bare.latencies(rate.period, false).await?.0;
+        rate.baselines.push(("the append without models".to_owned(), quantiles_ms(&appends)));
     }
-    let (bare_rates, bare_mb) = (bare.bursts().await?, bare.memory_mb());
-    println!("without: {bare_rates:.0?} durable events/s, {bare_mb} MB on three nodes");
-    let (rate, memory) = (middle(rates) / middle(bare_rates), memory_mb as f64 / bare_mb as f64);
-    println!("  with by without: events/s {rate:.2}, goal 0.7; memory {memory:.2}, goal 1.1");
+    let (bare_rate, bare_mb) = (middle(bare.bursts().await?), bare.memory_mb());
     drop(bare);
 
-    compare(folder, &traffic, &latencies).await
+    eprintln!("stream: the pipeline of NATS, Redis and ONNX Runtime");
+    add_pipeline(folder, &traffic, &mut rates).await?;
+    rates.iter().for_each(Rate::print);
+    println!(
+        "The goal is at most 2.5 times the append in the same run, and less than the pipeline.\n"
+    );
+    println!("| | with models | without | ratio | goal |\n|---|--:|--:|--:|--:|");
+    let (speed, memory) = (live_rate / bare_rate, live_mb as f64 / bare_mb as f64);
+    println!(
+        "| durable events/s in bursts | {live_rate:.0} | {bare_rate:.0} | {speed:.2} | at least 0.7 |"
+    );
+    println!(
+        "| resident memory of three nodes, MB | {live_mb} | {bare_mb} | {memory:.2} | at most 1.1 |\n"
+    );
+    println!(
+        "After its activation under the higher load, `{ACTIVATED}` had scored {scored} residents within {took:.1?}. \
+         The goal is 10 s."
+    );
+    Ok(())
 }
 
-/// Measures the pipeline at each rate, and prints hearth's p50 and p99 as multiples of its.
-async fn compare(
+/// The latencies at one event rate, each as p50 and p99 in milliseconds.
+struct Rate {
+    period: Duration,
+    /// The events a second that hearth accepted with its models live.
+    taken: f64,
+    to_subscriber: [f64; 2],
+    baselines: Vec<(String, [f64; 2])>,
+}
+
+impl Rate {
+    fn print(&self) {
+        let (offered, taken) = (EVENTS as f64 / self.period.as_secs_f64(), self.taken);
+        let [own_p50, own_p99] = self.to_subscriber;
+        println!("At {offered:.0} events/s offered, of which hearth accepted {taken:.0}:\n");
+        println!(
+            "| | p50, ms | p99, ms | event to subscriber by this: p50 | p99 |\n|---|--:|--:|--:|--:|"
+        );
+        println!("| **event to subscriber** | {own_p50:.1} | {own_p99:.1} | | |");
+        for (name, [p50, p99]) in &self.baselines {
+            println!(
+                "| {name} | {p50:.1} | {p99:.1} | {:.2} | {:.2} |",
+                own_p50 / p50,
+                own_p99 / p99
+            );
+        }
+        println!();
+    }
+}
+
+/// Measures the pipeline at each rate, with and without flushes, as further baselines.
+async fn add_pipeline(
     folder: &Path,
     traffic: &traffic::Traffic,
-    latencies: &[(Duration, [f64; 2])],
+    rates: &mut [Rate],
 ) -> anyhow::Result<()> {
     let (version, flushes) =
         (servers::version(nats::PROGRAM)?, [Flush::strictest(folder)?, Flush::Later]);
-    let cases: Vec<_> =
-        latencies.iter().flat_map(|each| flushes.map(|flush| (flush, *each))).collect();
-    let runners = onnx::runners(Path::new(pipeline::MODEL), &onnx::library()?, cases.len())?;
-    for ((flush, (period, own)), runner) in cases.into_iter().zip(runners) {
-        println!("{} events each {period:?}:", benches::EVENTS);
-        let runs = pipeline::measure(folder, (flush, period), runner, traffic.clone()).await?;
-        let peer =
-            report(&format!("NATS, Redis, ONNX Runtime, NATS; {}", flush.words(&version)), &runs);
-        println!(
-            "  hearth by it: p50 {:.2}, p99 {:.2}; goal below 1",
-            own[0] / peer[0],
-            own[1] / peer[1]
-        );
+    let count = rates.len() * flushes.len();
+    let mut runners =
+        onnx::runners(Path::new(pipeline::MODEL), &onnx::library()?, count)?.into_iter();
+    for rate in rates {
+        for (flush, runner) in flushes.into_iter().zip(&mut runners) {
+            let runs =
+                pipeline::measure(folder, (flush, rate.period), runner, traffic.clone()).await?;
+            rate.baselines
+                .push((format!("the pipeline; {}", flush.words(&version)), quantiles_ms(&runs)));
+        }
     }
     Ok(())
 }
 
-/// Prints p50 and p99 of each run, and gives the middle ones in milliseconds.
-fn report(what: &str, runs: &[Taken]) -> [f64; 2] {
+/// The median over the runs of p50 and of p99. Every run's figures go to standard error.
+fn quantiles_ms(runs: &[Taken]) -> [f64; 2] {
     let [p50, p99]: [Vec<f64>; 2] =
         [0.5, 0.99].map(|share| runs.iter().map(|run| run.quantile_us(share) / 1e3).collect());
-    println!("{what}: p50 {p50:.2?} ms, p99 {p99:.1?} ms");
+    eprintln!("stream: p50 {p50:.2?} ms, p99 {p99:.1?} ms");
     [p50, p99].map(middle)
 }
