@@ -53,6 +53,7 @@ pub(crate) async fn main() -> anyhow::Result<()> {
     let traffic = live.traffic.clone();
     live.settle().await?;
     let (scored, took) = live.activate(ACTIVATED).await?;
+    anyhow::ensure!(scored > 0, "{ACTIVATED} scored nobody after its activation");
     eprintln!("stream: {scored} residents scored within {took:.1?} of the activation");
     live.settle().await?;
     let mut rates = Vec::new();

@@ -4,6 +4,7 @@ use super::job::Job;
 use crate::Serving;
 use crate::admission::yield_to_others;
 use models::Priority;
+use registry::Registry;
 use replica::InputFeed;
 use schema::{EntityKind, civil};
 use state::{Level, State};
@@ -30,11 +31,23 @@ pub(super) struct Worker {
     jobs: Vec<Job>,
     /// The registry's revision, the level and the count of loads for which `jobs` were made.
     planned_for: Option<(u64, Level, u64)>,
+    /// The routing of each model at that time. It can change without the revision.
+    routing: Vec<Routing>,
+}
+
+/// The shares of a model's canary and shadow; `None` while the model is killed or has no active version.
+type Routing = Option<[Option<u8>; 2]>;
+
+fn routing(registry: &Registry) -> impl Iterator<Item = Routing> {
+    registry.names().map(|name| {
+        let route = registry.route(name).ok()?;
+        Some([route.canary, route.shadow].map(|version| version.map(|it| it.share)))
+    })
 }
 
 impl Worker {
     pub(super) fn new(serving: Arc<Serving>, class: Class, feed: Arc<InputFeed>) -> Self {
-        Self { serving, class, feed, jobs: Vec::new(), planned_for: None }
+        Self { serving, class, feed, jobs: Vec::new(), planned_for: None, routing: Vec::new() }
     }
 
     /// Runs until the feed is closed.
@@ -78,9 +91,10 @@ impl Worker {
         let (models, registry) = (&self.serving.models, &state.scoring().registry);
         let now = (registry.revision(), state.level(), models.loads.load(Ordering::Acquire));
         let before = self.planned_for.replace(now);
-        if before == Some(now) {
+        if before == Some(now) && routing(registry).eq(self.routing.iter().copied()) {
             return;
         }
+        self.routing = routing(registry).collect();
         let mut old = std::mem::take(&mut self.jobs);
         if before.is_some_and(|(_, level, _)| level != state.level()) {
             old.clear();

@@ -172,6 +172,19 @@ def test_stillness_opens_a_case_by_timer_but_not_after_a_replay_or_for_the_dead(
     assert cases(secure, "too_still") == [("w4", NORTH)]
 
 
+def test_a_killed_model_scores_nobody_and_catches_up_when_it_is_revived(secure):
+    feature = 'kind = "respiration", aggregate = "last"'
+    deploy(secure, "stopped", "dwelling", feature, AT_ONCE)
+    deploy(secure, "running", "dwelling", feature, AT_ONCE)
+    stopped, running = (watch(secure, f"model={name}&entity=w10") for name in ("stopped", "running"))
+    secure.done("model", "kill", "stopped")
+    for value in (16, 18):
+        send(secure, (10, value), kind="respiration")
+        reaching(running, value)
+    secure.done("model", "revive", "stopped")
+    assert reaching(stopped, 1)["score"] == 18
+
+
 def test_a_changed_row_is_scored_and_opens_a_case_at_its_place(secure):
     deploy(secure, "crowding", "grid", 'column = "grid.households"', alert("crowded", 500))
     scores = watch(secure, "model=crowding")
