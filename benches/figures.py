@@ -17,6 +17,9 @@ from pathlib import Path
 PAGE = Path("docs/figures.md")
 # These change a workload, which its method would then not describe.
 SIZE_VARIABLES = {"HEARTH_PEOPLE", "HEARTH_HOMES", "HEARTH_DAYS", "HEARTH_MINUTES"}
+# Steal time is reported from this share on, if a benchmark has used so many ticks of 10 ms.
+STEAL_SHARE_MIN = 0.05
+TICKS_MIN = 1000
 HEADER = """<!-- Written by `make bench`. Edit the methods in benches/benchmarks.toml. -->
 # Figures
 
@@ -59,6 +62,19 @@ def machine() -> str:
             f"{memory_gib:.0f} GiB, {platform.freedesktop_os_release()['PRETTY_NAME']}")
 
 
+def processor_ticks() -> tuple[int, int]:
+    """The ticks in which this machine wanted a processor, and those of them that its hypervisor withheld."""
+    user, nice, system, _, _, irq, softirq, steal = map(int, Path("/proc/stat").read_text().split()[1:9])
+    return user + nice + system + irq + softirq + steal, steal
+
+
+def steal_note(before: tuple[int, int], after: tuple[int, int]) -> str:
+    wanted, withheld = after[0] - before[0], after[1] - before[1]
+    if wanted < TICKS_MIN or withheld < STEAL_SHARE_MIN * wanted:
+        return ""
+    return f"\n\nThe hypervisor withheld {100 * withheld / wanted:.0f} % of the processor time during this benchmark."
+
+
 def duration(ns: float) -> str:
     for unit, size in (("s", 1e9), ("ms", 1e6), ("us", 1e3)):
         if ns >= size:
@@ -90,14 +106,15 @@ def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
     """Runs a benchmark and shows its output. Returns its figures, or nothing if it failed."""
     with tempfile.TemporaryDirectory() as folder:
         environment = benchmark.variables | os.environ | {"HEARTH_BENCH": name, "CRITERION_HOME": folder}
-        output = []
+        output, before = [], processor_ticks()
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
             for line in process.stdout or ():
                 print(line, end="", flush=True)
                 output.append(line)
         if process.returncode:
             return ""
-        return criterion_table(Path(folder), benchmark.baselines) or markdown(output)
+        figures = criterion_table(Path(folder), benchmark.baselines) or markdown(output)
+        return figures and figures + steal_note(before, processor_ticks())
 
 
 def page(benchmarks: dict[str, Benchmark], results: Path, origin: Origin) -> str:

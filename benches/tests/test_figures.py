@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import runpy
 import subprocess
 import sys
 import tomllib
@@ -102,3 +103,9 @@ def test_every_benchmark_has_a_method():
     rust = re.findall(r'"(\w+)" =>', (BENCHES / "main.rs").read_text("utf-8"))
     scripts = [path.name for path in BENCHES.glob("*.py") if path.name != "figures.py"]
     assert {keys.get("script", name) for name, keys in listed.items() if keys["method"]} == {*rust, *scripts}
+
+
+def test_steal_time_is_reported_where_it_matters():
+    steal_note = runpy.run_path(str(BENCHES / "figures.py"))["steal_note"]
+    assert "withheld 25 %" in steal_note((1000, 900), (5000, 1900))
+    assert steal_note((0, 0), (4000, 100)) == steal_note((0, 0), (100, 50)) == ""
