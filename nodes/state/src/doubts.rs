@@ -1,9 +1,10 @@
 //! Alarms whose envelope is wrong: why they are doubtful, and whether an old time is a wrong clock.
 
 use super::State;
+use super::findings::SeenFrom;
 use rules::is_replay;
 use schema::calendar::DAY_US;
-use schema::event::{BACKFILL_US, CLOCK_AHEAD_US};
+use schema::event::CLOCK_AHEAD_US;
 use schema::{EventRef, Kind, marks, utc};
 
 /// A clock that is so far behind was never set.
@@ -25,6 +26,8 @@ pub(crate) enum Doubt {
     Noted,
     /// The same, and the event is taken for live although its time is too old to raise a case.
     ClockBehind,
+    /// The case is marked, and rules count the event at its receipt because its time repeats an earlier one.
+    ClockStopped,
 }
 
 /// Remembers what is doubtful about an alarm. Called before the rules see it.
@@ -32,10 +35,10 @@ pub(crate) enum Doubt {
 pub(crate) fn assess(
     state: &mut State,
     (event, kind): (&EventRef<'_>, Kind),
-    device: u32,
+    from: SeenFrom,
     compared: Compared,
 ) -> Doubt {
-    let conditions = &mut state.monitor.conditions;
+    let (conditions, device) = (&state.monitor.conditions, from.device);
     if !conditions.plan().is_alarm(kind, event.value)
         || is_replay(event)
         || event.has(marks::BACKLOG)
@@ -45,17 +48,6 @@ pub(crate) fn assess(
     let behind_us = state.clock_us.saturating_sub(event.event_time_us);
     let is_past = conditions.is_past(event.event_time_us, state.clock_us);
     let has_restarted = compared.is_conflict || conditions.has_restarted(device, event.boot_id);
-    // Weeks old measurements are history unless something suggests a restart. A button or a smoke alarm never is.
-    if is_past
-        && (BACKFILL_US..UNSET_CLOCK_US).contains(&behind_us)
-        && kind.measure().unsaid.is_none()
-        && event.boot_id == 0
-        && !has_restarted
-        && !conditions.is_behind_by(device, behind_us)
-        && !conditions.had_recent_time(device)
-    {
-        return Doubt::Absent;
-    }
     let mut reasons: Vec<String> = Vec::new();
     if let Some(reason) = event.attribute(marks::DOUBT) {
         reasons.push(reason.chars().filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect());
@@ -71,9 +63,20 @@ pub(crate) fn assess(
     if is_past || behind_us < -CLOCK_AHEAD_US || (has_restarted && behind_us > CLOCK_AHEAD_US) {
         reasons.push(format!("the device's clock says {}", utc::text(event.event_time_us)));
     }
+    let sight = state.sight_of((event, kind, state.clock_us), from);
+    let has_stopped = sight.is_some_and(|sight| conditions.has_stopped_clock(&sight));
+    if has_stopped {
+        reasons.push("the device's clock has stopped".to_owned());
+    }
     if reasons.is_empty() {
         return Doubt::Absent;
     }
-    conditions.previous_mut().note_doubt(device, event.event_id, reasons.join(", "));
-    if is_past { Doubt::ClockBehind } else { Doubt::Noted }
+    state.monitor.conditions.previous_mut().note_doubt(device, event.event_id, reasons.join(", "));
+    if is_past {
+        Doubt::ClockBehind
+    } else if has_stopped {
+        Doubt::ClockStopped
+    } else {
+        Doubt::Noted
+    }
 }

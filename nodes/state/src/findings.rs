@@ -27,7 +27,7 @@ impl State {
     }
 
     /// An event as rules look at it, at the time that it counts at.
-    fn sight_of<'a>(
+    pub(crate) fn sight_of<'a>(
         &self,
         (event, kind, at_us): (&EventRef<'a>, Kind, i64),
         from: SeenFrom,

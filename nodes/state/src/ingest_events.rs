@@ -175,7 +175,7 @@ impl State {
         if let Some(from) = from {
             let mut seen_as = kind;
             if self.level >= Level::INTEGRITY {
-                doubt = doubts::assess(self, (event, kind), from.device, compared);
+                doubt = doubts::assess(self, (event, kind), from, compared);
                 if is_undated(event) && self.monitor.conditions.plan().is_movement(kind) {
                     seen_as = Kind::Heartbeat;
                 }
@@ -183,6 +183,7 @@ impl State {
             let is_of_now =
                 is_past && self.watch_clock(at, (event, kind), from, doubt == Doubt::ClockBehind);
             if !is_of_now && quality != Quality::Backfill {
+                let at_us = if doubt == Doubt::ClockStopped { self.clock_us } else { at_us };
                 self.watch_event(at, (event, seen_as, at_us), from);
             }
         }

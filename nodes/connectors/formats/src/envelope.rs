@@ -2,6 +2,7 @@
 //! Entry points do this for alarms only, and reject every other such event.
 
 use crate::content_id;
+use crate::inference::non_finite::to_strict_json;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use schema::calendar::DAY_US;
@@ -44,7 +45,7 @@ pub(crate) fn doubt(event: &mut Event, field: &str) {
 /// Reads an event or a CloudEvent that the strict readers refuse, without the envelope fields that cannot be
 /// read. `header` gives the attributes of a CloudEvent in binary mode.
 pub fn salvage(text: &[u8], header: impl Fn(&str) -> Option<String>) -> Option<Event> {
-    let mut outer: Map<String, Value> = serde_json::from_slice(text).ok()?;
+    let mut outer: Map<String, Value> = serde_json::from_slice(&to_strict_json(text)).ok()?;
     let mut fields = match (outer.remove("data"), outer.remove("data_base64")) {
         (Some(Value::Object(data)), _) => data,
         (_, Some(Value::String(data))) => {

@@ -99,3 +99,34 @@ fn repeated_state_does_not_hide_that_nobody_moves() {
         );
     }
 }
+
+#[test]
+fn a_leak_is_found_although_the_clock_has_stopped() {
+    for behind_us in [0, HOUR_US, 30 * DAY_US] {
+        for (values, apart_us) in [([8.0; 3], MINUTE_US), ([8.0, 9.0, 10.0], MINUTE_US / 60)] {
+            let mut street = home(Level::NEWEST);
+            let stopped_us = street.now_us - behind_us;
+            for value in values {
+                assert_eq!(doubt(&street, "gas_leak"), None);
+                // The second is a copy from another gateway.
+                street.at("d", "gas", value, stopped_us);
+                street.at("d", "gas", value, stopped_us);
+                street.wait(apart_us);
+            }
+            assert_eq!(street.alerts("gas_leak").len(), 1, "{behind_us} {values:?}");
+        }
+    }
+}
+
+#[test]
+fn only_a_repeat_of_the_newest_time_shows_a_stopped_clock() {
+    let mut street = home(Level::NEWEST);
+    let first_us = street.now_us;
+    for at_us in [first_us, first_us + MINUTE_US, first_us] {
+        street.at("d", "gas", 8.0, at_us);
+        street.wait(MINUTE_US);
+    }
+    assert_eq!(doubt(&street, "gas_leak"), None);
+    street.at("d", "gas", 8.0, first_us + MINUTE_US);
+    assert_eq!(doubt(&street, "gas_leak").unwrap(), "the device's clock has stopped");
+}

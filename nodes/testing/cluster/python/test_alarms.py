@@ -104,6 +104,7 @@ def test_a_counter_that_begins_again_loses_nothing(site, device):
     {"event_time_us": 0}, {"event_time_us": 12 * SECOND}, {"event_time_us": None}, {"event_time_us": "never"},
     {"event_time_us": now() // SECOND}, {"event_time_us": now() * 1000}, {"event_id": ""}, {"event_id": "x" * 200},
     {"event_id": 7}, {"source": ""}, {"seq": -1}, {"attributes": {"log": "x" * 2000}},
+    {"event_time_us": float("nan")},
 ])
 def test_what_has_a_reading_rejected_makes_an_alarm_doubtful(site, device, fault):
     assert post(site, event(device, "gas", value=0, **fault))["accepted"] == 0
@@ -131,7 +132,9 @@ def test_cloud_events_without_an_id_or_a_time(site, device):
 def test_history_pages_nobody_and_a_sound_alarm_is_not_doubtful(site, device):
     before = len(cases(site))
     assert post(site, *(event(device, event_time_us=now() - hours * HOUR) for hours in (40, 30, 20)))["too_old"] == 3
-    assert post(site, event(device + "b", "gas", value=30, event_time_us=now() - 240 * HOUR))["too_old"] == 1
+    ended = [event(device + "b", "gas", value=value, event_time_us=now() - hours * HOUR)
+             for hours, value in ((240, 30), (239, 0))]
+    assert post(site, *ended)["too_old"] == 2
     assert post(site, event(device, event_time_us=YEAR_2000, attributes={"replay": "1"}))["accepted"] == 1
     assert post(site, event(device, event_time_us=0, attributes={"replay": "1"}))["accepted"] == 0
     assert len(cases(site)) == before
@@ -147,6 +150,17 @@ def test_an_old_sos_pages_whatever_its_device_sent_before(site, device):
     post(site, ago("a", "sos", 720), ago("b", "sos", 8), ago("c", "sos", 720))
     post(site, ago("d", "heartbeat", 9), ago("d", "sos", 8))
     assert all("clock" in doubtful_case(site, device + name)["note"] for name in "abcd")
+
+
+def test_neither_a_normal_reading_nor_a_restart_makes_an_alarm_history(site, device):
+    def gas(name, value, hours):
+        return event(device + name, "gas", value=value, event_time_us=now() - hours * HOUR)
+
+    post(site, gas("a", 0, 9), gas("a", 50, 8))
+    post(site, gas("b", 50, 720))
+    before_restart = event(device + "c", "heartbeat", event_time_us=YEAR_2000 + HOUR)
+    post(site, before_restart, event(device + "c", event_time_us=YEAR_2000 + SECOND))
+    assert all("clock" in doubtful_case(site, device + name)["note"] for name in "abc")
 
 
 def test_neither_a_bad_line_nor_the_word_replay_hides_a_live_sos(site, device):

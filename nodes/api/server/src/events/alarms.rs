@@ -49,18 +49,23 @@ impl Alarms {
     /// Whether an event is old and came with old events from the hours or days around it.
     pub(super) fn is_backlog(&self, event: &EventRef<'_>, request: &[EventRef<'_>]) -> bool {
         let time_us = likely_time_us(event.event_time_us, self.now_us);
+        let is_clock_set = time_us > self.now_us - state::UNSET_CLOCK_US;
         let is_around = |other: &&EventRef<'_>| {
             let other_us = likely_time_us(other.event_time_us, self.now_us);
             let apart_us = other_us.saturating_sub(time_us).saturating_abs();
             // The newest event may be of now, unless it ends a series of its kind by a clock that was set.
-            let is_series =
-                other.kind == event.kind && time_us > self.now_us - state::UNSET_CLOCK_US;
+            let is_series = other.kind == event.kind && is_clock_set;
             let counts = other_us > time_us || is_series;
             counts && other_us < self.oldest_us && (APART_US..BACKFILL_US).contains(&apart_us)
         };
         let proves = |(before, other): (usize, &EventRef<'_>)| {
+            // A normal reading precedes live alarms too, and an unset clock starts again with each restart.
+            let is_history = is_clock_set
+                && (likely_time_us(other.event_time_us, self.now_us) > time_us
+                    || self.is_alarm(other));
             before + 1 >= BULK_EVENTS
-                || (other.device_id, other.boot_id) == (event.device_id, event.boot_id)
+                || (is_history
+                    && (other.device_id, other.boot_id) == (event.device_id, event.boot_id))
         };
         time_us < self.oldest_us && request.iter().filter(is_around).enumerate().any(proves)
     }

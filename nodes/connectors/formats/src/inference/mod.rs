@@ -5,7 +5,7 @@
 //! little-endian, and texts with their length in four bytes.
 
 mod elements;
-mod non_finite;
+pub(crate) mod non_finite;
 mod request;
 mod response;
 

@@ -11,7 +11,7 @@ const LITERALS: [(&str, &str); 6] = [
 ];
 
 /// The text with these literals replaced outside its strings.
-pub(super) fn to_strict_json(mut rest: &[u8]) -> Vec<u8> {
+pub(crate) fn to_strict_json(mut rest: &[u8]) -> Vec<u8> {
     let mut strict = Vec::with_capacity(rest.len());
     let (mut in_string, mut is_escaped) = (false, false);
     while let Some((&byte, tail)) = rest.split_first() {

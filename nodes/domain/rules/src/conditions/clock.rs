@@ -5,6 +5,7 @@
 use super::engine::Conditions;
 use super::flapping::Flap;
 use super::hours::{DAY_US, HOUR_US};
+use super::judge::HEARD_TOGETHER_US;
 use super::kept::Timer;
 use super::sight::Sight;
 use super::tick;
@@ -12,6 +13,7 @@ use super::verdict::{Spot, Verdict, What};
 use crate::set::When;
 use schema::event::REPLAY;
 use schema::{EventRef, Severity};
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 /// What stands as the kind of such a [`Flap`]: its `last_us` is how far the device is behind, its
@@ -71,10 +73,17 @@ impl Conditions {
             && known.is_some_and(|known| known.boot.wrapping_sub(boot_id as u16) > EARLIER_BOOTS)
     }
 
-    /// Whether a device has sent a time of the last days.
-    pub fn had_recent_time(&self, device: u32) -> bool {
-        let known = self.kept.devices.get(device as usize);
-        known.is_some_and(|known| tick::to_us(known.seen) > self.kept.now_us - QUIET_US)
+    /// Whether a reading has the newest time that its device has sent, and comes too long after the first with
+    /// that time to be another gateway's copy.
+    pub fn has_stopped_clock(&self, sight: &Sight<'_>) -> bool {
+        self.plan.of_kind(sight.kind).iter().any(|(rule, part)| {
+            let Some(watch) = self.kept.watches.get(&(sight.place, *rule)) else { return false };
+            let own =
+                watch.readings.iter().filter(|it| (it.device, it.part) == (sight.device, *part));
+            own.max_by_key(|it| (it.said_us, Reverse(it.came_us))).is_some_and(|first| {
+                first.said_us == sight.said_us && sight.now_us - first.came_us >= HEARD_TOGETHER_US
+            })
+        })
     }
 
     /// Whether a device has said a later time than that clock could, since it first went by it. Then its

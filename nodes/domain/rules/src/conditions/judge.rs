@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// Gateways hear a device at once; what one of them says so much later of a wrong clock is another reading.
-const HEARD_TOGETHER_US: i64 = 30_000_000;
+pub(super) const HEARD_TOGETHER_US: i64 = 30_000_000;
 
 /// A reading that a rule has looked at.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -29,7 +29,7 @@ pub enum Phase {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Watch {
     /// In the order of their times; at most [`READINGS_MAX`].
-    readings: Vec<Seen>,
+    pub(super) readings: Vec<Seen>,
     pub phase: Phase,
     /// The log time at which it is to be looked at again; 0 for never. While it fires that is so only where
     /// the work on its case was done, and what came since may have to be told.
@@ -51,6 +51,8 @@ pub struct Look<'a> {
     pub seen: &'a Seen,
     /// Lies beyond the clear value.
     pub clears: bool,
+    /// Another value makes it a new reading even if its time is known. Older programs did not compare.
+    pub compares_value: bool,
 }
 
 impl Watch {
@@ -64,7 +66,7 @@ impl Watch {
     }
 
     pub fn see(&mut self, judge: &Judge, look: Look<'_>, now_us: i64) -> Option<Judgement> {
-        let with = self.insert(judge, look.seen)?;
+        let with = self.insert(judge, look)?;
         let is_anew = self.is_anew();
         let said = match self.phase {
             Phase::Idle => self.fire(judge, with, now_us),
@@ -81,7 +83,11 @@ impl Watch {
     }
 
     /// The place of the reading in the list; nothing where it is one that is there already.
-    fn insert(&mut self, judge: &Judge, seen: &Seen) -> Option<usize> {
+    fn insert(&mut self, judge: &Judge, look: Look<'_>) -> Option<usize> {
+        let seen = look.seen;
+        let is_copy = |each: &Seen| {
+            each.is_same_as(seen) && (!look.compares_value || each.value == seen.value)
+        };
         let near = |each: &Seen| {
             each.counts
                 && each.device == seen.device
@@ -89,7 +95,7 @@ impl Watch {
                 && (each.at_us - seen.at_us).abs() < judge.debounce_us
         };
         let is_bounce = seen.counts && judge.debounce_us > 0 && self.readings.iter().any(near);
-        if is_bounce || self.readings.iter().any(|each| each.is_same_as(seen)) {
+        if is_bounce || self.readings.iter().any(is_copy) {
             return None;
         }
         let oldest_us = seen.at_us.max(self.newest_us()) - horizon_us(judge);

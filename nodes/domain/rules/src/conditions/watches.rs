@@ -42,7 +42,9 @@ impl Conditions {
             let clears = about.clears(sight.value) || about.counts(sight.value);
             let mut seen = seen(sight, *part, applies);
             seen.is_first = restarted;
-            self.feed(sight, (*rule, judge), Look { seen: &seen, clears }, out);
+            let compares_value =
+                judge.severity == Severity::Critical && self.kept.previous.since_us.is_some();
+            self.feed(sight, (*rule, judge), Look { seen: &seen, clears, compares_value }, out);
         }
         if is_busy && !is_repeat && plan.is_movement(sight.kind) {
             for (rule, part) in &plan.presence {
@@ -50,7 +52,12 @@ impl Conditions {
                     && self.kept.watches.contains_key(&(sight.place, *rule))
                 {
                     let seen = seen(sight, *part, true);
-                    self.feed(sight, (*rule, judge), Look { seen: &seen, clears: false }, out);
+                    self.feed(
+                        sight,
+                        (*rule, judge),
+                        Look { seen: &seen, clears: false, compares_value: false },
+                        out,
+                    );
                 }
             }
         }
@@ -65,7 +72,12 @@ impl Conditions {
                 && plan.counts((*rule, *part), sight.value)
             {
                 let seen = seen(sight, *part, true);
-                self.feed(sight, (*rule, judge), Look { seen: &seen, clears: true }, out);
+                self.feed(
+                    sight,
+                    (*rule, judge),
+                    Look { seen: &seen, clears: true, compares_value: false },
+                    out,
+                );
             }
         }
     }
@@ -99,7 +111,11 @@ impl Conditions {
         let was_there = look.seen.counts.then(|| self.presence(judge, sight)).flatten();
         let said = match &was_there {
             Some(there) => {
-                let first = watch.see(judge, Look { seen: there, clears: false }, sight.now_us);
+                let first = watch.see(
+                    judge,
+                    Look { seen: there, clears: false, compares_value: false },
+                    sight.now_us,
+                );
                 let second = watch.see(judge, look, sight.now_us);
                 first.or(second)
             }
