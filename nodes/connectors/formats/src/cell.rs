@@ -26,7 +26,7 @@ const NOTHING: [&str; 22] = [
 ];
 /// What parts a list whose values may have commas inside, and one of codes.
 const PARTS: [char; 3] = [';', '；', '\n'];
-const PARTS_OF_CODES: [char; 6] = [';', '；', '\n', ',', '，', '、'];
+const PARTS_OF_CODES: [char; 7] = [';', '；', '\n', ',', '，', '、', '|'];
 
 /// Microseconds since 1970. A text without an offset is by the clock on the wall, so many minutes from
 /// UTC; a day is its first moment.

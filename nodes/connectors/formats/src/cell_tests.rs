@@ -153,6 +153,7 @@ fn lists_of_codes_are_parted_by_any_sign() {
         "I10;E11",
         "I10,E11",
         "I10、E11",
+        "I10|E11",
         "I10，E11",
         "I10\nE11",
         "[\"I10\",\"E11\"]",
