@@ -59,7 +59,7 @@ def rows(cursor, sql, *values):
     "ts = ('2025-12-01 00:00:00' || '+08:00')::TIMESTAMP", "ts IN (SELECT unnest([@]::TIMESTAMP[]))",
     "ts IN (SELECT t::TIMESTAMP FROM (VALUES (@)) v(t))", "local_time(ts) = local_time(@)",
     "ts IN (FROM generate_series(TIMESTAMP @, TIMESTAMP @, INTERVAL 1 DAY))", "date_diff('hour', ts, @) = 0",
-    "ts = @ AS OF '2100-01-01'",
+    "ts = @ AS OF '2100-01-01'", "(ts, meal_id) = (TIMESTAMPTZ @, 'right')",
 ])
 def test_an_offset_in_a_literal_is_honoured(cursor, test):
     assert rows(cursor, f"SELECT meal_id FROM meal WHERE {test}") == [("right",)]
@@ -77,6 +77,8 @@ def test_an_offset_in_a_parameter_is_honoured(cursor, test, values):
 @pytest.mark.parametrize("test", [
     "ts = (SELECT @)", "ts::TIME = '00:00:00+08'", "ts = '2025-12-01 00:00+08:00'",
     "ts = '2025-12-01 00:00:00 Asia/Shanghai'", "ts >= '2025-12-01 00:00:00 +08:00'",
+    "(ts, meal_id) = (@, 'right')", "(ts, meal_id) IN ((@, 'right'))", "[ts] = [@]",
+    """ts = from_json(json_object('a', @), '{"a": "TIMESTAMP"}').a""",
 ])
 def test_what_cannot_be_honoured_is_refused(cursor, test):
     with pytest.raises(flightsql.Error, match=r"TIMESTAMPTZ|Conversion"):

@@ -173,10 +173,32 @@ impl Casts {
                 }
             }
         }
+        self.of_other_text |= mixes_text_and_time(node);
         for part in parts(node) {
             self.visit(part);
         }
     }
+}
+
+/// Whether a node meets text with times without casting the text: rows and lists are compared by turning their
+/// times into text, and `from_json` parses by itself.
+fn mixes_text_and_time(node: &Value) -> bool {
+    let (source, target) = (&node["child"]["return_type"], &node["return_type"]);
+    if node["expression_class"] == "BOUND_CAST" {
+        let is_nested = ["STRUCT", "LIST", "ARRAY", "MAP"].iter().any(|id| target["id"] == *id);
+        return is_nested
+            && count_of(target, "VARCHAR") > count_of(source, "VARCHAR")
+            && count_of(target, "TIMESTAMP") < count_of(source, "TIMESTAMP");
+    }
+    let name = node["name"].as_str().unwrap_or_default();
+    (name.starts_with("from_json") || name.starts_with("json_transform"))
+        && has_type(target, &ZONELESS)
+}
+
+/// How many parts of a type have a name that begins so.
+fn count_of(kind: &Value, prefix: &str) -> usize {
+    let own = usize::from(kind["id"].as_str().is_some_and(|id| id.starts_with(prefix)));
+    own + parts(kind).map(|part| count_of(part, prefix)).sum::<usize>()
 }
 
 fn constant(node: &Value) -> Option<Constant> {
