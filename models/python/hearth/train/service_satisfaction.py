@@ -11,7 +11,7 @@ VIEW = "service_satisfaction"
 HELPERS = {
     "price_fen": 'column = "service_record.price_fen"',
     "subsidy_fen": 'column = "service_record.subsidy_fen"',
-    "waited": 'column = "service_record.wait_minutes"',
+    "wait_minutes": 'column = "service_record.wait_minutes"',
     **{
         f"{owner}_{aggregate}": f'rows = "service_record", via = "service_record.{key}", of = "score1_5", '
         f'aggregate = "{aggregate}", window = "365d"'
@@ -27,7 +27,7 @@ FEATURES = [
             "本人对其他服务的评分", "this person's marks for other services", default=4, sign=-1, range=(1, 5)),
     Feature("price_yuan", 'expression = "min(max(price_fen - coalesce(subsidy_fen, 0), 0) / 100, 200)"',
             "自付价格", "the price after subsidy", default=30, sign=1, range=(0, 200)),
-    Feature("wait_minutes", 'expression = "min(max(waited, 0), 180)"',
+    Feature("waited", 'expression = "min(max(wait_minutes, 0), 180)"',
             "等候时间", "the time spent waiting", default=15, sign=1, range=(0, 180)),
     Feature("comment", 'column = "service_record.comment", transform = "text"', "评价内容", "the comment", None),
 ]

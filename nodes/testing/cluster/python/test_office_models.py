@@ -200,6 +200,14 @@ def test_a_late_report_moves_the_index_and_loaded_values_stay(office):
     wait(3, "activity_idx = 77 AND dormant_p > 0.9")
 
 
+def test_an_organisation_that_woke_up_this_month_is_not_dormant(office):
+    load(office, "organisation", [{"org_id": "band", "kind": "social", "status": "active"}])
+    load(office, "org_month", [{"org_id": "band", "ym": month(ago), "events": events, "people": 30 * events}
+                               for ago, events in ((1, 0), (0, 30))])
+    until(lambda: office.sql("FROM score WHERE entity = 'band' AND score > 0.13"), "its score", WITHIN_S)
+    assert report(office, "organisation-activity")["band"]["State"] == "steady"
+
+
 def test_poor_forecasts_reach_the_lists_of_providers(office):
     load(office, "organisation", [{"org_id": "rude", "kind": "institution", "status": "active"}])
     usual = {"org_id": "rude", "ts": NOW - timedelta(hours=1), "price_fen": 3000, "wait_minutes": 10}
@@ -208,7 +216,9 @@ def test_poor_forecasts_reach_the_lists_of_providers(office):
     load(office, "service_record", [{**usual, **change, "rec_id": f"y-{name}"} for name, change in changes.items()])
     found = scores(office, "satisfaction", "y-", len(changes))
     assert found["y-glad"]["score"] < found["y-plain"]["score"] < found["y-dear"]["score"] < found["y-slow"]["score"]
-    assert "wait_minutes" in found["y-slow"]["reason"] and "comment" in found["y-0"]["reason"]
+    predicted = office.sql("SELECT score FROM predict('satisfaction', (FROM service_record WHERE rec_id = 'y-slow'))")
+    assert predicted[0]["score"] == pytest.approx(found["y-slow"]["score"], abs=0.01)
+    assert "waited" in found["y-slow"]["reason"] and "comment" in found["y-0"]["reason"]
     assert report(office, "provider-quality")["rude"]["Without a mark, forecast as poor"] == "6"
     assert "forecast as poor" in report(office, "inspection-list")["rude"]["Reasons"]
 

@@ -199,11 +199,11 @@ pub(super) fn activities(district: &District, asked: &Asked) -> Found {
         let sum = |each: usize| new[at].as_ref().map(|span| span.sums[each]);
         let lasts =
             [&new[at], &old[at]].into_iter().flatten().filter_map(|span| span.last.as_deref());
-        let state = match (idx, sum(0), change) {
-            (None, ..) => "no_report",
-            (Some(..13.0), ..) | (_, Some(0.0), _) => "dormant",
-            (_, _, Some(..=-20.0)) => "weaker",
-            (_, _, Some(20.0..)) => "stronger",
+        let state = match (idx, change) {
+            (None, _) => "no_report",
+            (Some(..13.0), _) => "dormant",
+            (_, Some(..=-20.0)) => "weaker",
+            (_, Some(20.0..)) => "stronger",
             _ => "steady",
         };
         vec![
