@@ -8,6 +8,8 @@ from typing import Any
 import numpy as np
 import onnx
 
+from .errors import HearthError
+
 # scikit-learn's default, and the same for RE2, where \w is ASCII only. skl2onnx would drop all other letters.
 DEFAULT_TOKENS = r"(?u)\b\w\w+\b"
 UNICODE_TOKENS = {DEFAULT_TOKENS: r"[\pL\pN_]{2,}", r"(?u)\b\w+\b": r"[\pL\pN_]+"}
@@ -19,6 +21,8 @@ def vectorizer_options(model: Any) -> dict[int, dict[str, Any]]:
     """Options for skl2onnx, by the id of each fitted vectorizer."""
     options = {}
     for part in _fitted_parts(model):
+        if getattr(part, "analyzer", None) == "word" and part.stop_words and part.ngram_range[1] > 1:
+            raise HearthError("the ONNX export cannot skip stop words in n-grams: leave out stop_words or ngram_range")
         if getattr(part, "analyzer", None) == "word" and part.token_pattern in UNICODE_TOKENS:
             options[id(part)] = {"tokenexp": UNICODE_TOKENS[part.token_pattern]}
         elif getattr(part, "analyzer", None) == "char":

@@ -34,6 +34,13 @@ def test_a_plain_column_of_texts_is_pushed(address, settings):
     assert pushed.difference < 1e-5 and pushed.compared.startswith("the cluster")
 
 
+def test_stop_words_in_ngrams_are_refused_by_name(address):
+    vectorizer = TfidfVectorizer(stop_words="english", ngram_range=(1, 2))
+    model = make_pipeline(vectorizer, LogisticRegression()).fit(TEXTS, IS_BAD)
+    with pytest.raises(hearth.HearthError, match="leave out stop_words"):
+        hearth.push(model, TEXTS, IS_BAD, name="stop_words", address=address)
+
+
 @pytest.mark.parametrize("options", [{}, {"locale": "xx_XX.UTF-8"}, {"keep_empty_string": True}], ids=str)
 def test_a_bare_file_needs_no_locale_and_has_golden_texts(client, run, tmp_path, options):
     model = make_pipeline(TfidfVectorizer(), LogisticRegression()).fit(["fell down", "asks for meals"], [1, 0])
