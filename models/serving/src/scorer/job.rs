@@ -22,6 +22,9 @@ const SLICE_MAX: usize = 128;
 /// A slice is so many times as long for a pass at full speed and for waiting events. On a busy machine the
 /// wait for the state's lock costs more than a short slice.
 const CATCH_UP: usize = 12;
+/// The same for the events of a model that opens major or critical cases. When the processors are saturated, it
+/// keeps up with the log, and the other models fall behind and coalesce.
+const CATCH_UP_GRAVE: usize = 64;
 /// With more changed rows or affected entities waiting than this, a sweep takes their place.
 const ROWS_WAITING_MAX: usize = 20_000;
 
@@ -193,8 +196,11 @@ impl Job {
         let (begun, len) = (Instant::now(), self.slice_len);
         let has_resolved = self.resolve_rows(state);
         let is_loading = !self.changed_rows.is_empty() || self.sweeps.is_behind_rows();
+        let alert = self.routed.stable().manifest().alert.as_ref();
+        let is_grave = alert.is_some_and(|alert| alert.severity != "minor");
+        let events = len * if is_grave { CATCH_UP_GRAVE } else { CATCH_UP };
         let schedule = &mut self.schedule;
-        let mut due: Vec<Due> = from_fn(|| schedule.next_by_event()).take(CATCH_UP * len).collect();
+        let mut due: Vec<Due> = from_fn(|| schedule.next_by_event()).take(events).collect();
         let is_urgent = self.sweeps.is_at_full_speed();
         let pass_len = if is_urgent { CATCH_UP * len } else { len };
         let (mut pass, mut swept) = (None, 0);
@@ -243,7 +249,7 @@ impl Job {
         Some(Slice { evaluations, len, swept, read_took: begun.elapsed() })
     }
 
-    /// Completes the scores that are due for the log. It shares the round's hold of the state's lock.
+    /// Completes the scores that are due for the log.
     pub(super) fn close_batches(&mut self, state: &State, is_idle: bool) {
         let is_done = is_idle && self.is_drained() && !self.sweeps.is_running();
         self.outbox.close(state, std::mem::take(&mut self.has_urgent_scores) || is_done);
@@ -253,7 +259,7 @@ impl Job {
         self.outbox.send(serving, feed);
     }
 
-    /// Runs the model on a slice. The next round sends its scores.
+    /// Runs the model on a slice. The next round sends its scores before it reads again.
     pub(super) fn score(&mut self, serving: &Serving, slice: Option<Slice>) {
         let Some(Slice { evaluations, len, swept, read_took }) = slice.filter(|it| it.len > 0)
         else {

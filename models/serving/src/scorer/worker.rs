@@ -61,7 +61,11 @@ impl Worker {
             let state = serving.replica.machine().read();
             let Some(changed) = self.feed.take() else { return };
             self.plan(&state);
-            self.jobs.iter_mut().for_each(|job| job.note(&state, &changed));
+            for job in &mut self.jobs {
+                job.note(&state, &changed);
+                job.close_batches(&state, false);
+                job.send(&serving, &self.feed);
+            }
             let with_background = round == 0 || !self.jobs.iter().any(Job::has_events);
             let slices: Vec<_> = self
                 .jobs
