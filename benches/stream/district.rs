@@ -41,7 +41,8 @@ impl District {
             "--format",
             "csv",
         ])?;
-        let traffic = Traffic::new(&homes.lines().skip(1).map(str::to_owned).collect::<Vec<_>>());
+        let mut traffic =
+            Traffic::new(&homes.lines().skip(1).map(str::to_owned).collect::<Vec<_>>());
         let width = schema::civil::table("device").context("no table device")?.columns.len();
         let row = |watch: &String| {
             let mut row =
@@ -54,7 +55,12 @@ impl District {
             .await?
             .ingest_rows("device", &traffic.watches().iter().map(row).collect::<Vec<_>>())
             .await?;
-        Ok(Self { client: Client::new(&cluster.grpc)?, cluster, traffic })
+        let client = Client::new(&cluster.grpc)?;
+        // The first event of a device costs several times as much as a later one.
+        for events in traffic.one_of_each_device().chunks(2 * BURST.2) {
+            append(client.clone(), events.to_vec()).await?;
+        }
+        Ok(Self { cluster, traffic, client })
     }
 
     async fn subscribe(&self, model: &str) -> anyhow::Result<Subscriber> {

@@ -24,6 +24,8 @@ const RUN: Duration = Duration::from_secs(10);
 const PERIODS: [Duration; 2] = [benches::PERIOD, benches::PERIOD.saturating_mul(4)];
 /// The model whose activation is timed.
 const ACTIVATED: &str = "fall_risk";
+/// Large registers that no model reads. Loading them would double the benchmark's time.
+const UNREAD_TABLES: [&str; 5] = ["relation", "tag", "payment_leg", "meal", "visit"];
 
 #[tokio::main(flavor = "current_thread")]
 pub(crate) async fn main() -> anyhow::Result<()> {
@@ -48,6 +50,9 @@ pub(crate) async fn main() -> anyhow::Result<()> {
         "--out",
         files,
     ])?;
+    for table in UNREAD_TABLES {
+        std::fs::remove_file(format!("{files}/tables/{table}.parquet"))?;
+    }
     cluster.run(&["model", "kill", ACTIVATED])?;
     let mut live = District::load(cluster, files).await?;
     let traffic = live.traffic.clone();

@@ -57,6 +57,22 @@ impl Traffic {
         }
     }
 
+    pub(super) fn one_of_each_device(&mut self) -> Vec<Event> {
+        let mut events = Vec::new();
+        for home in self.quiet.clone() {
+            for (device, kind, value) in [
+                ("resp", "respiration", 16.0),
+                ("motion", "motion", 1.0),
+                ("gateway", "heartbeat", 1.0),
+                ("gas", "gas", 0.0),
+                ("door", "door", 1.0),
+            ] {
+                events.push(self.event(format!("d{home}-{device}"), kind, value));
+            }
+        }
+        events
+    }
+
     /// Ordinary readings of homes drawn at random.
     pub(super) fn ordinary(&mut self, count: usize) -> Vec<Event> {
         let one = |_| {
