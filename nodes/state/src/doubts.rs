@@ -4,7 +4,7 @@ use super::State;
 use super::findings::SeenFrom;
 use rules::is_replay;
 use schema::calendar::DAY_US;
-use schema::event::CLOCK_AHEAD_US;
+use schema::event::{BACKFILL_US, CLOCK_AHEAD_US};
 use schema::{EventRef, Kind, marks, utc};
 
 /// A clock that is so far behind was never set.
@@ -48,6 +48,22 @@ pub(crate) fn assess(
     let behind_us = state.clock_us.saturating_sub(event.event_time_us);
     let is_past = conditions.is_past(event.event_time_us, state.clock_us);
     let has_restarted = compared.is_conflict || conditions.has_restarted(device, event.boot_id);
+    let Some(sight) = state.sight_of((event, kind, state.clock_us), from) else {
+        return Doubt::Absent;
+    };
+    // Weeks old measurements are history unless something suggests a restart. A button, a smoke alarm or an
+    // immediately dangerous value never is.
+    if is_past
+        && (BACKFILL_US..UNSET_CLOCK_US).contains(&behind_us)
+        && kind.measure().unsaid.is_none()
+        && event.boot_id == 0
+        && !has_restarted
+        && !conditions.is_behind_by(device, behind_us)
+        && !conditions.had_recent_time(device)
+        && !conditions.plan().is_critical_alone(kind, sight.value)
+    {
+        return Doubt::Absent;
+    }
     let mut reasons: Vec<String> = Vec::new();
     if let Some(reason) = event.attribute(marks::DOUBT) {
         reasons.push(reason.chars().filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect());
@@ -63,8 +79,7 @@ pub(crate) fn assess(
     if is_past || behind_us < -CLOCK_AHEAD_US || (has_restarted && behind_us > CLOCK_AHEAD_US) {
         reasons.push(format!("the device's clock says {}", utc::text(event.event_time_us)));
     }
-    let sight = state.sight_of((event, kind, state.clock_us), from);
-    let has_stopped = sight.is_some_and(|sight| conditions.has_stopped_clock(&sight));
+    let has_stopped = conditions.has_stopped_clock(&sight);
     if has_stopped {
         reasons.push("the device's clock has stopped".to_owned());
     }

@@ -102,7 +102,7 @@ fn repeated_state_does_not_hide_that_nobody_moves() {
 
 #[test]
 fn a_leak_is_found_although_the_clock_has_stopped() {
-    for behind_us in [0, HOUR_US, 30 * DAY_US] {
+    for behind_us in [0, HOUR_US, 9 * HOUR_US] {
         for (values, apart_us) in [([8.0; 3], MINUTE_US), ([8.0, 9.0, 10.0], MINUTE_US / 60)] {
             let mut street = home(Level::NEWEST);
             let stopped_us = street.now_us - behind_us;

@@ -132,6 +132,7 @@ def test_cloud_events_without_an_id_or_a_time(site, device):
 def test_history_pages_nobody_and_a_sound_alarm_is_not_doubtful(site, device):
     before = len(cases(site))
     assert post(site, *(event(device, event_time_us=now() - hours * HOUR) for hours in (40, 30, 20)))["too_old"] == 3
+    assert post(site, event(device + "c", "gas", value=8, event_time_us=now() - 240 * HOUR))["too_old"] == 1
     ended = [event(device + "b", "gas", value=value, event_time_us=now() - hours * HOUR)
              for hours, value in ((240, 30), (239, 0))]
     assert post(site, *ended)["too_old"] == 2

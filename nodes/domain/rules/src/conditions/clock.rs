@@ -73,6 +73,12 @@ impl Conditions {
             && known.is_some_and(|known| known.boot.wrapping_sub(boot_id as u16) > EARLIER_BOOTS)
     }
 
+    /// Whether a device has sent a time of the last days.
+    pub fn had_recent_time(&self, device: u32) -> bool {
+        let known = self.kept.devices.get(device as usize);
+        known.is_some_and(|known| tick::to_us(known.seen) > self.kept.now_us - QUIET_US)
+    }
+
     /// Whether a reading has the newest time that its device has sent, and comes too long after the first with
     /// that time to be another gateway's copy.
     pub fn has_stopped_clock(&self, sight: &Sight<'_>) -> bool {

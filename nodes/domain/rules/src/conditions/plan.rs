@@ -325,6 +325,17 @@ impl Plan {
             || (!self.of_kind(kind).is_empty() && self.is_critical(kind, value))
     }
 
+    /// Whether one such reading is enough for a critical case.
+    pub fn is_critical_alone(&self, kind: Kind, value: i64) -> bool {
+        self.of_kind(kind).iter().any(|place| {
+            self.counts(*place, value)
+                && self.judge(place.0).is_some_and(|judge| {
+                    judge.severity == Severity::Critical
+                        && matches!(judge.test, Test::Within { count: 1, .. })
+                })
+        })
+    }
+
     /// Whether an event counts even if its value has not changed. A running total says nothing by its size.
     pub fn is_alarm_state(&self, kind: Kind, event: &schema::EventRef<'_>) -> bool {
         !event.has(schema::marks::CUMULATIVE) && self.is_alarm(kind, event.value)
