@@ -216,6 +216,8 @@ pub(crate) async fn join(args: JoinArgs) -> anyhow::Result<Serve> {
         raft: member.raft,
         http: member.http,
     });
+    // The answer can list the members from just before this one was added.
+    let members = members.filter(|member| member.id != joined.id).chain([place.member(joined.id)?]);
     let node = (joined.id, joined.group.as_str(), joined.cluster_id.as_str());
     let file = place.write(node, members.collect(), &keys)?;
     mark(&place.dir)?;
