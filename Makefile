@@ -163,7 +163,8 @@ older: native ## The program of COMMIT (5e8836c), for test-python to upgrade fro
 	@deploy/native/older $(COMMIT) $(abspath $(TARGET))
 
 upgrade: older program venv ## The rolling upgrade from COMMIT and back, under load; and the data of every release
-	@HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/test_upgrade*.py $(END_TO_END)/test_released*.py
+	@HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/test_upgrade*.py $(END_TO_END)/test_released*.py \
+		$(END_TO_END)/test_identity.py
 
 sim: native ## Clusters on simulated network, disk and clock; HEARTH_SEED=7 replays one seed
 	$(call step,$(or $(HEARTH_SIM_SEEDS),24) simulated clusters)
