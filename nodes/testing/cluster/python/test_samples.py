@@ -74,6 +74,7 @@ def test_a_recording_in_g_is_the_same_window_online_in_sql_and_in_numpy(site):
     first, second = (packet(watch, start + at * 40_000, values[at:at + 70], unit="g") for at in (0, 70))
     assert post(site, second)["accepted"] == 1
     assert replay(site, [first, second]).startswith("1 accepted, 1 duplicates")
+    until(lambda: len(site.sql("SELECT ts FROM sample_packet")) >= 2, "the warehouse has both packets", 30)
 
     def window(end_s):
         steps = end_s - np.arange(60)[::-1] / 30
@@ -158,6 +159,7 @@ def test_a_declared_kind_works_in_events_mappings_views_and_rules(site):
     until(lambda: online(site, "oxygen:low", resident_key=resident) == 96, "the backfill is done", 30)
     site.done("rules", "push", rules)
     post(site, event(device, "spo2", start + 20 * SECOND, value=84, unit="%"))
+    until(lambda: site.sql("FROM alert WHERE kind = 'low_oxygen'"), "the warehouse has the case", 30)
 
     past = offline(site, "oxygen", resident)
     assert past["curve"] == online(site, "oxygen:curve", resident_key=resident) == [98, 98, 97, 96, 90, 84]
