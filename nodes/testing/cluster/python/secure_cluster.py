@@ -14,6 +14,7 @@ from pathlib import Path
 
 import adbc_driver_flightsql
 from conftest import COMMAND_WITHIN_S, HEARTH, Cluster, Dev
+from node import until
 
 PASSWORD = "seven grey herons stand still"
 TLS_ROOTS = adbc_driver_flightsql.DatabaseOptions.TLS_ROOT_CERTS.value
@@ -67,12 +68,26 @@ class Secure:
         return login
 
     def sql(self, query: str, login: Path | None = None) -> list[dict[str, object]]:
+        """Sees every acknowledged write, which `hearth sql` alone does not promise."""
+        self.wait_recorded()
         return json.loads(self.done("sql", query, "--format", "json", login=login))
 
-    def get(self, path: str, token: str | None = None, posted: object = None) -> tuple[int, str]:
+    def wait_recorded(self) -> None:
+        """Waits until every warehouse has what any node has applied by now. All nodes must be running."""
+        def statuses() -> list[dict[str, int]]:
+            answers = [self.get("/v1/status", token_of(self.owner), node=at) for at in range(len(self.cluster.nodes))]
+            return [json.loads(text) for _, text in answers] if all(code == 200 for code, _ in answers) else []
+
+        def indexes(name: str) -> list[int]:
+            return [status[name] for status in until(statuses, "every node knows the owner's token", 30)]
+
+        applied = max(indexes("state_hash_index"))
+        until(lambda: min(indexes("recorded_index")) >= applied, f"index {applied} is recorded", COMMAND_WITHIN_S)
+
+    def get(self, path: str, token: str | None = None, posted: object = None, node: int = 0) -> tuple[int, str]:
         body = posted if posted is None or isinstance(posted, bytes) else json.dumps(posted).encode()
         request = urllib.request.Request(
-            f"https://{self.cluster.http[0]}{path}", body, {"content-type": "application/json"}
+            f"https://{self.cluster.http[node]}{path}", body, {"content-type": "application/json"}
         )
         if token:
             request.add_header("Authorization", f"Bearer {token}")
