@@ -55,7 +55,10 @@ def secure(tmp_path_factory):
 
 def service(secure, name, role):
     secure.done("account", "set", name, "--program", "--role", role)
-    return secure.done("account", "token", name, "--label", name, "--right", "score").strip()
+    token = secure.done("account", "token", name, "--label", name, "--right", "score").strip()
+    # A follower refuses a token that it has not applied yet.
+    secure.wait_recorded()
+    return token
 
 
 def alert(kind, min_score):
@@ -79,6 +82,8 @@ def deploy(secure, name, entity, feature, more=""):
     secure.done("model", "approve", name, 1)
     secure.done("model", "activate", name, 1)
     secure.done("model", "watch", name, "--from-log-index", 1, "--count", 1)
+    # A follower that is behind would send these scores to a new subscriber.
+    secure.wait_recorded()
 
 
 def connection_to(secure, node):
