@@ -142,5 +142,6 @@ def test_a_data_scientist_serves_a_model_of_comments(secure, monkeypatch):
     for decision in decided["decision_id"] + given["decision_id"]:
         assert json.loads(secure.done("audit", "replay", decision))["identical"]
     secure.done("audit", "verify")
-    (shadow,) = until(lambda: secure.sql("FROM model_shadow WHERE model = 'complaint'"), "the shadow has run", 20)
+    compared = "FROM model_shadow WHERE model = 'complaint' AND (rows > 0 OR errors > 0)"
+    (shadow,) = until(lambda: secure.sql(compared), "the shadow has run", 20)
     assert shadow["rows"] > 0 and shadow["errors"] == 0 and shadow["max_difference"] < 0.05
