@@ -73,6 +73,11 @@ def alerts(cluster: Cluster) -> list[str]:
                "event_time_us": int((time.time() - 60) * 1e6)} for at in range(len(NAMES))]
     status, answer = post(cluster.http[0], "\n".join(map(json.dumps, events)), "application/x-ndjson")
     assert status == 200 and answer["accepted"] == len(NAMES), answer
+    # The node may be a follower, which acknowledges events before it has applied them.
+    headers = {"hearth-min-log-index": answer["log_index"]}
+    with connect(cluster.flight[0], headers) as connection, connection.cursor() as cursor:
+        cursor.execute("SELECT 1")
+        cursor.fetchall()
     cases = {case["dwelling_id"]: case["alert_id"] for case in json.loads(call(cluster.http[0], "/v1/alerts")[2])}
     return [cases[f"txt-w{at}"] for at in range(len(NAMES))]
 

@@ -115,7 +115,8 @@ async fn activate_under_load(count: usize, new_every: usize) {
 /// Every answer is of the version that was active at the index it was given at.
 async fn as_the_log_says(cluster: &Cluster, seen: &Seen) {
     let node = &cluster.nodes[0];
-    let index = node.status().await.unwrap().applied_index;
+    // Another node may have answered at an index that this one has not applied yet.
+    let index = seen.iter().map(|(index, _)| *index).max().unwrap();
     let sql = "SELECT log_index, version FROM model_history WHERE model = 'fall_risk' AND to_state = 'active'";
     let active: BTreeMap<u64, String> = rows(node, index, sql)
         .await
