@@ -57,9 +57,13 @@ async fn a_relative_sees_what_consent_allows_and_stops_seeing_it_within_a_second
 
     // Withdrawn: the open feed ends, and what happens from then on is not seen.
     let begun = Instant::now();
-    relate(&cluster.nodes[0], "r1", "daughter", "child", false).await;
-    let ended = tokio::time::timeout(PATIENCE, daughters.message()).await.unwrap();
-    let took = begun.elapsed();
+    let withdrawal = relate(&cluster.nodes[0], "r1", "daughter", "child", false);
+    // The write also waits for the warehouse, so the feed is timed beside it.
+    let feed_end = async {
+        let last = tokio::time::timeout(PATIENCE, daughters.message()).await.unwrap();
+        (last, begun.elapsed())
+    };
+    let ((), (ended, took)) = tokio::join!(withdrawal, feed_end);
     assert_eq!(ended.unwrap_err().code(), Code::PermissionDenied);
     assert!(took <= STOPS_WITHIN, "the feed went on for {took:?}");
     assert_eq!(follow("daughter").await.unwrap_err().code(), Code::PermissionDenied);
