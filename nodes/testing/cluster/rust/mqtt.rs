@@ -332,7 +332,7 @@ async fn formats_wills_retained_and_oversized_messages() {
     mosquitto.publish("plain/2", reading("nd", 3).as_bytes(), &[]);
     eventually("the tenth", async || (node.metric("hearth_events").await == 10).then_some(()))
         .await;
-    let index = node.status().await.unwrap().applied_index;
+    let index = node.status().await.unwrap().state_hash_index;
     let events = "SELECT source, device_id, kind FROM sensor_event ORDER BY ALL";
     let events: Vec<String> =
         rows(node, index, events).await.into_iter().map(|row| row.join(" ")).collect();
@@ -440,7 +440,7 @@ async fn a_cloud_event_names_itself_in_user_properties() {
         (node.metric("hearth_dead_letters_total").await == 3).then_some(())
     })
     .await;
-    let index = node.status().await.unwrap().applied_index;
+    let index = node.status().await.unwrap().state_hash_index;
     let events = "SELECT source, event_id, device_id FROM sensor_event ORDER BY ALL";
     let events: Vec<String> =
         rows(node, index, events).await.into_iter().map(|row| row.join(" ")).collect();

@@ -26,7 +26,7 @@ async fn a_broker_delivers_samples_and_declared_kinds() {
     }
     eventually("three events", async || (node.metric("hearth_events").await == 3).then_some(()))
         .await;
-    let index = node.status().await.unwrap().applied_index;
+    let index = node.status().await.unwrap().state_hash_index;
     let sql = "SELECT source, round(sum(z), 2)::TEXT FROM sensor_sample GROUP BY 1 ORDER BY 1";
     assert_eq!(rows(node, index, sql).await, [["cloud", "29.42"], ["watches", "29.42"]]);
     assert_eq!(
