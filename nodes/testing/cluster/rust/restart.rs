@@ -9,6 +9,7 @@ use crate::stream::{Told, append, bidirectional};
 use crate::tables::{fingerprint, number};
 use client::alerts_client;
 use proto::hearth::{ActRequest, Alert, ListAlertsRequest};
+use schema::table::Mode;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -110,18 +111,19 @@ pub(crate) async fn same_tables(cluster: &Cluster, tables: &[&str]) {
         node.wait_recorded(index).await;
     }
     for table in tables {
-        let by_register = schema::civil::table(table).unwrap().position("log_index").is_none();
-        let upto = if by_register { 0 } else { index };
+        // Timers and the scorer go on replacing current rows, and each node records them at its own pace.
+        // Only history can be compared as of an index; other tables are read until the nodes agree.
+        let is_history = schema::civil::table(table).unwrap().mode == Mode::History;
+        let upto = if is_history { index } else { 0 };
         eventually(&format!("equal rows of {table}"), async || {
             let mut seen = Vec::new();
             for node in &cluster.nodes {
                 seen.push(fingerprint(node, index, table, upto).await);
             }
-            if *table != "query_log" {
-                assert_ne!(seen[0][0], "0", "{table} is empty: nothing was compared");
-            }
-            assert!(seen.iter().all(|each| *each == seen[0]), "{table} differs: {seen:?}");
-            Some(())
+            assert_ne!(seen[0][0], "0", "{table} is empty: nothing was compared");
+            let agree = seen.iter().all(|each| *each == seen[0]);
+            assert!(agree || !is_history, "{table} differs: {seen:?}");
+            agree.then_some(())
         })
         .await;
     }
