@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+from csv import QUOTE_ALL, QUOTE_MINIMAL, writer
 from dataclasses import dataclass
 from hashlib import sha256
+from io import StringIO
 from typing import Any, Optional
 
 import numpy as np
@@ -87,11 +89,9 @@ def _head(version: Version, file_format: str) -> list[str]:
 
 
 def _cells(table: Table) -> np.ndarray:
-    """A text is quoted, a sequence is its numbers separated by spaces."""
+    """A sequence is its numbers separated by spaces."""
     def cell(value: Any) -> str:
-        if isinstance(value, str):
-            return '"' + value.replace('"', '""') + '"'
-        return " ".join(map(str, np.ravel(value).astype(np.float32)))
+        return value if isinstance(value, str) else " ".join(map(str, np.ravel(value).astype(np.float32)))
 
     return np.array([[cell(value) for value in row] for row in zip(*table.columns)], dtype=object)
 
@@ -120,11 +120,14 @@ def csv(names: list[str], rows: np.ndarray, scores: Optional[np.ndarray] = None)
     heads = ["".join("_" if letter in ',"[]\r\n' else letter for letter in name) for name in names]
     if scores is not None:
         heads = [f"{name}_" if name == "score" else name for name in heads] + ["score"]
-    lines = [",".join(heads)]
+    out = StringIO()
+    # Quotes around every text preserve its spaces, and distinguish an empty one from a blank line.
+    lines = writer(out, lineterminator="\n", quoting=QUOTE_ALL if rows.dtype == object else QUOTE_MINIMAL)
+    lines.writerow(heads)
     for at, row in enumerate(rows):
         cells = [str(value) for value in row]
-        lines.append(",".join(cells if scores is None else [*cells, repr(float(scores[at]))]))
-    return "\n".join([*lines, ""]).encode()
+        lines.writerow(cells if scores is None else [*cells, repr(float(scores[at]))])
+    return out.getvalue().encode()
 
 
 def to_bytes(files: dict[str, bytes]) -> bytes:
