@@ -79,7 +79,9 @@ fn golden(model: &LinfaModel, trained: &Trained) -> Result<(String, f64), Failur
         let heads = 0..model.class_names().len();
         (heads.map(|at| format!("probabilities[{at}]")).collect(), values.clone())
     };
-    let mut text = format!("{},{}\n", trained.test.names().join(","), heads.join(","));
+    let features = trained.test.names();
+    let names: Vec<_> = features.iter().map(|name| schema::csv::cell(name, ',')).collect();
+    let mut text = format!("{},{}\n", names.join(","), heads.join(","));
     for (row, answers) in rows.chunks_exact(width).zip(values.chunks_exact(heads.len())) {
         let cells: Vec<String> = row.iter().chain(answers).map(ToString::to_string).collect();
         text.push_str(&cells.join(","));

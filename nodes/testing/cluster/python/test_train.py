@@ -62,6 +62,14 @@ def test_a_family_is_fitted_pushed_and_asked(run, client, district, tmp_path, at
         np.testing.assert_allclose(table[:, 3], want, atol=0.5 if family == "elastic-net" else 1e-3)
 
 
+def test_a_comma_in_a_column_name_stays_in_its_heading(run, district, tmp_path):
+    query = QUERY.format(label=TWO).replace("AS drugs", 'AS "drugs, daily"')
+    done(run("train", query, "--family", "logistic", "--label", "y", "--name", "comma", "--out", tmp_path / "comma"))
+    heading = next(csv.reader((tmp_path / "comma/golden.csv").read_text("utf-8").splitlines()))
+    assert heading == ["age", "drugs, daily", "falls", "score"]
+    done(run("model", "push", tmp_path / "comma"))
+
+
 def test_a_model_over_a_view_is_asked_by_entity(run, client, residents, tmp_path):
     view = ["income_pc", "rigid_exp_12m", "household_size", "asset_flag", "assist_edge", "age", "disability_grade",
             "lives_alone", "drugs_n"]
