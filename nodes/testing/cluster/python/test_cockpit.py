@@ -281,6 +281,7 @@ def test_closing_what_still_fires_asks_once_more(page, cases):
     [alert] = cases.raised("sos", "still-fires")
     for action, said in (("ack", {}), ("feedback", {"outcome": "false_alarm"})):
         cases.act(alert, action, **said)
+    until(lambda: cases.get(alert)["work"] == "feedback", "a follower has the feedback too")
     assert cases.get(alert)["condition"] == "firing"
     page.do(alert, "close")
     assert "still report" in page.card(alert, ".panel").text

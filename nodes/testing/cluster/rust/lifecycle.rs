@@ -185,7 +185,11 @@ async fn shadow(cluster: &Cluster) {
         let sql = "SELECT count(*) FROM model_shadow WHERE model = 'fall_risk' AND version = '3' AND rows >= 60";
         eventually("the table has it", async || (number(node, 0, sql).await == 1).then_some(()))
             .await;
-        assert!(node.metric("hearth_model_shadow_rows_total").await > 0);
+        eventually("this node has run the shadow", async || {
+            infer_entities(node, "", &keys).await.ok()?;
+            (node.metric("hearth_model_shadow_rows_total").await > 0).then_some(())
+        })
+        .await;
     }
 }
 
