@@ -25,6 +25,11 @@ pub(crate) fn main() -> anyhow::Result<()> {
     let node = Cluster::start(1, folder.path())?;
     eprintln!("first_load: making the registers of {people} residents");
     node.run(&["simulate", "--people", &people.to_string(), "--days", "0", "--out", files])?;
+    // The baseline reads only the current registers.
+    let past = district.join("past");
+    if past.exists() {
+        std::fs::remove_dir_all(past)?;
+    }
 
     eprintln!("first_load: hearth load");
     let (before, begun) = (Stages::of(node.pids[0])?, Instant::now());

@@ -5,7 +5,7 @@ use anyhow::Context as _;
 use benches::{BEGIN_US, Feed, registers};
 use schema::At;
 use schema::table::encode_row;
-use state::{Command, State};
+use state::{Command, Level, State};
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
 
@@ -20,6 +20,7 @@ const REPETITIONS: usize = 3;
 
 pub(crate) fn main() -> anyhow::Result<()> {
     let mut state = State::new();
+    put(&mut state, BEGIN_US, &Command::AgreeOn(Level::NEWEST).encode())?;
     for from in (0..HOMES).step_by(HOMES_AT_ONCE as usize) {
         for (table, rows) in registers(from..from + HOMES_AT_ONCE) {
             let rows: Result<_, _> = rows.iter().map(|row| encode_row(row)).collect();

@@ -35,7 +35,8 @@ pub(super) struct Hearth {
 impl Hearth {
     /// Three nodes with a small district, whose events so far end at `now_us`.
     pub(super) async fn start(folder: &Path, now_us: i64) -> anyhow::Result<Self> {
-        let cluster = Cluster::start(NODES, folder)?;
+        let cluster =
+            Cluster::start_as(NODES, &folder.join(format!("cluster-{NODES}")), &["--bare"])?;
         cluster.fill(now_us).await?;
         let address = format!("http://{}", cluster.grpc);
         let leader = Endpoint::from_shared(address)?.tcp_nodelay(true).connect().await?;

@@ -12,7 +12,7 @@ use schema::event::Event;
 use schema::table::{Cell, ColumnType, Table, encode_row};
 use schema::{At, civil};
 use state::{Command, State};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -33,8 +33,8 @@ pub const PERIOD: Duration = Duration::from_millis(5);
 const SILENCE_US: i64 = 66_000_000;
 /// One event in so many is sent twice.
 const REPEATED: u32 = 20;
-/// How far back a repeat reaches, in events.
-const REPEAT_DEPTH: u64 = 500;
+/// So many repeats wait, which puts each some 250 events behind its original.
+const REPEATS_WAITING: usize = 12;
 /// One gas reading in so many is a leak.
 const LEAKS: u32 = 20_000;
 const SEED: u64 = 7;
@@ -180,13 +180,23 @@ pub struct Feed {
     step_us: i64,
     /// Kept apart by it, so that two feeds share no event.
     source: String,
+    /// Exact copies: the same id with other content would be a conflict, not a duplicate.
+    repeats: VecDeque<Event>,
 }
 
 impl Feed {
     pub fn new(homes: u32, begin_us: i64, source: &str) -> Self {
         let devices = i64::from(homes) * DEVICE_KINDS.len() as i64;
         let step_us = (SILENCE_US / devices).max(1);
-        Self { rng: rng(2), homes, sent: 0, now_us: begin_us, step_us, source: source.to_owned() }
+        Self {
+            rng: rng(2),
+            homes,
+            sent: 0,
+            now_us: begin_us,
+            step_us,
+            source: source.to_owned(),
+            repeats: VecDeque::new(),
+        }
     }
 
     /// With so much time from one event to the next, on average.
@@ -210,17 +220,17 @@ impl Feed {
     }
 
     fn event(&mut self) -> Event {
-        let repeats = self.sent > REPEAT_DEPTH && self.rng.random_ratio(1, REPEATED);
-        let number = if repeats {
-            self.sent - self.rng.random_range(1..REPEAT_DEPTH)
-        } else {
-            self.sent += 1;
-            self.sent
-        };
         self.now_us += self.step_us;
+        if self.repeats.len() > REPEATS_WAITING
+            && let Some(repeat) = self.repeats.pop_front()
+        {
+            return repeat;
+        }
+        self.sent += 1;
+        let number = self.sent;
         let kind = self.rng.random_range(0..DEVICE_KINDS.len());
         let (name, unit) = DEVICE_KINDS[kind];
-        Event {
+        let event = Event {
             event_id: format!("e-{number:012}"),
             device_id: device_id(self.rng.random_range(0..self.homes), kind),
             kind: name.to_owned(),
@@ -231,7 +241,11 @@ impl Feed {
             boot_id: 1,
             seq: number,
             ..Event::default()
+        };
+        if self.rng.random_ratio(1, REPEATED) {
+            self.repeats.push_back(event.clone());
         }
+        event
     }
 
     fn value(&mut self, kind: &str) -> f64 {
