@@ -19,7 +19,7 @@ use rustix::time::{ClockId, clock_gettime};
 use schema::table::{Cell, encode_row};
 use schema::{At, Change};
 use simulate::{District, Feed, Plan};
-use state::{Command, State};
+use state::{Command, Level, State};
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -112,6 +112,7 @@ impl Run {
     }
 
     fn load(&mut self, district: &District) -> anyhow::Result<()> {
+        self.put(&Command::AgreeOn(Level::NEWEST))?;
         for table in District::tables() {
             let rows = district.rows(table.name).context("a table of the district")?;
             for part in rows.chunks(ROWS_AT_ONCE) {
