@@ -23,10 +23,10 @@ TERMS = {
     "locked": "TLS and authentication",
     "who saw whom": "audit log",
 }
-# The same words in their everyday sense.
+# The same words in their everyday sense, and the released metric label `from="door"` as benchmarks print it.
 LITERAL = re.compile(
     r"(front|inner|openings of the) doors?|door (sensor|contact|event|open|not opened)|locked an account"
-    r"|and a room|\(room\)|devices heard|heard last",
+    r"|and a room|\(room\)|devices heard|heard last|from door:|\| door \|",
     re.I,
 )
 
