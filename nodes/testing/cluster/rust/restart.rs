@@ -112,9 +112,9 @@ pub(crate) async fn same_tables(cluster: &Cluster, tables: &[&str]) {
     }
     for table in tables {
         // Timers and the scorer go on replacing current rows, and each node records them at its own pace.
-        // Only history can be compared as of an index; other tables are read until the nodes agree.
-        let is_history = schema::civil::table(table).unwrap().mode == Mode::History;
-        let upto = if is_history { index } else { 0 };
+        // Those tables are read until the nodes agree; history and registers must agree at once.
+        let mode = schema::civil::table(table).unwrap().mode;
+        let upto = if mode == Mode::History { index } else { 0 };
         eventually(&format!("equal rows of {table}"), async || {
             let mut seen = Vec::new();
             for node in &cluster.nodes {
@@ -122,7 +122,7 @@ pub(crate) async fn same_tables(cluster: &Cluster, tables: &[&str]) {
             }
             assert_ne!(seen[0][0], "0", "{table} is empty: nothing was compared");
             let agree = seen.iter().all(|each| *each == seen[0]);
-            assert!(agree || !is_history, "{table} differs: {seen:?}");
+            assert!(agree || mode == Mode::Current, "{table} differs: {seen:?}");
             agree.then_some(())
         })
         .await;
