@@ -36,7 +36,7 @@ const USUAL_S: u64 = 20;
 const SNAPSHOTS_S: u64 = 60;
 const AWAY_S: u64 = 15;
 /// How long a follower may take until it has everything.
-const BACK_WITHIN: Duration = Duration::from_mins(5);
+const BACK_WITHIN: Duration = Duration::from_mins(2);
 /// Behind by fewer entries than this, it has caught up.
 const NEAR: u64 = 500;
 /// What is wanted: of the usual p99.
