@@ -229,7 +229,7 @@ PEERS := $(CURDIR)/.native/peers
 # With huge pages, as deploy/ starts it.
 MEASURE := _RJEM_MALLOC_CONF=thp:always,metadata_thp:auto HEARTH_BIN=$(HEARTH_RELEASE) \
 	HEARTH_RIVALS=$(CURDIR)/.native/rivals PATH="$$PATH:/usr/sbin:$(PEERS)/usr/bin:$(PEERS)/usr/sbin" \
-	$(VENV)/bin/python benches/figures.py --results $(TARGET)/figures --rust "$(CARGO) bench $(BENCHES) --" --args="$(ARGS)"
+	$(VENV)/bin/python benches/figures.py --rust "$(CARGO) bench $(BENCHES) --" --args="$(ARGS)"
 
 benchmarks: native $(VENV)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready
 	@deploy/peers/fetch

@@ -1,4 +1,4 @@
-"""Runs benchmarks, stores each result, and writes docs/figures.md once all are of this commit and machine."""
+"""Runs benchmarks. Each replaces its own section of docs/figures.md, which names its commit and machine."""
 
 import argparse
 import json
@@ -10,7 +10,7 @@ import subprocess
 import sys
 import tempfile
 import tomllib
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from itertools import groupby
 from pathlib import Path
 
@@ -20,10 +20,10 @@ SIZE_VARIABLES = {"HEARTH_PEOPLE", "HEARTH_HOMES", "HEARTH_DAYS", "HEARTH_MINUTE
 # Steal time is reported from this share on, if a benchmark has used so many ticks of 10 ms.
 STEAL_SHARE_MIN = 0.05
 TICKS_MIN = 1000
+# A section is recognised by this sentence.
+RUN = "Run it with `make bench-{}`."
 HEADER = """<!-- Written by `make bench`. Edit the methods in benches/benchmarks.toml. -->
 # Figures
-
-Measured with a release build of commit {commit} on this machine: {machine}.
 
 Clients, nodes and peers share the machine, and the nodes ask for huge pages. A floor is a baseline that does the least
 possible work; ratios vary less between runs than times do. See [how to run the benchmarks](../benches/README.md).
@@ -37,14 +37,6 @@ class Benchmark:
     script: str = ""
     variables: dict[str, str] = field(default_factory=dict)
     baselines: dict[str, list[str]] = field(default_factory=dict)
-
-
-@dataclass
-class Origin:
-    commit: str
-    machine: str
-    # Tells two machines of one type apart. It is not published.
-    host: str
 
 
 def source_commit() -> str:
@@ -117,22 +109,22 @@ def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
         return figures and figures + steal_note(before, processor_ticks())
 
 
-def page(benchmarks: dict[str, Benchmark], results: Path, origin: Origin) -> str:
-    """Raises ValueError unless every benchmark has a result of this origin."""
-    stored = {path.stem: json.loads(path.read_text()) for path in results.glob("*.json")}
-    if lacking := [name for name in benchmarks if stored.get(name, {}).get("origin") != asdict(origin)]:
-        raise ValueError(f"no result of commit {origin.commit} on this machine for {', '.join(lacking)}")
-    text = HEADER.format(**asdict(origin))
-    for name, benchmark in benchmarks.items():
-        figures = stored[name]["figures"] or "**This benchmark failed**, so it has no figures."
-        text += f"\n## {benchmark.title}\n\n{benchmark.method} Run it with `make bench-{name}`.\n\n{figures}\n"
-    return text
+def write_section(benchmarks: dict[str, Benchmark], name: str, commit: str, figures: str) -> None:
+    """The other sections stay as they are, with the method by which they were measured."""
+    _, *old = PAGE.read_text("utf-8").split("\n## ")
+    sections = {other: text for text in old for other in benchmarks if RUN.format(other) in text}
+    sections[name] = "\n\n".join([
+        benchmarks[name].title,
+        f"{benchmarks[name].method} {RUN.format(name)}",
+        figures or "**This benchmark failed**, so it has no figures.",
+        f"Measured with a release build of commit {commit} on {machine()}.\n",
+    ])
+    PAGE.write_text("\n## ".join([HEADER, *(sections[each] for each in benchmarks if each in sections)]), "utf-8")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", help="the benchmarks to run; all by default")
-    parser.add_argument("--results", type=Path, required=True, help="the folder of stored results")
     parser.add_argument("--rust", type=shlex.split, required=True, help="the command that runs main.rs")
     parser.add_argument("--args", type=shlex.split, default=[], help="arguments for the benchmark")
     options = parser.parse_args()
@@ -140,11 +132,10 @@ def main() -> None:
     benchmarks = {name: Benchmark(**keys) for name, keys in listed.items()}
     if unknown := [name for name in options.names if name not in benchmarks]:
         sys.exit(f"there is no benchmark {unknown[0]}: choose from {', '.join(benchmarks)}")
-    origin = Origin(source_commit(), machine(), platform.node())
-    is_trial = not origin.commit or options.args or SIZE_VARIABLES & os.environ.keys()
+    commit = source_commit()
+    is_trial = not commit or options.args or SIZE_VARIABLES & os.environ.keys()
     if is_trial:
         print("Results will not be stored: there are uncommitted changes, arguments or a changed workload size.")
-    options.results.mkdir(parents=True, exist_ok=True)
     failed = []
     for name in options.names or benchmarks:
         benchmark = benchmarks[name]
@@ -154,16 +145,10 @@ def main() -> None:
         if not figures:
             failed.append(name)
         if not is_trial:
-            if source_commit() != origin.commit:
+            if source_commit() != commit:
                 sys.exit(f"the checkout changed while {name} ran, so its result is not stored")
-            result = {"origin": asdict(origin), "figures": figures}
-            (options.results / f"{name}.json").write_text(json.dumps(result))
-    if not is_trial:
-        try:
-            PAGE.write_text(page(benchmarks, options.results, origin), "utf-8")
-            print(f"wrote {PAGE}")
-        except ValueError as error:
-            print(f"{PAGE} is unchanged: {error}")
+            write_section(benchmarks, name, commit, figures)
+            print(f"wrote its section of {PAGE}")
     if failed:
         sys.exit(f"failed: {', '.join(failed)}; run one again with `make bench-{failed[0]}`")
 

@@ -1,6 +1,5 @@
 """The writer of docs/figures.md, in a scratch repository whose benchmarks print fixed text."""
 
-import json
 import os
 import re
 import runpy
@@ -14,7 +13,7 @@ import pytest
 BENCHES = Path(__file__).resolve().parents[1]
 PAGE = Path("docs/figures.md")
 FILES = {
-    ".gitignore": "results\n__pycache__",
+    ".gitignore": "__pycache__",
     PAGE: "old",
     "benches/benchmarks.toml": """
         plain = { title = "Plain", method = "First method." }
@@ -39,8 +38,12 @@ def commit():
     subprocess.run("git add -A && git -c user.name=t -c user.email=t@example.org commit -qm t", shell=True, check=True)
 
 
+def head():
+    return subprocess.check_output(["git", "rev-parse", "HEAD"], text=True)[:10]
+
+
 def bench(*words, **variables):
-    command = [sys.executable, BENCHES / "figures.py", "--results=results", "--rust=sh rust.sh", *words]
+    command = [sys.executable, BENCHES / "figures.py", "--rust=sh rust.sh", *words]
     environment = {"PATH": os.environ["PATH"], "HEARTH_BIN": "program"} | variables
     return subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
 
@@ -57,8 +60,8 @@ def repository(tmp_path, monkeypatch):
 
 def test_the_page_has_the_commit_and_each_method_beside_its_figures():
     assert bench().returncode == 0
-    head, plain, timed, python = PAGE.read_text().split("\n## ")
-    assert subprocess.check_output(["git", "rev-parse", "HEAD"], text=True)[:10] in head
+    _, plain, timed, python = PAGE.read_text().split("\n## ")
+    assert all(head() in section and "logical processors" in section for section in (plain, timed, python))
     assert "First method." in plain and "before\n\n| a |\n|---|\n| 1 |\n\nafter" in plain
     assert "Second method." in timed and "| `g/1500` | 1.50 us | 3.00 times `g/500` |" in timed
     assert "measured program 3" in python
@@ -75,18 +78,17 @@ def test_a_failure_keeps_the_other_results_and_can_be_run_again_alone():
     assert "| 1 |" in plain and kept == others
 
 
-@pytest.mark.parametrize("other", ["commit", "machine", "host"])
-def test_results_of_different_origins_are_not_mixed(other):
-    bench("plain")
-    if other == "commit":
-        Path("new").touch()
-        commit()
-    else:
-        result = json.loads(Path("results/plain.json").read_text())
-        result["origin"][other] = "another"
-        Path("results/plain.json").write_text(json.dumps(result))
-    assert bench("timed", "python").stdout.endswith("on this machine for plain\n")
-    assert PAGE.read_text() == "old"
+def test_a_run_replaces_only_its_own_section():
+    bench("python", "timed")
+    first, (_, timed, python) = head(), PAGE.read_text().split("\n## ")
+    listed = Path("benches/benchmarks.toml")
+    listed.write_text(listed.read_text().replace("method.", "way.").replace("Python", "Script"))
+    commit()
+    assert bench("plain", "python").returncode == 0
+    _, plain, kept, again = PAGE.read_text().split("\n## ")
+    assert kept == timed and first in kept and "Second method." in kept
+    assert head() in plain and "First way." in plain
+    assert again == python.replace(first, head()).replace("method.", "way.").replace("Python", "Script")
 
 
 def test_a_changed_workload_or_checkout_stores_nothing():
@@ -95,7 +97,7 @@ def test_a_changed_workload_or_checkout_stores_nothing():
     assert "checkout changed" in bench(EDITS="plain").stderr
     assert "not be stored" in bench().stdout
     assert "choose from plain" in bench("plane").stderr
-    assert PAGE.read_text() == "old" and not list(Path("results").iterdir())
+    assert PAGE.read_text() == "old"
 
 
 def test_every_benchmark_has_a_method():
