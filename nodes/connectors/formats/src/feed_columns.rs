@@ -106,6 +106,12 @@ impl FeedColumns {
         }
         let is_told = told.time.is_some() || told.day.is_some();
         let mut notes = left.notes(&unknown, (!is_told).then_some(&since), headings);
+        if let (Some(day), Ok(at)) = (&told.day, found.named(AS_OF)) {
+            notes.push(format!(
+                "--day {day} replaces the dates in {}: leave it out to keep each row's own",
+                headings[at]
+            ));
+        }
         notes.extend(
             stored.iter().filter_map(|(at, it)| fen_note(&headings[*at], it.column, reading)),
         );
