@@ -44,7 +44,8 @@ impl Closed {
     pub(super) fn fits(&self, kind: ParameterKind) -> bool {
         match self {
             Self::Values(values) => {
-                matches!(kind, ParameterKind::Int | ParameterKind::Text) && !values.is_empty()
+                matches!(kind, ParameterKind::Int | ParameterKind::Text | ParameterKind::Keys)
+                    && !values.is_empty()
             }
             Self::Steps(Steps::Street | Steps::Community) => kind == ParameterKind::Region,
             Self::Steps(Steps::MonthStart | Steps::Today) => kind == ParameterKind::Date,
@@ -132,7 +133,9 @@ impl Closed {
         match self {
             Self::Values(values) => {
                 let values: Vec<String> = values.iter().map(Choice::text).collect();
-                format!("one of {}", values.join(", "))
+                let named =
+                    values.iter().map(|it| if it.is_empty() { "nothing" } else { it.as_str() });
+                format!("one of {}", named.collect::<Vec<_>>().join(", "))
             }
             Self::Steps(Steps::Street) => "nothing, or a whole region down to a street".to_owned(),
             Self::Steps(Steps::Community) => {
