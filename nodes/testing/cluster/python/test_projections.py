@@ -2,6 +2,7 @@
 
 import csv
 import io
+import itertools
 import math
 import re
 from datetime import date, datetime, timedelta
@@ -108,6 +109,23 @@ def test_the_simulators_future_lies_in_the_interval(site):
             assert low <= came <= high < 1.35 * low and expected == pytest.approx(came, rel=0.03)
 
 
+def test_each_streets_simulated_year_is_foreseen(site):
+    """The projection begins on the day before the simulator's year, and so knows none of its deaths."""
+    truth = parquet.read_table(site.folder / "district/truth/resident_true.parquet").to_pylist()
+    dead = {row["resident_key"] for row in truth if row["died"]}
+    people = site.sql(f"SELECT resident_key, street, whole_years(born, DATE '{DAY}') AS age FROM v_person")
+    projected = site.sql(f"FROM planning.population_projection(region := '{SIMULATED}', "
+                         f"on_day := '{DAY - timedelta(365)}', per := 'street', improvement := 0) "
+                         f"WHERE year = {DAY.year}")
+    inside = []
+    for row, age in itertools.product(projected, (60, 80)):
+        came = sum(it["street"] == row["code"] and it["age"] >= age and it["resident_key"] not in dead
+                   for it in people if "age" in it)
+        assert row[f"aged_{age}"] == pytest.approx(came, rel=0.06)
+        inside.append(row[f"aged_{age}_low"] <= came <= row[f"aged_{age}_high"])
+    assert inside and np.mean(inside) >= 0.5, inside
+
+
 def test_a_street_has_one_projection_whoever_asks(site):
     query = f"FROM planning.population_projection(on_day := '{DAY}', per := '{{}}') WHERE year = 2040 ORDER BY code"
     streets, [total] = site.sql(query.format("street")), site.sql(query.format("total"))
@@ -144,6 +162,15 @@ def test_moving_a_candidate_shows_a_planner_no_single_home(site):
     for report in ("site-plan", "site-demand", "population-projection", "population-needs"):
         status, text = page(site, report, rounding=1)
         assert status != 200 and "rounding" in text
+
+
+def test_a_planner_measures_coverage_only_from_fixed_sets_of_sites(site):
+    for report in ("site-coverage", "site-choice"):
+        assert rows(site, report, on_day="2026-05", places="institution")
+        assert rows(site, report, login=site.owner, places="hut")
+        for places in ("hut", "active", "institution,hut"):
+            status, text = page(site, report, on_day="2026-05", places=places)
+            assert status != 200 and "one of nothing, canteen, institution" in text
 
 
 def test_demand_follows_the_districts_own_holidays(site, tmp_path):
