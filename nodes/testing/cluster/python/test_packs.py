@@ -12,7 +12,7 @@ import pytest
 from adbc_driver_manager import Error
 from api_client import EAST, WEST, Api, load_district
 from conftest import REPOSITORY
-from secure_cluster import secure_cluster
+from secure_cluster import secure_cluster, token_of
 from test_site_columns import VIEW, rows, written
 
 PACKS = ("requests", "children", "charity", "community-accounts", "place-names", "service-items")
@@ -206,3 +206,27 @@ def test_service_items_have_their_owner_and_load(office):
 
 def test_no_report_of_a_pack_repeats_another(office):
     assert rows(office, "FROM planning.duplicates") == []
+
+
+def test_an_interrupted_installation_is_finished_through_a_follower(tmp_path):
+    with secure_cluster(tmp_path, nodes=3, flags=("--bare",)) as secure:
+        leader_id = json.loads(secure.get("/v1/status", token_of(secure.owner))[1])["leader_id"]
+        follower = next(at for at, node in enumerate(secure.cluster.nodes) if node["id"] != leader_id)
+        # What is left if the node stops after the first three of its changes.
+        secure.done("site", "table", "child_welfare", "--about", "resident", "--key", "recognised",
+                    "--class", "sensitive", "--title", "儿童保障")
+        secure.done("site", "limit", "child_welfare", "--role", "child_welfare")
+        secure.done("site", "column", "child_welfare.recognised", "--type", "date", "--class", "sensitive",
+                    "--title", "认定日期")
+        assert json.loads(secure.done("pack", "list", "--format", "json")) == []
+        for _ in range(2):
+            installed = secure.done("pack", "install", REPOSITORY / "reports/packs/children", "--format", "json",
+                                    "--addr", secure.cluster.grpc[follower])
+            assert json.loads(installed)[0]["version"] == 1
+        secure.wait_recorded()
+        for node in range(3):
+            status, text = secure.get("/v1/metrics?measures=orphans,adoptions", token_of(secure.owner), node=node)
+            assert status == 200 and json.loads(text)["rows"][0]["adoptions_status"] == "missing", text
+        scientist = Api(secure).account("scientist", "data_scientist")
+        for table in ("child_welfare", "child_event"):
+            assert "role child_welfare" in secure.run("sql", f"FROM {table}", login=scientist.login).stderr

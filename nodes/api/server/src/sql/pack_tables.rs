@@ -52,6 +52,11 @@ impl Table {
         if columns.is_empty() || [&title, &about, &key].iter().any(|it| !it.is_empty()) {
             all.push(ChangeSiteRequest { title, about, key, class: class.clone(), ..named(&name) });
         }
+        // The role comes before the columns, so that an interrupted installation leaves nothing open to fill.
+        if !role.is_empty() {
+            let limits = SiteLimits { role: role.clone(), region: String::new() };
+            all.push(ChangeSiteRequest { limits: Some(limits), ..named(&name) });
+        }
         all.extend(columns.into_iter().map(|column| ChangeSiteRequest {
             title: column.title,
             value_type: column.r#type,
@@ -59,7 +64,7 @@ impl Table {
             headings: column.headings,
             ..named(&format!("{name}.{}", column.name))
         }));
-        if !(role.is_empty() && region.is_empty()) {
+        if !region.is_empty() {
             all.push(ChangeSiteRequest {
                 limits: Some(SiteLimits { role, region }),
                 ..named(&name)

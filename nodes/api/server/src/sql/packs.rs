@@ -53,8 +53,18 @@ pub(super) async fn install(
             .until_level(|level| level >= Level::METRICS)
             .await
             .map_err(|error| from_raft(&error))?;
-        site::commit(doors, changes, &current().acts_as(&format!("pack {name}"))).await?;
-        carry_out(doors, &Command::StepPack(Box::new(step))).await?;
+        let has_changes = !changes.is_empty();
+        let interrupted = |why: Status| {
+            let advice = "some of its tables may be declared: install it again to finish";
+            if has_changes {
+                Status::new(why.code(), format!("{}; {advice}", why.message()))
+            } else {
+                why
+            }
+        };
+        let actor = current().acts_as(&format!("pack {name}"));
+        site::commit(doors, changes, &actor).await.map_err(interrupted)?;
+        carry_out(doors, &Command::StepPack(Box::new(step))).await.map_err(interrupted)?;
     }
     let mut listed = list(doors, &library);
     listed.packs.retain(|pack| pack.name == name);
