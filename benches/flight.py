@@ -73,20 +73,26 @@ def peer_of(file: Path) -> Iterator[flight.FlightClient]:
 
 
 @contextmanager
-def node_with(program: str, district: Path, flags: tuple[str, ...] = ("--bare",)) -> Iterator[dict]:
+def node_in(program: str, folder: Path, flags: tuple[str, ...]) -> Iterator[dict]:
     """Gives its addresses and its process."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
-    words = ["dev", "--nodes", "1", *flags, "--dir", str(district / "node"), "--base-port", str(port)]
+    words = ["dev", "--nodes", "1", *flags, "--dir", str(folder), "--base-port", str(port)]
     with subprocess.Popen([program, *words], stdout=subprocess.PIPE) as dev:
         try:
             assert dev.stdout
-            node = json.loads(dev.stdout.readline())["nodes"][0]
-            subprocess.run([program, "load", district, "--addr", node["grpc"]], stdout=sys.stderr, check=True)
-            yield node
+            yield json.loads(dev.stdout.readline())["nodes"][0]
         finally:
             dev.terminate()
+
+
+@contextmanager
+def node_with(program: str, district: Path) -> Iterator[dict]:
+    """A node without models that has loaded the district."""
+    with node_in(program, district / "node", ("--bare",)) as node:
+        subprocess.run([program, "load", district, "--addr", node["grpc"]], stdout=sys.stderr, check=True)
+        yield node
 
 
 def field(number: int, data: bytes) -> bytes:

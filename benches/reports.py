@@ -1,6 +1,8 @@
 """Every report of the catalogue on a district with a year of services, while scores are timed.
 
 usage: reports.py HEARTH [PEOPLE [GROWTH_PEOPLE]]   prints tables; `make bench-reports` runs it
+
+Both sizes count older people. If HEARTH_KEEP names a folder, the district is loaded there once and used again.
 """
 
 import json
@@ -21,7 +23,7 @@ from pathlib import Path
 
 import duckdb
 
-from benches.flight import node_with, used_ms
+from benches.flight import node_in, used_ms
 
 # The key, the dates, and the days that the simulator covers.
 SERVICES = {
@@ -33,6 +35,10 @@ YEAR_DAYS = 364
 GROWTH = 10
 FIGURES = ("elders", "elders_80_alone", "dibao_people", "services", "meals", "visits", "benefits_paid", "care_beds")
 STREET = "990101001"
+# Each is the whole simulated district, so one question can be asked three times without meeting the result cache.
+DISTRICT = ("99", "9901", "990101")
+# With their younger relatives, these are about 416,000 and 20,000 residents.
+ELDERS, FEW_ELDERS = os.environ.get("HEARTH_PEOPLE", "260000"), "12500"
 SCORE_EVERY_S = 0.01
 IDLE_S = 15
 SETTLE_MAX_S = 600
@@ -96,23 +102,35 @@ def settle(connection: HTTPConnection, pid: int) -> None:
     connection.close()
 
 
+def simulate(program: str, district: Path, people: int, days: int, *, live: bool) -> None:
+    words = ["simulate", "--people", str(people), "--days", str(int(live)), "--out", str(district)]
+    subprocess.run([program, *words], stdout=sys.stderr, check=True)
+    shutil.rmtree(district / "past", ignore_errors=True)
+    lengthen(district, days)
+
+
+def load(program: str, district: Path, address: str, *, live: bool) -> None:
+    files = sorted(district.glob("policies/*.toml"))
+    policies = [["policy", "push", *map(str, files), "--author", "li"],
+                ["policy", "approve", *(file.stem for file in files), "--actor", "wang"]]
+    for step in [["load", str(district)], *(policies if live else [])]:
+        subprocess.run([program, *step, "--addr", address], stdout=sys.stderr, check=True)
+
+
 @contextmanager
 def district_node(program: str, people: int, days: int, *, live: bool) -> Iterator[tuple[HTTPConnection, list[str]]]:
     """A connection and some older people's keys. A live district has models, policies and a day of events."""
-    with tempfile.TemporaryDirectory(dir=Path(program).parent) as folder:
-        district = Path(folder, "district")
-        words = ["simulate", "--people", str(people), "--days", str(int(live)), "--out", str(district)]
-        subprocess.run([program, *words], stdout=sys.stderr, check=True)
-        shutil.rmtree(district / "past", ignore_errors=True)
-        lengthen(district, days)
+    with tempfile.TemporaryDirectory(dir=Path(program).parent) as scratch:
+        folder = Path(os.environ.get("HEARTH_KEEP", scratch) if live else scratch)
+        district, loaded = folder / "district", folder / "loaded"
+        if not loaded.exists():
+            simulate(program, district, people, days, live=live)
         elders = duckdb.read_parquet(str(district / "truth/resident_true.parquet")).filter("died IS NULL AND age > 60")
         keys = [key for (key,) in elders.select("resident_key").limit(10_000).fetchall()]
-        with node_with(program, district, flags=() if live else ("--bare",)) as node:
-            if live:
-                files = sorted(district.glob("policies/*.toml"))
-                for step in (["push", *map(str, files), "--author", "li"],
-                             ["approve", *(file.stem for file in files), "--actor", "wang"]):
-                    subprocess.run([program, "policy", *step, "--addr", node["grpc"]], stdout=sys.stderr, check=True)
+        with node_in(program, folder / "node", () if live else ("--bare",)) as node:
+            if not loaded.exists():
+                load(program, district, node["grpc"], live=live)
+                loaded.touch()
             with closing(HTTPConnection(node["http"], timeout=300)) as connection:
                 settle(connection, node["pid"])
                 yield connection, keys
@@ -159,10 +177,11 @@ def catalogue(connection: HTTPConnection, keys: list[str]) -> None:
         line(f"among the slowest: `{name}`, s", took[name], 1)
     line("the whole catalogue, s", sum(took.values()), 180)
     steps = ("level=street", f"level=community&region={STREET}")
-    drills = [1e3 * seconds(connection, f"/v1/metrics?measures={figure}&total=true&{step}")
-              for figure in FIGURES for step in steps]
+    paths = [f"/v1/metrics?measures={figure}&total=true&{step}" for figure in FIGURES for step in steps]
+    drills, again = ([1e3 * seconds(connection, path) for path in paths] for _ in range(2))
     line("a figure with its drill-down, median, ms", percentile(drills, 0.5), 200)
     line("a figure with its drill-down, slowest, ms", max(drills), 200)
+    line("the same asked again, from the cache, slowest, ms", max(again))
     # Afterwards, so that the work that follows a load does not raise the baseline.
     idle_ms = score_p99_ms(connection, keys, lambda: time.sleep(IDLE_S))
     line("a score without reports, p99, ms", idle_ms)
@@ -173,13 +192,13 @@ def history_s(program: str, people: int, days: int) -> list[float]:
     """Monthly series over the whole history, and the hand-written reports that read services."""
     paths = [f"/v1/metrics?measures={measures}&level=street&periods={days // 30}"
              for measures in ("services,service_users", "meals,diners", "visits,people_visited")]
-    paths += [f"/v1/reports/{name}" for name in (
+    paths += [f"/v1/reports/{name}?format=html" for name in (
         "service-use", "service-gap", "provider-quality", "canteen-use", "visits-due", "demand-forecast")]
     with district_node(program, people, days, live=False) as (connection, _):
-        return [percentile((seconds(connection, path) for _ in range(3)), 0.5) for path in paths]
+        return [percentile((seconds(connection, f"{path}&region={code}") for code in DISTRICT), 0.5) for path in paths]
 
 
-def main(program: str, people: str = os.environ.get("HEARTH_PEOPLE", "416000"), growth_people: str = "20000") -> None:
+def main(program: str, people: str = ELDERS, growth_people: str = FEW_ELDERS) -> None:
     with district_node(program, int(people), YEAR_DAYS, live=True) as (connection, keys):
         catalogue(connection, keys)
     few = min(int(people), int(growth_people))
