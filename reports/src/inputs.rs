@@ -1,13 +1,15 @@
 //! Unknown is not zero: finds missing and stale inputs, and empties the figures that rest on a missing one.
 
 use crate::calendar::show_date;
-use crate::{Column, Language, Value, Words};
+use crate::{Column, Language, Metrics, Value, Words};
 use schema::sql::{identifier, literal};
+use semantic::Fact;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 const INPUTS_MAX: usize = 64;
+const RESIDENCE: &str = "v_residence";
 
 /// Tables, each with the columns and facts that are unknown without it.
 pub(crate) type Inputs = BTreeMap<String, Vec<String>>;
@@ -21,7 +23,8 @@ struct Rule {
     time: Option<String>,
     sent: Option<String>,
     days: Option<i32>,
-    begins: Option<String>,
+    #[serde(default)]
+    is_current: bool,
     gaps: Option<String>,
     hint: Option<Words>,
 }
@@ -31,6 +34,18 @@ fn rule(input: &str) -> Rule {
         toml::from_str(include_str!("../catalogue/shared/inputs.toml")).unwrap_or_default()
     });
     RULES.get(input).cloned().unwrap_or_default()
+}
+
+/// What the shipped facts over a table declare, so that warnings and the statuses of measures agree.
+fn declared<T>(input: &str, key: impl Fn(&'static Fact) -> Option<T>) -> Option<T> {
+    let is_over = |fact: &&Fact| {
+        fact.required_inputs().first().and_then(|it| it.split_whitespace().next()) == Some(input)
+    };
+    Metrics::shipped().ok()?.model().facts().values().filter(is_over).find_map(key)
+}
+
+fn stale_after_days(input: &str) -> Option<i32> {
+    declared(input, |fact| fact.stale_after_days).map(i32::from).or(rule(input).days)
 }
 
 /// The rows of an input, as a query that ends with a condition.
@@ -59,7 +74,12 @@ impl Warning {
     pub fn probe_sql(inputs: &[&str], day: i32) -> String {
         let end = format!("utc_time(DATE '{}' + 1)", show_date(day));
         let probe = |input: &&str| {
-            let Rule { time, sent, gaps, begins, .. } = rule(input);
+            let Rule { time, sent, gaps, is_current, .. } = rule(input);
+            let begins = if is_current {
+                Some("SELECT local_day()".to_owned())
+            } else {
+                declared(input, |fact| fact.known_from.clone())
+            };
             let until = time.as_ref().map(|time| format!(" AND {time} < {end}"));
             let rows = rows_of(input) + &until.unwrap_or_default();
             let newest = time.or(sent).map(|time| format!("SELECT local_day(max({time})) {rows}"));
@@ -83,7 +103,8 @@ impl Warning {
         };
         let rule = rule(input);
         let newest = if let Value::Date(newest) = newest { Some(*newest) } else { None };
-        let too_old = newest.filter(|newest| rule.days.is_some_and(|days| day - days > *newest));
+        let too_old =
+            newest.filter(|it| stale_after_days(input).is_some_and(|days| day - days > *it));
         let (state, zh, en) = if !has_rows {
             let day = show_date(day);
             let zh = format!("截至 {day} 没有数据，相关数字未知，并非为零。");
@@ -93,15 +114,10 @@ impl Warning {
             let zh = format!("缺少 {keys}，相关数字未知。");
             ("incomplete", zh, format!("missing for {keys}, whose figures are unknown."))
         } else if let Value::Date(first) = begins
-            && rule.days.is_some_and(|days| day + days < *first)
+            && day < *first
         {
-            let first = show_date(*first);
-            let zh = format!("记录始于 {first}，此前的数字不完整。");
-            (
-                "incomplete",
-                zh,
-                format!("its records begin on {first}, so earlier figures are incomplete."),
-            )
+            let (zh, en) = too_early(&show_date(*first), rule.is_current);
+            ("incomplete", zh, en)
         } else if let Some(newest) = too_old.map(show_date) {
             let zh = format!("数据已过期，最新为 {newest}，此后的情况未知。");
             ("stale", zh, format!("stale, the newest data are of {newest}."))
@@ -134,14 +150,18 @@ impl Warning {
     /// For a statement that runs on a region's rows, which are those of its current residents.
     pub fn of_regional_rows(sql: &str, is_past: bool) -> Option<Self> {
         // One that names both views reads the history only for a past day.
-        let looks_back = sql.contains("v_residence") && (is_past || !sql.contains("v_person"));
+        let looks_back = sql.contains(RESIDENCE) && (is_past || !sql.contains("v_person"));
         looks_back.then(|| {
             let message = Words {
                 zh: "按您的权限，已迁往其他区域的居民不计入过去的数字。".to_owned(),
                 en: "With your rights, past figures leave out people who have since moved to another region.".to_owned(),
             };
-            Self { input: "v_residence".to_owned(), state: "incomplete", newest: None, message }
+            Self { input: RESIDENCE.to_owned(), state: "incomplete", newest: None, message }
         })
+    }
+
+    pub fn is_of_regional_rows(&self) -> bool {
+        self.input == RESIDENCE && self.state == "incomplete"
     }
 
     /// Warnings as a query.
@@ -157,6 +177,22 @@ impl Warning {
         };
         std::iter::once(head.to_owned()).chain(warnings.iter().map(row)).collect()
     }
+}
+
+/// Why an input does not describe the days before `first`, in Chinese and English.
+fn too_early(first: &str, is_current: bool) -> (String, String) {
+    if is_current {
+        let zh = format!("只有现状，所示为 {first} 的情况。查询以往请用 known_at。");
+        return (
+            zh,
+            format!(
+                "it has no history, so this is its state on {first}. Pass known_at for an earlier one."
+            ),
+        );
+    }
+    let en =
+        format!("its records do not reach back before {first}, so earlier figures are incomplete.");
+    (format!("记录未覆盖 {first} 以前，此前的数字不完整。"), en)
 }
 
 pub(crate) fn check(inputs: &Inputs, columns: &[Column], facts: &[Column]) -> Result<(), String> {
@@ -203,9 +239,22 @@ mod tests {
             let row = [meal.clone(), Value::Bool(has_rows), newest, Value::Null, Value::Null];
             Warning::from_probe(&row, overdue, 100).map(|warning| warning.state)
         };
-        assert_eq!(state(true, Value::Date(86), &[]), None);
-        assert_eq!(state(true, Value::Date(85), &[]), Some("stale"));
+        assert_eq!(state(true, Value::Date(55), &[]), None);
+        assert_eq!(state(true, Value::Date(54), &[]), Some("stale"));
         assert_eq!(state(true, Value::Date(99), &[vec![meal.clone()]]), Some("stale"));
         assert_eq!(state(false, Value::Null, &[]), Some("missing"));
+    }
+
+    #[test]
+    fn no_table_has_two_limits_of_age() {
+        for fact in Metrics::shipped().unwrap().model().facts().values() {
+            let Some(days) = fact.stale_after_days else { continue };
+            let input = fact.required_inputs()[0].split_whitespace().next().unwrap();
+            assert_eq!(
+                (rule(input).days, stale_after_days(input)),
+                (None, Some(days.into())),
+                "{input}"
+            );
+        }
     }
 }

@@ -61,6 +61,6 @@ pub use references::{Lookup, Referent};
 pub use regions::REGIONS_SQL;
 pub use rendered::{Output, ROWS_MAX, Rendered};
 pub use report::{Column, Format, OwnRights, Parameter, ParameterKind, Report};
-pub use semantic::{self, Duplicate};
-pub use words::{Language, Words, term};
+pub use semantic::{self, Duplicate, Language, Words};
+pub use words::term;
 pub use xlsx::Workbook;

@@ -15,6 +15,32 @@ pub struct File {
     pub bytes: Vec<u8>,
     /// Rows after those in the file.
     pub left_out: u64,
+    /// The warnings that its format has no place for, as values of [`WARNING_HEADER`].
+    pub warnings: Vec<String>,
+}
+
+/// The header of HTTP and gRPC responses that is repeated for each of a file's warnings.
+pub const WARNING_HEADER: &str = "hearth-warning";
+const WARNINGS_MAX: usize = 10;
+const WARNING_BYTES_MAX: usize = 400;
+
+/// Warnings in printable ASCII, few and short enough for headers.
+pub fn header_values(warnings: &[String]) -> Vec<String> {
+    let escaped = |text: &String| {
+        let mut value = String::new();
+        for letter in text.chars() {
+            if (' '..='~').contains(&letter) {
+                value.push(letter);
+            } else {
+                value.extend(letter.escape_unicode());
+            }
+        }
+        value.truncate(WARNING_BYTES_MAX);
+        value
+    };
+    let more = warnings.len().saturating_sub(WARNINGS_MAX);
+    let rest = (more > 0).then(|| format!("{more} more warnings are in the other formats"));
+    warnings.iter().take(WARNINGS_MAX).map(escaped).chain(rest).collect()
 }
 
 /// What the page says of the moment as of which it is.

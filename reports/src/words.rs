@@ -1,55 +1,8 @@
 //! Chinese and English: every word that a reader sees exists in both.
 
-use crate::Error;
-use serde::Deserialize;
+use crate::{Language, Words};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
-
-/// The language of a rendered report.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Language {
-    #[default]
-    Zh,
-    En,
-}
-
-impl Language {
-    pub(crate) fn pick<T>(self, zh: T, en: T) -> T {
-        match self {
-            Self::Zh => zh,
-            Self::En => en,
-        }
-    }
-}
-
-impl std::str::FromStr for Language {
-    type Err = Error;
-
-    fn from_str(text: &str) -> Result<Self, Error> {
-        match text {
-            "zh" => Ok(Self::Zh),
-            "en" => Ok(Self::En),
-            _ => Err(Error::Choice { what: "language", asked: text.to_owned(), choices: "zh, en" }),
-        }
-    }
-}
-
-/// The same words in both languages.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Words {
-    pub zh: String,
-    pub en: String,
-}
-
-impl Words {
-    pub fn of(&self, language: Language) -> &str {
-        match language {
-            Language::Zh => &self.zh,
-            Language::En => &self.en,
-        }
-    }
-}
 
 // Codes are shown as they are where the file cannot be read; a test holds that it can.
 static TERMS: LazyLock<BTreeMap<String, Words>> = LazyLock::new(|| {

@@ -12,6 +12,13 @@ use crate::Error;
 
 /// The key of a result's schema metadata that lists the hidden columns which were read as NULL.
 pub const HIDDEN_COLUMNS_KEY: &str = "hearth.hidden_columns";
+/// The key of a result's schema metadata that says why its rows may be incomplete.
+pub const WARNING_KEY: &str = "hearth.warning";
+/// A region's reader sees the rows of its current residents, also for past days.
+pub(crate) const REGIONAL_PAST: &str =
+    "with your rights, past days leave out people who have since moved to another region";
+/// A comment for rows that were computed apart from their statement, to which that warning applies.
+pub const REGIONAL_PAST_MARK: &str = "/* of current residents */";
 /// The alias of a subquery that is an analysis begins with this.
 pub(crate) const ANALYSIS_PREFIX: &str = "hearth analysis ";
 

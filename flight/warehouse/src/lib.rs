@@ -37,9 +37,11 @@ pub use database::{
     read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index, write_batches,
     write_parquet,
 };
-pub use database::{captured_view, catalogue_remark, sql_type_of, would_capture};
+pub use database::{Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
 pub use error::Error;
-pub use hidden::{Dependencies, HIDDEN_COLUMNS_KEY, Lineage, as_analysis};
+pub use hidden::{
+    Dependencies, HIDDEN_COLUMNS_KEY, Lineage, REGIONAL_PAST_MARK, WARNING_KEY, as_analysis,
+};
 pub use history::export_history;
 pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Live, NodeRow};
 pub use named::listed::{Listed, ListedColumns, Probe, catalogue_views, with_catalogue_views};

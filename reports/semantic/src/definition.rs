@@ -1,22 +1,9 @@
 //! The contents of a definition file. The README describes each key.
 
+use crate::Words;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use toml::Spanned;
-
-/// A text in Chinese and English.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Words {
-    pub zh: String,
-    pub en: String,
-}
-
-impl Words {
-    pub fn new(zh: impl Into<String>, en: impl Into<String>) -> Self {
-        Self { zh: zh.into(), en: en.into() }
-    }
-}
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -43,6 +30,7 @@ pub struct Fact {
     pub valid_from: Option<String>,
     pub valid_until: Option<String>,
     pub nearest: bool,
+    pub one_open_spell: bool,
     pub region: Option<String>,
     pub person: Option<String>,
     pub public: bool,
@@ -50,6 +38,7 @@ pub struct Fact {
     pub joins: BTreeMap<String, String>,
     pub stale_after_days: Option<u16>,
     pub updated: Option<String>,
+    pub known_from: Option<String>,
     #[serde(skip)]
     pub file: String,
 }

@@ -11,10 +11,11 @@ mod normal;
 mod query;
 mod scope;
 mod validate;
+mod words;
 
 pub use compile::{Column, Disclosure, Statement};
 pub use definition::{
-    Aggregate, Code, Dimension, Fact, Family, Format, Kind, Line, Measure, Shape, Words,
+    Aggregate, Code, Dimension, Fact, Family, Format, Kind, Line, Measure, Shape,
 };
 pub use duplicates::Duplicate;
 pub use error::{Error, unknown};
@@ -24,3 +25,4 @@ pub use normal::normal_statement;
 pub use query::{
     ARGUMENTS, Axis, Comparison, Filter, LEVELS, PERIODS, PERIODS_MAX, Query, expand_dates,
 };
+pub use words::{Language, Words};

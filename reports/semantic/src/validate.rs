@@ -76,10 +76,17 @@ impl Model {
             "`nearest` needs `valid_from` or `valid_until`",
         )?;
         require(
+            !fact.one_open_spell || fact.valid_until.is_some(),
+            "`one_open_spell` needs `valid_until`",
+        )?;
+        require(
             fact.stale_after_days.is_none() || fact.updated.is_some() || fact.date().is_some(),
             "`stale_after_days` needs `time`, `day` or `updated`",
         )?;
         Sources::new(self).add(name)?;
+        if let Some(sql) = &fact.known_from {
+            Sources::new(self).query(sql)?;
+        }
         for input in fact.required_inputs() {
             let is_fixed = tokens(input)?.iter().all(|token| token.class != Class::Parameter);
             require(is_fixed, "`inputs` take no parameters")?;

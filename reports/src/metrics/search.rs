@@ -43,7 +43,6 @@ impl From<&Report> for Entry {
 
 impl Entry {
     pub(super) fn generated(model: &Model, spec: &Spec, is_sites: bool) -> Self {
-        let words = |it: &semantic::Words| Words { zh: it.zh.clone(), en: it.en.clone() };
         let measures = spec.query.measures.iter().map(|name| &model.measures()[name]);
         let codes = measures.clone().flat_map(|it| &it.codes).map(|it| &it.code);
         let codes: BTreeSet<_> =
@@ -51,8 +50,8 @@ impl Entry {
         let titles = measures.map(|it| &it.title).chain(spec.lines.iter().flat_map(|it| &it.title));
         Self {
             id: spec.id.clone(),
-            title: words(&spec.title),
-            question: words(&spec.question),
+            title: spec.title.clone(),
+            question: spec.question.clone(),
             domain: spec.domain.clone(),
             family: Some(spec.family.clone()),
             measures: spec.query.measures.clone(),

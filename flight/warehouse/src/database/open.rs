@@ -172,6 +172,7 @@ impl Warehouse {
         let pool = self.reader.pool();
         let mut writer = self.writer.lock();
         let _changing = scoped::are_changed_by(recording).then(|| pool.homes.change());
+        let _writing = pool.results.write(Some(recording));
         let index = writer.record(recording, || pool.take_notes())?;
         for (table, _) in recording.appends.iter().filter(|(_, rows)| !rows.is_empty()) {
             self.follow_zone(&writer, table)?;
@@ -204,6 +205,7 @@ impl Warehouse {
     pub fn load_parquet(&self, table: &'static Table, path: &Path) -> Result<u64, Error> {
         let mut writer = self.writer.lock();
         let _changing = self.reader.pool().homes.change();
+        let _writing = self.reader.pool().results.write(None);
         let rows = writer.load_parquet(table, path)?;
         self.follow_zone(&writer, table).map(|()| rows)
     }
@@ -216,6 +218,7 @@ impl Warehouse {
     ) -> Result<u64, Error> {
         let mut writer = self.writer.lock();
         let _changing = self.reader.pool().homes.change();
+        let _writing = self.reader.pool().results.write(None);
         let rows = writer.load_batches(table, batches)?;
         self.follow_zone(&writer, table).map(|()| rows)
     }

@@ -18,6 +18,7 @@ use super::{
     guard::Verdicts,
     hold::Hold,
     open::one_line,
+    results::Results,
     scoped::{Places, World},
 };
 use crate::Error;
@@ -39,6 +40,7 @@ pub(super) struct Pool {
     world: Mutex<Arc<World>>,
     /// Who and what is in a region.
     pub(super) homes: Places,
+    pub(super) results: Results,
     // Last, so that it is let go after the connections.
     _hold: Arc<Hold>,
 }
@@ -75,6 +77,7 @@ impl Pool {
             recorded,
             world: Mutex::new(Arc::new(world)),
             homes: Places::default(),
+            results: Results::default(),
             _hold: hold,
         }
     }

@@ -40,7 +40,7 @@ use super::{
     scoped::Scoped,
     shown::{renamed, shown_column, shown_schema, with_log_index},
 };
-use crate::{Error, HIDDEN_COLUMNS_KEY, point_in_time::of_the_list};
+use crate::{Error, point_in_time::of_the_list};
 
 /// DuckDB gives 2,048 rows at a time; a message should be worth its journey.
 const BATCH_ROWS: usize = 64 * 1024;
@@ -253,13 +253,9 @@ impl Run {
             let own = execute(&mut statement, params, checked.runs())?;
             let schema = first.get_or_insert_with(|| {
                 let mut schema = with_log_index(&renamed(own, &names), log_index);
-                if let Some(hidden) =
-                    checked.scoped().map(Scoped::hidden).filter(|it| !it.is_empty())
-                {
-                    Arc::make_mut(&mut schema)
-                        .metadata
-                        .insert(HIDDEN_COLUMNS_KEY.to_owned(), hidden.names());
-                }
+                Arc::make_mut(&mut schema)
+                    .metadata
+                    .extend(checked.scoped().into_iter().flat_map(Scoped::warnings));
                 schema
             });
             let schema = Arc::clone(schema);

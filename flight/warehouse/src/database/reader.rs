@@ -3,6 +3,7 @@
 use std::sync::{Arc, atomic::Ordering};
 
 use arrow::datatypes::{DataType, SchemaRef};
+use futures::TryStreamExt as _;
 use schema::Class;
 use schema::table::Cell;
 
@@ -12,6 +13,7 @@ use super::{
     guard::{Checked, check},
     pool::Pool,
     query::{Answer, Task, describe, query},
+    results::{Fetched, Key},
     scoped::{Touched, moment_of, scope, touched, trace, tree_of},
     shown::with_log_index,
 };
@@ -62,6 +64,48 @@ impl Reader {
             None => Task::Check(sql.to_owned(), params),
         };
         query(&self.pool, task).await
+    }
+
+    /// The rows of a statement; it stops once there are more than `rows_max`.
+    ///
+    /// With `today`, the local day, the result is cached for readers with the same sight until a table that it read
+    /// changes. Pass it only for hearth's own SQL: a user's may be volatile in ways that are not detected.
+    pub async fn fetch(
+        &self,
+        sql: &str,
+        params: Vec<Parameter>,
+        rows_max: usize,
+        today: Option<i64>,
+    ) -> Result<Fetched, Error> {
+        let results = &self.pool.results;
+        let is_now = moment_of(sql)?.is_none();
+        let key = today.filter(|_| is_now).map(|day| Key {
+            day,
+            params: params.clone(),
+            sight: self.sight.clone(),
+            sql: sql.to_owned(),
+        });
+        // Read first: a result that is still there has outlived everything recorded so far.
+        let recorded = self.pool.recorded.load(Ordering::Acquire);
+        if let Some(found) = key.as_ref().and_then(|key| results.find(key)) {
+            return Ok(Fetched { log_index: found.log_index.max(recorded), ..found });
+        }
+        let versions = key.as_ref().and_then(|key| results.versions(key));
+        let statement = self.check(sql).await?;
+        let mut answer = self.run(&statement, vec![params]).await?;
+        let (mut batches, mut rows) = (Vec::new(), 0);
+        while rows <= rows_max
+            && let Some(batch) = answer.try_next().await?
+        {
+            rows += batch.num_rows();
+            batches.push(batch);
+        }
+        let (schema, log_index) = (Arc::clone(&answer.schema), answer.log_index);
+        let fetched = Fetched { statement, schema, batches, log_index };
+        if let Some((key, versions)) = key.zip(versions).filter(|_| rows <= rows_max) {
+            results.store(key, versions, &fetched);
+        }
+        Ok(fetched)
     }
 
     /// Runs a statement that was checked before, once for each set of parameters. All of them see one

@@ -76,6 +76,7 @@ pub(crate) async fn run(command: ReportCommand, remote: &Remote) -> anyhow::Resu
             let file =
                 render((&id, family), &given(&id, &params)?, (&output, &language), remote).await?;
             let place = out.unwrap_or_else(|| PathBuf::from(&file.name));
+            warn(&file.warnings);
             if file.left_out > 0 {
                 eprintln!(
                     "{} more rows are left out: raise --param rows=N, or page with --param offset=N",
@@ -198,19 +199,22 @@ pub(crate) async fn render(
         language: language.to_owned(),
         family,
     };
-    let mut parts = remote
+    let (warnings, parts) = remote
         .client()?
         .call(|channel| {
             let request = request.clone();
             async move {
-                let answer = access_client(channel).render_report(request).await?.into_inner();
-                answer.try_collect::<Vec<_>>().await
+                let answer = access_client(channel).render_report(request).await?;
+                let values = answer.metadata().get_all(query::WARNING_HEADER);
+                let warnings: Vec<String> =
+                    values.iter().filter_map(|it| it.to_str().ok()).map(str::to_owned).collect();
+                answer.into_inner().try_collect::<Vec<_>>().await.map(|parts| (warnings, parts))
             }
         })
-        .await?
-        .into_iter();
+        .await?;
+    let mut parts = parts.into_iter();
     let first = parts.next().unwrap_or_default();
     let (name, left_out) = (String::from_utf8(first.data)?, first.left_out);
     let bytes = parts.flat_map(|part| part.data).collect();
-    Ok(query::File { name, content_type: "", bytes, left_out })
+    Ok(query::File { name, content_type: "", bytes, left_out, warnings })
 }

@@ -54,6 +54,9 @@ pub(crate) fn print_answer(
             "warning: hidden from you and read as NULL, also by filters and aggregates: {hidden}"
         );
     }
+    if let Some(warning) = answered.schema.metadata().get(warehouse::WARNING_KEY) {
+        eprintln!("warning: {warning}");
+    }
     // An answer without rows still has its columns.
     let batches = if answered.batches.is_empty() {
         vec![RecordBatch::new_empty(answered.schema)]

@@ -120,6 +120,50 @@ def test_a_past_that_is_known_only_in_part_is_warned_of(api):
     assert ["another region" in page(local, "own.ages", f"&on_day=today-{days}") for days in (0, 100)] == [False, True]
 
 
+def test_sql_warns_a_regions_reader_of_the_people_who_left(api):
+    (api.secure.folder / "own.toml").write_text(
+        'measure.own_women = { title = { zh = "女", en = "Women" }, fact = "person", is = "count" }', "utf-8")
+    api.secure.done("pack", "install", api.secure.folder / "own.toml")
+    local, then = api.account("ela", f"analyst@{EAST}"), ago(100).date()
+    for sql, lacks_past in {
+        f"SELECT count(*) FROM v_residence WHERE since <= '{then}' AND '{then}' < until": True,
+        f"SELECT own_women FROM metrics('own_women', until := '{then}')": True,
+        f"SELECT residents FROM metrics('residents', until := '{then}')": False,
+        "SELECT count(*) FROM v_person": False,
+    }.items():
+        own, whole = (api.secure.run("sql", sql, login=reader.login) for reader in (local, api.analyst))
+        assert (own.returncode, "another region" in own.stderr, whole.stderr) == (0, lacks_past, ""), sql
+
+
+def test_figures_long_before_the_first_entry_are_unknown(api):
+    sql = "SELECT residents AS n, residents_status AS status FROM metrics('residents', until := '{}')"
+    assert api.secure.sql(sql.format(1990)) == [{"status": "no_history"}]
+    assert api.secure.sql(sql.format(ago(400).date())) == [{"n": 6, "status": "ok"}]
+
+
+def test_a_cached_figure_follows_its_tables_and_its_readers_limits(api):
+    def count(reader, report):
+        api.secure.wait_recorded()
+        first, again = (reader.http(f"GET /v1/{report}&format=json")[0] for _ in range(2))
+        assert first["rows"] == again["rows"] and first["log_index"] <= again["log_index"]
+        return [row.get("people", row.get("visits")) for row in first["rows"]]
+
+    visits, people = f"metrics?measures=visits&since={ago(90).date()}", "reports/elder-pyramid?min_age=80"
+    east, planner = api.account("eda", f"analyst@{EAST}"), api.account("pam", "planner")
+    api.load(visit=[{"visit_id": "west", "resident_key": "moves", "done_ts": ago(1), "finding": "well"}])
+    assert [count(reader, visits) for reader in (api, east, api.analyst)] == [[2], [1], [2]]
+    assert count(planner, people) != count(api, people) == [4]
+    api.load(visit=[{"visit_id": "west", "resident_key": "moves", "done_ts": ago(1), "finding": "not_at_home"}])
+    assert count(api, visits) == [1]
+    api.load(building=[{"building_id": "east", "grid_id": WEST}])
+    assert count(east, visits) == [0]
+    api.load(building=[{"building_id": "east", "grid_id": EAST}])
+    assert count(east, visits) == [1]
+    for flags, seen in (((), 0), (("--lift",), 1)):
+        api.secure.done("person", "restrict", "widow", "--yes", *flags)
+        assert count(api, visits) == [seen]
+
+
 def test_metrics_count_the_same_people_now_and_as_known_before(api):
     sql = "SELECT residents FROM metrics(measures := ['residents'])"
     assert api.secure.sql(sql) == [{"residents": 5}]
@@ -184,6 +228,12 @@ def test_without_a_policys_text_nobody_is_a_suspect(api):
     until(lambda: api.secure.sql(total) == [{"entitled": 4, "to_check": 0}], "entitlements", 60)
     assert api.secure.sql(cost) == [{"policy_id": "heating"}, {"policy_id": "old_age", "as_today_fen": 120_000}]
     assert warnings(api, "take-up") == {"policy_text": "incomplete"}
+    assert warnings(api, "take-up", ", on_day := 'today-40'")["v_grant"] == "incomplete"
+    _, headers = api.http("GET /v1/reports/take-up?format=csv&on_day=today-40")
+    sent = headers.get_all("hearth-warning")
+    assert ["heating" in sent[0], "known_at" in sent[1]] == [True, True]
+    printed = api.secure.run("report", "render", "take-up", "--param", "on_day=today-40", "--as", "csv", "-o", "-")
+    assert printed.stderr.splitlines() == [f"warning: {text}" for text in sent]
     assert "heating" in page(api, "take-up").partition("|")[0]
     assert api.secure.sql("SELECT sum(paid_fen) AS fen FROM planning.subsidy_match") == [{"fen": 20_000}]
 
@@ -196,3 +246,19 @@ def test_an_input_is_missing_then_stale_then_fresh(api):
         api.load(service_record=[{"rec_id": f"s{days}", "resident_key": "widow", "ts": ago(days)}])
         assert (api.secure.sql(gap), warnings(api, "service-gap").get("service_record")) == ([{"gap": missing}], state)
     assert warnings(api, "elder-pyramid", f", known_at := '{ago(3).date()}'") == {"resident": "missing"}
+
+
+def test_a_code_that_names_no_region_makes_no_street(api):
+    codes = {"here": EAST, "new_community": f"{EAST[:9]}099", "typo": "990210001001", "short": "12345"}
+    api.load(organisation=[{"org_id": key, "kind": "canteen", "street": code} for key, code in codes.items()])
+    rows = api.secure.sql("SELECT region, canteens FROM metrics('canteens', level := 'street') WHERE canteens > 0")
+    assert rows == [{"region": f"{EAST[:9]}000", "canteens": 2}, {"canteens": 2}]
+
+
+def test_a_day_for_the_whole_file_says_that_it_replaces_the_rows_own(api):
+    manager, file = api.account("feeder", "feed_manager"), api.secure.folder / "graves.csv"
+    manager("Feeds/Push", spec='feed = "graves"\nversion = 1\ndepartment = "民政局"\ntable = "cemetery"')
+    for text, is_replaced in (("cem_id,sold_12m,as_of\nc1,3,2025-01-05", True), ("cem_id,sold_12m\nc2,3", False)):
+        file.write_text(text, "utf-8")
+        ended = api.secure.run("feed", "load", "graves", file, "--day", "2025-03-01", login=manager.login)
+        assert (ended.returncode, "replaces the dates in as_of" in ended.stderr) == (0, is_replaced), ended.stderr

@@ -93,6 +93,7 @@ pub(super) fn bounds(query: &Query, time: &str) -> String {
 }
 
 /// Defines `_places`. The region macros are subqueries, so they run once a code here, not once a row.
+/// `_known` lists the regions of `$level` that exist, and is NULL if the site has loaded none.
 pub(super) fn places(by_region: bool) -> String {
     let (region, filter) = if by_region {
         let region = format!(
@@ -104,10 +105,19 @@ pub(super) fn places(by_region: bool) -> String {
     } else {
         (String::new(), " WHERE $region <> ''")
     };
+    let known = if by_region {
+        format!(
+            ",\n_known AS (SELECT list(DISTINCT _region) AS _regions FROM (SELECT _region FROM _places \
+             UNION ALL SELECT {} FROM region) WHERE _region IS NOT NULL AND EXISTS (SELECT 1 FROM region))",
+            by_digits("code12")
+        )
+    } else {
+        String::new()
+    };
     format!(
         "_places AS (SELECT _code, _is_listed, in_region(_code, $region::VARCHAR) AS _is_inside{region} FROM (\
          SELECT _code, bool_or(_is_listed) AS _is_listed FROM (SELECT community AS _code, true AS _is_listed FROM v_grid \
-         UNION ALL SELECT _code, false FROM region_path AS _path(_code)){filter} GROUP BY _code))"
+         UNION ALL SELECT _code, false FROM region_path AS _path(_code)){filter} GROUP BY _code)){known}"
     )
 }
 

@@ -82,6 +82,9 @@ impl Model {
         for input in self.fact(fact)?.required_inputs() {
             tests.push(format!("EXISTS (SELECT 1 FROM {})", sources.query(input)?));
         }
+        if let Some(sql) = &self.fact(fact)?.known_from {
+            tests.push(format!("({})::DATE IS NULL", sources.query(sql)?));
+        }
         let mut from = sources.aliased(fact)?
             + " CROSS JOIN (SELECT local_day() AS _day, 0 AS _day_number) _window";
         from += &sources.joins(&scope.joins)?;

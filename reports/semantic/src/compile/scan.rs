@@ -84,7 +84,7 @@ impl Compiler<'_> {
                 scope.expand(name, fact.person.as_deref().unwrap_or("NULL"))?
             ));
         }
-        let mut from =
+        let from =
             format!("{} JOIN {}", self.sources.aliased(name)?, window(&mut scope, &bases[0])?);
         let measure = bases[0].measure;
         let time = if measure.date().is_some() { &measure.time } else { &fact.time };
@@ -97,17 +97,23 @@ impl Compiler<'_> {
                 "SELECT _window._first, _window._last, {columns}\n  FROM {from}\n  WHERE {place} AND {filters}"
             )
         };
-        from += &self.sources.joins(&scope.joins)?;
-        let (everywhere, joined) = (select(&columns, &from, "$region = ''"), scope.joins.len());
+        let (joins, joined) = (self.sources.joins(&scope.joins)?, scope.joins.len());
+        let everywhere = select(&columns, &format!("{from}{joins}"), "$region = ''");
         let Some(region) = &fact.region else { return Ok(everywhere) };
         let code = scope.expand(name, region)? + "::VARCHAR";
-        let joins = self.sources.joins(&scope.joins[joined..])?;
-        let from = format!("{from}{joins}\n  LEFT JOIN _places ON _places._code = {code}");
+        let places = format!("\n  LEFT JOIN _places ON _places._code = {code}");
+        // Where the row itself has the region, only the rows inside are joined to anything else.
+        let from = if Scope::own(self.model, name, region).is_ok() {
+            format!("{from}{places}{joins}")
+        } else {
+            format!("{from}{joins}{}{places}", self.sources.joins(&scope.joins[joined..])?)
+        };
         let inside = format!("coalesce(_places._is_inside, starts_with({code}, $region))");
         if self.query.by_region {
             columns.push(format!(
-                "coalesce(_places._region, {}) AS region",
-                periods::by_digits(&code)
+                "coalesce(_places._region, CASE WHEN list_contains((SELECT _regions FROM _known), {0}) \
+                 IS NOT FALSE THEN {0} END) AS region",
+                periods::by_digits(&format!("(CASE WHEN _places._region IS NULL THEN {code} END)"))
             ));
             return Ok(select(&columns, &from, &format!("($region = '' OR {inside})")));
         }

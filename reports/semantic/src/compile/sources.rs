@@ -45,8 +45,11 @@ impl<'a> Sources<'a> {
         };
         self.depth -= 1;
         // A stored table is cheaper to scan again than to copy, and takes the filter on time.
-        let is_stored = fact.table.as_deref().and_then(schema::dictionary::table).is_some()
-            && fact.table.as_deref().is_some_and(|table| !table.starts_with("v_"));
+        // `v_visit` only adds a column to one.
+        let is_stored = fact.table.as_deref().is_some_and(|table| {
+            schema::dictionary::table(table).is_some()
+                && (!table.starts_with("v_") || table == "v_visit")
+        });
         let mode = if is_stored { "NOT MATERIALIZED " } else { "" };
         self.tables.push(format!("{table} AS {mode}({rows})"));
         self.facts.insert(name.to_owned());
@@ -133,8 +136,13 @@ impl<'a> Sources<'a> {
         };
         // Most keys have one spell, and need no sorting.
         let repeated = format!("JOIN _repeated_{name} ON _repeated = {key}");
+        let several = if fact.one_open_spell {
+            format!("WHERE {until} < DATE '9999-12-31'")
+        } else {
+            "GROUP BY 1 HAVING count(*) > 1".to_owned()
+        };
         self.tables.push(format!(
-            "_repeated_{name} AS (SELECT {key} AS _repeated FROM {rows} GROUP BY 1 HAVING count(*) > 1),\n\
+            "_repeated_{name} AS (SELECT {key} AS _repeated FROM {rows} {several}),\n\
              {table} AS NOT MATERIALIZED (SELECT *, {first} AS _from, {last} AS _until FROM {rows} SEMI {repeated} \
              WINDOW _key AS (PARTITION BY {key} ORDER BY {from}, {until}) \
              UNION ALL SELECT *, {only} FROM {rows} ANTI {repeated})"

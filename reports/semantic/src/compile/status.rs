@@ -24,7 +24,7 @@ impl Compiler<'_> {
     pub(super) fn status(&mut self, base: &Base<'_>) -> Result<String, String> {
         let name = base.fact_name;
         let mut cases = vec![("_last > local_day()".to_owned(), "future")];
-        cases.extend(self.faults(name, false)?);
+        cases.extend(self.faults(name, base, false)?);
         let mut scope = Scope::new(self.model);
         operands(&mut scope, base)?;
         dimensions(&mut scope, name, self.query)?;
@@ -35,7 +35,7 @@ impl Compiler<'_> {
         }
         for (at, joined) in scope.joins.iter().enumerate() {
             let guard = if at < always { "" } else { "$region <> '' AND " };
-            let faults = self.faults(fact_of(&joined.path), true)?;
+            let faults = self.faults(fact_of(&joined.path), base, true)?;
             cases.extend(
                 faults.into_iter().map(|(test, status)| (format!("{guard}{test}"), status)),
             );
@@ -67,6 +67,7 @@ impl Compiler<'_> {
     fn faults(
         &mut self,
         name: &str,
+        base: &Base<'_>,
         is_joined: bool,
     ) -> Result<Vec<(String, &'static str)>, String> {
         let fact = self.model.fact(name)?;
@@ -92,6 +93,11 @@ impl Compiler<'_> {
         if let Some(day) = fact.updated.as_ref().filter(|_| fact.has_spells()) {
             let oldest = self.over_fact(name, &format!("min(({day})::DATE)"))?;
             faults.push((format!("_last < {oldest}"), "no_history"));
+        }
+        // A flow has its own records of the time, and only looks up whom they are about.
+        if let Some(sql) = fact.known_from.as_ref().filter(|_| !(is_joined && base.is_flow())) {
+            let first = format!("({})::DATE", self.sources.query(sql)?);
+            faults.push((format!("_last < {}", self.check(first)), "no_history"));
         }
         if let Some(key) = fact.key.as_ref().filter(|_| is_joined && !fact.has_spells()) {
             let repeats = format!("count({key}) > count(DISTINCT {key})");

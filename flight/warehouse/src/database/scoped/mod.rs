@@ -39,7 +39,6 @@ use self::{
     names::of_copies,
     places::Keys,
     tree::Found,
-    views::definition,
 };
 use super::{
     Relation,
@@ -49,7 +48,9 @@ use super::{
     query::{begin, classify},
 };
 use crate::{
-    Dependencies, Error, Parameter, Sight, nearest,
+    Dependencies, Error, Parameter, Sight,
+    hidden::{HIDDEN_COLUMNS_KEY, REGIONAL_PAST, REGIONAL_PAST_MARK, WARNING_KEY},
+    nearest,
     point_in_time::Apart,
     restricted::{ENTITIES_PREFIX, restricted_entities, restricted_rows, without_keys},
     sight::LAKE_INVENTORY,
@@ -58,11 +59,12 @@ use crate::{
 pub(super) use cached::CachedTable;
 pub(super) use lineage::trace;
 pub use moment::moment_of;
-pub(super) use places::{Places, are_changed_by};
+pub(super) use places::{PLACES, Places, are_changed_by};
 pub(super) use portraits::find as find_portrait;
 pub use site::{captured_view, remark as catalogue_remark, would_capture};
 pub use touched::Touched;
 pub(super) use tree::{json_of, tree_of};
+pub(super) use views::{classed_sources, definition};
 
 const PAST: &str =
     "portrait() is of now, and features_at has its own times: neither is asked AS OF a moment";
@@ -375,9 +377,16 @@ impl Scoped {
         &self.touched
     }
 
-    /// The hidden columns that the statement reads as NULL.
-    pub(super) fn hidden(&self) -> &Dependencies {
-        &self.hidden
+    /// The metadata of its result: the hidden columns that it reads as NULL, and whether it lacks part of the past.
+    pub(super) fn warnings(&self) -> impl Iterator<Item = (String, String)> {
+        let hidden = (!self.hidden.is_empty()).then(|| (HIDDEN_COLUMNS_KEY, self.hidden.names()));
+        let is_history =
+            |table: &String| ["v_residence", "v_home_history"].contains(&table.as_str());
+        let lacks_past = self.sight.regions.is_some()
+            && (self.touched.tables.iter().any(is_history)
+                || self.runs.contains(REGIONAL_PAST_MARK));
+        let past = lacks_past.then(|| (WARNING_KEY, REGIONAL_PAST.to_owned()));
+        hidden.into_iter().chain(past).map(|(key, text)| (key.to_owned(), text))
     }
 
     /// Takes the values out of an error, unless the caller has the right to all of them.

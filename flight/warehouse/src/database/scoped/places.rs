@@ -29,7 +29,7 @@ use crate::Error;
 /// Sets of regions whose keys are kept.
 const KEPT_MAX: usize = 32;
 /// The tables, each with its key and how its rows are found by those before it.
-const PLACES: [(&str, &str, &str); 5] = [
+pub(in crate::database) const PLACES: [(&str, &str, &str); 5] = [
     ("grid", "grid_id", "community"),
     ("building", "building_id", "grid_id"),
     ("dwelling", "dwelling_id", "building_id"),

@@ -24,7 +24,7 @@ pub(super) static DEFINITIONS: LazyLock<BTreeMap<String, &str>> = LazyLock::new(
 
 /// The tables below a view that has classes of its own, and so is copied like a table. The history comes first,
 /// because the past of the others is read from it.
-pub(super) fn classed_sources(name: &str) -> Option<&'static [&'static str]> {
+pub(in crate::database) fn classed_sources(name: &str) -> Option<&'static [&'static str]> {
     match name {
         "v_home_history" => Some(&["register_history", "resident", "household"]),
         "v_visit" => Some(&["visit"]),
@@ -33,7 +33,7 @@ pub(super) fn classed_sources(name: &str) -> Option<&'static [&'static str]> {
 }
 
 /// What a view selects.
-pub(super) fn definition(name: &str) -> Option<&'static str> {
+pub(in crate::database) fn definition(name: &str) -> Option<&'static str> {
     DEFINITIONS.get(name).copied()
 }
 

@@ -238,7 +238,11 @@ impl Access for AccessService {
         let parts =
             file.bytes.chunks(PART_BYTES).map(|part| FilePart { data: part.to_vec(), left_out: 0 });
         let parts: Vec<_> = std::iter::once(name).chain(parts).map(Ok).collect();
-        Ok(Response::new(stream::iter(parts).boxed()))
+        let mut response = Response::new(stream::iter(parts).boxed());
+        for value in file.warnings.iter().filter_map(|text| text.parse().ok()) {
+            response.metadata_mut().append(reports::query::WARNING_HEADER, value);
+        }
+        Ok(response)
     }
 
     async fn read_access_log(

@@ -54,7 +54,7 @@ pub(crate) async fn sheet(
     let language = asked.get("language").map_or("zh", String::as_str);
     let language: Language = language
         .parse()
-        .map_err(|error: reports::Error| Status::invalid_argument(error.to_string()))?;
+        .map_err(|error: reports::semantic::Error| Status::invalid_argument(error.to_string()))?;
     if !matches!(format, "html" | "pdf" | "text") {
         let said = format!("`{format}` is no form of a portrait: use json, html, pdf or text");
         return Err(Status::invalid_argument(said));

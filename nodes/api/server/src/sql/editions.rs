@@ -3,7 +3,7 @@
 
 use super::files::from_warehouse;
 use super::library::Library;
-use super::rendering::refuse;
+use super::rendering::parse_language;
 use super::report_access::plan;
 use crate::access::guard::{End, admit, now};
 use crate::doors::Doors;
@@ -148,7 +148,7 @@ impl Delivery {
                 format!("{} rows would be left out: set the parameter rows", file.left_out);
             return Err(Status::failed_precondition(reason));
         }
-        let title = named.report.title.of(language.parse().map_err(|error| refuse(&error))?);
+        let title = named.report.title.of(parse_language(language)?);
         Ok(Edition {
             file_name: format!("{name}-{}.{format}", local.replace(':', "")),
             title: format!("{title} {}", local.replace('T', " ")),

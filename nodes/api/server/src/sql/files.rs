@@ -5,7 +5,7 @@ use super::names::may_query;
 use super::rendering::{Given, Ran, ask, refuse, run, take_language};
 use super::values::json_rows;
 use crate::doors::Doors;
-use reports::query::File;
+use reports::query::{File, header_values};
 use reports::{Atlas, Language, Output, Report, Workbook};
 use serde_json::json;
 use tonic::{Code, Status};
@@ -33,9 +33,14 @@ pub(super) async fn render(
     let output = format.parse().map_err(|error| refuse(&error))?;
     let ran = with_atlas(doors, &named, given, (language, output)).await?;
     let (left_out, report) = (named.report.left_out(&ran.answer), named.report.into_owned());
+    let warnings = if output == Output::Csv {
+        header_values(&report.warnings(&ran.binding, &ran.shown(&report)?, Language::En))
+    } else {
+        Vec::new()
+    };
     let write =
         move || reports::render(&report, &ran.binding, &ran.answer, ran.audience, language, output);
-    written(write, left_out).await
+    Ok(File { warnings, ..written(write, left_out).await? })
 }
 
 fn json(report: &Report, ran: &Ran, language: Language) -> Result<File, Status> {
@@ -50,7 +55,7 @@ fn json(report: &Report, ran: &Ran, language: Language) -> Result<File, Status> 
         "left_out": left_out,
     });
     let (name, bytes) = (format!("{}.json", report.id), body.to_string().into_bytes());
-    Ok(File { name, content_type: "application/json", bytes, left_out })
+    Ok(File { name, content_type: "application/json", bytes, left_out, warnings: Vec::new() })
 }
 
 async fn with_atlas(
@@ -75,7 +80,7 @@ async fn written(
         .await
         .map_err(|error| Status::internal(error.to_string()))?;
     let reports::File { name, media_type, bytes } = file.map_err(|error| refuse(&error))?;
-    Ok(File { name, content_type: media_type, bytes, left_out })
+    Ok(File { name, content_type: media_type, bytes, left_out, warnings: Vec::new() })
 }
 
 /// One workbook. Each report takes the parameters that it has, and one that the caller may not see is only listed.
@@ -107,8 +112,7 @@ pub(crate) async fn family(
         return Err(why.clone());
     }
     let family = library.metrics().model().families().get(&name.replace('-', "_"));
-    let title = family
-        .map_or(name, |it| if language == Language::Zh { &it.title.zh } else { &it.title.en });
+    let title = family.map_or(name, |it| it.title.of(language));
     let (title, name) = (title.to_owned(), name.replace('_', "-"));
     let left_out = sheets.iter().map(|(report, ran)| report.left_out(&ran.answer)).sum();
     let write = move || {

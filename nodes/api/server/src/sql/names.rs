@@ -107,7 +107,9 @@ async fn expand(
     };
     if named.is_generated && runs_apart(doors, &named, &given).await? {
         let ran = run(doors, &named, given, (Language::En, at_us)).await?;
-        return Ok(answer_sql(&ran.shown(&named.report)?));
+        let lacks_past = ran.binding.warnings.iter().any(Warning::is_of_regional_rows);
+        let mark = if lacks_past { warehouse::REGIONAL_PAST_MARK } else { "" };
+        return Ok(format!("{mark}{}", answer_sql(&ran.shown(&named.report)?)));
     }
     Ok(marked(name, inlined(doors, &named.report, given, at_us).await?))
 }

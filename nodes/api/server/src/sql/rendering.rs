@@ -7,14 +7,13 @@ use crate::access::people::note;
 use crate::doors::Doors;
 use access::{Caller, Seen};
 use flight::Operation;
-use futures::TryStreamExt as _;
 use inference::caller::current;
 use reports::query::{known_at, to_answer, to_cell};
 use reports::{Answer, Audience, Binding, Language, ROWS_MAX, Report, Value};
 use schema::table::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
-use warehouse::{Checked, Parameter, Reader, Sight, Touched, wants_rows};
+use warehouse::{Checked, Reader, Sight, Touched, wants_rows};
 
 /// Parameters as their caller wrote them.
 pub(crate) type Given = BTreeMap<String, String>;
@@ -29,10 +28,11 @@ pub(crate) fn refuse(error: &reports::Error) -> Status {
 }
 
 pub(super) fn take_language(given: &mut Given) -> Result<Language, Status> {
-    given
-        .remove("language")
-        .map_or(Ok(Language::Zh), |it| it.parse())
-        .map_err(|error| refuse(&error))
+    given.remove("language").map_or(Ok(Language::Zh), |it| parse_language(&it))
+}
+
+pub(super) fn parse_language(text: &str) -> Result<Language, Status> {
+    text.parse().map_err(|error| refuse(&reports::Error::Metrics(error)))
 }
 
 /// A report that the caller may run with these parameters.
@@ -114,9 +114,13 @@ pub(super) async fn run(
     let sql = named.report.sql_for(plan.audience);
     let sql = known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
     let reader = doors.replica.warehouse().reader().seen_by(&plan.sight);
-    let statement = reader.check(&warehouse::write_out(&sql, doors, "").await?).await?;
-    let params = binding.values.iter().map(|value| to_cell(value).into()).collect();
-    let mut answer = fetch(&reader, &statement, params).await?;
+    let sql = warehouse::write_out(&sql, doors, "").await?;
+    let params: Vec<Cell> = binding.values.iter().map(to_cell).collect();
+    let (statement, mut answer) = if wants_rows() {
+        fetch(doors, &reader, &sql, params, !named.report.is_custom).await?
+    } else {
+        describe(&reader, &sql, params).await?
+    };
     answer.withhold(&plan.withheld, language);
     let answer = answer.with_facts();
     if wants_rows() && !doors.guard.is_open() {
@@ -128,29 +132,40 @@ pub(super) async fn run(
     Ok(Ran { binding, answer, audience: plan.audience })
 }
 
-async fn fetch(
+/// The result of a shipped statement is cached.
+pub(super) async fn fetch(
+    doors: &Doors,
     reader: &Reader,
-    statement: &Checked,
-    params: Vec<Parameter>,
-) -> Result<Answer, Status> {
-    let (mut batches, mut rows, now_us) = (Vec::new(), 0, replica::clock::now_us());
-    let (schema, log_index) = if wants_rows() {
-        let mut answer = reader.run(statement, vec![params]).await?;
-        while let Some(batch) = answer.try_next().await? {
-            rows += batch.num_rows();
-            if rows > ROWS_MAX {
-                return Err(Status::invalid_argument(format!(
-                    "the answer has too many rows, a report may have {ROWS_MAX}: narrow its parameters"
-                )));
-            }
-            batches.push(batch);
-        }
-        (answer.schema.clone(), answer.log_index)
-    } else {
-        (reader.describe_checked(statement, Some(params)).await?.schema, 0)
-    };
-    to_answer(&schema, &batches, log_index, now_us)
-        .map_err(|error| Status::internal(error.to_string()))
+    sql: &str,
+    params: Vec<Cell>,
+    is_shipped: bool,
+) -> Result<(Checked, Answer), Status> {
+    let now_us = replica::clock::now_us();
+    let today = is_shipped.then(|| doors.zone().day(now_us));
+    let params = params.into_iter().map(Into::into).collect();
+    let fetched = reader.fetch(sql, params, ROWS_MAX, today).await?;
+    let answer = to_answer(&fetched.schema, &fetched.batches, fetched.log_index, now_us)
+        .map_err(|error| Status::internal(error.to_string()))?;
+    if answer.rows.len() > ROWS_MAX {
+        return Err(Status::invalid_argument(format!(
+            "the answer has too many rows, a report may have {ROWS_MAX}: narrow its parameters"
+        )));
+    }
+    Ok((fetched.statement, answer))
+}
+
+/// An answer with the statement's columns and no rows.
+async fn describe(
+    reader: &Reader,
+    sql: &str,
+    params: Vec<Cell>,
+) -> Result<(Checked, Answer), Status> {
+    let statement = reader.check(sql).await?;
+    let params = params.into_iter().map(Into::into).collect();
+    let schema = reader.describe_checked(&statement, Some(params)).await?.schema;
+    let answer = to_answer(&schema, &[], 0, replica::clock::now_us())
+        .map_err(|error| Status::internal(error.to_string()))?;
+    Ok((statement, answer))
 }
 
 /// The keys of those whom the rows name, each once.
@@ -176,7 +191,8 @@ pub(super) async fn settle_region(
     if report.region_given(given).is_none() {
         return Ok(());
     }
-    let known = ask(doors, reports::REGIONS_SQL, Vec::new(), 0).await?;
+    let reader = doors.replica.warehouse().reader();
+    let (_, known) = fetch(doors, &reader, reports::REGIONS_SQL, Vec::new(), true).await?;
     report.settle_region(given, &known).map_err(|error| refuse(&error))
 }
 

@@ -1,7 +1,7 @@
 //! What is asked of the registers before a report runs: whether its parameters name anything, and whether its inputs
 //! are there and fresh.
 
-use super::rendering::{ask, ask_of, refuse};
+use super::rendering::{ask, fetch, refuse};
 use crate::doors::Doors;
 use reports::query::to_cell;
 use reports::{Answer, Binding, Report, Warning};
@@ -69,6 +69,7 @@ impl Checks<'_> {
     async fn ask(&self, sight: &Sight, sql: &str, params: Vec<Cell>) -> Result<Answer, Status> {
         let sql = self.known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
         let sql = warehouse::write_out(&sql, self.doors, "").await?;
-        ask_of(&self.doors.replica.warehouse().reader().seen_by(sight), &sql, params, 0).await
+        let reader = self.doors.replica.warehouse().reader().seen_by(sight);
+        Ok(fetch(self.doors, &reader, &sql, params, !self.report.is_custom).await?.1)
     }
 }

@@ -14,7 +14,7 @@ use axum::response::{AppendHeaders, IntoResponse as _, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use proto::hearth::SearchCatalogueRequest;
-use reports::query::File;
+use reports::query::{File, WARNING_HEADER};
 use std::sync::Arc;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
@@ -104,8 +104,9 @@ async fn metrics(State(doors): Shared, headers: HeaderMap, pairs: Pairs) -> Repl
     Ok(respond(files::render(&doors, named, given, &format).await?))
 }
 
-fn respond(File { name, content_type, bytes, left_out }: File) -> Response {
+fn respond(File { name, content_type, bytes, left_out, warnings }: File) -> Response {
     let mut headers = vec![(paging::LEFT_OUT, left_out.to_string())];
+    headers.extend(warnings.into_iter().map(|text| (WARNING_HEADER, text)));
     // A CSV file has no place for a note, so a browser saves it under a name that says it.
     if let Some(stem) = name.strip_suffix(".csv").filter(|_| left_out > 0) {
         let saved = format!("attachment; filename=\"{stem}-{left_out}-rows-left-out.csv\"");
