@@ -16,6 +16,7 @@ mod answer;
 mod bind;
 mod by_key;
 mod catalog;
+mod embedded;
 mod front;
 mod handles;
 mod handshake;
@@ -46,6 +47,7 @@ use tokio::net::TcpListener;
 use tonic::transport::{Server, server::TcpIncoming};
 use warehouse::{Live, Warehouse};
 
+pub use embedded::{TextRows, query_as_text};
 pub use front::Front;
 pub use operation::Operation;
 
@@ -54,9 +56,17 @@ pub const CONNECTION_WINDOW_BYTES: u32 = 32 << 20;
 /// The service, to be added to a tonic server. The live tables of the warehouse are attached to
 /// `live` for as long as the service lives.
 pub fn service(warehouse: Arc<Warehouse>, live: Arc<dyn Live>) -> FlightServiceServer<Front> {
+    service_of(front(warehouse, live))
+}
+
+/// The service without its transport, which [`service_of`] and [`query_as_text`] can share.
+pub fn front(warehouse: Arc<Warehouse>, live: Arc<dyn Live>) -> Arc<Front> {
     warehouse.attach(&live);
-    FlightServiceServer::new(Front::new(warehouse, live))
-        .max_decoding_message_size(MESSAGE_BYTES_MAX)
+    Arc::new(Front::new(warehouse, live))
+}
+
+pub fn service_of(front: Arc<Front>) -> FlightServiceServer<Front> {
+    FlightServiceServer::from_arc(front).max_decoding_message_size(MESSAGE_BYTES_MAX)
 }
 
 /// A tonic server with windows that fit tables.

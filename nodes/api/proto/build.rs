@@ -7,7 +7,13 @@ use tonic_prost_build::manual;
 
 #[expect(clippy::disallowed_methods, reason = "the folder that cargo names for what is made")]
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let files = ["hearth.proto", "inference.proto", "model_repository.proto", "feast/server.proto"];
+    let files = [
+        "hearth.proto",
+        "http.proto",
+        "inference.proto",
+        "model_repository.proto",
+        "feast/server.proto",
+    ];
     for file in files.into_iter().chain(["feast/serving.proto", "feast/value.proto"]) {
         println!("cargo:rerun-if-changed={file}");
     }

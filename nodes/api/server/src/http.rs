@@ -8,6 +8,7 @@ use crate::cluster::health;
 use crate::cluster::service::status as cluster_status;
 use crate::doors::Doors;
 use crate::events::web;
+use crate::gateway::{self, Gateway};
 use crate::limits::connections::Port;
 use crate::open_inference as v2;
 use crate::paging::{self, Page};
@@ -16,7 +17,7 @@ use crate::{cockpit, feeds, json, scrape};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
 use axum::http::{StatusCode, header};
-use axum::middleware::{Next, from_fn_with_state};
+use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
@@ -56,7 +57,12 @@ impl IntoResponse for Refused {
 }
 
 /// The returned task ends when it is aborted.
-pub(crate) fn start(doors: &Arc<Doors>, port: Port, inference: InferenceService) -> JoinHandle<()> {
+pub(crate) fn start(
+    doors: &Arc<Doors>,
+    port: Port,
+    inference: InferenceService,
+    gateway: Arc<Gateway>,
+) -> JoinHandle<()> {
     let app = Router::new()
         .route("/v1/summary", get(summary))
         .route("/v1/alerts", get(alerts))
@@ -71,7 +77,7 @@ pub(crate) fn start(doors: &Arc<Doors>, port: Port, inference: InferenceService)
         .merge(crate::sql::web::routes())
         .route("/v1/events", post(web::events))
         .route("/v1/imports/templates/{list}", get(crate::imports::template))
-        .route("/v1/subsidies/{call}", post(crate::subsidies::web::call))
+        .route("/v1/sql", post(gateway::sql::query))
         .route("/v1/feeds", get(feeds::list))
         .route("/v1/feeds/{feed}", post(feeds::post_rows))
         // Where Feast's clients look for it.
@@ -80,6 +86,11 @@ pub(crate) fn start(doors: &Arc<Doors>, port: Port, inference: InferenceService)
         .route_layer(from_fn_with_state(Arc::clone(doors), only_in_service))
         // What a node out of service answers, too.
         .merge(cockpit::routes())
+        .route("/v1/live", get(crate::live::stream))
+        .route("/v1/openapi.json", get(gateway::openapi::document))
+        // These check the node's state as the gRPC port does.
+        .route("/v1/rpc/{service}/{call}", post(gateway::call))
+        .route("/v1/subsidies/{call}", post(gateway::call))
         .merge(pages::routes())
         .merge(v2::health())
         .route("/livez", get(|| async { "ok\n" }))
@@ -92,6 +103,9 @@ pub(crate) fn start(doors: &Arc<Doors>, port: Port, inference: InferenceService)
             }),
         )
         .route_layer(from_fn_with_state(Arc::clone(doors), middleware::admitted))
+        .layer(Extension(gateway))
+        .layer(from_fn(gateway::gzip::compress))
+        .layer(from_fn_with_state(Arc::clone(doors), cockpit::members::allow))
         .layer(DefaultBodyLimit::max(doors.config.limits.request_bytes))
         .with_state(Arc::clone(doors))
         .into_make_service_with_connect_info::<v2::CameFrom>();
@@ -105,9 +119,8 @@ pub(crate) fn start(doors: &Arc<Doors>, port: Port, inference: InferenceService)
 /// What a sender that is turned away for now should wait, in seconds.
 pub(crate) const RETRY_AFTER_S: &str = "1";
 
-/// A gRPC outcome as an HTTP one: the same words.
-pub(crate) fn refuse(status: &Status) -> Response {
-    let code = match status.code() {
+pub(crate) fn http_status(status: &Status) -> StatusCode {
+    match status.code() {
         Code::InvalidArgument | Code::OutOfRange => StatusCode::BAD_REQUEST,
         Code::NotFound => StatusCode::NOT_FOUND,
         Code::Unauthenticated => StatusCode::UNAUTHORIZED,
@@ -118,7 +131,12 @@ pub(crate) fn refuse(status: &Status) -> Response {
         Code::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
         Code::Unimplemented => StatusCode::NOT_IMPLEMENTED,
         _ => StatusCode::INTERNAL_SERVER_ERROR,
-    };
+    }
+}
+
+/// A gRPC outcome as an HTTP one: the same words.
+pub(crate) fn refuse(status: &Status) -> Response {
+    let code = http_status(status);
     let mut answer =
         (code, axum::Json(json!({ "error": short(status.message()) }))).into_response();
     if matches!(

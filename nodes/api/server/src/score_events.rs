@@ -50,8 +50,7 @@ async fn open(
         .checked_sub(1)
         .map_or_else(|| (from - 1).to_string(), |seq| format!("{from}-{seq}"));
     let start = format!("{start}{suffix}");
-    // The route must have used its permit by the time its headers are sent.
-    permit.release_all(&mut Vec::<ScoreUpdate>::new()).await?;
+    crate::gateway::filtered_elsewhere(&permit).await?;
     let scores = pages.map_ok(|page| stream::iter(page).map(Ok)).try_flatten();
     let events = permit.release_stream(scores.boxed()).map(move |score| match score {
         Ok(score) => score_event(&score, &suffix),

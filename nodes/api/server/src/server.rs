@@ -14,6 +14,8 @@ use crate::doors::Doors;
 use crate::events::kinds::KindsService;
 use crate::events::service::EventsService;
 use crate::feeds::FeedsService;
+use crate::field_work::FieldWorkService;
+use crate::gateway::Gateway;
 use crate::imports::ImportsService;
 use crate::limits::body_budget::BodyBudget;
 use crate::limits::connections::{Places, Port};
@@ -36,6 +38,7 @@ use proto::hearth::access_server::AccessServer;
 use proto::hearth::alerts_server::AlertsServer;
 use proto::hearth::cluster_server::ClusterServer;
 use proto::hearth::feeds_server::FeedsServer;
+use proto::hearth::field_work_server::FieldWorkServer;
 use proto::hearth::imports_server::ImportsServer;
 use proto::hearth::kinds_server::KindsServer;
 use proto::hearth::models_server::ModelsServer;
@@ -96,16 +99,19 @@ pub async fn start(doors: &Arc<Doors>) -> Result<Servers, crate::Error> {
     let flight = bind(listen.flight, &ports.flight, flight?).await?;
     let web = bind(listen.http, &ports.http, doors.guard.acceptor(Protocol::Http1)?).await?;
     let live = Arc::new(LiveTables::new(Arc::clone(doors)));
-    let routes = Routes::new(flight::service(Arc::clone(doors.replica.warehouse()), live));
+    let sql = flight::front(Arc::clone(doors.replica.warehouse()), live);
+    let routes = Routes::new(flight::service_of(Arc::clone(&sql)));
     let analysts = Services { doors: Arc::clone(doors), routes, inference: None };
     // Both ports share what clients set up: traces, regions of shared memory.
     let inference = InferenceService::new(Arc::clone(&doors.inference));
+    let services = services(doors, inference.clone()).await?;
+    let gateway = Arc::new(Gateway { services: services.routes.clone().prepare(), sql });
     Ok(Servers {
         tasks: [
-            tokio::spawn(serve(services(doors, inference.clone()).await?, grpc, stopped.clone())),
+            tokio::spawn(serve(services, grpc, stopped.clone())),
             tokio::spawn(serve(analysts, flight, stopped)),
         ],
-        web: crate::http::start(doors, web, inference),
+        web: crate::http::start(doors, web, inference, gateway),
         stop,
     })
 }
@@ -188,6 +194,7 @@ async fn services(
         .add_service(compressed!(AccessServer::new(AccessService::new(shared()))))
         .add_service(compressed!(AlertsServer::new(AlertsService::new(shared()))))
         .add_service(compressed!(ClusterServer::new(ClusterService::new(shared()))))
+        .add_service(compressed!(FieldWorkServer::new(FieldWorkService(shared()))))
         .add_service(compressed!(ModelsServer::new(ModelsService::new(asked()))))
         .add_service(compressed!(PeopleServer::new(PeopleService::new(shared()))))
         .add_service(compressed!(PrivacyServer::new(PrivacyService(shared()))))

@@ -208,3 +208,21 @@ def stub(cluster, district):
 def residents(district):
     """The oldest first: fall_risk is for people of 60 and older."""
     return district.table("resident").sort_by("birth_ym")["resident_key"].to_pylist()
+
+
+@pytest.fixture(scope="session")
+def office(tmp_path_factory):
+    """One node with TLS, sign-in, the shipped models and a simulated district, which the console's tests share."""
+    from secure_cluster import secure_cluster
+
+    with secure_cluster(tmp_path_factory.mktemp("office"), people=600, days=1) as secure:
+        secure.wait_recorded()
+        yield secure
+
+
+@pytest.fixture(scope="module")
+def browser(tmp_path_factory):
+    from browser import chromium
+
+    with chromium(tmp_path_factory.mktemp("browser")) as started:
+        yield started

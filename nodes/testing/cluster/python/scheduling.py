@@ -16,10 +16,11 @@ def own_share(ports):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """A file stays on one worker. So do all files that use the session's cluster, which then starts only once."""
-    sharing = {item.path for item in items if "cluster" in item.fixturenames and not hasattr(item.module, "cluster")}
+    """A file stays on one worker. So do all files that use one of the session's clusters, which then starts only once."""
+    groups = {item.path: name for name in ("office", "cluster") for item in items
+              if name in item.fixturenames and not hasattr(item.module, name)}
     for item in items:
-        item.add_marker(pytest.mark.xdist_group("session" if item.path in sharing else item.path.stem))
+        item.add_marker(pytest.mark.xdist_group(groups.get(item.path, item.path.stem)))
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)

@@ -87,15 +87,17 @@ def test_cockpit(http):
     text = page.decode("utf-8")
     assert status == 200 and headers["content-type"].startswith("text/html") and "<html" in text
     assert not re.search(r'(?:src|href)="https?://', text), "the page loads nothing from elsewhere"
+    policy = headers["content-security-policy"]
+    assert policy.startswith("default-src 'none'; script-src 'self';") and "unsafe" not in policy and "*" not in policy
 
 
-def test_the_cockpit_has_all_its_parts(http):
-    kinds = {".css": "text/css", ".js": "text/javascript"}
-    parts = [path for path in (REPOSITORY / "nodes/console/web").iterdir() if path.suffix in kinds]
+def test_the_console_has_all_its_parts(http):
+    parts = [path for path in (REPOSITORY / "nodes/console/dist").iterdir() if path.stem != "index.html"]
     assert len(parts) > 10
     for part in parts:
-        status, headers, body = call(http, f"/cockpit/{part.name}")
-        assert (status, body) == (200, part.read_bytes()) and headers["content-type"].startswith(kinds[part.suffix]), part.name
+        status, headers, body = call(http, f"/cockpit/{part.stem}", headers={"accept-encoding": "gzip"})
+        assert (status, body, headers["content-encoding"]) == (200, part.read_bytes(), "gzip"), part.name
+        assert call(http, f"/cockpit/{part.stem}")[2] == gzip.decompress(body)
     assert call(http, "/cockpit/no-such-part.js")[0] == 404
 
 

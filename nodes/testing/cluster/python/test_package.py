@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from conftest import HEARTH, REPOSITORY, Dev
+from test_http import call
 
 PACKAGE = REPOSITORY / "deploy/debian"
 
@@ -48,7 +49,10 @@ def test_the_installed_program_does_the_main_job(program, tmp_path):
     assert "libduckdb" in libraries and f"{REPOSITORY}/" not in libraries and "/git/checkouts/" not in libraries
     dev = Dev("nodes", nodes=1, program=program, env={}, cwd=tmp_path)
     try:
-        address = dev.ready().grpc[0]
+        cluster = dev.ready()
+        address = cluster.grpc[0]
+        script = re.search(r'src="(/cockpit/.*?)"', call(cluster.http[0], "/")[2].decode())[1]
+        assert call(cluster.http[0], script)[0] == 200, "the console is in the program"
 
         def run(*words):
             done = subprocess.run([program, *words], env={"HEARTH_ADDR": address}, cwd=tmp_path,

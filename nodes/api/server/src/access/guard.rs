@@ -1,5 +1,6 @@
 //! Finds out who calls: by the certificate of a node, a token, a name and a password, or a provider's word.
 
+use super::exhibition;
 use super::passwords::{Passwords, random};
 use super::provider::Provider;
 use super::uses::Uses;
@@ -36,6 +37,8 @@ const SIGNED_IN_MAX: usize = 1_000;
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(3);
 /// Its handler signs in by the header `authorization`, and a one-time code in it works only once.
 const HANDSHAKE: &str = "/arrow.flight.protocol.FlightService/Handshake";
+/// The calls of `Access` that do not act as the caller.
+const ANONYMOUS: [&str; 2] = ["/hearth.v1.Access/SignIn", "/hearth.v1.Access/Join"];
 /// Go's clients leave the padding out.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &STANDARD,
@@ -107,21 +110,27 @@ pub(crate) async fn admit(
 ) -> Result<Arc<Caller>, Status> {
     let guard = &doors.guard;
     if guard.is_open() {
-        return Ok(anybody());
+        if !exhibition::is_marked(headers) {
+            return Ok(anybody());
+        }
+        let caller = anybody().for_exhibition();
+        return caller.may_call(call).map(|()| Arc::new(caller)).map_err(denied);
     }
     if let Some(node) = node_of(doors, call, end) {
         return Ok(Arc::new(Caller::node(node)));
     }
     // Health and signing in are for everybody, also for a browser whose cookie has ended.
     let (is_free, from) = (rights_of(call).is_none(), end.address.map(|address| address.ip()));
+    let is_about_caller = call.starts_with("/hearth.v1.Access/") && !ANONYMOUS.contains(&call);
+    let session = cookie(headers, SIGN_IN_COOKIE).filter(|_| !is_free || is_about_caller);
     let token = match headers.get(AUTHORIZATION).filter(|_| call != HANDSHAKE) {
         Some(header) => shown(doors, header, end).await?,
-        None if is_free => {
+        None if is_free && session.is_none() => {
             let mut caller = Caller::nobody();
             caller.from = from;
             return Ok(Arc::new(caller));
         }
-        None => cookie(headers, SIGN_IN_COOKIE).ok_or_else(nobody)?,
+        None => session.ok_or_else(nobody)?,
     };
     let purpose = headers.get(PURPOSE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let caller = find(doors, &token, Asked { from, purpose, call, ..Asked::default() }).await?;
@@ -134,7 +143,9 @@ pub(crate) async fn admit(
 
 /// Whoever bears this token.
 pub(super) async fn find(doors: &Doors, token: &str, asked: Asked<'_>) -> Result<Caller, Status> {
-    let asked = Asked { token: digest(token), now_us: now(doors), ..asked };
+    let shown = exhibition::session_of(token);
+    let asked =
+        Asked { token: shown.unwrap_or_else(|| digest(token)), now_us: now(doors), ..asked };
     let look_up = || doors.replica.machine().read().access().caller(&asked);
     let mut found = look_up();
     if found.is_err() && is_whole(token) {
@@ -143,7 +154,7 @@ pub(super) async fn find(doors: &Doors, token: &str, asked: Asked<'_>) -> Result
     }
     let caller = found.map_err(|why| unknown_token(doors, why.to_string()))?;
     doors.guard.uses.note(&caller);
-    Ok(caller)
+    if shown.is_some() { exhibition::limit(&caller) } else { Ok(caller) }
 }
 
 /// A follower may not have applied the entry that made a token, a password or an authenticator.

@@ -1,5 +1,6 @@
 //! What every request to the HTTP port passes.
 
+use super::exhibition;
 use super::guard::admit;
 use super::revocation::Admission;
 use crate::doors::Doors;
@@ -27,13 +28,13 @@ pub(crate) async fn admitted(
     mut request: Request,
     next: Next,
 ) -> Response {
-    if doors.guard.is_open() {
+    if doors.guard.is_open() && !exhibition::is_marked(request.headers()) {
         request.extensions_mut().insert(Permit::Open);
         return within(anybody(), next.run(request)).await;
     }
     let route =
         request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str).to_owned();
-    let call = crate::subsidies::web::call_of(request.uri().path())
+    let call = crate::gateway::call_of(request.uri().path())
         .unwrap_or_else(|| format!("{} {route}", request.method()));
     match admit(&doors, &call, request.headers(), &from.0.end).await {
         Ok(caller) => {

@@ -5,6 +5,7 @@
 //! ```
 
 mod code_flow;
+mod exhibition;
 pub(crate) mod first;
 pub(crate) mod guard;
 mod log;

@@ -1,5 +1,6 @@
 //! Signing in and out with a browser.
 
+mod session;
 mod totp;
 
 use super::code_flow;
@@ -8,16 +9,15 @@ use crate::doors::Doors;
 use crate::http::refuse;
 use crate::open_inference::CameFrom;
 use access::{AccessStep, Asked, Caller};
+use axum::Router;
 use axum::extract::connect_info::ConnectInfo;
 use axum::extract::{Form, RawQuery, State};
 use axum::http::header::{LOCATION, SET_COOKIE};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use axum::routing::{get, post};
-use axum::{Json, Router};
 use reports::escape;
 use serde::Deserialize;
-use serde_json::json;
 use std::sync::Arc;
 use tonic::{Code, Status};
 
@@ -44,14 +44,20 @@ pub(crate) fn routes() -> Router<Arc<Doors>> {
         .route("/sign-in", get(ask).post(sign_in_here))
         .route("/sign-in/provider", get(code_flow::go))
         .route("/sign-in/back", get(code_flow::come_back))
-        .route("/sign-in/session", get(describe_session))
+        .route("/sign-in/session", get(session::describe))
+        .route("/sign-in/standby", post(session::standby))
+        .route("/sign-in/exhibition", post(session::begin_exhibition))
         .route("/sign-in/totp", get(totp::show).post(totp::submit))
         .route("/sign-out", post(sign_out))
 }
 
-/// Whose session the browser's cookie is.
+/// Whose session the browser's cookie is. A page of another member sends it as a bearer token.
 async fn session(doors: &Doors, headers: &HeaderMap, from: &CameFrom) -> Result<Caller, Status> {
-    bearer(doors, &cookie(headers, SIGN_IN_COOKIE).unwrap_or_default(), from).await
+    let sent = || {
+        let header = headers.get(header::AUTHORIZATION).filter(|_| headers.contains_key("origin"));
+        Some(header?.to_str().ok()?.strip_prefix("Bearer ")?.to_owned())
+    };
+    bearer(doors, &cookie(headers, SIGN_IN_COOKIE).or_else(sent).unwrap_or_default(), from).await
 }
 
 /// Whether a session has ended in this browser, so that another person may be sitting at it.
@@ -70,22 +76,6 @@ async fn bearer(doors: &Doors, token: &str, from: &CameFrom) -> Result<Caller, S
 fn required_page(caller: &Caller) -> Option<&'static str> {
     let enrol = caller.must_enrol().then_some(totp::PATH);
     enrol.or(caller.must_change_password().then_some("/sign-in?change"))
-}
-
-/// `null` on a cluster without sign-in.
-async fn describe_session(
-    State(doors): State<Arc<Doors>>,
-    ConnectInfo(from): ConnectInfo<CameFrom>,
-    headers: HeaderMap,
-) -> Response {
-    if doors.guard.is_open() {
-        return Json(()).into_response();
-    }
-    match session(&doors, &headers, &from).await {
-        Ok(caller) => Json(json!({"name": caller.name, "required_page": required_page(&caller)}))
-            .into_response(),
-        Err(status) => refuse(&status),
-    }
 }
 
 fn redirect(to: &'static str) -> Response {
@@ -202,6 +192,7 @@ fn render(shows: &str, said: &str, markup: &[(&str, &str)]) -> Response {
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),
         (header::CACHE_CONTROL, "no-store"),
         (header::X_FRAME_OPTIONS, "DENY"),
+        (header::CONTENT_SECURITY_POLICY, "default-src 'none'; style-src 'self'; img-src 'self'"),
     ];
     let page = console::SIGN_IN_PAGE.replace("{shows}", shows);
     let page = markup.iter().fold(page, |page, (place, text)| page.replace(place, text));

@@ -43,6 +43,9 @@ pub(super) async fn submit(
     Form(Typed { code }): Form<Typed>,
 ) -> Response {
     let Ok(caller) = session(&doors, &headers, &from).await else { return redirect("/sign-in") };
+    if caller.is_exhibition() {
+        return redirect("/sign-in");
+    }
     let (done, shows) = if code.is_empty() {
         (begin(&doors, &caller).await, "enrol")
     } else {

@@ -1,0 +1,70 @@
+//! What the console asks about its session, and changes in it.
+
+use super::{required_page, session, signed_in};
+use crate::access::exhibition;
+use crate::access::guard::{SIGN_IN_COOKIE, cookie};
+use crate::cockpit::members;
+use crate::doors::Doors;
+use crate::gateway::json::to_json;
+use crate::http::Refused;
+use crate::open_inference::CameFrom;
+use axum::Json;
+use axum::extract::State;
+use axum::extract::connect_info::ConnectInfo;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
+use proto::hearth::Standby;
+use serde_json::{Value, json};
+use std::sync::Arc;
+use tonic::Status;
+
+/// `null` on a cluster without sign-in, except in exhibition mode.
+pub(super) async fn describe(
+    State(doors): State<Arc<Doors>>,
+    ConnectInfo(from): ConnectInfo<CameFrom>,
+    headers: HeaderMap,
+) -> Result<Json<Value>, Refused> {
+    if doors.guard.is_open() {
+        let shown = exhibition::is_marked(&headers);
+        return Ok(Json(if shown { json!({"name": "", "exhibition": true}) } else { Value::Null }));
+    }
+    let caller = session(&doors, &headers, &from).await?;
+    Ok(Json(json!({
+        "name": caller.name,
+        "required_page": required_page(&caller),
+        "exhibition": caller.is_exhibition(),
+    })))
+}
+
+/// A browser sends no cookie to another host, so the page needs the token to go on at another member.
+pub(super) async fn standby(
+    State(doors): State<Arc<Doors>>,
+    ConnectInfo(from): ConnectInfo<CameFrom>,
+    headers: HeaderMap,
+) -> Result<Response, Refused> {
+    let token = cookie(&headers, SIGN_IN_COOKIE).unwrap_or_default();
+    let is_known = doors.guard.is_open() || session(&doors, &headers, &from).await.is_ok();
+    let origins = if is_known { members::origins(&doors, &headers, &from) } else { Vec::new() };
+    let token = if origins.is_empty() { String::new() } else { token };
+    let body = to_json("Standby", &Standby { origins, token })?;
+    let headers = [(header::CONTENT_TYPE, "application/json"), (header::CACHE_CONTROL, "no-store")];
+    Ok((headers, body).into_response())
+}
+
+pub(super) async fn begin_exhibition(
+    State(doors): State<Arc<Doors>>,
+    ConnectInfo(from): ConnectInfo<CameFrom>,
+    headers: HeaderMap,
+) -> Result<Response, Refused> {
+    let token = cookie(&headers, SIGN_IN_COOKIE);
+    if !doors.guard.is_open() {
+        exhibition::limit(&session(&doors, &headers, &from).await?)?;
+        if token.is_none() {
+            let why = "exhibition mode begins only at the node at which you signed in";
+            return Err(Status::failed_precondition(why).into());
+        }
+    }
+    let mut response = signed_in(&exhibition::credential(&token.unwrap_or_default()), &from);
+    *response.status_mut() = StatusCode::NO_CONTENT;
+    Ok(response)
+}

@@ -1,0 +1,148 @@
+//! The gRPC services over HTTP, as protobuf JSON. A request runs through the generated gRPC server, so rights, limits,
+//! filters and audit are those of the gRPC call.
+
+pub(crate) mod gzip;
+pub(crate) mod json;
+pub(crate) mod openapi;
+pub(crate) mod sql;
+mod streams;
+
+use crate::cluster::out_of_service::check_in_service;
+use crate::doors::Doors;
+use crate::http::{Refused, http_status};
+use crate::limits::http_body::HttpBody;
+use crate::open_inference::CameFrom;
+use crate::paging;
+use crate::server::short::short;
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::connect_info::ConnectInfo;
+use axum::extract::{FromRequest as _, Request, State};
+use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
+use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
+use http::header::CONTENT_TYPE;
+use json::{JSON, NDJSON, PACKAGE, PROTOCOL, internal};
+use prost::Message as _;
+use prost_reflect::MethodDescriptor;
+use proto::Permit;
+use proto::hearth::{FilePart, Rejection};
+use std::convert::Infallible;
+use std::sync::Arc;
+use tonic::Status;
+use tonic::service::Routes;
+use tower::Service as _;
+
+const CALLS: &str = "/v1/rpc/";
+/// This older route answers only once a stream is complete, so that its status tells of any failure.
+const SUBSIDIES: &str = "/v1/subsidies/";
+
+/// The services of the other two ports.
+#[derive(Debug)]
+pub(crate) struct Gateway {
+    pub(crate) services: Routes,
+    pub(crate) sql: Arc<flight::Front>,
+}
+
+fn method(path: &str) -> Option<MethodDescriptor> {
+    let (service, name) = match path.strip_prefix(SUBSIDIES) {
+        Some(name) => ("Subsidies", name),
+        None => path.strip_prefix(CALLS)?.split_once('/')?,
+    };
+    let service = PROTOCOL.get_service_by_name(&format!("{PACKAGE}.{service}"))?;
+    service.methods().find(|it| it.name() == name)
+}
+
+fn grpc_path(method: &MethodDescriptor) -> String {
+    format!("/{}/{}", method.parent_service().full_name(), method.name())
+}
+
+fn returns_file(method: &MethodDescriptor) -> bool {
+    method.output().name() == "FilePart"
+}
+
+/// The gRPC call that an HTTP path stands for.
+pub(crate) fn call_of(path: &str) -> Option<String> {
+    method(path).as_ref().map(grpc_path)
+}
+
+/// A route must have used its permit by the time it returns. This uses it for one whose data is filtered later, as a
+/// stream's is, or by the warehouse.
+pub(crate) async fn filtered_elsewhere(permit: &Permit) -> Result<(), Status> {
+    permit.release_all(&mut Vec::<Rejection>::new()).await
+}
+
+pub(crate) async fn call(
+    State(doors): State<Arc<Doors>>,
+    Extension(gateway): Extension<Arc<Gateway>>,
+    Extension(permit): Extension<Permit>,
+    ConnectInfo(CameFrom(ends)): ConnectInfo<CameFrom>,
+    request: Request,
+) -> Result<Response, Refused> {
+    let unknown = || Status::not_found("there is no such call: /v1/openapi.json lists them");
+    let method = method(request.uri().path()).ok_or_else(unknown)?;
+    let is_buffered = request.uri().path().starts_with(SUBSIDIES);
+    let path = grpc_path(&method);
+    check_in_service(&doors, &path)?;
+    let mut headers = request.headers().clone();
+    let body = if method.is_client_streaming() {
+        json::require_type(&headers, NDJSON)?;
+        streams::requests(method.input(), request.into_body(), doors.config.limits.request_bytes)
+    } else {
+        json::require_type(&headers, JSON)?;
+        match HttpBody::from_request(request, &doors).await {
+            Ok(sent) => Body::from(json::frame(&json::parse(method.input(), &sent.body)?)?),
+            Err(refusal) => return Ok(refusal),
+        }
+    };
+    headers.remove("grpc-accept-encoding");
+    let inner = http::Request::post(path).extension(ends.tcp.clone()).extension(ends);
+    let mut inner = inner.extension(permit.clone()).body(body).map_err(internal)?;
+    *inner.headers_mut() = headers;
+    let Ok(answer) = gateway.services.clone().call(inner).await;
+    let (head, body) = answer.into_parts();
+    streams::check(&head.headers)?;
+    // The generated server filters each message as it is sent.
+    filtered_elsewhere(&permit).await?;
+    let mut response = respond(&method, streams::responses(body), is_buffered).await?;
+    for (name, value) in head.headers.iter().filter(|it| it.0.as_str().starts_with("hearth-")) {
+        response.headers_mut().append(name, value.clone());
+    }
+    Ok(response)
+}
+
+/// A file as it is, and any other stream as a line for each message.
+async fn respond(
+    method: &MethodDescriptor,
+    mut messages: BoxStream<'static, Result<Bytes, Status>>,
+    is_buffered: bool,
+) -> Result<Response, Status> {
+    if returns_file(method) {
+        let (mut body, mut left_out) = (Vec::new(), 0);
+        while let Some(message) = messages.try_next().await? {
+            let part = FilePart::decode(message).map_err(internal)?;
+            body.extend(part.data);
+            left_out += part.left_out;
+        }
+        // An uploaded document must never be shown as a page of this site.
+        let headers =
+            [("content-disposition", "attachment"), ("x-content-type-options", "nosniff")];
+        return Ok((headers, [(paging::LEFT_OUT, left_out.to_string())], body).into_response());
+    }
+    let output = method.output();
+    let mut lines = messages.map(move |message| Ok(json::print(output.clone(), &message?)? + "\n"));
+    let kind = [(CONTENT_TYPE, if method.is_server_streaming() { NDJSON } else { JSON })];
+    if is_buffered || !method.is_server_streaming() {
+        return Ok((kind, lines.try_collect::<String>().await?).into_response());
+    }
+    // Most HTTP clients read no response before they have sent the whole request.
+    let first = if method.is_client_streaming() { lines.try_next().await? } else { None };
+    let lines = stream::iter(first).chain(lines.map(|line| line.unwrap_or_else(|it| failure(&it))));
+    let body = Body::from_stream(lines.map(Ok::<_, Infallible>));
+    Ok((kind, [("x-accel-buffering", "no")], body).into_response())
+}
+
+fn failure(status: &Status) -> String {
+    let (code, error) = (http_status(status).as_u16(), short(status.message()));
+    format!("{}\n", serde_json::json!({ "stream_error": { "status": code, "error": error } }))
+}
