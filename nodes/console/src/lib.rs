@@ -1,34 +1,38 @@
 //! The files of the web console, compiled into the program.
 
-/// A template: the server fills in the names in braces.
-pub const SIGN_IN_PAGE: &str = include_str!("../web/sign-in.html");
-pub const PAGE: &str = include_str!("../web/cockpit.html");
-const SCRIPT: &str = "text/javascript; charset=utf-8";
+use std::borrow::Cow;
+use std::path::Path;
 
-macro_rules! served {
-    ($($name:literal as $kind:expr),* $(,)?) => {
-        /// What the page loads: name, content type, text.
-        pub const FILES: &[(&str, &str, &str)] = &[$(($name, $kind, include_str!(concat!("../web/", $name)))),*];
-    };
+/// A template: the server fills in the names in braces.
+pub const SIGN_IN_PAGE: &str = include_str!("../sign-in.html");
+/// The name of the console's one page.
+pub const PAGE: &str = "index.html";
+
+static FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
+
+#[derive(Debug)]
+pub struct File {
+    pub gzip: Cow<'static, [u8]>,
+    pub content_type: &'static str,
+    /// Its name has a hash of its content.
+    pub is_immutable: bool,
 }
 
-served! {
-    "cockpit.css" as "text/css; charset=utf-8",
-    "alarm.js" as SCRIPT,
-    "beat.js" as SCRIPT,
-    "card.js" as SCRIPT,
-    "cases.js" as SCRIPT,
-    "cockpit.js" as SCRIPT,
-    "dom.js" as SCRIPT,
-    "drafts.js" as SCRIPT,
-    "identity.js" as SCRIPT,
-    "link.js" as SCRIPT,
-    "nodes.js" as SCRIPT,
-    "overview.js" as SCRIPT,
-    "phrases.js" as SCRIPT,
-    "resident.js" as SCRIPT,
-    "session.js" as SCRIPT,
-    "steps.js" as SCRIPT,
-    "still.js" as SCRIPT,
-    "words.js" as SCRIPT,
+/// `HEARTH_CONSOLE_DIR` names a folder that is read instead, so that work on the console needs no Rust build.
+#[expect(clippy::disallowed_methods, reason = "an aid to developers, not a setting")]
+pub fn file(name: &str) -> Option<File> {
+    let (stem, extension) = name.rsplit_once('.').filter(|_| !name.contains(['/', '\\']))?;
+    let content_type = match extension {
+        "html" => "text/html; charset=utf-8",
+        "js" => "text/javascript; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "svg" => "image/svg+xml",
+        "txt" => "text/plain; charset=utf-8",
+        _ => return None,
+    };
+    let gzip = match std::env::var_os("HEARTH_CONSOLE_DIR") {
+        Some(folder) => std::fs::read(Path::new(&folder).join(format!("{name}.gz"))).ok()?.into(),
+        None => FILES.iter().find(|(known, _)| *known == name)?.1.into(),
+    };
+    Some(File { gzip, content_type, is_immutable: stem.contains('-') })
 }

@@ -1,0 +1,158 @@
+/** The public HTTP API. Its types are generated from the node's OpenAPI description. */
+
+import { t } from "../i18n";
+import { navigate } from "../shell/location";
+import type { components, paths } from "./schema";
+
+/** The messages of the API, such as `Api["Alert"]`. */
+export type Api = components["schemas"];
+
+/** A call such as `Alerts/List`. */
+export type Call = { [P in keyof paths]: P extends `/v1/rpc/${infer C}` ? C : never }[keyof paths];
+
+type Operation<C extends Call> = paths[`/v1/rpc/${C}`]["post"];
+type Content<T> = T extends { content: infer Types } ? Types[keyof Types] : never;
+type Optional<T> = T extends (infer Item)[]
+  ? Optional<Item>[]
+  : T extends object
+    ? string extends keyof T
+      ? T
+      : { [K in keyof T]?: Optional<T[K]> }
+    : T;
+
+/** Every field of a request may be left out. */
+export type Input<C extends Call> = Optional<Content<Operation<C>["requestBody"]>>;
+export type Output<C extends Call> = Content<Operation<C>["responses"][200]>;
+
+/** A refusal by the node, in its words. The status is 0 if no node answered. */
+export class ApiError extends Error {
+  constructor(
+    readonly status: number,
+    message: string,
+  ) {
+    super(message);
+  }
+
+  /** Whether the same request may succeed later. A write may then have been applied or not. */
+  get isTransient(): boolean {
+    return [0, 429, 502, 503, 504].includes(this.status);
+  }
+}
+
+/** Where requests go. The origin is empty for the node that served the page, which knows the session by its cookie. */
+export const endpoint = { origin: "", token: "" };
+
+const TIMEOUT_MS = 60_000;
+const unreachable = (): ApiError => new ApiError(0, t("服务器没有响应。", "The server did not answer."));
+
+/** Fetches a route. Throws an `ApiError` unless the status is a success. */
+export async function request(path: string, init: RequestInit = {}): Promise<Response> {
+  const headers = new Headers(init.headers);
+  if (endpoint.origin && endpoint.token) headers.set("authorization", `Bearer ${endpoint.token}`);
+  const signal = init.signal ?? AbortSignal.timeout(TIMEOUT_MS);
+  const response = await fetch(endpoint.origin + path, { ...init, headers, signal, cache: "no-store" }).catch(() => {
+    throw unreachable();
+  });
+  if (response.ok) return response;
+  if (response.status === 401 && !endpoint.origin) goToSignIn();
+  const text = await response.text().catch(() => "");
+  throw new ApiError(response.status, errorText(text) || `HTTP ${response.status}`);
+}
+
+function errorText(body: string): string {
+  try {
+    return (JSON.parse(body) as Api["Error"]).error;
+  } catch {
+    return body.slice(0, 300);
+  }
+}
+
+const RETURN_TO = "hearth.return-to";
+
+export function goToSignIn(page = "/sign-in"): void {
+  sessionStorage.setItem(RETURN_TO, location.hash);
+  location.assign(page);
+}
+
+/** Goes back to the screen that was open when the session ended. */
+export function restoreLocation(): void {
+  const hash = sessionStorage.getItem(RETURN_TO);
+  sessionStorage.removeItem(RETURN_TO);
+  if (hash && !location.hash) navigate(hash.slice(1), { replace: true });
+}
+
+export function post(path: string, body: unknown = {}, signal?: AbortSignal): Promise<Response> {
+  return request(path, { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body), signal });
+}
+
+export async function json<T>(pending: Promise<Response>): Promise<T> {
+  const response = await pending;
+  return response.json().catch(() => {
+    throw unreachable();
+  });
+}
+
+export function rpc<C extends Call>(call: C, input: Input<C>): Promise<Output<C>> {
+  return json(post(`/v1/rpc/${call}`, input));
+}
+
+/** A call that returns a file. */
+export async function rpcFile<C extends Call>(call: C, input: Input<C>): Promise<{ blob: Blob; leftOut: number }> {
+  const response = await post(`/v1/rpc/${call}`, input, AbortSignal.timeout(10 * TIMEOUT_MS));
+  return { blob: await response.blob(), leftOut: Number(response.headers.get("hearth-left-out")) };
+}
+
+/**
+ * A call that streams. Give an array for one that takes a stream of messages. It has no time limit, and throws if the
+ * stream fails or is cut off.
+ */
+export async function* rpcStream<C extends Call>(
+  call: C,
+  input: Input<C> | Input<C>[],
+  signal: AbortSignal = new AbortController().signal,
+): AsyncGenerator<Output<C>> {
+  const path = `/v1/rpc/${call}`;
+  const response = Array.isArray(input)
+    ? await request(path, {
+        method: "POST",
+        headers: { "content-type": "application/x-ndjson" },
+        body: new Blob(input.map((message) => `${JSON.stringify(message)}\n`)),
+        signal,
+      })
+    : await post(path, input, signal);
+  for await (const line of lines(response)) {
+    const message = JSON.parse(line) as Output<C> & Partial<Api["StreamError"]>;
+    if (message.stream_error) throw new ApiError(message.stream_error.status, message.stream_error.error);
+    yield message;
+  }
+}
+
+/** The lines of a response as they arrive. */
+export async function* lines(response: Response): AsyncGenerator<string> {
+  if (!response.body) return;
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  try {
+    for (;;) {
+      const { done, value } = await reader.read().catch(() => {
+        throw unreachable();
+      });
+      if (done) return;
+      const complete = (rest + value).split("\n");
+      rest = complete.pop() ?? "";
+      yield* complete;
+    }
+  } finally {
+    reader.cancel().catch(() => undefined);
+  }
+}
+
+/** Runs one SQL statement with the caller's rights. */
+export function sql(statement: string, signal?: AbortSignal): Promise<Api["SqlResult"]> {
+  return json(post("/v1/sql", { sql: statement }, signal));
+}
+
+/** An id that makes a write idempotent. `crypto.randomUUID` is missing on plain HTTP. */
+export function newId(): string {
+  return Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+}

@@ -1,0 +1,4 @@
+import { Store } from "../store";
+
+/** Stands before the page's title in the browser's tab, such as the number of critical cases. */
+export const titlePrefix = new Store("");

@@ -1,0 +1,84 @@
+import type { ReactNode } from "react";
+import { Button, Spinner } from "react-bootstrap";
+import { ApiError } from "../api/client";
+import { t } from "../i18n";
+import { number, timeWithSeconds } from "./format";
+
+function headline(error: unknown): string {
+  const status = error instanceof ApiError ? error.status : 400;
+  if (status === 403) return t("您的账号没有此权限", "Your account may not do this");
+  if (status === 404) return t("没有找到", "Not found");
+  if (status === 400 || status === 409) return t("未被受理", "Not accepted");
+  if (error instanceof ApiError && error.isTransient) return t("暂时无法完成，请重试", "Not possible right now: try again");
+  return t("出错了", "Something went wrong");
+}
+
+/** A failure, with the node's own explanation. */
+export function Problem({ error, retry }: { error: unknown; retry?: () => unknown }): ReactNode {
+  return (
+    <div role="alert" className="alert alert-danger problem">
+      <strong>{headline(error)}</strong>
+      <div>{error instanceof Error ? error.message : String(error)}</div>
+      {retry && (
+        <Button size="sm" variant="secondary" className="mt-2" onClick={() => retry()}>
+          {t("重试", "Try again")}
+        </Button>
+      )}
+    </div>
+  );
+}
+
+export function Waiting(): ReactNode {
+  return (
+    <div role="status" className="waiting">
+      <Spinner size="sm" aria-hidden /> {t("正在加载…", "Loading…")}
+    </div>
+  );
+}
+
+interface Query<T> {
+  data: T | undefined;
+  error: unknown;
+  dataUpdatedAt: number;
+  refetch: () => unknown;
+}
+
+/** Shows a query's data. If reading it again fails, the old data is marked as old; after a refusal it is removed. */
+export function Loaded<T>({ query, children }: { query: Query<T>; children: (data: T) => ReactNode }): ReactNode {
+  const { data, error } = query;
+  const isTransient = error instanceof ApiError && error.isTransient;
+  if (error && (data === undefined || !isTransient)) {
+    return <Problem error={error} retry={isTransient ? query.refetch : undefined} />;
+  }
+  if (data === undefined) return <Waiting />;
+  const readAt = timeWithSeconds(query.dataUpdatedAt * 1000);
+  return (
+    <>
+      {isTransient && (
+        <p role="status" className="alert alert-warning py-1">
+          {t(`无法更新。以下是 ${readAt} 的数据。`, `Could not update. This is how it was at ${readAt}.`)}
+        </p>
+      )}
+      {children(data)}
+    </>
+  );
+}
+
+interface Pages {
+  data?: { left_out: number }[];
+  hasNextPage: boolean;
+  isFetchingNextPage: boolean;
+  fetchNextPage: () => unknown;
+}
+
+/** Reads the next page of `usePages`, and says how many items are not shown yet. */
+export function More({ query }: { query: Pages }): ReactNode {
+  const left = number(query.data?.at(-1)?.left_out);
+  return (
+    query.hasNextPage && (
+      <Button variant="secondary" className="mt-3" disabled={query.isFetchingNextPage} onClick={() => query.fetchNextPage()}>
+        {t(`显示更多（还有 ${left} 条）`, `Show more (${left} left)`)}
+      </Button>
+    )
+  );
+}
