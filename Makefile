@@ -19,6 +19,9 @@ CARGO := cargo
 # Without jemalloc, which takes minutes to build: for what is tried or tested, not run for real.
 LEAN := --no-default-features --features hearth/connectors
 PYTHON := python3
+CONSOLE := nodes/console
+CONSOLE_MODULES := $(CONSOLE)/node_modules/.package-lock.json
+CONSOLE_TYPES := $(CONSOLE)/src/api/schema.d.ts
 ARGS ?=
 SEED ?=
 # What `make older` builds and `make upgrade` starts from: the newest release.
@@ -147,7 +150,7 @@ faults-long: program ## The same for at least half an hour, and then the leader 
 	$(call step,fault suite of 1800 s and 200 kills)
 	@HEARTH_FAULTS_S=1800 SEED=$(SEED) $(CLIPPY) test $(SOME) --test faults -- --ignored --nocapture --test-threads 1
 
-test-python: program venv ## Python clients and the manual against real clusters; FILES names some test files
+test-python: program venv $(CONSOLE_MODULES) ## Python clients and the manual against real clusters; FILES names some test files
 	$(call step,pytest $(FILES))
 	@$(PYTEST) -n $(WORKERS) --dist loadgroup --no-loadscope-reorder $(FILES)
 
@@ -197,12 +200,26 @@ lint-python: $(VENV)/.ready ## ruff on Python files, mypy on those that are not 
 	$(call step,ruff and mypy)
 	@$(VENV)/bin/python .ci/lint.py python
 
-lint-js: .ci/js/node_modules/.package-lock.json ## eslint on JavaScript and TypeScript, tsc on what is not a test
+lint-js: .ci/js/node_modules/.package-lock.json $(CONSOLE_TYPES) ## eslint on JavaScript and TypeScript, tsc on what is not a test
 	$(call step,eslint and tsc)
 	@$(PYTHON) .ci/lint.py js
 
-.ci/js/node_modules/.package-lock.json: .ci/js/package-lock.json
-	@npm ci --prefix .ci/js --prefer-offline --ignore-scripts --no-audit --no-fund
+%/node_modules/.package-lock.json: %/package-lock.json
+	@cd $* && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund
+
+.PHONY: console test-console-bundle
+
+$(CONSOLE_TYPES): docs/reference/openapi.json $(CONSOLE_MODULES)
+	@npm run --prefix $(CONSOLE) --silent types
+
+console: $(CONSOLE_TYPES) ## Bundle the web console into nodes/console/dist, which is committed; ARGS=--watch goes on
+	@npm run --prefix $(CONSOLE) --silent build -- $(ARGS)
+
+test-console-bundle: $(CONSOLE_MODULES)
+	$(call step,the committed console is that of its sources)
+	@npm run --prefix $(CONSOLE) --silent build -- --logLevel warn --outDir $(abspath $(TARGET))/console
+	@unpacked() { (cd "$$1" && ls && gzip -dc -- *); }; \
+		cmp <(unpacked $(CONSOLE)/dist) <(unpacked $(TARGET)/console) || { echo 'run `make console`'; exit 1; }
 
 cargo-deny:
 	@.ci/tool cargo-deny 0.19.0

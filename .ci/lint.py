@@ -1,9 +1,8 @@
 """Lints the Python or JavaScript files of the checkout in the current folder, and checks the types of non-test files.
 
-Usage: lint.py python|js. Exempt files are listed in ruff.toml and .ci/js/exempt.json.
+Usage: lint.py python|js. Exempt Python files are listed in ruff.toml.
 """
 
-import json
 import re
 import subprocess
 import sys
@@ -11,6 +10,7 @@ import tomllib
 from pathlib import Path
 
 JS = Path(__file__).resolve().parent / "js"
+CONSOLE = "nodes/console"
 TEST = re.compile(r"^nodes/testing/|(^|/)tests/|\.(test|spec)\.\w+$")
 TSC_OPTIONS = "--noEmit --strict --allowJs --checkJs --skipLibCheck --jsx preserve --target es2023 --module preserve"
 
@@ -38,22 +38,15 @@ def lint_python() -> bool:
 
 
 def lint_js() -> bool:
-    exempt = json.loads((JS / "exempt.json").read_text("utf-8"))
-    files = [path for path in files_except(exempt) if re.search(r"\.[cm]?[jt]sx?$", path)]
+    files = [path for path in files_except([]) if re.search(r"\.[cm]?[jt]sx?$", path)]
     source = [path for path in files if not TEST.search(path)]
-    print(f"files for eslint: {len(files)}, for tsc: {len(source)}, exempt: {len(exempt)}", flush=True)
+    print(f"files for eslint: {len(files)}, for tsc: {len(source)}", flush=True)
+    tsc = f"{JS}/node_modules/.bin/tsc"
     linted = passes([f"{JS}/node_modules/.bin/eslint", "--max-warnings=0", f"--config={JS}/eslint.config.mjs"], files)
-    return (not source or types_pass(source, exempt)) and linted
-
-
-def types_pass(source: list[str], exempt: list[str]) -> bool:
-    """Runs tsc. It also reports on the exempt files that new ones import, so those messages are dropped."""
-    command = [f"{JS}/node_modules/.bin/tsc", *TSC_OPTIONS.split(), *source]
-    tsc = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
-    messages = re.findall(r"^\S.*\n(?: .*\n)*", tsc.stdout, re.M)
-    errors = [message for message in messages if message.partition("(")[0] not in exempt]
-    print("".join(errors), end="")
-    return not errors if messages else tsc.returncode == 0
+    # The console has its own tsconfig.json.
+    loose = [path for path in source if not path.startswith(f"{CONSOLE}/")]
+    typed = passes([tsc, "--project"], [CONSOLE] if loose != source else [])
+    return passes([tsc, *TSC_OPTIONS.split()], loose) and typed and linted
 
 
 if __name__ == "__main__":

@@ -14,7 +14,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 COMPILING = ["lint-format", "compile"]
-BESIDE_COMPILING = ["venv", "lint-python", "lint-js", "lint-deps", "test-structure", "test-ci", "test-python-package"]
+BESIDE_COMPILING = ["venv", "lint-python", "lint-js", "test-console-bundle", "lint-deps", "test-structure", "test-ci",
+                    "test-python-package"]
 TESTING = ["test-rust", "test-doc", "faults", "test-python"]
 # The simulation has its own clock, so it can run at low priority while clusters wait.
 BESIDE_TESTING = ["sim"]

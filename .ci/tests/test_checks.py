@@ -1,6 +1,5 @@
 """The checks fail when they should. Each runs on a small checkout of its own."""
 
-import json
 import shutil
 import subprocess
 import sys
@@ -16,7 +15,6 @@ import changed
 import stages
 
 EXEMPT_PYTHON = tomllib.loads((ROOT / "ruff.toml").read_text("utf-8"))["extend-exclude"]
-EXEMPT_JS = json.loads((ROOT / ".ci/js/exempt.json").read_text("utf-8"))
 SHEBANG = "#!/usr/bin/env python3\n"
 MISTYPED_PYTHON = 'count: int = "one"\n'
 MISTYPED_JS = 'export const count = Math.abs("one");\n'
@@ -51,7 +49,7 @@ def test_a_new_bad_file_fails(run, language, rule, files):
 
 @pytest.mark.parametrize(("language", "files"), [
     ("python", {EXEMPT_PYTHON[0]: "import os\n" + MISTYPED_PYTHON, "tests/test_new.py": MISTYPED_PYTHON}),
-    ("js", {EXEMPT_JS[0]: "debugger;" + MISTYPED_JS, "tests/a.ts": MISTYPED_JS, "b.js": f'import "./{EXEMPT_JS[0]}";'}),
+    ("js", {"tests/a.ts": MISTYPED_JS}),
 ])
 def test_exempt_files_and_the_types_of_tests_are_not_checked(run, language, files):
     linted = run("lint.py", language, files)
@@ -59,7 +57,7 @@ def test_exempt_files_and_the_types_of_tests_are_not_checked(run, language, file
 
 
 def test_exempt_files_exist():
-    assert [path for path in EXEMPT_PYTHON + EXEMPT_JS if not (ROOT / path).exists()] == []
+    assert [path for path in EXEMPT_PYTHON if not (ROOT / path).exists()] == []
 
 
 def test_every_stage_runs_and_the_end_repeats_failures_and_skips(run):
