@@ -209,6 +209,7 @@ impl Replica {
             | Command::RewriteLake { .. }
             | Command::StepSaved { .. }
             | Command::StepPack(_)
+            | Command::StepDesk(_)
             | Command::SealMonth(_)
             | Command::TellRows { .. }
             | Command::StepImport(_)

@@ -35,6 +35,7 @@ pub struct State {
     pub(crate) subsidies: Subsidies,
     pub(crate) access: Access,
     pub(crate) saved: Shelf,
+    pub(crate) desk: crate::Desk,
     pub(crate) seals: Seals,
     pub(crate) checks: Checks,
     pub(crate) once: Once,
@@ -68,6 +69,7 @@ impl State {
             subsidies: Subsidies::default(),
             access: Access::default(),
             saved: Shelf::default(),
+            desk: crate::Desk::default(),
             seals: Seals::default(),
             checks: Checks::default(),
             once: Once::default(),
@@ -312,6 +314,7 @@ impl State {
             }
             Command::StepSaved { step, by } => self.saved.step(at, *step, &by, changes).into(),
             Command::StepPack(step) => self.saved.packs.step(at, *step).into(),
+            Command::StepDesk(step) => crate::desk::apply(self, at, *step),
             Command::SealMonth(seal) => privacy::seal_month(self, at, &seal).into(),
             Command::Restrict { key, lift, actor, reason } => {
                 self.subsidies.entitlements.look_at(&key, &self.registers.rows);

@@ -238,6 +238,7 @@ pub enum Command {
     StepCasework(Vec<claims::CaseStep>),
     /// Installs or removes a site's own metric definitions and reports.
     StepPack(Box<saved::PackStep>),
+    StepDesk(Box<crate::DeskStep>),
 }
 
 /// What a command answers.

@@ -23,7 +23,7 @@ pub struct Level(pub u32);
 /// How many commands of their list may be written from a level on. One that stands behind all of these is
 /// written by nobody. The agreement itself may stand in the log of any level: it is proposed once all nodes
 /// know it.
-const COMMANDS: [(Level, u32); 12] = [
+const COMMANDS: [(Level, u32); 13] = [
     (Level(0), 35),
     (Level::FEED_READINGS, 36),
     (Level::SUBSIDIES, 43),
@@ -36,6 +36,7 @@ const COMMANDS: [(Level, u32); 12] = [
     (Level::IMPORTS, 63),
     (Level::BENEFITS, 64),
     (Level::METRICS, 65),
+    (Level::DESK, 66),
 ];
 
 /// The positions of the commands whose content decides their level.
@@ -46,6 +47,7 @@ const PUSH_VIEW: u32 = 27;
 const PUSH_POLICY: u32 = 36;
 const STEP_CLAIM: u32 = 39;
 const STEP_PAYOUT: u32 = 40;
+const STEP_SAVED: u32 = 46;
 const CHANGE_SITE: u32 = 61;
 
 impl TryFrom<u32> for Level {
@@ -98,8 +100,10 @@ impl Level {
     pub const BENEFITS: Self = Self(12);
     /// A site installs packs of metric definitions, and limits its tables by role and region.
     pub const METRICS: Self = Self(13);
+    /// Staff log calls, hand over shifts, record field work, pin charts and schedule any report.
+    pub const DESK: Self = Self(14);
     /// What this program understands.
-    pub const NEWEST: Self = Self(13);
+    pub const NEWEST: Self = Self(14);
 
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {
@@ -111,7 +115,21 @@ impl Level {
             && (self >= Self::IMPORTS || !names_import_table(command))
             && (self >= Self::BENEFITS || !extends_subsidies(command))
             && (self >= Self::METRICS || !limits_site_table(command))
+            && (self >= Self::DESK || !saves_preset(command))
     }
+}
+
+fn saves_preset(command: &[u8]) -> bool {
+    fn saves(command: &Command) -> bool {
+        match command {
+            Command::Once { command, .. } => saves(command),
+            Command::StepSaved { step, .. } => {
+                matches!(&**step, saved::SavedStep::Push { push, .. } if push.kind == saved::Kind::Preset)
+            }
+            _ => false,
+        }
+    }
+    place_of(command) == Some(STEP_SAVED) && Command::decode(command).is_ok_and(|it| saves(&it))
 }
 
 fn limits_site_table(command: &[u8]) -> bool {

@@ -68,6 +68,8 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     });
     state.changes.cases.retain(|row| !row.iter().any(|cell| cell.as_text() == Some(key)));
     state.once.erase(key, &places);
+    state.desk.handovers.erase(key);
+    state.desk.evacuations.erase(key);
     let slot = |kind, key: &String| state.features.find(kind, key).map(|slot| slot as u32);
     let slots: Vec<u32> = devices.iter().filter_map(|it| slot(EntityKind::Device, it)).collect();
     for dwelling in &dwellings {

@@ -9,6 +9,7 @@ use registers::{Erasures, Homes, Registers, Rows};
 use rules::Monitor;
 use schema::EntityKind;
 use scores::Scoring;
+use std::collections::BTreeSet;
 
 impl State {
     /// What all nodes have agreed on.
@@ -104,6 +105,20 @@ impl State {
 
     pub fn saved(&self) -> &saved::Shelf {
         &self.saved
+    }
+
+    /// The content-addressed files that this state names: without them it is not whole.
+    pub fn files(&self) -> BTreeSet<[u8; 32]> {
+        self.scoring
+            .models
+            .values()
+            .map(|model| model.blob)
+            .chain(crate::stored_files(&self.subsidies))
+            .collect()
+    }
+
+    pub fn desk(&self) -> &crate::Desk {
+        &self.desk
     }
 
     pub fn seals(&self) -> &schema::lake::Seals {

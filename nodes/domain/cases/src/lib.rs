@@ -14,6 +14,7 @@
 )]
 
 mod alert;
+mod calls;
 mod closing;
 mod consent;
 mod deadlines;
@@ -21,9 +22,11 @@ mod doubt;
 mod duty;
 mod ended;
 mod erasure;
+mod evacuation;
 #[cfg(test)]
 mod garbage;
 mod graver;
+mod handover;
 mod hazard_limit;
 mod kinds;
 mod linkage;
@@ -42,10 +45,13 @@ mod writer;
 mod written;
 
 pub use alert::{Alert, Alerts, StepTimes, Told, Transition, Work};
+pub use calls::{Call, CallResult, log_call};
 pub use consent::{OFFICIAL, hears_the_minimum};
 pub use deadlines::awaited;
 pub use doubt::{doubt_in, doubt_of, with_doubt};
 pub use erasure::erase;
+pub use evacuation::{Evacuation, EvacuationStep, Evacuations, Mark, Whereabouts};
+pub use handover::{Handover, Handovers};
 pub use kinds::unknown_kinds;
 pub use linkage::{Band, Delivering, Linkage, LinkageError, Policy, StepDeadlines};
 pub use moment::{Minute, Moment};

@@ -36,6 +36,11 @@ impl<'a> Homes<'a> {
         self.rows.belonging("resident", "household_id", household)
     }
 
+    /// `grid` may be the code of a community that has no grids.
+    pub fn buildings_of_grid(self, grid: &str) -> Vec<&'a str> {
+        self.rows.belonging("building", "grid_id", grid)
+    }
+
     pub fn dwelling_of_device(self, device: &str) -> Option<&'a str> {
         self.rows.text("device", device, "dwelling_id")
     }

@@ -96,6 +96,18 @@ impl<'a> Population<'a> {
         residents
     }
 
+    /// Who lives in a building, in the order of their dwellings.
+    pub fn of_building(self, building: &str) -> Vec<&'a str> {
+        let dwellings = self.rows.belonging("dwelling", "building_id", building);
+        dwellings.into_iter().flat_map(|dwelling| self.occupants(dwelling)).collect()
+    }
+
+    /// The building of somebody who lives here.
+    pub fn building_of(self, resident: &str) -> Option<&'a str> {
+        let dwelling = self.rows.homes().dwelling_of_resident(resident)?;
+        self.rows.text("dwelling", dwelling, "building_id").filter(|_| self.lives_here(resident))
+    }
+
     /// How many people live here.
     pub fn count(self) -> usize {
         self.rows.count("resident").saturating_sub(self.rows.upkeep.count_gone(self.day))

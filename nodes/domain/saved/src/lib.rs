@@ -2,9 +2,11 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "a test may stop at once"))]
 
 mod packs;
+mod pages;
 mod schedule;
 mod shelf;
 
 pub use packs::{Pack, PackStep, Packs};
+pub use pages::{Page, Pages};
 pub use schedule::Schedule;
 pub use shelf::{By, Kind, Push, Saved, SavedStep, Shelf, TEXT_BYTES_MAX, check_name};

@@ -31,6 +31,8 @@ pub enum Kind {
     View,
     /// A definition, as those of the catalogue.
     Report,
+    /// The id of another report with parameters, as JSON. It has a schedule, and no name in SQL.
+    Preset,
 }
 
 impl Kind {
@@ -38,6 +40,7 @@ impl Kind {
         match self {
             Self::View => "view",
             Self::Report => "report",
+            Self::Preset => "preset",
         }
     }
 }
@@ -72,6 +75,10 @@ pub struct By {
 impl By {
     fn owns(&self, saved: &Saved) -> bool {
         self.keeps_all || self.name == saved.owner
+    }
+
+    fn may_name(&self, saved: &Saved) -> bool {
+        saved.pushed.kind != Kind::Preset && (saved.pushed.is_shared || self.owns(saved))
     }
 }
 
@@ -122,11 +129,20 @@ impl Shelf {
     /// What somebody may use, by name.
     pub fn seen_by<'a>(&'a self, by: &By) -> impl Iterator<Item = (&'a str, &'a Arc<Saved>)> {
         let all = self.kept.iter().map(|(name, saved)| (name.as_str(), saved));
-        all.filter(|(_, saved)| saved.pushed.is_shared || by.owns(saved))
+        all.filter(|(_, saved)| by.may_name(saved))
+    }
+
+    /// The presets of one account, by name.
+    pub fn presets<'a>(
+        &'a self,
+        owner: &'a str,
+    ) -> impl Iterator<Item = (&'a str, &'a Arc<Saved>)> {
+        let all = self.kept.iter().map(|(name, saved)| (name.as_str(), saved));
+        all.filter(move |(_, saved)| saved.pushed.kind == Kind::Preset && saved.owner == owner)
     }
 
     pub fn find(&self, name: &str, by: &By) -> Option<&Arc<Saved>> {
-        self.kept.get(name).filter(|saved| saved.pushed.is_shared || by.owns(saved))
+        self.kept.get(name).filter(|saved| by.may_name(saved))
     }
 
     pub fn step(
@@ -190,7 +206,7 @@ impl Shelf {
         if pushed.text.len() > TEXT_BYTES_MAX {
             return Err(Refusal::Invalid(format!("a text may have {TEXT_BYTES_MAX} bytes")));
         }
-        if pushed.schedule.is_some() && pushed.kind != Kind::Report {
+        if pushed.schedule.is_some() && pushed.kind == Kind::View {
             return Err(Refusal::Invalid("only a report has a schedule".to_owned()));
         }
         let before = self.kept.contains_key(name).then(|| self.owned(name, by)).transpose()?;

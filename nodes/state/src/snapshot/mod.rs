@@ -30,7 +30,6 @@ use schema::lake::Seals;
 use scores::{ModelRecord, Scores, Scoring, Views, Watched};
 use section::{Section, damaged, decode, encode};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::io::{Read, Result, Write};
 use std::sync::Arc;
 
@@ -87,6 +86,7 @@ pub struct FrozenState {
     identities: registers::identities::Identities,
     imports: registers::imports::Imports,
     saved: Shelf,
+    desk: crate::Desk,
     seals: Seals,
 }
 
@@ -211,6 +211,9 @@ impl FrozenState {
         if *level >= Level::METRICS {
             put("packs", &|to| encode(&self.saved.packs, to))?;
         }
+        if *level >= Level::DESK {
+            put("desk", &|to| encode(&self.desk, to))?;
+        }
         if let Some((job, side)) = &self.backfill {
             let mut bytes = Vec::new();
             side.write(&mut bytes);
@@ -247,6 +250,7 @@ struct Content {
     identities: registers::identities::Identities,
     imports: registers::imports::Imports,
     saved: Shelf,
+    desk: crate::Desk,
     seals: Seals,
 }
 
@@ -314,6 +318,7 @@ impl Content {
             ("imports", 1) => self.imports = decode(bytes, name)?,
             ("saved", 1) => self.saved = decode(bytes, name)?,
             ("packs", 1) => self.saved.packs = decode(bytes, name)?,
+            ("desk", 1) => self.desk = decode(bytes, name)?,
             ("lake", 1) => self.seals = decode(bytes, name)?,
             ("ledger", 1) => parts.ledger = decode(bytes, name)?,
             ("checks", 1) => parts.checks = decode(bytes, name)?,
@@ -344,16 +349,6 @@ impl Content {
 }
 
 impl State {
-    /// The content-addressed files that this state names: without them it is not whole.
-    pub fn files(&self) -> BTreeSet<[u8; 32]> {
-        self.scoring
-            .models
-            .values()
-            .map(|model| model.blob)
-            .chain(crate::stored_files(&self.subsidies))
-            .collect()
-    }
-
     pub fn freeze(&self) -> FrozenState {
         let Self { registers, monitor, cases, scoring, .. } = self;
         let parts = Parts {
@@ -401,6 +396,7 @@ impl State {
             identities: registers.identities.clone(),
             imports: registers.imports.clone(),
             saved: self.saved.clone(),
+            desk: self.desk.clone(),
             sources: registers.sources.clone(),
             seals: self.seals.clone(),
         }
@@ -482,6 +478,7 @@ impl State {
             subsidies,
             access: content.access,
             saved: content.saved,
+            desk: content.desk,
             seals: content.seals,
             dedup: parts.dedup,
             checks: parts.checks,

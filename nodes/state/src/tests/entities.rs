@@ -182,7 +182,7 @@ fn a_changed_row_leads_back_to_its_readers() {
     let lift =
         "column = 'resident.household_id>household.dwelling_id>dwelling.building_id>building.lift'";
     assert_eq!(affected("resident", lift, "dwelling", row("dwelling", &["w"])), "r");
-    assert_eq!(affected("resident", lift, "building", row("building", &["b"])), "all");
+    assert_eq!(affected("resident", lift, "building", row("building", &["b"])), "r");
     let amount = "column = 'subsidy.amount_fen'";
     assert_eq!(affected("application", amount, "benefit_claim", row("benefit_claim", &["c"])), "c");
 }

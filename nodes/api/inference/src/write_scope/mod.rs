@@ -6,13 +6,13 @@ use crate::caller::{current, sees, unseen};
 use crate::enforcement::mark_refused;
 use crate::status::{from_raft, from_refusal};
 use access::{AccessStep, Area, Caller};
-use cases::SilenceWanted;
+use cases::{EvacuationStep, SilenceWanted};
 use claims::{CaseStep, ClaimStep};
 use registers::ToldRow;
 use registers::identities::VaultStep;
 use replica::Replica;
 use schema::EntityKind;
-use state::{Command, Reply, State};
+use state::{Command, DeskStep, Reply, State};
 use std::collections::BTreeSet;
 use tonic::Status;
 
@@ -23,7 +23,10 @@ pub async fn commit(replica: &Replica, command: &Command) -> Result<(u64, Reply)
     if let Command::PushView { text, .. } = command {
         crate::views::service::check_site_columns(replica, text).await?;
     }
-    let answered = if matches!(command, Command::StepCase(_)) {
+    let is_urgent = matches!(command, Command::StepCase(_))
+        || matches!(command, Command::StepDesk(step)
+            if matches!(**step, DeskStep::LogCall { .. } | DeskStep::Evacuate { .. }));
+    let answered = if is_urgent {
         // The response to an alarm has the same priority as the alarm.
         replica.propose_urgent(replica.encode(command)).await
     } else {
@@ -48,6 +51,8 @@ enum Scope<'a> {
     Entity(EntityKind, &'a str),
     /// A case, and the one that it is merged into, if any.
     Cases([&'a str; 2]),
+    AllCases(&'a [String]),
+    Buildings(&'a [String]),
     Silence(&'a SilenceWanted),
     TableRows(&'a str, &'a [Vec<u8>]),
     FeedRows(&'a str, &'a [ToldRow]),
@@ -57,6 +62,7 @@ enum Scope<'a> {
 
 impl<'a> Scope<'a> {
     /// There is no wildcard, so a new command does not compile until it is listed.
+    #[expect(clippy::too_many_lines, reason = "one line for each command")]
     #[deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
     fn of(state: &'a State, command: &'a Command) -> Self {
         match command {
@@ -71,6 +77,7 @@ impl<'a> Scope<'a> {
                 let silence = state.cases().casework.silences.get(silence_id);
                 silence.map_or(Self::District, |silence| Self::Silence(&silence.wanted))
             }
+            Command::StepDesk(step) => Self::of_desk(state, step),
             Command::StepCasework(steps) => Self::Casework(steps),
             Command::StepClaim(step) => Self::of_claim(state, step),
             Command::StepVault(VaultStep::Set { key, .. }) => Self::Person(key),
@@ -133,6 +140,29 @@ impl<'a> Scope<'a> {
         }
     }
 
+    fn of_desk(state: &'a State, step: &'a DeskStep) -> Self {
+        let desk = state.desk();
+        match step {
+            DeskStep::LogCall { alert_id, .. } => Self::Cases([alert_id, ""]),
+            DeskStep::HandOver(handover) => Self::AllCases(&handover.cases),
+            DeskStep::AcceptHandover { id, .. } => {
+                desk.handovers.get(id).map_or(Self::District, |it| Self::AllCases(&it.cases))
+            }
+            DeskStep::AddRecord { resident, .. }
+            | DeskStep::Evacuate { step: EvacuationStep::Mark { resident, .. }, .. } => {
+                Self::Resident(resident)
+            }
+            DeskStep::Evacuate { step: EvacuationStep::Start { buildings, .. }, .. } => {
+                Self::Buildings(buildings)
+            }
+            DeskStep::Evacuate { id, step: EvacuationStep::End { .. } } => {
+                desk.evacuations.get(id).map_or(Self::District, |it| Self::Buildings(&it.buildings))
+            }
+            DeskStep::SavePage { .. } => Self::Nowhere,
+            DeskStep::NoteBackup(_) => Self::District,
+        }
+    }
+
     fn of_claim(state: &'a State, step: &'a ClaimStep) -> Self {
         match (state.subsidies().claims.get(step.claim()), step) {
             (Some(claim), _) => Self::Resident(&claim.resident),
@@ -180,6 +210,14 @@ fn check(state: &State, caller: &Caller, command: &Command) -> Result<(), Status
             caller.sees_region(state.entities().place(kind, key).region.unwrap_or_default())
         }
         Scope::Cases(ids) => return check_cases(state, caller, ids),
+        // A case that is no longer in memory was closed long ago, and is not changed.
+        Scope::AllCases(ids) => {
+            let mut known = ids.iter().filter_map(|id| state.cases().alerts.get(id));
+            known.all(|alert| caller.sees_region(&alert.region))
+        }
+        Scope::Buildings(buildings) => buildings
+            .iter()
+            .all(|it| caller.sees_region(state.homes().region_of_building(it).unwrap_or_default())),
         Scope::Silence(silence) => covers_silence(state, caller, silence),
     };
     if is_inside {

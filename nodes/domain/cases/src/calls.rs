@@ -1,0 +1,69 @@
+//! The log of telephone calls about a case. A call is a line of the case's history, so the table `alert_history`,
+//! erasure and export cover it.
+
+use crate::{Actor, Alert, Transition, Writer};
+use schema::{At, Refusal, words};
+use serde::{Deserialize, Serialize};
+
+// Stored by position: new ones go last.
+words! { CallResult { Reached "reached", NoAnswer "no_answer", Busy "busy", WrongNumber "wrong_number" } }
+
+const PREFIX: &str = "call: ";
+const WHOM: &str = " [to ";
+const RESULT: &str = "] [outcome ";
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Call {
+    /// A person's key, or words such as "property office".
+    pub whom: String,
+    pub result: CallResult,
+    pub note: String,
+}
+
+impl Call {
+    fn to_reason(&self) -> String {
+        format!("{PREFIX}{}{WHOM}{}{RESULT}{}]", self.note, self.whom, self.result.as_str())
+    }
+
+    /// The call that a line of the history records, if any.
+    pub fn of(step: &Transition) -> Option<Self> {
+        let text = step.reason.strip_prefix(PREFIX)?.strip_suffix(']')?;
+        let (text, result) = text.rsplit_once(RESULT)?;
+        let (note, whom) = text.rsplit_once(WHOM)?;
+        let result = CallResult::parse(result)?;
+        Some(Self { whom: whom.to_owned(), result, note: note.to_owned() })
+    }
+}
+
+/// Adds a call to a case, open or closed. It changes neither its state nor its deadline.
+pub fn log_call(
+    cases: &mut Writer<'_>,
+    at: At,
+    [alert_id, actor, action_id]: [&str; 3],
+    call: &Call,
+) -> Result<Alert, Refusal> {
+    if call.whom.trim().is_empty() || call.whom.contains(['[', ']']) {
+        return Err(Refusal::Invalid("say whom you called, without square brackets".to_owned()));
+    }
+    let found = cases.alerts.get(alert_id).cloned();
+    let mut alert = found.ok_or_else(|| Refusal::NotFound(format!("no alert {alert_id:?}")))?;
+    if !alert.action_ids.iter().any(|known| known == action_id) {
+        alert.remember_action(action_id);
+        add_line(cases, at, &mut alert, actor, call.to_reason());
+    }
+    Ok(alert)
+}
+
+/// Stores the case with one more line in its history.
+pub(crate) fn add_line(
+    cases: &mut Writer<'_>,
+    at: At,
+    alert: &mut Alert,
+    actor: &str,
+    reason: String,
+) {
+    let role = alert.known_as(actor).map(|told| told.role.clone()).unwrap_or_default();
+    let line = cases.said(at, alert, Actor { name: actor, role: &role }, reason);
+    alert.note(line);
+    cases.keep_alert(alert.clone());
+}

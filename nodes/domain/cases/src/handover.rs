@@ -1,0 +1,109 @@
+//! Shift handovers: a note and the open cases that one person passes to the next.
+
+use crate::Writer;
+use crate::calls::add_line;
+use imbl::Vector;
+use schema::personal::blank_mention;
+use schema::{At, Refusal};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// Older handovers are discarded. The history of each case keeps its line.
+const KEPT_MAX: usize = 200;
+const CASES_MAX: usize = 1_000;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Handover {
+    /// Made by the sender.
+    pub id: String,
+    pub from: String,
+    /// Empty for whoever comes next.
+    pub to: String,
+    /// The regions of `from`, as a role's grant writes them.
+    pub area: String,
+    pub note: String,
+    pub cases: Vec<String>,
+    pub at_us: i64,
+    pub accepted_by: String,
+    /// 0 until it is accepted.
+    pub accepted_us: i64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Handovers(Vector<Arc<Handover>>);
+
+impl Handovers {
+    pub fn newest_first(&self) -> impl Iterator<Item = &Handover> {
+        self.0.iter().rev().map(Arc::as_ref)
+    }
+
+    pub fn get(&self, id: &str) -> Option<&Handover> {
+        self.newest_first().find(|it| it.id == id)
+    }
+
+    /// A repeat changes nothing.
+    pub fn offer(&mut self, at: At, offer: Handover) -> Result<(), Refusal> {
+        if let Some(known) = self.get(&offer.id) {
+            if (&known.from, &known.to, &known.note) == (&offer.from, &offer.to, &offer.note) {
+                return Ok(());
+            }
+            return Err(Refusal::Precondition("another handover has this id".to_owned()));
+        }
+        if offer.cases.len() > CASES_MAX {
+            return Err(Refusal::Invalid(format!("a handover has at most {CASES_MAX} cases")));
+        }
+        if offer.from == offer.to {
+            return Err(Refusal::Invalid("hand over to somebody else".to_owned()));
+        }
+        self.0.push_back(Arc::new(Handover { at_us: at.time_us, ..offer }));
+        if self.0.len() > KEPT_MAX {
+            self.0.pop_front();
+        }
+        Ok(())
+    }
+
+    /// Each case that is still open gets a line in its history, and those assigned to the sender pass to `actor`.
+    pub fn accept(
+        &mut self,
+        cases: &mut Writer<'_>,
+        at: At,
+        id: &str,
+        actor: &str,
+    ) -> Result<(), Refusal> {
+        let found = self.0.iter_mut().find(|it| it.id == id);
+        let handover = found.ok_or_else(|| Refusal::NotFound(format!("no handover {id:?}")))?;
+        let Handover { from, to, accepted_by, .. } = &**handover;
+        if accepted_by == actor {
+            return Ok(());
+        }
+        let refuse = |why: String| Err(Refusal::Precondition(why));
+        if !accepted_by.is_empty() {
+            return refuse(format!("{accepted_by} has accepted this handover already"));
+        }
+        if from == actor {
+            return refuse("somebody else has to accept your handover".to_owned());
+        }
+        if !to.is_empty() && to != actor {
+            return refuse(format!("this handover is for {to}"));
+        }
+        for id in &handover.cases {
+            let open = cases.alerts.get(id).filter(|alert| alert.is_open());
+            let Some(mut alert) = open.cloned() else { continue };
+            if alert.assignee == *from {
+                actor.clone_into(&mut alert.assignee);
+            }
+            add_line(cases, at, &mut alert, actor, format!("handover: from {from} to {actor}"));
+        }
+        let handover = Arc::make_mut(handover);
+        actor.clone_into(&mut handover.accepted_by);
+        handover.accepted_us = at.time_us;
+        Ok(())
+    }
+
+    /// Blanks the notes that have a person's key.
+    pub fn erase(&mut self, key: &str) {
+        for handover in &mut self.0 {
+            blank_mention(&mut Arc::make_mut(handover).note, key);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! What staff record in the console: calls, handovers, visits, assessments, evacuations and pinned charts. The list
+//! of backups is kept here too.
+
+use crate::{Reply, State};
+use cases::{Call, EvacuationStep, Evacuations, Handover, Handovers};
+use imbl::Vector;
+use saved::{Page, Pages};
+use schema::table::{Cell, decode_row};
+use schema::{At, Refusal, civil};
+use serde::{Deserialize, Serialize};
+
+const BACKUPS_MAX: usize = 50;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Desk {
+    pub handovers: Handovers,
+    pub evacuations: Evacuations,
+    pub pages: Pages,
+    /// The newest first.
+    pub backups: Vector<SentBackup>,
+}
+
+/// A copy of the state that a node has sent to its end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SentBackup {
+    pub actor: String,
+    pub node: u64,
+    pub log_index: u64,
+    pub at_us: i64,
+    pub bytes: u64,
+    pub agreed: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum DeskStep {
+    LogCall {
+        alert_id: String,
+        actor: String,
+        action_id: String,
+        call: Call,
+    },
+    HandOver(Handover),
+    AcceptHandover {
+        id: String,
+        actor: String,
+    },
+    /// Adds a register row about a resident, unless its key is known. Answers with the number of new rows.
+    AddRecord {
+        table: String,
+        resident: String,
+        row: Vec<u8>,
+    },
+    Evacuate {
+        id: String,
+        step: EvacuationStep,
+    },
+    SavePage {
+        owner: String,
+        name: String,
+        page: Page,
+    },
+    NoteBackup(SentBackup),
+}
+
+pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
+    match step {
+        DeskStep::LogCall { alert_id, actor, action_id, call } => {
+            let ids = [alert_id.as_str(), actor.as_str(), action_id.as_str()];
+            state.write_cases(|cases| cases::log_call(cases, at, ids, &call)).into()
+        }
+        DeskStep::HandOver(offer) => state.desk.handovers.offer(at, offer).into(),
+        DeskStep::AcceptHandover { id, actor } => {
+            let mut handovers = std::mem::take(&mut state.desk.handovers);
+            let outcome = state.write_cases(|cases| handovers.accept(cases, at, &id, &actor));
+            state.desk.handovers = handovers;
+            outcome.into()
+        }
+        DeskStep::AddRecord { table, resident, row } => {
+            add_record(state, at, (&table, &resident), row)
+                .map(|rows| Reply::Upserted { rows })
+                .into()
+        }
+        DeskStep::Evacuate { id, step } => {
+            let population = state.registers.rows.population(state.register_day(at.time_us));
+            state.desk.evacuations.step(at, population, &id, step).into()
+        }
+        DeskStep::SavePage { owner, name, page } => {
+            state.desk.pages.save(&owner, &name, page).into()
+        }
+        DeskStep::NoteBackup(backup) => {
+            state.desk.backups.push_front(backup);
+            if state.desk.backups.len() > BACKUPS_MAX {
+                state.desk.backups.pop_back();
+            }
+            Reply::Done
+        }
+    }
+}
+
+fn add_record(
+    state: &mut State,
+    at: At,
+    (table, resident): (&str, &str),
+    row: Vec<u8>,
+) -> Result<u32, Refusal> {
+    if !state.rows().has("resident", resident.as_bytes()) {
+        return Err(Refusal::NotFound(format!("no resident {resident:?}")));
+    }
+    let cells = decode_row(&row).map_err(|error| Refusal::Invalid(error.to_string()))?;
+    let key = cells.first().and_then(Cell::as_text).unwrap_or_default();
+    if let Some(known) = state.rows().get(table, key.as_bytes()) {
+        let columns = civil::table(table).map_or(&[][..], |table| table.columns);
+        let mut pairs = columns.iter().zip(known.iter().zip(&cells));
+        if pairs.all(|(column, (known, sent))| known == sent || column.name == "as_of") {
+            return Ok(0);
+        }
+        return Err(Refusal::Precondition(format!("another {table} has this id")));
+    }
+    if state.is_restricted(resident) {
+        return Err(Refusal::Precondition("this person's data may only be stored".to_owned()));
+    }
+    state.write_registers(at, |registers| registers.upsert_rows(table, &[row]))
+}
