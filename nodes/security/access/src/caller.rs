@@ -14,6 +14,22 @@ use schema::{Class, Refusal};
 
 /// What nobody in particular is called.
 const ANYBODY: &str = "anonymous";
+/// Stands for the roles of an exhibition in the audit log. No role can have a name with a space.
+const EXHIBITION: &str = "exhibition mode";
+/// Calls that change something or show the account's own texts, and take no right that an exhibition lacks.
+const NOT_IN_EXHIBITION: [&str; 11] = [
+    "/StepAccount",
+    "/IssueToken",
+    "/BreakGlass",
+    "/IssueJoinLine",
+    "/sign-in/totp",
+    "/ListPages",
+    "/SavePage",
+    "/ListSchedules",
+    "/ListEditions",
+    "/SetSchedule",
+    "/RemoveSchedule",
+];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CallerKind {
@@ -45,6 +61,7 @@ pub struct Caller {
     pub(crate) via: Via,
     pub(crate) lacks: Lacks,
     pub(crate) used: Option<Use>,
+    pub(crate) is_exhibition: bool,
 }
 
 /// What is said where a right is missing.
@@ -98,7 +115,28 @@ impl Caller {
             via: Via::Word,
             lacks: Lacks::default(),
             used: None,
+            is_exhibition: false,
         }
+    }
+
+    /// The same session in front of an audience: it reads like a planner's, in the same regions.
+    #[must_use]
+    pub fn for_exhibition(&self) -> Self {
+        Self {
+            roles: vec![EXHIBITION.to_owned()],
+            class: self.class.min(Class::Internal),
+            free_sql: false,
+            rights: self.rights.and(Rights::from_iter([Right::Look, Right::SeeFigures])),
+            feeds: FeedScope::default(),
+            lacks: Lacks { elsewhere: Vec::new(), ..self.lacks.clone() },
+            is_exhibition: true,
+            ..self.clone()
+        }
+    }
+
+    /// Whether it came from [`Self::for_exhibition`].
+    pub fn is_exhibition(&self) -> bool {
+        self.is_exhibition
     }
 
     pub fn rights(&self) -> Rights {
@@ -151,6 +189,9 @@ impl Caller {
     /// A call by its name in the table of [`crate::right_of`]; a gRPC call that does several things also with the
     /// word behind it.
     pub fn may_call(&self, call: &str) -> Result<(), Refusal> {
+        if self.is_exhibition && NOT_IN_EXHIBITION.iter().any(|it| call.contains(it)) {
+            return refuse("this session is in exhibition mode: sign in again to leave it");
+        }
         match rights_of_call(call) {
             None => Ok(()),
             Some(rights) if self.lacks.barred.is_none() && !self.rights.and(rights).is_empty() => {
@@ -194,7 +235,7 @@ impl Caller {
     pub fn closed_tables(&self, site: &schema::site::Site) -> Vec<String> {
         let reads_all = matches!(self.kind, CallerKind::Anybody | CallerKind::Node)
             || self.roles.iter().any(|role| role == "owner");
-        if reads_all { Vec::new() } else { site.closed_to(&self.roles) }
+        if reads_all && !self.is_exhibition { Vec::new() } else { site.closed_to(&self.roles) }
     }
 
     /// Who did something, for the fields `actor`, `author` and `reviewer` of a request. A person is who they are,
@@ -264,5 +305,18 @@ mod tests {
             ("wang".to_owned(), String::new())
         );
         assert!(caller.use_to_note().is_none());
+    }
+
+    #[test]
+    fn an_exhibition_reads_figures_and_changes_nothing() {
+        let caller = Caller::open().for_exhibition();
+        assert_eq!(caller.rights().to_string(), "see_figures, look");
+        assert!(caller.class == Class::Internal && !caller.free_sql && !caller.may_send_any_feed());
+        assert_eq!(caller.may_call("/hearth.v1.Reports/Query"), Ok(()));
+        for call in ["People/Find", "Access/BreakGlass", "Access/IssueToken", "Reports/SavePage"] {
+            assert!(caller.may_call(&format!("/hearth.v1.{call}")).is_err(), "{call}");
+        }
+        assert!(NOT_IN_EXHIBITION.iter().all(|it| crate::calls().any(|call| call.contains(it))));
+        assert!(Caller::nobody().for_exhibition().rights().is_empty());
     }
 }

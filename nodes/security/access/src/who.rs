@@ -60,10 +60,10 @@ impl Access {
         let Some(pass) = caller.pass().and_then(|id| self.passes.by_id(id)) else {
             return refuse(format!("the sign-in or token of {} has ended", caller.name));
         };
-        self.bearer(
-            pass,
-            &Asked { from: caller.from, purpose: &caller.purpose, now_us, ..Asked::default() },
-        )
+        let asked =
+            Asked { from: caller.from, purpose: &caller.purpose, now_us, ..Asked::default() };
+        let renewed = self.bearer(pass, &asked)?;
+        Ok(if caller.is_exhibition { renewed.for_exhibition() } else { renewed })
     }
 
     /// The highest class that an account may read with SQL in all of an area.
@@ -119,6 +119,7 @@ impl Access {
             via: Via::Pass(pass.id.clone()),
             lacks: Lacks { roles: self.roles.clone(), ..Lacks::default() },
             used: self.news(pass, asked.now_us),
+            is_exhibition: false,
         };
         caller.lacks.must_enrol = self.must_enrol(pass);
         caller.lacks.barred = barred.map(|why| why.to_string());
@@ -195,7 +196,7 @@ impl Access {
     pub fn emergency_reason(&self, caller: &Caller, resident: &str, now_us: i64) -> Option<&str> {
         self.emergencies
             .reason(&caller.name, resident, now_us)
-            .filter(|_| caller.kind == CallerKind::Person)
+            .filter(|_| caller.kind == CallerKind::Person && !caller.is_exhibition)
     }
 
     /// Whether a resident's portrait is open to a caller. Somebody who lives elsewhere and somebody who does not

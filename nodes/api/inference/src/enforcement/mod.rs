@@ -76,7 +76,7 @@ impl Call {
     /// Returns the audit entry, if the response needs one.
     fn filter(&self, name: &str, value: &mut dyn Value) -> Result<Option<Seen>, Status> {
         let declared = declarations::message(name).ok_or_else(|| unchecked(name))?;
-        if declared.reported && !self.is_reported.load(Relaxed) {
+        if declared.reported && !self.is_reported.load(Relaxed) && !is_trusted(&self.caller) {
             return Err(unchecked(name));
         }
         let viewer = Viewer {
@@ -109,7 +109,8 @@ impl Call {
 
 impl Policy for Call {
     fn apply(&self, name: &'static str, value: &mut dyn Value) -> BoxFuture<(), Status> {
-        match if is_trusted(&self.caller) { Ok(None) } else { self.filter(name, value) } {
+        let sees_all = is_trusted(&self.caller) && !self.caller.is_exhibition();
+        match if sees_all { Ok(None) } else { self.filter(name, value) } {
             Ok(Some(seen)) => {
                 let (inference, caller) = (Arc::clone(&self.inference), Arc::clone(&self.caller));
                 Box::pin(async move { inference.audit.record(&caller, seen).await })
