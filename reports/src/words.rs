@@ -56,6 +56,11 @@ static TERMS: LazyLock<BTreeMap<String, Words>> = LazyLock::new(|| {
     toml::from_str(include_str!("../catalogue/shared/terms.toml")).unwrap_or_default()
 });
 
+/// The words that all reports share, by their codes.
+pub fn terms() -> &'static BTreeMap<String, Words> {
+    &TERMS
+}
+
 /// What a code is called, or the code.
 pub fn term(code: &str, language: Language) -> &str {
     TERMS.get(code).map_or(code, |words| words.of(language))

@@ -8,7 +8,7 @@ use state::State;
 use warehouse::{NextAction, Portrait};
 
 /// Words of `device.health` for a device that nobody has to look at.
-const HEALTHY: [&str; 5] = ["ok", "good", "online", "removed", "retired"];
+pub(crate) const HEALTHY: [&str; 5] = ["ok", "good", "online", "removed", "retired"];
 
 pub(crate) fn of(state: &State, resident: &str, portrait: &Portrait) -> Vec<NextAction> {
     if !state.lives_here(resident) {

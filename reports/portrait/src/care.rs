@@ -39,19 +39,10 @@ pub(crate) fn of(state: &State, in_force: &InForce<'_>, resident: &str) -> Care 
     let visits = shown("visits", "visit");
     let services = shown("services", "service_record");
     let meals = shown("meals", "meal");
-    let assessed = newest(state, "assessment", resident, (0, now_us), usize::MAX).into_iter();
+    let assessments = assessments(state, in_force, resident);
     let newest = |table: &str, since_us: i64| {
         newest(state, table, resident, (since_us, now_us), ROWS_READ_MAX)
     };
-    let mut scales = BTreeSet::new();
-    let assessed = assessed.filter_map(|(_, key)| state.rows().get("assessment", key.as_bytes()));
-    // Of each scale the newest counts, and an older one does not come back when that has run out.
-    let assessments: Vec<Row> = assessed
-        .filter(|row| {
-            scales.insert(text("assessment", row, "scale").unwrap_or_default().to_owned())
-        })
-        .filter(|row| !in_force.is_past(date("assessment", row, "valid_to")))
-        .collect();
 
     let since_us = state.zone().day_start_us(i64::from(in_force.today()) - SERVICE_DAYS);
     let served = newest("service_record", since_us);
@@ -68,11 +59,7 @@ pub(crate) fn of(state: &State, in_force: &InForce<'_>, resident: &str) -> Care 
     });
     let visited =
         met_us.map(|at_us| (i64::from(in_force.today()) - state.zone().day(at_us)) as f64);
-    let level =
-        assessments.iter().find_map(|row| match crate::row::cell("assessment", row, "level1_5")? {
-            Cell::Int(level) => Some(*level as f64),
-            _ => None,
-        });
+    let level = ability(&assessments);
     let counted = [
         ("service_minutes_90d", minutes, served.first().map(|(at_us, _)| *at_us)),
         ("days_since_visit", visited, met_us),
@@ -89,6 +76,46 @@ pub(crate) fn of(state: &State, in_force: &InForce<'_>, resident: &str) -> Care 
         ..Indicator::default()
     });
     Care { counts: counts.collect(), visits, services, meals, left_out, assessments }
+}
+
+/// Of each scale the newest counts, and an older one does not come back when that has run out.
+fn assessments(state: &State, in_force: &InForce<'_>, resident: &str) -> Vec<Row> {
+    let mut scales = BTreeSet::new();
+    newest(state, "assessment", resident, (0, state.clock_us()), usize::MAX)
+        .into_iter()
+        .filter_map(|(_, key)| state.rows().get("assessment", key.as_bytes()))
+        .filter(|row| {
+            scales.insert(text("assessment", row, "scale").unwrap_or_default().to_owned())
+        })
+        .filter(|row| !in_force.is_past(date("assessment", row, "valid_to")))
+        .collect()
+}
+
+/// From 1, able, to 5, completely dependent.
+fn ability(assessments: &[Row]) -> Option<f64> {
+    assessments.iter().find_map(|row| crate::row::cell("assessment", row, "level1_5")?.as_number())
+}
+
+/// Why somebody may need help to leave a building. `None` if no register says anything about it.
+pub fn help_needed(state: &State, resident: &str) -> Option<Vec<String>> {
+    let reaches = |table: &str, column: &str, least: f64| {
+        let row = state.rows().get(table, resident.as_bytes())?;
+        match crate::row::cell(table, &row, column)? {
+            Cell::Bool(is_so) => Some(*is_so),
+            other => Some(other.as_number()? >= least),
+        }
+    };
+    let level = ability(&assessments(state, &InForce::of(state), resident));
+    let has_type = state.rows().text("resident", resident, "disab_type").is_some();
+    let found = [
+        ("dependent", level.map(|level| level >= 3.0)),
+        ("disabled", reaches("resident", "disab_level", 1.0).or(has_type.then_some(true))),
+        ("walking_aid", reaches("health_summary", "gait_aid", 1.0)),
+        ("vision", reaches("health_summary", "vision", 2.0)),
+        ("hearing", reaches("health_summary", "hearing", 2.0)),
+    ];
+    let needed = found.iter().filter(|it| it.1 == Some(true)).map(|it| it.0.to_owned());
+    found.iter().any(|it| it.1.is_some()).then(|| needed.collect())
 }
 
 /// When the newest rows of a resident happened, and their keys.

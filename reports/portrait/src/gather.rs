@@ -2,11 +2,11 @@
 
 use crate::in_force::InForce;
 use crate::row::{Row, text};
-use crate::{actions, care};
+use crate::{actions, care, devices};
 use cases::Alert;
 use features::{Part, Status};
 use replica::occupants::{age, housemates};
-use schema::table::{Cell, Table};
+use schema::table::Table;
 use schema::{EntityKind, civil, fixed};
 use scores::NewestScore;
 use state::State;
@@ -74,7 +74,7 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
     alerts.dedup_by_key(|alert| alert.alert_id.as_str());
     let care = care::of(state, &in_force, resident_key);
     let mut portrait = Portrait {
-        devices: dwelling_id.map_or_else(Vec::new, |id| devices(state, &in_force, id)),
+        devices: dwelling_id.map_or_else(Vec::new, |id| devices::of_home(state, &in_force, id)),
         tags: in_force.tags(keyed(state, "tag", resident_key)),
         relations: keyed(state, "relation", resident_key)
             .into_iter()
@@ -151,29 +151,6 @@ fn keyed(state: &State, table: &str, resident_key: &str) -> Vec<Row> {
     civil::table(table).map_or_else(Vec::new, |table: &Table| {
         state.rows().with_first_key(table, resident_key, usize::MAX)
     })
-}
-
-fn devices(state: &State, in_force: &InForce<'_>, dwelling: &str) -> Vec<Vec<Cell>> {
-    let devices = state.homes().devices_of_dwelling(dwelling);
-    devices
-        .filter_map(|id| state.rows().get("device", id.as_bytes()))
-        .filter(|row| in_force.is_device(row))
-        .map(|row| with_last_contact(state, row))
-        .collect()
-}
-
-/// The register learns of a device's last contact late or never, so a newer event counts, as in `device-health`.
-fn with_last_contact(state: &State, mut row: Row) -> Row {
-    let id = text("device", &row, "device_id").unwrap_or_default();
-    let series = state.features().series(EntityKind::Device, id);
-    let newest_us = series.filter_map(|series| Some(series.last()?.at_us)).max();
-    let column = civil::table("device").and_then(|table| table.position("last_seen"));
-    if let Some((cell, newest_us)) = column.and_then(|at| row.get_mut(at)).zip(newest_us)
-        && !matches!(cell, Cell::Time(seen_us) if *seen_us > newest_us)
-    {
-        *cell = Cell::Time(newest_us);
-    }
-    row
 }
 
 /// What a model reads and nobody has measured: no value, and these words for a status.

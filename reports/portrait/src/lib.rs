@@ -14,6 +14,7 @@
 mod actions;
 mod by_address;
 mod care;
+mod devices;
 mod find;
 mod gather;
 mod html;
@@ -24,6 +25,8 @@ mod row;
 mod sheet;
 mod site;
 
+pub use care::help_needed;
+pub use devices::{DEVICE_STATES, device, full_battery};
 pub use find::{FOUND_MAX, Search};
 pub use gather::{Explain, head, of};
 pub use message::{message, occupant, occupants_text, person};

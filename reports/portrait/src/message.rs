@@ -99,6 +99,7 @@ pub fn message(
     let older = cut(&mut timeline, TIMELINE_MAX);
     PersonPortrait {
         person: Some(person(portrait)),
+        restricted: false,
         born: resident.text("birth_ym"),
         marital: resident.text("marital"),
         disability: resident.text("disab_type"),
@@ -171,6 +172,10 @@ pub fn person(portrait: &Portrait) -> Person {
         age: portrait.age,
         sex: resident.text("sex"),
         living: resident.text("living"),
+        status: match resident.day_us("death_date") {
+            Some(_) => "deceased".to_owned(),
+            None => resident.text("status"),
+        },
         home: portrait.dwelling.as_ref().map(|_| PersonHome {
             street,
             community: called(&region),

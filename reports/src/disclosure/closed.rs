@@ -127,6 +127,19 @@ impl Closed {
         (first <= last).then(|| midnight(first).map(show_seconds))?
     }
 
+    /// The list of values, or the name of the rule.
+    pub(super) fn parts(&self) -> (Vec<String>, &'static str) {
+        let step = match self {
+            Self::Values(values) => return (values.iter().map(Choice::text).collect(), ""),
+            Self::Steps(Steps::Street) => "street",
+            Self::Steps(Steps::Community) => "community",
+            Self::Steps(Steps::MonthStart | Steps::MonthEnd) => "month",
+            Self::Steps(Steps::Today) => "today_or_month",
+            Self::Steps(Steps::Period | Steps::Any) => "",
+        };
+        (Vec::new(), step)
+    }
+
     /// What may be asked, for people.
     pub(super) fn allowed(&self) -> String {
         match self {

@@ -62,6 +62,16 @@ impl Default for Fewest {
     }
 }
 
+/// The limits of a parameter for readers of protected figures.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Allowed {
+    pub default: Option<String>,
+    /// Empty where there is no list.
+    pub values: Vec<String>,
+    /// `street`, `community`, `month` or `today_or_month`; empty where no such rule applies.
+    pub step: &'static str,
+}
+
 /// A report as a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct File {
@@ -162,21 +172,46 @@ impl Report {
         answer: &Answer,
         audience: Audience,
     ) -> Result<Answer, Error> {
-        let Audience::Figures(Fewest(fewest)) = audience else { return Ok(answer.clone()) };
+        Ok(self.protect_marked(binding, answer, audience)?.0)
+    }
+
+    /// [`Self::protect`], with the row and the column of each hidden figure.
+    pub fn protect_marked(
+        &self,
+        binding: &Binding,
+        answer: &Answer,
+        audience: Audience,
+    ) -> Result<(Answer, Vec<(usize, usize)>), Error> {
+        let mut hidden = Vec::new();
+        let Audience::Figures(Fewest(fewest)) = audience else {
+            return Ok((answer.clone(), hidden));
+        };
         self.check_closed(binding, answer.asked_us)?;
         let marks = self.marks()?;
         let mut answer = Protected::new(self, answer, fewest, Language::En)?.answer;
-        for (cell, (name, kind)) in
-            answer.rows.iter_mut().flat_map(|row| row.iter_mut().zip(&answer.columns))
-        {
-            match (&cell, kind) {
-                (Value::Text(_), _) if !marks.is_group(name) => *cell = Value::Null,
-                (Value::Int(whole), Kind::Real) => *cell = Value::Real(*whole as f64),
-                (Value::Real(real), Kind::Int) => *cell = Value::Int(real.round() as i64),
-                _ => {}
+        for (row, cells) in answer.rows.iter_mut().enumerate() {
+            for (at, (cell, (name, kind))) in cells.iter_mut().zip(&answer.columns).enumerate() {
+                match (&cell, kind) {
+                    (Value::Text(_), _) if !marks.is_group(name) => {
+                        *cell = Value::Null;
+                        hidden.push((row, at));
+                    }
+                    (Value::Int(whole), Kind::Real) => *cell = Value::Real(*whole as f64),
+                    (Value::Real(real), Kind::Int) => *cell = Value::Int(real.round() as i64),
+                    _ => {}
+                }
             }
         }
-        Ok(answer)
+        Ok((answer, hidden))
+    }
+
+    /// What readers of protected figures may give for a parameter at a local time.
+    pub fn allowed(&self, parameter: &Parameter, local_us: i64) -> Result<Allowed, Error> {
+        let default = self.choose(parameter, None, local_us).ok();
+        let closed = self.marks()?.allowed.get(&parameter.name);
+        let (values, step) =
+            closed.map_or_else(|| (Vec::from_iter(default.clone()), ""), Closed::parts);
+        Ok(Allowed { default, values, step })
     }
 
     /// The site's definition files whose SQL this report contains.

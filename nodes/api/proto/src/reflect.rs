@@ -77,7 +77,7 @@ macro_rules! value {
     ($($type:ty $(=> |$this:ident| $view:expr)?),*) => {$(
         impl Value for $type {
             fn clear(&mut self) {
-                *self = Self::default();
+                *self = <Self as Default>::default();
             }
             $(fn view(&mut self) -> View<'_> {
                 let $this = self;

@@ -59,6 +59,28 @@ pub(crate) fn size(limit: u32, default: usize, max: usize) -> usize {
     if limit == 0 { default } else { max.min(limit as usize) }
 }
 
+/// A page of a list in its own order, whose cursor is the key of an item.
+pub(crate) fn after_key<T>(
+    items: Vec<T>,
+    behind: &str,
+    limit: usize,
+    key: impl Fn(&T) -> &str,
+) -> Result<Page<T>, Status> {
+    let listed = match behind {
+        "" => 0,
+        last => 1 + items.iter().position(|item| key(item) == last).ok_or_else(bad_cursor)?,
+    };
+    Ok(Page::cut(items.into_iter().skip(listed), limit))
+}
+
+/// Waits until the warehouse has caught up with this node's state.
+pub(crate) async fn until_recorded(doors: &Doors) -> Result<(), Status> {
+    let index = doors.replica.machine().read().applied();
+    let recorded = doors.replica.recorded(index, RECORDED_WITHIN).await;
+    recorded
+        .ok_or_else(|| Status::unavailable("the newest entries are not recorded yet: ask again"))
+}
+
 pub(crate) fn bad_cursor() -> Status {
     Status::invalid_argument(
         "`behind` is no position in this list: pass what the previous page returned, or nothing to start again",
@@ -94,10 +116,7 @@ pub(crate) async fn query<T>(
     params: Vec<Cell>,
     item: impl Fn(&[Value]) -> T,
 ) -> Result<Page<T>, Status> {
-    let index = doors.replica.machine().read().applied();
-    let recorded = doors.replica.recorded(index, RECORDED_WITHIN).await;
-    recorded
-        .ok_or_else(|| Status::unavailable("the newest entries are not recorded yet: ask again"))?;
+    until_recorded(doors).await?;
     let rows = ask(doors, sql, params, replica::clock::now_us()).await?.rows;
     let total = rows.first().map_or(0, |row| number_at(row, row.len().saturating_sub(1)));
     let left_out = (total as u64).saturating_sub(rows.len() as u64);

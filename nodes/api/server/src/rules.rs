@@ -1,20 +1,28 @@
 //! Alert rules: the set in force, a new one, and those before.
 
 use crate::doors::Doors;
+use crate::paging::{self, Page};
 use inference::caller::acting;
 use inference::reading::reach;
 use proto::hearth::rules_server::Rules;
 use proto::hearth::{
-    GetRulesRequest, PushRulesRequest, RuleSet, RulesHistory, RulesHistoryRequest,
+    GetRulesRequest, PushRulesRequest, RuleSet, RulesHistory, RulesHistoryRequest, RulesTrial,
+    TrialAlert, TrialCount, TryRulesRequest,
 };
 use raft::ReadLevel;
-use rules::{RulePush, RuleVersion};
+use rules::{Comparison, Found, RulePush, RuleVersion};
+use schema::calendar::HOUR_US;
 use state::{self, Command, Reply};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 /// Longest actor or note, in bytes.
 const TEXT_BYTES_MAX: usize = 2_048;
+const TRIAL_HOURS_MAX: u32 = 744;
+const TRIAL_CHANGES_MAX: usize = 500;
+/// The defaults of `hearth rules try`.
+const WARM_UP_US: i64 = 48 * HOUR_US;
+const HANDLED_S: u32 = 3_600;
 
 #[derive(Clone, Debug)]
 pub(crate) struct RulesService {
@@ -89,6 +97,14 @@ impl Rules for RulesService {
         }
     }
 
+    async fn r#try(
+        &self,
+        request: Request<TryRulesRequest>,
+    ) -> Result<Response<RulesTrial>, Status> {
+        reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        trial(&self.doors, request.get_ref()).await.map(Response::new)
+    }
+
     async fn history(
         &self,
         request: Request<RulesHistoryRequest>,
@@ -98,6 +114,47 @@ impl Rules for RulesService {
         let sets = state.monitor().history.iter().rev().map(message).collect();
         Ok(Response::new(RulesHistory { sets, is_full: state.monitor().history.is_full() }))
     }
+}
+
+async fn trial(doors: &Doors, request: &TryRulesRequest) -> Result<RulesTrial, Status> {
+    if request.hours > TRIAL_HOURS_MAX {
+        return Err(Status::invalid_argument(format!("hours is 1 to {TRIAL_HOURS_MAX}")));
+    }
+    paging::until_recorded(doors).await?;
+    let until_us = doors.replica.raft().now_us();
+    let from_us =
+        until_us - i64::from(if request.hours == 0 { 24 } else { request.hours }) * HOUR_US;
+    let asked = serde_json::json!({
+        "rules": request.text, "from_us": from_us - WARM_UP_US, "to_us": until_us, "handled_s": HANDLED_S,
+    });
+    let (mut in_force, mut tried) = (Vec::new(), Vec::new());
+    for (set, alert) in crate::sql::try_rules(doors, &asked.to_string()).await? {
+        let found: Found =
+            serde_json::from_str(&alert).map_err(|error| Status::internal(error.to_string()))?;
+        if found.raised_us >= from_us {
+            if set == 0 { &mut in_force } else { &mut tried }.push(found);
+        }
+    }
+    let Comparison { kinds, added, missing } = Comparison::of(&in_force, &tried);
+    let changes = [("added", added), ("missing", missing)].into_iter().flat_map(|(change, all)| {
+        all.into_iter().map(move |found| TrialAlert {
+            change: change.to_owned(),
+            kind: found.alert,
+            severity: found.severity.as_str().to_owned(),
+            place: found.place,
+            raised_us: found.raised_us,
+            reason: found.reason,
+            hidden: Vec::new(),
+        })
+    });
+    let Page { items: changes, left_out } = Page::cut(changes, TRIAL_CHANGES_MAX);
+    let count = |(kind, (old, new)): (String, (usize, usize))| TrialCount {
+        kind,
+        in_force: old as u64,
+        tried: new as u64,
+    };
+    let kinds = kinds.into_iter().map(count).collect();
+    Ok(RulesTrial { kinds, changes, left_out, from_us, until_us })
 }
 
 fn message(version: &RuleVersion) -> RuleSet {

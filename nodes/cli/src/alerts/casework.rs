@@ -57,7 +57,7 @@ pub(crate) async fn linkage(client: &Client, command: LinkageCommand) -> anyhow:
         LinkageCommand::Show => {
             client
                 .call(|channel| async move {
-                    let request = GetLinkageRequest {};
+                    let request = GetLinkageRequest::default();
                     Ok(alerts_client(channel).get_linkage(request).await?.into_inner())
                 })
                 .await?

@@ -260,7 +260,7 @@ pub(crate) async fn input_zone(client: &Client) -> anyhow::Result<Zone> {
         return Ok(zone);
     }
     let linkage = client.call(|channel| async move {
-        Ok(alerts_client(channel).get_linkage(GetLinkageRequest {}).await?.into_inner())
+        Ok(alerts_client(channel).get_linkage(GetLinkageRequest::default()).await?.into_inner())
     });
     let linkage: toml::Table = linkage.await?.toml.parse().context("the linkage in force")?;
     let offset = linkage.get("utc_offset_min").and_then(toml::Value::as_integer);

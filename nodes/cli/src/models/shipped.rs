@@ -127,7 +127,11 @@ pub(crate) async fn push(
     let bytes = package.to_bytes();
     let parts: Vec<PushRequest> = bytes
         .chunks(CHUNK_BYTES)
-        .map(|chunk| PushRequest { author: author.to_owned(), chunk: chunk.to_vec() })
+        .map(|chunk| PushRequest {
+            author: author.to_owned(),
+            chunk: chunk.to_vec(),
+            ..PushRequest::default()
+        })
         .collect();
     let pushed =
         client

@@ -18,13 +18,14 @@ use ureq::Agent;
 /// The webhook, a robot, an SMS gateway or a mail server.
 pub struct Channel {
     pub(crate) name: String,
+    pub(crate) kind: &'static str,
     pub(crate) transport: Box<dyn Transport>,
     pub(crate) rate: Option<RateLimit>,
     pub(crate) sent: AtomicU64,
     pub(crate) failed: AtomicU64,
     pub(crate) reveals: bool,
-    roles: Vec<String>,
-    regions: Vec<String>,
+    pub(crate) roles: Vec<String>,
+    pub(crate) regions: Vec<String>,
 }
 
 impl std::fmt::Debug for Channel {
@@ -65,6 +66,7 @@ impl Channel {
         let (sent, failed, roles, regions) = Default::default();
         Self {
             name: name.to_owned(),
+            kind: WEBHOOK,
             transport,
             rate: None,
             reveals: false,
@@ -102,11 +104,11 @@ impl Channel {
         if let Some(region) = regions.iter().find(|code| code.parse::<u64>().is_err()) {
             return Err(format!("regions: {region:?} is not a region code"));
         }
-        let transport: Box<dyn Transport> = match (&robot, &sms, &email) {
-            (Some(robot), None, None) => Box::new(Robot::open(robot, agent, insecure)?),
-            (None, Some(sms), None) => Box::new(Sms::open(sms, agent, insecure)?),
+        let (kind, transport): (_, Box<dyn Transport>) = match (&robot, &sms, &email) {
+            (Some(robot), None, None) => ("robot", Box::new(Robot::open(robot, agent, insecure)?)),
+            (None, Some(sms), None) => ("sms", Box::new(Sms::open(sms, agent, insecure)?)),
             (None, None, Some(email)) => {
-                Box::new(Email::open(email, ca_file.as_deref(), timeout, insecure)?)
+                ("email", Box::new(Email::open(email, ca_file.as_deref(), timeout, insecure)?))
             }
             _ => return Err("set exactly one of robot, sms and email".to_owned()),
         };
@@ -117,7 +119,7 @@ impl Channel {
             }
             (own, None) => own.map(|own| RateLimit::new(own, own)),
         };
-        Ok(Self { rate, reveals: reveal, roles, regions, ..Self::new(&name, transport) })
+        Ok(Self { kind, rate, reveals: reveal, roles, regions, ..Self::new(&name, transport) })
     }
 
     pub(crate) fn takes(

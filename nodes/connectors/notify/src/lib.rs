@@ -11,6 +11,7 @@ mod expose;
 mod hold;
 mod keys;
 mod message;
+mod overview;
 mod pauses;
 mod peers;
 mod rate;
@@ -30,6 +31,7 @@ pub use channel::Channel;
 pub use edition::Edition;
 pub use expose::expose;
 pub use hold::{Hold, begin as hold_from_now_on};
+pub use overview::{list_channels, test_channel};
 pub use peers::{counted, learn, release, word};
 pub use report_delivery::ReportDelivery;
 pub use settings::{

@@ -1,7 +1,7 @@
 //! Everything that a table can be: a kind of list, a register, or a table of the site's own.
 
 use crate::words::{List, WORDS, WordList, key, split_brackets, unnumbered};
-use crate::{ListKind, Target};
+use crate::{ContactField, ListKind, Target};
 use schema::site::{self, Site, SiteTable};
 use schema::table::{Mode, Table};
 use schema::{civil, dictionary};
@@ -58,6 +58,17 @@ fn titles(table: &str, column: &'static str) -> Vec<&'static str> {
 }
 
 impl Kind {
+    /// With those of three contacts, if it has any.
+    pub(crate) fn all_targets(&self) -> Vec<Target> {
+        let fields = [ContactField::Name, ContactField::Relation, ContactField::Phone];
+        let contacts = (1..=3).flat_map(|nth| fields.map(|field| Target::Contact(nth, field)));
+        let own = self.targets.values().map(|(target, _)| target.clone());
+        let mut all: Vec<Target> = own.chain(contacts.filter(|_| self.has_contacts())).collect();
+        all.sort();
+        all.dedup();
+        all
+    }
+
     fn new(name: &str, list: List) -> Self {
         Self { name: name.to_owned(), list, is_own: false, targets: BTreeMap::new() }
     }

@@ -26,6 +26,8 @@ pub struct Recognised {
     /// Nothing may be imported until these are answered.
     pub questions: Vec<Question>,
     pub notes: Vec<String>,
+    /// What a column of this kind of table may become.
+    pub targets: Vec<Target>,
 }
 
 /// Plans the tables of one import. Parts of the same list get plans of the same name.
@@ -101,6 +103,7 @@ impl Planner<'_> {
         };
         if let Some(kind) = kind {
             found.plan = Some(self.plan(kind, &mut found)?);
+            found.targets = kind.all_targets();
         }
         Ok(found)
     }

@@ -151,8 +151,8 @@ mod tests {
         let listed = working.flat_map(|(_, line)| &line.calls).chain(&page.flight);
         for call in listed.chain(&page.free) {
             // The vault's handlers decide by the caller's rights which fields and people they serve.
-            let is_shared =
-                ["/SetIdentity", "/Reveal", "/reveal"].iter().any(|it| call.ends_with(it));
+            let shared = ["/SetIdentity", "/Reveal", "/reveal", "/Correct", "/UndoCorrection"];
+            let is_shared = shared.iter().any(|it| call.ends_with(it));
             assert!(seen.insert(call) || is_shared, "{call} stands twice");
         }
     }

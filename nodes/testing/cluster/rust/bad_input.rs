@@ -162,7 +162,7 @@ async fn a_wrong_question_is_answered_in_one_line() {
     let packages = [junk.map(|package| package.to_bytes()).ok(), Some(b"no package".to_vec())];
     for (bytes, word) in packages.into_iter().zip(["ONNX", "package"]) {
         let Some(bytes) = bytes else { continue };
-        let part = PushRequest { author: "li".to_owned(), chunk: bytes };
+        let part = PushRequest { author: "li".to_owned(), chunk: bytes, ..PushRequest::default() };
         let pushed = models_client(node.channel()).push(tokio_stream::iter([part])).await;
         refused(pushed, &[Code::InvalidArgument], &[word]);
     }

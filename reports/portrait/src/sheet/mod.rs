@@ -110,6 +110,7 @@ mod tests {
             sex: "F".to_owned(),
             living: "alone".to_owned(),
             home: Some(home),
+            ..Person::default()
         };
         let reason = PersonReason {
             feature: "falls_12m".to_owned(),

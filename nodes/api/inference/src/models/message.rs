@@ -26,17 +26,17 @@ pub(super) fn describe(
         Manifest::parse(&text).ok()
     };
     // Files are read while nobody waits for the state.
-    let (card, intended_use) = match detail {
+    let (card, manifest) = match detail {
         Detail::Line => (None, None),
-        Detail::Whole => {
-            let manifest = manifest();
-            let card = models.document(name, version, CARD);
-            (with_applies(card, manifest.as_ref()), manifest.map(|manifest| manifest.intended_use))
-        }
+        Detail::Whole => (models.document(name, version, CARD), manifest()),
     };
+    let card = with_applies(card, manifest.as_ref());
+    let (intended_use, titles) =
+        manifest.map(|it| (it.intended_use, it.reasons)).unwrap_or_default();
     let state = inference.replica.machine().read();
     let record = state.scoring().model(name, version)?;
     let known = state.scoring().registry.version(name, version).ok()?;
+    let gates = known.gates.and(&inference.serving.settings.models.gates);
     let mut message = ModelVersion {
         name: name.to_owned(),
         version: version.to_owned(),
@@ -56,8 +56,11 @@ pub(super) fn describe(
         share: u32::from(known.share),
         killed: state.scoring().registry.killed(name).map(killed).unwrap_or_default(),
         state_reason: known.reason.clone(),
-        gates: known.gates.and(&inference.serving.settings.models.gates).to_text(),
-        intended_use: intended_use.unwrap_or_default(),
+        gates: gates.to_text(),
+        gate_closed: gates.closed_by(&known.compared).unwrap_or_default(),
+        feature_titles: titles.iter().map(|(name, it)| (name.clone(), it.en.clone())).collect(),
+        feature_titles_zh: titles.into_iter().map(|(name, it)| (name, it.zh)).collect(),
+        intended_use,
         card: card.unwrap_or_default(),
         shadow: (!known.compared.is_empty()).then(|| shadow(&known.compared)),
         backfill: crate::views::backfill::of_model(&state, name, version),

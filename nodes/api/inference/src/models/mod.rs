@@ -2,4 +2,5 @@
 
 pub(crate) mod message;
 pub(crate) mod service;
+mod upload;
 pub mod watched;

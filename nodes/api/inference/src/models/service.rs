@@ -1,13 +1,14 @@
 //! Model packages in, and from one state of the registry to the next.
 
 use super::message::{Detail, describe};
+use super::upload::{Upload, receive};
 use crate::Inference;
 use crate::caller::acting;
 use crate::reading::reach;
 use crate::status::{from_raft, from_serving};
 use crate::views::backfill;
 use bytes::Bytes;
-use models::{CARD, Outcome, PACKAGE_BYTES_MAX, Package, Status as Stage};
+use models::{CARD, Outcome, Package, Status as Stage};
 use proto::hearth::models_server::Models;
 use proto::hearth::{
     ChangeModelRequest, ListModelsRequest, ListModelsResponse, ModelVersion, PushRequest,
@@ -47,22 +48,12 @@ impl Models for ModelsService {
         &self,
         request: Request<Streaming<PushRequest>>,
     ) -> Result<Response<ModelVersion>, Status> {
-        let mut stream = request.into_inner();
-        let (mut author, mut bytes) = (String::new(), Vec::new());
-        while let Some(part) = stream.message().await? {
-            if author.is_empty() {
-                author = part.author;
-            }
-            bytes.extend_from_slice(&part.chunk);
-            if bytes.len() > PACKAGE_BYTES_MAX {
-                return Err(Status::invalid_argument(format!(
-                    "a package may have {PACKAGE_BYTES_MAX} bytes"
-                )));
-            }
-        }
-        let package = Package::from_bytes(&bytes).map_err(|error| from_serving(&error.into()))?;
-        drop(bytes);
-        register(&self.inference, package, acting(&author)).await.map(Response::new)
+        let Upload { package, author, is_loose } = receive(request.into_inner()).await?;
+        let lacks = package.lacks().into_iter().filter(|_| is_loose);
+        let notes: Vec<String> = lacks.map(|it| format!("the package has no {it}")).collect();
+        let mut pushed = register(&self.inference, package, acting(&author)).await?;
+        pushed.notes.extend(notes);
+        Ok(Response::new(pushed))
     }
 
     async fn list(

@@ -1,12 +1,14 @@
 //! Accounts as messages have them, and back.
 
 use access::{
-    Account, Area, Caller, CallerKind, Cause, Emergency, Grant, Pass, Proposal, Right, Role,
+    AccessStep, Account, Area, Caller, CallerKind, Cause, Emergency, Grant, Pass, Proposal, Right,
+    Role,
 };
 use inference::status::from_refusal;
 use policies::Date;
 use proto::hearth::{
-    AccountEntry, ListAccountsRequest, ListAccountsResponse, Myself, PassEntry, RoleEntry, Waiting,
+    AccountEntry, CodeTitle, GrantEntry, ListAccountsRequest, ListAccountsResponse, Myself,
+    PassEntry, RoleEntry, Waiting,
 };
 use schema::Class;
 use schema::Zone;
@@ -81,13 +83,42 @@ pub(crate) fn accounts(
         totp: access.has_totp(&account.name),
         feeds: access.feeds_of(&account.name).to_vec(),
         passes: access.passes_of(&account.name).map(pass).collect(),
+        roles: grants(&account.grants, state.zone()),
+        password: match &account.password {
+            _ if !account.subject.is_empty() => "provider",
+            None => "none",
+            Some(password) if password.is_temporary => "temporary",
+            Some(_) => "own",
+        }
+        .to_owned(),
     });
     let roles = access.roles().all().filter(|_| asked.roles).map(role);
-    let proposals = access.proposals(now_us).filter(|_| caller.area == Area::Whole).map(proposal);
+    let proposals = access
+        .proposals(now_us)
+        .filter(|_| caller.area == Area::Whole)
+        .map(|it| proposal(it, state.zone()));
     let mut people = Vec::new();
     let emergencies = emergencies(state, caller).map(|each| emergency(each, caller, &mut people));
     let waiting = proposals.chain(emergencies).collect();
-    (ListAccountsResponse { accounts: accounts.collect(), roles: roles.collect(), waiting }, people)
+    let rights = Right::ALL.iter().filter(|_| asked.roles).map(|right| CodeTitle {
+        code: right.as_str().to_owned(),
+        title: right.title().en.clone(),
+        title_zh: right.title().zh.clone(),
+    });
+    let (accounts, roles, rights) = (accounts.collect(), roles.collect(), rights.collect());
+    (ListAccountsResponse { accounts, roles, waiting, rights }, people)
+}
+
+fn grants(grants: &[Grant], zone: &Zone) -> Vec<GrantEntry> {
+    let entry = |grant: &Grant| GrantEntry {
+        role: grant.role.clone(),
+        regions: grant.area.prefixes().unwrap_or_default().to_vec(),
+        until: grant
+            .ends_us
+            .map(|us| zone.text(us - 1).chars().take(10).collect())
+            .unwrap_or_default(),
+    };
+    grants.iter().map(entry).collect()
 }
 
 fn pass(pass: &Pass) -> PassEntry {
@@ -115,24 +146,56 @@ fn role(role: &Role) -> RoleEntry {
     }
 }
 
-fn proposal(proposal: &Proposal) -> Waiting {
+fn proposal(proposal: &Proposal, zone: &Zone) -> Waiting {
+    let mut roles = Vec::new();
+    let (account, detail) = match &proposal.step {
+        AccessStep::SetAccount(_, wanted) => {
+            roles = grants(&wanted.grants, zone);
+            (wanted.name.as_str(), String::new())
+        }
+        AccessStep::SetPassword(_, name, _)
+        | AccessStep::Lock(_, name)
+        | AccessStep::Unlock(_, name)
+        | AccessStep::Remove(_, name)
+        | AccessStep::DropRole(_, name)
+        | AccessStep::ResetTotp(_, name) => (name.as_str(), String::new()),
+        AccessStep::IssueToken(_, token) => (token.account.as_str(), token.scope.to_string()),
+        AccessStep::SetFeeds(_, name, feeds) => (name.as_str(), feeds.join(", ")),
+        AccessStep::SetRole(_, role) => {
+            let sql = if role.free_sql { "; free_sql" } else { "" };
+            (role.name.as_str(), format!("{}; {}{sql}", role.rights, word(role.class)))
+        }
+        AccessStep::SetSettings(_, settings) => {
+            ("", serde_json::to_string(settings).unwrap_or_default())
+        }
+        _ => ("", String::new()),
+    };
     Waiting {
         number: proposal.number,
         kind: "proposal".to_owned(),
         by: proposal.step.by().map_or_else(String::new, |by| by.name.clone()),
         at_us: proposal.at_us,
         what: proposal.step.as_str().to_owned(),
+        account: account.to_owned(),
+        roles,
+        detail,
+        ..Waiting::default()
     }
 }
 
 fn emergency(emergency: &Emergency, caller: &Caller, people: &mut Vec<String>) -> Waiting {
+    let mut about = Waiting::default();
     let what = match &emergency.cause {
         Cause::Glass { resident, reason, .. } if caller.rights().has(Right::Audit) => {
             people.push(resident.clone());
+            (about.resident_key, about.reason) = (resident.clone(), reason.clone());
             format!("portrait of {resident}: {reason}")
         }
         Cause::Glass { .. } => "a portrait (resident and reason not shown)".to_owned(),
-        Cause::Reset { account } => format!("password of {account} set at a node's data folder"),
+        Cause::Reset { account } => {
+            about.account.clone_from(account);
+            format!("password of {account} set at a node's data folder")
+        }
     };
     Waiting {
         number: emergency.number,
@@ -140,6 +203,7 @@ fn emergency(emergency: &Emergency, caller: &Caller, people: &mut Vec<String>) -
         by: emergency.by.clone(),
         at_us: emergency.at_us,
         what,
+        ..about
     }
 }
 

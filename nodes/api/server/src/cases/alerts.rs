@@ -1,19 +1,22 @@
 //! Alerts out, actions in.
 
 use super::message::alert_message;
-use super::{casework, family_feed, silences};
+use super::{casework, family_feed, shifts, silences};
 use crate::doors::Doors;
 use crate::paging::{self, Page};
+use crate::people::curves;
 use cases::{Action, CaseStep, Work};
 use futures::stream::BoxStream;
 use inference::caller::{acting, current};
 use inference::reading::{check_resumed, history, reach};
 use proto::hearth::alerts_server::Alerts;
 use proto::hearth::{
-    ActRequest, Alert, BeginSilenceRequest, EndSilenceRequest, FamilyFeedRequest, FamilyUpdate,
-    GetLinkageRequest, Linkage, ListAlertsRequest, ListAlertsResponse, ListNoticesRequest,
-    ListNoticesResponse, ListRostersRequest, ListRostersResponse, ListSilencesRequest,
-    ListSilencesResponse, Roster, SetLinkageRequest, SetRosterRequest, Silence, WatchAlertsRequest,
+    AcceptHandoverRequest, ActRequest, Alert, BeginSilenceRequest, Curves, EndSilenceRequest,
+    FamilyFeedRequest, FamilyUpdate, GetCaseCurvesRequest, GetLinkageRequest, HandOverRequest,
+    Handover, Linkage, ListAlertsRequest, ListAlertsResponse, ListHandoversRequest,
+    ListHandoversResponse, ListNoticesRequest, ListNoticesResponse, ListRostersRequest,
+    ListRostersResponse, ListSilencesRequest, ListSilencesResponse, LogCallRequest, Roster,
+    SetLinkageRequest, SetRosterRequest, Silence, WatchAlertsRequest,
 };
 use raft::ReadLevel;
 use state::{self, Command, Reply};
@@ -121,12 +124,48 @@ impl Alerts for AlertsService {
         Ok(Response::new(Box::pin(feed)))
     }
 
+    async fn log_call(&self, request: Request<LogCallRequest>) -> Result<Response<Alert>, Status> {
+        shifts::log_call(&self.doors, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn get_curves(
+        &self,
+        request: Request<GetCaseCurvesRequest>,
+    ) -> Result<Response<Curves>, Status> {
+        reach(&self.doors.replica, request.metadata(), ReadLevel::Local).await?;
+        curves::of_case(&self.doors, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn hand_over(
+        &self,
+        request: Request<HandOverRequest>,
+    ) -> Result<Response<Handover>, Status> {
+        reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        shifts::hand_over(&self.doors, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn accept_handover(
+        &self,
+        request: Request<AcceptHandoverRequest>,
+    ) -> Result<Response<Handover>, Status> {
+        reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        shifts::accept(&self.doors, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn list_handovers(
+        &self,
+        request: Request<ListHandoversRequest>,
+    ) -> Result<Response<ListHandoversResponse>, Status> {
+        reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        shifts::list(&self.doors.replica.machine().read(), request.get_ref()).map(Response::new)
+    }
+
     async fn get_linkage(
         &self,
         request: Request<GetLinkageRequest>,
     ) -> Result<Response<Linkage>, Status> {
         reach(&self.doors.replica, request.metadata(), ReadLevel::Linearizable).await?;
-        casework::linkage(&self.doors).map(Response::new)
+        casework::linkage(&self.doors, request.get_ref().history).await.map(Response::new)
     }
 
     async fn set_linkage(

@@ -4,8 +4,8 @@ use crate::doors::Doors;
 use crate::paging::{self, Page};
 use inference::caller::{acting, current};
 use proto::hearth::{
-    Alert, Linkage, ListNoticesRequest, ListNoticesResponse, ListRostersResponse, Notice, Roster,
-    SetLinkageRequest, SetRosterRequest,
+    Alert, Linkage, LinkageChange, ListNoticesRequest, ListNoticesResponse, ListRostersResponse,
+    Notice, Roster, SetLinkageRequest, SetRosterRequest,
 };
 use serde::de::DeserializeOwned;
 use state::{self, Command, Reply};
@@ -17,8 +17,22 @@ const TOML_BYTES_MAX: usize = 1 << 20;
 const NOTICES_MAX: usize = 1_000;
 const ACTOR_BYTES_MAX: usize = 128;
 
-pub(super) fn linkage(doors: &Doors) -> Result<Linkage, Status> {
-    linkage_message(&doors.replica.machine().read().cases().casework.linkage)
+const LINKAGE_CHANGES: &str = "
+    SELECT version, any_value(actor), epoch_us(min(ts)), count(*) OVER () FROM linkage_policy
+    GROUP BY version ORDER BY version DESC LIMIT 50";
+
+pub(super) async fn linkage(doors: &Doors, with_history: bool) -> Result<Linkage, Status> {
+    let mut message = linkage_message(&doors.replica.machine().read().cases().casework.linkage)?;
+    if with_history {
+        let change = |row: &[reports::Value]| LinkageChange {
+            version: paging::number_at(row, 0) as u32,
+            actor: paging::text_at(row, 1),
+            at_us: paging::number_at(row, 2),
+            hidden: Vec::new(),
+        };
+        message.changes = paging::query(doors, LINKAGE_CHANGES, Vec::new(), change).await?.items;
+    }
+    Ok(message)
 }
 
 pub(super) async fn set_linkage(
@@ -102,6 +116,10 @@ fn parse<T: DeserializeOwned>(what: &str, text: &str) -> Result<T, Status> {
             text.len()
         )));
     }
+    if text.trim_start().starts_with('{') {
+        return serde_json::from_str(text)
+            .map_err(|error| Status::invalid_argument(format!("{what}: {error}")));
+    }
     toml::from_str(text).map_err(|error| {
         let line = error.span().map_or(1, |span| {
             text.get(..span.start).map_or(1, |before| before.matches('\n').count() + 1)
@@ -118,18 +136,25 @@ async fn propose(doors: &Doors, command: &Command) -> Result<(), Status> {
     }
 }
 
+/// As TOML and as JSON.
+fn texts(value: &impl serde::Serialize) -> Result<(String, String), Status> {
+    let both = toml::to_string(value).ok().zip(serde_json::to_string(value).ok());
+    both.ok_or_else(|| Status::internal("this configuration has no text"))
+}
+
 fn linkage_message(linkage: &cases::Linkage) -> Result<Linkage, Status> {
-    let toml = toml::to_string(linkage).map_err(|error| Status::internal(error.to_string()))?;
-    Ok(Linkage { version: linkage.version, toml, unknown_kinds: Vec::new() })
+    let (toml, json) = texts(linkage)?;
+    Ok(Linkage { version: linkage.version, toml, json, ..Linkage::default() })
 }
 
 fn roster_message(state: &state::State, roster: &cases::Roster) -> Result<Roster, Status> {
-    let toml = toml::to_string(roster).map_err(|error| Status::internal(error.to_string()))?;
+    let (toml, json) = texts(roster)?;
     Ok(Roster {
         level: roster.level,
         region: roster.region.clone(),
         version: roster.version,
         toml,
+        json,
         on_duty: state.cases().on_duty(roster, state.clock_us()),
     })
 }

@@ -1,5 +1,6 @@
 //! The state's words into protocol messages and back.
 
+use crate::people::places::home;
 use proto::hearth;
 
 pub(crate) fn alert_message(state: &state::State, alert: &cases::Alert) -> hearth::Alert {
@@ -48,8 +49,16 @@ pub(crate) fn alert_message(state: &state::State, alert: &cases::Alert) -> heart
         told: alert.told.iter().map(told_message).collect(),
         devices: alert.devices.clone(),
         unanswered_since_us: alert.unanswered_since_us(),
+        home: Some(home(state, &alert.dwelling_id, &alert.region)),
+        calls: alert.history.iter().filter_map(call_message).collect(),
         hidden: Vec::new(),
     }
+}
+
+fn call_message(step: &cases::Transition) -> Option<hearth::CaseCall> {
+    let cases::Call { whom, result, note } = cases::Call::of(step)?;
+    let (actor, result) = (step.actor.clone(), result.as_str().to_owned());
+    Some(hearth::CaseCall { actor, at_us: step.at_us, whom, result, note })
 }
 
 fn told_message(told: &cases::Told) -> hearth::Told {

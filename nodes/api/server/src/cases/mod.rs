@@ -5,4 +5,5 @@ pub(crate) mod casework;
 pub(crate) mod family_feed;
 pub(crate) mod message;
 pub(crate) mod open_cases;
+mod shifts;
 pub(crate) mod silences;

@@ -8,13 +8,13 @@ use super::service::member_message;
 use crate::doors::Doors;
 use inference::status::from_raft;
 use proto::hearth::backup_part::Part;
-use proto::hearth::{BackupFile, BackupHead, BackupPart};
+use proto::hearth::{BackupFile, BackupHead, BackupPart, ListBackupsResponse};
 use raft::{KeptFile, ReadLevel};
 use replica::StateCopy;
 use replica::reading::reach_level;
 use replica::voters;
 use sha2::{Digest as _, Sha256};
-use state::{Command, Digest};
+use state::{Command, DeskStep, Digest, Level, SentBackup, State};
 use std::io::{Read as _, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -51,15 +51,49 @@ pub(crate) async fn send(doors: &Arc<Doors>, to: &Parts) -> Result<(), Status> {
     wait_recorded(doors, head.log_index).await?;
     head.agreed = agreed(doors, &head).await?;
     let mut sending = Sending::new(to, doors.replica.settings().raft.snapshot_mib_per_s << 20);
+    let mut sent = SentBackup {
+        actor: inference::caller::current().name.clone(),
+        node: head.node_id,
+        log_index: head.log_index,
+        at_us: head.time_us,
+        bytes: state.size(),
+        agreed: head.agreed,
+    };
     sending.part(Part::Head(head)).await?;
     sending.file(&path, state, Vec::new()).await?;
     for id in files {
         let raft = doors.replica.raft();
         let file = raft.fetch_blob(&id).await.map_err(|error| from_raft(&error))?;
         let path = raft.blob_path(&id).unwrap_or_default();
+        sent.bytes += file.size();
         sending.file(&path, file, id.to_vec()).await?;
     }
+    // In a task, because the client may hang up as soon as it has the last byte.
+    tokio::spawn(note(Arc::clone(doors), sent));
     Ok(())
+}
+
+/// A backup is whole without its line in the list.
+async fn note(doors: Arc<Doors>, sent: SentBackup) {
+    if doors.replica.machine().read().level() < Level::DESK {
+        return;
+    }
+    let command = Command::StepDesk(Box::new(DeskStep::NoteBackup(sent)));
+    if let Err(error) = doors.replica.propose(&command).await {
+        tracing::warn!(%error, "a backup was sent, but is not listed");
+    }
+}
+
+pub(super) fn list(state: &State) -> ListBackupsResponse {
+    let backups = state.desk().backups.iter().map(|sent| proto::hearth::SentBackup {
+        at_us: sent.at_us,
+        actor: sent.actor.clone(),
+        node_id: sent.node,
+        log_index: sent.log_index,
+        bytes: sent.bytes,
+        agreed: sent.agreed,
+    });
+    ListBackupsResponse { backups: backups.collect() }
 }
 
 /// Writes the state to a file, which the node seals as its own. Says what it is, and which files it names;

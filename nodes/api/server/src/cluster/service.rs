@@ -3,13 +3,14 @@
 use super::{backup, lake};
 use crate::doors::Doors;
 use inference::caller::acting;
-use inference::status::from_raft;
+use inference::status::{from_raft, from_refusal};
 use proto::hearth::cluster_server::Cluster;
 use proto::hearth::{
     BackupPart, BackupRequest, ChangeMembershipRequest, Divergence, FinishUpgradeRequest,
-    GetNoticesHoldRequest, Member, NoticesHold, ReleaseNoticesRequest, SealMonthsRequest,
-    SnapshotRequest, StatusRequest, StatusResponse, TransferLeadershipRequest, VerifyLakeRequest,
-    Visible,
+    GetNoticesHoldRequest, ListBackupsRequest, ListBackupsResponse, ListChannelsRequest,
+    ListChannelsResponse, Member, NoticesHold, ReleaseNoticesRequest, SealMonthsRequest,
+    SnapshotRequest, StatusRequest, StatusResponse, TestChannelRequest, TestChannelResponse,
+    TransferLeadershipRequest, VerifyLakeRequest, Visible,
 };
 use replica::{Freshness, NotYet, Since, Standing};
 use std::collections::{BTreeMap, BTreeSet};
@@ -244,6 +245,42 @@ impl Cluster for ClusterService {
         released.map(Response::new).map_err(|error| {
             Status::unavailable(format!("the release could not be written down: {error}"))
         })
+    }
+
+    async fn list_backups(
+        &self,
+        request: Request<ListBackupsRequest>,
+    ) -> Result<Response<ListBackupsResponse>, Status> {
+        inference::reading::reach(&self.doors.replica, request.metadata(), raft::ReadLevel::Local)
+            .await?;
+        Ok(Response::new(backup::list(&self.doors.replica.machine().read())))
+    }
+
+    async fn list_channels(
+        &self,
+        _: Request<ListChannelsRequest>,
+    ) -> Result<Response<ListChannelsResponse>, Status> {
+        Ok(Response::new(notify::list_channels(&self.doors.notifier)))
+    }
+
+    async fn test_channel(
+        &self,
+        request: Request<TestChannelRequest>,
+    ) -> Result<Response<TestChannelResponse>, Status> {
+        let (notifier, request) = (Arc::clone(&self.doors.notifier), request.into_inner());
+        let object = format!("{:.64}", request.name);
+        self.doors.inference.audit.record_people(("test_channel", &object), Vec::new()).await?;
+        let sent = tokio::task::spawn_blocking(move || {
+            notify::test_channel(&notifier, &request.name, request.to.trim())
+        });
+        let error = sent
+            .await
+            .map_err(|_| Status::internal("the test ended early"))?
+            .map_err(from_refusal)?;
+        Ok(Response::new(TestChannelResponse {
+            delivered: error.is_none(),
+            error: error.unwrap_or_default(),
+        }))
     }
 
     async fn get_notices_hold(

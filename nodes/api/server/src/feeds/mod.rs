@@ -1,5 +1,7 @@
 //! Department feeds at the doors: declarations, rows as text, and how far each feed has come.
 
+mod codes;
+mod devices;
 mod door;
 mod expose;
 mod load;
@@ -11,6 +13,7 @@ pub(crate) mod site;
 mod table;
 mod web;
 
+pub(crate) use codes::code_titles;
 pub(crate) use door::take_lines;
 pub(crate) use expose::expose;
 pub(crate) use load::load;

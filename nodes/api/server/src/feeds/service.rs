@@ -1,9 +1,8 @@
 //! The gRPC service of feeds and dead letters.
 
 use super::door::answer_load;
-use super::references;
-use super::site;
 use super::table::feed_rows;
+use super::{codes, devices, references, site};
 use crate::doors::Doors;
 use crate::paging::{self, Page};
 use formats::FeedReading;
@@ -11,7 +10,8 @@ use inference::status::from_raft;
 use proto::hearth::feeds_server::Feeds;
 use proto::hearth::{
     AppendRowsRequest, AppendRowsResponse, DeadLetter, FeedStatus, FindUnknownKeysRequest,
-    FindUnknownKeysResponse, ListDeadLettersRequest, ListDeadLettersResponse, ListFeedsRequest,
+    FindUnknownKeysResponse, ListCodesRequest, ListCodesResponse, ListDeadLettersRequest,
+    ListDeadLettersResponse, ListDevicesRequest, ListDevicesResponse, ListFeedsRequest,
     ListFeedsResponse, PushFeedRequest,
 };
 use proto::hearth::{ChangeSiteRequest, GetSiteRequest, SiteDeclarations};
@@ -206,6 +206,23 @@ impl Feeds for FeedsService {
         _: Request<GetSiteRequest>,
     ) -> Result<Response<SiteDeclarations>, Status> {
         site::list(&self.doors).await.map(Response::new)
+    }
+
+    async fn list_devices(
+        &self,
+        request: Request<ListDevicesRequest>,
+    ) -> Result<Response<ListDevicesResponse>, Status> {
+        inference::reading::reach(&self.doors.replica, request.metadata(), ReadLevel::Local)
+            .await?;
+        devices::list(&self.doors, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn list_codes(
+        &self,
+        request: Request<ListCodesRequest>,
+    ) -> Result<Response<ListCodesResponse>, Status> {
+        let site = Arc::clone(self.doors.replica.machine().read().rows().site());
+        codes::list(&site, request.into_inner().columns).map(Response::new)
     }
 
     async fn dead_letters(

@@ -83,9 +83,18 @@ fn admit(state: &State, request: &SetIdentityRequest) -> Result<Option<String>, 
     }
     let may_correct =
         [Right::RunFeeds, Right::PersonRights].iter().any(|it| caller.rights().has(*it));
-    if !may_correct && !person_scope::is_only_staff(state, key) {
-        let said =
-            "the entry of a resident or a relative takes the right run_feeds or person_rights";
+    let is_staff = person_scope::is_only_staff(state, key);
+    // Whoever calls and visits people is the first to learn of a new number.
+    let sets_phones = caller.rights().has(Right::WorkOnCases)
+        && !is_staff
+        && request.name.is_none()
+        && request.email.is_none();
+    if !may_correct && is_staff && !caller.rights().has(Right::SetDuty) {
+        return Err(Status::permission_denied("the entry of staff takes the right set_duty"));
+    }
+    if !(may_correct || is_staff || sets_phones) {
+        let said = "the entry of a resident or a relative takes the right run_feeds or person_rights; \
+            work_on_cases sets only telephone numbers";
         return Err(Status::permission_denied(said));
     }
     // The key may become a resident's later.

@@ -7,7 +7,7 @@ use super::lists::{self, Planned};
 use super::{Imported, invalid};
 use crate::doors::Doors;
 use access::Area;
-use proto::hearth::{ImportOptions, ImportPlan, ImportQuestion, ImportResponse};
+use proto::hearth::{ImportColumn, ImportOptions, ImportPlan, ImportQuestion, ImportResponse};
 use recognition::{Options, Plan, Recognised, SourceTable};
 use registers::imports::{Kind, Operation};
 use schema::event::TIME_MIN_US;
@@ -154,16 +154,33 @@ fn message((table, recognised): (&SourceTable, &Recognised)) -> ImportPlan {
         text: it.text.clone(),
         choices: it.choices.clone(),
     });
-    let (name, toml) =
-        recognised.plan.as_ref().map(|it| (it.name.clone(), it.to_toml())).unwrap_or_default();
-    let rows = (table.rows.len() + table.rejected.len()) as u64;
     ImportPlan {
-        name,
-        toml,
         source: table.name(),
-        rows,
+        rows: (table.rows.len() + table.rejected.len()) as u64,
         kept: recognised.reused,
         questions: questions.collect(),
+        targets: recognised.targets.iter().map(ToString::to_string).collect(),
+        ..recognised.plan.as_ref().map(plan_message).unwrap_or_default()
+    }
+}
+
+pub(super) fn plan_message(plan: &Plan) -> ImportPlan {
+    let columns = plan.columns.iter().map(|it| (it.heading.as_str(), &it.target, ""));
+    let constants = plan.constants.iter().map(|it| ("", &it.target, it.value.as_str()));
+    let columns = columns.chain(constants).map(|(heading, target, value)| ImportColumn {
+        heading: heading.to_owned(),
+        target: target.to_string(),
+        value: value.to_owned(),
+    });
+    ImportPlan {
+        name: plan.name.clone(),
+        toml: plan.to_toml(),
+        kind: plan.table.as_deref().unwrap_or(plan.kind.name()).to_owned(),
+        department: plan.department.clone(),
+        snapshot: plan.snapshot,
+        title: plan.title.clone(),
+        columns: columns.collect(),
+        ..ImportPlan::default()
     }
 }
 

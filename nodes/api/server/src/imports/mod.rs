@@ -6,6 +6,7 @@
 mod absent;
 mod base;
 mod commit;
+pub(crate) mod correction;
 mod draft;
 mod files;
 mod lists;
@@ -15,7 +16,7 @@ mod review;
 mod service;
 
 pub(crate) use files::{Input, import};
-pub(crate) use service::{ImportsService, template};
+pub(crate) use service::{ImportsService, detached, template};
 
 /// The bytes of all files of one import.
 pub(crate) const UPLOAD_BYTES_MAX: usize = 256 << 20;

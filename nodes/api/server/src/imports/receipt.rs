@@ -1,6 +1,7 @@
 //! Receipts as messages, and who may see them.
 
 use super::commit::catch_up;
+use super::correction::is_correction;
 use super::draft::Draft;
 use crate::doors::Doors;
 use access::{Area, Caller};
@@ -17,7 +18,8 @@ pub(super) fn is_visible(caller: &Caller, import: &Import) -> bool {
     (caller.area == Area::Whole && caller.may_send_any_feed())
         || (header.actor == caller.name
             && header.area == caller.area.to_string()
-            && header.lists.iter().all(|it| caller.may_send_feed(&it.plan, &it.department)))
+            && (is_correction(header)
+                || header.lists.iter().all(|it| caller.may_send_feed(&it.plan, &it.department))))
 }
 
 pub(super) fn find(imports: &Imports, id: u64) -> Result<&Import, Status> {
@@ -43,6 +45,7 @@ pub(super) fn add_checked(draft: &mut Draft) -> Result<(), Status> {
 pub(super) fn message(id: u64, import: &Import, now_us: i64) -> ImportReceipt {
     let kind = match import.header.kind {
         Kind::Files => "files",
+        Kind::Load { .. } if is_correction(&import.header) => "correction",
         Kind::Load { .. } => "load",
         Kind::Decision => "decision",
         Kind::Merge => "merge",

@@ -1,7 +1,7 @@
 //! The gRPC service of imports, and the HTTP route of their templates.
 
 use super::commit::{self, Drafter, Progress, TURN_WITHIN, busy, catch_up};
-use super::files::{Input, import_asking};
+use super::files::{Input, import_asking, plan_message};
 use super::{Imported, UPLOAD_BYTES_MAX, internal, invalid, load, receipt, review};
 use crate::doors::Doors;
 use crate::paging::{self, Page};
@@ -38,9 +38,9 @@ pub(crate) struct ImportsService {
 }
 
 /// Runs work that must not stop halfway when its caller disconnects.
-async fn detached(
-    work: impl Future<Output = Result<ImportReceipt, Status>> + Send + 'static,
-) -> Answer<ImportReceipt> {
+pub(crate) async fn detached<T: Send + 'static>(
+    work: impl Future<Output = Result<T, Status>> + Send + 'static,
+) -> Answer<T> {
     tokio::spawn(within(current(), work)).await.map_err(internal)?.map(Response::new)
 }
 
@@ -167,11 +167,9 @@ impl Imports for ImportsService {
         catch_up(&self.doors).await?;
         let plans =
             self.doors.replica.machine().read().registers().imports.plans.clone().into_iter();
-        let plans = plans.map(|(name, (_, toml))| ImportPlan {
-            name,
-            toml,
-            kept: true,
-            ..ImportPlan::default()
+        let plans = plans.map(|(name, (_, toml))| {
+            let plan = recognition::Plan::from_toml(&toml).map(|plan| plan_message(&plan));
+            ImportPlan { name, toml, kept: true, ..plan.unwrap_or_default() }
         });
         Ok(Response::new(ListImportPlansResponse { plans: plans.collect() }))
     }

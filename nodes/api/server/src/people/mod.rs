@@ -1,21 +1,27 @@
 //! Residents over gRPC and HTTP: found by what people know of them, shown whole, on one sheet.
 
+pub(crate) mod curves;
 mod happenings;
+mod outlines;
 mod pages;
+pub(crate) mod places;
 
 use crate::access::guard::carry_out;
 use crate::access::people::{self, portrait_of};
 use crate::doors::Doors;
 use crate::identities::{self, from_vault, residents_known_by};
+use crate::imports::{correction, detached};
 use crate::paging::{self, Page};
 use inference::caller::current;
 use inference::reading::reach;
 use portrait::{FOUND_MAX, Search};
 use proto::hearth::people_server::People;
 use proto::hearth::{
-    FindPeopleRequest, FindPeopleResponse, ForgetRequest, ForgetResponse, GetPortraitRequest,
-    ListHappeningsRequest, ListHappeningsResponse, PersonPortrait, RevealRequest, RevealResponse,
-    SetIdentityRequest, SetIdentityResponse,
+    CorrectRequest, Curves, FindPeopleRequest, FindPeopleResponse, ForgetRequest, ForgetResponse,
+    GetCurvesRequest, GetPortraitRequest, ImportReceipt, ListHappeningsRequest,
+    ListHappeningsResponse, ListPlacesRequest, ListPlacesResponse, ListResidentsRequest,
+    PersonPortrait, ResidentRecord, RevealRequest, RevealResponse, SetIdentityRequest,
+    SetIdentityResponse, UndoCorrectionRequest,
 };
 use raft::ReadLevel;
 use replica::identities::{Vault, unlock};
@@ -88,6 +94,54 @@ impl People for PeopleService {
         identities::set(&self.doors, &request.into_inner()).await.map(Response::new)
     }
 
+    async fn list_places(
+        &self,
+        request: Request<ListPlacesRequest>,
+    ) -> Result<Response<ListPlacesResponse>, Status> {
+        reach(&self.doors.replica, request.metadata(), ReadLevel::Local).await?;
+        places::list(&self.doors.replica.machine().read(), request.get_ref()).map(Response::new)
+    }
+
+    async fn list_residents(
+        &self,
+        request: Request<ListResidentsRequest>,
+    ) -> Result<Response<FindPeopleResponse>, Status> {
+        reach(&self.doors.replica, request.metadata(), ReadLevel::Local).await?;
+        places::residents(&self.doors.replica.machine().read(), request.get_ref())
+            .map(Response::new)
+    }
+
+    async fn get_curves(
+        &self,
+        request: Request<GetCurvesRequest>,
+    ) -> Result<Response<Curves>, Status> {
+        reach(&self.doors.replica, request.metadata(), ReadLevel::Local).await?;
+        curves::of_resident(&self.doors, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn get_record(
+        &self,
+        request: Request<GetPortraitRequest>,
+    ) -> Result<Response<ResidentRecord>, Status> {
+        correction::get(&self.doors, &request.get_ref().resident_key).await.map(Response::new)
+    }
+
+    async fn correct(
+        &self,
+        request: Request<CorrectRequest>,
+    ) -> Result<Response<ResidentRecord>, Status> {
+        let (doors, request) = (Arc::clone(&self.doors), request.into_inner());
+        detached(async move { correction::correct(&doors, &request).await }).await
+    }
+
+    async fn undo_correction(
+        &self,
+        request: Request<UndoCorrectionRequest>,
+    ) -> Result<Response<ImportReceipt>, Status> {
+        let (doors, id) = (Arc::clone(&self.doors), request.into_inner().correction_id);
+        detached(async move { correction::undo(&doors, id).await }).await
+    }
+
     async fn forget(
         &self,
         request: Request<ForgetRequest>,
@@ -135,7 +189,11 @@ fn why(
 
 pub(super) async fn message_of(doors: &Doors, resident: &str) -> Result<PersonPortrait, Status> {
     let (found, index, _) = portrait_of(doors, resident).await?;
-    Ok(portrait::message(&found, (index, replica::clock::now_us()), &doors.zone()))
+    let message = portrait::message(&found, (index, replica::clock::now_us()), &doors.zone());
+    Ok(PersonPortrait {
+        restricted: doors.replica.machine().read().is_restricted(resident),
+        ..message
+    })
 }
 
 type Begin = fn(&str, &registers::FrozenRows) -> Result<Search, String>;
@@ -201,17 +259,16 @@ pub(super) async fn find(
         // A node that cannot open the vault must not say that there is nobody.
         vault.map_err(from_vault)?;
     }
-    let listed = match behind {
-        "" => 0,
-        last => 1 + keys.iter().position(|key| key == last).ok_or_else(paging::bad_cursor)?,
-    };
-    let page = Page::cut(keys.into_iter().skip(listed), limit);
-    let state = doors.replica.machine().read();
-    let person = |key: &String| Some(portrait::person(&portrait::head(&state, key)?));
-    Ok(FindPeopleResponse {
-        people: page.items.iter().filter_map(person).collect(),
-        more: page.left_out > 0,
-        behind: page.next_cursor(String::clone),
-        left_out: page.left_out,
-    })
+    let page = paging::after_key(keys, behind, limit, |key| key)?;
+    Ok(page_of(&doors.replica.machine().read(), &page))
+}
+
+fn page_of(state: &State, keys: &Page<impl AsRef<str>>) -> FindPeopleResponse {
+    let heads = keys.items.iter().filter_map(|key| portrait::head(state, key.as_ref()));
+    FindPeopleResponse {
+        people: heads.map(|head| portrait::person(&head)).collect(),
+        more: keys.left_out > 0,
+        behind: keys.next_cursor(|key| key.as_ref().to_owned()),
+        left_out: keys.left_out,
+    }
 }

@@ -6,7 +6,7 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use proto::hearth::PersonRecords;
 use replica::Replica;
 use replica::identities::identity_of;
-use schema::personal::Link;
+use schema::personal::{Link, mentions};
 use schema::{EntityKind, fixed};
 use state::State;
 use std::sync::Arc;
@@ -17,7 +17,8 @@ const MESSAGE_BYTES: usize = 1 << 20;
 /// What exports and receipts call the vault, which is no table.
 pub(super) const VAULT: &str = "identity_vault";
 
-pub(super) const DOCUMENTS: &str = "claim_document";
+/// The name of what is in no table, what an erasure does to it, and its rows.
+pub(super) type Kept = (&'static str, &'static str, Vec<String>);
 
 pub(super) fn records(
     replica: &Replica,
@@ -25,7 +26,9 @@ pub(super) fn records(
     subject: &Subject,
 ) -> Result<BoxStream<'static, Result<PersonRecords, Status>>, Status> {
     let entry = messages(VAULT, false, vault_entries(replica, key)?);
-    let entry = entry.chain(messages(DOCUMENTS, false, documents(&replica.machine().read(), key)));
+    let kept = stream::iter(in_state(&replica.machine().read(), key));
+    let entry = entry
+        .chain(kept.flat_map(|(name, outcome, rows)| messages(name, outcome != "erased", rows)));
     let windows = messages("feature_window", false, windows(&replica.machine().read(), key));
     let warehouse = Arc::clone(replica.warehouse());
     let tables = stream::iter(subject.selections()).then(move |selection: Selection| {
@@ -75,8 +78,25 @@ fn vault_entries(replica: &Replica, key: &str) -> Result<Vec<String>, Status> {
     entries.map(|entry| Ok(serde_json::json!(entry.map_err(from_vault)?).to_string())).collect()
 }
 
+pub(super) fn in_state(state: &State, key: &str) -> [Kept; 3] {
+    let desk = state.desk();
+    let marks = desk.evacuations.iter().filter(|(_, it)| it.names(key)).map(|(id, it)| {
+        let mark = it.mark_of(key);
+        serde_json::json!({ "evacuation_id": id, "title": it.title, "mark": mark }).to_string()
+    });
+    let notes = desk.handovers.newest_first().filter(|it| mentions(&it.note, key));
+    let notes = notes.map(|it| {
+        serde_json::json!({ "from": it.from, "at_us": it.at_us, "note": it.note }).to_string()
+    });
+    [
+        ("claim_document", "erased", documents(state, key)),
+        ("evacuation_roll", "erased", marks.collect()),
+        ("handover", "blanked", notes.collect()),
+    ]
+}
+
 /// Lists the stored documents, which `ReadDocument` returns.
-pub(super) fn documents(state: &State, key: &str) -> Vec<String> {
+fn documents(state: &State, key: &str) -> Vec<String> {
     let all = state.subsidies().claims.dossiers.documents_of(key);
     all.map(|(claim, it)| {
         serde_json::json!({ "claim_id": claim, "name": it.name, "bytes": it.file.bytes })

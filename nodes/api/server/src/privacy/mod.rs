@@ -57,12 +57,12 @@ impl PrivacyService {
         let replica = &self.0.replica;
         self.until_recorded(replica.machine().applied()).await?;
         let erased = replica.machine().read().erasures().get(key).map(Erasure::open_stays);
-        let documents = export::documents(&replica.machine().read(), key).len() as u64;
+        let kept = export::in_state(&replica.machine().read(), key);
         let has_entry = replica.machine().read().registers().identities.get(key).is_some();
         let (warehouse, key) = (Arc::clone(replica.warehouse()), key.to_owned());
         let found = tokio::task::spawn_blocking(move || {
             let subject = warehouse.subject(&key, &erased.unwrap_or_default())?;
-            let lines = receipt::lines(&warehouse, &subject, has_entry, documents)?;
+            let lines = receipt::lines(&warehouse, &subject, has_entry, &kept)?;
             let lines =
                 lines.ok_or_else(|| Status::not_found(format!("nothing is kept about {key:?}")))?;
             Ok((subject, lines))

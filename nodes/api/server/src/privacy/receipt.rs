@@ -16,7 +16,7 @@ pub(super) fn lines(
     warehouse: &Warehouse,
     subject: &Subject,
     has_entry: bool,
-    documents: u64,
+    kept: &[super::export::Kept],
 ) -> Result<Option<Vec<ReceiptLine>>, Status> {
     let (mut lines, mut is_known) = (Vec::new(), has_entry);
     if has_entry {
@@ -24,9 +24,14 @@ pub(super) fn lines(
         let [table, outcome, why] = [super::export::VAULT, "erased", why].map(str::to_owned);
         lines.push(ReceiptLine { table, rows: 1, outcome, why, until: String::new() });
     }
-    if documents > 0 {
-        let [table, outcome] = [super::export::DOCUMENTS, "erased"].map(str::to_owned);
-        lines.push(ReceiptLine { table, rows: documents, outcome, ..ReceiptLine::default() });
+    for (table, outcome, rows) in kept.iter().filter(|(.., rows)| !rows.is_empty()) {
+        let [table, outcome] = [*table, *outcome].map(str::to_owned);
+        lines.push(ReceiptLine {
+            table,
+            rows: rows.len() as u64,
+            outcome,
+            ..ReceiptLine::default()
+        });
     }
     for selection in subject.selections() {
         let (rows, year) = warehouse.count_selection(&selection)?;
@@ -80,7 +85,7 @@ pub(super) fn of_restriction(state: &State, key: &str, lift: bool) -> Result<Vec
             "The data stays stored, but is not scored, searched, reported or trained on.",
             "Alarms by rules (SOS, gas, smoke, inactivity) still open cases and notify people.",
             "Alarms by models stop. If the person lives alone, that includes fall detection by their devices.",
-            "The person is missing from lists made by SQL, including those for visits and evacuation.",
+            "The person is missing from lists made by SQL, including those for visits and evacuation. The roll of an evacuation that is started in the console has them.",
             "Payments that were granted continue. New entitlements are not looked for, but the person can apply.",
         ],
     };

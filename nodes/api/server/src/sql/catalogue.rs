@@ -7,7 +7,9 @@ use super::report_access::{Use, check_use};
 use super::values::{json_of, table};
 use crate::doors::Doors;
 use inference::caller::current;
-use proto::hearth::{DuplicateGroup, MeasureEntry, ReportEntry, SearchCatalogueRequest};
+use proto::hearth::{
+    CodeTitle, DimensionEntry, DuplicateGroup, MeasureEntry, ReportEntry, SearchCatalogueRequest,
+};
 use reports::{Entry, Parameter, Search};
 use serde_json::{Value, json};
 use std::borrow::Cow;
@@ -92,26 +94,44 @@ pub(super) async fn reports(
     request: &SearchCatalogueRequest,
 ) -> Result<Vec<ReportEntry>, Status> {
     let library = Library::of(doors)?;
-    let message = |Item { entry, parameters, .. }: Item<'_>| {
-        let Entry { id, title, question, domain, family, measures, codes, .. } = entry.into_owned();
-        let known = reports::DOMAINS.iter().find(|it| it.0 == domain);
-        let (zh, en) = known.map_or((&*domain, &*domain), |it| (it.1, it.2));
-        ReportEntry {
-            id,
-            domain_title: en.to_owned(),
-            domain_title_zh: zh.to_owned(),
-            domain,
-            family: family.unwrap_or_default(),
-            title: title.en,
-            title_zh: title.zh,
-            question: question.en,
-            question_zh: question.zh,
-            parameters: parameters.into_iter().map(|it| it.name).collect(),
-            measures,
-            codes,
-        }
-    };
+    let message = |item: Item<'_>| entry_message(item.entry.into_owned(), &item.parameters);
     Ok(usable(doors, &library, request, Use::Render).await?.into_iter().map(message).collect())
+}
+
+pub(super) fn entry_message(entry: Entry, parameters: &[Parameter]) -> ReportEntry {
+    let Entry { id, title, question, domain, family, measures, codes, .. } = entry;
+    let known = reports::DOMAINS.iter().find(|it| it.0 == domain);
+    let (zh, en) = known.map_or((&*domain, &*domain), |it| (it.1, it.2));
+    ReportEntry {
+        id,
+        domain_title: en.to_owned(),
+        domain_title_zh: zh.to_owned(),
+        domain,
+        family: family.unwrap_or_default(),
+        title: title.en,
+        title_zh: title.zh,
+        question: question.en,
+        question_zh: question.zh,
+        parameters: parameters.iter().map(|it| it.name.clone()).collect(),
+        measures,
+        codes,
+    }
+}
+
+/// The dimensions of these measures.
+pub(super) fn dimensions(library: &Library, measures: &[MeasureEntry]) -> Vec<DimensionEntry> {
+    let names: BTreeSet<&String> = measures.iter().flat_map(|it| &it.dimensions).collect();
+    let used = library.metrics().model().dimensions().iter().filter(|it| names.contains(it.0));
+    used.map(|(name, dimension)| {
+        let values = dimension.values.iter().map(|(code, words)| CodeTitle {
+            code: code.clone(),
+            title: words.en.clone(),
+            title_zh: words.zh.clone(),
+        });
+        let (title, title_zh) = (dimension.title.en.clone(), dimension.title.zh.clone());
+        DimensionEntry { name: name.clone(), title, title_zh, values: values.collect() }
+    })
+    .collect()
 }
 
 pub(super) fn measures(

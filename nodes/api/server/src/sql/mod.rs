@@ -3,11 +3,13 @@
 mod arguments;
 mod catalogue;
 pub(crate) mod editions;
+pub(crate) mod figures;
 pub(crate) mod files;
 mod library;
 mod listed;
 pub(crate) mod live;
 mod names;
+mod own;
 mod pack_tables;
 mod packs;
 pub(crate) mod rendering;
@@ -17,3 +19,5 @@ mod rules_trial;
 pub(crate) mod service;
 mod values;
 pub(crate) mod web;
+
+pub(crate) use rules_trial::run as try_rules;

@@ -44,7 +44,7 @@ struct Trials {
     _turn: SemaphorePermit<'static>,
 }
 
-pub(super) async fn run(doors: &Doors, request: &str) -> Result<Vec<(u32, String)>, Error> {
+pub(crate) async fn run(doors: &Doors, request: &str) -> Result<Vec<(u32, String)>, Error> {
     let request: Request = serde_json::from_str(request).map_err(invalid)?;
     if request.to_us > doors.replica.raft().now_us() + FUTURE_US_MAX {
         return Err(invalid("a trial may end at most a year from now"));

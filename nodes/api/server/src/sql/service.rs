@@ -2,14 +2,16 @@
 
 use super::library::Library;
 use super::rendering::{Given, run, take_language};
-use super::{catalogue, packs, values};
+use super::{catalogue, figures, own, packs};
 use crate::doors::Doors;
 use inference::reading::reach;
 use proto::hearth::reports_server::Reports;
 use proto::hearth::{
-    DuplicateList, FigureRow, Figures, FindDuplicatesRequest, InstallPackRequest, ListPacksRequest,
-    MeasureList, PackList, QueryMetricsRequest, RemovePackRequest, ReportList,
-    SearchCatalogueRequest,
+    DescribeReportRequest, DuplicateList, EditionList, Figures, FindDuplicatesRequest,
+    InstallPackRequest, ListEditionsRequest, ListPacksRequest, ListPagesRequest,
+    ListSchedulesRequest, MeasureList, PackList, PageList, QueryMetricsRequest, RemovePackRequest,
+    RemoveScheduleRequest, ReportForm, ReportList, SavePageRequest, ScheduleList,
+    SearchCatalogueRequest, SetScheduleRequest,
 };
 use raft::ReadLevel;
 use std::sync::Arc;
@@ -59,16 +61,7 @@ impl Reports for ReportsService {
             (library.for_caller(&self.0, &report_id).await?, given)
         };
         let ran = run(&self.0, &named, given, (language, None)).await?;
-        let shown = ran.shown(&named.report)?;
-        let row = |row: &Vec<_>| FigureRow { cells: row.iter().map(values::cell).collect() };
-        Ok(Response::new(Figures {
-            rows: shown.rows.iter().map(row).collect(),
-            columns: shown.columns.iter().map(|(name, _)| name.clone()).collect(),
-            warnings: named.report.warnings(&ran.binding, &shown, language),
-            protected: ran.is_protected(),
-            log_index: shown.log_index,
-            left_out: named.report.left_out(&shown),
-        }))
+        figures::message(&self.0, (&library, &named), &ran, language).await.map(Response::new)
     }
 
     async fn search(&self, request: Request<SearchCatalogueRequest>) -> Answer<ReportList> {
@@ -80,9 +73,9 @@ impl Reports for ReportsService {
 
     async fn list_measures(&self, request: Request<SearchCatalogueRequest>) -> Answer<MeasureList> {
         let library = self.library(request.metadata()).await?;
-        Ok(Response::new(MeasureList {
-            measures: catalogue::measures(&library, request.get_ref())?,
-        }))
+        let measures = catalogue::measures(&library, request.get_ref())?;
+        let dimensions = catalogue::dimensions(&library, &measures);
+        Ok(Response::new(MeasureList { measures, dimensions }))
     }
 
     async fn find_duplicates(
@@ -99,6 +92,43 @@ impl Reports for ReportsService {
 
     async fn remove_pack(&self, request: Request<RemovePackRequest>) -> Answer<PackList> {
         packs::remove(&self.0, &request.get_ref().name).await.map(Response::new)
+    }
+
+    async fn describe(&self, request: Request<DescribeReportRequest>) -> Answer<ReportForm> {
+        reach(&self.0.replica, request.metadata(), ReadLevel::Local).await?;
+        figures::form(&self.0, &request.get_ref().report_id).await.map(Response::new)
+    }
+
+    async fn list_pages(&self, request: Request<ListPagesRequest>) -> Answer<PageList> {
+        reach(&self.0.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        Ok(Response::new(own::pages(&self.0)))
+    }
+
+    async fn save_page(&self, request: Request<SavePageRequest>) -> Answer<PageList> {
+        own::save_page(&self.0, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn set_schedule(&self, request: Request<SetScheduleRequest>) -> Answer<ScheduleList> {
+        reach(&self.0.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        own::set_schedule(&self.0, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn remove_schedule(
+        &self,
+        request: Request<RemoveScheduleRequest>,
+    ) -> Answer<ScheduleList> {
+        reach(&self.0.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        own::remove_schedule(&self.0, &request.get_ref().schedule_id).await.map(Response::new)
+    }
+
+    async fn list_schedules(&self, request: Request<ListSchedulesRequest>) -> Answer<ScheduleList> {
+        reach(&self.0.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        own::schedules(&self.0).map(Response::new)
+    }
+
+    async fn list_editions(&self, request: Request<ListEditionsRequest>) -> Answer<EditionList> {
+        reach(&self.0.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        own::editions(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn list_packs(&self, request: Request<ListPacksRequest>) -> Answer<PackList> {

@@ -11,7 +11,7 @@ use claims::{
     Addition, Application, CaseStep, Circumstances as _, Claim, ClaimStep, Deadlines, Grant, Note,
     Outcome, Progress, Said, Term, Whereabouts,
 };
-use inference::caller::{acting, current, sees};
+use inference::caller::{acting, current, region_of, sees};
 use inference::status::from_refusal;
 use policies::{Date, Month};
 use proto::hearth::{ListClaimsRequest, ListClaimsResponse, StepClaimRequest, SubsidyClaim};
@@ -368,11 +368,15 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
     let (dossier, (review, proof_of_life)) = (claims.dossier(&claim.id), checks_due(state, claim));
     let undecided = policy.filter(|_| claim.state == claims::State::Waiting);
     let proposal = dossier.open_proposal(claim);
+    let community =
+        region_of(state, &claim.resident).and_then(|it| state.rows().text("region", it, "name"));
     SubsidyClaim {
         claim_id: claim.id.clone(),
         resident: claim.resident.clone(),
         policy_id: claim.policy.clone(),
         name: name.unwrap_or_default(),
+        name_mask: super::papers::person(state, &claim.resident),
+        community: community.unwrap_or_default().to_owned(),
         channel: claim.channel.clone(),
         state: claim.word(list).to_owned(),
         applied: claim.applied.to_string(),

@@ -6,6 +6,7 @@ mod bulk;
 mod claims;
 mod decisions;
 mod dossiers;
+mod examples;
 mod fast_track;
 mod letters;
 mod meals;
@@ -15,8 +16,8 @@ mod policies;
 mod queue;
 mod recipients;
 mod settings;
+mod terms;
 mod trial;
-pub(crate) mod web;
 
 use crate::doors::Doors;
 use inference::asked_about::asked_about;
@@ -29,10 +30,11 @@ use proto::hearth::{
     ChangePolicyRequest, ChangeSettingRequest, CheckDecisionRequest, CountTakeUpRequest,
     DecideMealRequest, DecisionCheck, DistrictSettings, FilePart, GetPaperRequest,
     GetSettingsRequest, ListBatchesRequest, ListBatchesResponse, ListClaimsRequest,
-    ListClaimsResponse, ListPoliciesRequest, ListPoliciesResponse, MatchRequest, MatchResponse,
-    MealDecision, Paper, PolicyText, PrintLettersRequest, PushPolicyRequest, ReadBatchFileRequest,
-    StepClaimRequest, StepPayoutRequest, StepPayoutResponse, SubsidyClaim, TakeUpCounts,
-    TryPolicyRequest, TryPolicyResponse,
+    ListClaimsResponse, ListExamplesRequest, ListExamplesResponse, ListPoliciesRequest,
+    ListPoliciesResponse, MatchRequest, MatchResponse, MealDecision, Paper, PolicyText,
+    PrintLettersRequest, PushPolicyRequest, ReadBatchFileRequest, StepClaimRequest,
+    StepPayoutRequest, StepPayoutResponse, SubsidyClaim, TakeUpCounts, TryPolicyRequest,
+    TryPolicyResponse,
 };
 use proto::hearth::{
     ClaimDetails, GetClaimRequest, GetPostingRequest, GrantManyRequest, GrantManyResponse, Posting,
@@ -233,6 +235,10 @@ impl Subsidies for SubsidiesService {
         let (file, payees) = bank_file::read(&self.doors, &request.batch_id).await?;
         self.report(("export", &request.batch_id), payees).await?;
         Ok(Response::new(file))
+    }
+
+    async fn list_examples(&self, _: Request<ListExamplesRequest>) -> Answer<ListExamplesResponse> {
+        Ok(Response::new(examples::list()))
     }
 
     async fn get_settings(&self, request: Request<GetSettingsRequest>) -> Answer<DistrictSettings> {

@@ -115,8 +115,10 @@ pub(super) fn list(
             let counted = counts.get(id).filter(|_| known.slot.is_some());
             let (entitled, open) = counted.copied().unwrap_or_default();
             let text = entitlements.texts().text(&known.digest).filter(|_| !one.is_empty());
+            let policy = text.and_then(|text| policies::Policy::parse(text).ok());
+            let terms = policy.as_ref().map(super::terms::message);
             let text = text.unwrap_or_default().to_owned();
-            let mut said = PolicyText { text, entitled, open, ..message(&state, known) };
+            let mut said = PolicyText { text, entitled, open, terms, ..message(&state, known) };
             if known.slot.is_some() && counted.is_none() && is_matching {
                 said.warnings.push("everybody is being matched with it".to_owned());
             }

@@ -49,6 +49,7 @@ pub use fault::{Cause, Fault};
 pub use file::{Basis, Names, Subject};
 pub use life::{Ends, FactsAt, Life, Pays, Starts};
 pub use own_grant::OwnGrant;
+pub use page::Clause;
 pub use people::{Absence, Given, People};
 pub use policy::Policy;
 pub use procedure::{Procedure, Stage};

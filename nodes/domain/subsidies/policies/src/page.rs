@@ -78,7 +78,36 @@ impl Page {
     }
 }
 
+/// A need, an amount or a named value of one version.
+#[derive(Clone, Debug)]
+pub struct Clause<'a> {
+    /// The version's first month.
+    pub from: String,
+    pub document: &'a str,
+    /// `need`, `amount` or `let`.
+    pub kind: &'static str,
+    pub clause: &'a str,
+    pub say: &'a str,
+    pub formula: &'a str,
+}
+
 impl Policy {
+    /// What [`Self::page`] says of each version, as data.
+    pub fn clauses(&self) -> Vec<Clause<'_>> {
+        let mut all = Vec::new();
+        for version in &self.versions {
+            let needs = version.needs.iter().map(|it| ("need", &*it.clause, &it.say, &it.text));
+            let amounts =
+                version.amounts.iter().map(|it| ("amount", &*it.clause, &it.say, &it.text));
+            let lets = version.lets.iter().map(|(name, text)| ("let", "", name, text));
+            all.extend(needs.chain(amounts).chain(lets).map(|(kind, clause, say, formula)| {
+                let from = version.from.to_string().chars().take(7).collect();
+                Clause { from, document: &version.basis.document, kind, clause, say, formula }
+            }));
+        }
+        all
+    }
+
     /// The page that a lawyer reads beside the document, in Markdown: the document's clauses on the left,
     /// what the program makes of them on the right, then the facts that it reads and the cases that it
     /// keeps. The SHA-256 says which text it was made from.

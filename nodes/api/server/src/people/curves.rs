@@ -1,0 +1,139 @@
+//! A home's readings and a resident's scores over time, in buckets.
+
+use crate::access::guard::now;
+use crate::access::people::{open, region_of};
+use crate::doors::Doors;
+use crate::paging::{self, number_at, text_at};
+use crate::sql::rendering::ask;
+use inference::caller::current;
+use proto::hearth::{
+    Curve, CurvePoint, Curves, GetCaseCurvesRequest, GetCurvesRequest, RiskCurve, RiskPoint,
+};
+use reports::Value;
+use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
+use schema::table::Cell;
+use tonic::Status;
+
+const BUCKET_MINUTES: [i64; 8] = [1, 5, 15, 30, 60, 120, 240, 2_880];
+const BUCKETS_MAX: i64 = 192;
+const READINGS: &str = "
+    SELECT kind, epoch_us(ts) // $3::BIGINT * $3::BIGINT AS at_us, any_value(unit), count(*),
+        min(value), avg(value), max(value)
+    FROM sensor_event
+    WHERE dwelling_id = $1 AND ts >= make_timestamp($2::BIGINT) AND ts <= make_timestamp($4::BIGINT)
+    GROUP BY 1, 2 ORDER BY 1, 2";
+const RISKS: &str = "
+    SELECT model, epoch_us(ts), p, band, ver FROM risk_score
+    WHERE resident_key = $1 AND ts >= make_timestamp($2::BIGINT) AND p IS NOT NULL
+    QUALIFY row_number() OVER (
+        PARTITION BY model, epoch_us(ts) // $3::BIGINT ORDER BY ts DESC, log_index DESC) = 1
+    ORDER BY 1, 2";
+
+fn span(field: &str, given: u32, default: u32, max: u32) -> Result<i64, Status> {
+    if given > max {
+        return Err(Status::invalid_argument(format!("{field} is 1 to {max}")));
+    }
+    Ok(if given == 0 { default } else { given }.into())
+}
+
+fn bucket_us(span_us: i64) -> i64 {
+    let mut lengths = BUCKET_MINUTES.iter().map(|minutes| minutes * MINUTE_US);
+    lengths.find(|length| span_us / length <= BUCKETS_MAX).unwrap_or(span_us)
+}
+
+fn real_at(row: &[Value], column: usize) -> Option<f64> {
+    row.get(column)?.as_number()
+}
+
+/// `home` is empty for none.
+async fn readings(doors: &Doors, home: &str, hours: i64) -> Result<Curves, Status> {
+    paging::until_recorded(doors).await?;
+    let (until_us, bucket_us) = (now(doors), bucket_us(hours * HOUR_US));
+    let from_us = (until_us - hours * HOUR_US) / bucket_us * bucket_us;
+    let home = if home.is_empty() { Cell::Null } else { Cell::text(home) };
+    // A device's clock may be a little ahead.
+    let times = [from_us, bucket_us, until_us + MINUTE_US].map(Cell::Int);
+    let answer = ask(doors, READINGS, [home].into_iter().chain(times).collect(), until_us).await?;
+    let point = |row: &Vec<Value>| CurvePoint {
+        at_us: number_at(row, 1),
+        count: number_at(row, 3) as u64,
+        min: real_at(row, 4),
+        mean: real_at(row, 5),
+        max: real_at(row, 6),
+    };
+    let readings = answer.rows.chunk_by(|one, other| one[0] == other[0]).map(|rows| Curve {
+        kind: text_at(&rows[0], 0),
+        unit: text_at(&rows[0], 2),
+        points: rows.iter().map(point).collect(),
+    });
+    Ok(Curves {
+        from_us,
+        until_us,
+        bucket_s: (bucket_us / 1_000_000) as u32,
+        readings: readings.collect(),
+        log_index: answer.log_index,
+        ..Curves::default()
+    })
+}
+
+async fn risks(doors: &Doors, resident: &str, days: i64) -> Result<Vec<RiskCurve>, Status> {
+    let (now_us, span_us) = (now(doors), days * DAY_US);
+    let params =
+        vec![Cell::text(resident), Cell::Int(now_us - span_us), Cell::Int(bucket_us(span_us))];
+    let rows = ask(doors, RISKS, params, now_us).await?.rows;
+    let point = |row: &Vec<Value>| RiskPoint {
+        at_us: number_at(row, 1),
+        score: real_at(row, 2).unwrap_or(f64::NAN),
+        band: text_at(row, 3),
+        version: text_at(row, 4),
+    };
+    let curve = |rows: &[Vec<Value>]| RiskCurve {
+        model: text_at(&rows[0], 0),
+        points: rows.iter().map(point).collect(),
+    };
+    Ok(rows.chunk_by(|one, other| one[0] == other[0]).map(curve).collect())
+}
+
+pub(super) async fn of_resident(
+    doors: &Doors,
+    request: &GetCurvesRequest,
+) -> Result<Curves, Status> {
+    let hours = span("hours", request.hours, 24, 744)?;
+    let days = span("risk_days", request.risk_days, 90, 366)?;
+    let resident = request.resident_key.as_str();
+    let (region, is_known, is_restricted, home) = {
+        let state = doors.replica.machine().read();
+        // The readings of a former home are about those who live there now.
+        let home = state.homes().dwelling_of_resident(resident);
+        (
+            region_of(&state, resident).map(str::to_owned),
+            state.rows().has("resident", resident.as_bytes()),
+            state.is_restricted(resident),
+            home.filter(|_| state.lives_here(resident)).unwrap_or_default().to_owned(),
+        )
+    };
+    open(doors, resident, region.as_deref(), is_known).await?;
+    if is_restricted {
+        return Err(Status::failed_precondition("this person's data may only be stored"));
+    }
+    let curves = readings(doors, &home, hours).await?;
+    Ok(Curves { risks: risks(doors, resident, days).await?, ..curves })
+}
+
+pub(crate) async fn of_case(
+    doors: &Doors,
+    request: &GetCaseCurvesRequest,
+) -> Result<Curves, Status> {
+    let (caller, hours) = (current(), span("hours", request.hours, 12, 72)?);
+    let (home, case_closed_us, people) = {
+        let (state, id) = (doors.replica.machine().read(), &request.alert_id);
+        let alert = state.cases().alerts.get(id).filter(|it| caller.sees_region(&it.region));
+        let alert = alert.ok_or_else(|| {
+            Status::not_found(format!("no alert \"{id:.64}\" in {}", caller.area))
+        })?;
+        let people = state.population().occupants(&alert.dwelling_id).into_iter();
+        (alert.dwelling_id.clone(), alert.closed_us, people.map(str::to_owned).collect())
+    };
+    doors.inference.audit.record_people(("cases", "curves"), people).await?;
+    Ok(Curves { case_closed_us, ..readings(doors, &home, hours).await? })
+}

@@ -1,0 +1,96 @@
+//! The channels of this node for their operator: their state, and a test notice.
+
+use crate::settings::WEBHOOK;
+use crate::text::Content;
+use crate::transport::Outgoing;
+use crate::{Notifier, notices_go, routing};
+use cases::Notice;
+use proto::hearth::{ListChannelsResponse, NoticeChannel};
+use schema::identity::{self, Identity};
+use schema::{Refusal, Severity};
+use std::sync::atomic::Ordering;
+
+const TEST: &str = "test";
+const TEST_TEXT: &str = "hearth 测试通知：此通道可用，无需处置。";
+
+pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
+    let unrouted = (!routing::is_active(notifier)).then_some(WEBHOOK);
+    let outbox = notifier.replica.machine().read().cases().casework.outbox.clone();
+    let channels = notifier.channels.iter().map(|channel| {
+        let is_own = |notice: &Notice| notice.route().1.or(unrouted) == Some(channel.name.as_str());
+        let waiting = || outbox.ready(i64::MAX).filter(|notice| is_own(notice));
+        let failed = waiting().find(|notice| !notice.error.is_empty());
+        NoticeChannel {
+            name: channel.name.clone(),
+            kind: channel.kind.to_owned(),
+            roles: channel.roles.clone(),
+            regions: channel.regions.clone(),
+            reveals: channel.reveals,
+            sent: channel.sent.load(Ordering::Relaxed),
+            failed: channel.failed.load(Ordering::Relaxed),
+            waiting: waiting().count() as u64,
+            error: failed.map(|notice| notice.error.clone()).unwrap_or_default(),
+        }
+    });
+    ListChannelsResponse {
+        channels: channels.collect(),
+        notices_go: notices_go(notifier).to_owned(),
+        node_id: notifier.replica.id(),
+        is_leader: notifier.replica.raft().is_leader(),
+    }
+}
+
+/// One blocking attempt, which is not stored. Returns why the receiver did not take it, if it did not.
+pub fn test_channel(notifier: &Notifier, name: &str, to: &str) -> Result<Option<String>, Refusal> {
+    let found = notifier.channels.iter().find(|channel| channel.name == name);
+    let channel = found.ok_or_else(|| Refusal::NotFound(format!("no channel {name:.64}")))?;
+    let invalid = |why: &str| Refusal::Invalid(why.to_owned());
+    let mut recipient = Identity::default();
+    match channel.kind {
+        "sms" => recipient.phones.extend(identity::phone(to)),
+        _ if to.is_empty() => {}
+        "email" => {
+            recipient.email = identity::email(to).ok_or_else(|| invalid("this is no address"))?;
+        }
+        _ => return Err(invalid("this channel has one receiver: leave `to` empty")),
+    }
+    let now_us = notifier.replica.raft().now_us();
+    let notice = test_notice(notifier.replica.fresh_id(TEST), now_us);
+    if !channel.transport.reaches(&notice, Some(&recipient)) {
+        return Err(invalid("give a mobile number for sms, or an address for email, in `to`"));
+    }
+    let content =
+        Content { kind: "测试".to_owned(), text: TEST_TEXT.to_owned(), ..Content::default() };
+    let outgoing = Outgoing { notice: &notice, content: &content, recipient: &recipient, now_us };
+    let failure = channel.transport.send(&outgoing).err();
+    let counter = if failure.is_none() { &channel.sent } else { &channel.failed };
+    counter.fetch_add(1, Ordering::Relaxed);
+    Ok(failure.map(|failure| failure.said))
+}
+
+fn test_notice(notice_id: String, now_us: i64) -> Notice {
+    Notice {
+        notice_id,
+        alert_id: TEST.to_owned(),
+        step: 0,
+        level: 3,
+        person: TEST.to_owned(),
+        role: "centre".to_owned(),
+        what: TEST.to_owned(),
+        kind: TEST.to_owned(),
+        severity: Severity::Minor,
+        work: "closed".to_owned(),
+        resident_key: String::new(),
+        dwelling_id: String::new(),
+        region: String::new(),
+        devices: Vec::new(),
+        reason: String::new(),
+        raised_us: now_us,
+        due_us: 0,
+        at_us: now_us,
+        attempts: 0,
+        next_us: 0,
+        lines: 0,
+        error: String::new(),
+    }
+}
