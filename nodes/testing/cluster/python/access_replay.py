@@ -28,7 +28,7 @@ class Answer:
 
 
 def is_subscription(sample):
-    return sample.call.endswith(("/Watch", "/watch", "/FamilyFeed"))
+    return sample.call.endswith(("/Watch", "/watch", "/FamilyFeed", "/v1/live"))
 
 
 def text_of(value):

@@ -137,6 +137,7 @@ def people(api):
         api.http(f"GET /v1/portrait/{{resident}}?format={kind}", resident="r00")
     for kind in ("visit", "service", "meal"):
         api("People/ListHappenings", resident_key="r00", kind=kind)
+    api("People/ListPlaces", kind="community", code=EAST)
     api("Subsidies/Match", resident="r00")
     api("Subsidies/ListClaims")
     api("Access/ReadAccessLog")
@@ -174,7 +175,7 @@ def flight(api):
         query(api, f'FROM "{row["table_name"]}"', "lake" if row["table_name"] == "lake_file" else "query")
     query(api, "FROM portrait('r00')", "statement")
     with pytest.raises(grpc.RpcError, match="zq"):
-        query(api, "SELECT finding::INT FROM visit")
+        query(api, "SELECT finding::INT FROM visit WHERE resident_key = 'r00'")
     prepare = flight_sql("ActionCreatePreparedStatementRequest", field(1, b"FROM resident WHERE resident_key = ?"))
     (handle,) = api.raw(FLIGHT + "DoAction statement", field(1, b"CreatePreparedStatement") + field(2, prepare))
     for number in (1, 2, 1):

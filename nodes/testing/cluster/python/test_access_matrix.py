@@ -21,10 +21,10 @@ from test_provider import provider, secure  # noqa: F401
 # A call counts as a write unless it is named here.
 READS = re.compile(r"""^GET | /(Get|List|Find|Read|Watch|Check|Count|Replay|Render|Poll|DoGet|Server)\w*(\ \w+)?$
     | (Status|History|Match|Export|FamilyFeed|DeadLetters|Ready|Metadata|Config|Statistics|[Ii]ndex|features)$
-    | (/Score|ScoreMany|PrintLetters|Query|Search|Predict|[Ii]nfer)$""", re.VERBOSE)
+    | (/Score|ScoreMany|PrintLetters|Query|Search|Predict|[Ii]nfer|Describe|/Try|/v1/sql)$""", re.VERBOSE)
 # These change only the caller's own session, receipt or saved queries. Emergency access is meant for other regions.
 OWN = re.compile(r"sign-in|sign-out|SignIn|Handshake|DoAction|DoPut (query|statement)|DoExchange|BreakGlass|totp_enrol"
-                 r"|BeginLoad")
+                 r"|BeginLoad|SavePage|Schedule$")
 # Free calls whose rights the state machine checks.
 STEPS = {"StepAccount set": "administer", "IssueToken": "administer", "BreakGlass": "break_glass",
          "IssueJoinLine": "operate"}
@@ -36,8 +36,8 @@ SELECTABLE = re.compile("DoGet (portrait|online|history|rules_trial)")
 ROW_LABELS = {b"subsidy-match": {"subsidy.policy_id", "subsidy.match"}, b"subsidy-budget": {"subsidy.policy_id"},
               b"take-up": {"subsidy.policy_id"}}
 CATALOGUES = ("/v1/reports", "/v1/measures", "uplicates", "/Search", "/ListMeasures", "/ListFlights", "DoGet catalog")
-# Declared to be disclosed only while a case is open. The marked cases are closed.
-WHILE_OPEN = {"alert.outcome", "alert_history.reason"}
+# These rights disclose only while a case is open. The marked cases are closed.
+WHILE_OPEN = [RIGHTS["right"][name] for name in ("see_cases", "work_on_cases")]
 
 
 @dataclass(frozen=True)
@@ -201,7 +201,8 @@ class Matrix:
         for cell in cells:
             for column in {self.markers[each].column for each in cell.shown}:
                 rights = [] if cell.sample.call.startswith(FLIGHT) else self.held(cell)
-                disclosed = {each for right in rights for each in right.get("discloses", [])} - WHILE_OPEN
+                lasting = [right for right in rights if right not in WHILE_OPEN]
+                disclosed = {each for right in lasting for each in right.get("discloses", [])}
                 if cell.sample.call.endswith("RenderReport"):
                     disclosed |= ROW_LABELS.get(fields(cell.sample.body[0], 1)[0], set())
                 names = {column, column.partition(".")[0] + ".*"}
@@ -217,7 +218,7 @@ class Matrix:
         for cell in cells:
             # A list of cases that is polled is recorded once in ten minutes.
             entries = [each for each in log[cell.caller.name] if each["seq"] in cell.entries
-                       or (each["action"] == "cases" and re.search("[Aa]lerts|silences", cell.sample.call))]
+                       or (each["action"] == "cases" and re.search("[Aa]lerts|silences|FieldWork|/live", cell.sample.call))]
             for key in self.residents(cell):
                 regions = ("all", self.markers[key].region)
                 if not any(key in (each["people"] or []) or each["region"] in regions for each in entries):
@@ -237,7 +238,8 @@ class Matrix:
             areas = ["all"] if "/hearth.v1.Access/" in cell.sample.call else ["all", EAST]
             is_allowed = cell.caller.area in areas and self.held(cell) and not self.lacks_right(cell)
             # An ended silence and a merged record lie in no region, and the roster is not the department's list.
-            is_exempt = re.search("EndSilence|Imports/Merge|Imports/Import department",
+            # The sample identity is that of staff, which only those who set rosters may change.
+            is_exempt = re.search("EndSilence|Imports/Merge|Imports/Import department|SetIdentity (casew|duty_o)",
                                   f"{cell.sample.call} {cell.caller.role}")
             is_allowed = is_allowed and (ROLES[cell.caller.role].get("free_sql") or "Pack" not in cell.sample.call)
             if cell.is_write and is_allowed and cell.is_refused and not is_exempt:

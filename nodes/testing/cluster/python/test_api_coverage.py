@@ -10,6 +10,7 @@ import re
 import socket
 import sys
 import tempfile
+import time
 import tomllib
 import traceback
 from contextlib import ExitStack, closing
@@ -21,9 +22,9 @@ import grpc
 import pytest
 from api_client import EAST, FLIGHT, POLICY, RIGHTS, Api, field, fields, flight_command, load_district, sos
 from conftest import REPOSITORY
+from node import until
 from office_lists import hold_matches
 from secure_cluster import PASSWORD
-from test_cockpit import until
 from test_provider import provider, secure  # noqa: F401
 
 sys.path.insert(0, str(REPOSITORY / "models/python"))
@@ -37,6 +38,8 @@ FORM = {"content-type": "application/x-www-form-urlencoded"}
 UNSUPPORTED_RPCS = {FLIGHT + "DoExchange", "/inference.GRPCInferenceService/CudaSharedMemoryRegister"}
 UNSUPPORTED_ROUTES = {"POST /v2/cudasharedmemory/region/{region}/register": 501,
                       "GET /v2/cudasharedmemory/region/{region}/status": 404}
+# This cluster has no channel, so that its notices wait. test_console_calls.py sends a test notice.
+TEST_CHANNEL = "/hearth.v1.Cluster/TestChannel"
 
 
 def events_and_feeds(api, _):
@@ -51,7 +54,7 @@ def events_and_feeds(api, _):
     assert api("Feeds/AppendRows", feed="health", lines=[line % (1, "r00"), "rubbish"]).applied == 1
     assert api.http("POST /v1/feeds/{feed}", line % (2, "r01"), feed="health")[0]["applied"] == 1
     assert api("Feeds/List").feeds[0].applied == 2 and api.http("GET /v1/feeds")[0]
-    until(lambda: api("Feeds/DeadLetters").letters, "the refused line is kept")
+    until(lambda: api("Feeds/DeadLetters").letters, "the refused line is kept", 30)
     assert "w99" in str(api("Feeds/FindUnknownKeys", table="dwelling", keys=["w00", "w99"]))
     declared = api("Feeds/ChangeSite", name="building.warden", value_type="text", **{"class": "personal"})
     assert "warden" in declared.tables[0] and api("Feeds/GetSite") == declared
@@ -74,6 +77,45 @@ def alerts(api, _):
     api("Alerts/EndSilence", silence_id=silence.silence_id, reason="done")
     api("Rules/Push", text=re.sub(r'"version":\s*\d+', '"version":77', api("Rules/Get").text))
     assert api("Rules/History").sets[0].version == 77
+
+
+def desk(api, _):
+    case = api("Alerts/List").alerts[0].alert_id
+    assert api("Alerts/LogCall", alert_id=case, whom="the son", result="busy").calls
+    assert api("Alerts/GetCurves", alert_id=case).readings and api("People/GetCurves", resident_key="r00").readings
+    api("Alerts/HandOver", handover_id="night", alert_ids=[case], note="quiet")
+    assert api.account("day", "duty_officer", program=True)("Alerts/AcceptHandover", handover_id="night").accepted_us
+    assert api("Alerts/ListHandovers").handovers and api("Alerts/GetLinkage", history=True).changes
+    assert api("Rules/Try", text=api("Rules/Get").text, hours=1).kinds
+    assert api("Feeds/ListDevices").devices and api("Feeds/ListCodes", columns=["resident.sex"]).columns
+
+
+def field_work(api, _):
+    grid = {"kind": "grid", "code": f"g{EAST}"}
+    assert api("People/ListPlaces", **grid).places and api("People/ListResidents", **grid).people
+    assert api("FieldWork/ListVisits").visits
+    record = {"resident_key": "r03", "happened_us": time.time_ns() // 1000}
+    api("FieldWork/RecordVisit", visit_id="v", finding="well", **record)
+    frail = next(scale for scale in api("FieldWork/ListScales").scales if scale.id == "frail")
+    answers = {question.id: "no" for group in frail.groups for question in group.questions}
+    assert api("FieldWork/RecordAssessment", assessment_id="a", scale="frail", answers=answers, **record).band.title
+    flood = {"evacuation_id": "flood"}
+    api("FieldWork/StartEvacuation", **flood, title="flood", building_ids=[f"b{EAST}"])
+    api("FieldWork/MarkPerson", **flood, resident_key="r00", state="safe", action_id="m")
+    assert api("FieldWork/GetRoll", **flood).evacuation == api("FieldWork/ListEvacuations").evacuations[0]
+    assert api("FieldWork/EndEvacuation", **flood).safe == 1
+    assert api("People/GetRecord", resident_key="r00").fields
+    corrected = api("People/Correct", resident_key="r03", values={"dwelling.floor": "3"}, reason="seen")
+    assert api("People/UndoCorrection", correction_id=corrected.correction_id).state == "undone"
+
+
+def own_reports(api, _):
+    assert api("Reports/Describe", report_id="evacuation").parameters
+    assert api("Reports/SavePage", name="mine", content="[]") == api("Reports/ListPages")
+    weekly = {"schedule_id": "weekly"}
+    scheduled = api("Reports/SetSchedule", **weekly, report_id="elder-pyramid", schedule="mon 07:00")
+    assert scheduled == api("Reports/ListSchedules") and not api("Reports/ListEditions", **weekly).left_out
+    assert not api("Reports/RemoveSchedule", **weekly).schedules
 
 
 def people_and_reports(api, _):
@@ -128,7 +170,8 @@ def models_and_scores(api, colleague):
     api("Views/Push", text=(FOLDER / "view.toml").read_text("utf-8"))
     package = to_bytes({file.name: file.read_bytes() for file in FOLDER.iterdir()})
     api("Models/Push", chunk=package)
-    until(lambda: (it := api("Models/List").models[0]).state == "validated" and not it.HasField("backfill"), "ready")
+    until(lambda: (it := api("Models/List").models[0]).state == "validated" and not it.HasField("backfill"),
+          "ready", 30)
     for action in ("approve", "activate"):
         colleague("Models/Change", name=MODEL, version=VERSION, action=action)
     scored = api("Scores/Score", model=MODEL, entity="r00", record=True, purpose="visit")
@@ -207,7 +250,7 @@ def subsidies(api, colleague):
     assert "100元" in api("Subsidies/GetPaper", decision_id=claim.decision_id).text
     assert api("Subsidies/CheckDecision", decision_id=claim.decision_id).same
     assert api("Subsidies/PrintLetters", month=month)[0].data.startswith(b"%PDF")
-    assert api("Subsidies/CountTakeUp").counts
+    assert api("Subsidies/CountTakeUp").counts and api("Subsidies/ListExamples").examples
     api("Subsidies/StepPayout", action="draft", batch_id="b1", month=month)
     colleague("Subsidies/StepPayout", action="approve", batch_id="b1", over_budget="no budget yet")
     for action in ("seal", "send"):
@@ -264,15 +307,23 @@ def imports(api, _):
     assert api.http("GET /v1/imports/templates/{list}", list="roster")[0].startswith("PK")
 
 
+def gateway(api, _):
+    assert api.http("GET /v1/openapi.json")[0]["paths"] and api.http("GET /v1/live")[0]
+    assert api.http("POST /v1/sql", {"sql": "SELECT 1"})[0]["rows"]
+    assert api.http("POST /v1/rpc/{service}/{call}", {}, service="Cluster", call="Status")[0]["members"]
+
+
 def browser(api, _):
     api.http("GET /cockpit/ready", status=204)
     for route in ("/", "/cockpit/{file}", "/sign-in"):
-        api.http(f"GET {route}", file="cockpit.js")
+        api.http(f"GET {route}", file="cockpit.css")
     signed_in = api.http("POST /sign-in", urlencode({"name": "li", "password": PASSWORD}), FORM, 303)[1]
     session = {"cookie": signed_in["set-cookie"].split(";")[0]}
     assert api.http("GET /sign-in/session", None, session)[0]["name"]
     api.http("GET /sign-in/totp", None, session)
     api.http("POST /sign-in/totp", "code=", FORM | session)
+    api.http("POST /sign-in/standby", None, session)
+    api.http("POST /sign-in/exhibition", None, session, 204)
     api.http("POST /sign-out", None, session, 303)
     begun = api.http("GET /sign-in/provider", status=303)[1]
     mock = urlsplit(begun["location"])
@@ -310,6 +361,10 @@ def operations(api, _):
     assert api("Cluster/SealMonths") and {step.state for step in api("Cluster/VerifyLake")} <= {"whole", "waiting"}
     assert api("Cluster/GetNoticesHold").restored_us == 0
     api("Cluster/ReleaseNotices", actor="owner")
+    until(lambda: api("Cluster/ListBackups").backups, "the backup is listed", 30)
+    assert api("Cluster/ListChannels").notices_go == "nowhere"
+    with pytest.raises(grpc.RpcError, match="no channel"):
+        api("Cluster/TestChannel", name="sms")
 
 
 def membership(api, _):
@@ -334,9 +389,9 @@ def unsupported(api, _):
 
 
 # In this order: later ones use what earlier ones made.
-SCENARIOS = [events_and_feeds, alerts, people_and_reports, metrics, views, models_and_scores, open_inference,
-             model_repository, shared_memory, subsidies, accounts, second_factor, privacy, browser, flight, operations,
-             membership, imports, unsupported]
+SCENARIOS = [events_and_feeds, alerts, desk, field_work, own_reports, people_and_reports, metrics, views,
+             models_and_scores, open_inference, model_repository, shared_memory, subsidies, accounts, second_factor,
+             privacy, gateway, browser, flight, operations, membership, imports, unsupported]
 DECLARED = {*RIGHTS["free"], *RIGHTS["flight"],
             *(call for right in RIGHTS["right"].values() for call in right["calls"])}
 
@@ -366,6 +421,6 @@ def run_scenarios(api):
 def test_every_rpc_and_route_succeeds(secure):  # noqa: F811
     api = Api(secure)
     failures = run_scenarios(api)
-    missing = offered(api) - api.succeeded - UNSUPPORTED_RPCS - set(UNSUPPORTED_ROUTES)
+    missing = offered(api) - api.succeeded - UNSUPPORTED_RPCS - {*UNSUPPORTED_ROUTES, TEST_CHANNEL}
     if failures or missing:
         pytest.fail("\n".join([*failures, "No successful call of:", *sorted(missing)]), pytrace=False)
