@@ -119,9 +119,13 @@ async fn respond(
 ) -> Result<Response, Status> {
     if returns_file(method) {
         let (mut body, mut left_out) = (Vec::new(), 0);
+        // The first part of a report is the name of its file.
+        let mut is_name = method.name() == "RenderReport";
         while let Some(message) = messages.try_next().await? {
             let part = FilePart::decode(message).map_err(internal)?;
-            body.extend(part.data);
+            if !std::mem::take(&mut is_name) {
+                body.extend(part.data);
+            }
             left_out += part.left_out;
         }
         // An uploaded document must never be shown as a page of this site.
