@@ -179,7 +179,8 @@ async fn summary(State(doors): Shared) -> Reply {
     let caller = current();
     let sees_all = caller.area.prefixes().is_none()
         && require_column("", ("sensor_event", "device_id")).is_ok();
-    let sees_values = require_column("", ("sensor_event", "value")).is_ok();
+    // By the class alone: the right discloses values only for the curves of an open case.
+    let sees_values = schema::dictionary::class("sensor_event", "value") <= caller.class;
     let region = if sees_all { caller.area.to_string() } else { String::new() };
     doors
         .inference
