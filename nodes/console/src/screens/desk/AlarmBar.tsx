@@ -1,0 +1,99 @@
+/** The line above every screen. It keeps its height when an alarm arrives, so nothing moves under the pointer. */
+
+import "./desk.css";
+
+import { useEffect, type ReactNode } from "react";
+import { Link } from "wouter";
+import { cases, connection } from "../../api/live";
+import { t } from "../../i18n";
+import { useStore } from "../../store";
+import { duration, number } from "../../ui/format";
+import { casePath, isOpen, placeText, urgent, useNow } from "./facts";
+import { enableSound, isAudible, mutedUntilMs, notificationPermission, setMuted, startSiren } from "./siren";
+import { kindLabel } from "./words";
+
+const NOTICES: Record<string, string> = {
+  nowhere: t(
+    "通知发不出去：未设置通知渠道，任何人都收不到通知，请自行打电话。",
+    "Notices go nowhere: no channel is set up. Use the telephone.",
+  ),
+  held: t(
+    "数据已恢复：通知暂停发送，待运维人员放行。请自行打电话。",
+    "Notices are held since a restore, until the operator releases them. Use the telephone.",
+  ),
+};
+const DISK_FULL = t(
+  "磁盘已满：只接收紧急报警，其他数据被拒收。请联系运维人员。",
+  "The disk is full: only emergency alarms come in, and other readings are refused. Call the operator.",
+);
+
+function SoundButton(): ReactNode {
+  const leftMs = useStore(mutedUntilMs) - Date.now();
+  if (!useStore(isAudible)) {
+    return (
+      <button key="enable" className="alarm-off" onClick={enableSound}>
+        {t("开启声音", "Turn sound on")}
+      </button>
+    );
+  }
+  if (leftMs <= 0) return <button onClick={() => setMuted(true)}>{t("静音 5 分钟", "Mute for 5 min")}</button>;
+  const left = duration(leftMs * 1000);
+  return (
+    <button className="alarm-off" onClick={() => setMuted(false)}>
+      {t(`已静音 ${left}，恢复`, `Muted for ${left}: unmute`)}
+    </button>
+  );
+}
+
+export default function AlarmBar(): ReactNode {
+  const all = useStore(cases);
+  const { state, status } = useStore(connection);
+  const now = useNow();
+  useEffect(startSiren, []);
+  const waiting = urgent(all?.values() ?? [], now);
+  const [newest] = waiting;
+  const open = number([...(all?.values() ?? [])].filter(isOpen).length);
+  const warnings = [NOTICES[status?.notices_go ?? ""], status?.writes === "hazards" && DISK_FULL].filter(Boolean);
+  let calm = t(`没有待确认的危急预警 · 未办结 ${open} 条`, `No critical case is waiting · ${open} open`);
+  if (state !== "live")
+    calm = t("预警不是实时的，可能有未显示的危急预警", "Cases are not live: there may be critical ones that are not shown");
+  if (!all) calm = t("预警尚未加载", "Cases are not loaded yet");
+  return (
+    <>
+      <div className={newest ? "alarm-bar alarm-critical" : "alarm-bar"}>
+        {newest ? (
+          <Link className="alarm-text" to={casePath(newest.alert_id)} data-alert={newest.alert_id}>
+            <strong>
+              {t("危急", "Critical")} · {kindLabel(newest.kind)}
+            </strong>
+            <span className="alarm-place alarm-private">{placeText(newest)}</span>
+            <span className="alarm-wide">
+              {t("已等待", "waiting for")} {duration(now - newest.unanswered_since_us)}
+            </span>
+            {waiting.length > 1 && (
+              <strong>{t(`共 ${number(waiting.length)} 条待确认`, `${number(waiting.length)} waiting`)}</strong>
+            )}
+          </Link>
+        ) : (
+          <span className="alarm-text">
+            <span className="alarm-place">{calm}</span>
+          </span>
+        )}
+        {notificationPermission() === "default" && (
+          <button className="alarm-wide" onClick={() => void Notification.requestPermission()}>
+            {t("允许桌面提醒", "Allow notifications")}
+          </button>
+        )}
+        <SoundButton />
+        <span role="alert" className="visually-hidden alarm-private">
+          {newest && `${t("危急", "Critical")} ${kindLabel(newest.kind)} ${placeText(newest)}`}
+        </span>
+      </div>
+      {warnings.length > 0 && (
+        <div role="status" className="alarm-warning bg-warning-subtle text-warning-emphasis">
+          {warnings.join(" ")}
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,87 @@
+/** The two lines that the queue shows of a case or a flood. */
+
+import type { ReactNode } from "react";
+import { t } from "../../i18n";
+import { duration, number, time } from "../../ui/format";
+import { Tag } from "../../ui/layout";
+import { inLanguage } from "../../ui/places";
+import { joined } from "../people/describe";
+import { isOpen, isSilent, isUntaken, occupantsText, shortPlaceText, type Case } from "./facts";
+import { roleLabel } from "./phrases";
+import { kindLabel, severityLabel, severityTone, workLabel } from "./words";
+
+export function SeverityTag({ severity }: { severity: string }): ReactNode {
+  return <Tag tone={severityTone(severity)}>{severityLabel(severity)}</Tag>;
+}
+
+/** The time left for the next step. */
+export function Deadline({ alert, now }: { alert: Case; now: number }): ReactNode {
+  if (!isOpen(alert)) return <span>{time(alert.closed_us)}</span>;
+  if (isSilent(alert, now))
+    return (
+      <span>
+        {t("静默至", "silent until")} {time(alert.silent_until_us)}
+      </span>
+    );
+  if (alert.suppressed_by) return <span>{t("不通知", "suppressed")}</span>;
+  if (!alert.due_us) return null;
+  const span = duration(alert.due_us - now);
+  if (alert.due_us >= now) return <span>{t(`剩 ${span}`, `${span} left`)}</span>;
+  return <strong className="text-danger-emphasis">{t(`超时 ${span}`, `${span} overdue`)}</strong>;
+}
+
+export function CaseLines({ alert, now }: { alert: Case; now: number }): ReactNode {
+  return (
+    <>
+      <span className="desk-line">
+        <SeverityTag severity={alert.severity} />
+        <strong>{kindLabel(alert.kind)}</strong>
+        <span className="desk-rest">{occupantsText(alert)}</span>
+        <Deadline alert={alert} now={now} />
+      </span>
+      <span className="desk-line desk-second">
+        <span className="desk-rest">{shortPlaceText(alert)}</span>
+        <span className={isUntaken(alert, now) ? "desk-untaken" : ""}>
+          {joined(workLabel(alert.work), roleLabel(alert.assignee))}
+        </span>
+      </span>
+    </>
+  );
+}
+
+export function floodPlace(alert: Case): string {
+  return inLanguage(alert.home?.community ?? "") || alert.region || t("位置不详", "Place unknown");
+}
+
+/** `first` is the most urgent of the cases. */
+export function FloodLines({
+  first,
+  all,
+  now,
+  isUnfolded,
+}: {
+  first: Case;
+  all: Case[];
+  now: number;
+  isUnfolded: boolean;
+}): ReactNode {
+  const untaken = all.filter((alert) => isUntaken(alert, now)).length;
+  return (
+    <>
+      <span className="desk-line">
+        <SeverityTag severity={first.severity} />
+        <strong>
+          {kindLabel(first.kind)} × {number(all.length)}
+        </strong>
+        <span className="desk-rest">
+          <span aria-hidden>{isUnfolded ? "▾" : "▸"}</span> {t("集中报警", "Flood")}
+        </span>
+        <Deadline alert={first} now={now} />
+      </span>
+      <span className="desk-line desk-second">
+        <span className="desk-rest">{floodPlace(first)}</span>
+        <span className={untaken ? "desk-untaken" : ""}>{t(`${number(untaken)} 条待确认`, `${number(untaken)} untaken`)}</span>
+      </span>
+    </>
+  );
+}

@@ -1,0 +1,48 @@
+/** Taking steps in cases. */
+
+import { useRef, useState } from "react";
+import { ApiError, newId, rpc, type Input } from "../../api/client";
+import { actor } from "../../api/session";
+import type { Case } from "./facts";
+import { rethrow } from "./phrases";
+
+export type Step = Input<"Alerts/Act">;
+
+/** `id` makes it idempotent. */
+export function act(alertId: string, step: Step, id: string): Promise<Case> {
+  return rpc("Alerts/Act", { ...step, alert_id: alertId, actor: actor(), action_id: `${id}-${step.action}` }).catch(rethrow);
+}
+
+/** A browser has six connections to a node, and the stream takes one. */
+const AT_ONCE = 3;
+const REDRAW_MS = 500;
+
+/** By case: true if the step was recorded, or else why not. */
+export type Results = ReadonlyMap<string, true | Error>;
+
+/** Takes one step in many cases. A refusal of one does not stop the others. */
+export function useActOnMany(): [Results, (all: Case[], step: Step) => Promise<void>] {
+  const [results, setResults] = useState<Results>(new Map());
+  const ids = useRef(new Map<string, string>()).current;
+  async function run(all: Case[], step: Step): Promise<void> {
+    const rest = all.map((alert) => alert.alert_id);
+    const known = new Map(results);
+    const redraw = setInterval(() => setResults(new Map(known)), REDRAW_MS);
+    async function work(): Promise<void> {
+      for (let alertId = rest.shift(); alertId !== undefined; alertId = rest.shift()) {
+        const id = ids.get(alertId) ?? newId();
+        ids.set(alertId, id);
+        const result = await act(alertId, step, id).then(
+          () => true as const,
+          (error: Error) => error,
+        );
+        if (!(result instanceof ApiError && result.isTransient)) ids.delete(alertId);
+        known.set(alertId, result);
+      }
+    }
+    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    clearInterval(redraw);
+    setResults(known);
+  }
+  return [results, run];
+}

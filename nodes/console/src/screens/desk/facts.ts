@@ -1,0 +1,49 @@
+/** What the bar, the queue and the case's page all say about a case. */
+
+import type { Api } from "../../api/client";
+import { connection, nowUs } from "../../api/live";
+import { useStore } from "../../store";
+import { addressText, ageText, nameText } from "../people/describe";
+
+export type Case = Api["Alert"];
+
+/** The cluster's time. It redraws the component with every message of the stream, about once a second. */
+export function useNow(): number {
+  useStore(connection);
+  return nowUs();
+}
+
+export const casePath = (id: string): string => `/desk/${id}`;
+
+export const isOpen = (alert: Case): boolean => alert.work !== "closed";
+
+export const isSilent = (alert: Case, now: number): boolean => isOpen(alert) && alert.silent_until_us > now;
+
+/** Whether it waits for somebody to take it. */
+export const isUntaken = (alert: Case, now: number): boolean => alert.unanswered_since_us > 0 && !isSilent(alert, now);
+
+export const isOverdue = (alert: Case, now: number): boolean => isOpen(alert) && alert.due_us > 0 && alert.due_us < now;
+
+/** The critical cases that wait for somebody, the newest first. */
+export function urgent(all: Iterable<Case>, now: number): Case[] {
+  const waiting = [...all].filter((alert) => alert.severity === "critical" && isUntaken(alert, now));
+  return waiting.sort((a, b) => b.unanswered_since_us - a.unanswered_since_us || (a.alert_id < b.alert_id ? 1 : -1));
+}
+
+/** What the registers do not know stays the key that the case came with. */
+export function placeText(alert: Case): string {
+  return addressText(alert.home, alert.address) || alert.dwelling_id || alert.resident_key || alert.region;
+}
+
+/** Without the street, so that the door is in sight where there is little room. */
+export function shortPlaceText(alert: Case): string {
+  return placeText({ ...alert, home: alert.home && { ...alert.home, street: alert.home.community ? "" : alert.home.street } });
+}
+
+export const oldestFirst = (alert: Case): Api["Occupant"][] => [...alert.occupants].sort((a, b) => (b.age ?? 0) - (a.age ?? 0));
+
+export function occupantsText(alert: Case): string {
+  return oldestFirst(alert)
+    .map((each) => `${nameText(each)} ${ageText(each.age)}`.trim())
+    .join(", ");
+}

@@ -1,0 +1,182 @@
+/** The words of a case's history. What the node writes in English is put into Chinese, and what people wrote stays. */
+
+import { ApiError } from "../../api/client";
+import { labels, language, t } from "../../i18n";
+import { eventKindLabel, kindLabel, workLabel } from "./words";
+
+export const actionLabel = labels({
+  ack: t("确认受理", "Take"),
+  dispatch: t("派人", "Send somebody"),
+  depart: t("已出发", "On the way"),
+  arrive: t("已到场", "Arrived"),
+  feedback: t("反馈结果", "Report back"),
+  verify: t("核实", "Verify"),
+  close: t("办结", "Close"),
+  reopen: t("重开", "Reopen"),
+  silence: t("静默", "Silence"),
+  reassign: t("转派", "Reassign"),
+  escalate: t("上报", "Escalate"),
+  inform: t("抄报", "Inform next level"),
+  merge: t("并案", "Merge"),
+  call: t("通话", "Call"),
+  handover: t("交接班", "Handover"),
+});
+
+export const roleLabel = labels({
+  child: t("子女", "child"),
+  spouse: t("配偶", "spouse"),
+  guardian: t("监护人", "guardian"),
+  neighbour: t("邻居", "neighbour"),
+  volunteer: t("志愿者", "volunteer"),
+  grid_worker: t("网格员", "grid worker"),
+  centre: t("指挥中心", "centre"),
+  fallback: t("兜底联系人", "fallback"),
+  assignee: t("承办人", "assignee"),
+  machine: t("系统", "system"),
+});
+
+export const levelLabel = labels({ 1: t("家属或邻居", "family or neighbour"), 2: t("网格", "grid"), 3: t("指挥中心", "centre") });
+
+export const conditionLabel = labels({
+  pending: t("待定", "Pending"),
+  firing: t("仍在报警", "Still firing"),
+  clearing: t("缓解中", "Clearing"),
+  cleared: t("已解除", "Cleared"),
+});
+
+export const OUTCOMES = {
+  handled: t("已处置", "Handled"),
+  helped_at_home: t("居家处置", "Helped at home"),
+  taken_to_hospital: t("已送医", "Taken to hospital"),
+  pipe_replaced: t("已更换管道", "Pipe replaced"),
+  device_replaced: t("已更换设备", "Device replaced"),
+  false_alarm: t("误报", "False alarm"),
+  test: t("测试", "Test"),
+  duplicate: t("重复", "Duplicate"),
+};
+export const outcomeLabel = labels(OUTCOMES);
+
+export const CALL_RESULTS = {
+  reached: t("已接通", "Reached"),
+  no_answer: t("未接通", "No answer"),
+  busy: t("占线", "Busy"),
+  wrong_number: t("号码有误", "Wrong number"),
+};
+export const callResultLabel = labels(CALL_RESULTS);
+
+type Phrases = [RegExp, (...found: string[]) => string][];
+
+function seconds(text: string): string {
+  const count = Number(text);
+  if (count % 3600 === 0) return `${count / 3600}小时`;
+  return count % 60 === 0 ? `${count / 60}分钟` : `${count}秒`;
+}
+
+const beyond = (side: string): string => (side === "over" ? "达到或高于" : "达到或低于");
+
+const REASONS: Phrases = [
+  [
+    /(\d+) readings of (\w+) at or (over|under) ([\d.]+) within (\d+) s/g,
+    (_, n, kind, side, limit, s) => `${seconds(s)}内${eventKindLabel(kind)}读数${beyond(side)}${limit}共${n}次`,
+  ],
+  [
+    /(\d+) of (\d+) readings of (\w+) at or (over|under) ([\d.]+)/g,
+    (_, n, of, kind, side, limit) => `${eventKindLabel(kind)}${of}次读数中${n}次${beyond(side)}${limit}`,
+  ],
+  [
+    /(\w+) at or (over|under) ([\d.]+) for (\d+) s/g,
+    (_, kind, side, limit, s) => `${eventKindLabel(kind)}${beyond(side)}${limit}持续${seconds(s)}`,
+  ],
+  [
+    /(\w+) at or (over|under) ([\d.]+), changing ([\d.]+) a minute/g,
+    (_, kind, side, limit, slope) => `${eventKindLabel(kind)}${beyond(side)}${limit}，每分钟变化${slope}`,
+  ],
+  [
+    /no (movement|door) since (\S+) \((\S+) local time\), for (\d+) h (\d+) min/g,
+    (_, what, _at, local, h, min) => `自当地时间${local}起${what === "door" ? "未开门" : "无活动"}已${h}小时${min}分`,
+  ],
+  [
+    /the longest (?:usual silence between (\d+) and (\d+) o'clock|time between two doors) is (not known|(\d+) h (\d+) min)/g,
+    (_, from, to, span, h, min) =>
+      `${from ? `${from}至${to}时平常最长静止` : "平常两次开门最长间隔"}${span === "not known" ? "未知" : `${h}小时${min}分`}`,
+  ],
+  [/the last was the door, so that somebody may be out/g, () => "最后是开门，可能外出"],
+  [/breath was seen until (\S+)/g, (_, at) => `${at}前仍有呼吸`],
+  [/the battery of (\S+) is at (\d+) %/g, (_, device, percent) => `${device}电量${percent}%`],
+  [/, (\d+) days are left/g, (_, days) => `，还可用${days}天`],
+  [/(\S+) was last heard at (\S+)/g, (_, device, at) => `${device}最后一次上报于${at}`],
+  [/out of bed since (\S+)/g, (_, at) => `自${at}起离床`],
+  [
+    /the (\w+) sensor changed (\d+) times within (\d+) s/g,
+    (_, kind, n, s) => `${eventKindLabel(kind)}传感器${seconds(s)}内变动${n}次`,
+  ],
+  [/nobody is on duty, fall-back recipient (\S+)/g, (_, who) => `无人值班，通知兜底联系人${roleLabel(who)}`],
+  [/nobody is told: explained by (\S+)/g, (_, by) => `不通知，已由${by}说明`],
+  [/nobody is told: silence (\S+)/g, (_, by) => `不通知，处于静默${by}`],
+  [/told again level (\d): /g, (_, level) => `再次通知第${level}级：`],
+  [/told level (\d): /g, (_, level) => `通知第${level}级：`],
+  [/\btold /g, () => "通知"],
+  [/\blevel (\d): /g, (_, level) => `第${level}级：`],
+  [/; doubtful: /g, () => "；存疑："],
+  [/its id was used before/g, () => "事件编号曾被使用"],
+  [/it is the first reading after a restart/g, () => "设备重启后的首个读数"],
+  [/it repeats the device's last state/g, () => "与设备上次状态相同"],
+  [/the device's clock says (\S+)/g, (_, at) => `设备时钟为${at}`],
+  [/no valid (\w+)/g, (_, field) => `${field === "event_time_us" ? "时间" : field === "event_id" ? "事件编号" : field}缺失或无效`],
+  [/fired again: /g, () => "再次报警："],
+  [/corrected: /g, () => "更正："],
+  [/no longer suppressed/g, () => "不再静默"],
+  [/\((\w+)\)/g, (all, role) => (roleLabel(role) === role ? all : `（${roleLabel(role)}）`)],
+  [/^(\w+): /g, (all, kind) => (kindLabel(kind) === kind ? all : `${kindLabel(kind)}：`)],
+];
+
+/** Why the machine did something. */
+export function reasonText(text: string): string {
+  return language === "zh" ? REASONS.reduce((said, [pattern, write]) => said.replace(pattern, write), text) : text;
+}
+
+const DETAIL_TITLES: Record<string, string> = {
+  outcome: t("结果", "outcome"),
+  to: t("对象", "to"),
+  reference: t("附件编号", "reference"),
+};
+
+/** What a person did, from a line such as `feedback: NOTE [outcome test]; told li (centre)`. */
+export function deedText(text: string): string {
+  const [, action = "", note = "", details = "", told] =
+    /^(\w+):? ?([^]*?)((?: ?\[(?:outcome|to|reference) [^\]]*\])*)(?:; (told [^;]*))?$/.exec(text) ?? [];
+  if (actionLabel(action) === action) return text;
+  const parts = Array.from(
+    details.matchAll(/\[(\w+) ([^\]]*)\]/g),
+    ([, name = "", value = ""]) => `${DETAIL_TITLES[name]} ${name === "outcome" ? callResultLabel(outcomeLabel(value)) : value}`,
+  );
+  const own = action === "handover" ? note.replace(/^from (.*) to /, "$1 → ") : note;
+  return [actionLabel(action), own, ...parts, told && reasonText(told)].filter(Boolean).join(" · ");
+}
+
+const REFUSALS: Phrases = [
+  [
+    /^cannot (\w+) alert (\S+) in state (\w+): ([^;]*)(?:; possible now: (.*))?$/,
+    (_, action, _id, state, _why, others) =>
+      `现在是“${workLabel(state)}”，不能${actionLabel(action)}${others ? `；可以：${others.split(", ").map(actionLabel).join("、")}` : ""}`,
+  ],
+  [/^closing needs an outcome.*$/, () => "办结需要填写结果"],
+  [/^say who has it in hand from now on.*$/, () => "请填写转给谁"],
+  [/^say who acts.*$/, () => "请填写处置人"],
+  [
+    /^alert (\S+) may be silenced for (\d+) seconds from the first time on, (\d+) seconds ago: for (\d+) more.*$/,
+    (_, _id, limit, _ago, left) => `本条最多静默${seconds(limit)}，还剩${seconds(left)}`,
+  ],
+  [/^alert (\S+) may be silenced for (\d+) seconds.*$/, (_, _id, limit) => `本条最多静默${seconds(limit)}`],
+  [/^(\S+) may not hear of alert .*$/, (_, who) => `${who}不能接手：居民未同意告知此人`],
+  [/^no alert "(.*?)".*$/, (_, id) => `没有预警“${id}”`],
+  [/^alert (\S+) is closed: merge into an open one$/, (_, id) => `${id}已办结，请并入未办结的预警`],
+  [/^no resident "(.*)"$/, (_, key) => `没有居民“${key}”`],
+];
+
+/** Throws a refusal again in the reader's language. */
+export function rethrow(error: unknown): never {
+  if (language !== "zh" || !(error instanceof ApiError)) throw error;
+  const known = REFUSALS.find(([pattern]) => pattern.test(error.message));
+  throw known ? new ApiError(error.status, error.message.replace(...known)) : error;
+}
