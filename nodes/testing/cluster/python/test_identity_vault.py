@@ -10,9 +10,8 @@ import pytest
 from api_client import EAST, POLICY, WEST, Api, load_district, sos
 from conftest import Dev, hearth
 from node import Node, until
-from secure_cluster import PASSWORD, secure_cluster
+from secure_cluster import secure_cluster
 from test_cli import done
-from test_cockpit import BROWSER, DRIVER, Page, driver  # noqa: F401
 from test_http import call
 from test_person_rights import reading, tables_with, unpacked
 
@@ -91,21 +90,16 @@ def test_an_officer_sees_where_to_go_and_whom_to_call(office):
     assert not tables_with(secure.sql, "|".join(CLEAR))
 
 
-@pytest.mark.skipif(not (BROWSER and DRIVER), reason="no browser here")
-def test_the_card_and_the_portrait_reveal_at_a_press(office, driver):  # noqa: F811
+def test_the_case_and_the_portrait_reveal_at_a_press(office, browser):
     office("Events/Append", events=[sos("d00")])
-    driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
-    driver.get(f"https://{office.secure.cluster.http[0]}/sign-in")
-    page = Page(driver)
-    page.write("[name=name]", "officer")
-    page.write("[name=password]", f"{PASSWORD}\n")
-    assert ADDRESS in page.one("article .where").text
-    page.write("#key", f"{NUMBER}\n")
-    page.one("#person .reveal")  # The portrait moves the card when it appears.
-    for part in ("article", "#person"):
-        assert page.one(f"{part} .reveal") and "沈**" in page.text(part) and NAME not in page.text(part)
-        page.click(f"{part} .reveal")
-        assert page.one(f'{part} a[href="tel:{SONS_PHONE}"]') and NAME in page.text(part)
+    browser.sign_in(office.secure, "officer", at="/desk")
+    for open_page in (lambda: browser.click(ADDRESS, within="紧急呼叫"), lambda: browser.go(f"/people?q={NUMBER}")):
+        open_page()
+        browser.gone(NAME)
+        browser.see("沈**", "199****1234")
+        browser.click("显示姓名电话")
+        browser.one(f'a[href="tel:{SONS_PHONE}"]')
+        browser.see(NAME)
 
 
 def test_each_role_gets_what_its_work_needs(office):

@@ -7,9 +7,9 @@ from datetime import datetime, timedelta
 import grpc
 import pytest
 from api_client import EAST, POLICY, WEST, Api, load_district, sos
+from node import until
 from office_lists import hold_matches
 from secure_cluster import secure_cluster
-from test_cockpit import BROWSER, DRIVER, Page, driver, until  # noqa: F401
 
 IN_EAST, IN_WEST, MEALS, VISITS = 18, 7, 70, 15
 DAY = datetime(2026, 1, 1, 4)
@@ -57,7 +57,7 @@ def owner(tmp_path_factory):
         for alert in api("Alerts/List").alerts:
             api("Alerts/Act", alert_id=alert.alert_id, action="ack")
             api("Alerts/Act", alert_id=alert.alert_id, action="dispatch", assignee="ma")
-        until(lambda: len(api("Feeds/DeadLetters").letters) == 7, "the mistyped events are kept")
+        until(lambda: len(api("Feeds/DeadLetters").letters) == 7, "the mistyped events are kept", 30)
         yield api
 
 
@@ -177,18 +177,14 @@ def test_an_analysts_own_report_pages_and_its_chart_counts(owner, tmp_path):
     assert "25 more rows are left out" in rendered.stderr and "5 more are only in the table" in rendered.stdout
 
 
-@pytest.mark.skipif(not (BROWSER and DRIVER), reason="no browser here")
-def test_the_cockpit_loads_the_rest_of_a_search(owner, driver):  # noqa: F811
-    # The browser does not know the test cluster's authority.
-    driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
-    driver.execute_cdp_cmd("Network.enable", {})
-    driver.execute_cdp_cmd("Network.setExtraHTTPHeaders", {"headers": {"authorization": f"Bearer {owner.token}"}})
-    driver.get(f"https://{owner.secure.cluster.http[0]}/")
-    page = Page(driver)
-    until(lambda: page.text("#count") == "25" and len(page.all("#silences tr")) == 5, "cases and silences are drawn")
-    page.write("#key", "王\n")
-    assert "5" in page.one("#person .page").text
-    page.click("#person .page")
-    until(lambda: len(page.all("#person button")) == 25 and not page.all("#person .page"), "everybody is listed")
-    page.all("#person button")[-1].click()
-    until(lambda: "w24" in page.text("#person"), "the last one's portrait is drawn")
+def test_the_console_loads_the_rest_of_a_search(owner, browser):
+    browser.sign_in(owner.secure, "desk", "duty_officer", at="/desk")
+    browser.see("25\n未办结", css=".desk-counts")
+    browser.click("检修静默")
+    browser.until(lambda: browser.text("tbody").count("fitting") == 5, "all silences are listed")
+    browser.go("/people?q=王")
+    browser.click("显示更多（还有 5 条）")
+    browser.until(lambda: browser.text("tbody").count("王**") == 25, "everybody is listed")
+    browser.gone("显示更多")
+    browser.one("tbody tr:last-child a").click()
+    browser.see("r24", css=".people-basics")

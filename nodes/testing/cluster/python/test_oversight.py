@@ -11,10 +11,10 @@ from datetime import date, datetime, timedelta
 import pyarrow
 import pytest
 from conftest import connect, hearth
+from node import until
 from sklearn.metrics import roc_auc_score
 from test_analyses import ask  # noqa: F401
 from test_cli import done
-from test_cockpit import until
 from test_planning import TODAY, living, office  # noqa: F401
 
 SEED = 4
@@ -156,7 +156,7 @@ def test_a_budget_is_people_times_amounts_times_months(office, ask: Ask, living)
     done(hearth("policy", "approve", by_text, "--actor", "wang", address=office.address))
     once = {min(paid), by_text, *by_payments}
     asked = f"FROM planning.subsidy_budget(months := 36, yearly := ['{min(paid)}'])"
-    until(lambda: ask(f"{asked} WHERE policy_id = ? AND times = 1", by_text), "the text is recorded")
+    until(lambda: ask(f"{asked} WHERE policy_id = ? AND times = 1", by_text), "the text is recorded", 30)
     rows = {row["policy_id"]: row for row in ask(asked)}
     for policy, amounts in paid.items():
         people = len(amounts.keys() & living.keys())

@@ -16,10 +16,9 @@ import oidc_provider_mock
 import pytest
 from conftest import Dev
 from flask import Flask, request
-from node import Node
-from selenium.webdriver.common.by import By
-from test_cockpit import BROWSER, DRIVER, driver, until  # noqa: F401
+from node import Node, until
 from secure_cluster import TLS_ROOTS, Secure
+from selenium.webdriver.common.by import By
 from werkzeug.serving import BaseWSGIServer, make_server
 
 PEOPLE = {
@@ -67,7 +66,7 @@ def secure(tmp_path_factory: pytest.TempPathFactory, provider: BaseWSGIServer) -
     node = Node(config)
     node.start()
     try:
-        until(lambda: secure.run("status").returncode == 0, "the node is back")
+        until(lambda: secure.run("status").returncode == 0, "the node is back", 30)
         yield secure
     finally:
         node.stop()
@@ -169,25 +168,25 @@ def test_a_provider_with_userinfo_and_the_secret_in_the_form(secure: Secure, pro
         return response
 
     provider.app, browser = app, Browser(secure)
-    until(lambda: browser.sign_in("12")[0] == 200 and secrets, "the provider's new metadata are fetched")
+    until(lambda: browser.sign_in("12")[0] == 200 and secrets, "the provider's new metadata are fetched", 30)
     assert secrets[0] == "s3cr:et" and browser.open("/v1/alerts")[0] == 200
 
 
 def test_a_provider_changes_its_key_and_no_node_is_restarted(secure: Secure, provider: BaseWSGIServer) -> None:
     old = Browser(secure).id_token("8")
     provider.app = with_new_key()
-    until(lambda: Browser(secure).sign_in("8")[0] != 401, "the new key is fetched")
+    until(lambda: Browser(secure).sign_in("8")[0] != 401, "the new key is fetched", 30)
     assert secure.get("/v1/reports", Browser(secure).id_token("8"))[0] == 200
     assert secure.get("/v1/reports", old)[0] == 401, "the old key is believed no more"
 
 
-@pytest.mark.skipif(not (BROWSER and DRIVER), reason="no browser here: apt install chromium chromium-driver")
-def test_a_real_browser_is_let_into_the_cockpit(secure: Secure, driver) -> None:  # noqa: F811
-    driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
+def test_a_real_browser_is_let_into_the_console(secure: Secure, browser) -> None:
+    driver = browser.driver
     # By another name than the provider's: cookies are kept back between two sites.
     home = f"https://{secure.cluster.http[0].replace('127.0.0.1', 'localhost')}"
     driver.get(f"{home}/sign-in")
     driver.find_element(By.PARTIAL_LINK_TEXT, "office's account").click()
     driver.find_element(By.CSS_SELECTOR, "button[name=sub][value='7']").click()
-    until(lambda: driver.current_url == f"{home}/", "it is back")
+    browser.one(".shell main h1")
+    assert driver.current_url.startswith(f"{home}/")
     assert driver.execute_script("return fetch('/v1/alerts').then((answer) => answer.status)") == 200

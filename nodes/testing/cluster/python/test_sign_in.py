@@ -1,4 +1,4 @@
-"""One-time codes from every client, the switch to dengbao-3, and the cockpit of roles that lack rights."""
+"""One-time codes from every client, the switch to dengbao-3, and the console of roles that lack rights."""
 
 import base64
 import hmac
@@ -12,13 +12,10 @@ import pytest
 from api_client import EAST, Api, load_district, sos
 from conftest import REPOSITORY
 from secure_cluster import PASSWORD, TLS_ROOTS, authority_file, secure_cluster, token_of
-from test_cockpit import BROWSER, DRIVER, Page, driver, until  # noqa: F401
 from test_provider import Browser
 
 sys.path.insert(0, str(REPOSITORY / "models/python"))
 import hearth
-
-needs_browser = pytest.mark.skipif(not (BROWSER and DRIVER), reason="apt install chromium chromium-driver")
 
 
 class App:
@@ -149,46 +146,34 @@ def test_a_site_without_provider_or_certificates_meets_dengbao_3(tmp_path):
     assert not [form for form in (app.secret.encode(), key, key.hex().encode()) if form in files]
 
 
-def open_cockpit(secure, driver, name, role):  # noqa: F811
-    secure.person(name, role)
-    driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
-    driver.get(f"https://{secure.cluster.http[0]}/sign-in")
-    page = Page(driver)
-    page.write("[name=name]", name)
-    page.write("[name=password]", f"{PASSWORD}\n")
-    page.one("#session:not([hidden])")
-    return page
-
-
-@needs_browser
-def test_a_planner_reaches_reports_is_not_told_that_all_is_well_and_signs_out(secure, driver):  # noqa: F811
+def test_a_planner_reaches_reports_is_not_told_that_all_is_well_and_signs_out(secure, browser):
     secure.api("Events/Append", events=[sos("d00")])
-    page = open_cockpit(secure, driver, "plan", "planner")
-    until(lambda: "the right see_cases" in page.text("#alarms"), "the refusal is shown")
-    report, token = page.one("#reports a[href*=elder-pyramid]"), driver.get_cookie("hearth_sign_in")["value"]
-    assert report.is_displayed() and secure.get(report.get_dom_attribute("href"), token)[0] == 200
-    assert not any(page.one(css).is_displayed() for css in ("#news", "#count", "#tiles"))
-    page.click("#session button")
-    page.one("[name=password]")
+    browser.sign_in(secure, "plan", "planner", at="/desk")
+    browser.see("您的账号没有此权限", "see_cases")
+    assert "未办结" not in browser.text() and "报表" in browser.text(".sidebar")
+    token = browser.driver.get_cookie("hearth_sign_in")["value"]
+    assert secure.get("/v1/reports/elder-pyramid", token)[0] == 200
+    browser.click("退出")
+    browser.one("[name=password]")
     assert secure.get("/v1/reports", token)[0] == 401
 
 
-@needs_browser
-def test_an_officer_sees_what_is_hidden_and_enrols_in_the_browser(secure, driver):  # noqa: F811
+def test_an_officer_sees_what_is_hidden_and_enrols_in_the_browser(secure, browser):
     secure.api("Events/Append", events=[sos("d01")])
     (case,) = (each for each in secure.api("Alerts/List").alerts if each.dwelling_id == "w01")
     for action, fields in (("ack", {}), ("feedback", {"outcome": "false_alarm"}), ("close", {})):
         secure.api("Alerts/Act", alert_id=case.alert_id, action=action, **fields)
-    page = open_cockpit(secure, driver, "night", f"duty_officer@{EAST}")
-    until(lambda: "结果 不予显示" in page.text("#closed"), "the outcome is withheld")
-    page.write("#key", "r01\n")
-    until(lambda: "不予显示" in page.text("#person"), "sensitive columns are withheld")
-    page.click("#session a[href$=totp]")
-    page.click(".begin button")
-    assert page.one(".scan svg").is_displayed()
-    app = App(page.text("#secret"))
-    page.write("#confirm", "12345\n")
-    assert "six digits" in page.one("[role=alert]:not(:empty)").text
-    page.write("#confirm", f"{app.code()}\n")
-    page.one(".enrolled")
+    browser.sign_in(secure, "night", f"duty_officer@{EAST}", at=f"/desk/{case.alert_id}")
+    browser.see("结果\n不予显示", css=".desk-head")
+    browser.go("/people/r01")
+    browser.see("救助类别\n不予显示")
+    browser.click("night")
+    browser.click("绑定验证器")
+    browser.one(".begin button").click()
+    assert browser.one(".scan svg").is_displayed()
+    app = App(browser.script("document.querySelector('#secret').textContent"))
+    browser.one("#confirm").send_keys("12345\n")
+    browser.see("six digits", css="[role=alert]")
+    browser.one("#confirm").send_keys(f"{app.code()}\n")
+    browser.one(".enrolled")
     assert not by_page(secure, "night", "") and by_page(secure, "night", app.code())

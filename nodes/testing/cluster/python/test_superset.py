@@ -11,7 +11,6 @@ from api_client import EAST, Api, load_district
 from conftest import free_base_port, is_free
 from node import until
 from secure_cluster import PASSWORD, authority_file, secure_cluster
-from test_cockpit import Page, driver  # noqa: F401
 
 SUPERSET = os.environ.get("HEARTH_SUPERSET")
 pytestmark = pytest.mark.skipif(not SUPERSET, reason="Superset is tested by `make test-superset`")
@@ -36,17 +35,18 @@ def superset(tmp_path):
 
 
 @pytest.mark.timeout(900)
-def test_superset_browses_and_draws(superset, driver, tmp_path_factory):  # noqa: F811
+def test_superset_browses_and_draws(superset, browser, tmp_path_factory):
     def call(path, **body):
-        is_ok, answer = page.script(CALL, path, dumps(body) if body else None)
+        is_ok, answer = browser.script(CALL, path, dumps(body) if body else None)
         assert is_ok, answer
         return answer
 
-    page = Page(driver)
+    driver = browser.driver
     driver.get(f"{superset}/login/")
-    page.write("#username", "admin")
-    page.write("#password", "admin\n")
-    until(lambda: "welcome" in driver.current_url and page.all("#csrf_token"), "signed in", 60)
+    browser.one("#username").send_keys("admin")
+    browser.one("#password").send_keys("admin\n")
+    until(lambda: "welcome" in driver.current_url, "signed in", 60)
+    browser.one("#csrf_token")
     with secure_cluster(tmp_path_factory.mktemp("hearth")) as office:
         api = Api(office)
         load_district(api, 3, 2)
@@ -72,5 +72,6 @@ def test_superset_browses_and_draws(superset, driver, tmp_path_factory):  # noqa
         chart = call("chart/", slice_name="Meals", datasource_id=dataset, datasource_type="table",
                      viz_type=form["viz_type"], params=dumps(form))["id"]
         driver.get(f"{superset}/explore/?slice_id={chart}")
-        until(lambda: page.all(".chart-container canvas") and "3 rows" in page.text("body"), "the chart is drawn", 120)
+        until(lambda: "3 rows" in browser.text(), "the chart has its rows", 120)
+        browser.one(".chart-container canvas")
         driver.save_screenshot(office.folder / "chart.png")
