@@ -1,0 +1,147 @@
+import type { EChartsOption } from "echarts";
+import { MapChart } from "echarts/charts";
+import { color, use } from "echarts/core";
+import { useMemo, type ReactNode } from "react";
+import { useLocation } from "wouter";
+import type { Api } from "../../api/client";
+import { t } from "../../i18n";
+import { useStore } from "../../store";
+import { BareChart } from "../../ui/BareChart";
+import { numberOf } from "../../ui/figures";
+import { defineMap } from "../../ui/geometry";
+import { shortName } from "../../ui/places";
+import { colour, theme } from "../../ui/theme";
+import { opening } from "./address";
+import { figureText, withUnit } from "./keyFigures";
+import type { PartsProps } from "./Ranking";
+import { layOut } from "./shapes";
+import type { Part } from "./view";
+
+use([MapChart]);
+
+const BACKDROP = "backdrop";
+const NAMED_DOTS_MAX = 12;
+const WIDE_TILES_MAX = 9;
+/** How much of the series' colour the smallest figure gets. The legend's gradient begins there too. */
+const LIGHTEST = 0.16;
+
+interface Props extends PartsProps {
+  whole?: Api["Place"];
+  onDrawn: () => void;
+}
+
+export default function PlaceMap({ parts, figure, current, address, whole, onIntent, onDrawn }: Props): ReactNode {
+  const [, navigate] = useLocation();
+  const mode = useStore(theme);
+  const { isWall } = address;
+  const byCode = useMemo(() => new Map(parts.flatMap((part) => (part.place ? [[part.place.code, part]] : []))), [parts]);
+  const layout = useMemo(
+    () =>
+      layOut(
+        parts.flatMap((part) => part.place ?? []),
+        whole,
+      ),
+    [parts, whole],
+  );
+  const known = [...byCode.values()].flatMap((part) => numberOf(part.cell) ?? []);
+  const [low, high] = [Math.min(...known), Math.max(...known)];
+  const option = useMemo((): EChartsOption => {
+    const [surface, ink, full, marked] = [
+      colour("--surface"),
+      colour("--bs-body-color"),
+      colour("--series-1"),
+      colour("--series-2"),
+    ];
+    const blank = {
+      areaColor: colour("--canvas"),
+      borderColor: colour("--control-border"),
+      borderWidth: 1,
+      borderType: "dashed" as const,
+    };
+    const data = layout.shapes.map(([code]) => {
+      const value = numberOf(byCode.get(code)?.cell ?? {});
+      const strength = value === undefined ? 0 : high > low ? LIGHTEST + ((1 - LIGHTEST) * (value - low)) / (high - low) : 0.5;
+      const fill = value === undefined ? blank : { areaColor: color.lerp(strength, [surface, full]) };
+      const label = { color: strength > 0.72 ? surface : ink, textBorderColor: fill.areaColor };
+      const itemStyle = code === current ? { ...fill, borderColor: marked, borderWidth: 4 } : fill;
+      return {
+        name: code,
+        value,
+        itemStyle,
+        label,
+        emphasis: { label, itemStyle: { ...fill, borderColor: marked, borderWidth: 3 } },
+      };
+    });
+    // The open place comes last, so that no neighbour covers its border.
+    const shapes = layout.shapes.toSorted(([a], [b]) => Number(a === current) - Number(b === current));
+    const words =
+      (write: (part: Part) => string) =>
+      ({ name }: { name: string }): string => {
+        const part = byCode.get(name);
+        return part ? write(part) : "";
+      };
+    const areCrowded = layout.shapes.filter(([, , dot]) => dot).length > NAMED_DOTS_MAX;
+    const areNarrow = layout.isSchematic && layout.shapes.length > WIDE_TILES_MAX;
+    const fontSize = isWall ? 17 : 12;
+    const caption = ({ name, cell }: Part): string => `${areCrowded ? "" : `${shortName(name)}\n`}${figureText(figure, cell)}`;
+    const backdrop = {
+      name: BACKDROP,
+      silent: true,
+      itemStyle: { ...blank, borderType: "solid" as const },
+      emphasis: { disabled: true },
+    };
+    return {
+      tooltip: { trigger: "item" },
+      series: {
+        type: "map",
+        ...defineMap("overview", layout.backdrop ? [[BACKDROP, layout.backdrop], ...shapes] : shapes, layout.aspect),
+        silent: isWall,
+        selectedMode: false,
+        itemStyle: { borderColor: surface, borderWidth: 1.5 },
+        label: {
+          show: true,
+          formatter: words(caption),
+          fontSize,
+          lineHeight: isWall ? 22 : 15,
+          textBorderWidth: 2.5,
+          ...(areNarrow && { width: 5.8 * fontSize, overflow: "truncate" }),
+        },
+        labelLayout: { hideOverlap: true },
+        tooltip: { formatter: words(({ name, cell }) => `${name}\n${withUnit(figure, cell)}`) },
+        data: [...data, backdrop],
+      },
+    };
+    // The colours depend on the mode.
+  }, [layout, byCode, figure, current, isWall, low, high, mode]);
+  const unplaced = byCode.size - layout.shapes.length;
+  return (
+    <>
+      <div className="overview-canvas">
+        <BareChart
+          label={t(`${figure.title}地图，数字见排名`, `Map of ${figure.title}. The ranking has its numbers.`)}
+          option={option}
+          height="100%"
+          onClick={({ name }) => byCode.has(name) && navigate(address.to(opening(byCode.get(name)?.place)))}
+          onHover={({ name }) => onIntent(byCode.get(name)?.place)}
+          onDrawn={onDrawn}
+        />
+      </div>
+      <p className="overview-legend">
+        {high > low && (
+          <span>
+            {figureText(figure, { value: low })} <i className="overview-scale" /> {withUnit(figure, { value: high })}
+          </span>
+        )}
+        {known.length < byCode.size && (
+          <span>
+            <i className="overview-blank" /> {t("不详或不予显示", "unknown or hidden")}
+          </span>
+        )}
+        {layout.isSchematic && (
+          <span>{t("尚未导入边界，方块不代表实际位置", "No outlines are loaded, so the tiles do not show real positions")}</span>
+        )}
+        {unplaced > 0 && <span>{t(`${unplaced} 处没有位置，见排名`, `${unplaced} without a position: see the ranking`)}</span>}
+      </p>
+    </>
+  );
+}
