@@ -78,6 +78,9 @@ impl Compiler<'_> {
             conditions.push(condition);
         }
         filters.push(format!("({})", conditions.join(" OR ")));
+        if bases[0].is_flow() {
+            filters = filters.into_iter().map(|test| after_joins(name, test)).collect();
+        }
         if self.is_protected(&bases[0]) {
             columns.push(format!(
                 "{} AS _person",
@@ -120,6 +123,16 @@ impl Compiler<'_> {
         // The optimizer keeps one branch, so the joins to the region run only when one is asked for.
         let within = select(&columns, &from, &format!("$region <> '' AND {inside}"));
         Ok(format!("{everywhere}\n  UNION ALL {within}"))
+    }
+}
+
+/// Keeps a test of a joined fact from turning its outer join into an inner one, which DuckDB would reorder. It takes
+/// `_days` for a few rows, and so would pair every resident with every day before it reads the flow.
+fn after_joins(fact: &str, test: String) -> String {
+    if test.contains(&format!("\"{fact}/")) {
+        format!("CASE WHEN _window._day IS NOT NULL THEN {test} END")
+    } else {
+        test
     }
 }
 
