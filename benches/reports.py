@@ -165,9 +165,12 @@ def line(what: str, value: float, goal: float | None = None) -> None:
 
 def catalogue(connection: HTTPConnection, keys: list[str]) -> None:
     reports = json.loads(call(connection, "/v1/reports"))
-    (size,) = json.loads(call(connection, "/v1/metrics?measures=residents,elders"))["rows"]
+    counting = "/v1/metrics?measures=residents,elders"
+    first_s = seconds(connection, counting)
+    (size,) = json.loads(call(connection, counting))["rows"]
     print(f"{len(reports)} reports on {size['residents']:,} residents, of whom {size['elders']:,} are 60 or over.\n")
     print("| | measured | goal |\n|---|--:|--:|")
+    line("the first figure after residents changed, which computes their view, s", first_s)
     took: dict[str, float] = {}
     busy_ms = score_p99_ms(connection, keys, lambda: took.update(
         (each["id"], seconds(connection, f"/v1/reports/{each['id']}?format=html")) for each in reports))
