@@ -81,8 +81,9 @@ export function restoreLocation(): void {
   if (hash && !location.hash) navigate(hash.slice(1), { replace: true });
 }
 
-export function post(path: string, body: unknown = {}, signal?: AbortSignal): Promise<Response> {
-  return request(path, { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body), signal });
+export function post(path: string, body: unknown = {}, signal?: AbortSignal, more: Record<string, string> = {}): Promise<Response> {
+  const headers = { "content-type": "application/json", ...more };
+  return request(path, { method: "POST", headers, body: JSON.stringify(body), signal });
 }
 
 export async function json<T>(pending: Promise<Response>): Promise<T> {
@@ -145,11 +146,6 @@ export async function* lines(response: Response): AsyncGenerator<string> {
   } finally {
     reader.cancel().catch(() => undefined);
   }
-}
-
-/** Runs one SQL statement with the caller's rights. */
-export function sql(statement: string, signal?: AbortSignal): Promise<Api["SqlResult"]> {
-  return json(post("/v1/sql", { sql: statement }, signal));
 }
 
 /** An id that makes a write idempotent. `crypto.randomUUID` is missing on plain HTTP. */

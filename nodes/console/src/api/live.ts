@@ -3,7 +3,7 @@
 import { Store } from "../store";
 import { ApiError, endpoint, lines, request, type Api } from "./client";
 import { refresh } from "./queries";
-import { loadStandby } from "./session";
+import { loadStandby, purposeFor } from "./session";
 
 /** The node sends its status every second, and the log of a working cluster grows twice a second. */
 const SILENCE_MS = 4000;
@@ -71,7 +71,8 @@ async function follow(abort: AbortController): Promise<void> {
   let pending: Map<string, Api["Alert"]> | undefined;
   let progress = { index: -1, atMs: 0 };
   try {
-    const response = await request("/v1/live", { headers: { "last-event-id": lastEventId }, signal: abort.signal });
+    const headers = { "last-event-id": lastEventId, "hearth-purpose": purposeFor("see_cases")?.name ?? "" };
+    const response = await request("/v1/live", { headers, signal: abort.signal });
     void loadStandby().then(
       (standby) => {
         if (endpoint.origin) return;

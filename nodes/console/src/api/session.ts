@@ -8,6 +8,8 @@ export const session = {
   isSignedIn: false,
   /** The node shows only protected figures until somebody signs in again. */
   isExhibition: false,
+  /** Rights add up only within a purpose. The node takes for each call the first purpose that allows it. */
+  purposes: [] as Api["SessionPurpose"][],
 };
 
 export async function loadSession(): Promise<void> {
@@ -23,11 +25,23 @@ export async function loadSession(): Promise<void> {
     return new Promise(() => undefined);
   }
   Object.assign(session, { me, isSignedIn: Boolean(browser?.name), isExhibition: Boolean(browser?.exhibition) });
+  session.purposes = browser?.purposes.length ? browser.purposes : [{ ...me, name: "" }];
+  me.free_sql = session.purposes.some((purpose) => purpose.free_sql);
 }
 
 /** Whether the account has any of these rights. This only decides what is offered: the node checks every call. */
 export function can(...rights: string[]): boolean {
-  return session.me.rights.some((right) => right === "everything" || rights.includes(right));
+  return purposeFor(...rights) !== undefined;
+}
+
+export function purposeFor(...rights: string[]): Api["SessionPurpose"] | undefined {
+  return session.purposes.find((purpose) => purpose.rights.some((right) => rights.includes(right)));
+}
+
+/** Runs one SQL statement, for the purpose that allows free SQL. */
+export function sql(statement: string, signal?: AbortSignal): Promise<Api["SqlResult"]> {
+  const purpose = session.purposes.find((each) => each.free_sql)?.name ?? "";
+  return json(post("/v1/sql", { sql: statement }, signal, { "hearth-purpose": purpose }));
 }
 
 const ACTOR = "hearth.actor";

@@ -139,3 +139,12 @@ def test_an_exhibition_reaches_no_person_and_cannot_be_left_without_signing_in(s
     assert json.loads(figures[1])["protected"]
     assert send(secure, "POST /sign-out", cookie=shown)[0] == 303
     assert send(secure, "GET /v1/status", cookie=session)[0] == 401
+
+
+def test_a_session_lists_the_rights_of_each_purpose(secure):
+    secure.person("both", "cashier", f"duty_officer@{EAST}")
+    session = f"hearth_sign_in={token_of(secure.folder / 'both.toml')}"
+    purposes = {it["name"]: it for it in json.loads(send(secure, "GET /sign-in/session", cookie=session)[1])["purposes"]}
+    assert (sorted(purposes["payments"]["rights"]), purposes["emergencies"]["area"]) == (["look", "pay"], EAST)
+    with opened(secure, "GET /v1/live", cookie=session, hearth_purpose="emergencies") as stream:
+        assert next_event(stream, "status")[1]["sees_cases"]

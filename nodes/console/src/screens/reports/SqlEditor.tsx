@@ -3,7 +3,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { useEffect, useRef, useState, type KeyboardEvent, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
-import { sql, type Api } from "../../api/client";
+import type { Api } from "../../api/client";
+import { sql } from "../../api/session";
 import { save } from "../../api/files";
 import { language, t } from "../../i18n";
 import { BusyButton } from "../../ui/actions";

@@ -2,12 +2,13 @@
 
 use super::{required_page, session, signed_in};
 use crate::access::exhibition;
-use crate::access::guard::{SIGN_IN_COOKIE, cookie};
+use crate::access::guard::{SIGN_IN_COOKIE, cookie, now};
 use crate::cockpit::members;
 use crate::doors::Doors;
 use crate::gateway::json::to_json;
 use crate::http::Refused;
 use crate::open_inference::CameFrom;
+use access::{Caller, Right};
 use axum::Json;
 use axum::extract::State;
 use axum::extract::connect_info::ConnectInfo;
@@ -15,6 +16,7 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use proto::hearth::Standby;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tonic::Status;
 
@@ -26,14 +28,39 @@ pub(super) async fn describe(
 ) -> Result<Json<Value>, Refused> {
     if doors.guard.is_open() {
         let shown = exhibition::is_marked(&headers);
-        return Ok(Json(if shown { json!({"name": "", "exhibition": true}) } else { Value::Null }));
+        return Ok(Json(if shown {
+            json!({"name": "", "exhibition": true, "purposes": []})
+        } else {
+            Value::Null
+        }));
     }
     let caller = session(&doors, &headers, &from).await?;
     Ok(Json(json!({
         "name": caller.name,
         "required_page": required_page(&caller),
         "exhibition": caller.is_exhibition(),
+        "purposes": purposes(&doors, &caller),
     })))
+}
+
+fn purposes(doors: &Doors, caller: &Caller) -> Vec<Value> {
+    let (now_us, state) = (now(doors), doors.replica.machine().read());
+    let access = state.access();
+    let granted = access.account(&caller.name).into_iter().flat_map(|account| &account.grants);
+    // An identity provider's roles belong to the session, not to the account.
+    let provided = Right::ALL.iter().filter_map(|it| access.for_right(caller, *it, now_us).ok());
+    let names = granted.map(|grant| grant.purpose.clone()).chain(provided.map(|it| it.purpose));
+    let (mut seen, mut asked) = (BTreeSet::new(), caller.clone());
+    let describe = |name: String| {
+        asked.purpose = name;
+        let found = access.renew(&asked, now_us).ok()?;
+        let rights: Vec<_> = found.rights().iter().map(Right::as_str).collect();
+        let area = found.area.to_string();
+        Some(
+            json!({"name": found.purpose, "rights": rights, "area": area, "free_sql": found.free_sql}),
+        )
+    };
+    names.filter(|name| seen.insert(name.clone())).filter_map(describe).collect()
 }
 
 /// A browser sends no cookie to another host, so the page needs the token to go on at another member.
