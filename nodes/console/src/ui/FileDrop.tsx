@@ -1,5 +1,6 @@
-import { useId, useState, type ReactNode } from "react";
+import { useState, type ReactNode } from "react";
 import { t } from "../i18n";
+import { useId } from "./id";
 import "./FileDrop.css";
 
 interface Props {

@@ -1,8 +1,9 @@
 import { useQueries, useQuery } from "@tanstack/react-query";
-import { useId, type ReactNode } from "react";
+import { type ReactNode } from "react";
 import { t } from "../i18n";
 import { Problem } from "./Loaded";
 import { isRegion, kindOf, partsQuery, placeKindLabel, placeName } from "./places";
+import { useId } from "./id";
 
 interface Props {
   label: string;

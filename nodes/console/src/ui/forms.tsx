@@ -1,9 +1,10 @@
 /** Forms. What is typed survives a failure, a reload and a new sign-in, until it is submitted. */
 
-import { createContext, useContext, useId, useReducer, useRef, type InputHTMLAttributes, type ReactNode } from "react";
+import { createContext, useContext, useReducer, useRef, type InputHTMLAttributes, type ReactNode } from "react";
 import { session } from "../api/session";
 import { BusyButton, useAction } from "./actions";
 import { Problem } from "./Loaded";
+import { useId } from "./id";
 
 type Values = Record<string, string>;
 

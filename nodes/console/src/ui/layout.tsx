@@ -1,10 +1,11 @@
 /** The parts that every screen is built from. */
 
-import { useEffect, useId, type ReactNode } from "react";
+import { useEffect, type ReactNode } from "react";
 import { Modal } from "react-bootstrap";
 import { Link, useLocation } from "wouter";
 import { t } from "../i18n";
 import { Store } from "../store";
+import { useId } from "./id";
 
 /** The title of the open page, for the browser's tab. */
 export const pageTitle = new Store("");

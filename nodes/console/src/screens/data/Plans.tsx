@@ -1,6 +1,6 @@
 /** How each sheet is read, in words, and the questions about it. */
 
-import { useId, type ReactNode } from "react";
+import { type ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { rpc, type Api } from "../../api/client";
 import { actor, purposeFor } from "../../api/session";
@@ -12,6 +12,7 @@ import { Tag } from "../../ui/layout";
 import { answer, isOf, send, setFiles, type Job } from "./job";
 import { say } from "./sentences";
 import { KINDS, useTitles } from "./words";
+import { useId } from "../../ui/id";
 
 type Plan = Api["ImportPlan"];
 

@@ -1,6 +1,6 @@
 /** Whom to call about a case, and the log of calls. */
 
-import { useId, type ReactNode } from "react";
+import { type ReactNode } from "react";
 import { rpc, type Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
 import { actor, can } from "../../api/session";
@@ -15,6 +15,7 @@ import { callees, CallList, RevealButton, useReveal, type Callee } from "../peop
 import { joined } from "../people/describe";
 import { oldestFirst, type Case } from "./facts";
 import { CALL_RESULTS, callResultLabel, roleLabel } from "./phrases";
+import { useId } from "../../ui/id";
 
 const LOGGED = t("通话已记录", "The call is logged");
 const EMERGENCY = [

@@ -1,10 +1,11 @@
-import { useEffect, useId, useState, type KeyboardEvent, type ReactNode } from "react";
+import { useEffect, useState, type KeyboardEvent, type ReactNode } from "react";
 import type { Api } from "../../api/client";
 import { usePages } from "../../api/queries";
 import { t } from "../../i18n";
 import { Loaded, More } from "../../ui/Loaded";
 import { addressText, ageText, joined, nameText } from "./describe";
 import { StatusTag } from "./StatusTag";
+import { useId } from "../../ui/id";
 
 const PAUSE_MS = 500;
 const PAGE = 8;
