@@ -1,0 +1,102 @@
+/** Recording a visit. */
+
+import type { ReactNode } from "react";
+import { Link, useLocation, useSearchParams } from "wouter";
+import { nowUs } from "../../api/live";
+import { can } from "../../api/session";
+import { t } from "../../i18n";
+import { useStore } from "../../store";
+import { Field, Form, useDraft } from "../../ui/forms";
+import { Panel } from "../../ui/layout";
+import { fromInput, toInput } from "../admin/time";
+import { personPath } from "../people/describe";
+import { Choice } from "./Choice";
+import { headline, useResident } from "./day";
+import { discard, enqueue, outbox, type Entry } from "./outbox";
+import { assessPath, FINDINGS } from "./words";
+
+const OWN_WORDS = "own";
+const FINDING_BYTES_MAX = 500;
+
+export const SAVED = t("已存入发件箱", "Saved to the outbox");
+
+/** The refused entry that the address asks to correct. */
+export function useCorrected(): Entry | undefined {
+  const [search] = useSearchParams();
+  return useStore(outbox).find(({ id, refusal }) => id === search.get("correct") && refusal !== undefined);
+}
+
+export function Who({ resident, children }: { resident: ReturnType<typeof useResident>; children: ReactNode }): ReactNode {
+  return (
+    <Panel
+      title={headline(resident)}
+      actions={can("see_people") && <Link to={personPath(resident.key)}>{t("居民画像", "Portrait")}</Link>}
+    >
+      <p className="text-body-secondary">{resident.address}</p>
+      {resident.isUnknown && (
+        <p className="alert alert-warning">{t("您的辖区内没有找到这位居民。", "This resident was not found in your regions.")}</p>
+      )}
+      {children}
+    </Panel>
+  );
+}
+
+export function When(): ReactNode {
+  return (
+    <Field
+      name="when"
+      type="datetime-local"
+      max={toInput(nowUs() + 60e6)}
+      label={t("时间", "Time")}
+      help={t("留空即现在；补记时填写。", "Empty means now.")}
+    />
+  );
+}
+
+export function Visit({ resident: key }: { resident: string }): ReactNode {
+  const resident = useResident(key);
+  const [, navigate] = useLocation();
+  const corrected = useCorrected();
+  const { finding: said = "", happened_us: saidUs, tier = resident.tier } = corrected?.kind === "visit" ? corrected.input : {};
+  const isOwn = said !== "" && !(said in FINDINGS);
+  const initial = { finding: isOwn ? OWN_WORDS : said, words: isOwn ? said : "", when: saidUs ? toInput(saidUs) : "" };
+  const draft = useDraft(`visit.${key}.${corrected?.id ?? ""}`, initial);
+  function save({ finding: chosen, words, when }: typeof initial): void {
+    const finding = chosen === OWN_WORDS ? words.trim() : chosen;
+    // Offline, the node's refusal would come hours later.
+    if (!finding || new Blob([finding]).size > FINDING_BYTES_MAX) {
+      throw new Error(t("请写下情况，最多约 160 个汉字。", `Say what you found, in at most ${FINDING_BYTES_MAX} bytes.`));
+    }
+    enqueue(resident.name, { kind: "visit", input: { resident_key: key, finding, tier, happened_us: fromInput(when) } });
+    if (corrected) discard(corrected.id);
+    navigate(corrected ? "/field/outbox" : "/field", { replace: true });
+  }
+  const assess = (
+    <Link to={assessPath(key)} className="btn btn-secondary">
+      {t("做评估", "Assess")}
+    </Link>
+  );
+  return (
+    <Who resident={resident}>
+      <Form draft={draft} submit={t("保存走访", "Save the visit")} done={SAVED} onSubmit={save} actions={assess}>
+        <Choice
+          label={t("走访情况", "What you found")}
+          required
+          wide
+          options={[...Object.entries(FINDINGS), [OWN_WORDS, t("其他情况", "Something else")]]}
+          value={draft.values.finding}
+          onChange={(finding) => draft.set("finding", finding)}
+        />
+        {draft.values.finding === OWN_WORDS && (
+          <Field name="words" label={t("具体情况", "In your own words")} rows={3} required />
+        )}
+        {draft.values.finding === "needs_help" && (
+          <p className="alert alert-warning py-2">
+            {t("这条记录不会呼叫任何人。情况紧急请直接打电话。", "This record calls nobody. In an emergency, telephone.")}
+          </p>
+        )}
+        <When />
+      </Form>
+    </Who>
+  );
+}

@@ -1,0 +1,166 @@
+/** Today's visits. */
+
+import { useState, type ReactNode } from "react";
+import { Button } from "react-bootstrap";
+import { Link, useLocation, useSearchParams } from "wouter";
+import { rpc } from "../../api/client";
+import { nowUs } from "../../api/live";
+import { useRpc } from "../../api/queries";
+import { can } from "../../api/session";
+import { t } from "../../i18n";
+import { useStore } from "../../store";
+import { date, dateTime, number } from "../../ui/format";
+import { Field, Form, useDraft } from "../../ui/forms";
+import { Dialog, Empty, Tag } from "../../ui/layout";
+import { Loaded } from "../../ui/Loaded";
+import { PlacePicker } from "../../ui/PlacePicker";
+import { kindOf, placeName } from "../../ui/places";
+import { joined } from "../people/describe";
+import { PersonPicker } from "../people/PersonPicker";
+import { beat, chosenOrOnly, headline, setBeat, useDay, type Day, type Stop } from "./day";
+import { outbox, receipts } from "./outbox";
+import { Paged } from "./Paged";
+import { tierLabel, visitPath } from "./words";
+
+function BeatForm({ onClose }: { onClose: () => void }): ReactNode {
+  const draft = useDraft("beat", { region: beat.get().region, grid_id: beat.get().grid_id });
+  const region = chosenOrOnly(draft.values.region);
+  const isCommunity = region !== "" && kindOf(region) === "community";
+  const parts = useRpc("People/ListPlaces", { kind: "community", code: region }, { enabled: isCommunity }).data?.places ?? [];
+  const grids = parts.filter(({ kind }) => kind === "grid").map((grid) => [grid.code, placeName(grid)] as const);
+  async function choose({ grid_id }: typeof draft.values): Promise<void> {
+    const path = region ? (await rpc("People/ListPlaces", { kind: kindOf(region), code: region, limit: 1 })).path : [];
+    setBeat({ region, grid_id, title: joined(...path.slice(-1).map(placeName), grids.find(([code]) => code === grid_id)?.[1]) });
+    onClose();
+  }
+  function setRegion(code: string): void {
+    draft.set("region", code);
+    draft.set("grid_id", "");
+  }
+  return (
+    <Dialog title={t("我的片区", "My area")} onClose={onClose}>
+      <Form draft={draft} submit={t("确定", "Show its visits")} onSubmit={choose}>
+        <PlacePicker label={t("区域", "Region")} value={draft.values.region} onChange={setRegion} />
+        {grids.length > 0 && <Field name="grid_id" label={t("网格", "Grid")} options={[["", t("全部", "All")], ...grids]} />}
+      </Form>
+    </Dialog>
+  );
+}
+
+/** What has become of each resident's visit today on this device. */
+function useProgress(): Map<string, ReactNode> {
+  const today = date(nowUs());
+  const progress = new Map<string, ReactNode>();
+  for (const { kind, resident, atUs, wasAway } of useStore(receipts).toReversed()) {
+    if (kind !== "visit" || date(atUs) !== today) continue;
+    progress.set(
+      resident,
+      wasAway ? (
+        <Tag tone="info">{t("不在家，需再访", "Was out; visit again")}</Tag>
+      ) : (
+        <Tag tone="success">{t("已上报", "Sent")}</Tag>
+      ),
+    );
+  }
+  for (const { kind, input, refusal } of useStore(outbox)) {
+    if (kind !== "visit") continue;
+    progress.set(
+      input.resident_key ?? "",
+      refusal ? (
+        <Tag tone="danger">{t("被退回", "Refused")}</Tag>
+      ) : (
+        <Tag tone="info">{t("已记录，待发送", "Recorded, unsent")}</Tag>
+      ),
+    );
+  }
+  return progress;
+}
+
+function Row({ stop, progress }: { stop: Stop; progress: ReactNode }): ReactNode {
+  const lastSeen = stop.last_seen ? t(`上次 ${stop.last_seen}`, `last ${stop.last_seen}`) : t("从未走访", "never visited");
+  const late = stop.days_over > 0 && (
+    <Tag tone="warning">{t(`逾期 ${number(stop.days_over)} 天`, `${number(stop.days_over)} d late`)}</Tag>
+  );
+  return (
+    <Link to={visitPath(stop.key)} className="field-work-row">
+      <span className="heading">
+        <strong>{headline(stop)}</strong>
+        {progress ?? late}
+      </span>
+      <span>{stop.address}</span>
+      <span className="form-text m-0">{joined(tierLabel(stop.tier), lastSeen)}</span>
+    </Link>
+  );
+}
+
+function List({ day, readUs }: { day: Day; readUs: number }): ReactNode {
+  const progress = useProgress();
+  const all = number(day.stops.length + day.leftOut);
+  return (
+    <>
+      {day.day !== date(nowUs()) && (
+        <p role="status" className="alert alert-warning">
+          {t(`这是 ${day.day} 的名单，不是今天的。`, `This is the list of ${day.day}, not today's.`)}
+        </p>
+      )}
+      <div>
+        <h2 className="m-0">{t(`应访 ${all} 人`, `Visits due: ${all}`)}</h2>
+        <span className="form-text">{t(`名单更新于 ${dateTime(readUs)}`, `As of ${dateTime(readUs)}`)}</span>
+      </div>
+      {day.leftOut > 0 && (
+        <p className="alert alert-info py-2">
+          {t(
+            `还有 ${number(day.leftOut)} 人没有列出，请选择您的社区或网格。`,
+            `${number(day.leftOut)} are left out. Choose your community or grid.`,
+          )}
+        </p>
+      )}
+      {day.stops.length === 0 && (
+        <Empty title={t("这个片区今天没有应访的人", "Nobody is due here today")}>
+          {t("可以换一个片区，或记录名单之外的走访。", "Choose another area, or record a visit to somebody who is not listed.")}
+        </Empty>
+      )}
+      <Paged items={day.stops} keyOf={(stop) => stop.key}>
+        {(stop) => <Row stop={stop} progress={progress.get(stop.key)} />}
+      </Paged>
+      {day.warnings.map((warning) => (
+        <p key={warning} className="alert alert-warning py-2">
+          {warning}
+        </p>
+      ))}
+    </>
+  );
+}
+
+export function Visits(): ReactNode {
+  const chosen = useStore(beat);
+  const query = useDay(chosen);
+  const [, navigate] = useLocation();
+  const [search, setSearch] = useSearchParams();
+  const [isChoosing, setChoosing] = useState(false);
+  return (
+    <>
+      <div className="heading">
+        <Button variant="secondary" onClick={() => setChoosing(true)}>
+          {t("片区：", "Area: ")}
+          {chosen.title || t("全部", "all of mine")}
+        </Button>
+        {can("see_people") && (
+          <Button variant="link" onClick={() => setSearch({ find: "1" })}>
+            {t("名单之外的人", "Somebody else")}
+          </Button>
+        )}
+      </div>
+      <Loaded query={query}>{(day) => <List day={day} readUs={query.dataUpdatedAt * 1000} />}</Loaded>
+      {isChoosing && <BeatForm onClose={() => setChoosing(false)} />}
+      {search.has("find") && (
+        <Dialog title={t("名单之外的人", "Somebody else")} onClose={() => setSearch({}, { replace: true })}>
+          <PersonPicker
+            label={t("查找居民（需要网络）", "Find a resident (needs the network)")}
+            onPick={(it) => navigate(visitPath(it.resident_key), { replace: true })}
+          />
+        </Dialog>
+      )}
+    </>
+  );
+}
