@@ -14,6 +14,7 @@ import { useHashPath, useHashSearch } from "./shell/location";
 import { screens } from "./shell/screens";
 import { Shell } from "./shell/Shell";
 import { titlePrefix } from "./shell/title";
+import { ignoreStraySecondClicks } from "./ui/actions";
 import { pageTitle } from "./ui/layout";
 import { Problem } from "./ui/Loaded";
 
@@ -24,6 +25,7 @@ restoreLocation();
 for (const part of [titlePrefix, pageTitle]) {
   part.subscribe(() => (document.title = `${titlePrefix.get()}${pageTitle.get()} · hearth`));
 }
+ignoreStraySecondClicks();
 const root = createRoot(document.getElementById("console") as HTMLElement);
 
 /** A wall display that starts before the cluster does keeps trying. */

@@ -42,6 +42,10 @@ export class ApiError extends Error {
 /** Where requests go. The origin is empty for the node that served the page, which knows the session by its cookie. */
 export const endpoint = { origin: "", token: "" };
 
+/** For an account with several purposes: the one that is chosen, and the one for alarms and field work, which go on. */
+export const purposes = { chosen: "", cases: "" };
+const ABOUT_CASES = /^\/v1\/(live|rpc\/(Alerts|FieldWork)\/)/;
+
 const TIMEOUT_MS = 60_000;
 const unreachable = (): ApiError => new ApiError(0, t("服务器没有响应。", "The server did not answer."));
 
@@ -49,12 +53,14 @@ const unreachable = (): ApiError => new ApiError(0, t("服务器没有响应。"
 export async function request(path: string, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers);
   if (endpoint.origin && endpoint.token) headers.set("authorization", `Bearer ${endpoint.token}`);
+  const purpose = (ABOUT_CASES.test(path) && purposes.cases) || purposes.chosen;
+  if (purpose && !headers.has("hearth-purpose")) headers.set("hearth-purpose", purpose);
   const signal = init.signal ?? AbortSignal.timeout(TIMEOUT_MS);
   const response = await fetch(endpoint.origin + path, { ...init, headers, signal, cache: "no-store" }).catch(() => {
     throw unreachable();
   });
   if (response.ok) return response;
-  if (response.status === 401 && !endpoint.origin) goToSignIn();
+  if (response.status === 401 && !endpoint.origin) goToSignIn("/sign-in?ended");
   const text = await response.text().catch(() => "");
   throw new ApiError(response.status, errorText(text) || `HTTP ${response.status}`);
 }
@@ -81,8 +87,8 @@ export function restoreLocation(): void {
   if (hash && !location.hash) navigate(hash.slice(1), { replace: true });
 }
 
-export function post(path: string, body: unknown = {}, signal?: AbortSignal, more: Record<string, string> = {}): Promise<Response> {
-  const headers = { "content-type": "application/json", ...more };
+export function post(path: string, body: unknown = {}, signal?: AbortSignal): Promise<Response> {
+  const headers = { "content-type": "application/json" };
   return request(path, { method: "POST", headers, body: JSON.stringify(body), signal });
 }
 
@@ -146,6 +152,11 @@ export async function* lines(response: Response): AsyncGenerator<string> {
   } finally {
     reader.cancel().catch(() => undefined);
   }
+}
+
+/** Runs one SQL statement with the caller's rights. */
+export function sql(statement: string, signal?: AbortSignal): Promise<Api["SqlResult"]> {
+  return json(post("/v1/sql", { sql: statement }, signal));
 }
 
 /** An id that makes a write idempotent. `crypto.randomUUID` is missing on plain HTTP. */

@@ -3,7 +3,7 @@
 import { Store } from "../store";
 import { ApiError, endpoint, lines, request, type Api } from "./client";
 import { refresh } from "./queries";
-import { loadStandby, purposeFor } from "./session";
+import { loadStandby } from "./session";
 
 /** The node sends its status every second, and the log of a working cluster grows twice a second. */
 const SILENCE_MS = 4000;
@@ -71,8 +71,7 @@ async function follow(abort: AbortController): Promise<void> {
   let pending: Map<string, Api["Alert"]> | undefined;
   let progress = { index: -1, atMs: 0 };
   try {
-    const headers = { "last-event-id": lastEventId, "hearth-purpose": purposeFor("see_cases")?.name ?? "" };
-    const response = await request("/v1/live", { headers, signal: abort.signal });
+    const response = await request("/v1/live", { headers: { "last-event-id": lastEventId }, signal: abort.signal });
     void loadStandby().then(
       (standby) => {
         if (endpoint.origin) return;
@@ -147,7 +146,7 @@ export async function startLive(): Promise<never> {
     try {
       await follow(abort);
     } catch (error) {
-      if (error instanceof ApiError && error.status === 401 && origin) location.assign(`${origin}/sign-in`);
+      if (error instanceof ApiError && error.status === 401 && origin) location.assign(`${origin}/sign-in?ended`);
       if (error instanceof ApiError && error.status === 403) {
         cases.set(undefined);
         lastEventId = "";

@@ -1,6 +1,10 @@
-/** Who is signed in. It is read once, before the first screen is drawn. */
+/** Who is signed in. It is read before the first screen is drawn. */
 
-import { endpoint, goToSignIn, json, post, request, rpc, type Api } from "./client";
+import { Store } from "../store";
+import { endpoint, goToSignIn, json, post, purposes, request, rpc, type Api } from "./client";
+import { queries } from "./queries";
+
+const PURPOSE = "hearth.purpose";
 
 export const session = {
   me: {} as Api["Myself"],
@@ -8,7 +12,7 @@ export const session = {
   isSignedIn: false,
   /** The node shows only protected figures until somebody signs in again. */
   isExhibition: false,
-  /** Rights add up only within a purpose. The node takes for each call the first purpose that allows it. */
+  /** Rights add up only within a purpose. `me` is the account as the chosen one. */
   purposes: [] as Api["SessionPurpose"][],
 };
 
@@ -25,23 +29,34 @@ export async function loadSession(): Promise<void> {
     return new Promise(() => undefined);
   }
   Object.assign(session, { me, isSignedIn: Boolean(browser?.name), isExhibition: Boolean(browser?.exhibition) });
-  session.purposes = browser?.purposes.length ? browser.purposes : [{ ...me, name: "" }];
-  me.free_sql = session.purposes.some((purpose) => purpose.free_sql);
+  session.purposes = browser?.purposes ?? [];
+  const kept = session.purposes.find((purpose) => purpose.name === sessionStorage.getItem(PURPOSE));
+  if (session.purposes.length > 1) await choosePurpose(kept?.name ?? me.purpose);
 }
 
-/** Whether the account has any of these rights. This only decides what is offered: the node checks every call. */
+/** Whether the chosen purpose has any of these rights. This only decides what is offered: the node checks every call. */
 export function can(...rights: string[]): boolean {
-  return purposeFor(...rights) !== undefined;
+  return session.me.rights.some((right) => rights.includes(right));
 }
 
-export function purposeFor(...rights: string[]): Api["SessionPurpose"] | undefined {
-  return session.purposes.find((purpose) => purpose.rights.some((right) => rights.includes(right)));
+/** A purpose of the account that has any of these rights. */
+export function purposeFor(...rights: string[]): string | undefined {
+  if (can(...rights)) return session.me.purpose;
+  return session.purposes.find((purpose) => purpose.rights.some((right) => rights.includes(right)))?.name;
 }
 
-/** Runs one SQL statement, for the purpose that allows free SQL. */
-export function sql(statement: string, signal?: AbortSignal): Promise<Api["SqlResult"]> {
-  const purpose = session.purposes.find((each) => each.free_sql)?.name ?? "";
-  return json(post("/v1/sql", { sql: statement }, signal, { "hearth-purpose": purpose }));
+/** Changes when another purpose has been chosen. */
+export const chosenPurpose = new Store("");
+
+/** Goes on with the roles of this purpose. What was read with others is dropped. */
+export async function choosePurpose(name: string): Promise<void> {
+  const headers = { "content-type": "application/json", "hearth-purpose": name };
+  session.me = await json(request("/v1/rpc/Access/GetMyself", { method: "POST", headers, body: "{}" }));
+  purposes.chosen = session.me.purpose;
+  purposes.cases = purposeFor("work_on_cases") ?? purposeFor("see_cases") ?? "";
+  sessionStorage.setItem(PURPOSE, name);
+  queries.clear();
+  chosenPurpose.set(name);
 }
 
 const ACTOR = "hearth.actor";

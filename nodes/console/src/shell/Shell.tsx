@@ -4,7 +4,7 @@ import { Component, lazy, Suspense, useEffect, useRef, useState, type ReactNode 
 import { Button } from "react-bootstrap";
 import { Link, Redirect, useLocation } from "wouter";
 import { ApiError } from "../api/client";
-import { actor, can, session, setActor, signOut } from "../api/session";
+import { actor, can, chosenPurpose, purposeFor, session, setActor, signOut } from "../api/session";
 import { switchLanguage, t } from "../i18n";
 import { useStore } from "../store";
 import { ActionButton, Toast } from "../ui/actions";
@@ -12,6 +12,7 @@ import { Dialog, Empty, Page } from "../ui/layout";
 import { Problem, Waiting } from "../ui/Loaded";
 import { switchTheme, theme } from "../ui/theme";
 import { ConnectionBanner, ConnectionTag } from "./ConnectionStatus";
+import { PurposeChoice, TakePurpose } from "./Purpose";
 import { screens } from "./screens";
 
 const AlarmBar = lazy(() => import("../screens/desk/AlarmBar"));
@@ -19,7 +20,7 @@ const OutboxBar = lazy(() => import("../screens/field/OutboxBar"));
 /** After the first screen, the others are fetched too, so that they open when the page's own node has failed. */
 const PREFETCH_AFTER_MS = 3000;
 
-const offered = (): typeof screens => screens.filter((screen) => can(...screen.rights));
+const offered = (): typeof screens => screens.filter((screen) => purposeFor(...screen.rights) !== undefined);
 
 /** A fault in one screen leaves the alarms and the navigation working. */
 class Boundary extends Component<{ children: ReactNode }, { error?: unknown }> {
@@ -38,10 +39,13 @@ class Boundary extends Component<{ children: ReactNode }, { error?: unknown }> {
 
 function OpenScreen({ path }: { path: string }): ReactNode {
   const screen = screens.find((each) => `${path}/`.startsWith(`${each.path}/`));
-  const first = offered()[0];
+  const first = offered().find((each) => can(...each.rights)) ?? offered()[0];
+  const purpose = useStore(chosenPurpose);
   if (screen && can(...screen.rights)) {
-    return <Boundary key={screen.path}><screen.Component /></Boundary>;
+    return <Boundary key={screen.path + purpose}><screen.Component /></Boundary>;
   }
+  const other = screen && purposeFor(...screen.rights);
+  if (other) return <TakePurpose name={other} />;
   if (!screen && first) return <Redirect to={first.path} replace />;
   const needs = screen?.rights.join(", ");
   return (
@@ -108,6 +112,7 @@ export function Shell(): ReactNode {
         <div className="actions settings">
           <Button size="sm" variant="secondary" lang={t("en", "zh-CN")} onClick={switchLanguage}>{t("English", "中文")}</Button>
           <Button size="sm" variant="secondary" onClick={switchTheme}>{isDark ? t("浅色", "Light") : t("深色", "Dark")}</Button>
+          <PurposeChoice />
           <Account />
         </div>
       </header>
@@ -121,8 +126,8 @@ export function Shell(): ReactNode {
       </nav>
       <aside className="notices" aria-label={t("预警与连接状态", "Alarms and connection")}>
         <ConnectionBanner />
-        {can("see_cases") && <Suspense fallback={null}><AlarmBar /></Suspense>}
-        {can("work_on_cases") && <Suspense fallback={null}><OutboxBar /></Suspense>}
+        {purposeFor("see_cases") !== undefined && <Suspense fallback={null}><AlarmBar /></Suspense>}
+        {purposeFor("work_on_cases") !== undefined && <Suspense fallback={null}><OutboxBar /></Suspense>}
         <Toast />
       </aside>
       <main ref={main} tabIndex={-1}>

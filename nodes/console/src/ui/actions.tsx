@@ -69,6 +69,18 @@ export function BusyButton({ isBusy, onClick, children, ...button }: ButtonProps
   );
 }
 
+/** The first click of a double click may change the page. The second must not press what has come under the pointer. */
+export function ignoreStraySecondClicks(): void {
+  let first: EventTarget | null = null;
+  function check(event: globalThis.MouseEvent): void {
+    if (event.detail === 1) first = event.target;
+    if (event.detail < 2 || (first instanceof Node && first.isConnected)) return;
+    event.preventDefault();
+    event.stopPropagation();
+  }
+  addEventListener("click", check, true);
+}
+
 interface Props extends Omit<ButtonProps, "onClick" | "children"> {
   run: (id: string) => unknown;
   /** Announced after success. */

@@ -22,6 +22,7 @@ use std::sync::Arc;
 use tonic::{Code, Status};
 
 const CHOOSE_PASSWORD: &str = "请设置新密码。Please choose a new password.";
+const SESSION_ENDED: &str = "登录已结束，重新登录之前收不到预警。Your session has ended, and no alarms show until you sign in again.";
 
 /// Marks a browser at which somebody has signed out. It lasts 400 days, the most that browsers allow.
 const SIGNED_OUT_COOKIE: &str = "hearth_signed_out";
@@ -82,8 +83,20 @@ fn redirect(to: &'static str) -> Response {
     (StatusCode::SEE_OTHER, [(LOCATION, to)]).into_response()
 }
 
-async fn ask(State(doors): State<Arc<Doors>>, RawQuery(query): RawQuery) -> Response {
-    page(&doors, if query.as_deref() == Some("change") { CHOOSE_PASSWORD } else { "" }, "")
+async fn ask(
+    State(doors): State<Arc<Doors>>,
+    ConnectInfo(from): ConnectInfo<CameFrom>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Response {
+    match query.as_deref() {
+        Some("change") => {
+            let caller = session(&doors, &headers, &from).await;
+            form(&doors, CHOOSE_PASSWORD, &caller.map(|it| it.name).unwrap_or_default(), "")
+        }
+        Some("ended") => page(&doors, SESSION_ENDED, ""),
+        _ => page(&doors, "", ""),
+    }
 }
 
 async fn sign_in_here(
@@ -96,10 +109,10 @@ async fn sign_in_here(
     }
     submit(&doors, &typed, &from).await.unwrap_or_else(|status| {
         let said = match typed.new_password.as_str() {
-            "" => status.message().to_owned(),
+            "" => format!("登录未成功。{}", status.message()),
             _ => format!("{CHOOSE_PASSWORD} ({})", status.message()),
         };
-        (StatusCode::UNAUTHORIZED, page(&doors, &said, "")).into_response()
+        (StatusCode::UNAUTHORIZED, form(&doors, &said, &typed.name, "")).into_response()
     })
 }
 
@@ -177,13 +190,33 @@ async fn sign_out(
 
 /// Where people sign in: with why that failed, or with an ID token to take along to a tool.
 pub(super) fn page(doors: &Doors, said: &str, id_token: &str) -> Response {
+    form(doors, said, "", id_token)
+}
+
+/// The same with a name filled in.
+fn form(doors: &Doors, said: &str, name: &str, id_token: &str) -> Response {
     let shows = match (&doors.guard.provider, id_token) {
         (None, _) => "password",
         (Some(_), "") => "password provider",
         (Some(_), _) => "token",
     };
     let open = if said.starts_with(CHOOSE_PASSWORD) { "open" } else { "" };
-    render(shows, said, &[("{open}", open), ("{token}", &escape(id_token))])
+    let settings = doors.replica.machine().read().access().settings().clone();
+    let (letters, kinds) = (settings.password_letters, settings.password_kinds);
+    let rule = if kinds > 1 {
+        format!(
+            "至少 {letters} 个字符，含 {kinds} 类。At least {letters} characters of {kinds} kinds."
+        )
+    } else {
+        format!(
+            "至少 {letters} 个字符，可以是一句话。At least {letters} characters, such as a sentence."
+        )
+    };
+    // A brace in a name must not be taken for a place to fill.
+    let name = format!("value=\"{}\"", escape(name).replace('{', "&#123;"));
+    let token = escape(id_token);
+    let markup = [("{open}", open), ("{rule}", &rule), ("data-name", &name), ("{token}", &token)];
+    render(shows, said, &markup)
 }
 
 /// `shows` names the visible parts of the template, and `markup` fills their places.

@@ -2,12 +2,12 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { rpc, type Api } from "../../api/client";
-import { purposeFor } from "../../api/session";
+import { can, session } from "../../api/session";
 import { t } from "../../i18n";
 import { isRegion, placeName } from "../../ui/places";
 
 /** The regions in which the account has this right: `all`, or scopes with commas. */
-export const areaFor = (right: string): string => purposeFor(right)?.area ?? "";
+export const areaFor = (right: string): string => (can(right) ? session.me.area : "");
 
 export const toScope = (code: string): string => code.replace(/^(\d{6}(?:\d{3})*?)(?:000)*$/, "$1");
 export const toCode = (scope: string): string => scope && scope.padEnd(12, "0");

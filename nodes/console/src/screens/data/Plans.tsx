@@ -3,7 +3,7 @@
 import { type ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { rpc, type Api } from "../../api/client";
-import { actor, purposeFor } from "../../api/session";
+import { actor, can, session } from "../../api/session";
 import { labels, t } from "../../i18n";
 import { number, UNKNOWN } from "../../ui/format";
 import { FormButton } from "../../ui/FormButton";
@@ -84,7 +84,7 @@ export function LeftOut({ state: { files, plans } }: { state: Job }): ReactNode 
 function KeepColumn({ heading, notes }: { heading: string; notes: string[] }): ReactNode {
   const hint = notes.find((note) => note.includes(`to keep ${heading}: hearth site column `));
   const [, table, guessed = "text"] = /site column (\w+)\.NAME .* --type (\w+)/s.exec(hint ?? "") ?? [];
-  if (!table || purposeFor("run_feeds")?.area !== "all") return null;
+  if (!table || !can("run_feeds") || session.me.area !== "all") return null;
   const types: [string, string][] = [
     ["text", t("文字", "Text")],
     ["boolean", t("是或否", "Yes or no")],

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { Redirect, Route, Switch } from "wouter";
-import { can, purposeFor } from "../../api/session";
+import { can, session } from "../../api/session";
 import { t } from "../../i18n";
 import { Page, Tabs } from "../../ui/layout";
 import { DeadLetters } from "./DeadLetters";
@@ -19,7 +19,7 @@ export default function Data(): ReactNode {
     runs && { to: "/data/matches", title: t("待核对", "Doubtful matches"), Part: Matches },
     { to: "/data/freshness", title: t("数据时效", "Freshness"), Part: Freshness },
     runs && { to: "/data/devices", title: t("设备", "Devices"), Part: Devices },
-    purposeFor("run_feeds")?.area === "all" && { to: "/data/dead-letters", title: t("拒收的消息", "Dead letters"), Part: DeadLetters },
+    runs && session.me.area === "all" && { to: "/data/dead-letters", title: t("拒收的消息", "Dead letters"), Part: DeadLetters },
   ].filter((part) => part !== false);
   return (
     <Page title={t("数据", "Data")}>

@@ -3,7 +3,7 @@
 import type { ReactNode } from "react";
 import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { purposeFor } from "../../api/session";
+import { can, session } from "../../api/session";
 import { labels, language, t } from "../../i18n";
 import { useStore } from "../../store";
 import { Chart } from "../../ui/Chart";
@@ -17,7 +17,7 @@ import { featureLabel, precise, REFRESH_MS, type Version } from "./versions";
 type Watch = Api["ModelWatch"];
 
 /** The figures are those of the whole district. */
-export const seesMonitoring = (): boolean => purposeFor("see_figures")?.area === "all";
+export const seesMonitoring = (): boolean => can("see_figures") && session.me.area === "all";
 
 export const useWatch = ({ name, version }: Version) =>
   useRpc("Scores/GetWatch", { model: name, version }, { refetchInterval: REFRESH_MS });

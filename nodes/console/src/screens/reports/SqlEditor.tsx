@@ -3,8 +3,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { useEffect, useRef, useState, type KeyboardEvent, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
-import type { Api } from "../../api/client";
-import { sql } from "../../api/session";
+import { sql, type Api } from "../../api/client";
 import { save } from "../../api/files";
 import { language, t } from "../../i18n";
 import { BusyButton } from "../../ui/actions";
