@@ -79,6 +79,13 @@ pub(super) async fn hand_over(doors: &Doors, request: HandOverRequest) -> Result
         if to.len() > NAME_BYTES_MAX || !(to.is_empty() || is_known) {
             return Err(Status::invalid_argument(format!("there is no account \"{to:.64}\"")));
         }
+        // An identity provider's roles are not with the account, which then has no grants.
+        let grants = state.access().account(&to).map_or(&[][..], |account| &account.grants);
+        let mut roles = grants.iter().filter_map(|grant| state.access().roles().get(&grant.role));
+        if !grants.is_empty() && !roles.any(|role| role.rights.has(access::Right::WorkOnCases)) {
+            let why = format!("{to} may not work on cases, and so could not accept");
+            return Err(Status::invalid_argument(why));
+        }
         let alerts = &state.cases().alerts;
         let is_seen = |id: &str| alerts.get(id).is_some_and(|it| caller.sees_region(&it.region));
         if let Some(id) = cases.iter().find(|id| !is_seen(id)) {
