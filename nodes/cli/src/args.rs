@@ -146,7 +146,7 @@ enum Command {
     },
     /// Runs a local cluster, each node a child process; prints one line of JSON when it is ready
     Dev(dev::DevArgs),
-    /// Starts a local cluster and demonstrates the main features on a simulated street
+    /// Starts a local cluster and demonstrates the main features on a simulated district
     Demo(demo::DemoArgs),
     /// Generates a simulated district: tables, events and separate ground truth
     Simulate(simulate::SimulateArgs),

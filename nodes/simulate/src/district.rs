@@ -11,7 +11,7 @@ use super::cells::Row;
 use super::entitled::Matches;
 use super::family::Family;
 use super::feed::Feed;
-use super::ground::Ground;
+use super::ground::{self, Ground};
 use super::health::Health;
 use super::home::{Household, Living};
 use super::kit::Home;
@@ -120,7 +120,8 @@ impl District {
             households.push(household);
         }
         residents.append(&mut younger);
-        let ground = Ground::new(seed, households.len() as u32);
+        let scale = if plan.miniature { ground::MINIATURE } else { ground::REAL };
+        let ground = Ground::new(seed, households.len() as u32, scale);
         let mut district = Self {
             plan: *plan,
             households,

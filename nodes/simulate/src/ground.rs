@@ -2,14 +2,27 @@
 
 use super::dice::{Dice, Realm};
 
-/// Households a grid has on average; grids keep within 300 to 500 as soon as there are enough.
-const GRID_HOUSEHOLDS: u32 = 400;
-/// How far a grid's border is moved from an even cut, in households.
-const BORDER_SHIFT: i64 = 45;
+/// The sizes of a district's parts.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Scale {
+    /// Households a grid has on average.
+    grid_households: u32,
+    /// How far a grid's border is moved from an even cut, in households.
+    border_shift: i64,
+    /// Communities a street has on average.
+    street_communities: u32,
+    /// Streets in one row of the map.
+    pub(super) streets_across: u32,
+}
+
+/// Grids keep within 300 to 500 households as soon as there are enough.
+pub(super) const REAL: Scale =
+    Scale { grid_households: 400, border_shift: 45, street_communities: 22, streets_across: 6 };
+pub(super) const MINIATURE: Scale =
+    Scale { grid_households: 45, border_shift: 15, street_communities: 3, streets_across: 3 };
+
 /// Registered households a building has at most.
 const BUILDING_HOUSEHOLDS: u32 = 12;
-/// Communities a street has on average.
-const STREET_COMMUNITIES: u32 = 22;
 /// The district's own code: 99 and 01 are given to no province and city.
 pub(super) const DISTRICT: &str = "990101";
 
@@ -22,11 +35,12 @@ pub(super) struct Ground {
     buildings: Vec<u32>,
     pub(super) communities: u32,
     pub(super) streets: u32,
+    pub(super) scale: Scale,
 }
 
 impl Ground {
-    pub(super) fn new(seed: u64, households: u32) -> Self {
-        let count = ((households + GRID_HOUSEHOLDS / 2) / GRID_HOUSEHOLDS).max(1);
+    pub(super) fn new(seed: u64, households: u32, scale: Scale) -> Self {
+        let count = ((households + scale.grid_households / 2) / scale.grid_households).max(1);
         let mut grids: Vec<u32> = Vec::with_capacity(count as usize + 1);
         let mut buildings = Vec::with_capacity(count as usize + 1);
         let mut building = 0;
@@ -36,7 +50,7 @@ impl Ground {
                 0
             } else {
                 Dice::new(seed, Realm::Ground, u64::from(grid), 0)
-                    .whole(-BORDER_SHIFT, BORDER_SHIFT + 1)
+                    .whole(-scale.border_shift, scale.border_shift + 1)
             };
             let border = (even + shift) as u32;
             if let Some(&last) = grids.last() {
@@ -46,7 +60,8 @@ impl Ground {
             buildings.push(building);
         }
         let communities = (count * 6 / 7).max(1);
-        Self { grids, buildings, communities, streets: communities.div_ceil(STREET_COMMUNITIES) }
+        let streets = communities.div_ceil(scale.street_communities);
+        Self { grids, buildings, communities, streets, scale }
     }
 
     pub(super) fn grid_count(&self) -> u32 {
@@ -122,7 +137,7 @@ mod tests {
 
     #[test]
     fn grids_keep_their_size_and_codes_are_one_for_one() {
-        let ground = Ground::new(3, 262_000);
+        let ground = Ground::new(3, 262_000, REAL);
         assert_eq!(ground.grid_count(), 655);
         assert!((0..655).all(|grid| (300..=500).contains(&ground.grid_households(grid))));
         assert_eq!((ground.communities, ground.streets), (561, 26));
@@ -133,8 +148,15 @@ mod tests {
     }
 
     #[test]
+    fn a_miniature_has_several_streets_and_no_empty_grid() {
+        let ground = Ground::new(3, 1_300, MINIATURE);
+        assert_eq!((ground.grid_count(), ground.communities, ground.streets), (29, 24, 8));
+        assert!((0..29).all(|grid| ground.grid_households(grid) >= 14));
+    }
+
+    #[test]
     fn a_building_lies_in_one_grid() {
-        let ground = Ground::new(3, 5_000);
+        let ground = Ground::new(3, 5_000, REAL);
         for household in 0..5_000 {
             let building = ground.building_of(household);
             assert_eq!(ground.grid_of_building(building), ground.grid_of(household));

@@ -9,7 +9,7 @@ type Point = (f64, f64);
 
 /// The outline of one street, and those of its communities.
 pub(super) fn outlines(district: &District, street: u32, rows: &mut Vec<Row>) {
-    let (ground, (lon, lat)) = (&district.ground, street_spot(street));
+    let (ground, (lon, lat)) = (&district.ground, street_spot(district, street));
     let corners = [(-0.5, -0.5), (0.5, -0.5), (0.5, 0.5), (-0.5, 0.5)];
     let square = corners.map(|(east, north)| (lon + east * STREET_STEP, lat + north * STREET_STEP));
     let mut push = |code: String, ring: &[Point]| {

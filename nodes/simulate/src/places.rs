@@ -53,13 +53,14 @@ impl Building {
     }
 }
 
-pub(super) fn street_spot(street: u32) -> (f64, f64) {
-    let (across, along) = (f64::from(street % 6), f64::from(street / 6));
+pub(super) fn street_spot(district: &District, street: u32) -> (f64, f64) {
+    let row = district.ground.scale.streets_across;
+    let (across, along) = (f64::from(street % row), f64::from(street / row));
     (CENTRE.0 + (across - 2.5) * STREET_STEP, CENTRE.1 + (along - 2.0) * STREET_STEP)
 }
 
 pub(super) fn community_spot(district: &District, community: u32) -> (f64, f64) {
-    let (lon, lat) = street_spot(district.ground.street_of_community(community));
+    let (lon, lat) = street_spot(district, district.ground.street_of_community(community));
     let mut dice = Dice::new(district.plan.seed, Realm::Ground, u64::from(community), 3);
     let half = STREET_STEP / 2.0;
     (lon + dice.between(-half, half), lat + dice.between(-half, half))
@@ -95,7 +96,7 @@ pub(super) fn region(district: &District, index: u32, rows: &mut Vec<Row>) {
         let street = index - 3;
         let name = street_name(street);
         let parent = Some(format!("{DISTRICT}000000"));
-        (Ground::street_code(street), parent, 4, name, "street", street_spot(street))
+        (Ground::street_code(street), parent, 4, name, "street", street_spot(district, street))
     } else {
         let community = index - 3 - ground.streets;
         let name = format!(

@@ -60,6 +60,8 @@ pub struct Plan {
     pub detail: Detail,
     /// How many times the published rates hazards and faults occur.
     pub hazard_rate: f64,
+    /// Makes grids and streets small, so that a few thousand people fill a map.
+    pub miniature: bool,
 }
 
 impl Default for Plan {
@@ -72,6 +74,7 @@ impl Default for Plan {
             homes_monitored: 0.075,
             detail: Detail::Full,
             hazard_rate: 1.0,
+            miniature: false,
         }
     }
 }

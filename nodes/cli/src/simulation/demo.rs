@@ -1,4 +1,4 @@
-//! `hearth demo`: the whole job on a simulated street, on three nodes of this machine.
+//! `hearth demo`: the whole job on a small simulated district, on three nodes of this machine.
 
 use schema::sql::literal;
 
@@ -114,7 +114,7 @@ async fn tour(args: &DemoArgs, cluster: &DevCluster) -> anyhow::Result<Tour> {
     let plan =
         Plan { people: PEOPLE, days: 0, seed: args.seed, homes_monitored: 0.2, ..Plan::default() };
     // The registers are of this midnight, and life goes on from now.
-    let plan = plan.until(Plan::date_at(now_us()));
+    let plan = Plan { miniature: true, ..plan }.until(Plan::date_at(now_us()));
     let district_dir = args.dir.join("district");
     write_district(&plan, &district_dir)?;
     let begun = Instant::now();
@@ -362,7 +362,7 @@ async fn rendered(args: &DemoArgs, tour: &Tour) -> anyhow::Result<()> {
 fn where_to_look(cluster: &DevCluster, args: &DemoArgs) {
     step("where to look");
     if let Some(first) = cluster.members().next() {
-        println!("  cockpit      http://{}/", first.http);
+        println!("  console      http://{}/", first.http);
         println!("  gRPC         {}   (HEARTH_ADDR={})", first.grpc, cluster.addresses());
         println!("  Flight SQL   grpc://{}", first.flight);
         println!(
