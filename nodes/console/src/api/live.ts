@@ -146,7 +146,7 @@ export async function startLive(): Promise<never> {
     try {
       await follow(abort);
     } catch (error) {
-      if (error instanceof ApiError && error.status === 401 && origin) location.assign(`${origin}/sign-in`);
+      if (error instanceof ApiError && error.status === 401 && origin) location.assign(`${origin}/sign-in?ended`);
       if (error instanceof ApiError && error.status === 403) {
         cases.set(undefined);
         lastEventId = "";
