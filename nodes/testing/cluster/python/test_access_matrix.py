@@ -36,6 +36,7 @@ SELECTABLE = re.compile("DoGet (portrait|online|history|rules_trial)")
 ROW_LABELS = {b"subsidy-match": {"subsidy.policy_id", "subsidy.match"}, b"subsidy-budget": {"subsidy.policy_id"},
               b"take-up": {"subsidy.policy_id"}}
 CATALOGUES = ("/v1/reports", "/v1/measures", "uplicates", "/Search", "/ListMeasures", "/ListFlights", "DoGet catalog")
+POLLED = re.compile("[Aa]lerts|silences|FieldWork|/live")
 # These rights disclose only while a case is open. The marked cases are closed.
 WHILE_OPEN = [RIGHTS["right"][name] for name in ("see_cases", "work_on_cases")]
 
@@ -218,7 +219,7 @@ class Matrix:
         for cell in cells:
             # A list of cases that is polled is recorded once in ten minutes.
             entries = [each for each in log[cell.caller.name] if each["seq"] in cell.entries
-                       or (each["action"] == "cases" and re.search("[Aa]lerts|silences|FieldWork|/live", cell.sample.call))]
+                       or (each["action"] == "cases" and POLLED.search(cell.sample.call))]
             for key in self.residents(cell):
                 regions = ("all", self.markers[key].region)
                 if not any(key in (each["people"] or []) or each["region"] in regions for each in entries):

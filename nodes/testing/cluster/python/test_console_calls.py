@@ -40,7 +40,7 @@ def receiver():
 
 @pytest.fixture(scope="module")
 def api(tmp_path_factory, receiver):
-    """r00 to r23 are registered in the east and r24 to r26 in the west, each with the home and device of that number."""
+    """r00 to r23 are in the east and r24 to r26 in the west, each with the home and device of that number."""
     folder, secret = tmp_path_factory.mktemp("console"), tmp_path_factory.mktemp("key") / "secret"
     secret.write_text("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "utf-8")
     flags = ("--bare", "--webhook", f"http://127.0.0.1:{receiver.server_port}/", "--webhook-secret", secret)
@@ -97,7 +97,8 @@ def test_the_overview_drills_from_the_district_to_a_person(api):
         place = {"kind": places[0]["kind"], "code": places[0]["code"]}
     assert [[it["code"] for it in places] for places in seen] == [
         [DISTRICT], [EAST_STREET, WEST[:9] + "000"], [EAST], [f"g{EAST}"], [f"b{EAST}"]]
-    assert seen[1][0]["name"] == "东门街道" and json.loads(seen[1][0]["outline"])["coordinates"] == [SQUARE["coordinates"]]
+    assert seen[1][0]["name"] == "东门街道"
+    assert json.loads(seen[1][0]["outline"])["coordinates"] == [SQUARE["coordinates"]]
     first = officer("People/ListResidents", **place, limit=20)
     rest = officer("People/ListResidents", **place, behind=first["behind"])
     keys = [it["resident_key"] for it in first["people"] + rest["people"]]
@@ -120,9 +121,12 @@ def test_a_duty_officer_sees_readings_while_the_case_is_open_and_logs_calls(api)
         points = next(it for it in curves["readings"] if it["kind"] == "heart_rate")["points"]
         return sum(int(it["count"]) for it in points), max(it.get("max", 0) for it in points)
 
-    assert pulse(officer("Alerts/GetCurves", **case)) == pulse(doctor("People/GetCurves", resident_key="r03")) == (2, 90)
+    assert pulse(officer("Alerts/GetCurves", **case)) == (2, 90)
+    assert pulse(doctor("People/GetCurves", resident_key="r03")) == (2, 90)
     own = officer("People/GetCurves", resident_key="r03")
     assert pulse(own) == (2, 0) and {"readings.points.max", "risks"} <= set(own["hidden"])
+    recent = json.loads(api.secure.get("/v1/summary", officer.token)[1])["events_recent"]
+    assert recent and not any(event.get("value") for event in recent), "only the case's curves disclose values"
     west.refused("no alert", "Alerts/GetCurves", **case)
     officer.refused("1 to 72", "Alerts/GetCurves", **case, hours=73)
 
@@ -247,7 +251,7 @@ def test_everybody_sees_the_count_of_an_evacuation(api):
     assert mark(officer, "r06", "safe", "b")["entries"][0]["state"] == "waiting"
     assert mark(officer, "r24", "away", "d", happened_us=now_us() - 60_000_000)["entries"][0]["marked_by"] == west.name
     mark(officer, "r07", "needs_help", "e")
-    west.refused("nobody who lives in", "FieldWork/MarkPerson", **flood, resident_key="r00", state="safe", action_id="f")
+    west.refused("nobody who lives", "FieldWork/MarkPerson", **flood, resident_key="r00", state="safe", action_id="f")
     officer.refused("not on the roll", "FieldWork/MarkPerson", **flood, resident_key=DEAD, state="safe", action_id="g")
     theirs = west("FieldWork/GetRoll", **flood, known_version=roll["version"])
     counts = [theirs["evacuation"][it] for it in ("people", "safe", "needs_help", "waiting")]
@@ -324,14 +328,15 @@ def test_a_feed_manager_sees_devices_and_a_department_its_freshness(api):
     api("Events/Append", events=[{**sos("d24"), "kind": "battery", "value": 15}, {**sos("d25"), "kind": "heartbeat"}])
     first = manager("Feeds/ListDevices", limit=2)
     devices = first["devices"] + manager("Feeds/ListDevices", behind=first["behind"])["devices"]
-    assert [(it["state"], it.get("battery")) for it in devices] == [("low_battery", 15), ("ok", None), ("never_seen", None)]
+    assert [(it["state"], it.get("battery")) for it in devices] == [
+        ("low_battery", 15), ("ok", None), ("never_seen", None)]
     low = manager("Feeds/ListDevices", state="low_battery")
     assert len(low["devices"]) == 1 and sum(map(int, low["states"].values())) == 3
     api("Feeds/Push", spec='feed = "health"\nversion = 1\ndepartment = "卫健局"\ntable = "health_summary"')
     department = Staff(api, "department")
     assert department("Feeds/List", feed="health")["feeds"][0]["stale"] is False
     codes = department("Feeds/ListCodes", columns=["resident.sex", "visit", "terms", "resident.colour"])
-    assert [it["title_zh"] for it in codes["columns"]][0] == "性别" and codes["unknown"] == ["resident.colour"]
+    assert codes["columns"][0]["title_zh"] == "性别" and codes["unknown"] == ["resident.colour"]
 
 
 def test_the_example_policies_are_accepted_and_have_their_terms(api):
@@ -339,7 +344,7 @@ def test_the_example_policies_are_accepted_and_have_their_terms(api):
     examples = [it for it in officer("Subsidies/ListExamples")["examples"] if it["kind"] == "policy"]
     ids = [officer("Subsidies/PushPolicy", text=it["text"])["policy_id"] for it in examples]
     old_age, disability = (officer("Subsidies/ListPolicies", policy_id=it)["policies"][0]["terms"] for it in ids)
-    assert {"name": "异地已领", "type": "yes_no"}.items() <= next(it for it in old_age["facts"] if "异地" in it["name"]).items()
+    assert ("异地已领", "yes_no") in [(it["name"], it["type"]) for it in old_age["facts"]]
     assert disability["steps"] == ["accept", "check", "visit"] and disability["clauses"][0]["from_month"] == "2026-01"
 
 
