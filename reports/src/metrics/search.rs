@@ -48,6 +48,11 @@ impl Entry {
         let codes: BTreeSet<_> =
             codes.chain(spec.lines.iter().flat_map(|it| &it.code)).chain(&spec.number).collect();
         let titles = measures.map(|it| &it.title).chain(spec.lines.iter().flat_map(|it| &it.title));
+        let mut headings: String = titles.flat_map(|it| [&it.zh, " ", &it.en, " "]).collect();
+        // People ask for a table by street, not by place.
+        if spec.query.by_region {
+            headings.push_str("街道 乡镇 社区 street community");
+        }
         Self {
             id: spec.id.clone(),
             title: spec.title.clone(),
@@ -57,7 +62,7 @@ impl Entry {
             measures: spec.query.measures.clone(),
             codes: codes.into_iter().cloned().collect(),
             file: is_sites.then(|| spec.file.clone()),
-            headings: titles.flat_map(|it| [&it.zh, " ", &it.en, " "]).collect(),
+            headings,
         }
     }
 }
