@@ -51,7 +51,7 @@ function OpenScreen({ path }: { path: string }): ReactNode {
   return (
     <Page title={screen?.title ?? "hearth"}>
       {screen ? (
-        <Problem error={new ApiError(403, t(`此页面需要以下权限之一：${needs}。`, `This screen needs one of these rights: ${needs}.`))} />
+        <Problem error={new ApiError(403, t("您的角色不能打开此页面。如确有需要，请联系安全管理员。", `This screen needs one of these rights: ${needs}.`))} />
       ) : (
         <Empty title={t("您的账号没有可用的页面", "No screen is open to your account")}>
           {t("请安全管理员为您分配角色。", "Ask the security administrator for a role.")}

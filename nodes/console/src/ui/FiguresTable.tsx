@@ -5,6 +5,7 @@ import { t } from "../i18n";
 import { cellAt, cellText, headingOf, namedRows, type NamedRow, type Rows } from "./figures";
 import { number } from "./format";
 import { Empty } from "./layout";
+import { explain } from "./refusals";
 import { Table } from "./Table";
 
 const PAGE = 100;
@@ -28,12 +29,15 @@ export function FigureNotes({ figures }: { figures: Rows }): ReactNode {
     <>
       {figures.warnings?.map((warning) => (
         <p key={warning} className="alert alert-warning py-1 mb-2">
-          {warning}
+          {explain(warning)}
         </p>
       ))}
       {figures.protected && (
         <p className="form-text mt-0 mb-2">
-          {t("人数向下取整到十，不足 10 人的组不予显示。", "Counts are rounded down to tens, and groups under ten are hidden.")}
+          {t(
+            "人数向下取整到十，不足 10 人的组不予显示。占比和增减由取整后的数算出，只是约数。",
+            "Counts are rounded down to tens, and groups under ten are hidden. Shares and changes come from these, and are rough.",
+          )}
         </p>
       )}
     </>

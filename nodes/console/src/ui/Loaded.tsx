@@ -3,6 +3,7 @@ import { Button, Spinner } from "react-bootstrap";
 import { ApiError } from "../api/client";
 import { t } from "../i18n";
 import { number, timeWithSeconds } from "./format";
+import { explain } from "./refusals";
 
 function headline(error: unknown): string {
   const status = error instanceof ApiError ? error.status : 400;
@@ -18,7 +19,7 @@ export function Problem({ error, retry }: { error: unknown; retry?: () => unknow
   return (
     <div role="alert" className="alert alert-danger problem">
       <strong>{headline(error)}</strong>
-      <div>{error instanceof Error ? error.message : String(error)}</div>
+      <div>{explain(error instanceof Error ? error.message : String(error))}</div>
       {retry && (
         <Button size="sm" variant="secondary" className="mt-2" onClick={() => retry()}>
           {t("重试", "Try again")}

@@ -10,7 +10,7 @@ import { yuan } from "./format";
  */
 export type Sentence = readonly [pattern: string, zh: string, en?: string];
 
-const PLACEHOLDER = /\{(?:\*|fen)?\}/g;
+const PLACEHOLDER = /\{(?:\*|[a-z]*)\}/g;
 
 export interface Translator {
   /** The first sentence that matches wins. An unknown one stays as it is. */
@@ -21,7 +21,8 @@ export interface Translator {
   refuse: (error: unknown) => never;
 }
 
-export function translator(sentences: readonly Sentence[]): Translator {
+/** `inChinese` defines further placeholders, such as `{work}`, by how their text is put into Chinese. */
+export function translator(sentences: readonly Sentence[], inChinese: Record<string, (text: string) => string> = {}): Translator {
   const rules = sentences.map(([pattern, zh, en]) => {
     const literals = pattern.split(PLACEHOLDER).map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"));
     let count = 0;
@@ -33,8 +34,10 @@ export function translator(sentences: readonly Sentence[]): Translator {
       const match = matcher.exec(text);
       if (!match) continue;
       return wording.replace(/\$(\d)/g, (_, place: string) => {
-        const [part = "", kind] = [match[Number(place)], kinds[Number(place) - 1]];
-        return kind === "{*}" ? say(part) : kind === "{fen}" ? yuan(Number(part)) : part;
+        const [part = "", kind = ""] = [match[Number(place)], kinds[Number(place) - 1]];
+        if (kind === "{*}") return say(part);
+        if (kind === "{fen}") return yuan(Number(part));
+        return language === "zh" ? (inChinese[kind.slice(1, -1)]?.(part) ?? part) : part;
       });
     }
     return text;

@@ -180,6 +180,9 @@ export function SqlEditor(): ReactNode {
           {run.error !== undefined && (
             <div className="reports-sql-error">
               <Problem error={run.error} />
+              {/[，（）；‘’“”]/.test(draft.values.sql.replace(/'[^']*'/g, "")) && (
+                <p>{t("语句中有全角标点，请改为半角。", "The statement has full-width punctuation, which SQL does not read.")}</p>
+              )}
             </div>
           )}
           {run.result && <Result result={run.result} ms={run.ms} />}
