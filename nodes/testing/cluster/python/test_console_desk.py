@@ -2,6 +2,7 @@
 
 The tests need to know the whole queue, so they have a node of their own, and each begins with no open case."""
 
+import json
 import re
 import time
 
@@ -117,6 +118,7 @@ def test_an_officer_works_a_gas_alarm_from_the_bar_to_its_close(desk, cases):
     desk.check("desk-case")
 
     desk.click("确认受理", double=True)
+    desk.see("否则退回“待确认”并继续升级")
     desk.click("显示姓名电话")
     desk.one(f'a[href="tel:{SONS_PHONE}"]')
     desk.see(NAME, SON)
@@ -154,6 +156,34 @@ def test_an_officer_works_a_gas_alarm_from_the_bar_to_its_close(desk, cases):
     row(desk, alert)
     desk.click("重开")
     reaches(desk, cases, alert, "l1_notified")
+
+
+def test_a_shared_home_is_revealed_at_once_and_a_missed_deadline_is_overdue_and_in_chinese(desk, cases):
+    api, neighbour = cases.api, "c-ya2rfw7k3m5n6p4q"
+    api.load(dwelling=[{"dwelling_id": "shared", "building_id": f"b{EAST}"}],
+             household=[{"household_id": "shared", "dwelling_id": "shared", "size": 2}],
+             resident=[{"resident_key": key, "name_mask": "李**", "birth_ym": born, "household_id": "shared",
+                        "status": "living"} for key, born in (("mother", "1931-03"), ("daughter", "1962-03"))],
+             device=[{"device_id": "shared", "dwelling_id": "shared", "kind": "sos"}],
+             relation=[{"resident_key": "mother", "other_key": neighbour, "kind": "neighbour", "consent": True}])
+    names = {"mother": "李花珍", "daughter": "李荣芳", neighbour: "来水根"}
+    for key, name in names.items():
+        api("People/SetIdentity", key=key, name=name)
+    linkage = json.loads(api("Alerts/GetLinkage").json)
+    deadlines = {f"{step}_s": [600] * 3 for step in ("ack", "arrive", "feedback", "verify")} | {"dispatch_s": [1] * 3}
+    hurried = {"kinds": ["fall"], "deadlines": deadlines}
+    api("Alerts/SetLinkage", toml=json.dumps({**linkage, "version": 1, "policies": [hurried, *linkage["policies"]]}))
+
+    (alert,) = cases.raised("fall", devices=["shared"])
+    row(desk, alert).click()
+    desk.click("显示姓名电话")
+    desk.see("住户", *names.values())
+    cases.act(alert, "ack")
+    desk.see("仍未派人", "邻居", css=".desk-history")
+    desk.see("1\n已超时", "已超时，再限")
+    api("Alerts/SetLinkage", toml=json.dumps({**linkage, "version": 2}))
+    assert not re.search(r"\dT\d|no dispatch|c-ya2", desk.text(".desk-case"))
+    desk.check("desk-overdue")
 
 
 def test_no_row_moves_under_the_pointer_when_a_critical_case_arrives(desk, cases):
@@ -302,8 +332,12 @@ def test_a_shift_is_handed_over(desk, cases):
     desk.see("1\n我的")
     desk.click("交接班")
     desk.fill("交班说明", "家属八点回电")
+    desk.fill("接班人账号", "wang")
+    desk.click("提交交班")
+    desk.see("不能交班给自己")
+    desk.fill("接班人账号", "")
     desk.click("提交交班", double=True)
-    desk.see("待接班")
+    desk.see("待接班", "预警仍由您承办")
     desk.sign_in(cases.secure, "li", f"duty_officer@{EAST}", at="/desk")
     desk.click("交接班（1 待接）")
     desk.see("家属八点回电", "1 条预警，其中 1 条未办结")

@@ -59,7 +59,10 @@ def test_a_caseworker_finds_reads_corrects_and_prints(api, office, browser):
     browser.click("佘**", within="已故")
     browser.see("请勿再安排探访")
     assert "申请补贴" not in browser.text()
-    for words in (NAME, NUMBER, SONS_PHONE, "画像测试苑9幢"):
+    search(browser, NAME)
+    browser.gone("请勿再安排探访")
+    browser.see("请核对年龄和住址", ADDRESS)
+    for words in (NUMBER, SONS_PHONE, "画像测试苑9幢"):
         search(browser, words)
         browser.see(f"{ADDRESS} · 6层 · 无电梯")
 

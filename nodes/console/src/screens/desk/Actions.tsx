@@ -8,7 +8,7 @@ import { Field, useDraft } from "../../ui/forms";
 import { Problem } from "../../ui/Loaded";
 import { act, type Step } from "./act";
 import { isSilent, type Case } from "./facts";
-import { actionLabel } from "./phrases";
+import { actionLabel, TAKING_LAPSES } from "./phrases";
 import { questionOf, StepForm } from "./StepForm";
 
 /** A button that has just come under the pointer takes no click for this long. */
@@ -100,6 +100,7 @@ export function Actions({ alert, now }: { alert: Case; now: number }): ReactNode
             : t("随下一步记入经过", "Recorded with the next step")
         }
       />
+      {alert.work === "l1_ack" && alert.due_us > 0 && <p className="form-text m-0">{TAKING_LAPSES}</p>}
       {wasIgnored && (
         <p role="alert" className="alert alert-warning py-1 m-0">
           {t(

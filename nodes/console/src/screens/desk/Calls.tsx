@@ -14,6 +14,7 @@ import { Table } from "../../ui/Table";
 import { callees, CallList, RevealButton, useReveal, type Callee } from "../people/CallList";
 import { joined } from "../people/describe";
 import { oldestFirst, type Case } from "./facts";
+import { shortName } from "./History";
 import { CALL_RESULTS, callResultLabel, roleLabel } from "./phrases";
 import { useId } from "../../ui/id";
 
@@ -63,7 +64,9 @@ function CallLog({ alert, people }: { alert: Case; people: Callee[] }): ReactNod
   const isHidden = alert.hidden.includes("calls.result");
   function whom({ whom }: Api["CaseCall"]): string {
     const known = people.find((each) => each.key === whom);
-    return isHidden ? HIDDEN : known ? joined(known.relation, known.name || known.telephone || known.key) : whom;
+    if (isHidden) return HIDDEN;
+    const name = known?.name || known?.telephone || shortName(alert, whom);
+    return joined(known && !name.startsWith(known.relation) && known.relation, name);
   }
   const result = (call: Api["CaseCall"]): ReactNode =>
     isHidden ? (
@@ -93,10 +96,13 @@ export function Calls({ alert }: { alert: Case }): ReactNode {
   const portrait = useRpc("People/GetPortrait", { resident_key: resident }, { enabled: resident !== "", staleTime: 60_000 });
   const identities = useReveal();
   const people = portrait.data ? callees(portrait.data) : [];
+  // The sensors of a shared home do not say whom it is about.
+  if (people[0] && alert.occupants.length > 1) people[0].relation = t("住户", "occupant");
+  const inHome = [...new Set([resident, ...alert.occupants.map((each) => each.resident_key)])];
   for (const { person, role, level, is_barred } of alert.told) {
     const isListed = person === role || role === "fallback" || people.some((each) => each.key === person);
     const isRelative = level === 1 && role !== "volunteer" && portrait.data !== undefined;
-    const detail = isRelative ? t("同住人的联系人", "a housemate's contact") : person;
+    const detail = isRelative ? t("同住人的联系人", "a housemate's contact") : shortName(alert, person);
     if (!is_barred && !isListed) people.push({ key: person, relation: roleLabel(role), detail });
   }
   const mayLog = can("work_on_cases");
@@ -115,7 +121,7 @@ export function Calls({ alert }: { alert: Case }): ReactNode {
   return (
     <Panel
       title={t("联系人与通话", "Whom to call")}
-      actions={resident && <RevealButton identities={identities} personKey={resident} />}
+      actions={resident && <RevealButton identities={identities} keys={inHome} />}
     >
       <div className="stack">
         {resident && <Loaded query={portrait}>{() => null}</Loaded>}

@@ -11,6 +11,7 @@ import { Empty, Panel } from "../../ui/layout";
 import { useActOnMany } from "./act";
 import { isOpen, type Case } from "./facts";
 import { byUrgency, floodPath } from "./order";
+import { TAKING_LAPSES } from "./phrases";
 import { floodPlace } from "./QueueRow";
 import { ResultTable } from "./ResultTable";
 import { kindLabel } from "./words";
@@ -51,14 +52,12 @@ function Batch({ path, members, onReload }: { path: string; members: ReadonlyMap
           >
             <Field
               name="note"
-              label={t(
-                "统一说明（受理后不再向上升级，且不能撤销）",
-                "One note for all (taking stops escalation and cannot be undone)",
-              )}
+              label={t("统一说明", "One note for all")}
               maxLength={500}
             />
           </Form>
         )}
+        {can("work_on_cases") && <p className="form-text m-0">{TAKING_LAPSES}</p>}
         <ResultTable cases={shown} results={results} />
       </div>
     </Panel>

@@ -9,6 +9,7 @@ import { t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { dateTime, HIDDEN, number } from "../../ui/format";
 import { Field, Form, useDraft } from "../../ui/forms";
+import { useId } from "../../ui/id";
 import { Empty, Panel, Tag } from "../../ui/layout";
 import { Loaded, More } from "../../ui/Loaded";
 import { joined } from "../people/describe";
@@ -30,6 +31,9 @@ function HandOverForm({ cases }: { cases: Cases }): ReactNode {
   const draft = useDraft("handover", { to: "", which: "mine", note: "" });
   const open = [...cases.values()].filter(isOpen);
   const mine = open.filter(isAssignedToMe);
+  const list = useId();
+  const earlier = useHandovers().data?.flatMap((page) => page.handovers) ?? [];
+  const colleagues = new Set(earlier.flatMap(({ from, accepted_by }) => [from, accepted_by]).filter((it) => it && it !== actor()));
   function send({ to, which, note }: typeof draft.values, id: string): Promise<unknown> {
     const alert_ids = (which === "mine" ? mine : open).map((alert) => alert.alert_id);
     return rpc("Alerts/HandOver", { handover_id: id, to: to.trim(), note, alert_ids, actor: actor() });
@@ -43,9 +47,15 @@ function HandOverForm({ cases }: { cases: Cases }): ReactNode {
     >
       <Field
         name="to"
+        list={list}
         label={t("接班人账号", "Next person's account")}
         help={t("留空则任何同事都可接班。", "If empty, any colleague may accept.")}
       />
+      <datalist id={list}>
+        {[...colleagues].map((name) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
       <Field
         name="which"
         label={t("交接的预警", "Cases")}
@@ -122,6 +132,14 @@ function Entry({ handover, cases }: { handover: Api["Handover"]; cases: Cases })
         )}
       </div>
       <p className="desk-written">{handover.hidden.includes("note") ? HIDDEN : handover.note}</p>
+      {!accepted_us && from === actor() && (
+        <p className="form-text my-1">
+          {t(
+            "对方接班前，预警仍由您承办。交班不能撤回；交错了人，请重新交班。",
+            "The cases stay yours until it is accepted. It cannot be withdrawn: if it names the wrong person, hand over again.",
+          )}
+        </p>
+      )}
       <details onToggle={(event) => setUnfolded(event.currentTarget.open)}>
         <summary className="py-1">{t(`${all} 条预警，其中 ${still} 条未办结`, `${all} cases, ${still} still open`)}</summary>
         {isUnfolded &&

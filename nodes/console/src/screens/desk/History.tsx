@@ -3,24 +3,33 @@
 import type { ReactNode } from "react";
 import type { Api } from "../../api/client";
 import { t } from "../../i18n";
-import { date, HIDDEN, number, timeWithSeconds } from "../../ui/format";
+import { HIDDEN, number, timeWithSeconds } from "../../ui/format";
 import { Panel, Tag } from "../../ui/layout";
 import { Table } from "../../ui/Table";
 import { joined, nameText } from "../people/describe";
 import type { Case } from "./facts";
-import { deedText, levelLabel, reasonText, roleLabel } from "./phrases";
+import { deedText, levelLabel, momentText, reasonText, roleLabel } from "./phrases";
 import { workLabel } from "./words";
 
 export const recipients = (alert: Case): Api["Told"][] => alert.told.filter((each) => !each.is_barred);
 
-/** An occupant by their name. Of a key that was made by a machine, the end is enough to tell people apart. */
-function shortName(alert: Case, person: string): string {
+/** A key that an import has made says nothing to a reader. */
+const MADE_KEY = /^(?:c-[0-9a-z]{8,}|[0-9a-f]{16,})$/;
+
+/** An occupant by their name, and a contact by their role, which is numbered if several have it. */
+export function shortName(alert: Case, person: string): string {
   const occupant = alert.occupants.find((each) => each.resident_key === person);
-  return occupant ? nameText(occupant) : roleLabel(person).replace(/^[0-9a-f]{12,}(?=[0-9a-f]{4}$)/, "…");
+  if (occupant) return nameText(occupant);
+  if (!MADE_KEY.test(person)) return roleLabel(person);
+  const role = alert.told.find((each) => each.person === person)?.role;
+  if (!role) return `${t("联系人", "contact")} …${person.slice(-4)}`;
+  const alike = [...new Set(alert.told.filter((each) => each.role === role).map((each) => each.person))];
+  return alike.length > 1 ? `${roleLabel(role)} ${alike.indexOf(person) + 1}` : roleLabel(role);
 }
 
 export function nameWithRole(alert: Case, person: string, role: string): string {
-  return role && role !== person ? `${shortName(alert, person)} (${roleLabel(role)})` : shortName(alert, person);
+  const name = shortName(alert, person);
+  return role && !name.startsWith(roleLabel(role)) ? `${name} (${roleLabel(role)})` : name;
 }
 
 function delivery(told: Api["Told"]): ReactNode {
@@ -41,8 +50,10 @@ function delivery(told: Api["Told"]): ReactNode {
 export function History({ alert }: { alert: Case }): ReactNode {
   function what(step: Api["Transition"]): string {
     if (!step.reason && alert.hidden.includes("history.reason")) return HIDDEN;
-    if (step.actor_role !== "machine") return deedText(step.reason);
-    return reasonText(step.reason.replace(/\S+(?= \(\w+\))/g, (person) => shortName(alert, person)));
+    const named = step.reason.replace(/([\w.@-]+)(?: \((\w+)\))?/g, (all, person: string, role = "") =>
+      alert.told.some((each) => each.person === person) && (role || MADE_KEY.test(person)) ? nameWithRole(alert, person, role) : all,
+    );
+    return step.actor_role === "machine" ? reasonText(named) : deedText(named);
   }
   const older = number(alert.history_left_out);
   return (
@@ -51,9 +62,7 @@ export function History({ alert }: { alert: Case }): ReactNode {
         <ol className="desk-history">
           {alert.history.map((step, at) => (
             <li key={at}>
-              <time>
-                {date(step.at_us).slice(5)} {timeWithSeconds(step.at_us)}
-              </time>
+              <time>{momentText(step.at_us)}</time>
               <div>
                 <strong>
                   {step.actor_role === "machine" ? roleLabel("machine") : nameWithRole(alert, step.actor, step.actor_role)}

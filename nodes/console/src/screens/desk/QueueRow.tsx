@@ -6,8 +6,8 @@ import { duration, number, time } from "../../ui/format";
 import { Tag } from "../../ui/layout";
 import { inLanguage } from "../../ui/places";
 import { joined } from "../people/describe";
-import { isOpen, isSilent, isUntaken, occupantsText, shortPlaceText, type Case } from "./facts";
-import { roleLabel } from "./phrases";
+import { isOpen, isOverdue, isSilent, isUntaken, occupantsText, shortPlaceText, type Case } from "./facts";
+import { shortName } from "./History";
 import { kindLabel, severityLabel, severityTone, workLabel } from "./words";
 
 export function SeverityTag({ severity }: { severity: string }): ReactNode {
@@ -26,8 +26,9 @@ export function Deadline({ alert, now }: { alert: Case; now: number }): ReactNod
   if (alert.suppressed_by) return <span>{t("不通知", "suppressed")}</span>;
   if (!alert.due_us) return null;
   const span = duration(alert.due_us - now);
-  if (alert.due_us >= now) return <span>{t(`剩 ${span}`, `${span} left`)}</span>;
-  return <strong className="text-danger-emphasis">{t(`超时 ${span}`, `${span} overdue`)}</strong>;
+  if (!isOverdue(alert, now)) return <span>{t(`剩 ${span}`, `${span} left`)}</span>;
+  const text = alert.due_us < now ? t(`超时 ${span}`, `${span} overdue`) : t(`已超时，再限 ${span}`, `overdue; ${span} more`);
+  return <strong className="text-danger-emphasis">{text}</strong>;
 }
 
 export function CaseLines({ alert, now }: { alert: Case; now: number }): ReactNode {
@@ -42,7 +43,7 @@ export function CaseLines({ alert, now }: { alert: Case; now: number }): ReactNo
       <span className="desk-line desk-second">
         <span className="desk-rest">{shortPlaceText(alert)}</span>
         <span className={isUntaken(alert, now) ? "desk-untaken" : ""}>
-          {joined(workLabel(alert.work), roleLabel(alert.assignee))}
+          {joined(workLabel(alert.work), shortName(alert, alert.assignee))}
         </span>
       </span>
     </>

@@ -4,13 +4,13 @@ import { useRef, useState } from "react";
 import { ApiError, newId, rpc, type Input } from "../../api/client";
 import { actor } from "../../api/session";
 import type { Case } from "./facts";
-import { rethrow } from "./phrases";
+import { refuse } from "./sentences";
 
 export type Step = Input<"Alerts/Act">;
 
 /** `id` makes it idempotent. */
 export function act(alertId: string, step: Step, id: string): Promise<Case> {
-  return rpc("Alerts/Act", { ...step, alert_id: alertId, actor: actor(), action_id: `${id}-${step.action}` }).catch(rethrow);
+  return rpc("Alerts/Act", { ...step, alert_id: alertId, actor: actor(), action_id: `${id}-${step.action}` }).catch(refuse);
 }
 
 /** A browser has six connections to a node, and the stream takes one. */

@@ -22,7 +22,11 @@ export const isSilent = (alert: Case, now: number): boolean => isOpen(alert) && 
 /** Whether it waits for somebody to take it. */
 export const isUntaken = (alert: Case, now: number): boolean => alert.unanswered_since_us > 0 && !isSilent(alert, now);
 
-export const isOverdue = (alert: Case, now: number): boolean => isOpen(alert) && alert.due_us > 0 && alert.due_us < now;
+/** The node sets a new deadline as soon as one is missed. The case stays overdue until somebody acts. */
+export function isOverdue(alert: Case, now: number): boolean {
+  if (!isOpen(alert) || isSilent(alert, now) || !alert.due_us) return false;
+  return alert.due_us < now || alert.missed.includes(alert.awaited) || (isUntaken(alert, now) && alert.missed.length > 0);
+}
 
 /** The critical cases that wait for somebody, the newest first. */
 export function urgent(all: Iterable<Case>, now: number): Case[] {

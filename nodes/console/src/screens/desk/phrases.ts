@@ -1,7 +1,7 @@
 /** The words of a case's history. What the node writes in English is put into Chinese, and what people wrote stays. */
 
-import { ApiError } from "../../api/client";
 import { labels, language, t } from "../../i18n";
+import { date, timeWithSeconds } from "../../ui/format";
 import { eventKindLabel, kindLabel, workLabel } from "./words";
 
 export const actionLabel = labels({
@@ -44,6 +44,11 @@ export const conditionLabel = labels({
   cleared: t("已解除", "Cleared"),
 });
 
+export const TAKING_LAPSES = t(
+  "受理后须在期限内派人或反馈结果，否则退回“待确认”并继续升级。",
+  "Once a case is taken, send somebody or report back by its deadline. Otherwise it is untaken again, and escalates.",
+);
+
 export const OUTCOMES = {
   handled: t("已处置", "Handled"),
   helped_at_home: t("居家处置", "Helped at home"),
@@ -66,7 +71,7 @@ export const callResultLabel = labels(CALL_RESULTS);
 
 type Phrases = [RegExp, (...found: string[]) => string][];
 
-function seconds(text: string): string {
+export function seconds(text: string): string {
   const count = Number(text);
   if (count % 3600 === 0) return `${count / 3600}小时`;
   return count % 60 === 0 ? `${count / 60}分钟` : `${count}秒`;
@@ -110,9 +115,20 @@ const REASONS: Phrases = [
     /the (\w+) sensor changed (\d+) times within (\d+) s/g,
     (_, kind, n, s) => `${eventKindLabel(kind)}传感器${seconds(s)}内变动${n}次`,
   ],
+  [/\bno (\w+) by (\S+): /g, (_, step, at) => `到 ${at} 仍未${actionLabel(step)}，`],
+  [/the silence ended/g, () => "静默结束"],
+  [/a resident was erased/g, () => "一位居民的信息已删除"],
+  [/consent was withdrawn, told no more: /g, () => "居民已撤回同意，不再通知："],
+  [/suppressed: explained by (\S+)/g, (_, by) => `不通知，已由${by}说明`],
+  [/it was the test of (\S+)/g, (_, silence) => `属于静默${silence}的测试`],
+  [/nobody on the roster of ([^;,]+)/g, (_, place) => `${place}的值班表上无人`],
+  [/ is absent and nobody stands in/g, () => "请假且无人替班"],
+  [/ stands in for /g, () => "替班，代"],
+  [/ was reached late, by a notice \(\w+\) that was taken back/g, () => "迟收到一条已撤回的通知"],
+  [/told that (\S+) is closed/g, (_, id) => `已告知${id}办结`],
   [/nobody is on duty, fall-back recipient (\S+)/g, (_, who) => `无人值班，通知兜底联系人${roleLabel(who)}`],
   [/nobody is told: explained by (\S+)/g, (_, by) => `不通知，已由${by}说明`],
-  [/nobody is told: silence (\S+)/g, (_, by) => `不通知，处于静默${by}`],
+  [/(?:still )?nobody is told: silence (\S+)/g, (_, by) => `不通知，处于静默${by}`],
   [/told again level (\d): /g, (_, level) => `再次通知第${level}级：`],
   [/told level (\d): /g, (_, level) => `通知第${level}级：`],
   [/\btold /g, () => "通知"],
@@ -127,12 +143,17 @@ const REASONS: Phrases = [
   [/corrected: /g, () => "更正："],
   [/no longer suppressed/g, () => "不再静默"],
   [/\((\w+)\)/g, (all, role) => (roleLabel(role) === role ? all : `（${roleLabel(role)}）`)],
-  [/^(\w+): /g, (all, kind) => (kindLabel(kind) === kind ? all : `${kindLabel(kind)}：`)],
+  [/^(\w+): /g, (all, kind) => (actionLabel(kindLabel(kind)) === kind ? all : `${actionLabel(kindLabel(kind))}：`)],
 ];
 
-/** Why the machine did something. */
+const MOMENT = /\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g;
+
+export const momentText = (us: number): string => `${date(us).slice(5)} ${timeWithSeconds(us)}`;
+
+/** Why the machine did something, with times in the district's zone. */
 export function reasonText(text: string): string {
-  return language === "zh" ? REASONS.reduce((said, [pattern, write]) => said.replace(pattern, write), text) : text;
+  const said = language === "zh" ? REASONS.reduce((sofar, [pattern, write]) => sofar.replace(pattern, write), text) : text;
+  return said.replace(MOMENT, (moment) => (Date.parse(moment) ? momentText(Date.parse(moment) * 1000) : moment));
 }
 
 const DETAIL_TITLES: Record<string, string> = {
@@ -152,31 +173,4 @@ export function deedText(text: string): string {
   );
   const own = action === "handover" ? note.replace(/^from (.*) to /, "$1 → ") : note;
   return [actionLabel(action), own, ...parts, told && reasonText(told)].filter(Boolean).join(" · ");
-}
-
-const REFUSALS: Phrases = [
-  [
-    /^cannot (\w+) alert (\S+) in state (\w+): ([^;]*)(?:; possible now: (.*))?$/,
-    (_, action, _id, state, _why, others) =>
-      `现在是“${workLabel(state)}”，不能${actionLabel(action)}${others ? `；可以：${others.split(", ").map(actionLabel).join("、")}` : ""}`,
-  ],
-  [/^closing needs an outcome.*$/, () => "办结需要填写结果"],
-  [/^say who has it in hand from now on.*$/, () => "请填写转给谁"],
-  [/^say who acts.*$/, () => "请填写处置人"],
-  [
-    /^alert (\S+) may be silenced for (\d+) seconds from the first time on, (\d+) seconds ago: for (\d+) more.*$/,
-    (_, _id, limit, _ago, left) => `本条最多静默${seconds(limit)}，还剩${seconds(left)}`,
-  ],
-  [/^alert (\S+) may be silenced for (\d+) seconds.*$/, (_, _id, limit) => `本条最多静默${seconds(limit)}`],
-  [/^(\S+) may not hear of alert .*$/, (_, who) => `${who}不能接手：居民未同意告知此人`],
-  [/^no alert "(.*?)".*$/, (_, id) => `没有预警“${id}”`],
-  [/^alert (\S+) is closed: merge into an open one$/, (_, id) => `${id}已办结，请并入未办结的预警`],
-  [/^no resident "(.*)"$/, (_, key) => `没有居民“${key}”`],
-];
-
-/** Throws a refusal again in the reader's language. */
-export function rethrow(error: unknown): never {
-  if (language !== "zh" || !(error instanceof ApiError)) throw error;
-  const known = REFUSALS.find(([pattern]) => pattern.test(error.message));
-  throw known ? new ApiError(error.status, error.message.replace(...known)) : error;
 }

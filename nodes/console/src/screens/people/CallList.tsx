@@ -62,7 +62,7 @@ export interface Identities {
   leftOut: number;
   error?: unknown;
   isBusy: boolean;
-  reveal: (key: string) => void;
+  reveal: (...keys: string[]) => void;
   conceal: () => void;
 }
 
@@ -74,23 +74,31 @@ export function useReveal(): Identities {
     const timer = setTimeout(() => setState(NONE), SHOWN_MS);
     return () => clearTimeout(timer);
   }, [state.shown]);
-  async function reveal(key: string): Promise<void> {
+  // A refusal of one person does not hide the others.
+  async function reveal(keys: string[]): Promise<void> {
     setState({ ...state, error: undefined, isBusy: true });
-    try {
-      const { people, left_out } = await rpc("People/Reveal", { key });
-      const shown = new Map(state.shown).set(key, null);
+    const answers = await Promise.allSettled(keys.map(async (key) => ({ key, ...(await rpc("People/Reveal", { key })) })));
+    const shown = new Map(state.shown);
+    let [leftOut, error]: [number, unknown] = [0, undefined];
+    for (const answer of answers) {
+      if (answer.status === "rejected") {
+        error = answer.reason;
+        continue;
+      }
+      const { key, people, left_out } = answer.value;
+      shown.set(key, null);
       // A contact's entry has fewer fields than their own.
       for (const each of people) if (!shown.get(each.key)) shown.set(each.key, each);
-      setState({ shown, leftOut: left_out, isBusy: false });
-    } catch (error) {
-      setState({ ...state, error, isBusy: false });
+      leftOut += left_out;
     }
+    setState({ shown, leftOut, error, isBusy: false });
   }
-  return { ...state, reveal: (key) => void reveal(key), conceal: () => setState(NONE) };
+  return { ...state, reveal: (...keys) => void reveal(keys), conceal: () => setState(NONE) };
 }
 
-export function RevealButton({ identities, personKey }: { identities: Identities; personKey: string }): ReactNode {
-  const isShown = identities.shown.has(personKey);
+/** Shows these residents and their contacts. */
+export function RevealButton({ identities, keys }: { identities: Identities; keys: string[] }): ReactNode {
+  const isShown = keys.every((key) => identities.shown.has(key));
   return (
     <>
       <span className="small text-body-secondary">{t("每次查看都记入审计日志", "Each look is audited")}</span>
@@ -98,7 +106,7 @@ export function RevealButton({ identities, personKey }: { identities: Identities
         size="sm"
         variant={isShown ? "secondary" : "primary"}
         isBusy={identities.isBusy}
-        onClick={() => (isShown ? identities.conceal() : identities.reveal(personKey))}
+        onClick={() => (isShown ? identities.conceal() : identities.reveal(...keys))}
       >
         {isShown ? t("隐藏姓名电话", "Hide names and numbers") : t("显示姓名电话", "Show names and numbers")}
       </BusyButton>

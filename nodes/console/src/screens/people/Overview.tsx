@@ -55,7 +55,7 @@ function Family({ portrait, residentKey }: { portrait: Portrait; residentKey: st
   return (
     <Panel
       title={t("家人与联系人", "Family and contacts")}
-      actions={<RevealButton identities={identities} personKey={residentKey} />}
+      actions={<RevealButton identities={identities} keys={[residentKey]} />}
     >
       <CallList people={callees(portrait)} identities={identities} />
       {leftOut > 0 && <p className="form-text">{t(`另有 ${leftOut} 人未显示。`, `${leftOut} more are not shown.`)}</p>}

@@ -5,6 +5,7 @@ import "./people.css";
 import type { EChartsOption } from "echarts";
 import { useMemo, type ReactNode } from "react";
 import type { Api } from "../../api/client";
+import { nowUs } from "../../api/live";
 import { useRpc } from "../../api/queries";
 import { t } from "../../i18n";
 import { Chart } from "../../ui/Chart";
@@ -82,7 +83,7 @@ function Reading({ curves, curve }: { curves: Api["Curves"]; curve: Api["Curve"]
   const lastUs = curve.points.at(-1)?.at_us ?? 0;
   const summary = joined(
     isCounted ? t(`${count} 次`, `${count} readings`) : t(`最高 ${highest}`, `highest ${highest}`),
-    `${t("最近", "last")} ${dateTime(lastUs).slice(5)}–${time(lastUs + curves.bucket_s * 1e6)}`,
+    `${t("最近", "last")} ${dateTime(lastUs).slice(5)}–${time(Math.max(lastUs, Math.min(lastUs + curves.bucket_s * 1e6, nowUs())))}`,
   );
   return (
     <figure className="m-0" data-curve={curve.kind}>

@@ -36,9 +36,11 @@ function Nobody({ words }: { words: string }): ReactNode {
 function Results({ words }: { words: string }): ReactNode {
   const word = useWord();
   const found = usePages("People/Find", { words });
+  // Names are shown masked, so whoever is found by one may be somebody else.
+  const isName = /^\p{Script=Han}{1,4}$/u.test(words);
   function list(people: Api["Person"][]): ReactNode {
     const [only] = people;
-    if (only && people.length === 1) return <Redirect to={personPath(only.resident_key)} replace />;
+    if (only && people.length === 1 && !isName) return <Redirect to={personPath(only.resident_key)} replace />;
     return (
       <Table
         label={t("找到的居民", "Residents found")}
@@ -69,6 +71,11 @@ function Results({ words }: { words: string }): ReactNode {
     <>
       <Loaded query={found}>{(pages) => list(pages.flatMap((page) => page.people))}</Loaded>
       <More query={found} />
+      {isName && Boolean(found.data?.[0]?.people.length) && (
+        <p className="form-text mb-0">
+          {t("按姓名找到的不一定是您要找的人，请核对年龄和住址。", "A name may find somebody else. Check the age and the address.")}
+        </p>
+      )}
     </>
   );
 }
