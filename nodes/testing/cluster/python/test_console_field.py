@@ -1,8 +1,10 @@
 """The screen Field work, on a telephone whose network comes and goes."""
 
+import re
 from datetime import datetime, timedelta, timezone
 
 import pytest
+from api_client import Api
 from browser import TELEPHONE, rpc
 from relay import relay
 from secure_cluster import PASSWORD
@@ -49,6 +51,10 @@ def stored(browser, prefix):
     )
 
 
+def doors(text):
+    return [int(door) for door in re.findall(r"转移苑(\d+)室", text)]
+
+
 def sign_in_again(browser, name):
     browser.driver.get(f"{browser.origin}/sign-in")
     browser.one("[name=name]").send_keys(name)
@@ -74,7 +80,9 @@ def test_visits_and_assessments_wait_offline_and_arrive_once(office, browser, ne
         browser.see(person["name"][:2], "走访情况")
 
     start(browser, network, "field.worker", street, at="/field")
-    browser.see(f"应访 {regions.count(street)} 人", first["name"][:2])
+    facts = rpc(office, "Reports/Query", {"report_id": "visits-due", "parameters": {"region": street}})["facts"]
+    [owed] = [it["value"]["integer"] for it in facts if it["heading"]["name"] == "owed"]
+    browser.see(f"今日名单 {regions.count(street)} 人", f"应访共 {owed:,} 人", first["name"][:2])
     browser.check("field-visits")
     browser.script(LOSE_ONE_ANSWER)
     open_visit(first)
@@ -125,7 +133,7 @@ def test_visits_and_assessments_wait_offline_and_arrive_once(office, browser, ne
 
     sign_in_again(browser, "field.worker")
     browser.click("本机有 1 条")
-    browser.see("被退回", "still needed", "没有答案的题目：独自走几百米")
+    browser.see("被退回", "得不出结论", "没有答案的题目：独自走几百米")
     assert recorded("visit", "finding, worker")[1:] == [(second["resident_key"], "<b>药快吃完了</b>", "field.worker")]
     assert recorded("assessment", "total") == []
     browser.check("field-outbox", expected=[*NO_NETWORK, "RecordAssessment", "status of 401"])
@@ -145,6 +153,8 @@ def test_an_evacuation_is_counted_by_everybody_and_an_old_count_says_so(office, 
         "JOIN dwelling USING (dwelling_id) JOIN building USING (building_id) JOIN grid USING (grid_id) "
         "WHERE resident.status = 'living' GROUP BY ALL ORDER BY count(*) DESC LIMIT 1"
     )
+    homes = office.sql(f"SELECT dwelling_id FROM dwelling WHERE building_id = '{place['building_id']}' ORDER BY 1 DESC")
+    Api(office).load(address=[{**home, "text": f"转移苑{100 * at + 801}室"} for at, home in enumerate(homes)])
     start(browser, network, "field.warden", place["community"], language="en", at="/field/evacuations")
     browser.click("Start an evacuation")
     browser.fill("Occasion", "Gas main <i>burst</i>")
@@ -156,7 +166,10 @@ def test_an_evacuation_is_counted_by_everybody_and_an_old_count_says_so(office, 
         it for it in rpc(office, "FieldWork/ListEvacuations")["evacuations"] if it["started_by"] == "field.warden"
     ]
     asked = {"evacuation_id": started["evacuation_id"]}
-    people = [it["resident_key"] for it in rpc(office, "FieldWork/GetRoll", asked)["entries"]]
+    entries = rpc(office, "FieldWork/GetRoll", asked)["entries"]
+    people = [it["resident_key"] for it in sorted(entries, key=lambda it: doors(it["address"]))]
+    shown = doors(browser.text(".field-work-list"))
+    assert shown == sorted(shown) and len(set(shown)) > 1, "the roll is in the order of the doors"
 
     def tick(at, words):
         buttons = f"[...document.querySelectorAll('.field-work-list > li')[{at}].querySelectorAll('button')]"
@@ -189,8 +202,8 @@ def test_an_evacuation_is_counted_by_everybody_and_an_old_count_says_so(office, 
     network.is_up = True
     browser.gone("which the count lacks")
     browser.see("Live", "Safe 2 /", "Needs help\n1", "Refuses\n0", css=".field-work-count")
-    states = [it["state"] for it in rpc(office, "FieldWork/GetRoll", asked)["entries"]]
-    assert states[:4] == ["safe", "waiting", "safe", "needs_help"]
+    states = {it["resident_key"]: it["state"] for it in rpc(office, "FieldWork/GetRoll", asked)["entries"]}
+    assert [states[key] for key in people[:4]] == ["safe", "waiting", "safe", "needs_help"]
 
     browser.click("Evacuation")
     browser.check("field-evacuations-en", expected=NO_NETWORK)
@@ -218,7 +231,7 @@ def test_the_list_narrows_to_a_grid_and_somebody_else_is_visited_afterwards(offi
     browser.click("确定")
     browser.gone("片区：全部")
     browser.reload()
-    browser.see(home["grid_id"], f"应访 {len(in_grid)} 人")
+    browser.see(home["grid_id"], f"今日名单 {len(in_grid)} 人")
 
     browser.click("名单之外的人")
     browser.fill("查找居民", other)

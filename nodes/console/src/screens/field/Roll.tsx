@@ -32,6 +32,11 @@ const helpLabel = labels({
   hearing: t("听力差", "poor hearing"),
 });
 
+const byNumbers = new Intl.Collator("zh-CN", { numeric: true }).compare;
+
+/** As one walks: building by building, and door 201 before door 1001. */
+const inDoorOrder = (a: Person, b: Person): number => byNumbers(a.building_id, b.building_id) || byNumbers(a.address, b.address);
+
 async function readRoll(evacuation_id: string, before?: Api["EvacuationRoll"]): Promise<Api["EvacuationRoll"]> {
   const first = await rpc("FieldWork/GetRoll", { evacuation_id, known_version: before?.version });
   if (first.unchanged && before) return before;
@@ -40,6 +45,7 @@ async function readRoll(evacuation_id: string, before?: Api["EvacuationRoll"]): 
     first.entries.push(...page.entries);
     behind = page.behind;
   }
+  first.entries.sort(inDoorOrder);
   return first;
 }
 

@@ -92,7 +92,10 @@ export function Visit({ resident: key }: { resident: string }): ReactNode {
         )}
         {draft.values.finding === "needs_help" && (
           <p className="alert alert-warning py-2">
-            {t("这条记录不会呼叫任何人。情况紧急请直接打电话。", "This record calls nobody. In an emergency, telephone.")}
+            {t(
+              "这条记录不会呼叫任何人。情况紧急请直接打电话。要写明需要什么帮助，请改选“其他情况”。",
+              "This record calls nobody. In an emergency, telephone. To say what is needed, choose “Something else”.",
+            )}
           </p>
         )}
         <When />

@@ -9,18 +9,21 @@ import { useRpc } from "../../api/queries";
 import { can } from "../../api/session";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
+import { cellText, valueOf } from "../../ui/figures";
 import { date, dateTime, number } from "../../ui/format";
 import { Field, Form, useDraft } from "../../ui/forms";
 import { Dialog, Empty, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { PlacePicker } from "../../ui/PlacePicker";
-import { kindOf, placeName } from "../../ui/places";
+import { kindOf, ownRegions, placeName } from "../../ui/places";
 import { joined } from "../people/describe";
 import { PersonPicker } from "../people/PersonPicker";
 import { beat, chosenOrOnly, headline, setBeat, useDay, type Day, type Stop } from "./day";
 import { outbox, receipts } from "./outbox";
 import { Paged } from "./Paged";
 import { tierLabel, visitPath } from "./words";
+
+const REPORT = "visits-due";
 
 function BeatForm({ onClose }: { onClose: () => void }): ReactNode {
   const draft = useDraft("beat", { region: beat.get().region, grid_id: beat.get().grid_id });
@@ -93,6 +96,23 @@ function Row({ stop, progress }: { stop: Stop; progress: ReactNode }): ReactNode
   );
 }
 
+/** The list takes only the most urgent of each grid. The report that it comes from counts everybody, a region at a time. */
+function AllDue(): ReactNode {
+  const chosen = useStore(beat);
+  const region = chosenOrOnly(chosen.region);
+  const enabled = can("see_figures") && !chosen.grid_id && (region !== "" || ownRegions().length === 0);
+  const report = useRpc("Reports/Query", { report_id: REPORT, parameters: { region } }, { enabled, staleTime: 60_000 });
+  const fact = enabled && !report.error ? report.data?.facts.find(({ heading }) => heading?.name === "owed") : undefined;
+  const owed = fact && !fact.is_hidden && cellText({ value: valueOf(fact.value) }, fact.heading);
+  return (
+    <p className="form-text m-0">
+      {owed && <strong>{t(`应访共 ${owed} 人。`, `Due in all: ${owed}. `)}</strong>}
+      {t("每个网格只列最急的一批，访完一人即补入下一人。", "Each grid lists only its most urgent, and the next comes in after each visit. ")}
+      {can("see_figures") && <Link to={`/reports/${REPORT}?region=${region}`}>{t("查看探访报表", "See the report")}</Link>}
+    </p>
+  );
+}
+
 function List({ day, readUs }: { day: Day; readUs: number }): ReactNode {
   const progress = useProgress();
   const all = number(day.stops.length + day.leftOut);
@@ -104,9 +124,10 @@ function List({ day, readUs }: { day: Day; readUs: number }): ReactNode {
         </p>
       )}
       <div>
-        <h2 className="m-0">{t(`应访 ${all} 人`, `Visits due: ${all}`)}</h2>
+        <h2 className="m-0">{t(`今日名单 ${all} 人`, `On today's list: ${all}`)}</h2>
         <span className="form-text">{t(`名单更新于 ${dateTime(readUs)}`, `As of ${dateTime(readUs)}`)}</span>
       </div>
+      {day.stops.length > 0 && <AllDue />}
       {day.leftOut > 0 && (
         <p className="alert alert-info py-2">
           {t(
