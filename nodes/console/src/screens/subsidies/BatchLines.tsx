@@ -20,6 +20,8 @@ type Line = Api["PayoutLine"];
 
 const PAGE = 100;
 
+const isOpen = ({ state }: Batch): boolean => ["drafted", "approved"].includes(state);
+
 /** The summary with the page of lines that the address asks for, and how many lines fit its filter. */
 export type Review = Api["BatchReview"] & { count: number };
 
@@ -91,6 +93,9 @@ function Totals({ batch, totals }: { batch: Batch; totals: Api["BatchTotal"][] }
           <Tag tone="success">{t("没有异常", "No exceptions")}</Tag>
         )}
         {exceptions}
+        {isOpen(batch) && totals.some(({ kind, name }) => kind === "exception" && name === filter.mark) && (
+          <WithdrawAll batch={batch} mark={filter.mark} />
+        )}
       </div>
     </>
   );
@@ -111,6 +116,36 @@ function Withdraw({ batch, line }: { batch: Batch; line: Line }): ReactNode {
         {t(
           `${line.name_mask} 在本批次中的全部明细都将剔除。仍应发放的，会列入下一批。`,
           `All lines of ${line.name_mask} leave this batch. What stays due comes with the next.`,
+        )}
+      </p>
+      <Field name="reason" label={REASON} required />
+    </FormButton>
+  );
+}
+
+/** Takes out everybody who has a line with an exception. After a failure it goes on with those who are left. */
+function WithdrawAll({ batch: { batch_id }, mark }: { batch: Batch; mark: string }): ReactNode {
+  async function withdraw({ reason }: { reason: string }): Promise<void> {
+    const residents = new Set<string>();
+    for await (const { lines } of rpcStream("Subsidies/ReviewBatch", { batch_id })) {
+      for (const line of lines) if (line.line > 0 && line.exceptions.includes(mark)) residents.add(line.resident);
+    }
+    for (const resident of residents) await stepPayout({ action: "withdraw", batch_id, resident, reason });
+  }
+  const name = markLabel(mark);
+  return (
+    <FormButton
+      size="sm"
+      title={t("剔除此类全部", "Take out all of these")}
+      name={`withdraw-all.${batch_id}.${mark}`}
+      initial={{ reason: "" }}
+      onSubmit={withdraw}
+      done={t("已剔除", "Taken out")}
+    >
+      <p className="m-0">
+        {t(
+          `凡有“${name}”的人，其在本批次中的全部明细都将剔除，不限于查找到的。仍应发放的，会列入下一批。系统逐人办理，请勿关闭页面。`,
+          `Everybody with “${name}”, whatever you searched for, leaves this batch with all their lines. What stays due comes with the next. Keep the page open.`,
         )}
       </p>
       <Field name="reason" label={REASON} required />
@@ -152,7 +187,7 @@ function Lines({ batch, lines }: { batch: Batch; lines: Line[] }): ReactNode {
             cell: (line) => (line.previous_fen === undefined ? NONE : yuan(line.previous_fen)),
           },
           { title: t("异常与变化", "Exceptions and changes"), cell: marks },
-          ["drafted", "approved"].includes(batch.state) && {
+          isOpen(batch) && {
             title: t("操作", "Action"),
             cell: (line) => line.line > 0 && <Withdraw batch={batch} line={line} />,
           },

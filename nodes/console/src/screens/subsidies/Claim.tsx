@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { can } from "../../api/session";
+import { can, purposeFor } from "../../api/session";
 import { t } from "../../i18n";
 import { HIDDEN, UNKNOWN, yuan } from "../../ui/format";
 import { Facts, Panel, Tag } from "../../ui/layout";
@@ -137,6 +137,11 @@ function Dossier({ details, claim }: { details: Details; claim: SubsidyClaim }):
           />
           <Progression label={t("办理进度", "Progress")} stages={stagesOf(details, claim, terms?.steps ?? [])} />
           <Notices claim={claim} />
+          {!can("decide_subsidies") && purposeFor("decide_subsidies") !== undefined && (
+            <p className="alert alert-info m-0 py-2">
+              {t("要查看金额并审批，请在页面上方切换“工作身份”。", "To see amounts and decide, change “Working as” at the top.")}
+            </p>
+          )}
           <div className="actions" role="group" aria-label={t("现在可以办理", "Possible now")}>
             {claim.decision_id && can("decide_subsidies") && (
               <Link to={`${claimPath(claim.claim_id)}/letter`} className={`btn btn-${claim.delivered ? "secondary" : "primary"}`}>

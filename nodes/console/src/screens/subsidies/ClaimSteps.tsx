@@ -8,6 +8,7 @@ import { announce } from "../../ui/actions";
 import { FormButton } from "../../ui/FormButton";
 import { Field } from "../../ui/forms";
 import { fenOf, stepClaim, thisMonth, today, usePerson } from "./api";
+import { ClaimCost } from "./Cost";
 import { declared, FactFields } from "./FactFields";
 import { say } from "./sentences";
 import { REASON, stageLabel } from "./words";
@@ -274,6 +275,7 @@ export function ClaimSteps({
       <p className="fw-semibold m-0">
         {claim.name_mask} · {claim.name}
       </p>
+      {step.sends.action === "grant" && <ClaimCost claim={claim} />}
       {step.help && <p className="subsidies-text m-0">{step.help}</p>}
       {step.fields}
       {step.reason !== null && <Field name="reason" label={step.reason ?? REASON} rows={2} required />}

@@ -15,6 +15,7 @@ import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
 import { personPath } from "../people/describe";
 import { claimPath, policyOptions, thisMonth, usePolicies } from "./api";
+import { AmountClauses, Arrears } from "./Cost";
 import { refuse, say } from "./sentences";
 import { NONE, POLICY, REASON } from "./words";
 
@@ -81,6 +82,17 @@ function Result({ run, isTrial, onGrant }: { run: Run; isTrial: boolean; onGrant
             ])}
           />
         </div>
+        {isTrial && taken > 0 && !run.request.table && (
+          <>
+            <AmountClauses policyId={run.request.policy_id ?? ""}>
+              {t(
+                "试算不含金额，总额要到出纳制单时才能看到。每人按政策：",
+                "The trial has no amounts: the total shows when a batch is drafted. For each person, the policy says:",
+              )}
+            </AmountClauses>
+            <Arrears policyId={run.request.policy_id ?? ""} />
+          </>
+        )}
         {run.notes.map((note) => (
           <p key={note} className="alert alert-warning m-0">
             {say(note)}
