@@ -70,6 +70,12 @@ def test_a_list_is_planned_checked_loaded_corrected_and_undone(office, browser, 
     browser.see("选择表格文件")
     assert found(office, people[3][1]) == []
 
+    respelled = write(tmp_path / "老年人花名册.csv", ("姓名", "身份证号"), ("皇甫绣兰", people[0][1]))
+    browser.fill("选择表格文件", respelled)
+    browser.see("住址不同即按搬家处理", "请先核对：老年人花名册.csv 第 2 行")
+    browser.check("data-respelled")
+    browser.click("放弃")
+
     misnamed = write(tmp_path / "残联名单.csv", ("姓名", "残疾证号"), ("欧阳建国", people[0][1] + "42"))
     browser.fill("选择表格文件", misnamed)
     browser.click("确认导入")

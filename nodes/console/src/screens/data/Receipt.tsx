@@ -20,7 +20,27 @@ type TableCount = "added" | "changed" | "unchanged" | "removed" | "superseded";
 
 export const total = ({ lists }: ImportReceipt, field: ListCount): number => lists.reduce((sum, list) => sum + list[field], 0);
 
-export function Summary({ outcome: { receipt, rejected } }: { outcome: Outcome }): ReactNode {
+const RESPELLED = "the person is known under another spelling of the name";
+
+/** A check does not say whose name or home it would change, except where the names differ. */
+function Overwrites({ receipt, notes }: Outcome): ReactNode {
+  const respelled = remarksOf(notes, receipt).filter(({ text }) => text === say(RESPELLED));
+  const changes = receipt.tables.some(({ table, changed }) => ["resident", "household"].includes(table) && changed > 0);
+  const rows = respelled.map(({ source, line }) => t(`${source} 第 ${line} 行`, `${source}, line ${line}`)).join(t("、", "; "));
+  return (
+    (changes || rows !== "") && (
+      <p className="alert alert-warning m-0 py-2 text-break">
+        {t(
+          "已登记的居民会被修改。花名册中的姓名、电话和住址会替换原有的；住址不同即按搬家处理，报警地址和同住人随之改变。",
+          "Known residents will change. A roster replaces names, telephones and addresses; another address moves the person to that home.",
+        )}{" "}
+        {rows && <strong>{t(`姓名与已登记的不同，请先核对：${rows}`, `Check these first, whose names differ: ${rows}`)}</strong>}
+      </p>
+    )
+  );
+}
+
+export function Summary({ outcome: { receipt, rejected, notes } }: { outcome: Outcome }): ReactNode {
   const isCheck = receipt.id === 0;
   const [rows, refused, held] = [total(receipt, "rows"), total(receipt, "rejected"), total(receipt, "held")];
   const [absent, ended] = [total(receipt, "absent"), total(receipt, "ended")];
@@ -41,6 +61,7 @@ export function Summary({ outcome: { receipt, rejected } }: { outcome: Outcome }
           ]}
         />
       </div>
+      {isCheck && <Overwrites receipt={receipt} notes={notes} />}
       {rejected && (
         <div className="alert alert-warning m-0 py-2 heading">
           <span>

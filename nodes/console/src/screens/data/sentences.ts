@@ -109,7 +109,11 @@ export const { say, reword, refuse } = translator([
   ["added, although no roster has this person", "花名册中没有此人，已新增"],
   ["the same person as line {}", "与第 $1 行是同一人"],
   ["a later roster has this person, so this one only fills gaps", "更新的花名册已有此人，此行只补空缺"],
-  ["the person is known under another spelling of the name", "此人已登记的姓名写法不同"],
+  [
+    "the person is known under another spelling of the name",
+    "此人已登记的姓名写法不同。若是花名册，此行会改掉其姓名、电话和住址",
+    "The person is known under another spelling. A roster's row replaces their name, telephone and address",
+  ],
   ["replaces the person's bank account", "将替换此人的银行账号"],
   ["the person is known to have died, and stays dead", "此人已登记死亡，状态不变"],
   ["the registered address is in no known region", "户籍地址不在已知区划内"],
