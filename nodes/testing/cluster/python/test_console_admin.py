@@ -60,6 +60,9 @@ def test_accounts_are_made_limited_locked_and_given_tokens(bureau, browser):
     browser.sign_in(bureau, "sec", "security", at="/admin")
     assert browser.text(".tabs a").split("\n") == ["账号"]
     browser.click("新建账号")
+    browser.see("须由持有它的管理员")
+    offered = browser.text("[role=dialog] select")
+    assert "值班员" in offered and "补贴审核员" not in offered
     browser.fill("账号名", "owner")
     browser.fill("姓名或名称", "王丽<i>")
     browser.fill("角色", "社区工作者")
@@ -78,6 +81,10 @@ def test_accounts_are_made_limited_locked_and_given_tokens(bureau, browser):
     grant = {"role": "caseworker", "regions": [STREET], "until": "2099-01-31"}
     assert account(bureau, "wang.li")["roles"] == [grant]
 
+    for label in ("初始密码", "再输一次"):
+        browser.fill(label, "short")
+    browser.click("设置密码")
+    browser.see("个字符，现在只有 5 个")
     browser.fill("初始密码", FIRST_PASSWORD)
     browser.fill("再输一次", FIRST_PASSWORD)
     assert FIRST_PASSWORD not in browser.script("JSON.stringify([sessionStorage, localStorage])")
@@ -90,7 +97,7 @@ def test_accounts_are_made_limited_locked_and_given_tokens(bureau, browser):
     rpc(bureau, "Access/SignIn", {"name": "wang.li", "password": FIRST_PASSWORD})
     browser.reload()
     browser.see("结束登录")
-    browser.check("admin-account")
+    browser.check("admin-account", expected=["Access/StepAccount"])
     browser.click("结束登录")
     browser.click("确认")
     browser.see("没有登录，也没有令牌")
@@ -169,6 +176,9 @@ def test_an_auditor_sees_who_saw_a_resident_and_reviews_an_emergency(bureau, bro
     browser.sign_in(bureau, "audit", "auditor", at="/admin")
     browser.see("设置账号和角色")
     browser.check("admin-audit")
+    browser.fill("居民编号", "王秀英")
+    browser.click("查询")
+    browser.see("不能用姓名或身份证号")
     browser.fill("居民编号", "r01")
     browser.click("只看确定涉及的")
     browser.click("查询")

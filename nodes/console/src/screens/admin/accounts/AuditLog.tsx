@@ -35,7 +35,9 @@ function Entries({ filter }: { filter: typeof NO_FILTER }): ReactNode {
     <>
       {name && <Link to={`/admin/audit?${new URLSearchParams({ ...filter, name })}`}>{name}</Link>}{" "}
       <span className="text-body-secondary">
-        {directory && listed(role.split(/[, ]+/).map((each) => roleLabel(directory, each)))}
+        {role === "exhibition mode"
+          ? t("展示模式", role)
+          : directory && listed(role.split(/[, ]+/).map((each) => roleLabel(directory, each)))}
       </span>
     </>
   );
@@ -100,12 +102,22 @@ export function AuditLog(): ReactNode {
   const [search, setSearch] = useSearchParams();
   const filter = { ...NO_FILTER, ...Object.fromEntries(search) };
   const draft = useDraft(`audit?${search}`, filter);
-  const find = (values: typeof filter): void =>
+  function find(values: typeof filter): void {
+    // The node answers for any key, so a name would seem to have been seen by nobody.
+    if (/\p{Script=Han}|^\s*\d{17}[\dX]\s*$/iu.test(values.resident)) {
+      throw new Error(
+        t(
+          "请填写居民编号，不能用姓名或身份证号。编号见居民画像，可向社区工作者索取。",
+          "Give the resident's key, not a name or citizen number. A caseworker finds it in the portrait.",
+        ),
+      );
+    }
     setSearch(
       Object.entries(values)
         .map(([key, value]) => [key, value.trim()])
         .filter(([, value]) => value),
     );
+  }
   const needsResident = areaFor("audit") !== "all" && !filter.resident;
   return (
     <>

@@ -12,6 +12,7 @@ import { PlacePicker } from "../../../ui/PlacePicker";
 import { Editor } from "../editor/Editor";
 import { listed, type Json, type Spec } from "../editor/spec";
 import { areaFor, toCode, toScope, useRegionLabel } from "../places";
+import { mayGrant } from "./grantable";
 import { accountPath, roleLabel, step, type Directory } from "./words";
 
 type Grant = Api["GrantEntry"];
@@ -33,7 +34,7 @@ export function Grants({ grants, directory }: { grants: Grant[]; directory: Dire
 
 const NO_ROLE: Grant = { role: "", regions: [""], until: "" };
 
-function grantsSpec(directory: Directory): Spec {
+function grantsSpec(directory: Directory, offered: Api["RoleEntry"][]): Spec {
   const place = (value: Json, onChange: (value: Json) => void): ReactNode => (
     <div className="admin-fields">
       <PlacePicker label={t("区域", "Region")} value={toCode(String(value))} onChange={(code) => onChange(toScope(code))} />
@@ -43,7 +44,7 @@ function grantsSpec(directory: Directory): Spec {
     role: {
       type: "choice",
       label: t("角色", "Role"),
-      options: directory.roles.map(({ name }) => [name, roleLabel(directory, name)]),
+      options: offered.map(({ name }) => [name, roleLabel(directory, name)]),
     },
     until: {
       type: "text",
@@ -91,6 +92,8 @@ export function AccountForm({ account, directory }: { account?: Api["AccountEntr
   ];
   const { name = "", title = "", kind = "person" } = account ?? {};
   const draft = useDraft(`account.${name}`, { name, title, kind, roles: JSON.stringify(roles) });
+  const offered = directory.roles.filter((role) => roles.some((held) => held.role === role.name) || mayGrant(directory, role, name));
+  const withheld = listed(directory.roles.filter((role) => !offered.includes(role)).map((role) => roleLabel(directory, role.name)));
   async function save({ roles: chosen, ...values }: typeof draft.values): Promise<void> {
     // To the node, making an account and replacing one are the same step.
     if (!account && directory.accounts.some((each) => each.name === values.name)) {
@@ -125,10 +128,18 @@ export function AccountForm({ account, directory }: { account?: Api["AccountEntr
         )}
       </div>
       <Editor
-        spec={grantsSpec(directory)}
+        spec={grantsSpec(directory, offered)}
         value={JSON.parse(draft.values.roles)}
         onChange={(changed) => draft.set("roles", JSON.stringify(changed))}
       />
+      {withheld && (
+        <p className="form-text m-0">
+          {t(
+            `以下角色须由持有它的管理员（如所有者）授予：${withheld}`,
+            `Only an administrator who holds them, such as the owner, can give these roles: ${withheld}`,
+          )}
+        </p>
+      )}
     </Form>
   );
 }
