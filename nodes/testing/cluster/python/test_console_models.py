@@ -112,7 +112,7 @@ def test_a_version_is_uploaded_compared_promoted_and_rolled_back(office, browser
     for key in residents[:20]:
         rpc(office, "Scores/Score", {"model": MODEL, "entity": key})
     browser.click("影子对比与门槛")
-    browser.see("版本 2 与版本 1 的对比", "未达到")
+    browser.see("版本 2 与版本 1 的对比", "未达到 ≤ 0.01", "待前项达到后判定")
     browser.check("models-comparison")
 
     take(browser, "灰度发布", 2, "有意调高评分", 比例="25")

@@ -5,7 +5,7 @@ import type { Api } from "../../api/client";
 import { t } from "../../i18n";
 import { Chart } from "../../ui/Chart";
 import { number, percent } from "../../ui/format";
-import { Empty, Panel, Tag } from "../../ui/layout";
+import { Empty, Panel, Tag, type Tone } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
 import { seesMonitoring, useWatch } from "./Monitoring";
@@ -51,17 +51,22 @@ function limitOf(of: Version, { gate }: Measure): number | undefined {
   return found ? Number(found.slice(gate.length + 3)) : undefined;
 }
 
+/** The node checks the gates in the order of `MEASURES`, and names the first that is closed. */
+function verdictOf({ shadow, gate_closed }: Version, measure: Measure): [string, Tone] {
+  const beyond = MEASURES.indexOf(measure) - MEASURES.findIndex(({ gate }) => gate_closed.includes(gate));
+  if (!gate_closed || beyond < 0) return [t("达到", "Met"), "success"];
+  if (!shadow) return [t("尚无数据", "No data"), "danger"];
+  return beyond === 0 ? [t("未达到", "Not met"), "danger"] : [t("待前项达到后判定", "Checked after the above"), "secondary"];
+}
+
 function Measures({ of, rows }: { of: Version; rows: Measure[] }): ReactNode {
   function gate(measure: Measure): ReactNode {
     const limit = limitOf(of, measure);
     if (limit === undefined) return "—";
-    const isLeast = measure.gate.startsWith("min_");
-    const value = of.shadow && measure.of(of.shadow);
-    const isMet = value !== undefined && (isLeast ? value >= limit : value <= limit);
-    const verdict = value === undefined ? t("尚无数据", "No data") : isMet ? t("达到", "Met") : t("未达到", "Not met");
+    const [verdict, tone] = verdictOf(of, measure);
     return (
       <>
-        <Tag tone={isMet ? "success" : "danger"}>{verdict}</Tag> {isLeast ? "≥" : "≤"} {measure.format(limit)}
+        <Tag tone={tone}>{verdict}</Tag> {measure.gate.startsWith("min_") ? "≥" : "≤"} {measure.format(limit)}
       </>
     );
   }
