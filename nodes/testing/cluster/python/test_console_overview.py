@@ -177,6 +177,8 @@ def test_a_planner_gets_rounded_figures_of_a_finished_month(town, browser):
     assert re.search(r"数据截至 ([\d-]+)", browser.text("main"))[1] < today[:8] + "01"
     assert "预警" not in browser.text("main")
     browser.one(".overview-trend canvas")
+    browser.see("上月 ≈", css=".overview-tiles")
+    assert "%" not in browser.text(".overview-tiles"), "no change is calculated from rounded figures"
     browser.check("overview-planner")
 
 

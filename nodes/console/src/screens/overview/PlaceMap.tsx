@@ -113,6 +113,7 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
     };
     // The colours depend on the mode.
   }, [layout, byCode, figure, current, isWall, low, high, mode]);
+  const blanks = new Set([...byCode.values()].flatMap(({ cell }) => (numberOf(cell) === undefined ? figureText(figure, cell) : [])));
   const unplaced = byCode.size - layout.shapes.length;
   return (
     <>
@@ -134,9 +135,10 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
         )}
         {known.length < byCode.size && (
           <span>
-            <i className="overview-blank" /> {t("不详或不予显示", "unknown or hidden")}
+            <i className="overview-blank" /> {[...blanks].join(t("、", ", "))}
           </span>
         )}
+        {low === 0 && <span>{t("0 也可能是尚未导入名单", "0 may mean that no list is imported")}</span>}
         {layout.isSchematic && (
           <span>{t("尚未导入边界，方块不代表实际位置", "No outlines are loaded, so the tiles do not show real positions")}</span>
         )}

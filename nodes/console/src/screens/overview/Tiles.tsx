@@ -26,10 +26,13 @@ function Sparkline({ months, figure: { measure, isFlow } }: { months: NamedRow[]
 
 const monthName = (day = ""): string => day && new Date(day).toLocaleDateString(locale, { month: "short", timeZone: "UTC" });
 
-function comparison(figure: KeyFigure, month: NamedRow | undefined): string {
+function comparison(figure: KeyFigure, month: NamedRow | undefined, isRounded = false): string {
   if (!month) return "";
   const change = numberOf(month(`${figure.measure}_change`));
-  if (change === undefined) return `${t("上月", "Month before:")} ${figureText(figure, month(`${figure.measure}_previous`))}`;
+  const before = month(`${figure.measure}_previous`);
+  // The change between two rounded figures is mostly their rounding.
+  const about = isRounded && numberOf(before) !== undefined ? "≈" : "";
+  if (change === undefined || isRounded) return `${t("上月", "Month before:")} ${about}${figureText(figure, before)}`;
   if (change === 0) return t("与上月持平", "Same as the month before");
   const size = `${change > 0 ? "▲" : "▼"} ${Math.abs(change) < 0.0005 ? `< ${percent(0.001)}` : percent(Math.abs(change))}`;
   return t(`较上月 ${size}`, `${size} in a month`);
@@ -104,6 +107,7 @@ export function Tiles({ view, trend, address }: { view: View; trend?: Answers; a
         const span = figure.isFlow || isRough ? month : undefined;
         const cell = total?.(figure.measure) ?? { isHidden: figures.protected };
         const reason = total && !cell.isHidden ? cellText(total(status), headingOf(figures, status)) : "";
+        const caveat = numberOf(cell) === 0 && figure.ifZero;
         return (
           <Tile
             key={figure.measure}
@@ -113,7 +117,7 @@ export function Tiles({ view, trend, address }: { view: View; trend?: Answers; a
             isChosen={figure === address.figure}
             span={span}
             isRough={isRough}
-            note={numberOf(cell) === undefined ? reason : comparison(figure, months.at(-1))}
+            note={numberOf(cell) === undefined ? reason : caveat || comparison(figure, months.at(-1), past?.protected)}
           >
             <Sparkline months={months} figure={figure} />
           </Tile>

@@ -13,6 +13,8 @@ export interface KeyFigure {
   isMoney?: boolean;
   /** It rests on data of the class `sensitive`. */
   isSensitive?: boolean;
+  /** Said of a zero that may only mean that nobody has looked. */
+  ifZero?: string;
 }
 
 const PEOPLE = t("人", "");
@@ -23,7 +25,13 @@ export const KEY_FIGURES: KeyFigure[] = [
   ELDERS,
   { measure: "elders_80", title: t("80 岁及以上", "Aged 80 and over"), unit: PEOPLE },
   ALONE,
-  { measure: "dependent_elders", title: t("中度及以上失能", "Dependent on care"), unit: PEOPLE, isSensitive: true },
+  {
+    measure: "dependent_elders",
+    title: t("中度及以上失能", "Dependent on care"),
+    unit: PEOPLE,
+    isSensitive: true,
+    ifZero: t("未做能力评估的不计入", "Counts only the assessed"),
+  },
   { measure: "services", title: t("居家服务", "Home care"), unit: t("人次", "times"), isFlow: true },
   {
     measure: "benefits_paid",
