@@ -2,7 +2,7 @@
 
 import { labels, language, t } from "../../i18n";
 import { date, timeWithSeconds } from "../../ui/format";
-import { eventKindLabel, kindLabel, workLabel } from "./words";
+import { eventKindLabel, kindLabel } from "./words";
 
 export const actionLabel = labels({
   ack: t("确认受理", "Take"),
