@@ -46,7 +46,8 @@ for (const part of parts) {
 RUN_AXE = """
 const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
 axe.run({ runOnly: tags, iframes: false, preload: false, resultTypes: ["violations"] }).then((result) => arguments[0](
-  result.violations.flatMap((rule) => rule.nodes.slice(0, 3).map((it) => `${rule.id}: ${it.html} ${it.failureSummary}`))));
+  result.violations.flatMap((rule) => rule.nodes.slice(0, 3).map(
+    (it) => `${rule.id}: ${it.html} ${it.failureSummary}`))));
 """
 
 
@@ -77,7 +78,8 @@ class Browser:
         self.driver.get("about:blank")
         self.driver.execute_cdp_cmd("Network.clearBrowserCookies", {})
         self.driver.get(f"{self.origin}/sign-in")
-        self.script("localStorage.clear(), sessionStorage.clear(), localStorage.setItem('hearth.language', arguments[0]),"
+        self.script("localStorage.clear(), sessionStorage.clear(),"
+                    "localStorage.setItem('hearth.language', arguments[0]),"
                     "sessionStorage.setItem('hearth.return-to', arguments[1])", language, at and f"#{at}")
         self.driver.get_log("browser")
         self.one("[name=name]").send_keys(name)
@@ -162,7 +164,8 @@ class Browser:
         before = set(self.downloads.iterdir())
         self.click(words, within)
         def saved():
-            return [it for it in set(self.downloads.iterdir()) - before if it.suffix != ".crdownload" and it.name[0] != "."]
+            new = set(self.downloads.iterdir()) - before
+            return [it for it in new if it.suffix != ".crdownload" and it.name[0] != "."]
         return self.until(saved, "a download")[0]
 
     def check(self, name, expected=()):
@@ -174,7 +177,8 @@ class Browser:
         if not self.script("'axe' in window"):
             self.driver.execute_script(AXE.read_text("utf-8"))
         assert self.driver.execute_async_script(RUN_AXE) == []
-        assert self.script("[...document.querySelectorAll('html, main')].every((it) => it.scrollWidth <= it.clientWidth)")
+        assert self.script("[...document.querySelectorAll('html, main')]"
+                           ".every((it) => it.scrollWidth <= it.clientWidth)")
         errors = [entry["message"] for entry in self.driver.get_log("browser") if entry["level"] == "SEVERE"]
         assert [error for error in errors if not any(words in error for words in expected)] == []
         asked = self.script("performance.getEntriesByType('resource').map((it) => it.name)")

@@ -53,7 +53,8 @@ def next_event(response, name):
 
 def test_the_description_has_every_call_and_route_and_matches_the_answers(secure):
     document = json.loads(send(secure, "GET /v1/openapi.json")[1])
-    described = {f"{method.upper()} {path}": it for path, each in document["paths"].items() for method, it in each.items()}
+    described = {f"{method.upper()} {path}": it
+                 for path, each in document["paths"].items() for method, it in each.items()}
     declared = {*RIGHTS["free"], *(call for right in RIGHTS["right"].values() for call in right["calls"])}
     calls = {call.split()[0].replace("/hearth.v1.", "POST /v1/rpc/") for call in declared if "/hearth.v1." in call}
     assert set(described) == calls | {call for call in declared if call[0] != "/" and "/v1/rpc/" not in call}
@@ -144,7 +145,8 @@ def test_an_exhibition_reaches_no_person_and_cannot_be_left_without_signing_in(s
 def test_a_session_lists_the_rights_of_each_purpose(secure):
     secure.person("both", "cashier", f"duty_officer@{EAST}")
     session = f"hearth_sign_in={token_of(secure.folder / 'both.toml')}"
-    purposes = {it["name"]: it for it in json.loads(send(secure, "GET /sign-in/session", cookie=session)[1])["purposes"]}
+    described = json.loads(send(secure, "GET /sign-in/session", cookie=session)[1])
+    purposes = {it["name"]: it for it in described["purposes"]}
     assert (sorted(purposes["payments"]["rights"]), purposes["emergencies"]["area"]) == (["look", "pay"], EAST)
     with opened(secure, "GET /v1/live", cookie=session, hearth_purpose="emergencies") as stream:
         assert next_event(stream, "status")[1]["sees_cases"]

@@ -262,3 +262,17 @@ def test_a_day_for_the_whole_file_says_that_it_replaces_the_rows_own(api):
         file.write_text(text, "utf-8")
         ended = api.secure.run("feed", "load", "graves", file, "--day", "2025-03-01", login=manager.login)
         assert (ended.returncode, "replaces the dates in as_of" in ended.stderr) == (0, is_replaced), ended.stderr
+
+
+def test_a_screening_says_nothing_about_dependency(api):
+    def dependent(**assessed):
+        api.load(assessment=[{"resident_key": "widow", "date": ago(1).date(), **assessed}])
+        return api.secure.sql("SELECT dependent_elders AS n, dependent_elders_status AS status"
+                              " FROM metrics('dependent_elders')")
+
+    assert dependent(assess_id="screening", scale="frail") == [{"n": None, "status": "missing"}]
+    assert dependent(assess_id="full", scale="ability", level1_5=4)[0]["n"] == 1
+
+
+def test_a_report_by_place_is_found_by_the_word_street(api):
+    assert [it for it in api.http("GET /v1/reports?q=dependent+street")[0] if it["id"] == "dependency-places"]
