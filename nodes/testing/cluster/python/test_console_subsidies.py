@@ -179,6 +179,7 @@ def test_all_who_are_entitled_are_granted_and_two_cashiers_pay_them(office, brow
     browser.click("公示与文书")
     assert browser.download("下载决定书").read_bytes().startswith(b"%PDF")
 
+    rpc(office, "People/SetIdentity", {"key": elders[0], "bank_account": "6200000000000001234", "bank": "炉边银行"})
     browser.sign_in(office, "drafting-cashier", "cashier", at="/subsidies")
     browser.click("资金")
     step(browser, "设置预算", 补贴项目="敬老金", 全年预算总额="100", 理由="年初预算")
@@ -188,7 +189,7 @@ def test_all_who_are_entitled_are_granted_and_two_cashiers_pay_them(office, brow
     step(browser, "新建批次")
     browser.click("无银行账号")
     step(browser, "剔除此类全部", 理由="账号待补")
-    browser.see("没有异常", "没有这样的明细")
+    browser.see("没有异常", "敬老金 1 笔")
     emptied = browser.script("location.hash").split("?")[0].rsplit("/", 1)[1]
     rpc(office, "Subsidies/StepPayout", {"action": "cancel", "batch_id": emptied, "reason": "重新制单"})
     browser.click("发放批次")
