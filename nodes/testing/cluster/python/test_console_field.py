@@ -187,6 +187,7 @@ def test_an_evacuation_is_counted_by_everybody_and_an_old_count_says_so(office, 
     tick(0, "Safe")
     colleague(1, "safe")
     browser.see(f"Safe 2 / {len(people)}", "Live", css=".field-work-count")
+    browser.see("Undo", css=".field-work-list > li:nth-child(2)")
     browser.check("field-roll-en")
 
     network.cut()
@@ -229,7 +230,7 @@ def test_the_list_narrows_to_a_grid_and_somebody_else_is_visited_afterwards(offi
     browser.fill("网格", home["grid_id"])
     browser.check("field-area")
     browser.click("确定")
-    browser.gone("片区：全部")
+    browser.see("片区：", home["grid_id"], css="main button")
     browser.reload()
     browser.see(home["grid_id"], f"今日名单 {len(in_grid)} 人")
 
