@@ -270,9 +270,16 @@ def test_a_screening_says_nothing_about_dependency(api):
         return api.secure.sql("SELECT dependent_elders AS n, dependent_elders_status AS status"
                               " FROM metrics('dependent_elders')")
 
-    assert dependent(assess_id="screening", scale="frail") == [{"n": None, "status": "missing"}]
+    assert dependent(assess_id="screening", scale="frail") == [{"status": "missing"}]
     assert dependent(assess_id="full", scale="ability", level1_5=4)[0]["n"] == 1
 
 
 def test_a_report_by_place_is_found_by_the_word_street(api):
     assert [it for it in api.http("GET /v1/reports?q=dependent+street")[0] if it["id"] == "dependency-places"]
+
+
+def test_a_warning_names_no_policy_of_another_region(api):
+    api.load(subsidy=[{"grant_id": "far", "resident_key": "joins", "policy_id": "only_west", "state": "paid"}])
+    api.secure.wait_recorded()
+    east = api.account("eastern", f"analyst@{EAST}")
+    assert "only_west" in page(api, "subsidy-budget") and "only_west" not in page(east, "subsidy-budget")

@@ -1,14 +1,18 @@
 //! What is asked of the registers before a report runs: whether its parameters name anything, and whether its inputs
 //! are there and fresh.
 
-use super::rendering::{ask, fetch, refuse};
+use super::rendering::{ask, fetch, refuse, sight_of};
 use crate::doors::Doors;
+use inference::caller::current;
 use reports::query::to_cell;
-use reports::{Answer, Binding, Report, Warning};
+use reports::{Answer, Binding, Report, Value, Warning};
 use schema::Class;
 use schema::table::Cell;
 use tonic::Status;
 use warehouse::Sight;
+
+/// The column of [`Warning::probe_sql`] with the keys that an input lacks.
+const GAPS: usize = 3;
 
 /// A report, with the sight and the moment that it runs with.
 pub(super) struct Checks<'a> {
@@ -32,7 +36,7 @@ impl Checks<'_> {
     pub(super) async fn filters(&self) -> Result<(), Status> {
         for sql in &self.report.filter_checks {
             let found = self.ask(self.sight, sql, Vec::new()).await?;
-            if let Some(message) = found.rows.iter().flatten().find_map(reports::Value::as_text) {
+            if let Some(message) = found.rows.iter().flatten().find_map(Value::as_text) {
                 return Err(Status::invalid_argument(message));
             }
         }
@@ -51,7 +55,16 @@ impl Checks<'_> {
         // A hidden time would pass for a missing input. The day of a table's newest row names nobody.
         let class = if self.report.is_custom { self.sight.class } else { Class::Sensitive };
         let sight = Sight { class, ..self.sight.clone() };
-        let probed = self.ask(&sight, &Warning::probe_sql(&inputs, day), Vec::new()).await?;
+        let probe = Warning::probe_sql(&inputs, day);
+        let mut probed = self.ask(&sight, &probe, Vec::new()).await?;
+        // A shipped report may read the whole district for a region's reader, but gaps name keys of single rows.
+        let regions = sight_of(self.doors, &current()).regions;
+        if regions != sight.regions && probed.rows.iter().any(|row| row[GAPS] != Value::Null) {
+            let own = self.ask(&Sight { regions, ..sight }, &probe, Vec::new()).await?;
+            for (row, own) in probed.rows.iter_mut().zip(own.rows) {
+                row[GAPS] = own[GAPS].clone();
+            }
+        }
         // The state of feeds has no history.
         let overdue = match self.known_us {
             None => ask(self.doors, Warning::OVERDUE_SQL, Vec::new(), 0).await?.rows,
