@@ -3,6 +3,7 @@
 import json
 import re
 from datetime import datetime, timedelta
+from operator import attrgetter
 
 import grpc
 import pytest
@@ -26,6 +27,12 @@ LISTS = {
     "Imports/List": ({}, "imports", "id"),
     "Imports/ListMatches": ({}, "matches", "id"),
     "Privacy/ListErasures": ({}, "people", "resident_key"),
+    "Alerts/ListHandovers": ({}, "handovers", "handover_id"),
+    "Feeds/ListDevices": ({}, "devices", "device_id"),
+    "People/ListPlaces": ({"kind": "grid", "code": f"g{EAST}"}, "places", "code"),
+    "People/ListResidents": ({"kind": "community", "code": EAST}, "people", "resident_key"),
+    "FieldWork/ListVisits": ({}, "visits", "person.resident_key"),
+    "FieldWork/GetRoll": ({"evacuation_id": "flood"}, "entries", "resident_key"),
 }
 
 
@@ -42,6 +49,9 @@ def owner(tmp_path_factory):
         for at in range(3):
             api.load(resident=[{"resident_key": f"gone{at}"}])
             api("Privacy/Erase", resident_key=f"gone{at}", reason="request")
+            api.load(building=[{"building_id": f"empty{at}", "grid_id": f"g{EAST}"}])
+            api("Alerts/HandOver", handover_id=f"shift{at}", note="quiet")
+        api("FieldWork/StartEvacuation", evacuation_id="flood", title="flood", building_ids=[f"b{EAST}"])
         for count in (1, 3):
             hold_matches(api, count)
         digest = api("Subsidies/PushPolicy", text=POLICY).digest
@@ -58,6 +68,7 @@ def owner(tmp_path_factory):
             api("Alerts/Act", alert_id=alert.alert_id, action="ack")
             api("Alerts/Act", alert_id=alert.alert_id, action="dispatch", assignee="ma")
         until(lambda: len(api("Feeds/DeadLetters").letters) == 7, "the mistyped events are kept", 30)
+        secure.wait_recorded()
         yield api
 
 
@@ -74,7 +85,7 @@ def walk(api, rpc, limit, **changed):
     while True:
         page = api(rpc, limit=limit, **{**request, **changed, sent: cursor})
         assert 0 < len(getattr(page, items)) <= limit
-        found += [getattr(item, key) for item in getattr(page, items)]
+        found += [attrgetter(key)(item) for item in getattr(page, items)]
         totals.add(len(found) + page.left_out)
         if not (cursor := getattr(page, received)):
             assert totals == {len(found)} == {len(set(found))}
@@ -83,8 +94,8 @@ def walk(api, rpc, limit, **changed):
 
 def test_every_rpc_with_a_limit_is_tested_here(owner):
     limited = {path for path, method in owner.methods.items() if "limit" in method.input_type.fields_by_name}
-    # The pages of PrintLetters are files, which test_letters.py counts.
-    assert limited == {f"/hearth.v1.{rpc}" for rpc in (*LISTS, "Subsidies/PrintLetters")}
+    # The pages of PrintLetters are files, which test_letters.py counts. A schedule makes one edition a day.
+    assert limited == {f"/hearth.v1.{rpc}" for rpc in (*LISTS, "Subsidies/PrintLetters", "Reports/ListEditions")}
 
 
 @pytest.mark.parametrize("rpc", LISTS)

@@ -149,7 +149,7 @@ def test_a_site_without_provider_or_certificates_meets_dengbao_3(tmp_path):
 def test_a_planner_reaches_reports_is_not_told_that_all_is_well_and_signs_out(secure, browser):
     secure.api("Events/Append", events=[sos("d00")])
     browser.sign_in(secure, "plan", "planner", at="/desk")
-    browser.see("您的账号没有此权限", "see_cases")
+    browser.see("您的账号没有此权限", "您的角色不能打开此页面")
     assert "未办结" not in browser.text() and "报表" in browser.text(".sidebar")
     token = browser.driver.get_cookie("hearth_sign_in")["value"]
     assert secure.get("/v1/reports/elder-pyramid", token)[0] == 200
