@@ -111,7 +111,14 @@ async fn each_table_shows_the_rows_of_the_callers_streets() {
             continue;
         }
         let sql = format!("SELECT * FROM {name} ORDER BY ALL");
-        assert_eq!(told(&own, &sql).await, told(&whole, &sql).await, "{sql}");
+        // A reader who is limited to regions is also warned that the past may lack people.
+        let mut limited = told(&own, &sql).await;
+        let warned = limited.find(", \"hearth.warning\"");
+        assert!(warned.is_some() || name != "v_home_history");
+        if let Some(start) = warned {
+            limited.replace_range(start..start + limited[start..].find('}').unwrap(), "");
+        }
+        assert_eq!(limited, told(&whole, &sql).await, "{sql}");
     }
 }
 
