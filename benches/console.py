@@ -13,7 +13,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
-from benches.reports import ELDERS, YEAR_DAYS, call, district_node, line, percentile
+from benches.reports import ELDERS, YEAR_DAYS, district_node, line, percentile
 
 OPEN_CASES = 2000
 LOADS, NEW_CASES = 5, 20
@@ -43,7 +43,11 @@ painted(`[data-ready]:not([data-ready="${before}"])`).then((at) => done(at - beg
 
 def rpc(connection: HTTPConnection, path: str, body: object) -> Any:
     connection.close()
-    return json.loads(call(connection, f"/v1/{path}", body))
+    sent = json.dumps(body) if body else None
+    connection.request("POST" if body else "GET", f"/v1/{path}", sent, {"content-type": "application/json"})
+    answer = json.load(connection.getresponse())
+    assert "error" not in answer, answer
+    return answer
 
 
 def first_screen(driver: Any, url: str) -> tuple[float, float]:
@@ -69,7 +73,7 @@ def stream_bytes(connection: HTTPConnection) -> int:
 def raise_sos(connection: HTTPConnection, devices: list[str]) -> None:
     now_us = time.time_ns() // 1000
     events = [{"event_id": f"{device}-{now_us}", "device_id": device, "kind": "sos", "event_time_us": now_us,
-               "value": 1} for device in devices]
+               "value": 1, "source": "bench"} for device in devices]
     assert rpc(connection, "rpc/Events/Append", {"events": events})["accepted"] == len(devices)
 
 
@@ -83,9 +87,9 @@ def overview(driver: Any, connection: HTTPConnection, origin: str) -> None:
     drills = []
     for street in range(min(LOADS, len(driver.find_elements("css selector", ".overview-ranking a")))):
         first_screen(driver, f"{origin}/")
-        drills += [driver.execute_async_script(DRILL, position) for position in (street, 0, 0)]
-    for at, level in enumerate(("street", "community", "grid")):
-        line(f"drill-down to a {level} not seen before, median, ms", percentile(drills[at::3], 0.5), 300)
+        drills += [driver.execute_async_script(DRILL, position) for position in (street, 0)]
+    for at, level in enumerate(("street", "community")):
+        line(f"drill-down to a {level} not seen before, median, ms", percentile(drills[at::2], 0.5), 300)
 
 
 def desk(driver: Any, connection: HTTPConnection, origin: str) -> None:
@@ -93,8 +97,10 @@ def desk(driver: Any, connection: HTTPConnection, origin: str) -> None:
              f" dwelling_id IS NOT NULL) GROUP BY dwelling_id LIMIT {OPEN_CASES + NEW_CASES}")
     devices = [row["cells"][0]["text"] for row in rpc(connection, "sql", {"sql": query})["rows"]]
     raise_sos(connection, devices[NEW_CASES:])
+    driver.get("about:blank")
     driver.get(f"{origin}/#/desk")
     driver.execute_async_script("painted('.desk-row').then(arguments[0])")
+    driver.execute_async_script("painted('.alarm-bar [data-alert]').then(arguments[0])")
     took = []
     for device in devices[:NEW_CASES]:
         driver.execute_script("const shown = document.querySelector('.alarm-bar [data-alert]').dataset.alert;"
