@@ -27,6 +27,8 @@ pub struct TextRows {
     pub is_cut: bool,
     /// The columns that were read as NULL because the caller may not see them.
     pub hidden: Option<String>,
+    /// Why the rows may be incomplete.
+    pub warning: Option<String>,
 }
 
 /// Rights, limits and the audit entry are those of `GetFlightInfo` and `DoGet`.
@@ -68,6 +70,7 @@ pub async fn query_as_text(
         result.columns =
             fields.map(|field| (field.name().clone(), field.data_type().is_numeric())).collect();
         result.hidden = schema.metadata().get(warehouse::HIDDEN_COLUMNS_KEY).cloned();
+        result.warning = schema.metadata().get(warehouse::WARNING_KEY).cloned();
     }
     Ok(result)
 }

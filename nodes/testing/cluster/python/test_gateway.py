@@ -99,6 +99,7 @@ def test_sql_has_the_limits_of_flight(secure):
     assert (len(cut["rows"]), cut["more"], ask("FROM range(10000)")["more"]) == (10_000, True, False)
     hidden = ask("SELECT drugs_n FROM health_summary")
     assert hidden["columns"] == ["drugs_n"] and "drugs_n" in hidden["warnings"][0]
+    assert "moved to another region" in str(ask("SELECT count(*) FROM v_residence")["warnings"])
     assert ask("FROM nothing_here")["status"] in (400, 404)
     assert ask("FROM resident", bearer(secure.person("figures", "planner")))["status"] == 403
 

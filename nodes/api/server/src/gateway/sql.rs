@@ -45,7 +45,7 @@ pub(crate) async fn query(
     let answer = SqlResult {
         rows: result.rows.into_iter().map(row).collect(),
         more: result.is_cut,
-        warnings: result.hidden.map(warning).into_iter().collect(),
+        warnings: result.hidden.map(warning).into_iter().chain(result.warning).collect(),
         columns: result.columns.into_iter().map(|(name, _)| name).collect(),
     };
     Ok(([(CONTENT_TYPE, JSON)], json::to_json("SqlResult", &answer)?).into_response())
