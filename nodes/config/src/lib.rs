@@ -9,6 +9,7 @@ pub use self::server::{Limits, Listen, Oidc, Security};
 use crate::keys::Keys;
 pub use mqtt::Mqtt;
 pub use notify::OutboxSettings;
+pub use replica::backup::Schedule as Backup;
 pub use replica::config::{Cluster, Member, Node, Raft};
 pub use replica::lake::Config as Lake;
 use rules::Rules;
@@ -64,6 +65,9 @@ pub struct Config {
     /// Closed months of readings as Parquet files.
     #[serde(default, skip_serializing_if = "Lake::is_default")]
     pub lake: Lake,
+    /// Scheduled backups and the log archive. Use the same settings on all nodes; only the leader writes.
+    #[serde(default, skip_serializing_if = "Backup::is_default")]
+    pub backup: Backup,
     /// An MQTT broker to ingest from. Use the same settings on all nodes; only the leader connects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mqtt: Vec<Mqtt>,
@@ -136,8 +140,11 @@ impl Config {
 
     fn check(&self) -> Result<(), String> {
         self.node.check(&self.cluster)?;
-        for (key, dir) in [("node.dir", Some(&self.node.dir)), ("lake.dir", self.lake.dir.as_ref())]
-        {
+        for (key, dir) in [
+            ("node.dir", Some(&self.node.dir)),
+            ("lake.dir", self.lake.dir.as_ref()),
+            ("backup.dir", self.backup.dir.as_ref()),
+        ] {
             if let Some(dir) = dir {
                 local_path::check(dir).map_err(|why| format!("{key}: {why}"))?;
             }
@@ -147,6 +154,7 @@ impl Config {
         self.models.check()?;
         self.limits.check()?;
         self.lake.check()?;
+        self.backup.check(&self.node.dir)?;
         mqtt::check(&self.mqtt)?;
         self.sources.check()?;
         self.listen.check(self.security.is_closed(), self.node.insecure)?;

@@ -353,6 +353,7 @@ fn node(dir: &Path, member: &Member, members: &[Member], shape: &Shape) -> Proce
         models: shape.models.clone(),
         outbox: shape.outbox.clone(),
         lake: config::Lake::default(),
+        backup: config::Backup::default(),
         mqtt: shape.mqtt.clone(),
         sources: config::Sources::default(),
         security: config::Security::default(),
