@@ -75,11 +75,11 @@ demo: native ## A three-node cluster with a living district; ARGS=--once ends af
 	$(call step,hearth demo $(ARGS))
 	@$(HEARTH) demo $(ARGS)
 
-package: native ## A Debian package: the program with its libraries, and a node on loopback as a service
+package: native ## A Debian package and an archive: the program with its libraries, models and systemd unit
 	$(call step,cargo build --release)
 	@$(CARGO) build --release --package hearth
 	$(call step,deploy/debian/build)
-	@$(PYTHON) deploy/debian/build --program $(HEARTH_RELEASE) --out $(abspath $(TARGET))/debian
+	@$(PYTHON) deploy/debian/build --archive --program $(HEARTH_RELEASE) --out $(abspath $(TARGET))/debian
 
 # Tests are compiled by clippy, so linting needs no second build; `cargo clippy` passes its arguments the same way.
 CLIPPY := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__ $(CARGO)
@@ -178,6 +178,10 @@ older: native ## The program of COMMIT (5e8836c), for test-python to upgrade fro
 upgrade: older program venv ## The rolling upgrade from COMMIT and back, under load; and the data of every release
 	@HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/test_upgrade*.py $(END_TO_END)/test_released*.py \
 		$(END_TO_END)/test_identity.py
+
+.PHONY: drills
+drills: older program venv ## The manual's emergency procedures under load: acknowledged against stored events
+	@HEARTH_DRILLS=all HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/test_drills.py
 
 sim: native ## Clusters on simulated network, disk and clock; HEARTH_SEED=7 replays one seed
 	$(call step,$(or $(HEARTH_SIM_SEEDS),24) simulated clusters)
