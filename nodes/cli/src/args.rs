@@ -7,14 +7,14 @@ use crate::auditing::audit;
 use crate::ingestion::{dead_letters, events, feed, kind};
 use crate::models::validate::{self, ValidateArgs};
 use crate::models::{model, score, train};
-use crate::operations::{cluster, dev, found, status};
+use crate::operations::{cluster, config_check, dev, found, keys, status};
 use crate::residents::{forget, person, portrait, scale};
 use crate::simulation::{demo, simulate};
 use crate::subsidies::{claim, payout, policy, settings};
 use crate::terminal::harmless::on_a_line;
 use crate::terminal::output::{Format, exit_code, while_read};
 use crate::views::{verify_parity, view};
-use crate::{RunNode, Serve};
+use crate::{CheckStart, RunNode, Serve};
 use anyhow::Context as _;
 use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use client::Client;
@@ -95,7 +95,7 @@ impl Remote {
         let ca = self.ca.as_ref().map(std::fs::read).transpose();
         let ca = ca.context("the authority's file cannot be read")?;
         let has_same_ca =
-            |kept: &Kept| ca.as_ref().is_none_or(|ca| same_pem(ca, kept.authority.as_bytes()));
+            |kept: &Kept| ca.as_ref().is_none_or(|ca| begins_with(kept.authority.as_bytes(), ca));
         let kept = kept.filter(is_meant).filter(has_same_ca).filter(|_| self.token.is_none());
         let there = kept.as_ref().map(|kept| kept.addresses.join(","));
         let addresses = self.addr.clone().or(there).unwrap_or_else(|| USUAL_ADDRESS.to_owned());
@@ -108,11 +108,11 @@ impl Remote {
     }
 }
 
-/// Whether two PEM files differ in white space at most.
-fn same_pem(one: &[u8], other: &[u8]) -> bool {
-    let [one, other] =
-        [one, other].map(|pem| pem.iter().filter(|byte| !byte.is_ascii_whitespace()));
-    one.eq(other)
+/// Whether a sign-in's authorities begin with this PEM file, apart from white space. `hearth login` adds the cluster's.
+fn begins_with(kept: &[u8], pem: &[u8]) -> bool {
+    let [mut kept, mut pem] =
+        [kept, pem].map(|pem| pem.iter().filter(|byte| !byte.is_ascii_whitespace()));
+    pem.all(|byte| kept.next() == Some(byte))
 }
 
 #[derive(Debug, Subcommand)]
@@ -130,6 +130,20 @@ enum Command {
     New(found::NewArgs),
     /// Joins this machine to a cluster, using the join token that `hearth new` printed
     Join(found::JoinArgs),
+    /// Checks a node's configuration file
+    #[command(subcommand)]
+    Config(config_check::ConfigCommand),
+    /// Creates, lists, rotates and retires the cluster's keys
+    #[command(subcommand)]
+    Keys(keys::KeysCommand),
+    /// Prints a script that makes a shell complete hearth's commands
+    Completions { shell: clap_complete::Shell },
+    /// Writes a man page for each command
+    Man {
+        /// The folder for the pages
+        #[arg(long)]
+        out: PathBuf,
+    },
     /// Signs in to a cluster, for the commands that follow
     Login(login::LoginArgs),
     /// Ends the sign-in
@@ -341,7 +355,7 @@ fn parse(version: &'static str) -> Result<Cli, clap::Error> {
 }
 
 /// Runs what was typed; the number is the exit status.
-pub fn run(version: &'static str, serve: RunNode) -> i32 {
+pub fn run(version: &'static str, serve: RunNode, check: CheckStart) -> i32 {
     let cli = match parse(version) {
         Ok(cli) => cli,
         Err(error) => return crate::usage::say(&error),
@@ -360,7 +374,7 @@ pub fn run(version: &'static str, serve: RunNode) -> i32 {
             return crate::exit::UNAVAILABLE;
         }
     };
-    let outcome = while_read(|| runtime.block_on(dispatch(cli.command, serve)));
+    let outcome = while_read(|| runtime.block_on(dispatch(cli.command, serve, check)));
     // Blocking work of a client that is done is not waited for.
     runtime.shutdown_background();
     match outcome {
@@ -386,14 +400,25 @@ pub fn one_line(error: &anyhow::Error) -> String {
     on_a_line(&said).into_owned()
 }
 
-async fn dispatch(command: Command, serve: RunNode) -> anyhow::Result<i32> {
+async fn serve_if_any(serve: RunNode, node: Option<Serve>) -> anyhow::Result<i32> {
+    match node {
+        Some(node) => serve(node).await,
+        None => Ok(crate::exit::DONE),
+    }
+}
+
+async fn dispatch(command: Command, serve: RunNode, check: CheckStart) -> anyhow::Result<i32> {
     match command {
         Command::Serve { config, rebuild } => {
             return serve(Serve { config, rebuild, invite: false }).await;
         }
-        Command::New(args) => return serve(found::new(args)?).await,
-        Command::Join(args) => return serve(found::join(args).await?).await,
+        Command::New(args) => return serve_if_any(serve, found::new(args)?).await,
+        Command::Join(args) => return serve_if_any(serve, found::join(args).await?).await,
         Command::Dev(args) => return dev::run(args).await,
+        Command::Config(command) => config_check::run(command, check)?,
+        Command::Keys(command) => Box::pin(keys::run(command)).await?,
+        Command::Completions { shell } => crate::manual::completions(shell),
+        Command::Man { out } => crate::manual::man(&out)?,
         Command::Login(args) => login::run(args).await?,
         Command::Logout { remote } => login::end(&remote).await?,
         Command::Account { command, remote } => account::run(command, &remote).await?,

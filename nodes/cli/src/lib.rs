@@ -18,6 +18,7 @@ pub mod exit;
 mod files;
 mod import;
 mod ingestion;
+mod manual;
 mod models;
 mod operations;
 mod residents;
@@ -44,6 +45,9 @@ pub struct Serve {
     /// Print how to sign in and how to join.
     pub invite: bool,
 }
+
+/// Lists everything for which a node would refuse to start. The program supplies it too.
+pub type CheckStart = fn(&config::Config) -> Vec<String>;
 
 /// Runs a node and returns the exit status. The program supplies it, so this crate does not depend on the server.
 pub type RunNode = fn(Serve) -> futures::future::LocalBoxFuture<'static, anyhow::Result<i32>>;

@@ -81,15 +81,23 @@ pub struct Config {
 
 impl Config {
     pub fn read(file: &Path) -> Result<Self, ConfigError> {
+        let checked = Self::read_unchecked(file)?.checked();
+        checked.map_err(|said| ConfigError::Invalid { file: file.to_owned(), said })
+    }
+
+    /// Reads a file without refusing its [`Config::problems`].
+    pub fn read_unchecked(file: &Path) -> Result<Self, ConfigError> {
         let text = std::fs::read_to_string(file)
             .map_err(|source| ConfigError::Unreadable { file: file.to_owned(), source })?;
-        Self::parse(&text).map_err(|said| ConfigError::Invalid { file: file.to_owned(), said })
+        from_toml(&text).map_err(|said| ConfigError::Invalid { file: file.to_owned(), said })
     }
 
     pub fn parse(text: &str) -> Result<Self, String> {
-        let config: Self = toml::from_str(text).map_err(|error| one_line(&error))?;
-        config.check()?;
-        Ok(config)
+        from_toml(text)?.checked()
+    }
+
+    fn checked(self) -> Result<Self, String> {
+        self.problems().into_iter().next().map_or(Ok(self), Err)
     }
 
     /// What the member of the district is started with.
@@ -138,34 +146,46 @@ impl Config {
         }
     }
 
-    fn check(&self) -> Result<(), String> {
-        self.node.check(&self.cluster)?;
-        for (key, dir) in [
+    /// Everything that is wrong with the values, one line for each section.
+    pub fn problems(&self) -> Vec<String> {
+        let folders = [
             ("node.dir", Some(&self.node.dir)),
             ("lake.dir", self.lake.dir.as_ref()),
             ("backup.dir", self.backup.dir.as_ref()),
-        ] {
-            if let Some(dir) = dir {
-                local_path::check(dir).map_err(|why| format!("{key}: {why}"))?;
-            }
-        }
-        self.raft.check()?;
-        self.watch.check()?;
-        self.models.check()?;
-        self.limits.check()?;
-        self.lake.check()?;
-        self.backup.check(&self.node.dir)?;
-        mqtt::check(&self.mqtt)?;
-        self.sources.check()?;
-        self.listen.check(self.security.is_closed(), self.node.insecure)?;
-        notify::ReportDelivery::check_all(&self.outbox, self.security.sign_in)?;
-        self.outbox.check(self.node.insecure)
+        ];
+        let folders = folders.into_iter().filter_map(|(key, dir)| {
+            local_path::check(dir?).err().map(|why| format!("{key}: {why}"))
+        });
+        let sections = [
+            self.node.check(&self.cluster),
+            self.raft.check(),
+            self.watch.check(),
+            self.models.check(),
+            self.limits.check(),
+            self.lake.check(),
+            self.backup.check(&self.node.dir),
+            mqtt::check(&self.mqtt),
+            self.sources.check(),
+            self.listen.check(self.security.is_closed(), self.node.insecure),
+            notify::ReportDelivery::check_all(&self.outbox, self.security.sign_in),
+            self.outbox.check(self.node.insecure),
+        ];
+        folders.chain(sections.into_iter().filter_map(Result::err)).collect()
     }
 }
 
 /// Older programs refuse a section that they do not know.
 fn is_open(security: &Security) -> bool {
     security.tls == Mode::Off && !security.sign_in && !security.seal
+}
+
+fn from_toml(text: &str) -> Result<Config, String> {
+    toml::from_str(text).map_err(|error| {
+        let before =
+            error.span().filter(|span| span.end > 0).and_then(|span| text.get(..span.start));
+        let line = before.map(|before| format!(" (line {})", before.matches('\n').count() + 1));
+        one_line(&error) + &line.unwrap_or_default()
+    })
 }
 
 /// The parser's word in one line; an unknown key with the nearest known one.
@@ -204,7 +224,7 @@ mod tests {
     fn an_unknown_key_names_the_nearest() {
         assert!(Config::parse(GOOD).is_ok());
         let said = Config::parse(&GOOD.replace("dir =", "dirr =")).unwrap_err();
-        assert_eq!(said, "unknown key `dirr`: did you mean `dir`?");
+        assert_eq!(said, "unknown key `dirr`: did you mean `dir`? (line 5)");
         let said = Config::parse(&GOOD.replace("flight =", "fligth =")).unwrap_err();
         assert!(said.contains("did you mean `flight`?"), "{said}");
     }

@@ -18,8 +18,9 @@ mod newcomer;
 pub mod node;
 mod rebuild;
 mod serve;
+mod startup;
 
 /// Runs the command line and returns the exit status.
 pub fn run(version: &'static str) -> i32 {
-    cli::run(version, |args| Box::pin(serve::run(args)))
+    cli::run(version, |args| Box::pin(serve::run(args)), startup::check)
 }

@@ -1,16 +1,14 @@
 //! The composition root: builds the parts of one node, runs them, and takes them down in reverse.
 
 use crate::joined;
-use crate::{known_peers, logging, newcomer, rebuild};
+use crate::startup::{Parts, follow_data_keys};
+use crate::{known_peers, newcomer, rebuild};
 use cli::exit;
 use config::Config;
 use config::data_dir::JOINING;
-use config::keys::Keys;
-use notify::{Channel, Hold};
 use parking_lot::Mutex;
 use replica::lake::Lake;
-use replica::{Fatal, Replica, backup};
-use s3::S3;
+use replica::{Fatal, Replica};
 use server::Doors;
 use serving::Serving;
 use std::path::Path;
@@ -59,19 +57,9 @@ impl Node {
         let dir = config.node.dir.clone();
         std::fs::create_dir_all(&dir)
             .map_err(|error| NodeError::Start(format!("{}: {error}", dir.display())))?;
-        let provider = server::Provider::configured(&config.security).map_err(NodeError::Start)?;
-        let channels =
-            Channel::open_all(&config.outbox, config.node.insecure).map_err(NodeError::Start)?;
-        let bucket =
-            config.lake.bucket.as_ref().map(|bucket| S3::open(bucket, config.node.insecure));
-        let bucket = bucket.transpose().map_err(NodeError::Start)?;
-        let server_config = server_config(&config).map_err(NodeError::Start)?;
-        backup::refuse_unfinished(&dir).map_err(NodeError::Start)?;
+        let Parts { provider, channels, bucket, server_config, hold, keys, settings } =
+            Parts::open(&config).map_err(NodeError::Start)?;
         close(&dir);
-        let hold = Hold::open(&dir)
-            .map_err(|error| NodeError::Start(format!("{}: {error}", dir.display())))?;
-        let keys = Keys::open(&config).map_err(|error| NodeError::Start(error.to_string()))?;
-        let settings = config.replica(&keys).map_err(NodeError::Start)?;
         let way = settings.way.clone();
         let replica = Replica::start(settings, end).await?;
         let newcomer = match Box::pin(newcomer::enter(&config, &way, replica.raft())).await {
@@ -86,6 +74,7 @@ impl Node {
         let serving = Arc::new(serving.map_err(NodeError::Start)?);
         let mut tasks = replica.work();
         tasks.extend(serving.work());
+        tasks.push(tokio::spawn(follow_data_keys(config.clone(), Arc::clone(&replica))));
         tasks.push(tokio::spawn(known_peers::follow(Arc::clone(&replica))));
         let bucket = bucket.map(|bucket| Arc::new(bucket) as Arc<dyn warehouse::Bucket>);
         let lake = Lake::new(Arc::clone(&replica), config.lake.clone(), bucket);
@@ -200,26 +189,4 @@ fn exit_code_of(error: &replica::Error) -> i32 {
         replica::Error::Raft(_) | replica::Error::Warehouse(_) => exit::UNAVAILABLE,
         replica::Error::Start(_) => exit::REFUSED,
     }
-}
-
-fn server_config(config: &Config) -> Result<server::Config, String> {
-    let Config { listen, limits, security, outbox, mqtt, sources, .. } = config.clone();
-    let mut report_buckets = Vec::new();
-    for delivery in &outbox.reports {
-        let bucket = delivery.bucket.as_ref().map(|bucket| S3::open(bucket, config.node.insecure));
-        let key = format!("outbox.reports {}: bucket", delivery.name);
-        let bucket = bucket.transpose().map_err(|why| why.replacen("lake.bucket", &key, 1))?;
-        report_buckets.push(bucket.map(|bucket| Arc::new(bucket) as Arc<dyn warehouse::Bucket>));
-    }
-    let change_log = logging::change;
-    Ok(server::Config {
-        listen,
-        limits,
-        security,
-        outbox,
-        report_buckets,
-        mqtt,
-        sources,
-        change_log,
-    })
 }

@@ -19,6 +19,7 @@ mod batch;
 mod checker;
 pub mod clock;
 pub mod config;
+pub mod data_keys;
 mod derived;
 mod erasure;
 mod error;

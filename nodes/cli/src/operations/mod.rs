@@ -3,8 +3,11 @@
 mod backup;
 pub(crate) mod backup_files;
 pub(crate) mod cluster;
+pub(crate) mod config_check;
 pub(crate) mod dev;
 mod dev_keys;
 pub(crate) mod found;
+pub(crate) mod key_rotation;
+pub(crate) mod keys;
 mod recover;
 pub(crate) mod status;

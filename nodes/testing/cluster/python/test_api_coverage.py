@@ -362,6 +362,7 @@ def operations(api, _):
     assert api("Cluster/GetNoticesHold").restored_us == 0
     api("Cluster/ReleaseNotices", actor="owner")
     until(lambda: api("Cluster/ListBackups").backups, "the backup is listed", 30)
+    assert [(key.number, key.is_current) for key in api("Cluster/ListKeys").data_keys] == [(1, True)]
     assert api("Cluster/ListChannels").notices_go == "nowhere"
     with pytest.raises(grpc.RpcError, match="no channel"):
         api("Cluster/TestChannel", name="sms")

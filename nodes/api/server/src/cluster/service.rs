@@ -1,6 +1,6 @@
 //! The cluster as its operator sees it.
 
-use super::{backup, lake};
+use super::{backup, keys, lake};
 use crate::doors::Doors;
 use inference::caller::acting;
 use inference::status::{from_raft, from_refusal};
@@ -8,9 +8,9 @@ use proto::hearth::cluster_server::Cluster;
 use proto::hearth::{
     BackupPart, BackupRequest, ChangeMembershipRequest, Divergence, FinishUpgradeRequest,
     GetNoticesHoldRequest, ListBackupsRequest, ListBackupsResponse, ListChannelsRequest,
-    ListChannelsResponse, Member, NoticesHold, ReleaseNoticesRequest, SealMonthsRequest,
-    SnapshotRequest, StatusRequest, StatusResponse, TestChannelRequest, TestChannelResponse,
-    TransferLeadershipRequest, VerifyLakeRequest, Visible,
+    ListChannelsResponse, ListKeysRequest, ListKeysResponse, Member, NoticesHold,
+    ReleaseNoticesRequest, SealMonthsRequest, SnapshotRequest, StatusRequest, StatusResponse,
+    TestChannelRequest, TestChannelResponse, TransferLeadershipRequest, VerifyLakeRequest, Visible,
 };
 use replica::{Freshness, NotYet, Since, Standing};
 use std::collections::{BTreeMap, BTreeSet};
@@ -254,6 +254,13 @@ impl Cluster for ClusterService {
         inference::reading::reach(&self.doors.replica, request.metadata(), raft::ReadLevel::Local)
             .await?;
         Ok(Response::new(backup::list(&self.doors.replica.machine().read())))
+    }
+
+    async fn list_keys(
+        &self,
+        request: Request<ListKeysRequest>,
+    ) -> Result<Response<ListKeysResponse>, Status> {
+        keys::list(&self.doors, request.into_inner().with_needs).await.map(Response::new)
     }
 
     async fn list_channels(
