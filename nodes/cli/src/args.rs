@@ -207,6 +207,8 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Lists, verifies and restores the scheduled backups, and runs a standby.
+    Backup(crate::operations::scheduled_backups::BackupArgs),
     /// Archives closed months of readings as Parquet files, and verifies and queries them.
     Lake {
         #[command(subcommand)]
@@ -432,6 +434,7 @@ async fn dispatch(command: Command, serve: RunNode, check: CheckStart) -> anyhow
         Command::Events { command, remote } => dead_letters::run(command, &remote).await?,
         Command::Status { remote } => status::run(&remote).await?,
         Command::Cluster { command, remote } => cluster::run(command, &remote).await?,
+        Command::Backup(args) => crate::operations::scheduled_backups::run(args).await?,
         Command::Lake { command, remote } => lake::run(command, &remote).await?,
         Command::Model { command, remote } => model::run(command, &remote).await?,
         Command::Site { command, remote } => crate::ingestion::site::run(command, &remote).await?,

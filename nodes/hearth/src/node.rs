@@ -60,6 +60,12 @@ impl Node {
         let Parts { provider, channels, bucket, server_config, hold, keys, settings } =
             Parts::open(&config).map_err(NodeError::Start)?;
         close(&dir);
+        let destination = backups::Destination::open(
+            &config.backup,
+            config.node.insecure,
+            keys.data_keys.as_ref(),
+        )
+        .map_err(|error| NodeError::Start(error.to_string()))?;
         let way = settings.way.clone();
         let replica = Replica::start(settings, end).await?;
         let newcomer = match Box::pin(newcomer::enter(&config, &way, replica.raft())).await {
@@ -77,6 +83,10 @@ impl Node {
         tasks.push(tokio::spawn(follow_data_keys(config.clone(), Arc::clone(&replica))));
         tasks.push(tokio::spawn(known_peers::follow(Arc::clone(&replica))));
         let bucket = bucket.map(|bucket| Arc::new(bucket) as Arc<dyn warehouse::Bucket>);
+        tasks.extend(destination.map(|to| {
+            let schedule = config.backup.clone();
+            tokio::spawn(backups::run(Arc::clone(&replica), schedule, to, bucket.clone()))
+        }));
         let lake = Lake::new(Arc::clone(&replica), config.lake.clone(), bucket);
         tasks.push(tokio::spawn(Arc::clone(&lake).run()));
         let ports = keys.of_ports(&config.node.cluster_id, replica.id());

@@ -10,7 +10,6 @@ DIRECT = {
     "inference/src/audit.rs": "the node's own record of calls",
     "inference/src/served.rs": "the node's own record of scores",
     "server/src/access/uses.rs": "the node's own record of sessions",
-    "server/src/cluster/backup.rs": "the node's own record of backups",
     "server/src/dead_letters.rs": "the node's own record of rejected input",
     "server/src/events/mqtt.rs": "has no caller",
     "server/src/events/service.rs": "checks each event with covers_device",

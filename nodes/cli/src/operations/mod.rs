@@ -10,4 +10,5 @@ pub(crate) mod found;
 pub(crate) mod key_rotation;
 pub(crate) mod keys;
 mod recover;
+pub(crate) mod scheduled_backups;
 pub(crate) mod status;
