@@ -5,7 +5,7 @@ use crate::in_force::InForce;
 use crate::row::{Row, date, text};
 use features::{RowFilter, Status};
 use schema::table::Cell;
-use schema::{Chronicle, EntityKind, Key, ROWS_READ_MAX, RowQuery, RowSource as _, civil};
+use schema::{CellRef, Chronicle, EntityKind, Key, ROWS_READ_MAX, RowQuery, RowSource as _, civil};
 use state::State;
 use std::collections::{BTreeMap, BTreeSet};
 use warehouse::Indicator;
@@ -81,7 +81,9 @@ pub(crate) fn of(state: &State, in_force: &InForce<'_>, resident: &str) -> Care 
 /// Of each scale the newest counts, and an older one does not come back when that has run out.
 fn assessments(state: &State, in_force: &InForce<'_>, resident: &str) -> Vec<Row> {
     let mut scales = BTreeSet::new();
-    newest(state, "assessment", resident, (0, state.clock_us()), usize::MAX)
+    // A date counts from its midnight in UTC, which is still to come in the district's early hours.
+    let today_us = Chronicle::time_us(CellRef::Date(in_force.today())).unwrap_or(0);
+    newest(state, "assessment", resident, (0, today_us), usize::MAX)
         .into_iter()
         .filter_map(|(_, key)| state.rows().get("assessment", key.as_bytes()))
         .filter(|row| {
