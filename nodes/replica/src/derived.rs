@@ -73,17 +73,10 @@ impl Derived {
     }
 }
 
-/// DuckDB's threads are as ready to give way as the one that opens it: what is recorded and what analysts
-/// ask takes no core from an alert.
+/// What is recorded and what analysts ask takes no core from an alert.
 fn open_warehouse(settings: &Settings) -> Result<Warehouse, Error> {
     let file = settings.node.dir.join(warehouse::WAREHOUSE_FILE);
-    let open = || {
-        raft::give_way();
-        Warehouse::open(&file, settings.warehouse.clone())
-    };
-    let opened = std::thread::scope(|scope| scope.spawn(open).join());
-    let failed = |_| Error::Start("opening the warehouse has failed".to_owned());
-    Ok(opened.map_err(failed)??)
+    Ok(Warehouse::open_with_priority(&file, settings.warehouse.clone(), raft::give_way)?)
 }
 
 /// Keeps the peers' Flight addresses in step with the membership.

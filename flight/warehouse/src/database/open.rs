@@ -90,6 +90,16 @@ pub struct Warehouse {
 impl Warehouse {
     /// Opens the warehouse at `file`, which must be called [`WAREHOUSE_FILE`], or makes it.
     pub fn open(file: &Path, settings: Settings) -> Result<Self, Error> {
+        Self::open_with_priority(file, settings, || ())
+    }
+
+    /// DuckDB's worker threads get the priority that `lower_priority` gives a thread. The caller keeps its own for
+    /// making the tables and views, so that a busy machine does not starve a start.
+    pub fn open_with_priority(
+        file: &Path,
+        settings: Settings,
+        lower_priority: fn(),
+    ) -> Result<Self, Error> {
         if file.file_name().is_none_or(|name| name != WAREHOUSE_FILE) {
             return Err(Error::Invalid(format!(
                 "the warehouse must be called {WAREHOUSE_FILE}, not {}",
@@ -99,11 +109,14 @@ impl Warehouse {
         let hold = Hold::take(file)?;
         let existed = file.exists();
         let classify = |error: &duckdb::Error| classify_opening(file, existed, error);
-        let connection = Connection::open_with_flags(
-            paths::database(file)?,
-            config(&settings).map_err(|error| classify(&error))?,
-        )
-        .map_err(|error| classify(&error))?;
+        let path = paths::database(file)?;
+        let connect = || {
+            lower_priority();
+            Connection::open_with_flags(path, config(&settings)?)
+        };
+        let connection = std::thread::scope(|scope| scope.spawn(connect).join())
+            .map_err(|_| Error::Internal("opening the warehouse has failed".to_owned()))?
+            .map_err(|error| classify(&error))?;
         let lake_dir = lake::folder(file, settings.lake_dir.as_deref())?;
         // Before anything in the file is bound. Only an open database takes a folder that it may read.
         paths::check(&lake_dir)?;
