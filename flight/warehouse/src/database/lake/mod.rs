@@ -11,6 +11,7 @@ mod bucket;
 mod erased;
 mod far;
 mod slices;
+mod unsealed;
 mod view;
 
 use std::{
@@ -256,16 +257,21 @@ impl Warehouse {
     }
 }
 
+/// Renames the table of readings, so that the view can take its name.
+fn prepare_first_move(connection: &Connection) -> duckdb::Result<()> {
+    connection.execute_batch(&format!(
+        "CREATE TABLE internal.lake_moved (path VARCHAR, kept UBIGINT); \
+         UPDATE internal.meta SET format_version = {LAKE_FORMAT_VERSION}; \
+         ALTER TABLE hearth.civil.{SEALED_TABLE} RENAME TO {OPEN_TABLE}"
+    ))
+}
+
 /// Deletes a file's rows; says how many of them stay, as their order within their entry counts.
 fn delete(connection: &Connection, file: &LakeFile, is_first: bool) -> Result<u64, Error> {
     let (open, rows) = (view::open_table(true), slices::test(&file.slice));
     let steps = || {
         if is_first {
-            connection.execute_batch(&format!(
-                "CREATE TABLE internal.lake_moved (path VARCHAR, kept UBIGINT); \
-                 UPDATE internal.meta SET format_version = {LAKE_FORMAT_VERSION}; \
-                 ALTER TABLE hearth.civil.{SEALED_TABLE} RENAME TO {OPEN_TABLE}"
-            ))?;
+            prepare_first_move(connection)?;
         }
         let gone = connection.execute(
             &format!("DELETE FROM {open} WHERE {rows} AND log_index NOT IN ({MIXED})"),
