@@ -200,6 +200,13 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Checks every node, and says what needs attention and what to do; exits with 1 unless all is well.
+    Doctor {
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Writes the status, findings, metrics, configuration and log of every node into one archive, without personal data.
+    SupportBundle(crate::operations::support_bundle::SupportBundleArgs),
     /// Manages membership, backups and recovery.
     Cluster {
         #[command(subcommand)]
@@ -376,7 +383,7 @@ pub fn run(version: &'static str, serve: RunNode, check: CheckStart) -> i32 {
             return crate::exit::UNAVAILABLE;
         }
     };
-    let outcome = while_read(|| runtime.block_on(dispatch(cli.command, serve, check)));
+    let outcome = while_read(|| runtime.block_on(dispatch(cli.command, version, serve, check)));
     // Blocking work of a client that is done is not waited for.
     runtime.shutdown_background();
     match outcome {
@@ -409,7 +416,12 @@ async fn serve_if_any(serve: RunNode, node: Option<Serve>) -> anyhow::Result<i32
     }
 }
 
-async fn dispatch(command: Command, serve: RunNode, check: CheckStart) -> anyhow::Result<i32> {
+async fn dispatch(
+    command: Command,
+    version: &'static str,
+    serve: RunNode,
+    check: CheckStart,
+) -> anyhow::Result<i32> {
     match command {
         Command::Serve { config, rebuild } => {
             return serve(Serve { config, rebuild, invite: false }).await;
@@ -433,6 +445,10 @@ async fn dispatch(command: Command, serve: RunNode, check: CheckStart) -> anyhow
         Command::Feed { command, remote } => feed::run(command, &remote).await?,
         Command::Events { command, remote } => dead_letters::run(command, &remote).await?,
         Command::Status { remote } => status::run(&remote).await?,
+        Command::Doctor { remote } => return crate::operations::doctor::run(&remote).await,
+        Command::SupportBundle(args) => {
+            crate::operations::support_bundle::run(args, version).await?
+        }
         Command::Cluster { command, remote } => cluster::run(command, &remote).await?,
         Command::Backup(args) => crate::operations::scheduled_backups::run(args).await?,
         Command::Lake { command, remote } => lake::run(command, &remote).await?,

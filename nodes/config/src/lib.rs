@@ -3,7 +3,9 @@
 pub mod data_dir;
 pub mod keys;
 pub mod local_path;
+mod redacted;
 mod server;
+mod telemetry;
 
 pub use self::server::{Limits, Listen, Oidc, Security};
 use crate::keys::Keys;
@@ -19,6 +21,7 @@ pub use serving::validator::ValidatorLimits;
 pub use sources::Sources;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+pub use telemetry::Telemetry;
 use tls::{Mode, Way};
 
 /// Why a configuration was refused.
@@ -68,6 +71,9 @@ pub struct Config {
     /// Scheduled backups and the log archive. Use the same settings on all nodes; only the leader writes.
     #[serde(default, skip_serializing_if = "Backup::is_default")]
     pub backup: Backup,
+    /// The format of the log, and OpenTelemetry traces.
+    #[serde(default, skip_serializing_if = "Telemetry::is_default")]
+    pub telemetry: Telemetry,
     /// An MQTT broker to ingest from. Use the same settings on all nodes; only the leader connects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mqtt: Vec<Mqtt>,
@@ -164,6 +170,7 @@ impl Config {
             self.limits.check(),
             self.lake.check(),
             self.backup.check(&self.node.dir),
+            self.telemetry.check(self.node.insecure),
             mqtt::check(&self.mqtt),
             self.sources.check(),
             self.listen.check(self.security.is_closed(), self.node.insecure),

@@ -23,13 +23,14 @@ pub(crate) async fn run(args: Serve) -> anyhow::Result<i32> {
 
 async fn serve(file: &Path, rebuilds: bool, invites: bool) -> anyhow::Result<i32> {
     let config = Config::read(file)?;
-    crate::logging::start();
+    crate::logging::start(config.telemetry.json_logs);
     if config.node.insecure && !config.security.is_closed() {
         tracing::warn!(
             "INSECURE: this node listens without TLS and without tokens, by node.insecure = true"
         );
     }
     let node = Box::pin(start(config, rebuilds)).await?;
+    crate::logging::support::keep_in(&node.config().node.dir);
     // Whoever hears from a port may stop the node at once, and expects it to hand over.
     let told = told_to_stop();
     let servers = server::server::start(&node.doors).await.map_err(NodeError::from)?;

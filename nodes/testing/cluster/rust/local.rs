@@ -356,6 +356,7 @@ fn node(dir: &Path, member: &Member, members: &[Member], shape: &Shape) -> Proce
         backup: config::Backup::default(),
         mqtt: shape.mqtt.clone(),
         sources: config::Sources::default(),
+        telemetry: config::Telemetry::default(),
         security: config::Security::default(),
         rules: shape.rules.clone(),
     };

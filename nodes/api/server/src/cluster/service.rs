@@ -6,11 +6,12 @@ use inference::caller::acting;
 use inference::status::{from_raft, from_refusal};
 use proto::hearth::cluster_server::Cluster;
 use proto::hearth::{
-    BackupPart, BackupRequest, ChangeMembershipRequest, Divergence, FinishUpgradeRequest,
-    GetNoticesHoldRequest, ListBackupsRequest, ListBackupsResponse, ListChannelsRequest,
-    ListChannelsResponse, ListKeysRequest, ListKeysResponse, Member, NoticesHold,
-    ReleaseNoticesRequest, SealMonthsRequest, SnapshotRequest, StatusRequest, StatusResponse,
-    TestChannelRequest, TestChannelResponse, TransferLeadershipRequest, VerifyLakeRequest, Visible,
+    BackupPart, BackupRequest, ChangeMembershipRequest, DiagnoseRequest, DiagnoseResponse,
+    Divergence, FinishUpgradeRequest, GetNoticesHoldRequest, ListBackupsRequest,
+    ListBackupsResponse, ListChannelsRequest, ListChannelsResponse, ListKeysRequest,
+    ListKeysResponse, Member, NoticesHold, ReleaseNoticesRequest, SealMonthsRequest,
+    SnapshotRequest, StatusRequest, StatusResponse, TestChannelRequest, TestChannelResponse,
+    TransferLeadershipRequest, VerifyLakeRequest, Visible,
 };
 use replica::{Freshness, NotYet, Since, Standing};
 use std::collections::{BTreeMap, BTreeSet};
@@ -158,6 +159,14 @@ impl Cluster for ClusterService {
 
     async fn status(&self, _: Request<StatusRequest>) -> Result<Response<StatusResponse>, Status> {
         Ok(Response::new(status(&self.doors)))
+    }
+
+    async fn diagnose(
+        &self,
+        request: Request<DiagnoseRequest>,
+    ) -> Result<Response<DiagnoseResponse>, Status> {
+        let with_files = request.into_inner().with_files;
+        Ok(Response::new(crate::monitoring::diagnose(&self.doors, with_files).await))
     }
 
     async fn change_membership(
