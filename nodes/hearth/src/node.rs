@@ -57,15 +57,9 @@ impl Node {
         let dir = config.node.dir.clone();
         std::fs::create_dir_all(&dir)
             .map_err(|error| NodeError::Start(format!("{}: {error}", dir.display())))?;
-        let Parts { provider, channels, bucket, server_config, hold, keys, settings } =
+        let Parts { provider, channels, bucket, destination, server_config, hold, keys, settings } =
             Parts::open(&config).map_err(NodeError::Start)?;
         close(&dir);
-        let destination = backups::Destination::open(
-            &config.backup,
-            config.node.insecure,
-            keys.data_keys.as_ref(),
-        )
-        .map_err(|error| NodeError::Start(error.to_string()))?;
         let way = settings.way.clone();
         let replica = Replica::start(settings, end).await?;
         let newcomer = match Box::pin(newcomer::enter(&config, &way, replica.raft())).await {
