@@ -364,6 +364,7 @@ def operations(api, _):
     until(lambda: api("Cluster/ListBackups").backups, "the backup is listed", 30)
     assert [(key.number, key.is_current) for key in api("Cluster/ListKeys").data_keys] == [(1, True)]
     assert api("Cluster/ListChannels").notices_go == "nowhere"
+    assert "notices go nowhere" in [finding.summary for finding in api("Cluster/Diagnose").findings]
     with pytest.raises(grpc.RpcError, match="no channel"):
         api("Cluster/TestChannel", name="sms")
 
