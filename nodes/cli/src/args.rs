@@ -447,7 +447,7 @@ async fn dispatch(
         Command::Status { remote } => status::run(&remote).await?,
         Command::Doctor { remote } => return crate::operations::doctor::run(&remote).await,
         Command::SupportBundle(args) => {
-            crate::operations::support_bundle::run(args, version).await?
+            crate::operations::support_bundle::run(args, version).await?;
         }
         Command::Cluster { command, remote } => cluster::run(command, &remote).await?,
         Command::Backup(args) => crate::operations::scheduled_backups::run(args).await?,
