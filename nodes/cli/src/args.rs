@@ -8,7 +8,7 @@ use crate::ingestion::{dead_letters, events, feed, kind};
 use crate::models::validate::{self, ValidateArgs};
 use crate::models::{model, score, train};
 use crate::operations::{cluster, config_check, dev, found, keys, status};
-use crate::residents::{forget, person, portrait, scale};
+use crate::residents::{forget, person, portrait, retention, scale};
 use crate::simulation::{demo, simulate};
 use crate::subsidies::{claim, payout, policy, settings};
 use crate::terminal::harmless::on_a_line;
@@ -274,6 +274,13 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Sets how long each kind of data is kept, places legal holds, and deletes what is due.
+    Retention {
+        #[command(subcommand)]
+        command: retention::RetentionCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// De-identifies people: removes their names and numbers only. See also `hearth person erase`.
     Forget(forget::ForgetArgs),
     /// Runs a SQL query.
@@ -462,6 +469,7 @@ async fn dispatch(
         Command::Score(args) => score::run(args).await?,
         Command::Audit { command, remote } => audit::run(command, &remote).await?,
         Command::Person { command, remote } => person::run(command, &remote).await?,
+        Command::Retention { command, remote } => retention::run(command, &remote).await?,
         Command::Forget(args) => forget::run(args).await?,
         Command::Portrait(args) => portrait::run(args).await?,
         Command::Sql { query, remote } => sql::run(&query, &remote).await?,

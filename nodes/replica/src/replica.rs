@@ -210,6 +210,7 @@ impl Replica {
             | Command::StepSaved { .. }
             | Command::StepPack(_)
             | Command::StepDesk(_)
+            | Command::StepRetention { .. }
             | Command::SealMonth(_)
             | Command::TellRows { .. }
             | Command::StepImport(_)

@@ -293,6 +293,11 @@ def privacy(api, _):
     request = {"resident_key": "r00", "reason": "asked for it", "dry_run": True}
     assert api("Privacy/Restrict", **request).consequences and api("Privacy/Erase", **request).lines
     assert not api("Privacy/ListErasures").people
+    assert api("Privacy/SetRetention", kind="scores", days=90, actor="li").next_run_us
+    [hold] = api("Privacy/PlaceHold", resident_key="r00", reason="order 7", actor="li").holds
+    assert api("Privacy/GetRetention").holds == [hold]
+    assert not api("Privacy/RunRetention", actor="li").expired
+    assert not api("Privacy/ReleaseHold", id=hold.id, reason="order 8", actor="li").holds
 
 
 def imports(api, _):
