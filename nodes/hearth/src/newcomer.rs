@@ -12,7 +12,7 @@ use crate::known_peers::{self, PEERS_MAX};
 use crate::node::{Node, NodeError};
 use client::login::Login;
 use client::{Client, ClientError};
-use config::data_dir::FOUNDING;
+use config::data_dir::{FOUNDING, JOINING};
 use config::{Config, Member};
 use proto::hearth::StatusResponse;
 use raft::{Raft, Role};
@@ -51,6 +51,8 @@ enum Advice {
     Found,
     /// Who the cluster takes this node for.
     Lost(String),
+    /// The node is marked as joining, and the cluster has no member at its address.
+    Join,
 }
 
 /// A node that belongs to no cluster, and those whom it asks.
@@ -171,6 +173,13 @@ impl Newcomer {
                         .map_err(replica::Error::from)?;
                     return end_founding(&self.config.node.dir).map(|()| None);
                 }
+                Advice::Join => {
+                    return Err(NodeError::Lost(
+                        "the cluster has no member at this node's address: the node joins it, \
+                         under a new id, by: hearth serve --config FILE --rebuild"
+                            .to_owned(),
+                    ));
+                }
                 Advice::Lost(known) => {
                     let dir = self.config.node.dir.display();
                     return Err(NodeError::Lost(format!(
@@ -247,6 +256,12 @@ fn advise(config: &Config, own: u64, is_empty: bool, answers: &[Option<StatusRes
         return Advice::Wait("the cluster has no leader that answers".to_owned());
     };
     let member = config.cluster.members.iter().find(|member| member.id == config.node.id);
+    // Its configured id proves nothing then: a rebuilt node may have been given the same.
+    if config.node.dir.join(JOINING).exists()
+        && member.is_some_and(|member| leader.members.iter().all(|known| known.raft != member.raft))
+    {
+        return Advice::Join;
+    }
     // An older program does not say who has left: there a gap among the ids counts as well.
     let has_left = leader.left_node_ids.contains(&own)
         || (leader.standing.is_empty() && own < leader.next_node_id);
