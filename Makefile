@@ -96,8 +96,7 @@ WORKERS := 2
 BASE := HEAD
 PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(VENV)/bin/python -m pytest -q -rsfE \
 	--tb=short --timeout 900 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
-SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --test boxed --test sim \
-	--config profile.dev.package.raft.opt-level=1 --config profile.dev.package.raft.codegen-units=4
+SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --test boxed --test sim
 export PATH := $(PATH):$(CURDIR)/.native/tools/cargo-nextest/bin:$(CURDIR)/.native/tools/cargo-deny/bin
 
 .PHONY: check compile program test-doc test-ci test-structure test-python-package lint-format lint-js lint-deps cargo-deny advisories
