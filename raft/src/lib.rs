@@ -13,6 +13,8 @@ mod blocking;
 mod change;
 mod clock;
 mod clock_poll;
+#[cfg(not(feature = "sim"))]
+mod committed;
 mod compaction;
 mod config;
 mod durable;
@@ -52,6 +54,8 @@ mod watch;
 
 pub use background::{give_way, in_background};
 pub use blob::BlobId;
+#[cfg(not(feature = "sim"))]
+pub use committed::Committed;
 pub use config::{BLOB_MAX_BYTES, COMMAND_MAX_BYTES, Config, MESSAGE_MAX_BYTES};
 /// A file that a node keeps, as it was written, whether it lies sealed on the disk or not.
 pub use encryption::Reader as KeptFile;

@@ -11,7 +11,7 @@ use crate::member::Member;
 pub(crate) const META_KEY: &str = "restores";
 
 /// For each restore, oldest first: the last index that was kept, and the history that began after it.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Restores(Vec<(u64, u64)>);
 
 impl Restores {

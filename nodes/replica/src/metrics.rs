@@ -1,6 +1,7 @@
 //! Counters of this node, as Prometheus text.
 
 use metrics::Scrape;
+use parking_lot::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// What the node counts since it started.
@@ -13,6 +14,29 @@ pub struct Metrics {
     inference_failures: AtomicU64,
     commands: AtomicU64,
     command_us: AtomicU64,
+    pub backups: Mutex<BackupStatus>,
+}
+
+/// How the scheduled backups stand. Times are microseconds since 1970.
+#[derive(Clone, Debug, Default)]
+pub struct BackupStatus {
+    /// This node's `[backup]`, if it names a destination.
+    pub schedule: Option<crate::backup::Schedule>,
+    /// This node leads, and has read the destination. Otherwise the times and counts are unknown.
+    pub is_known: bool,
+    pub last_backup_us: Option<i64>,
+    /// What the last backup added to the destination.
+    pub last_backup_bytes: u64,
+    /// Sealed files of the lake that the last backup could not read.
+    pub missing_lake_files: usize,
+    /// The time of the newest log entry in the archive.
+    pub archived_us: Option<i64>,
+    /// When a trial restore last succeeded.
+    pub verified_us: Option<i64>,
+    /// Why the last attempt of each task failed, on the leader.
+    pub backup_error: Option<String>,
+    pub archive_error: Option<String>,
+    pub verify_error: Option<String>,
 }
 
 impl Metrics {

@@ -1,24 +1,21 @@
 //! `hearth cluster snapshot`, `backup`, `verify` and `restore`.
 
-use super::recover::{may_be_missing, next_steps};
+use super::recover::may_be_missing;
 use super::status::print_status;
 use crate::args::Remote;
-use crate::operations::backup_files::{self, NewConfig};
+use crate::operations::backup_files::{self, NewNode};
 use crate::terminal::output::{Failure, Format, print_rows};
 use client::cluster_client;
 use config::Config;
 use config::keys::keyring;
 use encryption::Keyring;
-use notify::hold_from_now_on;
 use proto::hearth::SnapshotRequest;
 use replica::backup::{
-    Manifest, NodeReport, Progress, Restored, Survivor, restore as restore_node, verify_backup,
+    Manifest, NodeReport, Progress, Survivor, read_backup, verify_backup,
     verify_node as verify_folder,
 };
-use replica::clock::now_us;
 use schema::hex;
 use serde_json::json;
-use std::io::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
@@ -81,77 +78,28 @@ pub(crate) async fn take_stopped(
     Ok(())
 }
 
-/// Copies the cluster's keys for the service's user alone, whole or not at all.
-fn copy_keys(from: &Path, to: &Path) -> std::io::Result<()> {
-    let to = std::path::absolute(to)?;
-    let folder = to.parent().unwrap_or(Path::new("/"));
-    std::fs::create_dir_all(folder)?;
-    let mut draft = tempfile::NamedTempFile::new_in(folder)?;
-    draft.write_all(&std::fs::read(from)?)?;
-    draft.persist_noclobber(&to)?.sync_all()
-}
-
 fn keyring_of(keys: Option<&Path>) -> anyhow::Result<Option<Keyring>> {
     Ok(keys.map(keyring).transpose()?)
 }
 
+/// `cluster.pem` also opens what was encrypted with its backup key.
+fn keys_that_open(dir: &Path, keyring: Option<Keyring>) -> Option<Keyring> {
+    let derived = keyring.as_ref().map(Keyring::backup_keys);
+    derived.filter(|keys| Manifest::read(dir, Some(keys)).is_ok()).or(keyring)
+}
+
 pub(crate) fn verify(dir: &Path, keys: Option<&Path>, format: Format) -> anyhow::Result<()> {
-    let manifest = verify_backup(dir, keyring_of(keys)?.as_ref(), &Progress::default())?;
+    let keyring = keys_that_open(dir, keyring_of(keys)?);
+    let manifest = verify_backup(dir, keyring.as_ref(), &Progress::default())?;
     print_backup(dir, &manifest, format);
     Ok(())
 }
 
-pub(crate) async fn restore(
-    dir: &Path,
-    keys: Option<&Path>,
-    file: &Path,
-    new_id: Option<&str>,
-    erasures: &[schema::personal::Erasure],
-    remote: &Remote,
-) -> anyhow::Result<()> {
-    let old = Config::read(file)?;
-    let new = new_id.map(|id| NewConfig::prepare(&old, file, id)).transpose()?;
-    let mut config = new.as_ref().map_or(old, |new| new.config.clone());
-    // A new machine has no keys yet: it gets those that open the backup.
-    let needs_keys = config.security.seal || config.security.tls != tls::Mode::Off;
-    let own_keys = config.security.cluster_file(&config.node.dir);
-    let missing = own_keys.filter(|own| needs_keys && !own.exists());
-    if let Some(missing) = &missing {
-        let said = format!("{} is missing: give the cluster's keys with --keys", missing.display());
-        config.security.cluster_file = Some(keys.ok_or_else(|| Failure::refused(said))?.to_owned());
-    }
-    let hold = |dir: &Path| {
-        if let Some((from, to)) = keys.zip(missing) {
-            copy_keys(from, &to)?;
-        }
-        hold_from_now_on(dir, now_us())?;
-        new.map_or(Ok(()), NewConfig::keep)
-    };
-    let settings = config.stopped()?;
-    // Where nothing is said it was this cluster's own.
-    let keys = keyring_of(keys)?.or_else(|| settings.keyring.clone());
-    let Restored { manifest, notices } =
-        Box::pin(restore_node(dir, keys.as_ref(), &settings, file, erasures, hold)).await?;
-    print_backup(dir, &manifest, remote.format);
-    if remote.format == Format::Table {
-        if !erasures.is_empty() {
-            println!("people left out by the list of erasures: {}", erasures.len());
-        }
-        if config.cluster.members.len() == 1 {
-            println!("{}", next_steps(&config.node, file));
-        } else {
-            println!(
-                "node {} of cluster {} holds it in {}; restore its peers from the same backup and with the same cluster.members, then start them all",
-                config.node.id,
-                config.node.cluster_id,
-                config.node.dir.display()
-            );
-        }
-        println!(
-            "notices to people are held ({notices} wait): nobody is called until hearth cluster release-notices"
-        );
-    }
-    Ok(())
+pub(crate) async fn restore(dir: &Path, mut node: NewNode, format: Format) -> anyhow::Result<()> {
+    node.keyring = keys_that_open(dir, node.keyring.take());
+    let (manifest, claimed, contents) = read_backup(dir, &node.target())?;
+    Box::pin(node.finish((claimed, contents), format, || print_backup(dir, &manifest, format)))
+        .await
 }
 
 pub(crate) fn verify_node(config: &Path, format: Format) -> anyhow::Result<()> {

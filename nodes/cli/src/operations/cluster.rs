@@ -1,5 +1,6 @@
 //! `hearth cluster`.
 
+use super::backup_files::NewNode;
 use super::status::print_status;
 use super::{backup, recover};
 use crate::alerts::ways;
@@ -48,7 +49,7 @@ pub(crate) enum ClusterCommand {
         /// A local folder that is not there yet
         #[arg(long)]
         out: PathBuf,
-        /// The cluster's key file, cluster.pem, with which the backup is encrypted.
+        /// The backup key or cluster.pem, with which the backup is encrypted.
         #[arg(long, env = "HEARTH_KEYS")]
         keys: Option<PathBuf>,
         /// Leaves the backup unencrypted, so that whoever has it can read all personal data.
@@ -63,7 +64,7 @@ pub(crate) enum ClusterCommand {
         /// A backup's folder
         #[arg(required_unless_present = "config")]
         dir: Option<PathBuf>,
-        /// The cluster's key file, if the backup is encrypted.
+        /// The backup key or cluster.pem, if the backup is encrypted.
         #[arg(long, env = "HEARTH_KEYS")]
         keys: Option<PathBuf>,
         /// The configuration of a node that is not running
@@ -74,7 +75,7 @@ pub(crate) enum ClusterCommand {
     Restore {
         /// A backup's folder
         dir: PathBuf,
-        /// The key file of the cluster that was backed up, if the backup is encrypted.
+        /// The backup key or cluster.pem of the cluster that was backed up, if the backup is encrypted.
         #[arg(long, env = "HEARTH_KEYS")]
         keys: Option<PathBuf>,
         /// The configuration of the new node
@@ -122,14 +123,9 @@ pub(crate) async fn run(command: ClusterCommand, remote: &Remote) -> anyhow::Res
             backup::verify_node(&config.unwrap_or_default(), remote.format)
         }
         ClusterCommand::Restore { dir, keys, config, new_cluster_id, erasures } => {
-            let erasures = erasures
-                .as_deref()
-                .map(crate::residents::person::read_erasures)
-                .transpose()?
-                .unwrap_or_default();
-            let new_id = new_cluster_id.as_deref();
-            Box::pin(backup::restore(&dir, keys.as_deref(), &config, new_id, &erasures, remote))
-                .await
+            let (keys, new_id) = (keys.as_deref(), new_cluster_id.as_deref());
+            let node = NewNode::prepare(&config, keys, new_id, erasures.as_deref())?;
+            Box::pin(backup::restore(&dir, node, remote.format)).await
         }
         ClusterCommand::ReleaseNotices(args) => ways::release(args, remote).await,
         change => change_membership(change, remote).await,

@@ -346,8 +346,10 @@ fn write_config(
         models: Models { four_eyes: false, ..Models::default() },
         outbox,
         lake: config::Lake::default(),
+        backup: config::Backup::default(),
         mqtt: Vec::new(),
         sources: config::Sources::default(),
+        telemetry: config::Telemetry::default(),
         rules: None,
     };
     let file = home.join("node.toml");

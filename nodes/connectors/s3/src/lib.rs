@@ -1,4 +1,4 @@
-//! The lake's S3 bucket. `object_store` signs and retries the requests.
+//! An S3 bucket. `object_store` signs and retries the requests.
 
 mod crypto;
 mod failure;
@@ -7,9 +7,12 @@ mod transport;
 use self::failure::Failure;
 use self::transport::Transport;
 use bytes::Bytes;
+use futures::TryStreamExt as _;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AwsCredential};
 use object_store::path::Path as Key;
-use object_store::{BackoffConfig, ObjectStoreExt as _, RetryConfig, StaticCredentialProvider};
+use object_store::{
+    BackoffConfig, ObjectStore as _, ObjectStoreExt as _, RetryConfig, StaticCredentialProvider,
+};
 use replica::lake::BucketConfig;
 use std::path::Path;
 use std::sync::Arc;
@@ -20,6 +23,8 @@ use warehouse::{FileError, FileFault};
 
 /// For one attempt, including the transfer of its file.
 const TIMEOUT: Duration = Duration::from_mins(5);
+/// A page has at most 1,000 keys of 1,024 bytes.
+const LISTING_PAGE_BYTES_MAX: u64 = 8 << 20;
 /// Short, because a statement may be waiting. A failed upload is repeated a minute later anyway.
 const RETRY: RetryConfig = RetryConfig {
     backoff: BackoffConfig {
@@ -99,6 +104,20 @@ impl S3 {
         let get = |store: AmazonS3, key: Key| async move { store.get(&key).await?.bytes().await };
         let body: Result<Bytes, Failure> = self.request(path, bytes_max, get);
         body.map(Vec::from).map_err(|failure| self.error(path, &failure))
+    }
+
+    /// The names in a folder that sort behind `after`, in order. Blocks.
+    pub fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, FileError> {
+        let list = |store: AmazonS3, key: Key| async move {
+            let offset = Key::parse(format!("{key}/{after}"))?;
+            store.list_with_offset(Some(&key), &offset).try_collect::<Vec<_>>().await
+        };
+        let objects = self.request(folder, LISTING_PAGE_BYTES_MAX, list);
+        let objects = objects.map_err(|failure| self.error(folder, &failure))?;
+        let names = objects.iter().filter_map(|object| object.location.filename());
+        let mut names: Vec<String> = names.map(str::to_owned).collect();
+        names.sort();
+        Ok(names)
     }
 
     fn error(&self, path: &str, failure: &Failure) -> FileError {

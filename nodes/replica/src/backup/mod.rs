@@ -16,22 +16,31 @@
 //! data/000001          everything else, in the order in which it came
 //! ```
 
+mod capture;
 mod draft;
 mod error;
 mod manifest;
+mod ranges;
 mod restore;
 mod rows;
+mod schedule;
 mod sealed;
 mod sums;
 mod survivor;
 mod verify;
 
+pub use capture::{capture, list_backup, majority_digest};
 pub use draft::{Draft, DraftFile};
 pub use error::BackupError;
 pub use manifest::{FileEntry, Manifest, STATE_FILE};
-pub use restore::{Restored, refuse_unfinished, restore};
+pub use ranges::{IndexRanges, collect_range};
+pub use restore::{
+    Claimed, Contents, Source, Target, is_being_restored, read_backup, record_current,
+    refuse_unfinished,
+};
 pub use rows::RowsFile;
-pub use survivor::{Survivor, Tail, finish_recovery, is_recovery_prepared};
+pub use schedule::Schedule;
+pub use survivor::{Rows as RowRecorder, Survivor, Tail, finish_recovery, is_recovery_prepared};
 pub use verify::{NodeReport, verify_backup, verify_node};
 
 use std::io::{IsTerminal as _, Write as _};

@@ -16,6 +16,7 @@ use encryption::{Keyring, private_folder};
 use schema::personal::Erasure;
 use schema::{At, civil};
 use state::State;
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -26,6 +27,11 @@ const MARK: &str = "restoring";
 /// What may lie in a new folder and is no data: a node's log, the owner's first password, what a new
 /// file system has, and keys and certificates.
 const NO_DATA: [&str; 6] = ["node.log", "first-password", "lost+found", ".pem", ".key", ".crt"];
+
+/// Whether a restore or a standby is at work in a folder.
+pub fn is_being_restored(dir: &Path) -> bool {
+    matches!(lock(&dir.join(MARK)), Err(BackupError::Refused(_)))
+}
 
 /// Why a node must not start from a folder, if a restore or a recovery in it was cut off.
 pub fn refuse_unfinished(dir: &Path) -> Result<(), String> {
@@ -41,70 +47,117 @@ pub fn refuse_unfinished(dir: &Path) -> Result<(), String> {
 pub(super) fn refuse_half_restored(dir: &Path) -> Result<(), String> {
     if dir.join(MARK).exists() {
         return Err(format!(
-            "a restore into {} was cut off or is still running; repeat hearth cluster restore",
+            "a restore into {} was cut off or is still running; repeat hearth cluster restore or hearth backup restore, or promote the standby",
             dir.display()
         ));
     }
     Ok(())
 }
 
-/// What a node was made from.
-#[derive(Debug)]
-pub struct Restored {
-    pub manifest: Manifest,
-    /// Notices to people that waited in the backup, and are held.
-    pub notices: usize,
+/// The cluster that a backup was taken of.
+#[derive(Clone, Copy, Debug)]
+pub struct Source<'a> {
+    pub cluster: &'a str,
+    pub group: &'a str,
+    pub members: usize,
 }
 
-/// Fills the data folder of the configured node. `keyring` opens a sealed backup; what the node keeps is
-/// sealed with that of its settings. `file` is its configuration. `hold` has notices to people wait, before
-/// the folder counts as whole. `erasures` must be the same for every node.
-pub async fn restore(
+/// A district's data at one log entry, with the warehouse in the new node's folder.
+pub struct Contents {
+    pub state: State,
+    pub warehouse: Warehouse,
+    pub at: raft::Position,
+    pub restores: raft::Restores,
+    /// Every node id that was ever used.
+    pub ids: BTreeSet<u64>,
+    /// The contents of the files that the state names.
+    pub files: Box<dyn Iterator<Item = std::io::Result<Vec<u8>>> + Send>,
+}
+
+impl std::fmt::Debug for Contents {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Contents({:?})", self.at)
+    }
+}
+
+/// The node that a restore makes.
+#[derive(Clone, Copy, Debug)]
+pub struct Target<'a> {
+    pub settings: &'a Settings,
+    /// Its configuration file.
+    pub file: &'a Path,
+    /// The keys that opened the backup. What the node keeps is sealed with those of its settings.
+    pub keyring: Option<&'a Keyring>,
+    /// Must be the same for every node.
+    pub erasures: &'a [Erasure],
+}
+
+impl Target<'_> {
+    /// Reserves the data folder, if the configuration suits the backup.
+    pub fn claim(&self, source: Source<'_>) -> Result<Claimed, BackupError> {
+        agree(source, self.settings)?;
+        Claimed::take(&self.settings.node.dir, self.file)
+    }
+
+    /// Writes the log and the snapshot, and gives the number of notices that wait. `hold` makes them wait on,
+    /// before the folder counts as whole.
+    pub async fn finish(
+        &self,
+        claimed: Claimed,
+        contents: Contents,
+        hold: impl FnOnce(&Path) -> std::io::Result<()>,
+    ) -> Result<usize, BackupError> {
+        let Contents { mut state, warehouse, at, restores, ids, files } = contents;
+        let Self { settings, keyring, erasures, .. } = *self;
+        state.begin_anew();
+        let last = At { index: at.index, term: at.term, time_us: state.clock_us() };
+        crate::identities::adopt(&mut state, last, keyring, settings)?;
+        crate::erasure::repeat(erasures, last, &mut state, &warehouse)?;
+        warehouse.checkpoint()?;
+        drop(warehouse);
+        let members = &settings.cluster.members;
+        let notices = state.cases().casework.outbox.len();
+        let frozen = state.freeze();
+        let origin = raft::Origin {
+            at,
+            restores: restores.and_one_at(at.index, &settings.node.cluster_id, members.len()),
+            ids,
+            blobs: files,
+            state: Box::new(move |to| frozen.write(to)),
+        };
+        let members = members.iter().map(|member| (member.id, member.to_raft())).collect();
+        raft::found(&settings.raft(settings.node.id), members, origin).await?;
+        hold(&settings.node.dir).map_err(BackupError::io(&settings.node.dir))?;
+        claimed.finish()?;
+        Ok(notices)
+    }
+}
+
+/// Verifies a backup in a folder, and fills the target's warehouse from it.
+pub fn read_backup(
     dir: &Path,
-    keyring: Option<&Keyring>,
-    settings: &Settings,
-    file: &Path,
-    erasures: &[Erasure],
-    hold: impl FnOnce(&Path) -> std::io::Result<()>,
-) -> Result<Restored, BackupError> {
-    let progress = Progress::default();
-    let wanted = Manifest::read(dir, keyring)?;
-    agree(&wanted, settings)?;
-    let claimed = Claimed::take(&settings.node.dir, file)?;
-    let Verified { manifest, mut state, file } = match backup(dir, keyring, &progress) {
+    target: &Target<'_>,
+) -> Result<(Manifest, Claimed, Contents), BackupError> {
+    let (progress, keyring) = (Progress::default(), target.keyring);
+    let Manifest { cluster, group, members, .. } = Manifest::read(dir, keyring)?;
+    let claimed =
+        target.claim(Source { cluster: &cluster, group: &group, members: members.len() })?;
+    let Verified { manifest, state, file } = match backup(dir, keyring, &progress) {
         Ok(verified) => verified,
         Err(error) => {
             claimed.give_up();
             return Err(error);
         }
     };
-    state.begin_anew();
-    let warehouse = fill_warehouse(dir, keyring, settings, &manifest, &state, &progress)?;
-    let at = At { index: manifest.index, term: file.position().term, time_us: state.clock_us() };
-    crate::identities::adopt(&mut state, at, keyring, settings)?;
-    crate::erasure::repeat(erasures, at, &mut state, &warehouse)?;
-    warehouse.checkpoint()?;
-    drop(warehouse);
-    progress.say("writing log and state");
-    let members =
-        settings.cluster.members.iter().map(|member| (member.id, member.to_raft())).collect();
-    let notices = state.cases().casework.outbox.len();
-    let frozen = state.freeze();
-    let origin = raft::Origin {
+    let contents = Contents {
+        warehouse: fill_warehouse(dir, keyring, target.settings, &manifest, &state, &progress)?,
         at: file.position(),
-        restores: file.restores().and_one_at(
-            manifest.index,
-            &settings.node.cluster_id,
-            settings.cluster.members.len(),
-        ),
+        restores: file.restores(),
         ids: file.ids().clone(),
-        blobs: Box::new(packages(dir, keyring, &manifest, &state)),
-        state: Box::new(move |to| frozen.write(to)),
+        files: Box::new(packages(dir, keyring, &manifest, &state)),
+        state,
     };
-    raft::found(&settings.raft(settings.node.id), members, origin).await?;
-    hold(&settings.node.dir).map_err(BackupError::io(&settings.node.dir))?;
-    claimed.finish()?;
-    Ok(Restored { manifest, notices })
+    Ok((manifest, claimed, contents))
 }
 
 /// The files that the state names, one after the other.
@@ -129,7 +182,7 @@ fn packages(
 }
 
 /// Whether the configuration is one of a new cluster of the same district.
-fn agree(manifest: &Manifest, settings: &Settings) -> Result<(), BackupError> {
+fn agree(source: Source<'_>, settings: &Settings) -> Result<(), BackupError> {
     let own = &settings.node;
     let refuse = |said: String| Err(BackupError::Refused(said));
     if !settings.cluster.members.iter().any(|member| member.id == own.id) {
@@ -141,22 +194,22 @@ fn agree(manifest: &Manifest, settings: &Settings) -> Result<(), BackupError> {
     // `hearth join` writes the members of its moment. Restored with such lists, the first machine and
     // the later ones would form two clusters.
     let listed = &settings.cluster.members;
-    if !settings.cluster.bootstrap && listed.len() == 2 && manifest.members.len() > 2 {
+    if !settings.cluster.bootstrap && listed.len() == 2 && source.members > 2 {
         return refuse(format!(
             "cluster.members names 2 of the {} nodes, as hearth join wrote it: restore one node with --new-cluster-id NAME and join the others, or write the same full list into every configuration",
-            manifest.members.len()
+            source.members
         ));
     }
-    if own.group != manifest.group {
+    if own.group != source.group {
         return refuse(format!(
             "the backup is of group {:?} and the configuration says {:?}; set node.group",
-            manifest.group, own.group
+            source.group, own.group
         ));
     }
-    if own.cluster_id == manifest.cluster {
+    if own.cluster_id == source.cluster {
         return refuse(format!(
             "the backup is of cluster {0:?} and the configuration says {0:?} too: a node of the old cluster that comes back must not be taken for one of the new; give node.cluster_id another name, by hand or with --new-cluster-id NAME",
-            manifest.cluster
+            source.cluster
         ));
     }
     Ok(())
@@ -187,18 +240,24 @@ fn fill_warehouse(
         }
     }
     progress.say("filling the tables that are kept current");
-    let mut recording = Recording { through: manifest.index, ..Recording::default() };
+    record_current(&warehouse, state)?;
+    Ok(warehouse)
+}
+
+/// Fills the tables that follow from the state, once the history up to its entry is loaded.
+pub fn record_current(warehouse: &Warehouse, state: &State) -> Result<(), BackupError> {
+    let mut recording = Recording { through: state.applied(), ..Recording::default() };
     add_current(&mut recording, state);
     // The backup's rows were copied after these erasures, and its lake was rewritten.
     let done = recording.erasures.extract_if(.., |it| it.log_index <= state.erasures().lake_done);
     let done = done.map(|erasure| erasure.to_row()).collect();
     recording.upserts.extend(civil::table("erasure").map(|table| (table, done)));
-    warehouse.record(&recording)?;
-    Ok(warehouse)
+    Ok(warehouse.record(&recording)?)
 }
 
 /// A data folder that is being filled: marked, and held against others.
-struct Claimed {
+#[derive(Debug)]
+pub struct Claimed {
     dir: PathBuf,
     /// The configuration may lie in it, as `hearth dev` puts it.
     config: PathBuf,
@@ -229,7 +288,7 @@ impl Claimed {
     }
 
     /// Removes everything but the mark.
-    fn empty(&self) -> std::io::Result<()> {
+    pub fn empty(&self) -> std::io::Result<()> {
         for path in data_in(&self.dir, &self.config)? {
             if path.is_dir() {
                 std::fs::remove_dir_all(path)?;
@@ -240,9 +299,11 @@ impl Claimed {
         Ok(())
     }
 
-    /// Nothing was written: the folder is as it was.
-    fn give_up(self) {
-        drop(std::fs::remove_file(self.dir.join(MARK)));
+    /// Leaves the folder without data, as it was.
+    pub fn give_up(self) {
+        if self.empty().is_ok() {
+            drop(std::fs::remove_file(self.dir.join(MARK)));
+        }
     }
 
     fn finish(self) -> Result<(), BackupError> {

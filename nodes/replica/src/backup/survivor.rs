@@ -80,9 +80,8 @@ impl Survivor {
             None => State::new(),
         };
         let (own, last) = (&self.warehouse, self.log.last.index);
-        let mut rows = Rows { into: own, batch: None };
-        let mut tail_rows =
-            tail.map(|tail| (tail.after, Rows { into: &tail.warehouse, batch: None }));
+        let mut rows = Rows::new(own);
+        let mut tail_rows = tail.map(|tail| (tail.after, Rows::new(&tail.warehouse)));
         let replayed = self.log.replay(|Position { index, term, time_us }, commands| {
             if index.is_multiple_of(256) {
                 progress.say(&format!("applying entry {index} of {last}"));
@@ -253,13 +252,23 @@ fn message(id: u64, member: &raft::Member) -> Member {
 }
 
 /// Rows on their way into a warehouse, in transactions of a bounded size.
-struct Rows<'a> {
+pub struct Rows<'a> {
     into: &'a Warehouse,
     batch: Option<Batch>,
 }
 
-impl Rows<'_> {
-    fn add(&mut self, index: u64, changes: Vec<Change>) -> Result<(), BackupError> {
+impl std::fmt::Debug for Rows<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Rows").finish_non_exhaustive()
+    }
+}
+
+impl<'a> Rows<'a> {
+    pub fn new(into: &'a Warehouse) -> Self {
+        Self { into, batch: None }
+    }
+
+    pub fn add(&mut self, index: u64, changes: Vec<Change>) -> Result<(), BackupError> {
         let recorded = self.into.recorded_index();
         if index <= recorded {
             return Ok(());
@@ -270,7 +279,7 @@ impl Rows<'_> {
         if batch.is_full() { self.flush() } else { Ok(()) }
     }
 
-    fn flush(&mut self) -> Result<(), BackupError> {
+    pub fn flush(&mut self) -> Result<(), BackupError> {
         if let Some(batch) = self.batch.take() {
             self.into.record(&batch.into_recording())?;
         }

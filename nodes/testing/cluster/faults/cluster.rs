@@ -244,9 +244,11 @@ fn lay_out(
         watch: Watch::default(),
         models: config::Models::default(),
         lake: config::Lake::default(),
+        backup: config::Backup::default(),
         outbox: config::OutboxSettings::default(),
         mqtt: Vec::new(),
         sources: config::Sources::default(),
+        telemetry: config::Telemetry::default(),
         security: config::Security::default(),
         rules: None,
     };

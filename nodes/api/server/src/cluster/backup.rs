@@ -11,10 +11,10 @@ use proto::hearth::backup_part::Part;
 use proto::hearth::{BackupFile, BackupHead, BackupPart, ListBackupsResponse};
 use raft::{KeptFile, ReadLevel};
 use replica::StateCopy;
+use replica::backup::{capture, list_backup, majority_digest};
 use replica::reading::reach_level;
-use replica::voters;
 use sha2::{Digest as _, Sha256};
-use state::{Command, DeskStep, Digest, Level, SentBackup, State};
+use state::{Digest, SentBackup, State};
 use std::io::{Read as _, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -27,13 +27,8 @@ pub(crate) type Parts = mpsc::Sender<Result<BackupPart, Status>>;
 /// Pieces on their way to the client.
 pub(crate) const CHANNEL_PARTS: usize = 4;
 const PIECE_BYTES: usize = 1 << 20;
-/// How long the copy waits for the entry that it belongs to.
-const COPY_WITHIN: Duration = Duration::from_secs(10);
-const COPY_TRIES: usize = 3;
 /// How long the warehouse may be behind.
 const RECORDED_WITHIN: Duration = Duration::from_mins(2);
-/// How long the voters' word is waited for. Without it the backup says that it has none.
-const AGREED_WITHIN: Duration = Duration::from_secs(20);
 /// Within the node's folder, while a copy is being written.
 const COPY_FOLDER: &str = "backup";
 
@@ -69,19 +64,9 @@ pub(crate) async fn send(doors: &Arc<Doors>, to: &Parts) -> Result<(), Status> {
         sending.file(&path, file, id.to_vec()).await?;
     }
     // In a task, because the client may hang up as soon as it has the last byte.
-    tokio::spawn(note(Arc::clone(doors), sent));
+    let replica = Arc::clone(&doors.replica);
+    tokio::spawn(async move { list_backup(&replica, sent).await });
     Ok(())
-}
-
-/// A backup is whole without its line in the list.
-async fn note(doors: Arc<Doors>, sent: SentBackup) {
-    if doors.replica.machine().read().level() < Level::DESK {
-        return;
-    }
-    let command = Command::StepDesk(Box::new(DeskStep::NoteBackup(sent)));
-    if let Err(error) = doors.replica.propose(&command).await {
-        tracing::warn!(%error, "a backup was sent, but is not listed");
-    }
 }
 
 pub(super) fn list(state: &State) -> ListBackupsResponse {
@@ -149,16 +134,8 @@ async fn freeze(doors: &Arc<Doors>) -> Result<StateCopy, Status> {
     reach_level(&doors.replica, ReadLevel::Linearizable)
         .await
         .map_err(|error| from_raft(&error))?;
-    for _ in 0..COPY_TRIES {
-        let copied = doors.replica.machine().copy_at_next_check();
-        let check = Command::CheckState { voters: voters(&doors.replica) };
-        doors.propose(&check).await?;
-        // A snapshot of the leader may pass the entry by.
-        if let Ok(Ok(copy)) = tokio::time::timeout(COPY_WITHIN, copied).await {
-            return Ok(copy);
-        }
-    }
-    Err(Status::unavailable("this node does not keep up with the log; ask another"))
+    let copy = capture(&doors.replica).await.map_err(|error| from_raft(&error))?;
+    copy.ok_or_else(|| Status::unavailable("this node does not keep up with the log; ask another"))
 }
 
 /// The history up to the state is read from the warehouse next.
@@ -172,24 +149,12 @@ async fn wait_recorded(doors: &Doors, index: u64) -> Result<(), Status> {
 
 /// Whether most voters held this very state.
 async fn agreed(doors: &Doors, head: &BackupHead) -> Result<bool, Status> {
-    let mut applied = doors.replica.machine().watch_applied();
-    let word = async {
-        loop {
-            let agreed = doors.replica.machine().read().checks().agreed();
-            match agreed {
-                Some((index, digest)) if index == head.log_index => return Some(digest),
-                // A later check has come out; that of this state is forgotten.
-                Some((index, _)) if index > head.log_index => return None,
-                _ => applied.changed().await.ok()?,
-            }
-        }
-    };
-    match tokio::time::timeout(AGREED_WITHIN, word).await {
-        Ok(Some(digest)) if digest[..] == head.state_sha256[..] => Ok(true),
-        Ok(Some(_)) => Err(Status::data_loss(
+    match majority_digest(&doors.replica, head.log_index).await {
+        Some(digest) if digest[..] == head.state_sha256[..] => Ok(true),
+        Some(_) => Err(Status::data_loss(
             "this node's state is not what most voters hold; take the backup from another node",
         )),
-        _ => Ok(false),
+        None => Ok(false),
     }
 }
 

@@ -2,24 +2,16 @@
 
 use arrow::array::RecordBatch;
 use client::login::Login;
-use futures::{Stream, TryStreamExt as _};
-use replica::backup::{BackupError, Draft, FileEntry, Progress, RowsFile, Tail};
+use replica::backup::{
+    BackupError, Draft, FileEntry, IndexRanges, Progress, RowsFile, Tail, collect_range,
+};
 use replica::is_history_of_the_log;
 use schema::civil;
 use schema::table::Table;
-use std::pin::pin;
 use warehouse::{Warehouse, export_history};
 
 /// Rows in one file.
 const ROWS_PER_FILE: u64 = 2_000_000;
-/// Entries asked for at once, at first; more where they have few rows, fewer where they have many.
-const ENTRIES_AT_FIRST: u64 = 1_024;
-const ROWS_FEW: u64 = 50_000;
-const ROWS_MANY: u64 = 200_000;
-/// An answer is held in memory until it is whole: a node may go away in the middle of it.
-const ANSWER_BYTES_MAX: usize = 128 << 20;
-/// As the warehouse takes lists in.
-const ROWS_PER_BATCH: usize = 2_048;
 
 /// Where history comes from.
 pub(super) enum Source<'a> {
@@ -43,7 +35,7 @@ impl Source<'_> {
         for (warehouse, from, to) in [(own, after, split), (&tail.warehouse, split, through)] {
             if from < to {
                 let rows = export_history(warehouse, table, from, to).await?;
-                let Some(rows) = collect(rows, to - from).await? else { return Ok(None) };
+                let Some(rows) = collect_range(rows, to - from).await? else { return Ok(None) };
                 batches.extend(rows);
             }
         }
@@ -116,26 +108,8 @@ impl Nodes {
             }
         };
         let rows = client.history(table.name, after, through).await?;
-        collect(rows, through - after).await
+        collect_range(rows, through - after).await
     }
-}
-
-/// The rows of so many entries.
-async fn collect(
-    rows: impl Stream<Item = Result<RecordBatch, warehouse::Error>>,
-    entries: u64,
-) -> Result<Answer, warehouse::Error> {
-    let mut stream = pin!(rows);
-    let (mut batches, mut bytes) = (Vec::new(), 0);
-    while let Some(batch) = stream.try_next().await? {
-        bytes += batch.get_array_memory_size();
-        // One entry is bounded by its command, whatever its rows take.
-        if bytes > ANSWER_BYTES_MAX && entries > 1 {
-            return Ok(None);
-        }
-        batches.push(batch);
-    }
-    Ok(Some(batches))
 }
 
 /// Copies every history table up to an index.
@@ -162,50 +136,28 @@ async fn copy_table(
     progress: &Progress,
     files: &mut Vec<FileEntry>,
 ) -> Result<(), BackupError> {
-    let (mut done, mut entries) = (0, ENTRIES_AT_FIRST);
+    let mut ranges = IndexRanges::new(0, through);
     let mut open: Option<RowsFile> = None;
     let mut number = 0;
-    while done < through {
+    while let Some((done, next)) = ranges.current() {
         progress.say(&format!("history of {}: {} %", table.name, done * 100 / through));
-        let next = through.min(done + entries);
-        let Some(batches) = source.rows(table, done, next).await? else {
-            entries = ((next - done) / 2).max(1);
-            continue;
+        let batches = ranges.advance(source.rows(table, done, next).await?);
+        let Some(first) = batches.first() else { continue };
+        let mut file = if let Some(file) = open.take() {
+            file
+        } else {
+            number += 1;
+            RowsFile::begin(draft, table, number, first.schema())?
         };
-        let rows: u64 = batches.iter().map(|batch| batch.num_rows() as u64).sum();
-        if let Some(first) = batches.first().filter(|_| rows > 0) {
-            let mut file = if let Some(file) = open.take() {
-                file
-            } else {
-                number += 1;
-                RowsFile::begin(draft, table, number, first.schema())?
-            };
-            append(&mut file, batches)?;
-            if file.rows() >= ROWS_PER_FILE {
-                files.push(file.finish(draft)?);
-            } else {
-                open = Some(file);
-            }
-        }
-        done = next;
-        if rows < ROWS_FEW {
-            entries = entries.saturating_mul(2);
-        } else if rows > ROWS_MANY {
-            entries = (entries / 2).max(1);
+        batches.into_iter().try_for_each(|batch| file.append(batch))?;
+        if file.rows() >= ROWS_PER_FILE {
+            files.push(file.finish(draft)?);
+        } else {
+            open = Some(file);
         }
     }
     if let Some(file) = open {
         files.push(file.finish(draft)?);
-    }
-    Ok(())
-}
-
-fn append(file: &mut RowsFile, batches: Vec<RecordBatch>) -> Result<(), BackupError> {
-    for batch in batches {
-        for at in (0..batch.num_rows()).step_by(ROWS_PER_BATCH) {
-            let rows = ROWS_PER_BATCH.min(batch.num_rows() - at);
-            file.append(batch.slice(at, rows))?;
-        }
     }
     Ok(())
 }

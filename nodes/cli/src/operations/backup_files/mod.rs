@@ -2,7 +2,9 @@
 
 mod history;
 mod new_config;
+mod new_node;
 mod take;
 
 pub(crate) use new_config::NewConfig;
+pub(crate) use new_node::NewNode;
 pub(crate) use take::{TakeError, take, take_stopped};

@@ -1,0 +1,153 @@
+//! Objects that are named by their content, so that each is uploaded once.
+
+use crate::Result;
+use crate::repository::{DATA, Repository};
+use fastcdc::v2020::FastCDC;
+use replica::backup::BackupError;
+use sha2::{Digest as _, Sha256};
+use state::Digest;
+use std::collections::BTreeSet;
+use std::io::{self, Cursor, Read, Write};
+
+const CHUNK_BYTES_MIN: usize = 16 << 10;
+const CHUNK_BYTES_MEAN: usize = 64 << 10;
+const CHUNK_BYTES_MAX: usize = 512 << 10;
+
+/// Adds to a repository what it lacks.
+pub(crate) struct Upload<'a> {
+    repository: &'a Repository,
+    pub(crate) present: BTreeSet<String>,
+    pub(crate) added_bytes: u64,
+}
+
+impl<'a> Upload<'a> {
+    pub(crate) fn new(repository: &'a Repository, present: BTreeSet<String>) -> Self {
+        Self { repository, present, added_bytes: 0 }
+    }
+
+    /// Gives the object's name.
+    pub(crate) fn put(&mut self, content: &[u8]) -> Result<String> {
+        let name = self.repository.name_of(&Sha256::digest(content).into())?;
+        if !self.present.contains(&name) {
+            self.added_bytes += self.repository.put(DATA, &name, content)?;
+            self.present.insert(name.clone());
+        }
+        Ok(name)
+    }
+
+    /// The name of the object with this content, if it is there.
+    pub(crate) fn find(&self, sha256: &Digest) -> Result<Option<String>> {
+        Ok(Some(self.repository.name_of(sha256)?).filter(|name| self.present.contains(name)))
+    }
+
+    /// Cuts a stream where its content says, so that an insertion changes only the chunks around it.
+    /// Gives their names, and the stream's SHA-256.
+    pub(crate) fn put_stream(&mut self, write: raft::Frozen) -> Result<(Vec<String>, Digest)> {
+        let mut writer =
+            Chunker { upload: self, buffer: Vec::new(), names: Vec::new(), hash: Sha256::new() };
+        write(&mut writer).map_err(|error| unwrap_error(error, BackupError::Refused))?;
+        writer.cut(0)?;
+        Ok((writer.names, writer.hash.finalize().into()))
+    }
+}
+
+struct Chunker<'a, 'b> {
+    upload: &'a mut Upload<'b>,
+    buffer: Vec<u8>,
+    names: Vec<String>,
+    hash: Sha256,
+}
+
+impl Chunker<'_, '_> {
+    /// Uploads chunks while more than `keep` bytes are left.
+    fn cut(&mut self, keep: usize) -> Result<()> {
+        let mut done = 0;
+        for chunk in FastCDC::new(&self.buffer, CHUNK_BYTES_MIN, CHUNK_BYTES_MEAN, CHUNK_BYTES_MAX)
+        {
+            if self.buffer.len() - done <= keep {
+                break;
+            }
+            self.names.push(self.upload.put(&self.buffer[done..done + chunk.length])?);
+            done += chunk.length;
+        }
+        self.buffer.drain(..done);
+        Ok(())
+    }
+}
+
+impl Write for Chunker<'_, '_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let bytes = &bytes[..bytes.len().min(CHUNK_BYTES_MAX)];
+        self.hash.update(bytes);
+        self.buffer.extend_from_slice(bytes);
+        if self.buffer.len() > 8 * CHUNK_BYTES_MAX {
+            self.cut(CHUNK_BYTES_MAX).map_err(io::Error::other)?;
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Reads chunks as one stream.
+pub(crate) struct Download<'a> {
+    repository: &'a Repository,
+    names: std::slice::Iter<'a, String>,
+    chunk: Cursor<Vec<u8>>,
+    pub(crate) hash: Sha256,
+}
+
+impl<'a> Download<'a> {
+    pub(crate) fn new(repository: &'a Repository, names: &'a [String]) -> Self {
+        Self { repository, names: names.iter(), chunk: Cursor::default(), hash: Sha256::new() }
+    }
+}
+
+impl Read for Download<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.chunk.position() == self.chunk.get_ref().len() as u64
+            && let Some(name) = self.names.next()
+        {
+            let content = self.repository.get(DATA, name).map_err(io::Error::other)?;
+            self.hash.update(&content);
+            self.chunk = Cursor::new(content);
+        }
+        self.chunk.read(buffer)
+    }
+}
+
+/// The repository's error that has passed through a stream, or else `other` with the message.
+pub(crate) fn unwrap_error(
+    error: io::Error,
+    other: impl FnOnce(String) -> BackupError,
+) -> BackupError {
+    error.downcast().unwrap_or_else(|error| other(error.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repository::tests::repository;
+
+    #[test]
+    fn an_insertion_uploads_only_the_chunks_around_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let repository = repository(dir.path(), Some(1));
+        let mut upload = Upload::new(&repository, BTreeSet::new());
+        let mut content: Vec<u8> =
+            (0..170_000_u32).flat_map(|number| Sha256::digest(number.to_le_bytes())).collect();
+        let mut added = Vec::new();
+        for _ in 0..2 {
+            let (before, copy) = (upload.added_bytes, content.clone());
+            let (names, _) = upload.put_stream(Box::new(move |to| to.write_all(&copy))).unwrap();
+            let mut read = Vec::new();
+            Download::new(&repository, &names).read_to_end(&mut read).unwrap();
+            assert_eq!(Sha256::digest(read), Sha256::digest(&content));
+            added.push(upload.added_bytes - before);
+            content.insert(1_000_000, 7);
+        }
+        assert!(added[1] > 0 && added[1] * 10 < added[0], "{added:?}");
+    }
+}

@@ -1,0 +1,377 @@
+//! What the leader does: it archives the log, and takes, verifies and prunes backups.
+//!
+//! The destination is the only record of what was done, so a new leader goes on where the last one stopped.
+
+use crate::Result;
+use crate::archive::{Entry, FILES, SEGMENT_BYTES, Segment, SegmentName, contiguous};
+use crate::manifest::{BackupName, Manifest};
+use crate::repository::{Destination, Repository};
+use crate::take::Reuse;
+use replica::backup::{BackupError, Schedule, list_backup};
+use replica::{BackupStatus, Replica};
+use schema::calendar::DAY_US;
+use state::{Digest, SentBackup};
+use std::collections::BTreeSet;
+use std::io::Read as _;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
+use warehouse::Bucket;
+
+/// Has one object, named by the time of the last trial restore that succeeded.
+const VERIFIED: &str = "verified";
+const REQUESTS: &str = "requests";
+const REQUEST: &str = "backup";
+/// In the node's folder, during a trial restore.
+const SCRATCH: &str = "trial-restore";
+const POLL: Duration = Duration::from_millis(200);
+/// After a failure, unless the schedule is shorter.
+const RETRY_BACKUP_SECONDS: u64 = 60;
+const RETRY_VERIFY_SECONDS: u64 = 3_600;
+
+/// A node during one period of leadership.
+pub(crate) struct Node {
+    pub(crate) replica: Arc<Replica>,
+    pub(crate) schedule: Schedule,
+    pub(crate) lake_bucket: Option<Arc<dyn Bucket>>,
+    pub(crate) runtime: Handle,
+    destination: Destination,
+    deposed: Arc<AtomicBool>,
+    /// The archive has a gap after the newest backup, or somebody has asked for one.
+    needs_backup: AtomicBool,
+}
+
+/// Sets its flag when the task that holds it goes on or is aborted.
+struct Depose(Arc<AtomicBool>);
+
+impl Drop for Depose {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+/// How far the archive is.
+struct Archived {
+    index: u64,
+    files: BTreeSet<Digest>,
+}
+
+type Newest = Option<(BackupName, Manifest)>;
+
+impl Repository {
+    /// Asks the leader for a backup, which it begins when it next archives the log.
+    pub fn request_backup(&self) -> Result<()> {
+        self.put(REQUESTS, REQUEST, &[]).map(drop)
+    }
+
+    /// Whether a request is still waiting for a leader.
+    pub fn is_requested(&self) -> Result<bool> {
+        Ok(self.list(REQUESTS, "")?.iter().any(|name| name == REQUEST))
+    }
+}
+
+/// Runs for as long as the node does, and works whenever it leads.
+pub async fn run(
+    replica: Arc<Replica>,
+    schedule: Schedule,
+    destination: Destination,
+    lake_bucket: Option<Arc<dyn Bucket>>,
+) {
+    drop(std::fs::remove_dir_all(replica.settings().node.dir.join(SCRATCH)));
+    let (mut leadership, own) = (replica.raft().leadership(), Some(replica.id()));
+    loop {
+        let unknown = BackupStatus { schedule: Some(schedule.clone()), ..BackupStatus::default() };
+        *replica.metrics().backups.lock() = unknown;
+        if leadership.wait_for(|leader| *leader == own).await.is_err() {
+            return;
+        }
+        let depose = Depose(Arc::default());
+        let node = Node {
+            replica: Arc::clone(&replica),
+            schedule: schedule.clone(),
+            lake_bucket: lake_bucket.clone(),
+            runtime: Handle::current(),
+            destination: destination.clone(),
+            deposed: Arc::clone(&depose.0),
+            needs_backup: AtomicBool::new(false),
+        };
+        let work = raft::in_background("backups", move || {
+            node.lead();
+            Ok(())
+        });
+        let lost = async { leadership.wait_for(|leader| *leader != own).await.is_ok() };
+        tokio::select! {
+            _ = lost => {}
+            outcome = work => {
+                tracing::error!(?outcome, "the thread of the backups has ended; starting it again");
+                tokio::time::sleep(Duration::from_secs(RETRY_BACKUP_SECONDS)).await;
+            }
+        }
+        drop(depose);
+    }
+}
+
+impl Node {
+    fn lead(&self) {
+        let (archived, newest) = loop {
+            let survey = self.survey();
+            if let Some(found) = self.report(survey, |status| &mut status.archive_error) {
+                break found;
+            }
+            if !self.sleep(Duration::from_secs(self.schedule.log_seconds)) {
+                return;
+            }
+        };
+        std::thread::scope(|scope| {
+            scope.spawn(|| self.keep_archiving(archived));
+            self.keep_backing_up(newest);
+        });
+    }
+
+    /// False if the leadership has ended meanwhile.
+    fn sleep(&self, time: Duration) -> bool {
+        let begun = Instant::now();
+        while !self.deposed.load(Ordering::Relaxed) {
+            let Some(left) = time.checked_sub(begun.elapsed()) else { return true };
+            std::thread::sleep(left.min(POLL));
+        }
+        false
+    }
+
+    fn repository(&self) -> Repository {
+        let mut repository = self.destination.repository(&self.replica.settings().node.cluster_id);
+        repository.cancelled = Arc::clone(&self.deposed);
+        repository
+    }
+
+    fn update(&self, change: impl FnOnce(&mut BackupStatus)) {
+        let mut status = self.replica.metrics().backups.lock();
+        if !self.deposed.load(Ordering::Relaxed) {
+            change(&mut status);
+        }
+    }
+
+    /// Keeps a task's outcome in the status, and logs the first of consecutive failures.
+    fn report<T>(
+        &self,
+        outcome: Result<T>,
+        slot: impl FnOnce(&mut BackupStatus) -> &mut Option<String>,
+    ) -> Option<T> {
+        let error = outcome.as_ref().err().map(ToString::to_string);
+        self.update(|status| {
+            let slot = slot(status);
+            if let (None, Some(error)) = (&slot, &error) {
+                tracing::error!(error, "backups are failing; see hearth doctor");
+            }
+            *slot = error;
+        });
+        outcome.ok()
+    }
+
+    pub(crate) fn confirm_leadership(&self) -> Result<()> {
+        self.runtime.block_on(self.replica.raft().linearize())?;
+        if self.replica.raft().is_leader() {
+            return Ok(());
+        }
+        Err(BackupError::Unavailable("this node no longer leads".to_owned()))
+    }
+
+    pub(crate) fn read_file(&self, id: &Digest) -> Result<Vec<u8>> {
+        let raft = self.replica.raft();
+        let mut content = Vec::new();
+        let read = self.runtime.block_on(raft.fetch_blob(id))?.read_to_end(&mut content);
+        read.map_err(BackupError::io(&raft.blob_path(id).unwrap_or_default()))?;
+        Ok(content)
+    }
+
+    /// Reads what earlier leaders have done.
+    fn survey(&self) -> Result<(Archived, Newest)> {
+        let repository = self.repository();
+        let name = repository.backups()?.pop();
+        let readable = name.filter(|name| repository.has_key(name.key));
+        let newest = match readable.map(|name| repository.manifest(name)) {
+            Some(Err(BackupError::Damaged { .. })) | None => None,
+            Some(manifest) => readable.zip(Some(manifest?)),
+        };
+        let base = name.map_or(0, |name| name.index);
+        let segments = repository.segments_after(base)?;
+        let last = segments.last().map(|last| (last.last, last.time_us));
+        let last = last.or(name.map(|name| (name.index, name.time_us)));
+        self.confirm_leadership()?;
+        let raft = self.replica.raft();
+        let status = raft.status();
+        let is_foreign = newest.as_ref().is_some_and(|(_, manifest)| {
+            let identities = manifest.identity.as_ref().zip(status.identity.as_ref());
+            manifest.restores != raft.restores() || identities.is_some_and(|(a, b)| a != b)
+        });
+        if is_foreign || last.is_some_and(|(index, _)| index > status.last_log_index) {
+            return Err(BackupError::Refused(format!(
+                "the destination has backups of another cluster named {}: use another folder or prefix",
+                repository.cluster()
+            )));
+        }
+        self.needs_backup
+            .store(contiguous(base, &segments).len() < segments.len(), Ordering::Relaxed);
+        let verified = repository.list(VERIFIED, "")?;
+        self.update(|status| {
+            status.is_known = true;
+            status.archived_us = last.map(|(_, time_us)| time_us);
+            status.verified_us = verified.iter().filter_map(|name| name.parse().ok()).max();
+            status.last_backup_us = name.map(|name| name.time_us);
+        });
+        let state = self.replica.machine().read();
+        // Without a backup one follows at once, and has the files.
+        let files = newest.as_ref().map_or_else(
+            || state.files(),
+            |(_, manifest)| manifest.files.iter().map(|(id, _)| *id).collect(),
+        );
+        let archived = Archived { index: last.map_or(state.applied(), |(index, _)| index), files };
+        Ok((archived, newest))
+    }
+
+    fn keep_archiving(&self, mut archived: Archived) {
+        loop {
+            let begun = Instant::now();
+            self.report(self.archive(&mut archived), |status| &mut status.archive_error);
+            let every = Duration::from_secs(self.schedule.log_seconds);
+            if !self.sleep(every.saturating_sub(begun.elapsed())) {
+                return;
+            }
+        }
+    }
+
+    fn archive(&self, archived: &mut Archived) -> Result<()> {
+        let repository = self.repository();
+        let (through, hash, files) = {
+            let state = self.replica.machine().read();
+            (state.applied(), state.hash(), state.files())
+        };
+        for id in files.difference(&archived.files) {
+            let name = format!("{through:020}-{}", repository.name_of(id)?);
+            repository.put(FILES, &name, &self.read_file(id)?)?;
+        }
+        archived.files = files;
+        while archived.index < through {
+            let read = self.replica.raft().read_committed(archived.index, through, SEGMENT_BYTES);
+            let Some(read) = self.runtime.block_on(read)? else {
+                tracing::warn!(
+                    "log entries were purged before they were archived; a backup follows"
+                );
+                archived.index = through;
+                self.needs_backup.store(true, Ordering::Relaxed);
+                break;
+            };
+            let Some(time_us) = read.entries.last().map(|(at, _)| at.time_us) else { break };
+            let name = SegmentName { first: archived.index + 1, last: read.through, time_us };
+            let entries = read.entries.into_iter().map(|(at, commands)| Entry {
+                index: at.index,
+                term: at.term,
+                time_us: at.time_us,
+                commands,
+            });
+            let hash = (name.last == through).then_some(hash);
+            repository.put_segment(name, &Segment { entries: entries.collect(), hash })?;
+            archived.index = name.last;
+            self.update(|status| status.archived_us = Some(time_us));
+        }
+        if repository.is_requested()? {
+            repository.delete(REQUESTS, REQUEST)?;
+            self.needs_backup.store(true, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
+    fn keep_backing_up(&self, mut newest: Newest) {
+        let Schedule { every_seconds, verify_every_seconds, .. } = self.schedule;
+        let is_due = |last_us: Option<i64>, seconds: u64| {
+            let age_us = last_us.map(|last_us| self.replica.raft().now_us() - last_us);
+            age_us.is_none_or(|age_us| age_us / 1_000_000 >= seconds.try_into().unwrap_or(i64::MAX))
+        };
+        let (mut is_damaged, mut failed_us, mut tried_us) = (false, None, None);
+        loop {
+            if let Some((_, manifest)) = &newest {
+                self.update(|status| {
+                    status.last_backup_bytes = manifest.added_bytes;
+                    status.missing_lake_files = manifest.missing_lake_files();
+                });
+            }
+            let last = newest.as_ref().map(|(name, _)| *name);
+            let is_wanted = is_damaged
+                || self.needs_backup.load(Ordering::Relaxed)
+                || last.is_some_and(|last| last.key != self.destination.key())
+                || is_due(last.map(|last| last.time_us), every_seconds);
+            if is_wanted && is_due(failed_us, RETRY_BACKUP_SECONDS.min(every_seconds)) {
+                let outcome = self.back_up(&mut newest, &mut is_damaged);
+                let done = self.report(outcome, |status| &mut status.backup_error);
+                failed_us = done.is_none().then(|| self.replica.raft().now_us());
+            }
+            let verified_us = self.replica.metrics().backups.lock().verified_us;
+            if let Some((name, _)) = &newest
+                && verify_every_seconds > 0
+                && is_due(verified_us, verify_every_seconds)
+                && is_due(tried_us, RETRY_VERIFY_SECONDS.min(verify_every_seconds))
+            {
+                let outcome = self.verify(*name);
+                tried_us = Some(self.replica.raft().now_us());
+                is_damaged |= matches!(outcome, Err(BackupError::Damaged { .. }));
+                self.report(outcome, |status| &mut status.verify_error);
+            }
+            if !self.sleep(POLL) {
+                return;
+            }
+        }
+    }
+
+    fn back_up(&self, newest: &mut Newest, is_damaged: &mut bool) -> Result<()> {
+        let repository = self.repository();
+        let reuse = match &*newest {
+            _ if *is_damaged => Reuse::Nothing,
+            Some((name, manifest)) => Reuse::History(*name, manifest),
+            None => Reuse::Objects,
+        };
+        let was_needed = self.needs_backup.swap(false, Ordering::Relaxed);
+        let (name, manifest) = self.take(&repository, reuse).inspect_err(|_| {
+            self.needs_backup.fetch_or(was_needed, Ordering::Relaxed);
+        })?;
+        tracing::info!(index = name.index, bytes = manifest.added_bytes, "a backup was taken");
+        self.update(|status| status.last_backup_us = Some(name.time_us));
+        let listed = SentBackup {
+            actor: "schedule".to_owned(),
+            node: self.replica.id(),
+            log_index: name.index,
+            at_us: name.time_us,
+            bytes: manifest.added_bytes,
+            agreed: manifest.agreed,
+        };
+        (*newest, *is_damaged) = (Some((name, manifest)), false);
+        self.runtime.block_on(list_backup(&self.replica, listed));
+        if self.replica.metrics().backups.lock().verify_error.is_some() {
+            return Ok(());
+        }
+        let since_us = name.time_us - i64::from(self.schedule.keep_days) * DAY_US;
+        repository.prune(since_us, || self.confirm_leadership())
+    }
+
+    fn verify(&self, name: BackupName) -> Result<()> {
+        let settings = self.replica.settings();
+        let needed = self.replica.warehouse().file().metadata().map_or(0, |file| file.len());
+        let disk = self.replica.raft().status().disk;
+        if disk.is_some_and(|disk| disk.free < disk.reserve + 2 * needed) {
+            let message = "the leader's disk has no room for a trial restore: run hearth backup \
+                           verify on another machine, and set backup.verify_every_seconds = 0";
+            return Err(BackupError::Refused(message.to_owned()));
+        }
+        let (repository, scratch) = (self.repository(), settings.node.dir.join(SCRATCH));
+        drop(std::fs::remove_dir_all(&scratch));
+        encryption::private_folder(&scratch).map_err(BackupError::io(&scratch))?;
+        let limits = warehouse::Settings { threads: 1, ..settings.warehouse.clone() };
+        let outcome = crate::verify(&repository, name, &scratch, &limits);
+        drop(std::fs::remove_dir_all(&scratch));
+        outcome?;
+        let (now_us, earlier) = (self.replica.raft().now_us(), repository.list(VERIFIED, "")?);
+        repository.put(VERIFIED, &now_us.to_string(), &[])?;
+        self.update(|status| status.verified_us = Some(now_us));
+        earlier.iter().try_for_each(|name| repository.delete(VERIFIED, name))
+    }
+}

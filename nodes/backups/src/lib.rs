@@ -1,0 +1,24 @@
+//! Scheduled incremental backups, the log archive, and restores to a point in time.
+//!
+//! Everything but [`run`] blocks, and must be called outside of an async runtime.
+#![cfg_attr(test, allow(clippy::unwrap_used, reason = "a test may stop at once"))]
+
+mod archive;
+mod chunks;
+mod leader;
+mod manifest;
+mod prune;
+mod repository;
+mod restore;
+mod store;
+mod take;
+
+pub use archive::reachable_until_us;
+pub use leader::run;
+pub use manifest::{BackupName, Manifest};
+pub use repository::{Destination, Repository};
+pub use restore::{Reached, Restore, verify};
+
+use replica::backup::BackupError;
+
+type Result<T, E = BackupError> = std::result::Result<T, E>;
