@@ -24,14 +24,17 @@ const KEYS_MAX: usize = 65_536;
 /// Data keys by number: the current one seals, all of them open. Clones are the same keyring, so a
 /// change reaches everybody who has one.
 #[derive(Clone)]
-pub struct Keyring(Arc<RwLock<Keys>>);
+pub struct Keyring(Arc<RwLock<Contents>>);
 
-struct Keys {
+struct Contents {
     keys: BTreeMap<u32, DataKey>,
     current: Option<u32>,
+    /// The keys were derived for backups, and open nothing else.
+    is_for_backups: bool,
 }
 
 /// Lies in one place of the memory, and is wiped there.
+#[derive(Clone)]
 struct DataKey {
     bytes: Box<[u8; KEY_BYTES]>,
     /// Tells two keys apart that have one number, and says nothing else of either.
@@ -49,15 +52,33 @@ impl Drop for DataKey {
 impl DataKey {
     fn new(bytes: [u8; KEY_BYTES]) -> Result<Self, Error> {
         let bytes = Box::new(bytes);
-        let mut whole = [0; KEY_BYTES];
-        Salt::new(HKDF_SHA256, b"hearth data key")
-            .extract(&bytes[..])
-            .expand(&[b"check"], HKDF_SHA256)
-            .and_then(|okm| okm.fill(&mut whole))
-            .map_err(|_| Error::Keyring("a check cannot be derived".to_owned()))?;
         let mut check = [0; CHECK_BYTES];
-        check.copy_from_slice(&whole[..CHECK_BYTES]);
+        check.copy_from_slice(&expand(&bytes, b"check")?[..CHECK_BYTES]);
         Ok(Self { bytes, check })
+    }
+}
+
+/// A value from which `key` cannot be computed, and another one for each label.
+fn expand(key: &[u8; KEY_BYTES], label: &[u8]) -> Result<[u8; KEY_BYTES], Error> {
+    let mut derived = [0; KEY_BYTES];
+    Salt::new(HKDF_SHA256, b"hearth data key")
+        .extract(key)
+        .expand(&[label], HKDF_SHA256)
+        .and_then(|okm| okm.fill(&mut derived))
+        .map_err(|_| Error::Keyring("a key cannot be derived".to_owned()))?;
+    Ok(derived)
+}
+
+impl Contents {
+    fn refuse_reused_numbers(&self, fresh: &BTreeMap<u32, DataKey>) -> Result<(), Error> {
+        for (number, key) in &self.keys {
+            if fresh.get(number).is_some_and(|other| other.check != key.check) {
+                return Err(Error::Keyring(format!(
+                    "key {number} is another one than before; a number is never used again"
+                )));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -74,7 +95,7 @@ impl Keyring {
         keys: impl IntoIterator<Item = (u32, [u8; KEY_BYTES])>,
         current: impl Into<Option<u32>>,
     ) -> Result<Self, Error> {
-        let empty = Keys { keys: BTreeMap::new(), current: None };
+        let empty = Contents { keys: BTreeMap::new(), current: None, is_for_backups: false };
         let keyring = Self(Arc::new(RwLock::new(empty)));
         keyring.replace(keys, current)?;
         Ok(keyring)
@@ -102,15 +123,71 @@ impl Keyring {
             return refuse(format!("key {number} is to seal and is not there"));
         }
         let mut known = self.0.write();
-        for (number, key) in &known.keys {
-            if fresh.get(number).is_some_and(|other| other.check != key.check) {
-                return refuse(format!(
-                    "key {number} is another one than before; a number is never used again"
-                ));
-            }
-        }
-        *known = Keys { keys: fresh, current };
+        known.refuse_reused_numbers(&fresh)?;
+        (known.keys, known.current) = (fresh, current);
         Ok(())
+    }
+
+    /// Adds the keys of `other`, and encrypts with its current key from now on.
+    pub fn extend(&self, other: &Self) -> Result<(), Error> {
+        let (keys, current) = {
+            let other = other.0.read();
+            (other.keys.clone(), other.current)
+        };
+        let mut known = self.0.write();
+        known.refuse_reused_numbers(&keys)?;
+        known.keys.extend(keys);
+        known.current = current;
+        Ok(())
+    }
+
+    /// Drops every key but these and the current one.
+    pub fn retain(&self, numbers: &[u32]) {
+        let mut known = self.0.write();
+        let current = known.current;
+        known.keys.retain(|number, _| numbers.contains(number) || current == Some(*number));
+    }
+
+    /// A keyring of the keys that [`Keyring::export_backup_keys`] gave.
+    pub fn of_backup_keys(keys: &[(u32, [u8; KEY_BYTES])]) -> Result<Self, Error> {
+        let keyring = Self::new(keys.iter().copied(), keys.iter().map(|key| key.0).max())?;
+        keyring.0.write().is_for_backups = true;
+        Ok(keyring)
+    }
+
+    /// Whether this keyring holds backup keys, with which no node can run.
+    pub fn is_for_backups(&self) -> bool {
+        self.0.read().is_for_backups
+    }
+
+    /// The keys that encrypt backups, under the same numbers. The data keys cannot be computed from them.
+    /// The result does not follow later changes of this keyring.
+    #[must_use]
+    pub fn backup_keys(&self) -> Self {
+        let known = self.0.read();
+        let derive = |(number, key): (&u32, &DataKey)| {
+            if known.is_for_backups {
+                return Some((*number, key.clone()));
+            }
+            // HKDF fails only for outputs of kilobytes.
+            Some((*number, expand(&key.bytes, b"backup").and_then(DataKey::new).ok()?))
+        };
+        let keys = known.keys.iter().filter_map(derive).collect();
+        Self(Arc::new(RwLock::new(Contents { keys, current: known.current, is_for_backups: true })))
+    }
+
+    /// The backup keys, to be written to a file.
+    pub fn export_backup_keys(&self) -> Vec<(u32, [u8; KEY_BYTES])> {
+        let backup = self.backup_keys();
+        let known = backup.0.read();
+        known.keys.iter().map(|(number, key)| (*number, *key.bytes)).collect()
+    }
+
+    /// Each key's number with a short public value that tells two keys of one number apart.
+    pub fn fingerprints(&self) -> Vec<(u32, String)> {
+        let known = self.0.read();
+        let text = |key: &DataKey| format!("{:08x}", u32::from_be_bytes(key.check));
+        known.keys.iter().map(|(number, key)| (*number, text(key))).collect()
     }
 
     /// The key that seals; none where what is written stays open.
@@ -177,6 +254,16 @@ mod tests {
         for secret in ["171", "205", "ab", "cd"] {
             assert!(!shown.contains(secret), "{shown}");
         }
+    }
+
+    #[test]
+    fn backup_keys_are_derived_once_and_open_nothing_else() {
+        let data = Keyring::new([(1, [1; KEY_BYTES]), (2, [2; KEY_BYTES])], 2).unwrap();
+        let saved = Keyring::of_backup_keys(&data.export_backup_keys()).unwrap().backup_keys();
+        assert_eq!((saved.numbers(), saved.current()), (vec![1, 2], Some(2)));
+        let frame = |keys: &Keyring| keys.wrap(b"here", &[7; 32]).unwrap().unwrap();
+        assert_eq!(saved.open_frame(b"here", &frame(&data.backup_keys())).unwrap(), [7; 32]);
+        assert_eq!(saved.open_frame(b"here", &frame(&data)), Err(Error::OtherKey(2)));
     }
 
     #[test]

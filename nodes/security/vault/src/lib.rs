@@ -4,7 +4,7 @@
 #[cfg(test)]
 mod tests;
 
-use encryption::Keyring;
+use encryption::{Keyring, frame_key};
 use registers::identities::{Identities, RootSecret, SealedIdentity, SearchTag};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use ring::hmac;
@@ -83,7 +83,8 @@ impl Vault {
         }
     }
 
-    /// The secret as it is stored. Wrappings in `stored` stay, for nodes that lack the newest data key.
+    /// The secret as it is stored. Wrappings in `stored` stay for nodes that lack the newest data key, until
+    /// their key is retired. The backup key wraps it too, so that a restore needs no other key.
     pub fn root(
         &self,
         keyring: Option<&Keyring>,
@@ -93,8 +94,14 @@ impl Vault {
             Some(RootSecret::Wrapped(frames)) => frames.clone(),
             _ => Vec::new(),
         };
-        let newest = keyring.map(|it| it.wrap(ROOT_CONTEXT, &self.secret)).transpose()?;
-        frames.extend(newest.flatten().filter(|it| !frames.contains(it)));
+        if let Some(keyring) = keyring {
+            let oldest = keyring.numbers().first().copied();
+            frames.retain(|frame| frame_key(frame) >= oldest);
+            for keys in [keyring, &keyring.backup_keys()] {
+                let newest = keys.wrap(ROOT_CONTEXT, &self.secret)?;
+                frames.extend(newest.filter(|it| !frames.contains(it)));
+            }
+        }
         Ok(if frames.is_empty() {
             RootSecret::Clear(self.secret)
         } else {

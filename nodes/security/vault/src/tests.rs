@@ -57,8 +57,11 @@ fn the_secret_follows_the_data_key() {
     let first = vault.root(old.as_ref(), Some(&clear)).unwrap();
     assert_eq!(vault.root(old.as_ref(), Some(&first)).unwrap(), first);
     assert_eq!(Vault::unlock(&first, new.as_ref()).unwrap_err(), Error::Locked);
-    let both = vault.root(new.as_ref(), Some(&first)).unwrap();
-    for keyring in [old, new] {
+    let rotated = Keyring::new([(1, [1; 32]), (2, [2; 32])], 2).unwrap();
+    let both = vault.root(Some(&rotated), Some(&first)).unwrap();
+    let retired = vault.root(new.as_ref(), Some(&both)).unwrap();
+    assert_eq!(Vault::unlock(&retired, old.as_ref()).unwrap_err(), Error::Locked);
+    for keyring in [old, new, Some(rotated.backup_keys())] {
         assert_eq!(Vault::unlock(&both, keyring.as_ref()).unwrap().open(&entry), Ok(person()));
     }
 }
