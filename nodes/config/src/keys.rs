@@ -4,7 +4,7 @@ use crate::Config;
 use encryption::Keyring;
 use std::path::Path;
 use std::sync::Arc;
-use tls::{Authority, Credentials, Mode, Peers, Way};
+use tls::{Acceptor, Authority, Credentials, DataKey, KeyFile, Mode, Peers, Protocol, Source, Way};
 
 #[derive(Clone, Debug, Default)]
 #[allow(clippy::struct_field_names, reason = "data keys are called so everywhere")]
@@ -17,27 +17,55 @@ pub struct Keys {
     pub data_keys: Option<Keyring>,
 }
 
-/// The data keys of `cluster.pem`: the newest seals, all of them open.
+/// The keys in `cluster.pem` or in a file of backup keys: the newest encrypts, all of them decrypt.
 pub fn keyring(file: &Path) -> Result<Keyring, tls::Error> {
-    let authority = Authority::read(file)?;
+    match KeyFile::read(file)? {
+        KeyFile::Cluster(authority) => data_keys(&authority),
+        KeyFile::Backup(keys) => Keyring::of_backup_keys(&numbered(&keys))
+            .map_err(|error| tls::Error::Unusable(error.to_string())),
+    }
+}
+
+pub fn data_keys(authority: &Authority) -> Result<Keyring, tls::Error> {
     let keys = authority.data_keys();
-    let current = keys.last().map(|key| key.number);
-    let keyring = Keyring::new(keys.iter().map(|key| (key.number, key.bytes)), current);
+    let keyring = Keyring::new(numbered(keys), keys.last().map(|key| key.number));
     keyring.map_err(|error| tls::Error::Unusable(error.to_string()))
+}
+
+fn numbered(keys: &[DataKey]) -> Vec<(u32, [u8; encryption::KEY_BYTES])> {
+    keys.iter().map(|key| (key.number, key.bytes)).collect()
+}
+
+fn credentials(config: &Config) -> Result<Option<Arc<Credentials>>, tls::Error> {
+    let Some(source) = config.security.source(&config.node.dir) else { return Ok(None) };
+    let for_clients = match &source {
+        Source::Cluster(_) => config.security.site.clone().map(Source::Site),
+        Source::Site(site) if site.ca_file.is_none() => {
+            let said = "security.site.ca_file is missing: the certificate has a node's name, so nodes verify each other by it";
+            return Err(tls::Error::Unusable(said.to_owned()));
+        }
+        Source::Site(_) => None,
+    };
+    Credentials::open_with(source, for_clients.map(Credentials::open).transpose()?).map(Some)
 }
 
 impl Keys {
     /// Reads the files that the configuration names. Works within a Tokio runtime only.
     pub fn open(config: &Config) -> Result<Self, tls::Error> {
         let security = &config.security;
-        let source = security.source(&config.node.dir);
-        let credentials = source.map(Credentials::open).transpose()?;
+        let credentials = credentials(config)?;
         let peers = credentials.as_ref().map(|credentials| Peers::new(credentials, security.tls));
         let file =
             security.cluster_file(&config.node.dir).filter(|it| security.seal || it.exists());
-        let data_keys = file.map(|file| keyring(&file)).transpose()?;
+        let data_keys = file.map(|file| data_keys(&Authority::read(&file)?)).transpose()?;
         let keyring = data_keys.clone().filter(|_| security.seal);
         Ok(Self { mode: security.tls, credentials, peers, keyring, data_keys })
+    }
+
+    /// Fails where the clients' ports could not show a certificate for these names.
+    pub fn check_names(&self, names: &[String]) -> Result<(), tls::Error> {
+        let Some(credentials) = &self.credentials else { return Ok(()) };
+        Acceptor::new(self.mode, credentials, names, Protocol::Http2).map(drop)
     }
 
     /// How this node calls the ports of others.

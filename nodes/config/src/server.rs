@@ -20,7 +20,8 @@ pub struct Security {
     /// The cluster's certificate authority and data keys. Default: `cluster.pem` in `node.dir`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster_file: Option<PathBuf>,
-    /// Certificates from the site's own authority instead of the cluster's. They are reloaded every minute.
+    /// The site's server certificate, for clients. If it has the name `node-ID.CLUSTER.hearth`, nodes use it among
+    /// themselves too, instead of the cluster's authority. Renewed files are used without a restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub site: Option<SiteFiles>,
     /// Host names for this node's certificate, besides its addresses and `localhost`.
@@ -62,7 +63,7 @@ pub struct Oidc {
 impl Security {
     /// Where the cluster's keys are; nothing where certificates come from the site and nothing is sealed.
     pub fn cluster_file(&self, dir: &Path) -> Option<PathBuf> {
-        let is_asked = self.site.is_none() || self.seal || self.cluster_file.is_some();
+        let is_asked = self.seal || self.cluster_file.is_some() || self.site_for_nodes().is_none();
         is_asked.then(|| self.cluster_file.clone().unwrap_or_else(|| dir.join(CLUSTER_FILE)))
     }
 
@@ -77,7 +78,11 @@ impl Security {
             return None;
         }
         let own = || Source::Cluster(self.cluster_file(dir).unwrap_or_default());
-        Some(self.site.clone().map_or_else(own, Source::Site))
+        Some(self.site_for_nodes().cloned().map_or_else(own, Source::Site))
+    }
+
+    fn site_for_nodes(&self) -> Option<&SiteFiles> {
+        self.site.as_ref().filter(|site| site.is_for_nodes())
     }
 }
 

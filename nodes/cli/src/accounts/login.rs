@@ -2,6 +2,7 @@
 
 use crate::args::Remote;
 use crate::operations::found::Line;
+use crate::operations::key_rotation::keys_of;
 use crate::terminal::output::Failure;
 use anyhow::Context as _;
 use clap::Args;
@@ -73,7 +74,7 @@ pub(crate) async fn run(args: LoginArgs) -> anyhow::Result<()> {
 
 /// Signs in and keeps it in a file.
 pub(crate) async fn sign_in(
-    (client, authority): (&Client, String),
+    (client, mut authority): (&Client, String),
     request: SignInRequest,
     file: &Path,
 ) -> anyhow::Result<Myself> {
@@ -90,6 +91,14 @@ pub(crate) async fn sign_in(
     // Asking without the right would leave a refusal in the audit log.
     let may_look = myself.rights.iter().any(|right| right == "look");
     let members = if may_look { signed_in.members().await.unwrap_or_default() } else { Vec::new() };
+    // The site's certificate may lack the members' addresses; the cluster's own has them.
+    if may_look && let Ok(keys) = keys_of(&signed_in, false).await {
+        let blocks = keys.certificates.split_inclusive("-----END CERTIFICATE-----\n");
+        let unknown: String = blocks.filter(|block| !authority.contains(block.trim())).collect();
+        if !unknown.is_empty() {
+            authority = format!("{}\n{unknown}", authority.trim_end());
+        }
+    }
     let mut addresses: Vec<String> = members.into_iter().map(|member| member.grpc).collect();
     addresses.extend(client.addresses().split(',').map(str::to_owned));
     let mut seen = std::collections::BTreeSet::new();

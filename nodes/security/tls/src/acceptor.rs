@@ -7,12 +7,14 @@ use std::time::Duration;
 
 use rustls::ServerConfig;
 use rustls::pki_types::UnixTime;
+use rustls::server::ResolvesServerCert;
 use rustls::sign::SingleCertAndKey;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 use tokio_rustls::TlsAcceptor;
 
+use crate::choice::{Choice, hints};
 use crate::credentials::{Credentials, Held, client_verifier, names_of_port};
 use crate::error::Error;
 use crate::explain::explain;
@@ -22,7 +24,8 @@ use crate::plain_text::turn_away;
 use crate::provider;
 use crate::renewed::Renewed;
 use crate::seen::{Noting, watched};
-use crate::stream::Stream;
+use crate::site::dns_names;
+use crate::stream::{Recheck, Stream};
 
 /// No handshake takes longer.
 pub(crate) const HANDSHAKE_WITHIN: Duration = Duration::from_secs(10);
@@ -98,7 +101,8 @@ impl Acceptor {
         protocol: Protocol,
     ) -> Result<Self, Error> {
         let names = names_of_port(names)?;
-        Self::of(mode, credentials, move |held, now| for_clients(held, &names, protocol, now))
+        let all = Arc::clone(credentials);
+        Self::of(mode, credentials, move |held, now| for_clients(&all, held, &names, protocol, now))
     }
 
     pub(crate) fn of(
@@ -194,9 +198,10 @@ async fn shake(
     tcp: TcpStream,
     until: Instant,
 ) -> Result<Stream, Error> {
+    let recheck = Recheck::new(configs.credentials());
     let handshake = TlsAcceptor::from(configs.config()).accept(tcp);
     match watched(timeout_at(until, handshake)).await {
-        (Ok(Ok(stream)), _) => Ok(Stream::Tls(Box::new(stream.into()))),
+        (Ok(Ok(stream)), _) => Ok(Stream::Tls(Box::new(stream.into()), recheck)),
         (Ok(Err(error)), seen) => Err(Error::Handshake(explain(&error, &seen, &configs.trusted()))),
         (Err(_), _) => {
             let seconds = HANDSHAKE_WITHIN.as_secs();
@@ -206,18 +211,26 @@ async fn shake(
 }
 
 fn for_clients(
+    credentials: &Credentials,
     held: &Held,
     names: &[String],
     protocol: Protocol,
     now: UnixTime,
 ) -> Result<ServerConfig, Error> {
-    let shown = held.certificate(names, Purpose::Port, now)?;
-    let clients = client_verifier(&held.roots).allow_unauthenticated();
+    let shown: Arc<dyn ResolvesServerCert> = if let Some(site) = credentials.site_certificate() {
+        // A client that trusts the cluster's authority may call the node by the site's names too.
+        let names = names_of_port(&[names, &dns_names(&site.cert)].concat())?;
+        let cluster = held.certificate(&names, Purpose::Port, now)?;
+        Arc::new(Choice { cluster, site, hints: hints(&held.authorities), names })
+    } else {
+        Arc::new(SingleCertAndKey::from(held.certificate(names, Purpose::Port, now)?))
+    };
+    let clients = client_verifier(&credentials.client_roots()).allow_unauthenticated();
     let clients = clients.build()?;
     let mut config = ServerConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()?
         .with_client_cert_verifier(Arc::new(Noting(clients)))
-        .with_cert_resolver(Arc::new(SingleCertAndKey::from(shown)));
+        .with_cert_resolver(shown);
     config.alpn_protocols = protocol.alpn();
     Ok(config)
 }

@@ -20,6 +20,7 @@ use rustls::sign::CertifiedKey;
 use crate::error::Error;
 use crate::fingerprint::Fingerprint;
 use crate::issuer::{Issuer, Purpose};
+use crate::key_file::BACKUP_KEY;
 use crate::{file, provider};
 
 const CLUSTER: &str = "HEARTH CLUSTER";
@@ -34,6 +35,12 @@ const CLUSTER_ID_MAX: usize = 64;
 pub struct DataKey {
     pub number: u32,
     pub bytes: [u8; 32],
+}
+
+impl DataKey {
+    pub(crate) fn to_block(&self) -> Vec<u8> {
+        [&self.number.to_be_bytes()[..], &self.bytes].concat()
+    }
 }
 
 impl fmt::Debug for DataKey {
@@ -87,7 +94,7 @@ impl Authority {
 
     /// Readable by its owner only. A file of that name is replaced in one step.
     pub fn write(&self, path: &Path) -> Result<(), Error> {
-        file::write(path, &self.to_pem())
+        file::write(path, &self.to_pem(), 0o400)
     }
 
     pub fn from_pem(text: &[u8]) -> Result<Self, Error> {
@@ -107,6 +114,11 @@ impl Authority {
                     issuers.push(Issuer::from_parts(certificate, block.contents())?);
                 }
                 DATA_KEY => data_keys.push(data_key_of(block.contents())?),
+                BACKUP_KEY => {
+                    return Err(unusable(
+                        "it is a backup key, which opens only backups: a node needs the cluster's cluster.pem",
+                    ));
+                }
                 other => return Err(newer(&format!("a block {other:?}"))),
             }
         }
@@ -126,9 +138,7 @@ impl Authority {
             blocks.push(Pem::new(CERTIFICATE, issuer.certificate.to_vec()));
             blocks.push(Pem::new(PRIVATE_KEY, issuer.key_der()));
         }
-        for DataKey { number, bytes } in &self.data_keys {
-            blocks.push(Pem::new(DATA_KEY, [&number.to_be_bytes()[..], bytes].concat()));
-        }
+        blocks.extend(self.data_keys.iter().map(|key| Pem::new(DATA_KEY, key.to_block())));
         encode(&blocks)
     }
 
@@ -176,7 +186,18 @@ impl Authority {
         self.issuers.truncate(1);
     }
 
-    pub(crate) fn fingerprints(&self) -> Vec<Fingerprint> {
+    /// Keeps the newest data key alone, once nothing needs the others.
+    pub fn drop_older_data_keys(&mut self) {
+        self.data_keys.drain(..self.data_keys.len().saturating_sub(1));
+    }
+
+    /// When each authority ends, in seconds since 1970 and in the order of [`Authority::fingerprints`].
+    pub fn ends(&self) -> Vec<Option<i64>> {
+        self.issuers.iter().map(|issuer| crate::expiry::not_after(&issuer.certificate)).collect()
+    }
+
+    /// Of all trusted authorities, the issuing one first.
+    pub fn fingerprints(&self) -> Vec<Fingerprint> {
         self.issuers.iter().map(|issuer| issuer.fingerprint).collect()
     }
 
@@ -216,7 +237,7 @@ pub(crate) fn certificates_pem<'a>(
     encode(&blocks.collect::<Vec<_>>())
 }
 
-fn encode(blocks: &[Pem]) -> String {
+pub(crate) fn encode(blocks: &[Pem]) -> String {
     pem::encode_many_config(blocks, EncodeConfig::new().set_line_ending(LineEnding::LF))
 }
 
@@ -244,7 +265,7 @@ fn cluster_id_of(block: &[u8]) -> Result<String, Error> {
     Ok(id)
 }
 
-fn data_key_of(block: &[u8]) -> Result<DataKey, Error> {
+pub(crate) fn data_key_of(block: &[u8]) -> Result<DataKey, Error> {
     let parts = block.split_first_chunk::<4>();
     let key = parts.and_then(|(number, bytes)| {
         Some(DataKey { number: u32::from_be_bytes(*number), bytes: bytes.try_into().ok()? })

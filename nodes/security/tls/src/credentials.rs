@@ -1,27 +1,31 @@
-//! What a node shows to others, and whom it trusts. Its files are read again every minute.
+//! What a node shows to others, and whom it trusts. Its files are read again every second.
 
 use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::RwLock;
 use rustls::RootCertStore;
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::pki_types::{ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::{ClientCertVerifierBuilder, ParsedCertificate, WebPkiClientVerifier};
 use rustls::sign::CertifiedKey;
 use tokio::time::{Instant, sleep};
 
 use crate::authority::Authority;
 use crate::error::Error;
+use crate::expiry::Expiry;
 use crate::fingerprint::Fingerprint;
 use crate::issuer::Purpose;
 use crate::site::{self, Site, SiteFiles};
 use crate::{file, provider};
 
-const EVERY: Duration = Duration::from_mins(1);
+const EVERY: Duration = Duration::from_secs(1);
+/// So long before its end a certificate is said to end.
+const SOON: Duration = Duration::from_hours(14 * 24);
 /// A certificate that is about to end is spoken of so often.
 const REMIND_EVERY: Duration = Duration::from_hours(24);
 
@@ -38,6 +42,10 @@ pub enum Source {
 pub struct Credentials {
     source: Source,
     held: RwLock<Arc<Held>>,
+    /// Counts the changes of `held`.
+    changes: AtomicU64,
+    /// The site's certificate, where it is for clients only.
+    for_clients: Option<Arc<Credentials>>,
 }
 
 impl fmt::Debug for Credentials {
@@ -48,8 +56,6 @@ impl fmt::Debug for Credentials {
 
 /// What the files said when they were last read.
 pub(crate) struct Held {
-    /// Goes up with each change.
-    pub(crate) version: u64,
     files: Vec<Vec<u8>>,
     pub(crate) roots: Arc<RootCertStore>,
     pub(crate) authorities: Vec<Fingerprint>,
@@ -62,11 +68,16 @@ enum Kind {
 }
 
 impl Credentials {
-    /// Reads the files, and again every minute for as long as somebody holds the answer. Works within a Tokio
+    /// Reads the files, and again every second for as long as somebody holds the answer. Works within a Tokio
     /// runtime only.
     pub fn open(source: Source) -> Result<Arc<Self>, Error> {
-        let held = RwLock::new(Arc::new(Held::new(&source, 1, read(&source)?, UnixTime::now())?));
-        let credentials = Arc::new(Self { source, held });
+        Self::open_with(source, None)
+    }
+
+    /// The same, with a second certificate that the ports show to clients.
+    pub fn open_with(source: Source, for_clients: Option<Arc<Self>>) -> Result<Arc<Self>, Error> {
+        let held = RwLock::new(Arc::new(Held::new(&source, read(&source)?, UnixTime::now())?));
+        let credentials = Arc::new(Self { source, held, changes: AtomicU64::new(0), for_clients });
         tokio::spawn(keep_reading(Arc::downgrade(&credentials)));
         Ok(credentials)
     }
@@ -78,13 +89,62 @@ impl Credentials {
         if files == before.files {
             return Ok(false);
         }
-        let held = Held::new(&self.source, before.version + 1, files, UnixTime::now())?;
+        let held = Held::new(&self.source, files, UnixTime::now())?;
         *self.held.write() = Arc::new(held);
+        self.changes.fetch_add(1, Ordering::Release);
         Ok(true)
     }
 
     pub(crate) fn held(&self) -> Arc<Held> {
         Arc::clone(&self.held.read())
+    }
+
+    /// Goes up with each change of any file. Read it before what it is to describe.
+    pub(crate) fn version(&self) -> u64 {
+        let site = self.for_clients.as_deref().map_or(0, Self::version);
+        self.changes.load(Ordering::Acquire) + site
+    }
+
+    /// Whether nodes issue their own certificates, from `cluster.pem`.
+    pub fn has_own_authority(&self) -> bool {
+        matches!(self.source, Source::Cluster(_))
+    }
+
+    /// The cluster's authorities now in use, the issuing one first, and their certificates as PEM.
+    pub fn authorities(&self) -> Option<(Vec<Fingerprint>, String)> {
+        match &self.held().kind {
+            Kind::Cluster(it) => Some((it.fingerprints(), it.certificates_pem())),
+            Kind::Site(_) => None,
+        }
+    }
+
+    /// When the certificates now in use end.
+    pub fn expiries(&self) -> Vec<Expiry> {
+        let mut all = self.held().expiries();
+        all.extend(self.for_clients.iter().flat_map(|site| site.expiries()));
+        all
+    }
+
+    /// The site's certificate, where it is for clients only.
+    pub(crate) fn site_certificate(&self) -> Option<Arc<CertifiedKey>> {
+        match &self.for_clients.as_ref()?.held().kind {
+            Kind::Site(site) => Some(Arc::clone(&site.shown)),
+            Kind::Cluster(_) => None,
+        }
+    }
+
+    /// The authorities whose certificates callers of the clients' ports may show.
+    pub(crate) fn client_roots(&self) -> Arc<RootCertStore> {
+        let mut roots = RootCertStore::clone(&self.held().roots);
+        if let Some(site) = &self.for_clients {
+            roots.roots.extend(site.held().roots.roots.iter().cloned());
+        }
+        Arc::new(roots)
+    }
+
+    /// Whether a chain that a port has accepted is of the nodes' authority, and not of one for clients.
+    pub(crate) fn is_of_nodes(&self, chain: &[CertificateDer<'_>]) -> bool {
+        self.for_clients.is_none() || is_trusted(&self.held().roots, chain)
     }
 }
 
@@ -96,12 +156,7 @@ fn read(source: &Source) -> Result<Vec<Vec<u8>>, Error> {
 }
 
 impl Held {
-    fn new(
-        source: &Source,
-        version: u64,
-        files: Vec<Vec<u8>>,
-        now: UnixTime,
-    ) -> Result<Self, Error> {
+    fn new(source: &Source, files: Vec<Vec<u8>>, now: UnixTime) -> Result<Self, Error> {
         let (kind, roots, authorities) = match (source, files.as_slice()) {
             (Source::Cluster(path), [text]) => {
                 let authority =
@@ -116,7 +171,17 @@ impl Held {
             }
             _ => return Err(Error::Unusable("not all files were read".to_owned())),
         };
-        Ok(Self { version, files, roots: Arc::new(roots), authorities, kind })
+        Ok(Self { files, roots: Arc::new(roots), authorities, kind })
+    }
+
+    fn expiries(&self) -> Vec<Expiry> {
+        match &self.kind {
+            Kind::Cluster(authority) => {
+                let end = authority.ends().into_iter().take(1).flatten();
+                end.map(|ends_s| ("authority", ends_s)).collect()
+            }
+            Kind::Site(site) => site.expiries.clone(),
+        }
     }
 
     /// A certificate for these names that others will take.
@@ -158,6 +223,14 @@ pub(crate) fn client_verifier(roots: &Arc<RootCertStore>) -> ClientCertVerifierB
     WebPkiClientVerifier::builder_with_provider(Arc::clone(roots), provider())
 }
 
+/// Whether a client's chain, its own certificate first, holds under these authorities now.
+pub(crate) fn is_trusted(roots: &Arc<RootCertStore>, chain: &[CertificateDer<'_>]) -> bool {
+    let both = client_verifier(roots).build().ok().zip(chain.split_first());
+    both.is_some_and(|(verifier, (leaf, between))| {
+        verifier.verify_client_cert(leaf, between, UnixTime::now()).is_ok()
+    })
+}
+
 /// A host or an address as certificates have it.
 pub(crate) fn server_name(name: &str) -> Result<ServerName<'static>, Error> {
     ServerName::try_from(name.to_owned())
@@ -184,9 +257,9 @@ async fn keep_reading(credentials: Weak<Credentials>) {
     loop {
         sleep(EVERY).await;
         let Some(credentials) = credentials.upgrade() else { return };
-        if let Kind::Site(site) = &credentials.held().kind
-            && reminded.is_none_or(|at| at.elapsed() >= REMIND_EVERY)
-            && site.ends_soon(UnixTime::now())
+        let soon = (UnixTime::now().as_secs() + SOON.as_secs()) as i64;
+        if reminded.is_none_or(|at| at.elapsed() >= REMIND_EVERY)
+            && credentials.held().expiries().iter().any(|(_, ends_s)| *ends_s < soon)
         {
             reminded = Some(Instant::now());
             tracing::warn!(source = ?credentials.source, "the certificate ends within 14 days: put a new one in its place");

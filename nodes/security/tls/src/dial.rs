@@ -13,7 +13,7 @@ use crate::acceptor::HANDSHAKE_WITHIN;
 use crate::error::Error;
 use crate::explain::{explain, is_not_tls};
 use crate::seen::watched;
-use crate::stream::Stream;
+use crate::stream::{Recheck, Stream};
 
 /// Where to. An address of IPv6 stands without brackets.
 #[derive(Clone, Debug)]
@@ -58,7 +58,7 @@ impl Target {
         let (shaken, seen) = watched(timeout(HANDSHAKE_WITHIN, handshake)).await;
         let to = self.said();
         match shaken {
-            Ok(Ok(stream)) => Ok(Stream::Tls(Box::new(stream.into()))),
+            Ok(Ok(stream)) => Ok(Stream::Tls(Box::new(stream.into()), Recheck::default())),
             Ok(Err(error)) if is_not_tls(&error) => Err(Error::NotTls(format!(
                 "{to} does not answer in TLS: an open port is reached by http://, a full one closes at once ({error})"
             ))),

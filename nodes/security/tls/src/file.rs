@@ -2,15 +2,13 @@
 
 use std::fs::{self, File};
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown};
 use std::path::Path;
 
 use crate::error::Error;
 
 /// Thousands of certificates; nobody has that many.
 const BYTES_MAX: u64 = 1 << 20;
-/// Only the owner reads it, and nobody changes it by hand.
-const MODE: u32 = 0o400;
 
 pub(crate) fn read(path: &Path) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::new();
@@ -23,15 +21,22 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, Error> {
     Ok(bytes)
 }
 
-/// Gives the file its name once all of it is on the disk.
-pub(crate) fn write(path: &Path, text: &str) -> Result<(), Error> {
+/// Gives the file its name once all of it is on the disk. A file that is replaced keeps its owner and
+/// group, so that the service still reads what root has written.
+pub(crate) fn write(path: &Path, text: &str, mode: u32) -> Result<(), Error> {
     let draft = path.with_added_extension("tmp");
     let written = || {
         match fs::remove_file(&draft) {
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
             _ => {}
         }
-        let mut file = File::options().write(true).create_new(true).mode(MODE).open(&draft)?;
+        let mut file = File::options().write(true).create_new(true).mode(mode).open(&draft)?;
+        if let Ok(old) = path.metadata() {
+            fchown(&file, Some(old.uid()), None)?;
+            if fchown(&file, None, Some(old.gid())).is_ok() {
+                file.set_permissions(fs::Permissions::from_mode(mode | (old.mode() & 0o040)))?;
+            }
+        }
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
         fs::rename(&draft, path)?;

@@ -5,10 +5,12 @@
 
 mod acceptor;
 mod authority;
+mod choice;
 mod connector;
 mod credentials;
 mod dial;
 mod error;
+mod expiry;
 mod explain;
 mod file;
 mod fingerprint;
@@ -16,6 +18,7 @@ mod first_words;
 mod handshakes;
 mod heard;
 mod issuer;
+mod key_file;
 mod lines;
 mod peers;
 mod plain_text;
@@ -34,12 +37,14 @@ pub use authority::{Authority, DataKey};
 pub use connector::Connector;
 pub use credentials::{Credentials, Source};
 pub use error::Error;
+pub use expiry::Expiry;
 pub use fingerprint::Fingerprint;
 pub use handshakes::Handshakes;
 pub use heard::Heard;
+pub use key_file::KeyFile;
 pub use peers::{Node, Peers, ToNode, node_name};
 pub use site::SiteFiles;
-pub use stream::{Caller, Stream};
+pub use stream::{Caller, Recheck, Stream};
 pub use trust::{Trust, fetch_authority};
 pub use way::Way;
 

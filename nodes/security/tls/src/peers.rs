@@ -18,6 +18,7 @@ use tonic::transport::Uri;
 use tower::Service;
 
 use crate::acceptor::{Acceptor, Mode, Protocol};
+use crate::choice::hints;
 use crate::credentials::{Credentials, Held, client_verifier, server_name};
 use crate::dial::Target;
 use crate::error::Error;
@@ -69,6 +70,10 @@ impl Peers {
         Arc::new(Self { credentials: Arc::clone(credentials), mode })
     }
 
+    pub fn credentials(&self) -> &Credentials {
+        &self.credentials
+    }
+
     /// What the node with this id shows and takes.
     pub fn node(&self, cluster_id: &str, id: u64) -> Result<Node, Error> {
         let names = [node_name(cluster_id, id)];
@@ -108,7 +113,7 @@ pub(crate) fn client(held: &Held, names: &[String], now: UnixTime) -> Result<Cli
         .dangerous()
         .with_custom_certificate_verifier(trust.noting())
         .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(shown)));
-    config.alpn_protocols = Protocol::Http2.alpn();
+    config.alpn_protocols = [Protocol::Http2.alpn(), hints(&held.authorities)].concat();
     config.resumption = Resumption::disabled();
     Ok(config)
 }
@@ -147,8 +152,9 @@ impl Node {
 
     /// Whether a caller has shown the certificate of this node. Says nothing where it has not.
     pub fn knows(&self, caller: &Caller, id: u64) -> bool {
-        let leaf = caller.certificates.as_ref().and_then(|shown| shown.first());
-        leaf.is_some_and(|leaf| self.is(leaf, id).is_ok())
+        let chain = caller.certificates.as_deref().unwrap_or_default();
+        chain.first().is_some_and(|leaf| self.is(leaf, id).is_ok())
+            && self.0.configs.credentials().is_of_nodes(chain)
     }
 
     fn is(&self, leaf: &CertificateDer<'_>, id: u64) -> Result<(), Error> {

@@ -40,10 +40,14 @@ impl<T> Renewed<T> {
         credentials: &Arc<Credentials>,
         make: impl Fn(&Held, UnixTime) -> Result<T, Error> + Send + Sync + 'static,
     ) -> Result<Self, Error> {
-        let (held, at) = (credentials.held(), UnixTime::now());
+        let (version, held, at) = (credentials.version(), credentials.held(), UnixTime::now());
         let config = Arc::new(make(&held, at)?);
-        let made = Mutex::new(Made { version: held.version, at, config });
+        let made = Mutex::new(Made { version, at, config });
         Ok(Self { credentials: Arc::clone(credentials), make: Box::new(make), made })
+    }
+
+    pub(crate) fn credentials(&self) -> &Arc<Credentials> {
+        &self.credentials
     }
 
     pub(crate) fn config(&self) -> Arc<T> {
@@ -51,14 +55,14 @@ impl<T> Renewed<T> {
     }
 
     pub(crate) fn config_at(&self, now: UnixTime) -> Arc<T> {
-        let held = self.credentials.held();
         let mut made = self.made.lock();
-        if made.version != held.version || !is_fresh(made.at, now) {
+        let (version, held) = (self.credentials.version(), self.credentials.held());
+        if made.version != version || !is_fresh(made.at, now) {
             match (self.make)(&held, now) {
                 Ok(config) => made.config = Arc::new(config),
                 Err(error) => tracing::error!(%error, "the certificate before it stays in use"),
             }
-            made.version = held.version;
+            made.version = version;
             made.at = now;
         }
         Arc::clone(&made.config)

@@ -12,10 +12,23 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsStream;
 use tonic::transport::server::Connected;
 
+use crate::credentials::{Credentials, is_trusted};
+
 #[derive(Debug)]
 pub enum Stream {
     Plain(TcpStream),
-    Tls(Box<TlsStream<TcpStream>>),
+    Tls(Box<TlsStream<TcpStream>>, Recheck),
+}
+
+/// Ends an accepted connection once the authority of the caller's certificate is retired.
+#[derive(Debug, Default)]
+pub struct Recheck(Option<(Arc<Credentials>, u64)>);
+
+impl Recheck {
+    /// Made before the handshake, so that no change is missed.
+    pub(crate) fn new(credentials: &Arc<Credentials>) -> Self {
+        Self(Some((Arc::clone(credentials), credentials.version())))
+    }
 }
 
 /// Who is at the other end, as each request on the connection knows it.
@@ -28,22 +41,37 @@ pub struct Caller {
 }
 
 impl Stream {
+    fn rechecked(&mut self) -> io::Result<&mut Self> {
+        if let Self::Tls(stream, Recheck(Some((credentials, checked)))) = self {
+            let version = credentials.version();
+            if version != *checked {
+                let chain = stream.get_ref().1.peer_certificates();
+                if chain.is_some_and(|chain| !is_trusted(&credentials.client_roots(), chain)) {
+                    let said = "the caller's certificate is no longer trusted";
+                    return Err(io::Error::new(io::ErrorKind::ConnectionAborted, said));
+                }
+                *checked = version;
+            }
+        }
+        Ok(self)
+    }
+
     pub fn tcp(&self) -> &TcpStream {
         match self {
             Self::Plain(tcp) => tcp,
-            Self::Tls(stream) => stream.get_ref().0,
+            Self::Tls(stream, _) => stream.get_ref().0,
         }
     }
 
     pub fn is_encrypted(&self) -> bool {
-        matches!(self, Self::Tls(_))
+        matches!(self, Self::Tls(..))
     }
 
     /// What the other end has shown: its own first.
     pub fn certificates(&self) -> Option<&[CertificateDer<'static>]> {
         match self {
             Self::Plain(_) => None,
-            Self::Tls(stream) => stream.get_ref().1.peer_certificates(),
+            Self::Tls(stream, _) => stream.get_ref().1.peer_certificates(),
         }
     }
 
@@ -69,9 +97,9 @@ impl AsyncRead for Stream {
         context: &mut Context<'_>,
         into: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        match self.get_mut() {
+        match self.get_mut().rechecked()? {
             Self::Plain(stream) => Pin::new(stream).poll_read(context, into),
-            Self::Tls(stream) => Pin::new(stream).poll_read(context, into),
+            Self::Tls(stream, _) => Pin::new(stream).poll_read(context, into),
         }
     }
 }
@@ -82,9 +110,9 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
+        match self.get_mut().rechecked()? {
             Self::Plain(stream) => Pin::new(stream).poll_write(context, bytes),
-            Self::Tls(stream) => Pin::new(stream).poll_write(context, bytes),
+            Self::Tls(stream, _) => Pin::new(stream).poll_write(context, bytes),
         }
     }
 
@@ -93,30 +121,30 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         parts: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
+        match self.get_mut().rechecked()? {
             Self::Plain(stream) => Pin::new(stream).poll_write_vectored(context, parts),
-            Self::Tls(stream) => Pin::new(stream).poll_write_vectored(context, parts),
+            Self::Tls(stream, _) => Pin::new(stream).poll_write_vectored(context, parts),
         }
     }
 
     fn is_write_vectored(&self) -> bool {
         match self {
             Self::Plain(stream) => stream.is_write_vectored(),
-            Self::Tls(stream) => stream.is_write_vectored(),
+            Self::Tls(stream, _) => stream.is_write_vectored(),
         }
     }
 
     fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Self::Plain(stream) => Pin::new(stream).poll_flush(context),
-            Self::Tls(stream) => Pin::new(stream).poll_flush(context),
+            Self::Tls(stream, _) => Pin::new(stream).poll_flush(context),
         }
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Self::Plain(stream) => Pin::new(stream).poll_shutdown(context),
-            Self::Tls(stream) => Pin::new(stream).poll_shutdown(context),
+            Self::Tls(stream, _) => Pin::new(stream).poll_shutdown(context),
         }
     }
 }

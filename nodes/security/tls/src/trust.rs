@@ -14,7 +14,9 @@ use rustls::{
     SignatureScheme,
 };
 
+use crate::acceptor::Protocol;
 use crate::authority::certificates_pem;
+use crate::choice::hints;
 use crate::credentials::server_name;
 use crate::dial::Target;
 use crate::error::Error;
@@ -28,6 +30,7 @@ use crate::{file, provider, site};
 pub struct Trust {
     verifier: Arc<dyn ServerCertVerifier>,
     pub(crate) authorities: String,
+    hints: Vec<Vec<u8>>,
 }
 
 impl Trust {
@@ -44,7 +47,11 @@ impl Trust {
     /// The authority with this fingerprint, which the server shows itself. Whoever has a certificate of it may
     /// be reached under any name: all are nodes of one cluster.
     pub fn fingerprint(fingerprint: Fingerprint) -> Self {
-        Self { verifier: Arc::new(Pinned(fingerprint)), authorities: fingerprint.to_string() }
+        Self {
+            verifier: Arc::new(Pinned(fingerprint)),
+            authorities: fingerprint.to_string(),
+            hints: hints(&[fingerprint]),
+        }
     }
 
     pub(crate) fn in_roots(
@@ -53,7 +60,7 @@ impl Trust {
     ) -> Result<Self, Error> {
         let verifier = WebPkiServerVerifier::builder_with_provider(roots, provider());
         let verifier = verifier.build()?;
-        Ok(Self { verifier, authorities: listed(authorities) })
+        Ok(Self { verifier, authorities: listed(authorities), hints: hints(authorities) })
     }
 
     /// Without certificates of its own.
@@ -64,6 +71,7 @@ impl Trust {
             .with_custom_certificate_verifier(self.noting())
             .with_no_client_auth();
         config.alpn_protocols = alpn;
+        config.alpn_protocols.extend(self.hints.iter().cloned());
         Ok(config)
     }
 
@@ -80,7 +88,7 @@ pub async fn fetch_authority(
     fingerprint: Fingerprint,
 ) -> Result<String, Error> {
     let trust = Trust::fingerprint(fingerprint);
-    let config = Arc::new(trust.config(Vec::new())?);
+    let config = Arc::new(trust.config([Protocol::Http2.alpn(), Protocol::Http1.alpn()].concat())?);
     let target = Target::new(host, port);
     let stream = target.secure(server_name(&target.host)?, config, &trust.authorities).await?;
     let shown = stream.certificates().unwrap_or_default().iter().skip(1);

@@ -74,11 +74,12 @@ async fn an_authority_changes_under_open_connections() {
 async fn a_bad_certificate_of_the_site_leaves_the_old_one_in_use() {
     let folder = tempfile::tempdir().unwrap();
     let file = |name: &str| folder.path().join(name);
-    let files = SiteFiles { cert_file: file("cert"), key_file: file("key"), ca_file: file("ca") };
+    let files =
+        SiteFiles { cert_file: file("cert"), key_file: file("key"), ca_file: Some(file("ca")) };
     let site = Issuer::create("site", &[], UnixTime::now()).unwrap();
     let pem = |tag: &str, der: &[u8]| pem::encode(&Pem::new(tag, der));
     let ca = pem("CERTIFICATE", &site.certificate);
-    fs::write(&files.ca_file, &ca).unwrap();
+    fs::write(file("ca"), &ca).unwrap();
     let put = |name: &str, purpose, now, with_key: bool| {
         let (certificate, key) = site.leaf("site", &[name.to_owned()], purpose, now).unwrap();
         fs::write(&files.cert_file, pem("CERTIFICATE", &certificate)).unwrap();
@@ -90,7 +91,7 @@ async fn a_bad_certificate_of_the_site_leaves_the_old_one_in_use() {
     let credentials = Credentials::open(Source::Site(files.clone())).unwrap();
     let acceptor = Acceptor::new(Mode::On, &credentials, &[], Protocol::Http1).unwrap();
     let port = echo(&Arc::new(acceptor)).await;
-    let client = client(&Trust::from_file(&files.ca_file).unwrap());
+    let client = client(&Trust::from_file(&file("ca")).unwrap());
     assert!(is_answered(&mut client.connect("localhost", port).await.unwrap()).await);
 
     put("node-1.dev.hearth", Purpose::Node, UnixTime::now(), false);
