@@ -100,6 +100,11 @@ pub(crate) fn claim(config: &Config) -> Result<bool, Error> {
     Err(belongs(&config.dir, &found, &wanted))
 }
 
+/// Whether any node has marked this folder.
+pub(crate) fn is_claimed(dir: &Path) -> bool {
+    dir.join(FILE).exists()
+}
+
 /// Whether a folder is this node's, without marking it.
 pub(crate) fn check(config: &Config) -> Result<(), Error> {
     let Some(found) = Identity::read(&config.dir)? else {

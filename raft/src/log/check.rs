@@ -10,6 +10,7 @@ use raft_log::{Dump, DumpApi as _, RaftLogAction, WALRecord};
 
 use super::codec::LogTypes;
 use super::damage::explain;
+use super::keys::purged_by;
 use crate::error::Error;
 
 /// Entries of a log by index, as far as they were not purged, and how many bytes they take.
@@ -36,6 +37,7 @@ pub(crate) fn check(dir: &Path, keyring: Option<&Keyring>) -> Result<Extent, Err
     let mut extent = Extent::default();
     let mut end = None;
     let mut torn = None;
+    let (mut purged, mut locked) = (None, Vec::new());
     dump.write_with(|chunk, _, record| {
         if let Some(error) = torn.take() {
             // There is a chunk behind it, so it was not the end of the log.
@@ -56,12 +58,14 @@ pub(crate) fn check(dir: &Path, keyring: Option<&Keyring>) -> Result<Extent, Err
         }
         end = Some(start + segment.size);
         extent.records += 1;
+        purged = purged.max(purged_by(&record));
         match record {
             WALRecord::Action(RaftLogAction::Append(key, body)) => {
                 extent.last = Some(key.0.index);
                 if let Err(error) = body.open(&key.0, keyring) {
                     if error.kind() != ErrorKind::InvalidData {
-                        return Err(error);
+                        locked.push((key.0.index, error));
+                        return Ok(());
                     }
                     let place = format!("{chunk} at offset {}: {error}", segment.offset);
                     return Err(std::io::Error::new(ErrorKind::InvalidData, place));
@@ -75,5 +79,7 @@ pub(crate) fn check(dir: &Path, keyring: Option<&Keyring>) -> Result<Extent, Err
         Ok(())
     })
     .map_err(|e| explain(dir, e))?;
-    Ok(extent)
+    // The key of purged entries may have been retired.
+    let needed = locked.into_iter().find(|(index, _)| Some(*index) > purged);
+    needed.map_or(Ok(extent), |(_, error)| Err(explain(dir, error)))
 }

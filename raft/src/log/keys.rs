@@ -5,18 +5,39 @@ use std::fs::File;
 use std::io::{self, BufReader, ErrorKind};
 use std::path::Path;
 
+use encryption::Keyring;
 use raft_log::codeq::Decode as _;
 use raft_log::{RaftLogAction, RaftLogRecord, WALRecord};
 
-use super::codec::LogTypes;
+use super::codec::{Body, LogTypes};
 use super::renewal::chunks;
+use crate::types::LogId;
 
 const BUFFER_BYTES: usize = 1 << 20;
 
-/// Bytes of entries by data key; `None` for those that lie open. Purged ones count as long as their chunk
-/// is there.
+/// Bytes of entries by data key; `None` for those that lie open. Purged ones do not count: they are
+/// never opened again, although their chunk may stay for a while.
 pub(crate) fn keys(dir: &Path) -> io::Result<BTreeMap<Option<u32>, u64>> {
+    let mut entries = Vec::new();
+    let purged = scan(dir, |id, body| entries.push((id.index, body.key(), body.len())))?;
     let mut found = BTreeMap::new();
+    for (_, key, bytes) in entries.into_iter().filter(|entry| Some(entry.0) > purged) {
+        *found.entry(key).or_default() += bytes;
+    }
+    Ok(found)
+}
+
+/// Opens the last entry of each data key that the log needs.
+pub(crate) fn try_keys(dir: &Path, keyring: Option<&Keyring>) -> io::Result<()> {
+    let mut last = BTreeMap::new();
+    let purged = scan(dir, |id, body| drop(last.insert(body.key(), (id, body))))?;
+    let mut needed = last.into_values().filter(|(id, _)| Some(id.index) > purged);
+    needed.try_for_each(|(id, body)| body.open(&id, keyring).map(drop))
+}
+
+/// Passes every entry in the files to `each`, and returns the last purged index.
+fn scan(dir: &Path, mut each: impl FnMut(LogId, Body)) -> io::Result<Option<u64>> {
+    let mut purged = None;
     // A simulated log has no folder.
     let chunks = if dir.is_dir() { chunks(dir)? } else { Vec::new() };
     for chunk in chunks {
@@ -28,23 +49,30 @@ pub(crate) fn keys(dir: &Path) -> io::Result<BTreeMap<Option<u32>, u64>> {
         let mut from = BufReader::with_capacity(BUFFER_BYTES, file);
         loop {
             match RaftLogRecord::<LogTypes>::decode(&mut from) {
-                Ok(WALRecord::Action(RaftLogAction::Append(_, body))) => {
-                    *found.entry(body.key()).or_default() += body.len();
-                }
-                Ok(_) => {}
+                Ok(WALRecord::Action(RaftLogAction::Append(key, body))) => each(key.0, body),
+                Ok(record) => purged = purged.max(purged_by(&record)),
                 // The end, or a record that is just being written.
                 Err(error) if error.kind() == ErrorKind::UnexpectedEof => break,
                 Err(error) => return Err(error),
             }
         }
     }
-    Ok(found)
+    Ok(purged)
+}
+
+/// The last purged index, if this record tells it.
+pub(super) fn purged_by(record: &RaftLogRecord<LogTypes>) -> Option<u64> {
+    match record {
+        WALRecord::Action(RaftLogAction::PurgeUpto(key)) => Some(key.0.index),
+        WALRecord::Checkpoint(state) => state.purged().map(|key| key.0.index),
+        WALRecord::Action(_) => None,
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use encryption::{KEY_BYTES, Keyring};
+    use encryption::KEY_BYTES;
     use openraft::RaftLogReader as _;
     use openraft::storage::{RaftLogStorage as _, RaftLogStorageExt as _};
     use openraft::vote::RaftLeaderId as _;
@@ -55,7 +83,7 @@ mod tests {
     use crate::batch::Batch;
     use crate::config::Config;
     use crate::error::Error;
-    use crate::types::{Entry, LeaderId, LogId, Payload};
+    use crate::types::{Entry, LeaderId, Payload};
 
     const SECRET: &str = "somebody who lives here";
 

@@ -18,7 +18,7 @@ mod store;
 #[cfg(feature = "sim")]
 pub(crate) use crate::sim::{LogHold, LogStore};
 pub(crate) use check::check;
-pub(crate) use keys::keys;
+pub(crate) use keys::{keys, try_keys};
 pub(crate) use pending::Pending;
 #[cfg(feature = "sim")]
 pub(crate) use reader::from_start;

@@ -5,7 +5,7 @@ use super::guard::{denied, now, step};
 use super::passwords::random;
 use crate::cluster::service::member_message;
 use crate::doors::Doors;
-use access::{AccessStep, By, digest};
+use access::{AccessStep, By, Digest, digest};
 use config::data_dir::{FIRST_PASSWORD, OWNER};
 use inference::status::from_raft;
 use proto::hearth::{JoinRequest, JoinResponse};
@@ -21,11 +21,16 @@ const VERSION: &str = "hearth1";
 pub(crate) async fn join_line(doors: &Doors, by: By) -> Result<String, Status> {
     let authority = authority(doors)?;
     let secret = schema::hex::encode(&random::<16>()?);
-    step(doors, AccessStep::IssueJoin(by, digest(&secret))).await?;
+    step(doors, AccessStep::IssueJoin(by, join_digest(&authority, &secret))).await?;
     let status = doors.replica.raft().status();
     let own = status.members.iter().find(|member| member.id == status.node_id);
     let own = own.map(member_message).unwrap_or_default().grpc;
     Ok(format!("{VERSION}.{}.{secret}@{own}", authority.fingerprint()))
+}
+
+/// A join token ends when an authority is added or retired: it hands out the keys, and a thief may have made one.
+fn join_digest(authority: &Authority, secret: &str) -> Digest {
+    digest(&format!("{secret} {:?}", authority.fingerprints()))
 }
 
 /// What stands on the terminal of whoever has founded a cluster.
@@ -77,9 +82,9 @@ pub(crate) async fn join(
     from: Option<IpAddr>,
 ) -> Result<JoinResponse, Status> {
     let JoinRequest { secret, grpc, flight, raft: peers, http } = request;
-    let secret = digest(&secret);
-    doors.replica.machine().read().access().join_holds(&secret, now(doors)).map_err(denied)?;
     let authority = authority(doors)?;
+    let secret = join_digest(&authority, &secret);
+    doors.replica.machine().read().access().join_holds(&secret, now(doors)).map_err(denied)?;
     let status = doors.replica.raft().status();
     // A machine that lost its disk takes the place of its old self.
     let known = status.members.iter().find(|member| member.member.raft == peers);

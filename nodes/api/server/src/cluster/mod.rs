@@ -2,6 +2,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod health;
+mod keys;
 pub(crate) mod lake;
 pub(crate) mod out_of_service;
 pub(crate) mod service;
