@@ -1,18 +1,20 @@
 //! `hearth new` and `hearth join`: a cluster of several machines, a command each.
 
+use super::config_check::writable;
+use super::keys::refuse_existing;
 use crate::Serve;
 use crate::terminal::output::Failure;
 use clap::Args;
 use client::login::Login;
 use client::{Client, access_client};
-use config::data_dir::CLUSTER_FILE;
-use config::data_dir::JOINING;
+use config::data_dir::{CLUSTER_FILE, FIRST_PASSWORD, JOINING, OWNER};
 use config::{
     Cluster, Config, Limits, Listen, Member, Models, Native, Node, OutboxSettings, Raft, Security,
     Watch,
 };
 use proto::hearth::JoinRequest;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::os::unix::fs::{MetadataExt as _, chown};
 use std::path::{Path, PathBuf};
 use tls::{Authority, Fingerprint, Mode, Trust, Way};
 
@@ -27,6 +29,14 @@ pub(crate) struct NewArgs {
     /// What the cluster is called
     #[arg(long, default_value = "hearth")]
     cluster_id: String,
+    /// The district, which labels every metric
+    #[arg(long, default_value = "main", value_parser = group)]
+    group: String,
+}
+
+fn group(text: &str) -> Result<String, &'static str> {
+    let fits = (1..=64).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_graphic());
+    fits.then(|| text.to_owned()).ok_or("write 1 to 64 ASCII characters without spaces")
 }
 
 #[derive(Debug, Args)]
@@ -41,12 +51,18 @@ pub(crate) struct JoinArgs {
 struct Place {
     /// An address or name by which the other machines and clients reach this one
     address: String,
-    /// Where this node keeps its data and its configuration
+    /// Where this node keeps its data, and without --config its configuration and keys too
     #[arg(long, default_value = ".data/node")]
     dir: PathBuf,
     /// The first of four ports: gRPC, Flight SQL, between nodes, HTTP
     #[arg(long, default_value_t = 7400)]
     port: u16,
+    /// The configuration file to write. The keys, cluster.pem, are written beside it.
+    #[arg(long)]
+    config: Option<PathBuf>,
+    /// Only writes the files and prints the next steps, so that a service manager starts the node
+    #[arg(long)]
+    no_start: bool,
 }
 
 /// A line by which somebody joins or signs in.
@@ -75,6 +91,11 @@ impl Line {
                 "{text:?} is no such line: copy it whole, from hearth1. to the port"
             ))
         })
+    }
+
+    /// The line for `hearth login`.
+    pub(crate) fn of_login(keys: &Authority, address: &str) -> String {
+        format!("hearth1.{}@{address}", keys.fingerprint())
     }
 
     /// To whoever has a certificate of this authority.
@@ -124,7 +145,12 @@ impl Place {
     ) -> anyhow::Result<PathBuf> {
         let dir = self.dir.canonicalize()?;
         let (id, group, cluster_id) = node;
-        keys.write(&dir.join(CLUSTER_FILE))?;
+        let file = match &self.config {
+            Some(file) => std::path::absolute(file)?,
+            None => dir.join(CONFIG_FILE),
+        };
+        let key_file = file.with_file_name(CLUSTER_FILE);
+        keys.write(&key_file)?;
         let config = Config {
             node: Node {
                 id,
@@ -144,6 +170,7 @@ impl Place {
                 tls: Mode::On,
                 sign_in: true,
                 seal: true,
+                cluster_file: self.config.as_ref().map(|_| key_file.clone()),
                 names: vec![self.address.clone()],
                 ..Security::default()
             },
@@ -152,39 +179,83 @@ impl Place {
             models: Models::default(),
             outbox: OutboxSettings::default(),
             lake: config::Lake::default(),
+            backup: config::Backup::default(),
             mqtt: Vec::new(),
             sources: config::Sources::default(),
+            telemetry: config::Telemetry::default(),
             rules: None,
         };
-        let file = dir.join(CONFIG_FILE);
         std::fs::write(&file, toml::to_string(&config)?)?;
+        // Root may set up a node for the service's user, who owns the data folder.
+        if self.no_start && rustix::process::geteuid().is_root() {
+            let owner = dir.metadata()?;
+            for file in [&file, &key_file] {
+                chown(file, Some(owner.uid()), Some(owner.gid()))?;
+            }
+        }
         Ok(file)
     }
 
+    /// The node to run, unless it is only set up.
+    fn start(&self, config: PathBuf, invite: bool) -> Option<Serve> {
+        if !self.no_start {
+            return Some(Serve { config, rebuild: false, invite });
+        }
+        println!("this node is set up, and does not run yet\n");
+        println!("  start it       systemctl enable --now hearth");
+        println!("  or by hand     hearth serve --config {}", config.display());
+        None
+    }
+
     fn refuse_known(&self) -> Result<(), Failure> {
-        let file = self.dir.join(CONFIG_FILE);
-        if file.exists() {
+        let beside_data = self.dir.join(CONFIG_FILE);
+        if let Some(file) = self.config.iter().chain([&beside_data]).find(|file| file.exists()) {
             let file = file.display();
             return Err(Failure::refused(format!(
                 "there is a node here already: hearth serve --config {file}"
             )));
         }
-        std::fs::create_dir_all(&self.dir)
-            .map_err(|error| Failure::refused(format!("{}: {error}", self.dir.display())))
+        let mut folders = vec![self.dir.as_path()];
+        if let Some(file) = &self.config {
+            if file.file_name().is_none_or(|name| name == CLUSTER_FILE) {
+                return Err(Failure::usage("--config names the file to write, such as node.toml"));
+            }
+            refuse_existing(&file.with_file_name(CLUSTER_FILE))?;
+            if self.dir.join("raft").exists() {
+                let said = format!("{} holds the data of a node already", self.dir.display());
+                return Err(Failure::refused(said));
+            }
+            folders.extend(file.parent());
+        }
+        // Before the cluster is asked: a join that cannot be saved would leave a member behind.
+        folders.into_iter().try_for_each(|folder| {
+            let made = std::fs::create_dir_all(folder);
+            made.map_err(|error| format!("{}: {error}", folder.display()))
+                .and_then(|()| writable(folder))
+                .map_err(Failure::refused)
+        })
     }
 }
 
-pub(crate) fn new(args: NewArgs) -> anyhow::Result<Serve> {
-    let NewArgs { place, cluster_id } = args;
+pub(crate) fn new(args: NewArgs) -> anyhow::Result<Option<Serve>> {
+    let NewArgs { place, cluster_id, group } = args;
     place.refuse_known()?;
     let own = place.member(1)?;
     let keys = Authority::create(&cluster_id)?;
-    let file = place.write((1, "main", &cluster_id), vec![own], &keys)?;
+    let line = Line::of_login(&keys, &own.grpc);
+    let file = place.write((1, &group, &cluster_id), vec![own], &keys)?;
     config::data_dir::allow_founding(&place.dir)?;
-    Ok(Serve { config: file, rebuild: false, invite: true })
+    let node = place.start(file, true);
+    if node.is_none() {
+        let password = place.dir.canonicalize()?.join(FIRST_PASSWORD);
+        println!("  sign in        hearth login {line} --name {OWNER}");
+        println!("  the password   {}, once the node runs", password.display());
+        println!("  more machines  hearth account invite");
+    }
+    Ok(node)
 }
 
-pub(crate) async fn join(args: JoinArgs) -> anyhow::Result<Serve> {
+pub(crate) async fn join(args: JoinArgs) -> anyhow::Result<Option<Serve>> {
     let JoinArgs { line, place } = args;
     let line = Line::parse(&line)?;
     place.refuse_known()?;
@@ -226,7 +297,7 @@ pub(crate) async fn join(args: JoinArgs) -> anyhow::Result<Serve> {
         "this machine is node {} of {:?}; it receives everything, and votes then",
         joined.id, joined.cluster_id
     );
-    Ok(Serve { config: file, rebuild: false, invite: false })
+    Ok(place.start(file, false))
 }
 
 /// How long the cluster may take to take a machine in.
@@ -253,8 +324,13 @@ mod tests {
 
     #[test]
     fn a_machine_listens_where_it_is_reached() {
-        let place =
-            |address: &str| Place { address: address.to_owned(), dir: PathBuf::new(), port: 7400 };
+        let place = |address: &str| Place {
+            address: address.to_owned(),
+            dir: PathBuf::new(),
+            port: 7400,
+            config: None,
+            no_start: false,
+        };
         assert!(place("127.0.0.1").listen().grpc.ip().is_loopback());
         assert!(place("10.0.0.1").listen().grpc.ip().is_unspecified());
         assert_eq!(place("fd00::1").member(1).unwrap().http, "[fd00::1]:7403");
