@@ -1,36 +1,60 @@
-"""The Debian package and `cargo install`: the main job, with nothing set and far from the checkout."""
+"""The Debian package, the archive and `cargo install`, with nothing set and far from the checkout."""
 
+import gzip
 import json
 import os
 import re
 import shutil
 import subprocess
-import tomllib
 from pathlib import Path
 
 import pytest
 from conftest import HEARTH, REPOSITORY, Dev
+from machines import event, until
+from services import Services, blocks
 from test_http import call
 
-PACKAGE = REPOSITORY / "deploy/debian"
+PAGE = "docs/how-to/deploy-a-cluster.md"
+
+
+def new_root(folder):
+    """An empty machine whose user hearth is whoever runs the tests."""
+    for name in ("etc", "var/lib/dpkg"):
+        (folder / name).mkdir(parents=True)
+    (folder / "etc/passwd").write_text(f"hearth:x:{os.getuid()}:{os.getgid()}::/var/lib/hearth:/usr/sbin/nologin\n")
+    return folder
+
+
+def dpkg(root, *words):
+    """The maintainer scripts stay within the root by DPKG_ROOT."""
+    subprocess.run(["dpkg", f"--root={root}", f"--log={root}/dpkg.log", "--force-script-chrootless", "--force-not-root",
+                    "--force-depends", "--force-bad-path", "--force-unsafe-io", *words], check=True,
+                   stdin=subprocess.DEVNULL)
 
 
 @pytest.fixture(scope="module")
-def unpacked(tmp_path_factory):
+def packages(tmp_path_factory):
     if not shutil.which("dpkg-deb"):
         pytest.skip("no dpkg-deb here: Debian packages are made on Debian")
-    folder = tmp_path_factory.mktemp("package")
-    package = os.environ.get("HEARTH_PACKAGE") or subprocess.check_output(
-        [PACKAGE / "build", "--draft", "--program", HEARTH, "--out", folder], text=True).strip()
-    subprocess.run(["dpkg-deb", "--extract", package, folder / "root"], check=True)
-    subprocess.run(["dpkg-deb", "--control", package, folder / "control"], check=True)
+    if "HEARTH_PACKAGES" in os.environ:
+        return Path(os.environ["HEARTH_PACKAGES"])
+    folder = tmp_path_factory.mktemp("packages")
+    subprocess.run([REPOSITORY / "deploy/debian/build", "--draft", "--archive", "--program", HEARTH, "--out", folder],
+                   check=True)
     return folder
+
+
+@pytest.fixture(scope="module")
+def installed(tmp_path_factory, packages):
+    root = new_root(tmp_path_factory.mktemp("root"))
+    dpkg(root, "--install", *packages.glob("*.deb"))
+    return root
 
 
 @pytest.fixture(params=["package", "git"])
 def program(request):
     if request.param == "package":
-        return request.getfixturevalue("unpacked") / "root/usr/bin/hearth"
+        return request.getfixturevalue("installed") / "usr/bin/hearth"
     if "HEARTH_INSTALLED" not in os.environ:
         pytest.skip("an install from git compiles the program again: `make test-install` runs this")
     return Path(os.environ["HEARTH_INSTALLED"])
@@ -70,16 +94,85 @@ def test_the_installed_program_does_the_main_job(program, tmp_path):
         dev.stop()
 
 
-def test_only_its_own_folder_is_searched_for_libraries(unpacked):
-    said = subprocess.run(["readelf", "--dynamic", unpacked / "root/usr/lib/hearth/bin/hearth"],
+def test_only_its_own_folder_is_searched_for_libraries(installed):
+    said = subprocess.run(["readelf", "--dynamic", installed / "usr/lib/hearth/bin/hearth"],
                           capture_output=True, text=True, check=True).stdout
     assert [line.split()[-1] for line in said.splitlines() if "PATH)" in line] == ["[$ORIGIN/../lib]"]
 
 
-def test_a_fresh_install_is_one_node_on_loopback(unpacked):
-    settings = tomllib.loads((unpacked / "root/etc/hearth/node.toml").read_text(encoding="utf-8"))
-    assert len(settings["cluster"]["members"]) == 1 and "insecure" not in settings["node"]
-    assert all(address.startswith("127.0.0.1:") for address in settings["listen"].values())
-    assert settings["node"]["dir"] == "/var/lib/hearth"
-    # What is named here survives an upgrade as its operator left it.
-    assert (unpacked / "control/conffiles").read_text().split() == ["/etc/hearth/node.toml"]
+def test_from_the_package_to_three_nodes_by_the_manual(installed, tmp_path):
+    assert not list((installed / "etc/hearth").iterdir()), "no configuration without TLS waits to be started"
+    with Services(tmp_path, installed / "usr") as site:
+        site.found()
+        site.join(2, 3)
+        assert site.at(2).get("/v1/events", posted=event("stranger"))[0] == 401
+        assert site.post(2, event("first")) == 200
+        assert "validated" in site.shell(1, blocks(PAGE, "Create the cluster")[2])
+        for node in (1, 2, 3):
+            assert {"cluster.pem", "node.toml"} <= {file.name for file in site.etc(node).iterdir()}
+            assert not [*site.dir(node).glob("*.pem"), *site.dir(node).glob("node.toml")]
+            assert (site.dir(node) / "hearth.duckdb").stat().st_mode & 0o077 == 0
+        site.follow(PAGE, "Allow other folders", 3)
+        site.follow(PAGE, "Change the configuration", 3)
+        site.ready(3)
+        assert site.at(3).sql("SELECT event_id FROM sensor_event") == [{"event_id": "first"}]
+        site.follow(PAGE, "Change the membership", 1)
+        until(lambda: [member["id"] for member in site.status(1)["members"]] == [1, 2])
+
+
+def test_systemd_accepts_the_unit_and_finds_it_hardened(installed, tmp_path):
+    if not shutil.which("systemd-analyze"):
+        pytest.skip("no systemd-analyze here")
+    site = Services(tmp_path, installed / "usr")
+    site.follow(PAGE, "Allow other folders", 1)
+    unit = site.root(1) / "etc/systemd/system/hearth.service"
+    unit.write_text(site.unit.read_text().replace("=/usr/bin/", f"={installed}/usr/bin/"))
+    for words in (["verify", "--man=no"], ["security", "--offline=true", "--threshold=20"]):
+        ran = subprocess.run(["systemd-analyze", *words, unit], capture_output=True, text=True, check=False)
+        assert ran.returncode == 0 and "hearth" not in ran.stderr, ran.stdout + ran.stderr
+
+
+def test_completion_and_man_pages_are_installed(installed):
+    share = installed / "usr/share"
+    script = f"""source {share}/bash-completion/completions/hearth
+        COMP_WORDS=(hearth cluster reco) COMP_CWORD=2; _hearth hearth reco cluster; echo ${{COMPREPLY[*]}}"""
+    assert subprocess.check_output(["bash", "-c", script], text=True) == "recover\n"
+    assert (share / "zsh/vendor-completions/_hearth").read_text().startswith("#compdef hearth")
+    assert b"rebuild" in gzip.decompress((share / "man/man1/hearth-serve.1.gz").read_bytes())
+
+
+def test_an_upgrade_keeps_the_released_configuration_and_a_purge_the_keys(packages, tmp_path):
+    """The released package had node.toml as a conffile."""
+    tree, root = tmp_path / "released", new_root(tmp_path / "root")
+    control = "Package: hearth\nVersion: 0.1.0\nArchitecture: all\nMaintainer: hearth\nDescription: released\n"
+    for name, text in {"DEBIAN/control": control, "DEBIAN/conffiles": "/etc/hearth/node.toml\n",
+                       "etc/hearth/node.toml": "as shipped"}.items():
+        (tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (tree / name).write_text(text)
+    subprocess.run(["dpkg-deb", "--build", tree], check=True)
+    dpkg(root, "--install", tmp_path / "released.deb")
+    (root / "etc/hearth/cluster.pem").write_text("keys")
+    dpkg(root, "--install", *packages.glob("*.deb"))
+    assert (root / "etc/hearth/node.toml").read_text() == "as shipped" and (root / "usr/bin/hearth").exists()
+    dpkg(root, "--purge", "hearth")
+    assert [file.name for file in (root / "etc/hearth").iterdir()] == ["cluster.pem"]
+    assert not (root / "var/lib/hearth").exists()
+
+
+def test_the_archive_installs_the_same_files_unless_it_is_damaged(packages, installed, tmp_path):
+    def install(root):
+        return subprocess.run([folder / "install"], env={"DESTDIR": str(root), "PATH": os.environ["PATH"]},
+                              capture_output=True, text=True, check=False)
+
+    def files(root):
+        return {file.relative_to(root): file.stat().st_size for file in (root / "usr").rglob("*") if file.is_file()}
+
+    subprocess.run(["tar", "-xf", *packages.glob("*.tar*"), "-C", tmp_path], check=True)
+    (folder,) = tmp_path.iterdir()
+    root = new_root(tmp_path / "root")
+    assert "upgrade with apt" in install(installed).stderr
+    assert "installed hearth" in install(root).stdout
+    assert files(root) == files(installed) and (root / "var/lib/hearth").is_dir()
+    subprocess.run([root / "usr/bin/hearth", "--version"], env={}, check=True)
+    (folder / "usr/lib/hearth/lib/libduckdb.so").write_text("cut short")
+    assert "damaged" in install(root).stderr and files(root) == files(installed)
