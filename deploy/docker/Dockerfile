@@ -8,17 +8,21 @@ ARG HEARTH_COMMIT
 RUN make package
 
 FROM debian:bookworm-slim
-# For reports as PDF.
-RUN apt-get update && apt-get install -y --no-install-recommends fonts-wqy-microhei && rm -r /var/lib/apt/lists
-# Kubernetes starts it under this number.
-RUN useradd --system --user-group --uid 7400 --home-dir /var/lib/hearth hearth
+# The font is for reports as PDF, curl for health checks.
+RUN apt-get update && apt-get install -y --no-install-recommends curl fonts-wqy-microhei && rm -r /var/lib/apt/lists
+# Kubernetes needs a number to see that the user is not root. A new volume takes its folder's owner.
+RUN groupadd --gid 7400 hearth && useradd --uid 7400 --gid 7400 --home-dir /var/lib/hearth hearth \
+    && install -d -o hearth -g hearth -m 700 /backups /etc/hearth/keys
 RUN --mount=type=bind,from=build,source=/src/target/debian,target=/package dpkg --install /package/hearth_*.deb
 # Huge pages, as in deploy/systemd.
 ENV _RJEM_MALLOC_CONF=thp:always,metadata_thp:auto
-USER hearth
+# A sign-in inside the container stays off the data volume.
+ENV HEARTH_LOGIN=/tmp/login.toml
+USER 7400:7400
 VOLUME /var/lib/hearth
 # A relative node.dir is in the volume.
 WORKDIR /var/lib/hearth
 EXPOSE 7400 7401 7402 7403
 ENTRYPOINT ["hearth"]
-CMD ["serve", "--config", "/etc/hearth/node.toml"]
+# Mount a configuration there. A node refuses to listen beyond loopback without TLS and sign-in.
+CMD ["serve", "--config", "/etc/hearth/node.toml", "--rebuild"]
