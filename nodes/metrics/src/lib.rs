@@ -2,6 +2,12 @@
 //!
 //! Most values are read from the replicated state, so each request collects its own [`Scrape`].
 
+mod histogram;
+mod pipeline;
+
+pub use histogram::Histogram;
+pub use pipeline::{Origin, Pipeline, Span, Stage, TraceParent};
+
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet, prometheus_text};
 use prometheus_client::metrics::MetricType;
@@ -85,6 +91,20 @@ impl Scrape {
         buckets: Vec<(f64, u64)>,
     ) {
         self.push(name, labels, Value::Histogram { sum, buckets });
+    }
+
+    /// A histogram in seconds from one in microseconds, which has one count more than bounds.
+    pub fn durations(
+        &mut self,
+        name: &'static str,
+        labels: &[&str],
+        bounds_us: &[u64],
+        counts: &[u64],
+        sum_us: u64,
+    ) {
+        let bounds = bounds_us.iter().map(|us| *us as f64 / 1e6).chain([f64::INFINITY]);
+        let buckets = bounds.zip(counts.iter().copied()).collect();
+        self.histogram(name, labels, sum_us as f64 / 1e6, buckets);
     }
 
     fn push(&mut self, name: &'static str, labels: &[&str], value: Value) {

@@ -1,5 +1,6 @@
 //! Hands the changes of each applied entry to the leader's scorer, and wakes it.
 
+use metrics::Origin;
 use parking_lot::{Condvar, Mutex};
 use schema::table::Table;
 use schema::{Change, EncodedRows};
@@ -13,12 +14,21 @@ const ROWS_MAX: usize = 20_000;
 /// The changes since the scorer last looked.
 #[derive(Debug, Default)]
 pub struct ChangedInputs {
-    pub touches: Vec<Touch>,
+    touches: Vec<Touch>,
+    /// The entry that each run of `touches` came with, and the length of the run.
+    entries: Vec<(Origin, usize)>,
     pub has_lost_touches: bool,
     pub rows: Vec<(&'static Table, EncodedRows)>,
     /// Tables with changes that are not in `rows`: deletions, and more rows than may wait.
     pub tables: Vec<&'static Table>,
     row_count: usize,
+}
+
+impl ChangedInputs {
+    pub fn touches_by_entry(&self) -> impl Iterator<Item = (&Touch, Origin)> {
+        let origins = self.entries.iter().flat_map(|(at, count)| std::iter::repeat_n(*at, *count));
+        self.touches.iter().zip(origins)
+    }
 }
 
 /// One scorer's mailbox. It is filled under the state's write lock, so a scorer that empties it under the read
@@ -45,11 +55,12 @@ impl InputFeed {
         (mailbox.wants_touches, mailbox.wanted_tables) = (touches, tables);
     }
 
-    pub(crate) fn put(&self, touches: &[Touch], changes: &[Change]) {
+    pub(crate) fn put(&self, origin: Origin, touches: &[Touch], changes: &[Change]) {
         let Mailbox { changed, wants_touches, wanted_tables, .. } = &mut *self.mailbox.lock();
         if changed.touches.len() >= TOUCHES_MAX {
             changed.has_lost_touches = true;
-        } else if *wants_touches {
+        } else if *wants_touches && !touches.is_empty() {
+            changed.entries.push((origin, touches.len()));
             changed.touches.extend_from_slice(touches);
         }
         for change in changes {

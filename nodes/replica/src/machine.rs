@@ -7,6 +7,7 @@ use crate::event_check::EventCheck;
 use crate::freshness::{Freshness, Since};
 use crate::{InputFeed, RecentScores};
 use bytes::Bytes;
+use metrics::{Origin, Pipeline, Stage};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use raft::{Frozen, Position, StateMachine};
 use rules::Plan;
@@ -58,6 +59,7 @@ pub struct Machine {
     input_feeds: Mutex<Vec<Weak<InputFeed>>>,
     recent_scores: RecentScores,
     freshness: Arc<Freshness>,
+    pipeline: Pipeline,
     /// The rules in force, without the state's lock.
     plan: RwLock<Arc<Plan>>,
     event_check: RwLock<EventCheck>,
@@ -92,6 +94,7 @@ impl Machine {
             input_feeds: Mutex::default(),
             recent_scores: RecentScores::default(),
             freshness,
+            pipeline: Pipeline::default(),
             started_us: clock::now_us(),
             end,
         }
@@ -100,6 +103,22 @@ impl Machine {
     /// How long events take until they can be read here.
     pub fn freshness(&self) -> &Freshness {
         &self.freshness
+    }
+
+    pub fn pipeline(&self) -> &Pipeline {
+        &self.pipeline
+    }
+
+    /// Begins the trace of a new entry with events.
+    fn trace(&self, at: Position, changes: &[Change], now_us: i64) {
+        let counts = changes.iter().map(|change| match change {
+            Change::Events(events) => events.event_time_us.len() as u64,
+            _ => 0,
+        });
+        let events: u64 = counts.sum();
+        if events > 0 && at.time_us >= self.started_us {
+            self.pipeline.span(at.index, at.time_us, now_us, Stage::Commit { events });
+        }
     }
 
     /// Counts the events of an entry that can be read from now on.
@@ -253,7 +272,8 @@ impl StateMachine for Machine {
                 Ok(replies) => {
                     self.follow_rules(&state);
                     let changes = state.take_changes();
-                    self.each_input_feed(|feed| feed.put(state.touches(), &changes));
+                    let origin = Origin { index: at.index, time_us: at.time_us };
+                    self.each_input_feed(|feed| feed.put(origin, state.touches(), &changes));
                     if changes.iter().any(is_of_a_register) {
                         self.registers_changed.store(at.index, Ordering::Relaxed);
                     }
@@ -273,6 +293,7 @@ impl StateMachine for Machine {
         }
         let now_us = clock::now_us();
         let waits = waits(&changes, now_us);
+        self.trace(at, &changes, now_us);
         self.backlog.put(Recorded::Entry { index: at.index, changes });
         self.tell_diverged();
         if check_due {

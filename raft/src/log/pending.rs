@@ -6,6 +6,13 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
+pub(crate) const FLUSH_BOUNDS_US: [u64; 12] = [
+    500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000,
+    5_000_000,
+];
+
+pub(crate) type FlushCounts = [u64; FLUSH_BOUNDS_US.len() + 1];
+
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Pending(Arc<Mutex<State>>);
 
@@ -14,6 +21,8 @@ struct State {
     next: u64,
     /// By order; when it was handed over, and the log index it begins at.
     waiting: BTreeMap<u64, (Instant, u64)>,
+    finished: FlushCounts,
+    finished_us: u64,
 }
 
 /// One append or vote; it is over when this is dropped.
@@ -39,6 +48,12 @@ impl Pending {
         Some((since.elapsed(), *index))
     }
 
+    /// How many have finished within each bound, and their total time.
+    pub(crate) fn finished(&self) -> (FlushCounts, u64) {
+        let state = self.0.lock();
+        (state.finished, state.finished_us)
+    }
+
     pub(crate) fn count(&self) -> usize {
         self.0.lock().waiting.len()
     }
@@ -46,6 +61,10 @@ impl Pending {
 
 impl Drop for Ticket {
     fn drop(&mut self) {
-        self.of.0.lock().waiting.remove(&self.number);
+        let mut state = self.of.0.lock();
+        let Some((since, _)) = state.waiting.remove(&self.number) else { return };
+        let took_us = since.elapsed().as_micros() as u64;
+        state.finished[FLUSH_BOUNDS_US.partition_point(|bound| *bound < took_us)] += 1;
+        state.finished_us += took_us;
     }
 }

@@ -78,6 +78,11 @@ impl LogHold {
         self.token.strong_count() > 0
     }
 
+    /// None once the log is closed.
+    pub(crate) fn reader(&self, keyring: Option<Keyring>) -> Option<LogReader> {
+        Some(LogReader::new(self.log.upgrade()?, keyring))
+    }
+
     pub(crate) fn pending(&self) -> &Pending {
         &self.pending
     }
@@ -98,7 +103,9 @@ impl LogHold {
             *self.last.lock() = figures(&log);
         }
         let waited = self.pending.oldest().map_or(Duration::ZERO, |(waited, _)| waited);
-        LogFigures { flush_pending_ms: waited.as_millis() as u64, ..*self.last.lock() }
+        let flush_pending_ms = waited.as_millis() as u64;
+        let (flush_counts, flush_sum_us) = self.pending.finished();
+        LogFigures { flush_pending_ms, flush_counts, flush_sum_us, ..*self.last.lock() }
     }
 }
 
@@ -121,12 +128,12 @@ async fn write_vote(log: &Shared, pending: &Pending, vote: Vote) -> io::Result<(
 fn figures(log: &Held) -> LogFigures {
     let flushes = log.stat().flush_metrics;
     LogFigures {
-        flush_pending_ms: 0,
         bytes: log.on_disk_size(),
         flushes: flushes.sync_batch_count,
         flush_p50_us: flushes.sync_percentiles.p50_us,
         flush_p99_us: flushes.sync_percentiles.p99_us,
         flush_max_us: flushes.sync_max_us,
+        ..LogFigures::default()
     }
 }
 
@@ -140,6 +147,13 @@ pub struct LogFigures {
     pub flush_max_us: u64,
     /// How long the oldest append or vote has waited for the disk.
     pub flush_pending_ms: u64,
+    /// Appends and votes by how long they waited for the disk: within each bound, and beyond the last.
+    pub flush_counts: super::pending::FlushCounts,
+    pub flush_sum_us: u64,
+}
+
+impl LogFigures {
+    pub const FLUSH_BOUNDS_US: [u64; 12] = super::pending::FLUSH_BOUNDS_US;
 }
 
 impl LogStore {

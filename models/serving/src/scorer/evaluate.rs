@@ -8,6 +8,7 @@ use crate::reasons::{effects, ranked};
 use crate::watch::Codes;
 use crate::{Batch, Beside, Loaded, Routed, Rows, Sent, Serving, feature_hash, reasons};
 use features::{FeatureDef, FeatureRows, FeatureView, Source};
+use metrics::Origin;
 use parking_lot::Mutex;
 use schema::EntityKind;
 use scores::{EntityScore, Finding};
@@ -87,6 +88,7 @@ struct Changed {
     row: usize,
     change: Transition,
     fires_alert: bool,
+    origin: Option<Origin>,
 }
 
 pub(super) struct Evaluation {
@@ -268,7 +270,8 @@ impl Evaluation {
                     schedule.hold(&mut due);
                     continue;
                 }
-                changed.push(Changed { key: due.key.clone(), row: at, change, fires_alert: fires });
+                let (key, origin) = (due.key.clone(), due.origin);
+                changed.push(Changed { key, row: at, change, fires_alert: fires, origin });
                 previous = Some(to);
                 if self.is_limited(causes)
                     && let Some(tracked) = schedule.track(&mut due)
@@ -291,7 +294,7 @@ impl Evaluation {
         }
         let effects = effects(model, Batch::of(&rows, changed.len())).unwrap_or_default();
         let (mut effects, mut is_urgent) = (effects.chunks(width), false);
-        for Changed { key, row, change, fires_alert } in changed {
+        for Changed { key, row, change, fires_alert, origin } in changed {
             let read = (batch.row(row), &self.rows.features.statuses[row * width..][..width]);
             // One row that cannot be explained must not cost the others their reasons.
             let reasons =
@@ -313,7 +316,7 @@ impl Evaluation {
             let within =
                 if change.causes.any(Causes::EVENT) { GATHER_EVENTS } else { GATHER_OTHERS };
             is_urgent |= score.finding.is_some() || change.causes.any(Causes::EVENT | Causes::ROW);
-            outbox.push(model, score, &reasons, within);
+            outbox.push(model, score, &reasons, within, origin);
         }
         is_urgent
     }

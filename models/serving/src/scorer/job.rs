@@ -130,7 +130,7 @@ impl Job {
             self.sweeps.request(Purpose::Recovery);
         }
         let (now_us, mut loaded) = (state.clock_us(), 0);
-        for touch in &changed.touches {
+        for (touch, origin) in changed.touches_by_entry() {
             if touch.entity == self.kind && self.reads_kind(state, touch.kind) {
                 let slot = touch.slot as usize;
                 let key = || state.features().key(touch.entity, slot);
@@ -139,6 +139,7 @@ impl Job {
                     key,
                     touch.is_live,
                     Some(touch.at_us).filter(|at_us| *at_us > now_us),
+                    Some(origin).filter(|_| touch.is_live),
                 );
                 loaded += usize::from(!touch.is_live);
             }

@@ -3,6 +3,7 @@
 
 use crate::{Loaded, Serving};
 use bytes::Bytes;
+use metrics::Origin;
 use replica::{InputFeed, Replica};
 use schema::{EntityKind, Severity};
 use scores::{EntityScore, ScoreAlert, ScoreBatch};
@@ -22,14 +23,17 @@ pub(super) struct Outbox {
     kind: EntityKind,
     level: Level,
     /// One batch for each version that has scores to send.
-    open: Vec<ScoreBatch>,
-    closed: Vec<ScoreBatch>,
+    open: Vec<Unsent>,
+    closed: Vec<Unsent>,
     send_by: Option<Instant>,
     /// The newest uncommitted score of each entity, with its version and the index that it read.
     uncommitted: HashMap<String, (Arc<Loaded>, f32, u64)>,
     in_flight: usize,
     receipts: (mpsc::Sender<Receipt>, mpsc::Receiver<Receipt>),
 }
+
+/// A batch, and for each of its scores the event that caused it.
+type Unsent = (ScoreBatch, Vec<Option<Origin>>);
 
 /// The entities of a committed command, each with the index that its score read.
 type Receipt = Vec<(String, u64)>;
@@ -75,13 +79,15 @@ impl Outbox {
         mut score: EntityScore,
         reasons: &[(String, f64, f64)],
         within: Duration,
+        origin: Option<Origin>,
     ) {
-        let at = self.open.iter().position(|batch| batch.version == model.version());
+        let at = self.open.iter().position(|(batch, _)| batch.version == model.version());
         let at = at.unwrap_or_else(|| {
-            self.open.push(empty_batch(model, self.kind));
+            self.open.push((empty_batch(model, self.kind), Vec::new()));
             self.open.len() - 1
         });
-        let batch = &mut self.open[at];
+        let (batch, origins) = &mut self.open[at];
+        origins.push(origin);
         score.band = batch.name_id(model.manifest().band(score.score.into()).unwrap_or_default());
         score.reasons = reasons
             .iter()
@@ -95,11 +101,11 @@ impl Outbox {
 
     /// Closes the open batches and adds their regions, if they are full, overdue, or wanted `at_once`.
     pub(super) fn close(&mut self, state: &State, at_once: bool) {
-        let is_full = self.open.iter().any(|batch| batch.scores.len() >= SCORES_PER_COMMAND);
+        let is_full = self.open.iter().any(|(batch, _)| batch.scores.len() >= SCORES_PER_COMMAND);
         if self.send_by.take_if(|by| at_once || is_full || *by <= Instant::now()).is_none() {
             return;
         }
-        for score in self.open.iter_mut().flat_map(|batch| &mut batch.scores) {
+        for score in self.open.iter_mut().flat_map(|(batch, _)| &mut batch.scores) {
             let region = state.entities().place(self.kind, &score.entity).region;
             score.region = region.unwrap_or_default().into();
         }
@@ -108,7 +114,7 @@ impl Outbox {
 
     /// Proposes the closed batches.
     pub(super) fn send(&mut self, serving: &Serving, feed: &Arc<InputFeed>) {
-        for batch in self.closed.drain(..) {
+        for (batch, origins) in self.closed.drain(..) {
             let (replica, feed) = (Arc::clone(&serving.replica), Arc::clone(feed));
             let receipts = self.receipts.0.clone();
             // The urgent lane overtakes, and overtaken scores would not be stored.
@@ -116,10 +122,19 @@ impl Outbox {
                 self.in_flight == 0 && batch.scores.iter().any(|score| score.finding.is_some());
             let receipt: Receipt =
                 batch.scores.iter().map(|it| (it.entity.clone(), it.read_index)).collect();
+            let (model, version) = (batch.model.clone(), batch.version.clone());
+            let found = batch.scores.iter().zip(&origins).filter(|(it, _)| it.finding.is_some());
+            let findings: Vec<_> =
+                found.filter_map(|(it, origin)| Some((it.entity.clone(), (*origin)?))).collect();
             let command = Bytes::from(serving.replica.encode(&command(batch, self.level)));
             self.in_flight += 1;
             tokio::spawn(async move {
-                commit(&replica, command, is_urgent).await;
+                if let Some(index) = commit(&replica, command, is_urgent).await {
+                    let pipeline = replica.machine().pipeline();
+                    pipeline.note_causes(index, findings);
+                    let origins = origins.into_iter().flatten().collect();
+                    pipeline.scored(&model, &version, origins, replica.raft().now_us());
+                }
                 drop(receipts.send(receipt));
                 feed.wake();
             });
@@ -142,17 +157,21 @@ impl Outbox {
 }
 
 /// Proposes a command until it is committed, or until another node leads and makes the scores again.
-async fn commit(replica: &Replica, command: Bytes, is_urgent: bool) {
+async fn commit(replica: &Replica, command: Bytes, is_urgent: bool) -> Option<u64> {
     while replica.raft().is_leader() {
         let outcome = if is_urgent {
             replica.propose_urgent(command.clone()).await
         } else {
             replica.propose_bytes(command.clone()).await
         };
-        let Err(error) = outcome else { return };
+        let error = match outcome {
+            Ok((index, _)) => return Some(index),
+            Err(error) => error,
+        };
         tracing::warn!(%error, "scores were not stored and are proposed again");
         tokio::time::sleep(RETRY_AFTER).await;
     }
+    None
 }
 
 fn empty_batch(model: &Loaded, entity_kind: EntityKind) -> ScoreBatch {

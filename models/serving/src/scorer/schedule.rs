@@ -4,6 +4,7 @@
 //! of entities.
 
 use super::policy::Causes;
+use metrics::Origin;
 use schema::Keyed;
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet, VecDeque};
@@ -36,6 +37,8 @@ pub(super) struct Due {
     pub tracked: Tracked,
     /// A score of it has waited for the minimum interval.
     pub was_held: bool,
+    /// The first live event that it has waited for.
+    pub origin: Option<Origin>,
     id: Option<usize>,
 }
 
@@ -44,7 +47,7 @@ pub(super) struct Schedule {
     entities: Keyed<Tracked>,
     /// The number in `entities` for each slot of the feature store, which spares an event the hashing of a key.
     by_slot: Vec<Option<u32>>,
-    events: VecDeque<u32>,
+    events: VecDeque<(u32, Option<Origin>)>,
     /// Events from clocks that run ahead, by the time from which they count, and whether they are live.
     ahead: BinaryHeap<Reverse<(i64, u32, bool)>>,
     rows: VecDeque<String>,
@@ -60,6 +63,7 @@ impl Schedule {
         key: impl FnOnce() -> &'a str,
         is_live: bool,
         ahead_us: Option<i64>,
+        origin: Option<Origin>,
     ) {
         if self.by_slot.len() <= slot {
             self.by_slot.resize(slot + 1, None);
@@ -68,13 +72,13 @@ impl Schedule {
         self.by_slot[slot] = id;
         let Some(id) = id else { return };
         self.ahead.extend(ahead_us.map(|at_us| Reverse((at_us, id, is_live))));
-        self.enqueue(id, is_live);
+        self.enqueue(id, is_live, origin);
     }
 
-    fn enqueue(&mut self, id: u32, is_live: bool) {
+    fn enqueue(&mut self, id: u32, is_live: bool, origin: Option<Origin>) {
         let Some(tracked) = self.entities.get_mut(id as usize) else { return };
         if tracked.events == Causes::NONE {
-            self.events.push_back(id);
+            self.events.push_back((id, origin));
         }
         tracked.events =
             tracked.events | if is_live { Causes::LIVE_EVENT } else { Causes::PAST_EVENT };
@@ -87,7 +91,7 @@ impl Schedule {
             && at_us <= now_us
         {
             self.ahead.pop();
-            self.enqueue(id, is_live);
+            self.enqueue(id, is_live, None);
         }
     }
 
@@ -111,13 +115,11 @@ impl Schedule {
 
     pub(super) fn next_by_event(&mut self) -> Option<Due> {
         loop {
-            let id = self.events.pop_front()? as usize;
+            let (id, origin) = self.events.pop_front()?;
+            let id = id as usize;
             if self.entities.get(id)?.events != Causes::NONE {
-                return Some(self.collect(
-                    self.entities.key(id).to_owned(),
-                    Some(id),
-                    Causes::NONE,
-                ));
+                let due = self.collect(self.entities.key(id).to_owned(), Some(id), Causes::NONE);
+                return Some(Due { origin, ..due });
             }
         }
     }
@@ -165,7 +167,7 @@ impl Schedule {
         let was_held = tracked.held != Causes::NONE;
         causes = causes | std::mem::take(&mut tracked.events) | std::mem::take(&mut tracked.held);
         tracked.due_us = 0;
-        Due { key, causes, tracked: *tracked, was_held, id }
+        Due { key, causes, tracked: *tracked, was_held, origin: None, id }
     }
 
     /// The entity's record, which is made if it has none.
@@ -205,10 +207,10 @@ mod tests {
     fn a_burst_is_one_turn_and_a_busy_entity_starves_nobody() {
         let mut schedule = Schedule::default();
         for (slot, key) in [(7, "a"), (2, "b"), (7, "a"), (7, "a")] {
-            schedule.touch(slot, || key, true, None);
+            schedule.touch(slot, || key, true, None, None);
         }
         assert_eq!(schedule.next_by_event().unwrap().key, "a");
-        schedule.touch(7, || "a", true, None);
+        schedule.touch(7, || "a", true, None, None);
         let rest: Vec<_> =
             std::iter::from_fn(|| schedule.next_by_event()).map(|due| due.key).collect();
         assert_eq!(rest, ["b", "a"]);
@@ -217,7 +219,7 @@ mod tests {
     #[test]
     fn a_sweep_takes_over_the_causes_of_an_entity_that_waits() {
         let mut schedule = Schedule::default();
-        schedule.touch(0, || "a", true, None);
+        schedule.touch(0, || "a", true, None, None);
         schedule.row_changed("a".to_owned());
         let due = schedule.take("a".to_owned(), Causes::RECOVERY);
         assert_eq!(due.causes, Causes::RECOVERY | Causes::LIVE_EVENT | Causes::ROW);
@@ -240,7 +242,7 @@ mod tests {
     #[test]
     fn an_event_ahead_of_the_log_is_scored_again_when_it_counts() {
         let mut schedule = Schedule::default();
-        schedule.touch(0, || "a", true, Some(20));
+        schedule.touch(0, || "a", true, Some(20), None);
         schedule.next_by_event().unwrap();
         schedule.advance(19);
         assert!(schedule.next_by_event().is_none());

@@ -4,6 +4,7 @@ use crate::access::machines::{self, Invitation};
 use crate::access::{Guard, first, uses};
 use crate::dead_letters::{self, DeadLetterQueue};
 use crate::limits::Limits;
+use crate::monitoring::{self, Monitor};
 use crate::{Config, Provider};
 use inference::Inference;
 use inference::caller::{anybody, within};
@@ -38,6 +39,7 @@ pub struct Doors {
     pub(crate) mqtt: Vec<Arc<Figure>>,
     pub(crate) sources: Vec<Arc<sources::Counters>>,
     pub(crate) notifier: Arc<Notifier>,
+    pub(crate) monitor: Monitor,
 }
 
 impl Doors {
@@ -75,6 +77,7 @@ impl Doors {
             limits: Limits::new(&config.limits),
             guard: Guard::new(config.security.clone(), provider, keys),
             dead_letters,
+            monitor: Monitor::default(),
             sources: config
                 .source_names()
                 .map(|name| Arc::new(sources::Counters::new(&name)))
@@ -88,6 +91,11 @@ impl Doors {
         tasks.push(tokio::spawn(dead_letters::record(Arc::clone(&doors), waiting)));
         tasks.extend(Arc::clone(&doors.notifier).spawn(doors.config.outbox.in_flight));
         tasks.push(tokio::spawn(served::run(Arc::clone(&doors.inference))));
+        tasks.push(tokio::spawn(monitoring::report_peers(Arc::clone(&doors))));
+        tasks.push(tokio::spawn(monitoring::sample(Arc::clone(&doors))));
+        if let Some(exporter) = doors.config.traces.clone() {
+            tasks.push(tokio::spawn(monitoring::traces::export(Arc::clone(&doors), exporter)));
+        }
         if !doors.guard.is_open() {
             tasks.push(tokio::spawn(within(anybody(), first::found(Arc::clone(&doors)))));
             tasks.push(tokio::spawn(

@@ -107,6 +107,7 @@ pub(crate) fn start(
         .layer(from_fn(gateway::gzip::compress))
         .layer(from_fn_with_state(Arc::clone(doors), cockpit::members::allow))
         .layer(DefaultBodyLimit::max(doors.config.limits.request_bytes))
+        .layer(from_fn_with_state(Arc::clone(doors), crate::monitoring::calls::count_http))
         .with_state(Arc::clone(doors))
         .into_make_service_with_connect_info::<v2::CameFrom>();
     tokio::spawn(async move {

@@ -2,6 +2,7 @@
 
 use crate::cluster::service::diverged_members;
 use crate::doors::Doors;
+use crate::monitoring::Facts;
 use metrics::Scrape;
 use raft::{Standing, Status};
 use replica::Writable;
@@ -11,6 +12,10 @@ pub(crate) fn text(doors: &Doors) -> String {
     let status = doors.replica.raft().status();
     node_metrics(doors, &status, &mut scrape);
     state_metrics(doors, &status, &mut scrape);
+    scrape.integer("hearth_build_info", &[env!("CARGO_PKG_VERSION"), doors.config.commit], 1);
+    Facts::gather(doors, &status).expose(&mut scrape);
+    doors.monitor.calls.expose(&mut scrape);
+    doors.replica.machine().pipeline().expose(&mut scrape);
     doors.replica.metrics().expose(&mut scrape);
     doors.replica.machine().freshness().expose(&mut scrape);
     serving::expose(&doors.serving, &mut scrape);
@@ -44,7 +49,6 @@ fn node_metrics(doors: &Doors, status: &Status, scrape: &mut Scrape) {
     put("hearth_takes_writes", (writable == Writable::All).into());
     put("hearth_takes_hazards", (!matches!(writable, Writable::Nothing(_))).into());
     put("hearth_quarantined", doors.replica.quarantined().is_some().into());
-    put("hearth_clock_off_microseconds", status.clock_off_us.unsigned_abs());
     put("hearth_term", status.term);
     put("hearth_last_log_index", status.last_log_index);
     put("hearth_committed_index", status.committed);
@@ -58,11 +62,6 @@ fn node_metrics(doors: &Doors, status: &Status, scrape: &mut Scrape) {
     put("hearth_inferences_waiting", doors.serving.admission.waiting() as u64);
     put("hearth_inferences_in_flight", doors.serving.admission.in_flight() as u64);
     put("hearth_lake_troubles", doors.lake.troubles() as u64);
-    if let Some(disk) = status.disk {
-        put("hearth_disk_free_bytes", disk.free);
-        put("hearth_disk_size_bytes", disk.size);
-        put("hearth_disk_reserve_bytes", disk.reserve);
-    }
 }
 
 fn state_metrics(doors: &Doors, status: &Status, scrape: &mut Scrape) {

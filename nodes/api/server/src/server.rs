@@ -101,7 +101,8 @@ pub async fn start(doors: &Arc<Doors>) -> Result<Servers, crate::Error> {
     let live = Arc::new(LiveTables::new(Arc::clone(doors)));
     let sql = flight::front(Arc::clone(doors.replica.warehouse()), live);
     let routes = Routes::new(flight::service_of(Arc::clone(&sql)));
-    let analysts = Services { doors: Arc::clone(doors), routes, inference: None };
+    let calls = Arc::clone(&doors.monitor.calls.flight);
+    let analysts = Services { doors: Arc::clone(doors), routes, inference: None, calls };
     // Both ports share what clients set up: traces, regions of shared memory.
     let inference = InferenceService::new(Arc::clone(&doors.inference));
     let services = services(doors, inference.clone()).await?;
@@ -210,5 +211,6 @@ async fn services(
         .add_service(compressed!(KindsServer::new(KindsService::new(shared()))))
         .add_service(compressed!(ViewsServer::new(ViewsService::new(asked()))))
         .add_service(limited);
-    Ok(Services { doors: shared(), routes, inference: Some(inference) })
+    let calls = Arc::clone(&doors.monitor.calls.grpc);
+    Ok(Services { doors: shared(), routes, inference: Some(inference), calls })
 }

@@ -17,6 +17,11 @@ pub struct Config {
     pub mqtt: Vec<Mqtt>,
     pub sources: sources::Sources,
     pub change_log: ChangeLog,
+    /// What the program was built from.
+    pub commit: &'static str,
+    /// The whole configuration, as a support bundle shows it.
+    pub redacted: String,
+    pub traces: Option<crate::TraceExporter>,
 }
 
 impl Config {

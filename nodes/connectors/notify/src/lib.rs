@@ -24,6 +24,7 @@ mod routing;
 mod settings;
 mod sms;
 mod text;
+mod timing;
 mod transport;
 mod webhook;
 
@@ -48,7 +49,7 @@ use settings::WEBHOOK;
 use state::Command;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::{Duration, Instant};
 use text::Content;
 use tokio::sync::watch;
@@ -72,6 +73,7 @@ pub struct Notifier {
     routed: watch::Sender<()>,
     /// A copy of [`routing::is_active`] for callers that hold the lock on the state.
     is_routing: AtomicBool,
+    last_loss_us: AtomicI64,
 }
 
 impl Notifier {
@@ -83,6 +85,7 @@ impl Notifier {
             hold,
             routed: watch::Sender::new(()),
             is_routing: AtomicBool::new(false),
+            last_loss_us: AtomicI64::new(0),
         }
     }
 
@@ -97,6 +100,11 @@ impl Notifier {
         }
         tasks.push(tokio::spawn(peers::follow(self)));
         tasks
+    }
+
+    /// When this node, as the leader, last saw that a notice was given up.
+    pub fn last_loss_us(&self) -> Option<i64> {
+        Some(self.last_loss_us.load(Ordering::Relaxed)).filter(|at_us| *at_us != 0)
     }
 
     pub fn may_send(&self) -> bool {
@@ -227,9 +235,11 @@ async fn deliver(
     } else {
         Vec::new()
     };
-    let sender = Arc::clone(&notifier);
-    let sent = tokio::task::spawn_blocking(move || sender.send(&channel, &notice, &revealed)).await;
+    let (sender, by, what) = (Arc::clone(&notifier), Arc::clone(&channel), Arc::clone(&notice));
+    let sent = tokio::task::spawn_blocking(move || sender.send(&by, &what, &revealed)).await;
     let sent = sent.unwrap_or_else(|error| Err(Failure::new(error.to_string())));
+    let ended_us = notifier.replica.raft().now_us();
+    let timing = timing::Timing { ended_us, attempt, is_delivered: sent.is_ok() };
     let mut next = Attempt { notice_id: notice_id.clone(), ..Attempt::default() };
     let record = |provider_id, error| {
         Command::RecordDeliveries(vec![Delivery {
@@ -257,9 +267,8 @@ async fn deliver(
                 "a notice was not delivered"
             );
             let delivering = notifier.replica.machine().read().cases().casework.linkage.delivering;
-            let now_us = notifier.replica.raft().now_us();
-            let is_written = plan(&mut next, &failure, &delivering, (attempt, unwritten), now_us);
-            if !is_written {
+            if !plan(&mut next, &failure, &delivering, (attempt, unwritten), ended_us) {
+                timing.record(&notifier.replica, &channel.name, &notice);
                 return next;
             }
             record(None, failure.said)
@@ -268,6 +277,8 @@ async fn deliver(
     if let Err(error) = notifier.replica.propose(&command).await {
         tracing::warn!(notice_id, %error, "the outcome of a notice was not committed");
     }
+    // By now the scorer has noted which event is behind a case that it opened.
+    timing.record(&notifier.replica, &channel.name, &notice);
     next
 }
 
@@ -314,6 +325,7 @@ impl Watcher {
             (outbox.dead + outbox.refused, outbox.len())
         };
         if self.lost.is_some_and(|before| before < lost) {
+            notifier.last_loss_us.store(notifier.replica.raft().now_us(), Ordering::Relaxed);
             tracing::error!(
                 lost,
                 "a notice, or its copy for one channel, is given up: see the table notice, state dead or refused"

@@ -88,6 +88,11 @@ impl Guard {
         acceptor.map(Arc::new).map_err(|error| crate::Error::Start(error.to_string()))
     }
 
+    /// The kind of each certificate that a person must renew, and its expiry in Unix seconds.
+    pub(crate) fn certificate_expiries(&self) -> Vec<(&'static str, i64)> {
+        self.credentials.iter().flat_map(|credentials| credentials.expiries()).collect()
+    }
+
     /// The provider that a secret would be of, if it has the form of an ID token.
     fn provider_of(&self, secret: &str) -> Option<&Provider> {
         self.provider
@@ -204,7 +209,8 @@ fn node_of(doors: &Doors, call: &str, end: &End) -> Option<u64> {
     let raft::Status { members, left_ids, .. } = doors.replica.raft().status();
     // A machine that loses its disk a second time asks under an id that has left. With the cluster's own
     // authority it could make a certificate for any id, so this opens nothing to it.
-    let may_rejoin = doors.guard.security.site.is_none() && REJOINING.contains(&call);
+    let may_rejoin =
+        doors.guard.credentials.as_ref()?.has_own_authority() && REJOINING.contains(&call);
     let former = left_ids.into_iter().filter(|_| may_rejoin);
     // Before a cluster is founded its members are known from the configuration alone.
     let configured = doors.replica.settings().cluster.members.iter().map(|member| member.id);

@@ -4,6 +4,7 @@ use super::alarms::{Alarms, denies_replay};
 use super::notes;
 use crate::doors::Doors;
 use crate::limits::byte_budget::{SMALL_BYTES, Taken};
+use crate::monitoring::traces;
 use access::{Area, Caller};
 use config::Limits;
 use futures::stream::{BoxStream, StreamExt as _};
@@ -11,6 +12,7 @@ use inference::caller::{current, within};
 use inference::reading::APPLY_WITHIN;
 use inference::status::{from_raft, from_refusal, over_limit};
 use inference::write_scope::{covers_device, outside};
+use metrics::{Stage, TraceParent};
 use proto::SentEvents;
 use proto::hearth::{AppendResponse, Rejection};
 use proto::json::event as event_json;
@@ -46,8 +48,9 @@ impl Events for EventsService {
         &self,
         request: Request<SentEvents>,
     ) -> Result<Response<AppendResponse>, Status> {
+        let parent = traces::parent(request.metadata().as_ref());
         let admitted = admit_sent(&self.doors, request.into_inner(), Door::Grpc).await?;
-        admitted.commit(&self.doors).await.map(Response::new)
+        admitted.commit(&self.doors, parent).await.map(Response::new)
     }
 
     type StreamStream = BoxStream<'static, Result<AppendResponse, Status>>;
@@ -58,7 +61,7 @@ impl Events for EventsService {
     ) -> Result<Response<Self::StreamStream>, Status> {
         let doors = Arc::clone(&self.doors);
         let (reader, writer) = (Arc::clone(&doors), doors);
-        let caller = current();
+        let (caller, parent) = (current(), traces::parent(request.metadata().as_ref()));
         let answers = request
             .into_inner()
             // A stream waits for room and reads nothing meanwhile: its sender has to wait.
@@ -75,7 +78,7 @@ impl Events for EventsService {
             })
             .map(move |admitted| {
                 let doors = Arc::clone(&writer);
-                async move { admitted?.commit(&doors).await }
+                async move { admitted?.commit(&doors, parent).await }
             })
             .buffered(STREAM_IN_FLIGHT);
         Ok(Response::new(answers.boxed()))
@@ -104,11 +107,12 @@ impl Door {
 pub(super) async fn append_posted(
     doors: &Doors,
     events: Vec<Event>,
+    parent: Option<TraceParent>,
 ) -> Result<AppendResponse, Status> {
     let begun = Instant::now();
     let checked = check(events.iter().map(EventRef::from).collect(), doors, Door::Http);
     drop(events);
-    admit(doors, (begun, String::new()), checked, Door::Http).await?.commit(doors).await
+    admit(doors, (begun, String::new()), checked, Door::Http).await?.commit(doors, parent).await
 }
 
 /// A batch that was checked and has its room on the way into the log.
@@ -156,7 +160,11 @@ async fn admit(
 }
 
 impl Admitted {
-    async fn commit(self, doors: &Doors) -> Result<AppendResponse, Status> {
+    async fn commit(
+        self,
+        doors: &Doors,
+        caller: Option<TraceParent>,
+    ) -> Result<AppendResponse, Status> {
         let Self { begun, request_id, checked, _taken } = self;
         let paging_age_us = doors.replica.machine().paging_age_us();
         let Checked { command, is_critical, rejected, too_old, remarks } = checked;
@@ -190,6 +198,12 @@ impl Admitted {
         if let Some(counts) = IngestCounts::of(&reply) {
             count_visible(doors, begun, log_index, counts.accepted);
             doors.replica.metrics().ingested(&counts);
+            if counts.accepted > 0 {
+                let now_us = replica::clock::now_us();
+                let begun_us = now_us - begun.elapsed().as_micros() as i64;
+                let stage = Stage::Ingest { events: counts.accepted, caller };
+                doors.replica.machine().pipeline().span(log_index, begun_us, now_us, stage);
+            }
             return Ok(answer(log_index, counts));
         }
         match reply {

@@ -83,7 +83,7 @@ pub(crate) async fn events(
         let said = format!("a request may hold {most} events, this one has {}", events.len());
         return too_large(&format!("{said}: send it in parts"));
     }
-    match append_posted(&doors, events).await {
+    match append_posted(&doors, events, crate::monitoring::traces::parent(&posted.headers)).await {
         Ok(answer) => axum::Json(accepted(answer, &positions, bad)).into_response(),
         Err(status) => refuse(&status),
     }
@@ -96,7 +96,7 @@ async fn take_only_alarms(doors: &Doors, events: &[Event], reason: &str) -> Stat
     if alarms.is_empty() {
         return Status::invalid_argument(reason);
     }
-    match append_posted(doors, alarms).await {
+    match append_posted(doors, alarms, None).await {
         Ok(answer) if answer.accepted + answer.duplicates == 0 => Status::invalid_argument(reason),
         Ok(_) => Status::invalid_argument(format!("{reason}; only the body's alarms were taken")),
         Err(status) => status,

@@ -13,7 +13,7 @@ pub(super) const PACKAGE: &str = "hearth.v1";
 pub(super) const JSON: &str = "application/json";
 pub(super) const NDJSON: &str = "application/x-ndjson";
 
-pub(super) static PROTOCOL: LazyLock<DescriptorPool> =
+pub(crate) static PROTOCOL: LazyLock<DescriptorPool> =
     LazyLock::new(|| DescriptorPool::decode(proto::DESCRIPTORS).unwrap_or_default());
 
 pub(super) fn internal(error: impl std::fmt::Display) -> Status {

@@ -10,6 +10,7 @@ use crate::compression::answer_as_asked;
 use crate::doors::Doors;
 use crate::limits::byte_budget::SMALL_BYTES;
 use crate::limits::connections::{Connection, Ends, Port};
+use crate::monitoring::calls::PortCalls;
 use axum::serve::Listener as _;
 use futures::FutureExt as _;
 use http::HeaderValue;
@@ -53,6 +54,7 @@ pub(super) struct Services {
     pub(super) routes: Routes,
     /// One of the routes, which a [`plain`] call of [`INFER`] reaches directly.
     pub(super) inference: Option<InferenceService>,
+    pub(super) calls: Arc<PortCalls>,
 }
 
 /// Serves until it is stopped, and then until the calls under way have ended. Dropped, it closes all connections.
@@ -122,6 +124,7 @@ struct Line {
 
 impl Line {
     async fn answer(self: Arc<Self>, call: Call) -> Answer {
+        let timer = self.services.calls.begin_grpc(call.uri().path());
         let timeout = call.headers().get(deadline::HEADER);
         let deadline = timeout.and_then(|timeout| deadline::after(timeout.to_str().ok()?));
         let may_stream = call.uri().path() != INFER;
@@ -136,7 +139,7 @@ impl Line {
             },
             None => admitted.await,
         };
-        say_shortly(say_exhausted(answer.unwrap_or_else(Status::into_http)))
+        timer.until_status(say_shortly(say_exhausted(answer.unwrap_or_else(Status::into_http))))
     }
 
     /// Finds out who calls, and lets in who may.
@@ -172,7 +175,7 @@ impl Line {
     }
 
     async fn hand_on(&self, mut call: Call, permit: Permit) -> Result<Answer, Status> {
-        let Services { doors, routes, inference } = &*self.services;
+        let Services { doors, routes, inference, .. } = &*self.services;
         if let Some(inference) = inference.as_ref().filter(|_| call.uri().path() == INFER) {
             let most = SMALL_BYTES.min(doors.config.limits.request_bytes);
             if let Some(message) = plain::read(&mut call, most).await {

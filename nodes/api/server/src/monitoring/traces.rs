@@ -1,0 +1,148 @@
+//! Sends the sampled spans to an OpenTelemetry collector, by OTLP over HTTP in its JSON encoding.
+
+use crate::doors::Doors;
+use metrics::{Span, Stage, TraceParent};
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+const EXPORT_EVERY: Duration = Duration::from_secs(1);
+const EXPORT_WITHIN: Duration = Duration::from_secs(10);
+const COMPLAIN_EVERY: Duration = Duration::from_mins(1);
+/// Values of OTLP's `SpanKind` and `StatusCode`.
+const INTERNAL: u8 = 1;
+const SERVER: u8 = 2;
+const CLIENT: u8 = 3;
+const ERROR: u8 = 2;
+
+#[derive(Clone, Debug)]
+pub struct TraceExporter {
+    agent: ureq::Agent,
+    url: String,
+    ratio: f64,
+}
+
+impl TraceExporter {
+    /// `None` if traces are off.
+    pub fn configured(telemetry: &config::Telemetry) -> Result<Option<Self>, String> {
+        let Some(url) = telemetry.traces_url.clone() else { return Ok(None) };
+        let agent = outgoing::agent(telemetry.traces_ca_file.as_deref(), EXPORT_WITHIN);
+        let agent = agent.map_err(|why| format!("telemetry.traces_ca_file {why}"))?;
+        Ok(Some(Self { agent, url, ratio: telemetry.traces_ratio }))
+    }
+
+    fn post(&self, body: &str) -> Result<(), String> {
+        let request = self.agent.post(&self.url).header("content-type", "application/json");
+        let status = request.send(body).map_err(|error| error.to_string())?.status();
+        if status.is_success() { Ok(()) } else { Err(format!("the receiver answers {status}")) }
+    }
+}
+
+/// The sampled trace that a request says it belongs to.
+pub(crate) fn parent(headers: &http::HeaderMap) -> Option<TraceParent> {
+    TraceParent::parse(headers.get("traceparent")?.to_str().ok()?)
+}
+
+/// Spans that the receiver does not take are dropped and counted.
+pub(crate) async fn export(doors: Arc<Doors>, exporter: TraceExporter) {
+    let pipeline = doors.replica.machine().pipeline();
+    pipeline.start_tracing(exporter.ratio);
+    let mut complained: Option<Instant> = None;
+    loop {
+        tokio::time::sleep(EXPORT_EVERY).await;
+        let mut spans = pipeline.take_spans();
+        // Every node applies an entry, and a trace has one root.
+        let is_leader = doors.replica.raft().is_leader();
+        spans.retain(|span| is_leader || !matches!(span.stage, Stage::Commit { .. }));
+        if spans.is_empty() {
+            continue;
+        }
+        let (count, doors, exporter) = (spans.len(), Arc::clone(&doors), exporter.clone());
+        let sent = tokio::task::spawn_blocking(move || exporter.post(&request(&doors, &spans)));
+        let sent = sent.await.unwrap_or_else(|error| Err(error.to_string()));
+        pipeline.count_export(count, sent.is_ok());
+        if let Err(error) = sent
+            && complained.is_none_or(|at| at.elapsed() >= COMPLAIN_EVERY)
+        {
+            complained = Some(Instant::now());
+            tracing::warn!(error, "spans were not exported");
+        }
+    }
+}
+
+/// An `ExportTraceServiceRequest`.
+fn request(doors: &Doors, spans: &[Span]) -> String {
+    let replica = &doors.replica;
+    let identity = replica.raft().status().identity.unwrap_or_default();
+    let history = replica.raft().restores().history();
+    let cluster = format!("{} {identity} {history}", replica.settings().node.cluster_id);
+    let spans: Vec<Value> = spans.iter().flat_map(|span| encode(doors, &cluster, span)).collect();
+    let resource = [
+        text("service.name", "hearth"),
+        text("service.namespace", replica.group()),
+        text("service.instance.id", &replica.id().to_string()),
+        text("service.version", env!("CARGO_PKG_VERSION")),
+    ];
+    let scope = json!({ "scope": { "name": "hearth" }, "spans": spans });
+    json!({ "resourceSpans": [{ "resource": { "attributes": resource }, "scopeSpans": [scope] }] })
+        .to_string()
+}
+
+fn text(key: &str, value: &str) -> Value {
+    json!({ "key": key, "value": { "stringValue": value } })
+}
+
+fn integer(key: &str, value: impl Into<u64>) -> Value {
+    json!({ "key": key, "value": { "intValue": value.into().to_string() } })
+}
+
+/// A trace id and a span id that follow from a text.
+fn ids(seed: &str) -> (String, String) {
+    let digest = Sha256::digest(seed);
+    (schema::hex::encode(&digest[..16]), schema::hex::encode(&digest[16..24]))
+}
+
+/// The span in the trace of its entry, if that is sampled, and in its caller's trace. The two link to each other.
+fn encode(doors: &Doors, cluster: &str, span: &Span) -> Vec<Value> {
+    let (trace_id, root_id) = ids(&format!("{cluster} {}", span.index));
+    let (name, kind, mut attributes) = match &span.stage {
+        Stage::Ingest { events, .. } => ("ingest", SERVER, vec![integer("hearth.events", *events)]),
+        Stage::Commit { events } => ("event", INTERNAL, vec![integer("hearth.events", *events)]),
+        Stage::Score { model, version } => {
+            ("score", INTERNAL, vec![text("hearth.model", model), text("hearth.version", version)])
+        }
+        Stage::Notice { channel, attempt, .. } => {
+            let attempt = integer("hearth.attempt", *attempt);
+            ("notice", CLIENT, vec![text("hearth.channel", channel), attempt])
+        }
+    };
+    attributes.push(integer("hearth.log_index", span.index));
+    let span_id = ids(&doors.replica.fresh_id("span")).1;
+    let mut own = json!({
+        "traceId": trace_id, "spanId": span_id, "parentSpanId": root_id, "name": name, "kind": kind,
+        "startTimeUnixNano": format!("{}000", span.start_us),
+        "endTimeUnixNano": format!("{}000", span.end_us),
+        "attributes": attributes,
+    });
+    match span.stage {
+        Stage::Commit { .. } => {
+            own["spanId"] = json!(root_id);
+            own["parentSpanId"] = json!("");
+        }
+        Stage::Notice { is_delivered: false, .. } => own["status"] = json!({ "code": ERROR }),
+        Stage::Ingest { caller: Some(caller), .. } => {
+            let mut callers = own.clone();
+            callers["traceId"] = json!(format!("{:032x}", caller.trace_id));
+            callers["parentSpanId"] = json!(format!("{:016x}", caller.span_id));
+            if !doors.replica.machine().pipeline().is_sampled(span.index) {
+                return vec![callers];
+            }
+            callers["links"] = json!([{ "traceId": trace_id, "spanId": root_id }]);
+            own["links"] = json!([{ "traceId": callers["traceId"], "spanId": span_id }]);
+            return vec![own, callers];
+        }
+        _ => {}
+    }
+    vec![own]
+}
