@@ -12,6 +12,16 @@ pub const FIRST_PASSWORD: &str = "first-password";
 pub const JOINING: &str = "joining";
 /// In the data folder from `hearth new` until the cluster is founded.
 pub const FOUNDING: &str = "founding";
+/// The log without personal data. When it is full, `.before` is appended to its name and a new one begins.
+pub const SUPPORT_LOG: &str = "support.log";
+pub const SUPPORT_LOG_BYTES: u64 = 500_000;
+
+/// The lines of [`SUPPORT_LOG`], the oldest first.
+pub fn support_log(dir: &Path) -> String {
+    let read = |name: String| std::fs::read(dir.join(name)).unwrap_or_default();
+    let bytes = [format!("{SUPPORT_LOG}.before"), SUPPORT_LOG.to_owned()].map(read).concat();
+    String::from_utf8_lossy(&bytes).into_owned()
+}
 
 /// Lets the next start of a sole member found a cluster at once.
 pub fn allow_founding(dir: &Path) -> std::io::Result<()> {

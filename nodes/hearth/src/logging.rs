@@ -1,5 +1,8 @@
 //! The log of this process, and what of it can be changed while it runs.
 
+mod lines;
+pub(crate) mod support;
+
 use chrono::Utc;
 use inference::logging::{Change, Format, Switches};
 use parking_lot::Mutex;
@@ -53,15 +56,17 @@ static FILE: Mutex<Option<LogFile>> = Mutex::new(None);
     clippy::disallowed_methods,
     reason = "the variable that every program with this log reads"
 )]
-pub(crate) fn start() {
+pub(crate) fn start(is_json: bool) {
     let usual = std::env::var("RUST_LOG")
         .ok()
         .filter(|text| EnvFilter::try_new(text).is_ok())
         .map_or_else(|| USUAL.to_owned(), |text| by_crate(&text));
     let (filter, handle) = Reload::new(Levels::new(&usual, &Switches::default()));
+    let text = tracing_subscriber::fmt::format().with_timer(Clock);
+    let shows_peer_failures = usual != USUAL && usual.contains("openraft");
     let lines = tracing_subscriber::fmt::layer()
         .with_ansi(false)
-        .with_timer(Clock)
+        .event_format(lines::Lines { text, is_json, shows_peer_failures })
         .with_writer(|| Sink)
         .with_filter(filter);
     if tracing_subscriber::registry().with(lines).try_init().is_ok() {
@@ -237,6 +242,7 @@ struct LogFile {
     path: PathBuf,
     file: File,
     bytes: u64,
+    bytes_max: u64,
 }
 
 impl LogFile {
@@ -253,23 +259,23 @@ impl LogFile {
         let folder = folder.join("logs");
         let open = || {
             std::fs::create_dir_all(&folder)?;
-            Self::open(folder.join(name))
+            Self::open(folder.join(name), FILE_BYTES_MAX)
         };
         open().map(Some).map_err(|error: io::Error| format!("log setting log_file: {error}"))
     }
 
-    fn open(path: PathBuf) -> io::Result<Self> {
-        let file = File::options().create(true).append(true).open(&path)?;
+    fn open(path: PathBuf, bytes_max: u64) -> io::Result<Self> {
+        let file = encryption::private_file().create(true).append(true).open(&path)?;
         let bytes = file.metadata()?.len();
-        Ok(Self { path, file, bytes })
+        Ok(Self { path, file, bytes, bytes_max })
     }
 
     fn write(&mut self, line: &[u8]) -> io::Result<()> {
-        if self.bytes >= FILE_BYTES_MAX {
+        if self.bytes >= self.bytes_max {
             let mut before = self.path.clone().into_os_string();
             before.push(".before");
             std::fs::rename(&self.path, before)?;
-            *self = Self::open(self.path.clone())?;
+            *self = Self::open(self.path.clone(), self.bytes_max)?;
         }
         self.file.write_all(line)?;
         self.bytes += line.len() as u64;
