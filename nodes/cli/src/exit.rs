@@ -7,6 +7,8 @@ use warehouse::{FileError, FileFault};
 
 /// The command succeeded, or a node was asked to stop.
 pub const DONE: i32 = 0;
+/// `hearth doctor` found something that needs attention.
+pub const FINDINGS: i32 = 1;
 /// Wrong usage or configuration. Do not restart a node until its file is corrected.
 pub const USAGE: i32 = 2;
 /// The request was refused or its object was not found, or a node cannot start.

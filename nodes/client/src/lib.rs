@@ -225,11 +225,23 @@ impl Client {
     where
         F: Future<Output = Result<T, Status>>,
     {
+        self.call_once_within(CONNECT, call).await
+    }
+
+    /// [`Client::call_once`] with another deadline.
+    pub async fn call_once_within<T, F>(
+        &self,
+        deadline: Duration,
+        call: impl FnOnce(Channel) -> F,
+    ) -> Result<T, ClientError>
+    where
+        F: Future<Output = Result<T, Status>>,
+    {
         let Some(channel) = self.channels.first() else {
             return Err(ClientError::Address(String::new()));
         };
         let begun = Instant::now();
-        match tokio::time::timeout(CONNECT, call(channel.clone())).await {
+        match tokio::time::timeout(deadline, call(channel.clone())).await {
             Ok(outcome) => outcome.map_err(|status| ClientError::Refused(Box::new(status))),
             Err(_) => Err(self.unavailable("no answer".to_owned(), begun)),
         }

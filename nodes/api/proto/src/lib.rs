@@ -2,6 +2,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "a test may stop at once"))]
 
 mod event;
+mod finding;
 mod generated;
 pub mod json;
 mod permit;

@@ -35,6 +35,10 @@ impl Figure {
         Self { name: name.to_owned(), ..Self::default() }
     }
 
+    pub fn is_connected(&self) -> bool {
+        self.connected.load(Ordering::Relaxed) > 0
+    }
+
     pub fn expose(&self, scrape: &mut Scrape) {
         for (name, value) in [
             ("hearth_mqtt_connected", &self.connected),

@@ -104,8 +104,8 @@ async fn a_node_without_a_majority_says_so_everywhere() {
         // Since when a node is away is known by whoever has heard of it.
         for node in &cluster.nodes {
             let well =
-                async || status(&node.member.grpc).await.1.starts_with("all is well: 3 of 3");
-            within(BACK_WITHIN, "all is well", async || well().await.then_some(())).await;
+                async || status(&node.member.grpc).await.1.starts_with("3 of 3 nodes are up");
+            within(BACK_WITHIN, "all are up", async || well().await.then_some(())).await;
         }
         let leader = cluster.leader().await;
         let kept = if keeps_leader { leader } else { cluster.follower().await };
@@ -126,8 +126,8 @@ async fn a_node_without_a_majority_says_so_everywhere() {
         }
         cluster.nodes[gone[1]].start();
         ready(&cluster, gone[1]).await;
-        let well = async || status(&cluster.addresses()).await.1.starts_with("all is well: 3 of 3");
-        within(BACK_WITHIN, "all is well", async || well().await.then_some(())).await;
+        let well = async || status(&cluster.addresses()).await.1.starts_with("3 of 3 nodes are up");
+        within(BACK_WITHIN, "all are up", async || well().await.then_some(())).await;
     }
 }
 
@@ -141,5 +141,6 @@ async fn one_node_by_itself_is_its_own_majority() {
     }
     assert_eq!(cluster.nodes[0].metric("hearth_has_majority").await, 1);
     let (code, first, _) = status(&cluster.addresses()).await;
-    assert_eq!((code, first.as_str()), (Some(0), "all is well: the only node is up, node 1 leads"));
+    assert_eq!(code, Some(0));
+    assert!(first.starts_with("the only node is up, node 1 leads; but "), "{first}");
 }

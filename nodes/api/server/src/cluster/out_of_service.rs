@@ -5,8 +5,12 @@ use inference::out_of_service;
 use tonic::Status;
 
 /// What is answered in any case.
-const ALWAYS: [&str; 3] =
-    ["/hearth.v1.Cluster/Status", "/grpc.health.v1.Health/", "/grpc.reflection."];
+const ALWAYS: [&str; 4] = [
+    "/hearth.v1.Cluster/Status",
+    "/hearth.v1.Cluster/Diagnose",
+    "/grpc.health.v1.Health/",
+    "/grpc.reflection.",
+];
 
 pub(crate) fn check_in_service(doors: &Doors, path: &str) -> Result<(), Status> {
     match doors.replica.quarantined() {
