@@ -192,3 +192,115 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: {{ $labels.model }} scores other people than it learnt from ({{ $labels.feature }})"
           description: "First see whether a department's data changed: `hearth feed list`. If the people did, train anew: docs/concepts/model-monitoring.md."
+
+      - alert: HearthDiskFilling
+        expr: hearth_disk_full_timestamp_seconds - time() < 30 * 86400
+        for: 10m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the disk of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}"
+          description: "First run `hearth doctor`, which gives the day for each node. Enlarge the disks, or move closed months to the lake."
+
+      - alert: HearthFlushSlow
+        expr: histogram_quantile(0.99, sum by (group, instance, le) (rate(hearth_log_flush_seconds_bucket[10m]))) > 0.5
+        for: 10m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the slowest flushes of {{ $labels.instance }} take {{ $value | humanizeDuration }}"
+          description: "First check its disk with `iostat -x`. The log needs an SSD of its own."
+
+      - alert: HearthFlushHangs
+        expr: hearth_log_flush_pending_seconds > 2
+        for: 1m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: a flush of {{ $labels.instance }} has hung for {{ $value | humanizeDuration }}"
+          description: "First read the kernel's log of that machine. Its disk may be failing."
+
+      - alert: HearthMemoryLow
+        expr: hearth_memory_resident_bytes > 0.9 * hearth_memory_limit_bytes
+        for: 10m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: {{ $labels.instance }} is running out of memory"
+          description: "First stop other programs there, or lower `limits.warehouse_mib`. Then add memory."
+
+      - alert: HearthDescriptorsLow
+        expr: hearth_descriptors_open > 0.9 * hearth_descriptors_limit
+        for: 5m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: {{ $labels.instance }} is running out of file descriptors"
+          description: "First look for a client that leaves connections open (`ss -tn`). If there is none, raise `LimitNOFILE`."
+
+      - alert: HearthCallsFail
+        expr: >-
+          sum by (group, call) (rate(hearth_calls_total{call!~"unknown|GET /readyz",status=~"Unknown|Internal|Unavailable|DataLoss|DeadlineExceeded|ResourceExhausted|429|500|503|504"}[10m]))
+          / sum by (group, call) (rate(hearth_calls_total[10m])) > 0.05
+        for: 15m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: {{ $value | humanizePercentage }} of the calls {{ $labels.call }} fail"
+          description: "First run `hearth doctor`. The callers' errors name the cause."
+
+      - alert: HearthScoresSlow
+        expr: histogram_quantile(0.99, sum by (group, le) (rate(hearth_event_to_score_seconds_bucket[10m]))) > 2.5
+        for: 15m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the slowest scores come {{ $value | humanizeDuration }} after their events"
+          description: "First look at the leader's processors, and at models that were activated lately."
+
+      - alert: HearthNoticesSlow
+        expr: histogram_quantile(0.99, sum by (group, le) (rate(hearth_event_to_notice_seconds_bucket[10m]))) > 10
+        for: 10m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the slowest notices arrive {{ $value | humanizeDuration }} after their events"
+          description: "First run `hearth doctor`, which names a failing channel. Then check the response time of its receiver."
+
+      - alert: HearthNoBackups
+        expr: min by (group) (hearth_backup_configured) == 0
+        for: 1h
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: a node has no destination for backups"
+          description: "First set `backup.dir` or `backup.bucket` on every node: docs/how-to/back-up-and-restore.md."
+
+      - alert: HearthBackupLate
+        expr: max by (group, task) (time() - hearth_backup_success_timestamp_seconds - hearth_backup_late_after_seconds) > 0
+        for: 30m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the backup task {{ $labels.task }} is late"
+          description: "First run `hearth doctor`, and check that the destination is reachable and has space."
+
+      - alert: HearthBackupFails
+        expr: max by (group, task) (hearth_backup_failing) == 1
+        for: 5m
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the backup task {{ $labels.task }} fails"
+          description: "First run `hearth doctor`, which shows the error."
+
+      - alert: HearthCertificateExpires
+        expr: min by (group, certificate) (hearth_certificate_expiry_timestamp_seconds) - time() < 30 * 86400
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the {{ $labels.certificate }} certificate expires in {{ $value | humanizeDuration }}"
+          description: "First run `hearth doctor`, which names the nodes and says how to renew it."
+
+      - alert: HearthTokenExpires
+        expr: min by (group, token) (hearth_token_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the token {{ $labels.token }} expires in {{ $value | humanizeDuration }}"
+          description: "First find its account with `hearth account tokens`. Issue a new token, and revoke this one with `hearth account end`."
+
+      - alert: HearthVersionsDiffer
+        expr: count by (group) (count by (group, version, commit) (hearth_build_info)) > 1
+        for: 1h
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: the nodes run different programs"
+          description: "First run `hearth doctor`, which lists them, and complete the upgrade."

@@ -13,6 +13,14 @@ DASHBOARD = REPOSITORY / "deploy/dashboards/hearth.json"
 NODE = 'group="a",instance="1"'
 BROKER = 'group="a",broker="b"'
 MINUTES = 90
+DAY = 86_400
+
+
+def slow(histogram: str, limit: float, next_bound: float) -> list[tuple[str, str, str]]:
+    """A tenth of the observations is over the limit, or one in a thousand."""
+    return [(f'{histogram}_bucket{{{NODE},le="{bound}"}}', f"0+{within}x90", f"0+{usually}x90")
+            for bound, within, usually in ((limit, 900, 999), (next_bound, 1000, 1000), ("+Inf", 1000, 1000))]
+
 
 # For each alert: a series, how it goes when the alert has to fire, and how it goes on a day without trouble.
 SIGNS: dict[str, list[tuple[str, str, str]]] = {
@@ -65,6 +73,43 @@ SIGNS: dict[str, list[tuple[str, str, str]]] = {
         (f'hearth_model_state{{{NODE},model="m",version="1",state="active"}}', "1x90", "0x90"),
     ],
     "HearthModelDrift": [(f'hearth_model_drift_psi{{{NODE},model="m",version="1",feature="age"}}', "0.4x90", "0.1x90")],
+    "HearthDiskFilling": [(f"hearth_disk_full_timestamp_seconds{{{NODE}}}", f"{29 * DAY}x90", f"{31 * DAY}x90")],
+    "HearthFlushSlow": slow("hearth_log_flush_seconds", 0.5, 1),
+    "HearthFlushHangs": [(f"hearth_log_flush_pending_seconds{{{NODE}}}", "0x85 60+60x5", "0x89 3")],
+    "HearthMemoryLow": [
+        (f"hearth_memory_resident_bytes{{{NODE}}}", "91x90", "89x90"),
+        (f"hearth_memory_limit_bytes{{{NODE}}}", "100x90", "100x90"),
+    ],
+    "HearthDescriptorsLow": [
+        (f"hearth_descriptors_open{{{NODE}}}", "1000x90", "900x90"),
+        (f"hearth_descriptors_limit{{{NODE}}}", "1024x90", "1024x90"),
+    ],
+    # What is the caller's fault does not count.
+    "HearthCallsFail": [
+        (f'hearth_calls_total{{{NODE},call="c",status="Ok"}}', "0+90x90", "0+90x90"),
+        (f'hearth_calls_total{{{NODE},call="c",status="Unavailable"}}', "0+10x90", "0+1x90"),
+        (f'hearth_calls_total{{{NODE},call="c",status="NotFound"}}', "0x90", "0+50x90"),
+    ],
+    "HearthScoresSlow": slow("hearth_event_to_score_seconds", 2.5, 10),
+    "HearthNoticesSlow": slow("hearth_event_to_notice_seconds", 10, 60),
+    "HearthNoBackups": [(f"hearth_backup_configured{{{NODE}}}", "0x90", "0x30 1x60")],
+    "HearthBackupLate": [
+        (f'hearth_backup_success_timestamp_seconds{{{NODE},task="archive"}}', "600x90", "0+60x90"),
+        (f'hearth_backup_late_after_seconds{{{NODE},task="archive"}}', "60x90", "60x90"),
+    ],
+    "HearthBackupFails": [(f'hearth_backup_failing{{{NODE},task="backup"}}', "1x90", "0x87 1x3")],
+    "HearthCertificateExpires": [
+        (f'hearth_certificate_expiry_timestamp_seconds{{{NODE},certificate="site"}}',
+         f"{29 * DAY}x90", f"{31 * DAY}x90"),
+    ],
+    "HearthTokenExpires": [
+        (f'hearth_token_expiry_timestamp_seconds{{{NODE},token="t"}}', f"{13 * DAY}x90", f"{15 * DAY}x90"),
+    ],
+    # A rolling upgrade takes less than an hour.
+    "HearthVersionsDiffer": [
+        (f'hearth_build_info{{{NODE},commit="old"}}', "1x90", "1x90"),
+        ('hearth_build_info{group="a",instance="2",commit="new"}', "1x90", "_x50 1x40"),
+    ],
 }
 
 
@@ -76,12 +121,17 @@ def expressions() -> dict[str, str]:
             for panel in panels for target in panel["targets"]}
 
 
+def prometheus_program(name: str) -> str:
+    """`prometheus` or `promtool`."""
+    fetch = [REPOSITORY / "deploy/peers/fetch-prometheus", name]
+    found = subprocess.run(fetch, capture_output=True, text=True, check=False)
+    assert found.returncode == 0, found.stderr
+    return found.stdout.strip()
+
+
 @pytest.fixture(scope="module")
 def promtool() -> str:
-    found = subprocess.run([REPOSITORY / "deploy/peers/fetch-promtool"], capture_output=True, text=True, check=False)
-    if found.returncode:
-        pytest.skip(f"the alert rules are not tried: {found.stderr.strip().splitlines()[-1]}")
-    return found.stdout.strip()
+    return prometheus_program("promtool")
 
 
 def tried(promtool: str, folder, tests: list[dict]) -> None:
@@ -98,7 +148,7 @@ def test_every_metric_that_is_asked_for_exists(cluster: Cluster) -> None:
     asked = "\n".join([ALERTS.read_text(encoding="utf-8"), *expressions().values()])
     names = set(re.findall(r"\bhearth_\w+", asked))
     assert len(names) > 20
-    assert not names - told
+    assert not {name.removesuffix("_bucket") for name in names} - told
 
 
 def test_every_alert_says_what_to_do_first() -> None:
@@ -112,18 +162,17 @@ def test_every_alert_says_what_to_do_first() -> None:
 def test_every_alert_fires_when_it_should_and_not_before(promtool: str, tmp_path) -> None:
     known = set(re.findall(r"- alert: (\w+)", ALERTS.read_text(encoding="utf-8")))
     assert known == set(SIGNS)
-    tests = []
-    for alert, series in SIGNS.items():
-        for way, firing in ((1, [{"labels": f'{{alertname="{alert}"}}', "value": 1}]), (2, [])):
-            tests.append({
-                "name": f"{alert}, {'trouble' if firing else 'none'}",
-                "interval": "1m",
-                "input_series": [{"series": each[0], "values": each[way]} for each in series],
-                "promql_expr_test": [{
-                    "expr": f'count by (alertname) (ALERTS{{alertstate="firing",alertname="{alert}"}})',
-                    "eval_time": f"{MINUTES}m", "exp_samples": firing}],
-            })
-    tried(promtool, tmp_path, tests)
+    # Each alert has a district of its own, so that one run of the rules tests them all.
+    tried(promtool, tmp_path, [{
+        "interval": "1m",
+        "input_series": [{"series": each[0].replace('group="a"', f'group="{alert}"'), "values": each[way]}
+                         for alert, series in SIGNS.items() for each in series],
+        "promql_expr_test": [{
+            "expr": f'count by (alertname) (ALERTS{{alertstate="firing",alertname="{alert}",group="{alert}"}})',
+            "eval_time": f"{MINUTES}m",
+            "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1}] if fires else [],
+        } for alert in SIGNS],
+    } for way, fires in ((1, True), (2, False))])
 
 
 def test_the_dashboard_keeps_two_districts_apart(promtool: str, tmp_path) -> None:
@@ -141,7 +190,8 @@ def test_the_dashboard_keeps_two_districts_apart(promtool: str, tmp_path) -> Non
     behind = [("a", 1, 0), ("a", 2, 10), ("b", 1, 0)]
     expected = {
         "Residents A": [("{}", 307)],
-        "Entries behind the last committed one A": [(f'{{group="{g}",instance="{i}"}}', value) for g, i, value in behind],
+        "Entries behind the last committed one A":
+            [(f'{{group="{g}",instance="{i}"}}', value) for g, i, value in behind],
         "Events a second A": [('{group="a"}', 4), ('{group="b"}', 2)],
     }
     tried(promtool, tmp_path, [{
@@ -152,6 +202,7 @@ def test_the_dashboard_keeps_two_districts_apart(promtool: str, tmp_path) -> Non
             "exp_samples": [{"labels": labels, "value": value} for labels, value in samples],
         } for title, samples in expected.items()] + [
             # The others have no series here; promtool reads them all the same.
-            {"expr": expr, "eval_time": "60m", "exp_samples": []} for title, expr in asked.items() if title not in expected
+            {"expr": expr, "eval_time": "60m", "exp_samples": []}
+            for title, expr in asked.items() if title not in expected
         ],
     }])
