@@ -45,7 +45,9 @@ impl<'a> Upload<'a> {
     pub(crate) fn put_stream(&mut self, write: raft::Frozen) -> Result<(Vec<String>, Digest)> {
         let mut writer =
             Chunker { upload: self, buffer: Vec::new(), names: Vec::new(), hash: Sha256::new() };
-        write(&mut writer).map_err(|error| unwrap_error(error, BackupError::Refused))?;
+        write(&mut writer).map_err(|error| {
+            error.downcast().unwrap_or_else(|other| BackupError::Refused(other.to_string()))
+        })?;
         writer.cut(0)?;
         Ok((writer.names, writer.hash.finalize().into()))
     }
@@ -97,11 +99,14 @@ pub(crate) struct Download<'a> {
     names: std::slice::Iter<'a, String>,
     chunk: Cursor<Vec<u8>>,
     pub(crate) hash: Sha256,
+    /// Why a read has failed. The reader of a state does not pass the cause on.
+    pub(crate) failure: Option<BackupError>,
 }
 
 impl<'a> Download<'a> {
     pub(crate) fn new(repository: &'a Repository, names: &'a [String]) -> Self {
-        Self { repository, names: names.iter(), chunk: Cursor::default(), hash: Sha256::new() }
+        let (chunk, hash) = (Cursor::default(), Sha256::new());
+        Self { repository, names: names.iter(), chunk, hash, failure: None }
     }
 }
 
@@ -110,20 +115,15 @@ impl Read for Download<'_> {
         if self.chunk.position() == self.chunk.get_ref().len() as u64
             && let Some(name) = self.names.next()
         {
-            let content = self.repository.get(DATA, name).map_err(io::Error::other)?;
+            let content = self.repository.get(DATA, name).map_err(|error| {
+                self.failure = Some(error);
+                io::ErrorKind::Other
+            })?;
             self.hash.update(&content);
             self.chunk = Cursor::new(content);
         }
         self.chunk.read(buffer)
     }
-}
-
-/// The repository's error that has passed through a stream, or else `other` with the message.
-pub(crate) fn unwrap_error(
-    error: io::Error,
-    other: impl FnOnce(String) -> BackupError,
-) -> BackupError {
-    error.downcast().unwrap_or_else(|error| other(error.to_string()))
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use crate::Result;
 use crate::store::{OBJECT_BYTES_MAX, Store};
-use encryption::{FrameSealer, Keyring};
+use encryption::{Error, FrameSealer, Keyring};
 use replica::backup::{BackupError, Schedule};
 use schema::hex;
 use sha2::{Digest as _, Sha256};
@@ -159,9 +159,15 @@ impl Repository {
         let refused = |why: &str| Err(BackupError::Refused(format!("{path} {why}")));
         let packed = match (object.split_first(), &self.keys) {
             (Some((&PLAIN, packed)), None) => packed.to_vec(),
-            (Some((&ENCRYPTED, frame)), Some(keys)) => keys
-                .open_frame(path.as_bytes(), frame)
-                .map_err(|error| BackupError::io(Path::new(&path))(error.into()))?,
+            (Some((&ENCRYPTED, frame)), Some(keys)) => {
+                keys.open_frame(path.as_bytes(), frame).map_err(|error| match error {
+                    // The manifest that names a data object has opened with the same key.
+                    Error::NoKey(_) | Error::OtherKey(_) if folder != DATA => BackupError::Refused(
+                        format!("{path} is encrypted with another key than was given"),
+                    ),
+                    _ => self.damaged(folder, name, "it does not decrypt"),
+                })?
+            }
             (Some((&PLAIN, _)), Some(_)) => {
                 return refused("is not encrypted: set backup.unencrypted if you trust it");
             }

@@ -2,7 +2,7 @@
 
 use crate::Result;
 use crate::archive::{FILES, LOG, SegmentName, behind, contiguous};
-use crate::chunks::{Download, unwrap_error};
+use crate::chunks::Download;
 use crate::manifest::{BACKUPS, BackupName, Manifest, Piece};
 use crate::repository::{DATA, Repository};
 use arrow::ipc::reader::StreamReader;
@@ -84,8 +84,9 @@ impl Restore {
         let damaged = |what: &str| repository.damaged(BACKUPS, &name.to_string(), what);
         progress.say("reading the state");
         let mut chunks = Download::new(repository, &manifest.state);
-        let state = State::from_reader(&mut chunks)
-            .map_err(|error| unwrap_error(error, BackupError::Refused))?;
+        let state = State::from_reader(&mut chunks).map_err(|error| {
+            chunks.failure.take().unwrap_or_else(|| BackupError::Refused(error.to_string()))
+        })?;
         if chunks.hash.finalize()[..] != manifest.state_sha256[..] || state.applied() != name.index
         {
             return Err(damaged("its state is not the one that was backed up"));
