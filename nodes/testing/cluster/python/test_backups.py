@@ -16,6 +16,7 @@ from services import blocks
 from test_cli import done
 
 PHONE = "19900005555"
+ZSTD_HEADER = b"\x28\xb5\x2f\xfd\x04"
 
 
 def configure(site, node, text):
@@ -113,7 +114,7 @@ def test_a_standby_and_any_moment_outlive_all_machines(tmp_path):
         site.kill(*{1, 2, 3} - {leader})
 
         everything = b"".join(path.read_bytes() for path in folder.rglob("*") if path.is_file())
-        assert not any(word in everything for word in (b"li.wang", b"mistake", b"sensor_event", b"\x28\xb5\x2f\xfd\x04"))
+        assert not any(word in everything for word in (b"li.wang", b"mistake", b"sensor_event", ZSTD_HEADER))
 
         promoted = subprocess.run([HEARTH, *shlex.split(promote[0])[1:]], cwd=site.dir(4), capture_output=True,
                                   text=True, timeout=120, check=False)
@@ -156,14 +157,15 @@ def test_a_bucket_gets_each_month_once_and_is_pruned_and_mended(tmp_path):
         total = cli.sql(SUM)
 
         def objects(folder):
-            return {key for key in bucket.keys() if key.startswith("backups/") and f"/{folder}/" in key}
+            return {key for key in set(bucket.keys()) if key.startswith("backups/") and f"/{folder}/" in key}
 
         # The lake's bucket has lost its files for a while.
-        months = {key: bucket.client.get_object(Bucket=BUCKET, Key=key)["Body"].read() for key in bucket.keys()}
+        months = {key: bucket.client.get_object(Bucket=BUCKET, Key=key)["Body"].read() for key in set(bucket.keys())}
         for key in months:
             bucket.client.delete_object(Bucket=BUCKET, Key=key)
         section = bucket.section.replace("lake.bucket", "backup.bucket").replace("/care/", "backups")
-        configure(site, 1, f"[backup]\nevery_seconds = 2\nlog_seconds = 1\nkeep_days = 0\nverify_every_seconds = 0\n{section}")
+        schedule = "every_seconds = 2\nlog_seconds = 1\nkeep_days = 0\nverify_every_seconds = 0"
+        configure(site, 1, f"[backup]\n{schedule}\n{section}")
         first = until(lambda: listed(config))[0]
         assert first["lake_files_missing"] == len(months) > 0
         for key, content in months.items():
