@@ -93,9 +93,9 @@ pub(crate) async fn sign_in(
     let members = if may_look { signed_in.members().await.unwrap_or_default() } else { Vec::new() };
     // The site's certificate may lack the members' addresses; the cluster's own has them.
     if may_look && let Ok(keys) = keys_of(&signed_in, false).await {
-        let blocks = keys.certificates.split_inclusive("-----END CERTIFICATE-----\n");
-        let unknown: String = blocks.filter(|block| !authority.contains(block.trim())).collect();
-        if !unknown.is_empty() {
+        // Only the issuing authority: an older one may have been stolen.
+        let issuing = keys.certificates.split_inclusive("-----END CERTIFICATE-----\n").next();
+        if let Some(unknown) = issuing.filter(|block| !authority.contains(block.trim())) {
             authority = format!("{}\n{unknown}", authority.trim_end());
         }
     }

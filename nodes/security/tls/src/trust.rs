@@ -91,8 +91,10 @@ pub async fn fetch_authority(
     let config = Arc::new(trust.config([Protocol::Http2.alpn(), Protocol::Http1.alpn()].concat())?);
     let target = Target::new(host, port);
     let stream = target.secure(server_name(&target.host)?, config, &trust.authorities).await?;
-    let shown = stream.certificates().unwrap_or_default().iter().skip(1);
-    Ok(certificates_pem(shown.filter(|each| Fingerprint::of(each) == Some(fingerprint))))
+    let mut shown = stream.certificates().unwrap_or_default().iter().skip(1);
+    // The last one is self-signed. OpenSSL cannot use those before it, which older authorities signed.
+    let own = shown.rfind(|each| Fingerprint::of(each) == Some(fingerprint));
+    Ok(certificates_pem(own.into_iter()))
 }
 
 #[derive(Debug)]

@@ -105,7 +105,7 @@ def test_after_a_theft_the_stolen_keys_open_no_connection_and_no_new_data(site):
         gateway.goes_on()
         site.shell(1, remove)
         line = add_keys(site)
-        assert "node 2 does not use the newest keys" in keys(site, "retire").stderr
+        assert "node 2 does not use the newest keys" in keys(site, "retire", "--wait", 0).stderr
         until(lambda: "data key 2" in keys(site, "list").stdout)
         assert "rotate on one machine only" in keys(site, "rotate", node=2).stderr
 
@@ -113,7 +113,7 @@ def test_after_a_theft_the_stolen_keys_open_no_connection_and_no_new_data(site):
         package = until(lambda: next((site.dir(2) / "raft/blobs").glob("?" * 64), None))
         unfinished = shutil.copyfile(package, package.with_suffix(".part"))
         copy_keys(site)
-        until(lambda: "node 2 still needs data key 1" in keys(site, "retire").stderr)
+        until(lambda: "node 2 still needs data key 1" in keys(site, "retire", "--wait", 0).stderr)
         assert cli.run("config", "check", "--config", site.etc(2) / "node.toml").returncode == 0
         unfinished.unlink()
 
@@ -122,6 +122,8 @@ def test_after_a_theft_the_stolen_keys_open_no_connection_and_no_new_data(site):
         assert status_over(thief) == 200
         invitation = cli.done("account", "invite").split("hearth1")[1].split("@")[0]
         take_new_authority(site, line)
+        assert cli.authority == (site.root(1) / "ca.pem").read_text(), "the stolen one is not trusted"
+        gateway.goes_on()
         assert "backup key that you saved" in retire_keys(site)
         until(lambda: status_over(thief) == "closed")
         assert status_over(as_node(site, folder / "thief")) == "closed"
@@ -134,7 +136,6 @@ def test_after_a_theft_the_stolen_keys_open_no_connection_and_no_new_data(site):
         figures = gateway.count()
     print(figures)
     assert figures["missing"] == 0
-    assert (site.root(1) / "ca.pem").read_text().strip() == site.at(1).authority.strip()
 
     site.stop(2)
     config = site.etc(2) / "node.toml"
