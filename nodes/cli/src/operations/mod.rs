@@ -12,5 +12,6 @@ pub(crate) mod key_rotation;
 pub(crate) mod keys;
 mod recover;
 pub(crate) mod scheduled_backups;
+mod standby;
 pub(crate) mod status;
 pub(crate) mod support_bundle;
