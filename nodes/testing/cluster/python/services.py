@@ -74,7 +74,7 @@ class Services(Machines):
         code = re.sub(r"10\.0\.0\.(\d):740(\d)", lambda m: f"127.0.0.1:{self.port(int(m[1])) + int(m[2])}", code)
         code = re.sub(r"10\.0\.0\.\d", "127.0.0.1", code)
         code = code.replace("-o hearth -g hearth", f"-o {os.getuid()} -g {os.getgid()}")
-        code = code.replace(" hearth: ", f" {os.getuid()}: ")
+        code = code.replace(" hearth: ", f" {os.getuid()}:{os.getgid()} ")
         roots = {"/usr/share": self.usr and self.usr.parent, "/backups": self.folder}
         return re.sub(r"(?<![\w.])(/etc|/var|/usr/bin|/usr/share|/backups)\b",
                       lambda m: f"{roots.get(m[1]) or self.root(node)}{m[1]}", code)
