@@ -7,7 +7,9 @@ use crate::terminal::harmless::on_a_line;
 use crate::terminal::output::{Format, print_rows};
 use client::{Client, ClientError, cluster_client};
 use futures::future::join_all;
-use proto::hearth::{DiagnoseRequest, DiagnoseResponse, Finding, StatusResponse};
+use proto::hearth::{
+    DiagnoseRequest, DiagnoseResponse, Finding, ListKeysRequest, ListKeysResponse, StatusResponse,
+};
 use replica::clock::now_us;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -25,6 +27,7 @@ pub(super) struct Answer {
     pub(super) diagnosis: Option<DiagnoseResponse>,
     /// How far its clock is at least ahead of this machine's, or behind.
     clock_ahead_us: i64,
+    keys: Option<ListKeysResponse>,
 }
 
 impl Answer {
@@ -108,14 +111,18 @@ async fn ask(node: &Client, with_files: bool) -> Result<Answer, ClientError> {
             let nearest_us = diagnosis.clock_us.min(now_us()).max(sent_us);
             let clock_ahead_us = diagnosis.clock_us - nearest_us;
             let status = diagnosis.status.take().unwrap_or_default();
-            Ok(Answer { status, diagnosis: Some(diagnosis), clock_ahead_us })
+            let keys = node.call_once_within(ANSWER_WITHIN, |channel| async move {
+                cluster_client(channel).list_keys(ListKeysRequest { with_needs: false }).await
+            });
+            let keys = keys.await.ok().map(tonic::Response::into_inner);
+            Ok(Answer { status, diagnosis: Some(diagnosis), clock_ahead_us, keys })
         }
         // With sign-in, an older program denies a call that it does not know.
         Err(ClientError::Refused(refusal))
             if matches!(refusal.code(), Code::Unimplemented | Code::PermissionDenied) =>
         {
             let status = node.call_within(ANSWER_WITHIN, client::status_of).await?;
-            Ok(Answer { status, diagnosis: None, clock_ahead_us: 0 })
+            Ok(Answer { status, diagnosis: None, clock_ahead_us: 0, keys: None })
         }
         Err(error) => Err(error),
     }
@@ -163,6 +170,10 @@ fn of_node(answer: &Answer) -> Vec<Finding> {
         return vec![Finding::unknown("nodes", summary, "Upgrade this node.").on_node(id)];
     };
     let mut findings = diagnosis.findings.clone();
+    if answer.keys.is_none() {
+        findings
+            .push(Finding::unknown("keys", "the keys were not listed", "Ask again.").on_node(id));
+    }
     if answer.clock_ahead_us.abs() > CLOCK_TOLERANCE_US {
         let seconds = answer.clock_ahead_us / 1_000_000;
         let summary = format!("the clock differs by {seconds} s from that of this machine");
@@ -207,7 +218,25 @@ fn of_cluster(answers: &[Answer], failures: &[(String, ClientError)]) -> Vec<Fin
         findings.push(Finding::unknown("nodes", summary, "Ask again when a leader answers."));
     }
     findings.push(versions(answers));
+    findings.extend(keys(answers));
     findings
+}
+
+fn keys(answers: &[Answer]) -> Option<Finding> {
+    let mut lists = answers.iter().filter_map(|answer| answer.keys.as_ref());
+    let first = lists.next()?;
+    let other =
+        lists.find(|it| it.data_keys != first.data_keys || it.authorities != first.authorities);
+    if let Some(other) = other {
+        let summary = format!("nodes {} and {} hold different keys", first.node_id, other.node_id);
+        let advice = "Copy the newest key file to every node; hearth keys list shows who has what.";
+        Some(Finding::problem("keys", summary, advice))
+    } else if first.authorities.len() > 1 || first.data_keys.len() > 1 {
+        let advice = "Run hearth keys retire; until then the old keys still work.";
+        Some(Finding::warning("keys", "a rotation of keys is not finished", advice))
+    } else {
+        (!first.data_keys.is_empty()).then(|| Finding::ok("keys", "the nodes hold the same keys"))
+    }
 }
 
 fn versions(answers: &[Answer]) -> Finding {

@@ -24,6 +24,7 @@ pub(crate) struct SupportBundleArgs {
 
 pub(crate) async fn run(args: SupportBundleArgs, version: &str) -> anyhow::Result<()> {
     let SupportBundleArgs { out, config, remote } = args;
+    anyhow::ensure!(!out.exists(), "{} exists: name another file with --out", out.display());
     let local = config.as_deref().map(Config::read).transpose()?;
     let mut examination = examine(&remote.client()?, true).await;
     if let Some(error) = examination.failure.take_if(|_| local.is_none()) {

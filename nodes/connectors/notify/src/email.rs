@@ -14,6 +14,7 @@ use std::time::Duration;
 
 pub(crate) struct Email {
     smtp: SmtpTransport,
+    address: String,
     from: Mailbox,
     staff: Option<Mailbox>,
 }
@@ -51,7 +52,8 @@ impl Email {
             text.parse::<Mailbox>().map_err(|error| format!("mailbox {text:?}: {error}"))
         };
         let staff = settings.staff.as_deref().map(mailbox).transpose()?;
-        Ok(Self { smtp: smtp.build(), from: mailbox(&settings.from)?, staff })
+        let address = settings.address.clone();
+        Ok(Self { smtp: smtp.build(), address, from: mailbox(&settings.from)?, staff })
     }
 
     fn mailbox(&self, notice: &Notice, recipient: &Identity) -> Option<Mailbox> {
@@ -61,6 +63,10 @@ impl Email {
 }
 
 impl Transport for Email {
+    fn address(&self) -> Option<String> {
+        Some(self.address.clone())
+    }
+
     fn reaches(&self, notice: &Notice, recipient: Option<&Identity>) -> bool {
         recipient.is_none_or(|recipient| self.mailbox(notice, recipient).is_some())
     }

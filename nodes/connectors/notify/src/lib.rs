@@ -107,6 +107,11 @@ impl Notifier {
         Some(self.last_loss_us.load(Ordering::Relaxed)).filter(|at_us| *at_us != 0)
     }
 
+    /// The name of each channel, and the `host:port` that it connects to.
+    pub fn addresses(&self) -> impl Iterator<Item = (&str, String)> {
+        self.channels.iter().filter_map(|it| Some((it.name.as_str(), it.transport.address()?)))
+    }
+
     pub fn may_send(&self) -> bool {
         self.replica.raft().is_leader() && self.hold.lets_go()
     }

@@ -88,6 +88,10 @@ impl Robot {
 }
 
 impl Transport for Robot {
+    fn address(&self) -> Option<String> {
+        crate::transport::first_hop(&self.agent, &self.url)
+    }
+
     /// Relatives are not in the staff's chat, and must not count as reached by it.
     fn reaches(&self, notice: &Notice, _: Option<&Identity>) -> bool {
         !hears_the_minimum(&notice.role, notice.level)

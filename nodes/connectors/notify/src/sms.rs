@@ -125,6 +125,10 @@ impl Sms {
 }
 
 impl Transport for Sms {
+    fn address(&self) -> Option<String> {
+        crate::transport::first_hop(&self.agent, &self.settings.url)
+    }
+
     fn reaches(&self, _: &Notice, recipient: Option<&Identity>) -> bool {
         recipient.is_none_or(|recipient| recipient.mobile().is_some())
     }

@@ -8,8 +8,8 @@ use hmac::{Hmac, Mac as _};
 use schema::identity::Identity;
 use sha2::Sha256;
 use std::path::Path;
-use ureq::Body;
-use ureq::http::{Response, StatusCode, header};
+use ureq::http::{Response, StatusCode, Uri, header};
+use ureq::{Agent, Body};
 
 /// How much of a response is read.
 const RESPONSE_BYTES_MAX: u64 = 4_096;
@@ -25,6 +25,9 @@ pub(crate) struct Outgoing<'a> {
 pub(crate) trait Transport: Send + Sync {
     /// Whether it has a way to the notice's recipient, who is `None` while this node cannot open the vault.
     fn reaches(&self, notice: &Notice, recipient: Option<&Identity>) -> bool;
+
+    /// The `host:port` that it connects to; `None` if that depends on the notice.
+    fn address(&self) -> Option<String>;
 
     /// One blocking attempt. Returns the provider's id of the message, which may be empty.
     fn send(&self, outgoing: &Outgoing<'_>) -> Result<String, Failure>;
@@ -101,6 +104,17 @@ impl HttpResponse {
             ..Failure::new(format!("{receiver} answered {}", self.status))
         })
     }
+}
+
+/// The `host:port` of a URL or a template of one, or of the proxy on the way there.
+pub(crate) fn first_hop(agent: &Agent, url: &str) -> Option<String> {
+    let (scheme, rest) = url.split_once("://")?;
+    let uri: Uri = format!("{scheme}://{}/", rest.split(['/', '?']).next()?).parse().ok()?;
+    if let Some(proxy) = agent.config().proxy().filter(|proxy| !proxy.is_no_proxy(&uri)) {
+        return Some(format!("{}:{}", proxy.host(), proxy.port()));
+    }
+    let port = uri.port_u16().unwrap_or(if scheme == "https" { 443 } else { 80 });
+    Some(format!("{}:{port}", uri.host()?))
 }
 
 pub(crate) fn hmac_sha256(key: &[u8], message: &str) -> Vec<u8> {

@@ -77,6 +77,10 @@ impl Webhook {
 }
 
 impl Transport for Webhook {
+    fn address(&self) -> Option<String> {
+        crate::transport::first_hop(&self.agent, &self.url)
+    }
+
     fn reaches(&self, _: &Notice, _: Option<&Identity>) -> bool {
         true
     }

@@ -398,6 +398,20 @@ def test_a_certificate_of_the_site_that_expires_within_a_month_is_found(site):
     assert [each["node"] for each in finds(site, "certificates", f"the site certificate expires on {ends}")] == [3]
 
 
+def test_a_receiver_that_does_not_listen_and_half_a_rotation_of_keys_are_found(site):
+    node, keys = site.nodes[2], site.folder / "rotated.pem"
+    node.stop(signal.SIGKILL)
+    shutil.copy(site.folder / "cluster.pem", keys)
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        text = node.config.read_text("utf-8").replace(str(site.folder / "cluster.pem"), str(keys))
+        node.config.write_text(text.replace(f":{site.receiver.server_port}/?", f":{closed.getsockname()[1]}/?"))
+        site.secure.done("keys", "rotate", "--config", node.config, "--only", "data-key")
+        start(node)
+        assert [each["node"] for each in finds(site, "notices", "channel webhook is unreachable")] == [3]
+    finds(site, "keys", "nodes 1 and 3 hold different keys")
+
+
 def test_a_node_that_is_too_old_to_be_asked_is_not_well(site):
     """The stand-in is a sole member that answers `Status` only, as released programs do."""
     status = site.api("Cluster/Status")

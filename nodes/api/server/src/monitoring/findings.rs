@@ -8,6 +8,8 @@ use crate::doors::Doors;
 use proto::hearth::Finding;
 use raft::{DiskState, LogFigures};
 use schema::Zone;
+use std::time::Duration;
+use tokio::net::TcpStream;
 
 const DISK_WARNING_US: i64 = 30 * DAY_US;
 const CERTIFICATE_WARNING_US: i64 = 30 * DAY_US;
@@ -18,6 +20,7 @@ const SLOW_FLUSHES_MIN: u64 = 5;
 const STALLED_FLUSH_MS: u64 = 2_000;
 const USAGE_WARNING_PERCENT: u64 = 90;
 const NOTICE_WAIT_US: i64 = 120 * SECOND_US;
+const CONNECT_WITHIN: Duration = Duration::from_secs(2);
 
 /// Checks of the replicated state are left to the leader, so that each is reported once.
 pub(super) fn of_node(doors: &Doors, facts: &Facts) -> Vec<Finding> {
@@ -187,6 +190,7 @@ fn backup_task(task: &BackupTask<'_>, now_us: i64, zone: &Zone) -> Finding {
         return Finding::problem("backups", format!("{what} fails"), advice).with_detail(error);
     }
     let Some(at_us) = task.succeeded_us else {
+        let advice = "Nothing has failed so far: ask again when the first run has ended.";
         return Finding::warning("backups", format!("{what} has not succeeded yet"), advice);
     };
     let time = zone.text(at_us - at_us % SECOND_US);
@@ -200,11 +204,12 @@ fn backup_task(task: &BackupTask<'_>, now_us: i64, zone: &Zone) -> Finding {
 fn channels(doors: &Doors) -> Vec<Finding> {
     let listed = notify::list_channels(&doors.notifier);
     match listed.notices_go.as_str() {
-        "held" => {
-            let advice = "Run hearth cluster release-notices.";
+        "held" if !listed.channels.is_empty() => {
+            let advice =
+                "Unless this is a drill, run hearth cluster release-notices, first with --dry-run.";
             vec![Finding::problem("notices", "notices are held since the restore", advice)]
         }
-        "nowhere" => {
+        "held" | "nowhere" => {
             let advice =
                 "Set outbox.webhook or outbox.channels in node.toml, and restart the node.";
             vec![Finding::problem("notices", "notices go nowhere", advice)]
@@ -218,9 +223,27 @@ fn channels(doors: &Doors) -> Vec<Finding> {
                 let advice = "Call those whom hearth alert notices lists, then check the receiver.";
                 Finding::problem("notices", summary, advice).with_detail(&channel.error)
             });
-            or_ok(findings.collect(), "notices", "no channel is failing")
+            or_ok(findings.collect(), "notices", "no delivery is failing")
         }
     }
+}
+
+/// Connects to each channel and sends nothing, so that the first alarm is not the first test.
+pub(super) async fn unreachable_channels(doors: &Doors) -> Vec<Finding> {
+    let mut probes = Vec::new();
+    for (name, address) in doors.notifier.addresses() {
+        probes.push(probe(name, address));
+    }
+    let findings = futures::future::join_all(probes).await.into_iter().flatten();
+    findings.map(|finding| finding.on_node(doors.replica.id())).collect()
+}
+
+async fn probe(channel: &str, address: String) -> Option<Finding> {
+    let connected = tokio::time::timeout(CONNECT_WITHIN, TcpStream::connect(&address)).await;
+    let error = connected.unwrap_or_else(|elapsed| Err(elapsed.into())).err()?;
+    let advice = "Start the receiver, or check its address and the firewall.";
+    let finding = Finding::problem("notices", format!("channel {channel} is unreachable"), advice);
+    Some(finding.with_detail(&format!("{address}: {error}")))
 }
 
 fn lost_notices(doors: &Doors, facts: &Facts) -> Option<Finding> {

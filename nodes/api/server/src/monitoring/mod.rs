@@ -88,12 +88,14 @@ pub(crate) async fn diagnose(doors: &Doors, with_files: bool) -> DiagnoseRespons
         let config = doors.config.redacted.clone();
         files = Some(SupportFiles { metrics: lines.collect(), config, log });
     }
-    let facts = Facts::gather(doors, &doors.replica.raft().status());
+    let mut findings = findings::unreachable_channels(doors).await;
+    findings
+        .extend(findings::of_node(doors, &Facts::gather(doors, &doors.replica.raft().status())));
     DiagnoseResponse {
         status: Some(status(doors)),
         commit: doors.config.commit.to_owned(),
         clock_us: replica::clock::now_us(),
-        findings: findings::of_node(doors, &facts),
+        findings,
         files,
     }
 }
