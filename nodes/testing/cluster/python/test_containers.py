@@ -23,7 +23,7 @@ PAGE = (REPOSITORY / "docs/how-to/deploy-in-containers.md").read_text("utf-8")
 MONITORED = {"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True, "labels": {"release": "kp"}}}
 BUCKET = {"endpoint": "https://s3.example", "name": "b", "prefix": "p", "region": "r", "existingSecret": "s3"}
 EVERYTHING = MONITORED | {
-    "replicas": 5, "group": '上城 "east"', "keys": {"clusterPem": "keys"}, "names": ["hearth.example"],
+    "replicas": 5, "group": '"east"', "keys": {"clusterPem": "keys"}, "names": ["hearth.example"],
     "backup": {"bucket": BUCKET, "settings": {"every_seconds": 8_640_000}}, "config": "[limits]\nquery_ms = 5000",
     "restore": {"from": "old", "at": "2026-11-22 03:00"}, "antiAffinity": "preferred", "priorityClassName": "high",
     "persistence": {"storageClass": "ssd"}, "tolerations": [{"operator": "Exists"}], "nodeSelector": {"disk": "ssd"},
@@ -187,6 +187,7 @@ def test_the_chart_has_the_shipped_rules():
 
 @pytest.mark.parametrize(("values", "problem"), [
     ({"replicas": 4}, "replicas"),
+    ({"group": "上城"}, "group"),
     ({"replica": 5}, "replica"),
     ({"backup": {"existingClaim": "b", "bucket": BUCKET}}, "not both"),
     ({"backup": {"bucket": BUCKET | {"existingSecret": ""}}}, "existingSecret is missing"),
