@@ -185,7 +185,7 @@ pub(super) async fn rotate(change: Change) -> anyhow::Result<()> {
     let mut notes = Vec::new();
     if change.covers(Kind::DataKey) {
         notes.push(format!(
-            "added data key {}; new backups need a new backup key: hearth keys backup-key",
+            "added data key {}; new backups, and a standby, need a new backup key: hearth keys backup-key",
             local.keys.add_data_key()?
         ));
     }
@@ -238,12 +238,39 @@ async fn obstacles(local: &Local, change: &Change) -> anyhow::Result<Vec<String>
     Ok(found)
 }
 
-pub(super) async fn retire(change: Change, wait_s: u32) -> anyhow::Result<()> {
+/// Without a saved key for each data key, some backups could never be restored.
+fn check_backup_key(local: &Local, file: Option<&Path>) -> anyhow::Result<()> {
+    let Some(file) = file else {
+        let backup = &local.config.backup;
+        anyhow::ensure!(
+            backup.dir.is_none() && backup.bucket.is_none(),
+            "nothing was retired: save the key of old and new backups with hearth keys backup-key, and give it as --backup-key FILE"
+        );
+        return Ok(());
+    };
+    let saved = config::keys::keyring(file)?;
+    let (file, has) = (file.display(), saved.fingerprints());
+    anyhow::ensure!(saved.is_for_backups(), "{file} is not a backup key: hearth keys backup-key");
+    let needed = config::keys::data_keys(&local.keys)?.backup_keys().fingerprints();
+    if let Some((number, _)) = needed.iter().find(|key| !has.contains(key)) {
+        anyhow::bail!(
+            "nothing was retired: {file} does not open the backups of data key {number}; write it again with hearth keys backup-key"
+        );
+    }
+    Ok(())
+}
+
+pub(super) async fn retire(
+    change: Change,
+    wait_s: u32,
+    backup_key: Option<&Path>,
+) -> anyhow::Result<()> {
     let mut local = change.open()?;
     let mut notes = Vec::new();
     let mut older: Vec<String> = local.data_keys()?.iter().map(|key| key.0.to_string()).collect();
     older.pop();
     if change.covers(Kind::DataKey) && !older.is_empty() {
+        check_backup_key(&local, backup_key)?;
         local.keys.drop_older_data_keys();
         notes.push(format!(
             "retired data key {}; backups made with it open only with the backup key that you saved for it",

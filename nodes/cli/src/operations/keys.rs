@@ -46,8 +46,11 @@ pub(crate) enum KeysCommand {
         #[command(flatten)]
         change: Change,
         /// How many seconds to wait for the nodes before refusing
-        #[arg(long, default_value_t = 0, value_name = "SECONDS")]
+        #[arg(long, default_value_t = 10, value_name = "SECONDS")]
         wait: u32,
+        /// The saved backup key, to check that it opens old and new backups. Required where backups are scheduled.
+        #[arg(long, value_name = "FILE")]
+        backup_key: Option<PathBuf>,
     },
 }
 
@@ -97,7 +100,9 @@ pub(crate) async fn run(command: KeysCommand) -> anyhow::Result<()> {
         KeysCommand::BackupKey { source, out } => backup_key(&source.read()?, &out),
         KeysCommand::List { config, format } => key_rotation::list(&config, format).await,
         KeysCommand::Rotate(change) => key_rotation::rotate(change).await,
-        KeysCommand::Retire { change, wait } => key_rotation::retire(change, wait).await,
+        KeysCommand::Retire { change, wait, backup_key } => {
+            key_rotation::retire(change, wait, backup_key.as_deref()).await
+        }
     }
 }
 
