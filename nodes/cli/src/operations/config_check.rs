@@ -6,13 +6,13 @@ use crate::terminal::output::Failure;
 use clap::Subcommand;
 use config::{Config, Listen};
 use rustix::fs::{Access, access};
-use std::net::UdpSocket;
+use std::net::{SocketAddr, UdpSocket};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {
-    /// Lists every mistake in a node's configuration and the files that it names, and exits with 2 if there is one.
+    /// Lists the mistakes in a node's configuration and the files that it names, and exits with 2 if there is one.
     /// It changes nothing, and the node may be running. Run it as the node's user.
     Check {
         /// The node's configuration file
@@ -35,10 +35,8 @@ pub(crate) fn run(command: ConfigCommand, check_start: CheckStart) -> anyhow::Re
     for problem in &problems {
         println!("{}", on_a_line(problem));
     }
-    if let Some(keys) = config.security.cluster_file(&config.node.dir)
-        && keys.metadata().is_ok_and(|facts| facts.permissions().mode() & 0o007 != 0)
-    {
-        println!("warning: everybody on this machine may read {}: chmod 0400", keys.display());
+    for warning in warnings(&config) {
+        println!("warning: {}", on_a_line(&warning));
     }
     let file = file.display();
     match problems.len() {
@@ -49,10 +47,59 @@ pub(crate) fn run(command: ConfigCommand, check_start: CheckStart) -> anyhow::Re
     Ok(())
 }
 
+/// What a node accepts, but is seldom meant.
+fn warnings(config: &Config) -> Vec<String> {
+    let Config { node, security, .. } = config;
+    let mut found = Vec::new();
+    for (key, dir) in folders(config) {
+        if dir.is_relative() {
+            found.push(format!("{key} is relative, so it depends on where the node is started"));
+        }
+        if !dir.exists() {
+            found.push(format!("{key} = {} does not exist, and starts empty", dir.display()));
+        }
+    }
+    if let Some(own) = config.cluster.members.iter().find(|member| member.id == node.id) {
+        let called = [&own.grpc, &own.flight, &own.raft, &own.http];
+        for ((name, address), called) in ports(&config.listen).into_iter().zip(called) {
+            if !called.ends_with(&format!(":{}", address.port())) {
+                found.push(format!("listen.{name} = {address}, but cluster.members has {called}"));
+            }
+        }
+    }
+    if security.tls == tls::Mode::Off && (security.sign_in || security.site.is_some()) {
+        found.push("security.tls is off: passwords travel in plain text, and nodes with TLS refuse this one".to_owned());
+    }
+    let runtime = config.native.onnxruntime.as_ref();
+    if let Some(file) = runtime.filter(|file| file.is_absolute() && !file.exists()) {
+        found.push(format!("native.onnxruntime = {} does not exist", file.display()));
+    }
+    if let Some(keys) = security.cluster_file(&node.dir)
+        && keys.metadata().is_ok_and(|facts| facts.permissions().mode() & 0o007 != 0)
+    {
+        found.push(format!("everybody on this machine may read {}: chmod 0400", keys.display()));
+    }
+    found
+}
+
+fn ports(listen: &Listen) -> [(&'static str, SocketAddr); 4] {
+    let Listen { grpc, flight, raft, http } = *listen;
+    [("grpc", grpc), ("flight", flight), ("raft", raft), ("http", http)]
+}
+
+/// The folders that the node writes, each with its key.
+fn folders(config: &Config) -> impl Iterator<Item = (&'static str, &PathBuf)> {
+    let all = [
+        ("node.dir", Some(&config.node.dir)),
+        ("lake.dir", config.lake.dir.as_ref()),
+        ("backup.dir", config.backup.dir.as_ref()),
+    ];
+    all.into_iter().filter_map(|(key, dir)| Some((key, dir?)))
+}
+
 /// The ports themselves are not tried: the running node has them.
 fn addresses(listen: &Listen) -> Vec<String> {
-    let Listen { grpc, flight, raft, http } = *listen;
-    let all = [("grpc", grpc), ("flight", flight), ("raft", raft), ("http", http)];
+    let all = ports(listen);
     let mut problems = Vec::new();
     for (at, (name, address)) in all.iter().enumerate() {
         let clash = all[..at].iter().find(|(_, other)| {
@@ -71,14 +118,9 @@ fn addresses(listen: &Listen) -> Vec<String> {
 
 /// Folders that the node writes, and secrets that it reads only when it connects.
 fn files(config: &Config) -> Vec<String> {
-    let Config { node, lake, backup, mqtt, sources, .. } = config;
-    let folders = [
-        ("node.dir", Some(&node.dir)),
-        ("lake.dir", lake.dir.as_ref()),
-        ("backup.dir", backup.dir.as_ref()),
-    ];
-    let unwritable = folders.into_iter().filter_map(|(key, dir)| {
-        writable(dir?).err().map(|why| format!("{key} cannot be written: {why}"))
+    let Config { mqtt, sources, .. } = config;
+    let unwritable = folders(config).filter_map(|(key, dir)| {
+        writable(dir).err().map(|why| format!("{key} cannot be written: {why}"))
     });
     let secrets = (mqtt.iter().filter_map(|it| it.credentials.as_ref()))
         .chain(sources.database.iter().map(|it| &it.credentials))

@@ -104,7 +104,9 @@ def test_after_a_theft_the_stolen_keys_open_no_connection_and_no_new_data(site):
     with Gateway(site) as gateway:
         gateway.goes_on()
         site.shell(1, remove)
+        assert keys(site, "backup-key", "--out", folder / "old.key").returncode == 0
         line = add_keys(site)
+        assert "backups of data key 2" in keys(site, "retire", "--backup-key", folder / "old.key").stderr
         assert "node 2 does not use the newest keys" in keys(site, "retire", "--wait", 0).stderr
         until(lambda: "data key 2" in keys(site, "list").stdout)
         assert "rotate on one machine only" in keys(site, "rotate", node=2).stderr
@@ -176,7 +178,8 @@ def test_config_check_lists_every_mistake_beside_a_running_node(site):
     assert wrong.returncode == 2 and "has 5 mistakes" in wrong.stderr, wrong.stdout
     for words in ("cluster other", "3 heartbeats", "is the port of listen.grpc", "lake.dir", "absent"):
         assert words in wrong.stdout
-    assert check(good.replace(str(site.dir(2)), str(site.folder / "not-yet"))).returncode == 0
+    elsewhere = check(good.replace(str(site.dir(2)), str(site.folder / "not-yet")))
+    assert elsewhere.returncode == 0 and "warning: node.dir" in elsewhere.stdout
     assert not (site.folder / "not-yet").exists()
 
 
