@@ -31,10 +31,3 @@ def retire_keys(site):
     printed = site.shell(1, RETIRE)
     copy_keys(site)
     return printed
-
-
-def rotate_keys(site):
-    line = add_keys(site)
-    copy_keys(site)
-    take_new_authority(site, line)
-    return retire_keys(site)
