@@ -169,7 +169,8 @@ def test_all_lost(tmp_path, report):
         site.replace(*NODES)
         window = (lost - LOSS_MAX_S, time.time())
         restore(site, saved, "Restore the newest state")
-        site.join(1, 2, through=3)
+        if ALL:
+            site.join(1, 2, through=3)
         report["all lost"] = gateway.count(may_lose=window)
 
 
