@@ -299,6 +299,7 @@ def test_a_failing_backup_is_found(site):
     backups.rename(site.folder / "away")
     try:
         [finding] = finds(site, "backups", "the log archive fails")
+        assert [each["node"] for each in finds(site, "backups", "missing or empty")] == [1, 2, 3]
         assert finding["detail"] and metric(site, 'hearth_backup_failing{task="archive"') == 1
     finally:
         (site.folder / "away").rename(backups)
@@ -410,6 +411,9 @@ def test_a_receiver_that_does_not_listen_and_half_a_rotation_of_keys_are_found(s
         start(node)
         assert [each["node"] for each in finds(site, "notices", "channel webhook is unreachable")] == [3]
     finds(site, "keys", "nodes 1 and 3 hold different keys")
+    for text in ((site.folder / "cluster.pem").read_text(), "no keys"):
+        keys.write_text(text)
+        assert [each["node"] for each in finds(site, "keys", "could not start from its key file")] == [3]
 
 
 def test_a_node_that_is_too_old_to_be_asked_is_not_well(site):

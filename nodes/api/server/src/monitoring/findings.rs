@@ -234,8 +234,7 @@ pub(super) async fn unreachable_channels(doors: &Doors) -> Vec<Finding> {
     for (name, address) in doors.notifier.addresses() {
         probes.push(probe(name, address));
     }
-    let findings = futures::future::join_all(probes).await.into_iter().flatten();
-    findings.map(|finding| finding.on_node(doors.replica.id())).collect()
+    futures::future::join_all(probes).await.into_iter().flatten().collect()
 }
 
 async fn probe(channel: &str, address: String) -> Option<Finding> {

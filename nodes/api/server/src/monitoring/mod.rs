@@ -2,6 +2,7 @@
 
 pub(crate) mod calls;
 mod facts;
+mod files;
 mod findings;
 mod forecast;
 mod process;
@@ -78,7 +79,7 @@ pub(crate) async fn sample(doors: Arc<Doors>) {
 }
 
 pub(crate) async fn diagnose(doors: &Doors, with_files: bool) -> DiagnoseResponse {
-    let mut files = None;
+    let mut support = None;
     if with_files {
         let dir = doors.replica.settings().node.dir.clone();
         let log = tokio::task::spawn_blocking(move || config::data_dir::support_log(&dir));
@@ -86,9 +87,11 @@ pub(crate) async fn diagnose(doors: &Doors, with_files: bool) -> DiagnoseRespons
         let metrics = crate::scrape::text(doors);
         let lines = metrics.split_inclusive('\n').filter(|it| !it.contains(PERSONAL_METRICS));
         let config = doors.config.redacted.clone();
-        files = Some(SupportFiles { metrics: lines.collect(), config, log });
+        support = Some(SupportFiles { metrics: lines.collect(), config, log });
     }
-    let mut findings = findings::unreachable_channels(doors).await;
+    let probes = tokio::join!(findings::unreachable_channels(doors), files::check(doors));
+    let probes = probes.0.into_iter().chain(probes.1);
+    let mut findings: Vec<_> = probes.map(|it| it.on_node(doors.replica.id())).collect();
     findings
         .extend(findings::of_node(doors, &Facts::gather(doors, &doors.replica.raft().status())));
     DiagnoseResponse {
@@ -96,6 +99,6 @@ pub(crate) async fn diagnose(doors: &Doors, with_files: bool) -> DiagnoseRespons
         commit: doors.config.commit.to_owned(),
         clock_us: replica::clock::now_us(),
         findings,
-        files,
+        files: support,
     }
 }
