@@ -6,6 +6,7 @@ use crate::encoding::cell_ref::CellRef;
 use crate::encoding::encoded_rows::EncodedRows;
 use crate::events::event_columns::{EventColumns, EventRow};
 use crate::personal::Erasure;
+use crate::retention::Sweep;
 use crate::table::{Cell, Mode, Table};
 use serde::{Deserialize, Serialize};
 
@@ -65,6 +66,8 @@ pub enum Change {
     Events(Box<EventColumns>),
     /// What the tables have recorded of a person is gone.
     Erase(Box<Erasure>),
+    /// Rows are past retention: all sweeps of the state, of which some are new.
+    Expire(Vec<Sweep>),
 }
 
 impl Change {
@@ -74,9 +77,10 @@ impl Change {
             Self::Append { rows, .. }
             | Self::Upsert { rows, .. }
             | Self::Delete { keys: rows, .. } => rows.bytes(),
-            Self::BeginHistory { .. } | Self::ExpireSamples { .. } | Self::Erase(_) => {
-                size_of::<Self>()
-            }
+            Self::BeginHistory { .. }
+            | Self::ExpireSamples { .. }
+            | Self::Erase(_)
+            | Self::Expire(_) => size_of::<Self>(),
             Self::Events(events) => events.bytes(),
         }
     }
@@ -163,7 +167,8 @@ impl Changes {
                 Change::BeginHistory { .. }
                 | Change::ExpireSamples { .. }
                 | Change::Events(_)
-                | Change::Erase(_) => None,
+                | Change::Erase(_)
+                | Change::Expire(_) => None,
             });
         let last = open.find(|(_, name, _)| *name == table.name);
         if let Some((.., rows)) = last.filter(|(kind, ..)| *kind == write) {
@@ -185,6 +190,10 @@ impl Changes {
 
     pub fn erase(&mut self, erasure: Erasure) {
         self.list.push(Change::Erase(Box::new(erasure)));
+    }
+
+    pub fn expire(&mut self, sweeps: Vec<Sweep>) {
+        self.list.push(Change::Expire(sweeps));
     }
 
     pub fn expire_samples(&mut self, before_us: i64) {

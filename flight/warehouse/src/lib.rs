@@ -37,7 +37,7 @@ pub use database::{
     read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index, write_batches,
     write_parquet,
 };
-pub use database::{Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
+pub use database::{Expired, Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
 pub use error::Error;
 pub use hidden::{
     Dependencies, HIDDEN_COLUMNS_KEY, Lineage, REGIONAL_PAST_MARK, WARNING_KEY, as_analysis,

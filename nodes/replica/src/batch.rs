@@ -51,6 +51,7 @@ pub(crate) struct Batch {
     event_rows: usize,
     samples_before_us: Option<i64>,
     erasures: Vec<schema::personal::Erasure>,
+    sweeps: Vec<schema::retention::Sweep>,
 }
 
 impl Batch {
@@ -83,6 +84,7 @@ impl Batch {
             || self.bytes >= BYTES_PER_TRANSACTION
             || !self.histories.is_empty()
             || !self.erasures.is_empty()
+            || !self.sweeps.is_empty()
     }
 
     /// One that is full becomes a bulk where there is room for one, and enough waits. `unwritten` gives the bytes of
@@ -130,6 +132,10 @@ impl Batch {
                     self.erasures.push(*erasure);
                     continue;
                 }
+                Change::Expire(sweeps) => {
+                    self.sweeps = sweeps;
+                    continue;
+                }
                 Change::Events(events) => {
                     self.rows += events.len();
                     self.event_rows += events.len();
@@ -156,6 +162,7 @@ impl Batch {
             histories: self.histories,
             events: self.events,
             erasures: self.erasures,
+            sweeps: self.sweeps,
             samples_before_us: self.samples_before_us,
             ..Recording::default()
         }

@@ -1,26 +1,73 @@
-//! What a node does about erasures beside applying them.
+//! What a node does about erasures and deletions beside applying them.
 
 use crate::backup::BackupError;
 use crate::batch::Batch;
 use crate::replica::Replica;
 use schema::At;
 use schema::personal::Erasure;
+use schema::retention::DataKind;
 use state::{Command, Level, Reply, State};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use warehouse::Warehouse;
 
 const LOOK: Duration = Duration::from_secs(2);
 const SNAPSHOT_WITHIN: Duration = Duration::from_mins(10);
 
-/// After an erasure, empties DuckDB's write-ahead log and replaces the snapshot. Both still have the person.
+/// Removes from the disk what was erased or has expired.
 pub(crate) async fn compact(replica: Arc<Replica>) {
+    tokio::join!(replace_logs(&replica), shrink(&replica));
+}
+
+/// Frees the warehouse's disk after a deletion, and again at growing intervals while a query may read the old rows.
+async fn shrink(replica: &Replica) {
+    let longest = replica.settings().warehouse.query_time_max;
+    let (mut done, mut waited) = (0, longest);
+    loop {
+        let is_new = || {
+            let index = replica.machine().read().retention().last_index(&DataKind::ALL);
+            (index > done && replica.machine().recorded_index() >= index).then_some(index)
+        };
+        let since = Instant::now();
+        while is_new().is_none() && (waited >= longest || since.elapsed() < waited) {
+            tokio::time::sleep(LOOK).await;
+        }
+        let new = is_new();
+        (done, waited) = new.map_or((done, waited + since.elapsed()), |index| (index, LOOK));
+        let warehouse = Arc::clone(replica.warehouse());
+        let released = tokio::task::spawn_blocking(move || {
+            if new.is_some() {
+                warehouse.compact_tables()?;
+            }
+            warehouse.release_free_blocks()
+        });
+        match released.await {
+            Ok(Err(error)) => tracing::warn!(%error, "deleted rows still take disk space"),
+            Ok(Ok(false)) if waited >= longest => {
+                tracing::warn!("deleted rows take disk space until the next deletion");
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Empties DuckDB's write-ahead log and replaces the snapshot. Both still have the rows.
+async fn replace_logs(replica: &Replica) {
     let mut done = 0;
     loop {
         tokio::time::sleep(LOOK).await;
         let index = {
             let state = replica.machine().read();
-            state.erasures().last_index.max(state.registers().identities.destroyed_index())
+            let expired = state.retention().last_index(&[
+                DataKind::Cases,
+                DataKind::Decisions,
+                DataKind::DeadLetters,
+            ]);
+            state
+                .erasures()
+                .last_index
+                .max(state.registers().identities.destroyed_index())
+                .max(expired)
         };
         if index == done || replica.machine().recorded_index() < index {
             continue;

@@ -208,6 +208,8 @@ pub(crate) fn add_current(recording: &mut Recording, state: &State) {
     replace_tables(recording, state, |_| true);
     let erasures = state.erasures().all().filter(|it| it.log_index <= recording.through);
     recording.erasures = erasures.cloned().collect();
+    let sweeps = state.retention().sweeps.iter().filter(|it| it.log_index <= recording.through);
+    recording.sweeps = sweeps.cloned().collect();
 }
 
 fn replace_tables(recording: &mut Recording, state: &State, is_wanted: impl Fn(&str) -> bool) {
@@ -241,6 +243,7 @@ fn rows_in(recording: &Recording) -> usize {
     tables.map(|(_, rows)| rows.len()).sum::<usize>()
         + recording.histories.len()
         + recording.erasures.len()
+        + recording.sweeps.len()
         + usize::from(recording.samples_before_us.is_some())
         + recording.events.iter().map(EventColumns::len).sum::<usize>()
 }

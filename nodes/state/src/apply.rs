@@ -36,6 +36,7 @@ pub struct State {
     pub(crate) access: Access,
     pub(crate) saved: Shelf,
     pub(crate) desk: crate::Desk,
+    pub(crate) retention: crate::Retention,
     pub(crate) seals: Seals,
     pub(crate) checks: Checks,
     pub(crate) once: Once,
@@ -70,6 +71,7 @@ impl State {
             access: Access::default(),
             saved: Shelf::default(),
             desk: crate::Desk::default(),
+            retention: crate::Retention::default(),
             seals: Seals::default(),
             checks: Checks::default(),
             once: Once::default(),
@@ -315,6 +317,9 @@ impl State {
             Command::StepSaved { step, by } => self.saved.step(at, *step, &by, changes).into(),
             Command::StepPack(step) => self.saved.packs.step(at, *step).into(),
             Command::StepDesk(step) => crate::desk::apply(self, at, *step),
+            Command::StepRetention { step, by } => {
+                crate::retention::apply(self, at, *step, &by).into()
+            }
             Command::SealMonth(seal) => privacy::seal_month(self, at, &seal).into(),
             Command::Restrict { key, lift, actor, reason } => {
                 self.subsidies.entitlements.look_at(&key, &self.registers.rows);

@@ -239,6 +239,11 @@ pub enum Command {
     /// Installs or removes a site's own metric definitions and reports.
     StepPack(Box<saved::PackStep>),
     StepDesk(Box<crate::DeskStep>),
+    /// Sets a period, places or releases a hold, or deletes what is due. `by` begins its entry of the audit log.
+    StepRetention {
+        step: Box<crate::RetentionStep>,
+        by: Box<Seen>,
+    },
 }
 
 /// What a command answers.

@@ -4,10 +4,12 @@ use crate::{Command, State};
 use registers::check_request;
 use schema::lake::{LakeFile, Seal};
 use schema::personal::Erasure;
+use schema::retention::DataKind;
 use schema::{At, EntityKind, Refusal};
 use std::collections::BTreeSet;
 
-/// Keeps out results that were computed before a restriction or an erasure and arrive after it.
+/// Keeps out results that were computed before a restriction or an erasure and arrive after it, and erasures that a
+/// legal hold forbids.
 pub(crate) fn withhold(state: &State, command: &mut Command) -> Result<(), Refusal> {
     let is_erased = |key: &str| state.erasures().get(key).is_some();
     let entity = match command {
@@ -19,6 +21,13 @@ pub(crate) fn withhold(state: &State, command: &mut Command) -> Result<(), Refus
         Command::RecordServed(scores) => {
             scores.retain(|score| !is_erased(&score.entity));
             return Ok(());
+        }
+        // One with a time was carried out before, and a restore repeats it.
+        Command::Erase(erasure) if erasure.time_us == 0 => {
+            return state.check_erasable(&erasure.key);
+        }
+        Command::Forget { keys, .. } => {
+            return keys.iter().try_for_each(|key| state.check_erasable(key));
         }
         Command::RecordDecision(record) => &record.entity,
         Command::RecordReview(review) => &review.entity,
@@ -128,8 +137,9 @@ fn erase_entities(state: &mut State, entities: &[(&str, String)]) {
 
 pub(crate) fn seal_month(state: &mut State, at: At, seal: &Seal) -> Result<(), Refusal> {
     state.seals.seal(at, seal, &mut state.changes)?;
-    // Its files may have been written before the erasure.
-    if state.erasures().last_index >= seal.through.max(1) {
+    // Its files may have been written before an erasure or a deletion.
+    let deleted = state.retention.last_index(&[DataKind::Readings]);
+    if state.erasures().last_index.max(deleted) >= seal.through.max(1) {
         state.registers.forgotten.erasures.lake_due = at.index;
     }
     Ok(())
@@ -149,6 +159,11 @@ pub(crate) fn rewrite_lake(
     match file {
         Some(file) => state.changes.append("lake_file", file.to_row(at)),
         None => erasures.lake_done = due,
+    }
+    if let Some(LakeFile { slice, .. }) = file.filter(LakeFile::is_tombstone)
+        && state.retention.removed_files.insert((slice.from_us, slice.first_index))
+    {
+        state.seals.remove_file();
     }
     Ok(())
 }

@@ -165,3 +165,17 @@ fn packs_and_table_limits_wait_for_their_level_and_packs_survive_a_snapshot() {
     assert_eq!(again.saved().packs, state.saved().packs);
     assert_eq!(again.saved().packs.installed["own"].version, 1);
 }
+
+#[test]
+fn retention_is_written_and_stored_from_its_level_on() {
+    let kind = schema::retention::DataKind::Scores;
+    let command = state::RetentionStep::Set { kind, days: Some(90) }.scheduled();
+    assert!(!Level::DESK.allows(&command.encode()) && Level::RETENTION.allows(&command.encode()));
+    for (level, days) in [(Level::DESK, None), (Level::RETENTION, Some(&90))] {
+        let mut state = State::new();
+        apply(&mut state, &Command::AgreeOn(level));
+        assert_eq!(apply(&mut state, &command), Reply::Done);
+        let again = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+        assert_eq!(again.retention().days.get(&kind), days);
+    }
+}

@@ -92,6 +92,15 @@ pub struct LakeFile {
 }
 
 impl LakeFile {
+    /// What takes the place of a slice's file once all its readings are past retention. No such file exists.
+    pub fn tombstone(slice: Slice) -> Self {
+        Self { slice: Slice { rows: 0, ..slice }, bytes: 0, sha256: [0; 32] }
+    }
+
+    pub fn is_tombstone(&self) -> bool {
+        self.bytes == 0
+    }
+
     pub fn month(&self) -> Month {
         Month::of_time(self.slice.from_us)
     }
@@ -101,6 +110,9 @@ impl LakeFile {
     pub fn path(&self) -> String {
         // Files that erasures have emptied all have the same hash.
         let name = match self.slice {
+            Slice { from_us, first_index, .. } if self.is_tombstone() => {
+                format!("deleted-{from_us}-{first_index}")
+            }
             Slice { rows: 0, from_us, first_index, .. } => format!("empty-{from_us}-{first_index}"),
             _ => hex::encode(&self.sha256[..8]),
         };
@@ -167,6 +179,11 @@ impl Seals {
     /// How many files there are.
     pub fn files(&self) -> u64 {
         self.files
+    }
+
+    /// Notes that retention has removed a file.
+    pub fn remove_file(&mut self) {
+        self.files = self.files.saturating_sub(1);
     }
 
     /// Takes a seal that goes on where the month's last one ended: of two that were made at once, the first.

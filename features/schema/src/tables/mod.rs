@@ -6,5 +6,6 @@ pub(crate) mod class;
 pub mod derived;
 pub mod lake;
 pub mod personal;
+pub mod retention;
 pub(crate) mod row_source;
 pub mod table;

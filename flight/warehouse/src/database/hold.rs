@@ -2,6 +2,8 @@
 
 use std::{
     collections::BTreeSet,
+    fs::File,
+    io,
     path::{Path, PathBuf},
     sync::{Arc, LazyLock},
 };
@@ -16,6 +18,8 @@ static HELD: LazyLock<Mutex<BTreeSet<PathBuf>>> = LazyLock::new(Mutex::default);
 #[derive(Debug)]
 pub(super) struct Hold {
     file: PathBuf,
+    /// Closing any descriptor of the file drops DuckDB's lock on it, so this one outlives the connections.
+    opened: Mutex<Option<File>>,
 }
 
 impl Hold {
@@ -27,16 +31,25 @@ impl Hold {
         })?;
         let file = folder.join(file.file_name().unwrap_or_default());
         if HELD.lock().insert(file.clone()) {
-            Ok(Arc::new(Self { file }))
+            Ok(Arc::new(Self { file, opened: Mutex::default() }))
         } else {
             let text = format!("{} is open already; close it first", file.display());
             Err(Error::Unavailable(text))
         }
     }
+
+    /// Writes to the file past DuckDB.
+    pub(super) fn with_file(&self, work: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
+        let mut opened = self.opened.lock();
+        let file =
+            opened.take().map_or_else(|| File::options().write(true).open(&self.file), Ok)?;
+        work(opened.insert(file))
+    }
 }
 
 impl Drop for Hold {
     fn drop(&mut self) {
+        drop(self.opened.get_mut().take());
         HELD.lock().remove(&self.file);
     }
 }

@@ -84,7 +84,7 @@ pub struct Warehouse {
     live: LiveTables,
     local_time: LocalTime,
     // Last, so that it is let go after the connections.
-    _hold: Arc<Hold>,
+    pub(super) hold: Arc<Hold>,
 }
 
 impl Warehouse {
@@ -147,6 +147,7 @@ impl Warehouse {
         let writer = Writer::new(connection).map_err(|error| classify(&error))?;
         let recorded = Arc::new(AtomicU64::new(writer.recorded_index()));
         let pool = Pool::new(root, settings, Arc::clone(&recorded), world, Arc::clone(&hold));
+        pool.reload_cutoffs()?;
         let reader = Reader::new(Arc::new(pool));
         Ok(Self {
             file: file.to_path_buf(),
@@ -157,7 +158,7 @@ impl Warehouse {
             reader,
             live,
             local_time,
-            _hold: hold,
+            hold,
         })
     }
 
@@ -184,7 +185,8 @@ impl Warehouse {
     pub fn record(&self, recording: &Recording) -> Result<(), Error> {
         let pool = self.reader.pool();
         let mut writer = self.writer.lock();
-        let _changing = scoped::are_changed_by(recording).then(|| pool.homes.change());
+        let changes_homes = scoped::are_changed_by(recording) || !recording.sweeps.is_empty();
+        let _changing = changes_homes.then(|| pool.homes.change());
         let _writing = pool.results.write(Some(recording));
         let index = writer.record(recording, || pool.take_notes())?;
         for (table, _) in recording.appends.iter().filter(|(_, rows)| !rows.is_empty()) {
@@ -196,6 +198,9 @@ impl Warehouse {
         }
         if !recording.erasures.is_empty() {
             self.lake.refresh(&writer)?;
+        }
+        if !recording.sweeps.is_empty() {
+            pool.reload_cutoffs()?;
         }
         self.recorded.fetch_max(index, Ordering::AcqRel);
         Ok(())

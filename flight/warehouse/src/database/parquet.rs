@@ -309,6 +309,23 @@ mod tests {
         assert!(matches!(missing, Err(Error::NotFound(_))));
     }
 
+    /// When this fails, encrypt the warehouse and rewrite `docs/how-to/set-retention.md`.
+    #[test]
+    fn duckdb_still_cannot_write_encrypted_files_securely() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = text(&folder.path().join("secret"));
+        for sql in [
+            format!("ATTACH {file} AS secret (ENCRYPTION_KEY 'key')"),
+            format!(
+                "PRAGMA add_parquet_key('k', '0123456789112345'); \
+                 COPY (SELECT 1) TO {file} (FORMAT parquet, ENCRYPTION_CONFIG {{footer_key: 'k'}})"
+            ),
+        ] {
+            let error = private(folder.path()).unwrap().execute_batch(&sql).unwrap_err();
+            assert!(error.to_string().contains("read-only crypto module"), "{error}");
+        }
+    }
+
     #[test]
     fn a_path_names_one_file_and_no_value() {
         let (folder, table) = (tempfile::tempdir().unwrap(), civil::table("grid").unwrap());

@@ -19,6 +19,7 @@ use super::{
     hold::Hold,
     open::one_line,
     results::Results,
+    retention::{Cutoffs, cutoffs},
     scoped::{Places, World},
 };
 use crate::Error;
@@ -41,6 +42,7 @@ pub(super) struct Pool {
     /// Who and what is in a region.
     pub(super) homes: Places,
     pub(super) results: Results,
+    cutoffs: Mutex<Cutoffs>,
     // Last, so that it is let go after the connections.
     _hold: Arc<Hold>,
 }
@@ -78,6 +80,7 @@ impl Pool {
             world: Mutex::new(Arc::new(world)),
             homes: Places::default(),
             results: Results::default(),
+            cutoffs: Mutex::default(),
             _hold: hold,
         }
     }
@@ -90,6 +93,17 @@ impl Pool {
     pub(super) fn reload_world(&self) -> Result<(), Error> {
         let world = self.world().reloaded(&self.apart()?);
         *self.world.lock() = Arc::new(world.map_err(|error| Error::Internal(one_line(&error)))?);
+        Ok(())
+    }
+
+    pub(super) fn cutoffs(&self) -> Cutoffs {
+        self.cutoffs.lock().clone()
+    }
+
+    /// Call after a sweep was recorded.
+    pub(super) fn reload_cutoffs(&self) -> Result<(), Error> {
+        let found = cutoffs(&self.apart()?).map_err(|error| Error::Internal(one_line(&error)))?;
+        *self.cutoffs.lock() = found;
         Ok(())
     }
 

@@ -6,6 +6,7 @@
 //! ```
 
 use std::{
+    collections::BTreeMap,
     pin::Pin,
     sync::{
         Arc,
@@ -37,10 +38,11 @@ use super::{
     offsets,
     open::one_line,
     pool::Pool,
+    retention,
     scoped::Scoped,
     shown::{renamed, shown_column, shown_schema, with_log_index},
 };
-use crate::{Error, point_in_time::of_the_list};
+use crate::{Error, WARNING_KEY, point_in_time::of_the_list};
 
 /// DuckDB gives 2,048 rows at a time; a message should be worth its journey.
 const BATCH_ROWS: usize = 64 * 1024;
@@ -253,9 +255,7 @@ impl Run {
             let own = execute(&mut statement, params, checked.runs())?;
             let schema = first.get_or_insert_with(|| {
                 let mut schema = with_log_index(&renamed(own, &names), log_index);
-                Arc::make_mut(&mut schema)
-                    .metadata
-                    .extend(checked.scoped().into_iter().flat_map(Scoped::warnings));
+                Arc::make_mut(&mut schema).metadata.extend(self.warnings(checked));
                 schema
             });
             let schema = Arc::clone(schema);
@@ -290,6 +290,20 @@ impl Run {
             Some(schema) => self.send(concat_batches(&schema, &ready)?),
             None => Ok(()),
         }
+    }
+
+    /// The metadata that says why a result may be incomplete.
+    fn warnings(&self, checked: &Checked) -> BTreeMap<String, String> {
+        let mut all: BTreeMap<_, _> =
+            checked.scoped().into_iter().flat_map(Scoped::warnings).collect();
+        let is_past = checked.scoped().is_some_and(Scoped::is_past);
+        let texts =
+            checked.scoped().into_iter().flat_map(Scoped::feature_texts).chain([checked.sql()]);
+        for (_, [text, _]) in retention::warnings(&self.pool.cutoffs(), texts, is_past) {
+            let texts: Vec<String> = all.remove(WARNING_KEY).into_iter().chain([text]).collect();
+            all.insert(WARNING_KEY.to_owned(), texts.join("; "));
+        }
+        all
     }
 
     /// Why a statement cannot be planned. Copies have the columns that it reads; those that may have been meant

@@ -45,6 +45,8 @@ pub struct Recording {
     pub samples_before_us: Option<i64>,
     /// Those that were carried out before are skipped.
     pub erasures: Vec<schema::personal::Erasure>,
+    /// All sweeps of the state, or none. Those that were carried out before are skipped.
+    pub sweeps: Vec<schema::retention::Sweep>,
 }
 
 pub(super) struct Writer {
@@ -152,11 +154,13 @@ impl Writer {
             super::person::erase(&self.connection, erasure, self.has_lake)
                 .map_err(|error| broken(&error))?;
         }
-        if recording
-            .appends
-            .iter()
-            .any(|(table, rows)| table.name == "lake_file" && !rows.is_empty())
-        {
+        if !recording.sweeps.is_empty() {
+            super::retention::expire(&self.connection, &recording.sweeps, self.has_lake)
+                .map_err(|error| broken(&error))?;
+        }
+        // A restore loads the rows of files together with those of their successors, and then replaces tables.
+        let is_file = |(table, rows): &Rows| table.name == "lake_file" && !rows.is_empty();
+        if recording.appends.iter().any(is_file) || !recording.replaces.is_empty() {
             self.run(super::lake::RETIRE_REPLACED)?;
         }
         self.connection

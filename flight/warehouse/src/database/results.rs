@@ -166,14 +166,39 @@ fn written(recording: &Recording) -> Option<BTreeSet<&'static str>> {
     let is_plain = recording.replaces.is_empty()
         && recording.histories.is_empty()
         && recording.erasures.is_empty()
+        && recording.sweeps.is_empty()
         && !IMPLICIT.iter().any(|table| tables.contains(table));
     is_plain.then_some(tables)
+}
+
+fn names(sql: &str) -> BTreeSet<String> {
+    tokens(sql).iter().filter_map(Token::name).collect()
+}
+
+/// The names in the view of this name, if there is one.
+fn names_in_view(name: &str) -> Option<BTreeSet<String>> {
+    // Such a view reads the history only of its other sources, which change with it.
+    let classed = classed_sources(name).map(|sources| {
+        sources.iter().filter(|it| **it != "register_history").map(|it| (*it).to_owned()).collect()
+    });
+    classed.or_else(|| definition(name).map(names))
+}
+
+/// The names in a statement and in the views below it.
+pub(super) fn names_below(sql: &str) -> BTreeSet<String> {
+    let (mut open, mut seen) = (Vec::from_iter(names(sql)), BTreeSet::new());
+    while let Some(name) = open.pop() {
+        if !seen.contains(&name) {
+            open.extend(names_in_view(&name).unwrap_or_default());
+            seen.insert(name);
+        }
+    }
+    seen
 }
 
 /// The tables that a statement may read, found by their names in it and in its views. A column with a table's name
 /// only makes the result expire sooner. `None` if it reads anything volatile.
 fn read(key: &Key) -> Option<BTreeSet<&'static str>> {
-    let names = |sql: &str| tokens(sql).iter().filter_map(Token::name).collect::<BTreeSet<_>>();
     let is_filtered =
         key.sight.as_ref().is_some_and(|it| it.regions.is_some() || it.hides_restricted);
     let mut open = Vec::from_iter(names(&key.sql));
@@ -191,12 +216,8 @@ fn read(key: &Key) -> Option<BTreeSet<&'static str>> {
         if !seen.insert(name.clone()) {
             continue;
         }
-        if let Some(sources) = classed_sources(&name) {
-            // Such a view reads the history only of its other sources, which change with it.
-            let sources = sources.iter().filter(|it| **it != "register_history");
-            open.extend(sources.map(|it| (*it).to_owned()));
-        } else if let Some(view) = definition(&name) {
-            open.extend(names(view));
+        if let Some(below) = names_in_view(&name) {
+            open.extend(below);
         } else if let Some(table) = civil::table(&name) {
             tables.insert(table.name);
             for line in belonging(table.name).filter(|_| is_filtered).unwrap_or_default() {

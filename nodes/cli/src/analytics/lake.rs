@@ -35,7 +35,8 @@ pub(crate) async fn run(command: LakeCommand, remote: &Remote) -> anyhow::Result
         LakeCommand::Seal { month } => seal(month.unwrap_or_default(), remote).await,
         LakeCommand::List => {
             let list = "SELECT month, count(*) AS files, sum(rows)::BIGINT AS readings, sum(bytes)::BIGINT AS bytes, \
-                        date_trunc('second', max(ts)) AS sealed FROM lake_file GROUP BY month ORDER BY month";
+                        date_trunc('second', max(ts)) AS sealed FROM lake_file WHERE bytes > 0 \
+                        GROUP BY month ORDER BY month";
             sql::run(list, remote).await
         }
         LakeCommand::Verify => verify(remote).await,

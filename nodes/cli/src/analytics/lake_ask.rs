@@ -67,12 +67,15 @@ pub(crate) async fn run(args: AskArgs, remote: &Remote) -> anyhow::Result<()> {
     cluster.read_at("linearizable");
     let mut sealed = async |said: Option<Month>, end: &str| match said {
         Some(month) => Ok(month),
-        None => ask(&mut cluster, &format!("SELECT epoch_us({end}(from_ts)) FROM lake_file"))
-            .await?
-            .map(Month::of_time)
-            .ok_or_else(|| {
-                Failure::refused("no month is sealed: hearth lake seal, or say --from and --to")
-            }),
+        None => ask(
+            &mut cluster,
+            &format!("SELECT epoch_us({end}(from_ts)) FROM lake_file WHERE bytes > 0"),
+        )
+        .await?
+        .map(Month::of_time)
+        .ok_or_else(|| {
+            Failure::refused("no month is sealed: hearth lake seal, or say --from and --to")
+        }),
     };
     let (from, to) = (sealed(args.from, "min").await?, sealed(args.to, "max").await?);
     if from > to {

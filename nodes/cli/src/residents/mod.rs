@@ -1,8 +1,9 @@
-//! Portraits, care scales and erasure of one resident.
+//! Portraits, care scales and erasure of one resident, and retention.
 
 pub(crate) mod forget;
 mod identity;
 pub(crate) mod person;
 mod person_export;
 pub(crate) mod portrait;
+pub(crate) mod retention;
 pub(crate) mod scale;

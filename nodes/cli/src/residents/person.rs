@@ -131,7 +131,7 @@ async fn send(
     call.await
 }
 
-fn confirm() -> anyhow::Result<()> {
+pub(super) fn confirm() -> anyhow::Result<()> {
     if !std::io::stdin().is_terminal() {
         return Err(Failure::usage("nothing was changed: confirm with --yes").into());
     }

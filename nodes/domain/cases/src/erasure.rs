@@ -37,6 +37,17 @@ impl Alert {
     }
 }
 
+impl crate::Alerts {
+    /// Drops the cases that were closed before a time, unless they are spared.
+    pub fn expire(&mut self, before_us: i64, is_spared: impl Fn(&Alert) -> bool) {
+        for alert in self.clone().iter() {
+            if !alert.is_open() && alert.closed_us < before_us && !is_spared(alert) {
+                self.remove(alert);
+            }
+        }
+    }
+}
+
 /// `places` are the dwellings and devices that the person had alone.
 pub fn erase(cases: &mut Writer<'_>, at: At, key: &str, places: &[String]) {
     reopen_merged(cases, at, key);

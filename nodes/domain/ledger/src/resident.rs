@@ -83,9 +83,7 @@ impl Ledger {
         self.entries.push_back((Arc::new(entry), size));
         while self.entries.len() > ENTRIES_MAX || (self.bytes > BYTES_MAX && self.entries.len() > 1)
         {
-            let Some((oldest, size)) = self.entries.pop_front() else { break };
-            self.bytes -= size;
-            self.forget(&oldest);
+            self.evict_oldest();
         }
     }
 
@@ -97,6 +95,20 @@ impl Ledger {
         });
         if is_last {
             self.by_decision.remove(id);
+        }
+    }
+
+    /// Drops the entries before a time from memory.
+    pub fn evict_before(&mut self, before_us: i64) {
+        while self.entries.front().is_some_and(|(oldest, _)| oldest.at_us < before_us) {
+            self.evict_oldest();
+        }
+    }
+
+    fn evict_oldest(&mut self) {
+        if let Some((oldest, size)) = self.entries.pop_front() {
+            self.bytes -= size;
+            self.forget(&oldest);
         }
     }
 

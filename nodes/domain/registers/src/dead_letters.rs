@@ -150,6 +150,18 @@ impl DeadLetters {
         (number, kept)
     }
 
+    /// Drops the letters that last came before a time, unless one of their texts is spared.
+    pub fn expire(&mut self, before_us: i64, is_spared: impl Fn(&str) -> bool) {
+        for (number, kept) in self.kept.clone() {
+            let DeadLetter { source, reason, payload, id, .. } = &kept.letter;
+            if kept.last_us < before_us && ![source, reason, payload].iter().any(|it| is_spared(it))
+            {
+                self.kept.remove(&number);
+                self.number_of.remove(id);
+            }
+        }
+    }
+
     /// Rows of `dead_letter`.
     pub fn rows(&self) -> impl Iterator<Item = Vec<Cell>> {
         self.kept.iter().map(|(number, kept)| row(*number, kept))

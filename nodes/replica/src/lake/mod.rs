@@ -7,6 +7,7 @@
 //! Only the hashes are replicated. A file is derived like the warehouse, so a node that was rebuilt or restored
 //! copies rows as ever, finds the seals among them, and comes to the same files.
 
+mod expire;
 mod keep;
 mod rewrite;
 mod scrub;
@@ -165,11 +166,13 @@ impl Lake {
         let (mut kept, mut kept_at, mut sealed_at) = (0, Instant::now(), None::<Instant>);
         let every = Duration::from_secs(self.config.seal_every_seconds);
         let mut rewriting = rewrite::Progress::default();
+        let mut expiry_failed = None;
         loop {
             tokio::time::sleep(LOOK).await;
+            self.expire_if_due(&mut expiry_failed).await;
             self.follow_erasures(&mut rewriting).await;
             let files = self.replica.machine().read().seals().files();
-            if files > kept || (files > 0 && kept_at.elapsed() >= ROUND) {
+            if files != kept || (files > 0 && kept_at.elapsed() >= ROUND) {
                 // Until the warehouse has all seals it is asked again at each look.
                 kept = self.in_turn(Self::keep).await.unwrap_or_else(|error| {
                     tracing::warn!(%error, "the lake was not looked after; trying again in a minute");

@@ -1,10 +1,12 @@
-//! Replacing the files that hold erased readings.
+//! Replacing the files that hold erased or expired readings.
 //!
 //! The leader makes each file anew and proposes its hash. Every node then gets it like a newly sealed file, and
-//! deletes the old one from its folder and from the bucket.
+//! deletes the old one from its folder and from the bucket. A file that is wholly past retention gets a
+//! tombstone instead.
 
 use super::{Lake, LakeError, ROUND, disk};
 use schema::lake::LakeFile;
+use schema::retention::DataKind;
 use state::{Command, Reply};
 use std::io::ErrorKind;
 use std::sync::Arc;
@@ -42,7 +44,7 @@ impl Lake {
             return;
         };
         if let Err(error) = outcome {
-            tracing::warn!(%error, "erased readings are still in the lake; trying again in a minute");
+            tracing::warn!(%error, "erased or expired readings are still in the lake; trying again in a minute");
         }
         progress.0 = Some((index, Instant::now()));
     }
@@ -51,8 +53,13 @@ impl Lake {
         let files = self.in_turn(move |lake| Ok(lake.replica.warehouse().files_to_check(done)?));
         for LakeFile { slice, .. } in files.await? {
             let made = self.in_turn(move |lake| {
-                let has_erased = lake.replica.warehouse().count_slice(&slice)? < slice.rows;
-                has_erased.then(|| lake.make(&slice, LakeTimes::Utc)).transpose()
+                let rows = lake.replica.warehouse().count_slice(&slice)?;
+                let cutoff_us =
+                    lake.replica.machine().read().retention().deleted_before_us(DataKind::Readings);
+                if rows == 0 && cutoff_us.is_some_and(|cutoff_us| slice.until_us <= cutoff_us) {
+                    return Ok(Some(LakeFile::tombstone(slice)));
+                }
+                (rows < slice.rows).then(|| lake.make(&slice, LakeTimes::Utc)).transpose()
             });
             let Some(file) = made.await? else { continue };
             let proposed = self.propose_file(due, Some(file)).await;
@@ -84,6 +91,7 @@ impl Lake {
         // The rows may have differed only because an erasure was not recorded yet.
         self.known.lock().differ.clear();
         let replaced = warehouse.replaced_files()?;
+        let tombstones = warehouse.retire_expired_files()?;
         self.keep()?;
         let current = warehouse.sealed()?;
         for old in replaced {
@@ -93,7 +101,7 @@ impl Lake {
                     && (self.bucket.is_none()
                         || self.known.lock().offered.contains(&new.file.path()))
             });
-            if !is_ready {
+            if !is_ready && !tombstones.iter().any(|it| it.slice.has_range_of(&old.slice)) {
                 return Err(warehouse::Error::Unavailable(format!(
                     "the file that replaces {} is not in place",
                     old.path()
@@ -106,6 +114,8 @@ impl Lake {
             {
                 return Err(disk(&own)(error));
             }
+            // This fails unless the month has no other file.
+            drop(own.parent().map(std::fs::remove_dir));
             if let Some(bucket) = &self.bucket {
                 bucket.delete(&old.path())?;
             }

@@ -87,6 +87,7 @@ pub struct FrozenState {
     imports: registers::imports::Imports,
     saved: Shelf,
     desk: crate::Desk,
+    retention: crate::Retention,
     seals: Seals,
 }
 
@@ -101,6 +102,11 @@ impl FrozenState {
         to.write_all(&[SECTIONS])?;
         self.write_sections(to)?;
         self.write_later_sections(to)?;
+        if let Some((job, side)) = &self.backfill {
+            let mut bytes = Vec::new();
+            side.write(&mut bytes);
+            section::put(to, ("backfill", 1), |to| encode(&(job, &bytes), to))?;
+        }
         section::end(to)
     }
 
@@ -214,10 +220,8 @@ impl FrozenState {
         if *level >= Level::DESK {
             put("desk", &|to| encode(&self.desk, to))?;
         }
-        if let Some((job, side)) = &self.backfill {
-            let mut bytes = Vec::new();
-            side.write(&mut bytes);
-            put("backfill", &|to| encode(&(job, &bytes), to))?;
+        if *level >= Level::RETENTION {
+            put("retention", &|to| encode(&self.retention, to))?;
         }
         Ok(())
     }
@@ -251,6 +255,7 @@ struct Content {
     imports: registers::imports::Imports,
     saved: Shelf,
     desk: crate::Desk,
+    retention: crate::Retention,
     seals: Seals,
 }
 
@@ -319,6 +324,7 @@ impl Content {
             ("saved", 1) => self.saved = decode(bytes, name)?,
             ("packs", 1) => self.saved.packs = decode(bytes, name)?,
             ("desk", 1) => self.desk = decode(bytes, name)?,
+            ("retention", 1) => self.retention = decode(bytes, name)?,
             ("lake", 1) => self.seals = decode(bytes, name)?,
             ("ledger", 1) => parts.ledger = decode(bytes, name)?,
             ("checks", 1) => parts.checks = decode(bytes, name)?,
@@ -397,6 +403,7 @@ impl State {
             imports: registers.imports.clone(),
             saved: self.saved.clone(),
             desk: self.desk.clone(),
+            retention: self.retention.clone(),
             sources: registers.sources.clone(),
             seals: self.seals.clone(),
         }
@@ -479,6 +486,7 @@ impl State {
             access: content.access,
             saved: content.saved,
             desk: content.desk,
+            retention: content.retention,
             seals: content.seals,
             dedup: parts.dedup,
             checks: parts.checks,

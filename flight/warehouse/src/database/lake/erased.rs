@@ -1,4 +1,5 @@
-//! Erased readings in files: the view hides them at once, until each file is replaced by one without them.
+//! Erased and expired readings in files. Each file is replaced by one without them, or by a tombstone. Until then the
+//! view hides the erased ones.
 
 use duckdb::Connection;
 use schema::lake::{LakeFile, Slice};
@@ -6,6 +7,7 @@ use schema::personal::OPEN_END;
 
 use super::view::{self, Moved};
 use super::{CURRENT, Lake, broken, files, slices};
+use crate::database::retention::expired_readings;
 use crate::{Error, Warehouse};
 
 /// Files that the log has replaced and that this node has yet to delete.
@@ -16,7 +18,9 @@ const STAYS: &str = "hearth.internal.erased_stay";
 pub(in crate::database) const ERASURE_TABLES: &str = "
     CREATE TABLE IF NOT EXISTS hearth.internal.lake_replaced AS FROM hearth.civil.lake_file LIMIT 0;
     CREATE TABLE IF NOT EXISTS hearth.internal.erased_stay
-        (dwelling VARCHAR, from_index BIGINT, to_index BIGINT, erasure_index BIGINT)";
+        (dwelling VARCHAR, from_index BIGINT, to_index BIGINT, erasure_index BIGINT);
+    CREATE TABLE IF NOT EXISTS hearth.internal.expired
+        (kind VARCHAR, log_index BIGINT, before_us BIGINT, readings VARCHAR)";
 
 /// Leaves the newest file of each slice in `lake_file`. Two leaders may have proposed the same one.
 pub(in crate::database) const RETIRE_REPLACED: &str = "
@@ -44,43 +48,61 @@ pub(super) fn swap(connection: &Connection, old: &Moved, new: &LakeFile) -> Resu
 
 impl Lake {
     /// FROM and WHERE for the readings that a slice has now.
-    pub(super) fn rows_of(&self, slice: &Slice) -> String {
+    pub(super) fn rows_of(&self, connection: &Connection, slice: &Slice) -> Result<String, Error> {
+        let expired = expired_readings(connection).map_err(|error| broken(&error))?;
         let moved =
             self.moved.read().values().find(|each| each.file.slice.has_range_of(slice)).cloned();
-        match moved {
+        Ok(match moved {
             Some(moved) => format!(
-                "FROM {} WHERE {NOT_ERASED}",
+                "FROM {} WHERE {NOT_ERASED} AND NOT coalesce({expired}, false)",
                 view::far(self.id, &[&moved], &format!("0, {OPEN_END}"))
             ),
             None => format!("FROM {} WHERE {}", self.open_table(), slices::test(slice)),
-        }
+        })
     }
 }
 
 /// These calls block.
 impl Warehouse {
-    /// The files that may hold erased readings, if none did at the log index `done`.
+    /// The files that may hold erased or expired readings, if none did at the log index `done`.
     pub fn files_to_check(&self, done: u64) -> Result<Vec<LakeFile>, Error> {
         let source = format!(
-            "{CURRENT} WHERE EXISTS (FROM {STAYS} WHERE from_index <= last_index AND first_index <= to_index) \
-             OR (log_index > {done} AND last_index <= (SELECT max(log_index) FROM hearth.civil.erasure))"
+            "{CURRENT} WHERE bytes > 0 AND (EXISTS (FROM {STAYS} WHERE from_index <= last_index AND first_index <= to_index) \
+             OR (log_index > {done} AND last_index <= (SELECT max(log_index) FROM hearth.civil.erasure)) \
+             OR epoch_us(from_ts) < (SELECT max(before_us) FROM hearth.internal.expired WHERE readings IS NOT NULL))"
         );
         files(&self.reader().pool().apart()?, &source).map_err(|error| broken(&error))
     }
 
-    /// How many readings of a slice are not erased.
+    /// How many readings of a slice are neither erased nor expired.
     pub fn count_slice(&self, slice: &Slice) -> Result<u64, Error> {
-        let sql = format!("SELECT count(*) {}", self.lake.rows_of(slice));
-        self.reader()
-            .pool()
-            .apart()?
-            .query_row(&sql, [], |row| row.get(0))
-            .map_err(|error| broken(&error))
+        let connection = self.reader().pool().apart()?;
+        let sql = format!("SELECT count(*) {}", self.lake.rows_of(&connection, slice)?);
+        connection.query_row(&sql, [], |row| row.get(0)).map_err(|error| broken(&error))
     }
 
     /// The files that the log has replaced and that this node has yet to delete.
     pub fn replaced_files(&self) -> Result<Vec<LakeFile>, Error> {
         files(&self.reader().pool().apart()?, REPLACED).map_err(|error| broken(&error))
+    }
+
+    /// Stops reading the files that have a tombstone, and returns all tombstones.
+    pub fn retire_expired_files(&self) -> Result<Vec<LakeFile>, Error> {
+        let source = format!("{CURRENT} WHERE bytes = 0");
+        let tombstones =
+            files(&self.reader().pool().apart()?, &source).map_err(|error| broken(&error))?;
+        for tombstone in &tombstones {
+            let is_moved = self
+                .lake
+                .moved
+                .read()
+                .values()
+                .any(|it| it.file.slice.has_range_of(&tombstone.slice));
+            if is_moved {
+                self.move_out(tombstone, false)?;
+            }
+        }
+        Ok(tombstones)
     }
 
     /// Notes that a replaced file is deleted.

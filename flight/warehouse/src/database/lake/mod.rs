@@ -199,7 +199,7 @@ impl Warehouse {
         self.lake.far.attach(bucket);
     }
 
-    /// Every file whose seal is recorded, oldest seal first. Blocks.
+    /// Every file whose seal is recorded and that retention has not removed, oldest seal first. Blocks.
     pub fn sealed(&self) -> Result<Vec<Sealed>, Error> {
         let files =
             files(&self.reader().pool().apart()?, CURRENT).map_err(|error| broken(&error))?;
@@ -209,7 +209,8 @@ impl Warehouse {
             Some(moved) if moved.is_near => Place::Folder,
             Some(_) => Place::Bucket,
         };
-        Ok(files.into_iter().map(|file| Sealed { place: place(&file), file }).collect())
+        let files = files.into_iter().filter(|file| !file.is_tombstone());
+        Ok(files.map(|file| Sealed { place: place(&file), file }).collect())
     }
 
     /// From now on the rows of a file are read from it. It has to be whole and flushed, in the folder or else in

@@ -106,12 +106,12 @@ impl Warehouse {
             LakeTimes::Utc => with_times(|name| format!("make_timestamptz(epoch_us({name}))")),
             LakeTimes::Zoneless => "*".to_owned(),
         };
+        let connection = self.reader().pool().apart()?;
         let sql = format!(
             "SELECT {select} {} ORDER BY device_id, ts, {}",
-            self.lake.rows_of(slice),
+            self.lake.rows_of(&connection, slice)?,
             columns.join(", ")
         );
-        let connection = self.reader().pool().apart()?;
         let mut statement = connection.prepare(&sql).map_err(|error| broken(&error))?;
         drop(statement.stream_arrow([]).map_err(|error| broken(&error))?);
         let (mut writer, mut rows) = (ParquetWriter::new(to, &statement.schema())?, 0);

@@ -50,10 +50,11 @@ pub(crate) fn in_order(has_lake: bool) -> String {
 /// Of the files, only rows that meet `visible` are shown.
 pub(super) fn sql(dir: &Path, id: u64, moved: &BTreeMap<String, Moved>, visible: &str) -> String {
     let mut months: BTreeMap<(Month, bool), Vec<&Moved>> = BTreeMap::new();
-    for each in moved.values() {
+    let files = || moved.values().filter(|each| !each.file.is_tombstone());
+    for each in files() {
         months.entry((each.file.month(), each.is_near)).or_default().push(each);
     }
-    let has_lake = !months.is_empty();
+    let has_lake = !moved.is_empty();
     let all = |bounds: &str, is_checked: bool| {
         let months = months.iter().map(|((_, is_near), files)| {
             let source =
@@ -64,7 +65,7 @@ pub(super) fn sql(dir: &Path, id: u64, moved: &BTreeMap<String, Moved>, visible:
     };
     let of_entries = all("since, through", true);
     let far_until =
-        moved.values().filter(|each| !each.is_near).map(|each| each.file.month().span().end).max();
+        files().filter(|each| !each.is_near).map(|each| each.file.month().span().end).max();
     let near_since = far_until.unwrap_or(0);
     let mut sql = vec![
         format!(

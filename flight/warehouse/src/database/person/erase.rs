@@ -1,15 +1,18 @@
 //! Carries out an erasure within the recorder's transaction.
 
+use duckdb::types::{TimeUnit, Value};
 use duckdb::{Connection, params};
 use schema::hex;
 use schema::personal::{CASE_TEXTS, ERASED, Erasure, Fate, Link, mentions_sql};
 use schema::sql::identifier;
-use schema::table::{Mode, Table};
+use schema::table::{Cell, Mode, Table};
 
 use super::{HISTORY, Selection, Subject, any};
-use crate::batch_to_rows;
 use crate::database::forget::BLANK_OLD_QUERIES;
 use crate::database::layout::stored_name;
+use crate::{CATALOG, SCHEMA, batch_to_rows};
+
+const DIGESTS_AT_ONCE: usize = 50_000;
 
 /// The row in `erasure` marks it as done, so a node that catches up carries out just those that it missed.
 pub(in crate::database) fn erase(
@@ -36,7 +39,7 @@ pub(in crate::database) fn erase(
             }
             Fate::Erase => connection.execute_batch(&format!("DELETE {rows}"))?,
             Fate::Digest => {
-                keep_digests(connection, table, &rows, *log_index)?;
+                keep_digests(connection, table, &rows, Some(*log_index))?;
                 connection.execute_batch(&format!("DELETE {rows}"))?;
             }
             Fate::Blank(columns) => {
@@ -90,30 +93,44 @@ fn erase_versions(
 
 /// A digest has the log index of its entry, so peers and backups copy it in the entry's place. A damaged entry
 /// leaves none, and the chain stays broken there.
-fn keep_digests(
+pub(in crate::database) fn keep_digests(
     connection: &Connection,
     table: &Table,
     rows: &str,
-    erasure_index: u64,
+    erasure_index: Option<u64>,
 ) -> duckdb::Result<()> {
-    let batches: Vec<_> = connection.prepare(rows)?.query_arrow([])?.collect();
-    let rows = batches.iter().flat_map(|batch| batch_to_rows(table, batch).unwrap_or_default());
-    let mut insert = connection.prepare(
-        "INSERT INTO hearth.civil.erased_entry SELECT $1, $2, $3, make_timestamp($4::BIGINT), $5, $6, $7 \
-         WHERE NOT EXISTS (FROM hearth.civil.erased_entry WHERE seq = $1)",
-    )?;
-    for entry in rows.filter_map(|row| ledger::entry_of(table.name, &row).ok()) {
-        let [content, previous, hash] =
-            [entry.content_digest(), entry.previous_hash, entry.hash].map(|it| hex::encode(&it));
-        insert.execute(params![
-            entry.seq,
-            erasure_index,
-            content,
-            entry.at_us,
-            previous,
-            hash,
-            entry.log_index
-        ])?;
+    let mut page = connection.prepare(&format!(
+        "{rows} AND seq > ? AND NOT EXISTS (FROM hearth.civil.erased_entry AS known(number) WHERE number = seq) \
+         ORDER BY seq LIMIT {DIGESTS_AT_ONCE}"
+    ))?;
+    let (mut last, position) = (0, table.position("seq").unwrap_or_default());
+    loop {
+        let (first, batches) = (last, page.query_arrow([last])?.collect::<Vec<_>>());
+        let mut digests = connection.appender_to_catalog_and_db("erased_entry", CATALOG, SCHEMA)?;
+        for row in batches.iter().flat_map(|batch| batch_to_rows(table, batch).unwrap_or_default())
+        {
+            match row.get(position) {
+                Some(Cell::Int(seq)) if *seq > last => last = *seq,
+                _ => continue,
+            }
+            let Ok(entry) = ledger::entry_of(table.name, &row) else { continue };
+            let [content, previous, hash] =
+                [entry.content_digest(), entry.previous_hash, entry.hash]
+                    .map(|it| hex::encode(&it));
+            let time = Value::Timestamp(TimeUnit::Microsecond, entry.at_us);
+            digests.append_row(params![
+                entry.seq,
+                erasure_index,
+                content,
+                time,
+                previous,
+                hash,
+                entry.log_index
+            ])?;
+        }
+        digests.flush()?;
+        if last == first {
+            return Ok(());
+        }
     }
-    Ok(())
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use duckdb::Connection;
 use schema::personal::{Fate, Link, OPEN_END, RULES, Residence, Stay, mentions_sql};
+use schema::retention::HeldPerson;
 use schema::sql::{identifier, literal};
 use schema::table::{Mode, Table};
 use schema::{EntityKind, civil, derived};
@@ -15,7 +16,7 @@ use schema::{EntityKind, civil, derived};
 use super::{Warehouse, open::one_line};
 use crate::Error;
 
-pub(super) use erase::erase;
+pub(super) use erase::{erase, keep_digests};
 
 const HISTORY: &str = "hearth.civil.register_history";
 
@@ -39,7 +40,7 @@ pub struct Selection {
     pub link: Link,
     pub fate: Fate,
     /// What follows WHERE.
-    condition: String,
+    pub(super) condition: String,
 }
 
 impl Warehouse {
@@ -53,7 +54,15 @@ impl Warehouse {
     }
 }
 
-fn any(conditions: impl IntoIterator<Item = String>) -> String {
+/// Every row about a person on hold.
+pub(super) fn selections_of(
+    connection: &Connection,
+    person: &HeldPerson,
+) -> duckdb::Result<Vec<Selection>> {
+    Ok(Subject::find(connection, &person.key, person.residence.clone(), OPEN_END)?.selections())
+}
+
+pub(super) fn any(conditions: impl IntoIterator<Item = String>) -> String {
     let all: Vec<String> = conditions.into_iter().filter(|it| it != "false").collect();
     if all.is_empty() { "false".to_owned() } else { format!("(({}))", all.join(") OR (")) }
 }

@@ -377,6 +377,19 @@ impl Scoped {
         &self.touched
     }
 
+    /// The statements that make its tables of features.
+    pub(super) fn feature_texts(&self) -> impl Iterator<Item = &str> {
+        self.steps.iter().filter_map(|step| match step {
+            Step::Features(_, text) => Some(text.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Whether it reads the registers as they were at an earlier time.
+    pub(super) fn is_past(&self) -> bool {
+        self.past.is_some()
+    }
+
     /// The metadata of its result: the hidden columns that it reads as NULL, and whether it lacks part of the past.
     pub(super) fn warnings(&self) -> impl Iterator<Item = (String, String)> {
         let hidden = (!self.hidden.is_empty()).then(|| (HIDDEN_COLUMNS_KEY, self.hidden.names()));

@@ -6,6 +6,7 @@ use crate::Inference;
 use ledger::{ENTRY_TABLES, entry_of, time_column};
 use proto::hearth::{LedgerEntry, LedgerHead, LedgerPart, ReadLedgerRequest};
 use schema::civil;
+use schema::retention::DataKind;
 use schema::sql::identifier;
 use schema::table::{Cell, Table};
 use std::sync::Arc;
@@ -173,7 +174,7 @@ async fn strays(inference: &Inference) -> Result<Vec<LedgerEntry>, Status> {
     Ok(found)
 }
 
-/// What is left of an erased entry. It counts only if the log has an erasure that came after it.
+/// What is left of an erased entry. It counts only if the log has an erasure or a deletion that came after it.
 fn digest(inference: &Inference, table: &Table, row: &[Cell]) -> LedgerEntry {
     let cell = |column| table.position(column).and_then(|at| row.get(at));
     let hash = |column| {
@@ -184,10 +185,15 @@ fn digest(inference: &Inference, table: &Table, row: &[Cell]) -> LedgerEntry {
             .unwrap_or_default()
     };
     let seq = seq_of(table, row).unwrap_or_default();
-    let last = inference.replica.machine().read().erasures().last_index as i64;
+    let state = inference.replica.machine().read();
+    let last = state.erasures().last_index as i64;
+    let cutoffs =
+        [DataKind::Decisions, DataKind::Payments].map(|it| state.retention().deleted_before_us(it));
+    drop(state);
+    let is_expired = matches!(cell("recorded_ts"), Some(Cell::Time(at_us)) if cutoffs.iter().flatten().any(|it| at_us < it));
     let is_covered =
         matches!(cell("log_index"), Some(Cell::Int(index)) if (1..=last).contains(index));
-    let error = if is_covered {
+    let error = if is_covered || is_expired {
         String::new()
     } else {
         format!("entry {seq} is marked as erased, but nobody was erased after it")

@@ -126,6 +126,7 @@ impl<'a> Scope<'a> {
             | Command::Forget { .. }
             | Command::Restrict { .. }
             | Command::Erase(_)
+            | Command::StepRetention { .. }
             | Command::StepVault(_)
             | Command::RewriteLake { .. }
             | Command::SealMonth(_)

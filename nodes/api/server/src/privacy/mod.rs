@@ -1,7 +1,8 @@
-//! A person's rights: a copy of their data, restriction and erasure.
+//! A person's rights: a copy of their data, restriction and erasure. Also retention and legal holds.
 
 mod export;
 mod receipt;
+mod retention;
 
 use crate::doors::Doors;
 use crate::paging::{self, Page};
@@ -13,10 +14,14 @@ use proto::hearth::{
     ErasePersonRequest, ErasedPerson, ExportPersonRequest, ListErasuresRequest,
     ListErasuresResponse, PersonReceipt, PersonRecords, ReceiptLine, RestrictPersonRequest,
 };
+use proto::hearth::{
+    GetRetentionRequest, PlaceHoldRequest, ReleaseHoldRequest, RetentionReceipt, RetentionSettings,
+    RunRetentionRequest, SetRetentionRequest,
+};
 use raft::ReadLevel;
 use replica::reading::reach_level;
 use schema::personal::Erasure;
-use state::Command;
+use state::{Command, RetentionStep};
 use std::sync::Arc;
 use std::time::Duration;
 use tonic::{Request, Response, Status};
@@ -133,6 +138,7 @@ impl Privacy for PrivacyService {
         let ErasePersonRequest { resident_key: key, reason, actor, dry_run } = request.into_inner();
         registers::check_request(&key, &reason).map_err(from_refusal)?;
         let (Subject { own, .. }, lines) = self.find(&key).await?;
+        self.0.replica.machine().read().check_erasable(&key).map_err(from_refusal)?;
         let mut consequences = receipt::of_erasure(&self.0.replica.machine().read(), &key, &own);
         let mut log_index = 0;
         if dry_run {
@@ -153,6 +159,51 @@ impl Privacy for PrivacyService {
             }
         }
         Ok(Response::new(PersonReceipt { resident_key: key, log_index, consequences, lines }))
+    }
+
+    async fn get_retention(
+        &self,
+        _: Request<GetRetentionRequest>,
+    ) -> Result<Response<RetentionSettings>, Status> {
+        self.catch_up().await?;
+        Ok(Response::new(retention::settings(&self.0.replica.machine().read())))
+    }
+
+    async fn set_retention(
+        &self,
+        request: Request<SetRetentionRequest>,
+    ) -> Result<Response<RetentionSettings>, Status> {
+        let SetRetentionRequest { kind, days, forever, actor } = request.into_inner();
+        if forever != (days == 0) {
+            return Err(Status::invalid_argument("give either days or forever"));
+        }
+        let step =
+            RetentionStep::Set { kind: retention::kind(&kind)?, days: (!forever).then_some(days) };
+        self.change_retention(step, &actor, String::new()).await.map(Response::new)
+    }
+
+    async fn place_hold(
+        &self,
+        request: Request<PlaceHoldRequest>,
+    ) -> Result<Response<RetentionSettings>, Status> {
+        let request = request.into_inner();
+        let step = RetentionStep::Hold(self.hold_scope(&request).await?);
+        self.change_retention(step, &request.actor, request.reason).await.map(Response::new)
+    }
+
+    async fn release_hold(
+        &self,
+        request: Request<ReleaseHoldRequest>,
+    ) -> Result<Response<RetentionSettings>, Status> {
+        let ReleaseHoldRequest { id, reason, actor } = request.into_inner();
+        self.change_retention(RetentionStep::Release(id), &actor, reason).await.map(Response::new)
+    }
+
+    async fn run_retention(
+        &self,
+        request: Request<RunRetentionRequest>,
+    ) -> Result<Response<RetentionReceipt>, Status> {
+        self.expire(request.into_inner()).await.map(Response::new)
     }
 
     async fn list_erasures(

@@ -110,11 +110,20 @@ pub(super) async fn run(
     asked: (Language, Option<i64>),
 ) -> Result<Ran, Status> {
     let (language, at_us) = asked;
-    let Bound { binding, plan, known_us, region } = bind(doors, named, given, at_us).await?;
+    let Bound { mut binding, plan, known_us, region } = bind(doors, named, given, at_us).await?;
     let sql = named.report.sql_for(plan.audience);
     let sql = known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
     let reader = doors.replica.warehouse().reader().seen_by(&plan.sight);
     let sql = warehouse::write_out(&sql, doors, "").await?;
+    for (kind, [en, zh]) in doors.replica.warehouse().retention_warnings(&sql, known_us.is_some()) {
+        let (input, message) = (kind.to_string(), reports::Words { zh, en });
+        binding.warnings.push(reports::Warning {
+            input,
+            state: "incomplete",
+            newest: None,
+            message,
+        });
+    }
     let params: Vec<Cell> = binding.values.iter().map(to_cell).collect();
     let (statement, mut answer) = if wants_rows() {
         fetch(doors, &reader, &sql, params, !named.report.is_custom).await?

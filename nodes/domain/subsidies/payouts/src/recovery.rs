@@ -70,6 +70,11 @@ impl Payouts {
         }
     }
 
+    /// Resident and month of each payout that is on its way, came back or is set aside.
+    pub fn unsettled(&self) -> impl Iterator<Item = (&str, Month)> {
+        self.open.keys().map(|payout| (&*payout.grant.resident, payout.month))
+    }
+
     /// Somebody's recoveries, once the extension is active.
     pub fn claims_of(&self, resident: &str) -> impl Iterator<Item = &Claim> {
         let ids = self.extension.recoveries.get(resident).into_iter().flatten();
