@@ -61,6 +61,12 @@ impl Repository {
         Ok(self.list(LOG, &behind(index))?.iter().filter_map(parse).collect())
     }
 
+    /// Whether a segment or a backup ends at this index or later.
+    pub(crate) fn reaches(&self, index: u64) -> Result<bool> {
+        Ok(!self.segments_after(index.saturating_sub(1))?.is_empty()
+            || self.backups()?.last().is_some_and(|newest| newest.index >= index))
+    }
+
     pub(crate) fn segment(&self, name: SegmentName) -> Result<Segment> {
         let name = name.to_string();
         postcard::from_bytes(&self.get(LOG, &name)?)

@@ -1,9 +1,10 @@
-//! What the leader does: it archives the log, and takes, verifies and prunes backups.
+//! What the leader does: it starts the archiver, and takes, verifies and prunes backups.
 //!
 //! The destination is the only record of what was done, so a new leader goes on where the last one stopped.
 
 use crate::Result;
-use crate::archive::{Entry, FILES, SEGMENT_BYTES, Segment, SegmentName, contiguous};
+use crate::archive::contiguous;
+use crate::archiver::Archived;
 use crate::manifest::{BackupName, Manifest};
 use crate::repository::{Destination, Repository};
 use crate::take::Reuse;
@@ -11,7 +12,6 @@ use replica::backup::{BackupError, Schedule, list_backup};
 use replica::{BackupStatus, Replica};
 use schema::calendar::DAY_US;
 use state::{Digest, SentBackup};
-use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,8 +21,6 @@ use warehouse::Bucket;
 
 /// Has one object, named by the time of the last trial restore that succeeded.
 const VERIFIED: &str = "verified";
-const REQUESTS: &str = "requests";
-const REQUEST: &str = "backup";
 /// In the node's folder, during a trial restore.
 const SCRATCH: &str = "trial-restore";
 const POLL: Duration = Duration::from_millis(200);
@@ -37,9 +35,12 @@ pub(crate) struct Node {
     pub(crate) lake_bucket: Option<Arc<dyn Bucket>>,
     pub(crate) runtime: Handle,
     destination: Destination,
-    deposed: Arc<AtomicBool>,
+    /// Ends the work: the leadership is lost, or the destination has changed.
+    pub(crate) deposed: Arc<AtomicBool>,
     /// The archive has a gap after the newest backup, or somebody has asked for one.
-    needs_backup: AtomicBool,
+    pub(crate) needs_backup: AtomicBool,
+    /// The next backup must reuse nothing, since an object may be damaged.
+    pub(crate) needs_rewrite: AtomicBool,
 }
 
 /// Sets its flag when the task that holds it goes on or is aborted.
@@ -51,25 +52,7 @@ impl Drop for Depose {
     }
 }
 
-/// How far the archive is.
-struct Archived {
-    index: u64,
-    files: BTreeSet<Digest>,
-}
-
 type Newest = Option<(BackupName, Manifest)>;
-
-impl Repository {
-    /// Asks the leader for a backup, which it begins when it next archives the log.
-    pub fn request_backup(&self) -> Result<()> {
-        self.put(REQUESTS, REQUEST, &[]).map(drop)
-    }
-
-    /// Whether a request is still waiting for a leader.
-    pub fn is_requested(&self) -> Result<bool> {
-        Ok(self.list(REQUESTS, "")?.iter().any(|name| name == REQUEST))
-    }
-}
 
 /// Runs for as long as the node does, and works whenever it leads.
 pub async fn run(
@@ -95,6 +78,7 @@ pub async fn run(
             destination: destination.clone(),
             deposed: Arc::clone(&depose.0),
             needs_backup: AtomicBool::new(false),
+            needs_rewrite: AtomicBool::new(false),
         };
         let work = raft::in_background("backups", move || {
             node.lead();
@@ -103,7 +87,7 @@ pub async fn run(
         let lost = async { leadership.wait_for(|leader| *leader != own).await.is_ok() };
         tokio::select! {
             _ = lost => {}
-            outcome = work => {
+            outcome = work => if outcome.is_err() {
                 tracing::error!(?outcome, "the thread of the backups has ended; starting it again");
                 tokio::time::sleep(Duration::from_secs(RETRY_BACKUP_SECONDS)).await;
             }
@@ -130,7 +114,7 @@ impl Node {
     }
 
     /// False if the leadership has ended meanwhile.
-    fn sleep(&self, time: Duration) -> bool {
+    pub(crate) fn sleep(&self, time: Duration) -> bool {
         let begun = Instant::now();
         while !self.deposed.load(Ordering::Relaxed) {
             let Some(left) = time.checked_sub(begun.elapsed()) else { return true };
@@ -139,13 +123,18 @@ impl Node {
         false
     }
 
-    fn repository(&self) -> Repository {
+    pub(crate) fn repository(&self) -> Repository {
         let mut repository = self.destination.repository(&self.replica.settings().node.cluster_id);
         repository.cancelled = Arc::clone(&self.deposed);
         repository
     }
 
-    fn update(&self, change: impl FnOnce(&mut BackupStatus)) {
+    /// Who takes the backups, in the cluster's list of them.
+    fn actor(&self) -> String {
+        format!("schedule of {}", self.replica.settings().node.cluster_id)
+    }
+
+    pub(crate) fn update(&self, change: impl FnOnce(&mut BackupStatus)) {
         let mut status = self.replica.metrics().backups.lock();
         if !self.deposed.load(Ordering::Relaxed) {
             change(&mut status);
@@ -153,7 +142,7 @@ impl Node {
     }
 
     /// Keeps a task's outcome in the status, and logs the first of consecutive failures.
-    fn report<T>(
+    pub(crate) fn report<T>(
         &self,
         outcome: Result<T>,
         slot: impl FnOnce(&mut BackupStatus) -> &mut Option<String>,
@@ -211,6 +200,15 @@ impl Node {
                 repository.cluster()
             )));
         }
+        // An unmounted share is an empty folder, and backups into it would be lost with this machine.
+        let actor = self.actor();
+        let had_backups =
+            self.replica.machine().read().desk().backups.iter().any(|it| it.actor == actor);
+        if name.is_none() && repository.take_request()?.is_none() && had_backups {
+            let message = "the destination has lost this cluster's backups: mount the share, or \
+                           begin anew there with hearth backup now";
+            return Err(BackupError::Refused(message.to_owned()));
+        }
         self.needs_backup
             .store(contiguous(base, &segments).len() < segments.len(), Ordering::Relaxed);
         let verified = repository.list(VERIFIED, "")?;
@@ -226,60 +224,12 @@ impl Node {
             || state.files(),
             |(_, manifest)| manifest.files.iter().map(|(id, _)| *id).collect(),
         );
-        let archived = Archived { index: last.map_or(state.applied(), |(index, _)| index), files };
-        Ok((archived, newest))
-    }
-
-    fn keep_archiving(&self, mut archived: Archived) {
-        loop {
-            let begun = Instant::now();
-            self.report(self.archive(&mut archived), |status| &mut status.archive_error);
-            let every = Duration::from_secs(self.schedule.log_seconds);
-            if !self.sleep(every.saturating_sub(begun.elapsed())) {
-                return;
-            }
-        }
-    }
-
-    fn archive(&self, archived: &mut Archived) -> Result<()> {
-        let repository = self.repository();
-        let (through, hash, files) = {
-            let state = self.replica.machine().read();
-            (state.applied(), state.hash(), state.files())
+        let archived = Archived {
+            index: last.map_or(state.applied(), |(index, _)| index),
+            files,
+            is_stored: last.is_some(),
         };
-        for id in files.difference(&archived.files) {
-            let name = format!("{through:020}-{}", repository.name_of(id)?);
-            repository.put(FILES, &name, &self.read_file(id)?)?;
-        }
-        archived.files = files;
-        while archived.index < through {
-            let read = self.replica.raft().read_committed(archived.index, through, SEGMENT_BYTES);
-            let Some(read) = self.runtime.block_on(read)? else {
-                tracing::warn!(
-                    "log entries were purged before they were archived; a backup follows"
-                );
-                archived.index = through;
-                self.needs_backup.store(true, Ordering::Relaxed);
-                break;
-            };
-            let Some(time_us) = read.entries.last().map(|(at, _)| at.time_us) else { break };
-            let name = SegmentName { first: archived.index + 1, last: read.through, time_us };
-            let entries = read.entries.into_iter().map(|(at, commands)| Entry {
-                index: at.index,
-                term: at.term,
-                time_us: at.time_us,
-                commands,
-            });
-            let hash = (name.last == through).then_some(hash);
-            repository.put_segment(name, &Segment { entries: entries.collect(), hash })?;
-            archived.index = name.last;
-            self.update(|status| status.archived_us = Some(time_us));
-        }
-        if repository.is_requested()? {
-            repository.delete(REQUESTS, REQUEST)?;
-            self.needs_backup.store(true, Ordering::Relaxed);
-        }
-        Ok(())
+        Ok((archived, newest))
     }
 
     fn keep_backing_up(&self, mut newest: Newest) {
@@ -288,7 +238,7 @@ impl Node {
             let age_us = last_us.map(|last_us| self.replica.raft().now_us() - last_us);
             age_us.is_none_or(|age_us| age_us / 1_000_000 >= seconds.try_into().unwrap_or(i64::MAX))
         };
-        let (mut is_damaged, mut failed_us, mut tried_us) = (false, None, None);
+        let (mut failed_us, mut tried_us) = (None, None);
         loop {
             if let Some((_, manifest)) = &newest {
                 self.update(|status| {
@@ -297,12 +247,12 @@ impl Node {
                 });
             }
             let last = newest.as_ref().map(|(name, _)| *name);
-            let is_wanted = is_damaged
+            let is_wanted = self.needs_rewrite.load(Ordering::Relaxed)
                 || self.needs_backup.load(Ordering::Relaxed)
                 || last.is_some_and(|last| last.key != self.destination.key())
                 || is_due(last.map(|last| last.time_us), every_seconds);
             if is_wanted && is_due(failed_us, RETRY_BACKUP_SECONDS.min(every_seconds)) {
-                let outcome = self.back_up(&mut newest, &mut is_damaged);
+                let outcome = self.back_up(&mut newest);
                 let done = self.report(outcome, |status| &mut status.backup_error);
                 failed_us = done.is_none().then(|| self.replica.raft().now_us());
             }
@@ -314,7 +264,8 @@ impl Node {
             {
                 let outcome = self.verify(*name);
                 tried_us = Some(self.replica.raft().now_us());
-                is_damaged |= matches!(outcome, Err(BackupError::Damaged { .. }));
+                let is_damaged = matches!(outcome, Err(BackupError::Damaged { .. }));
+                self.needs_rewrite.fetch_or(is_damaged, Ordering::Relaxed);
                 self.report(outcome, |status| &mut status.verify_error);
             }
             if !self.sleep(POLL) {
@@ -323,28 +274,30 @@ impl Node {
         }
     }
 
-    fn back_up(&self, newest: &mut Newest, is_damaged: &mut bool) -> Result<()> {
+    fn back_up(&self, newest: &mut Newest) -> Result<()> {
         let repository = self.repository();
+        let rewrites = self.needs_rewrite.swap(false, Ordering::Relaxed);
         let reuse = match &*newest {
-            _ if *is_damaged => Reuse::Nothing,
+            _ if rewrites => Reuse::Nothing,
             Some((name, manifest)) => Reuse::History(*name, manifest),
             None => Reuse::Objects,
         };
         let was_needed = self.needs_backup.swap(false, Ordering::Relaxed);
         let (name, manifest) = self.take(&repository, reuse).inspect_err(|_| {
             self.needs_backup.fetch_or(was_needed, Ordering::Relaxed);
+            self.needs_rewrite.fetch_or(rewrites, Ordering::Relaxed);
         })?;
         tracing::info!(index = name.index, bytes = manifest.added_bytes, "a backup was taken");
         self.update(|status| status.last_backup_us = Some(name.time_us));
         let listed = SentBackup {
-            actor: "schedule".to_owned(),
+            actor: self.actor(),
             node: self.replica.id(),
             log_index: name.index,
             at_us: name.time_us,
             bytes: manifest.added_bytes,
             agreed: manifest.agreed,
         };
-        (*newest, *is_damaged) = (Some((name, manifest)), false);
+        *newest = Some((name, manifest));
         self.runtime.block_on(list_backup(&self.replica, listed));
         if self.replica.metrics().backups.lock().verify_error.is_some() {
             return Ok(());

@@ -4,11 +4,14 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "a test may stop at once"))]
 
 mod archive;
+mod archiver;
 mod chunks;
 mod leader;
 mod manifest;
+mod mirror;
 mod prune;
 mod repository;
+mod request;
 mod restore;
 mod store;
 mod take;
@@ -17,6 +20,7 @@ pub use archive::reachable_until_us;
 pub use leader::run;
 pub use manifest::{BackupName, Manifest};
 pub use repository::{Destination, Repository};
+pub use request::Request;
 pub use restore::{Reached, Restore, verify};
 
 use replica::backup::BackupError;

@@ -53,6 +53,12 @@ impl Destination {
         Ok(Some(Self { store, keys: keys.filter(|_| !schedule.unencrypted).cloned() }))
     }
 
+    /// A local folder with the same keys.
+    #[must_use]
+    pub fn in_folder(&self, dir: PathBuf) -> Self {
+        Self { store: Store::Folder(dir), keys: self.keys.clone() }
+    }
+
     /// The folder names of the clusters that have backups here.
     pub fn clusters(&self) -> Result<Vec<String>> {
         self.store.list(CLUSTERS, "")
@@ -116,7 +122,7 @@ impl Repository {
         Ok(format!("{}-{}", self.key(), hex::encode(&hash)))
     }
 
-    fn path(&self, folder: &str, name: &str) -> Result<String> {
+    pub(crate) fn path(&self, folder: &str, name: &str) -> Result<String> {
         if self.cancelled.load(Ordering::Relaxed) {
             return Err(BackupError::Unavailable("this node no longer leads".to_owned()));
         }
@@ -162,9 +168,12 @@ impl Repository {
             (Some((&ENCRYPTED, frame)), Some(keys)) => {
                 keys.open_frame(path.as_bytes(), frame).map_err(|error| match error {
                     // The manifest that names a data object has opened with the same key.
-                    Error::NoKey(_) | Error::OtherKey(_) if folder != DATA => BackupError::Refused(
-                        format!("{path} is encrypted with another key than was given"),
-                    ),
+                    Error::NoKey(number) if folder != DATA => BackupError::Refused(format!(
+                        "the backups need key {number}: give the key file that was written after the rotation"
+                    )),
+                    Error::OtherKey(_) if folder != DATA => BackupError::Refused(format!(
+                        "{path} is encrypted with another key than was given: is it of another cluster?"
+                    )),
                     _ => self.damaged(folder, name, "it does not decrypt"),
                 })?
             }

@@ -32,7 +32,6 @@ pub struct Restore {
     pub manifest: Manifest,
     /// The last entry that is applied.
     pub at: Position,
-    repository: Repository,
     state: State,
     warehouse: Warehouse,
     files: Files,
@@ -44,7 +43,7 @@ impl std::fmt::Debug for Restore {
     }
 }
 
-/// Local copies of the files that the state names, so that a standby can be promoted without the destination.
+/// Local copies of the files that the state names, since the new node gets them only at the end.
 struct Files {
     cache: Repository,
     ids: BTreeSet<Digest>,
@@ -121,22 +120,22 @@ impl Restore {
             files.add(&repository.get(DATA, object)?)?;
         }
         let at = Position { index: name.index, term: manifest.term, time_us: name.time_us };
-        Ok(Self { manifest, at, repository: repository.clone(), state, warehouse, files })
+        Ok(Self { manifest, at, state, warehouse, files })
     }
 
     /// Applies the archived entries up to a time. After an error of the destination it can be called again.
-    pub fn replay(&mut self, until_us: i64) -> Result<Reached> {
+    pub fn replay(&mut self, repository: &Repository, until_us: i64) -> Result<Reached> {
         let progress = Progress::default();
-        let all = self.repository.segments_after(self.at.index)?;
+        let all = repository.segments_after(self.at.index)?;
         // The writer stores files before the entries that name them.
-        for name in self.repository.list(FILES, &self.files.archived)? {
-            self.files.add(&self.repository.get(FILES, &name)?)?;
+        for name in repository.list(FILES, &self.files.archived)? {
+            self.files.add(&repository.get(FILES, &name)?)?;
             self.files.archived = name;
         }
         let segments = contiguous(self.at.index, &all);
         for (done, name) in segments.iter().enumerate() {
             progress.say(&format!("replaying the log: {} %", done * 100 / segments.len()));
-            self.apply(*name, until_us)?;
+            self.apply(repository, *name, until_us)?;
             if name.time_us > until_us {
                 return Ok(Reached::End);
             }
@@ -144,8 +143,8 @@ impl Restore {
         Ok(if segments.len() < all.len() { Reached::Gap } else { Reached::End })
     }
 
-    fn apply(&mut self, name: SegmentName, until_us: i64) -> Result<()> {
-        let segment = self.repository.segment(name)?;
+    fn apply(&mut self, repository: &Repository, name: SegmentName, until_us: i64) -> Result<()> {
+        let segment = repository.segment(name)?;
         let mut rows = RowRecorder::new(&self.warehouse);
         let applied = self.at.index;
         let entries = segment.entries.iter().filter(|entry| entry.index > applied);
@@ -160,7 +159,7 @@ impl Restore {
         rows.flush()?;
         if self.at.index == name.last && segment.hash.is_some_and(|it| it != self.state.hash()) {
             let what = "replaying it gives another state than the cluster had";
-            return Err(self.repository.damaged(LOG, &name.to_string(), what));
+            return Err(repository.damaged(LOG, &name.to_string(), what));
         }
         Ok(())
     }
@@ -216,7 +215,7 @@ pub fn verify(
 ) -> Result<Position> {
     let settings = warehouse::Settings { lake_dir: None, ..settings.clone() };
     let mut restore = Restore::load_with(repository, name, (scratch, settings), false)?;
-    if restore.replay(i64::MAX)? == Reached::Gap {
+    if restore.replay(repository, i64::MAX)? == Reached::Gap {
         let what = format!("entry {} is missing", restore.at.index + 1);
         return Err(repository.damaged(LOG, "", &what));
     }

@@ -93,7 +93,7 @@ fn mounted(root: &Path) -> Result<&Path> {
     if root.is_dir() {
         return Ok(root);
     }
-    let message = format!("the backup folder {} is not there: mount or create it", root.display());
+    let message = format!("the backup folder {} is not there: mount it", root.display());
     Err(BackupError::Unavailable(message))
 }
 

@@ -1,24 +1,21 @@
 //! `hearth backup`: reads the destination of the scheduled backups. It needs no running node and no sign-in.
 
 use super::backup_files::NewNode;
+use super::standby;
 use crate::terminal::output::{Failure, Format, print_rows};
-use backups::{BackupName, Destination, Reached, Repository, Restore, reachable_until_us};
+use backups::{BackupName, Destination, Reached, Repository, Request, Restore, reachable_until_us};
 use clap::{Args, Subcommand};
 use config::Config;
 use encryption::Keyring;
-use replica::backup::{BackupError, Claimed, Contents, Progress, Target, is_being_restored};
+use replica::backup::{BackupError, Claimed, Contents, Progress, Target};
 use schema::{hex, utc};
 use serde_json::json;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-/// The file in a standby's folder that asks for its promotion.
-const PROMOTE: &str = "promote";
-const POLL: Duration = Duration::from_millis(200);
+const POLL: Duration = Duration::from_secs(1);
 const PICKED_UP_WITHIN: Duration = Duration::from_mins(1);
 const BACKUP_WITHIN: Duration = Duration::from_hours(2);
-/// How often a standby says how far it is.
-const REPORT_EVERY: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Args)]
 pub(crate) struct BackupArgs {
@@ -34,7 +31,13 @@ enum Command {
     /// Lists the backups, and the moments that a restore can reach from each
     List(Origin),
     /// Has the leader take a backup now, and waits for it
-    Now(Origin),
+    Now {
+        #[command(flatten)]
+        origin: Origin,
+        /// Writes everything again, which also replaces damaged objects
+        #[arg(long)]
+        full: bool,
+    },
     /// Restores the newest backup and the log after it on trial, in the folder for temporary files (TMPDIR)
     Verify(Origin),
     /// Makes the data folder of one node of a new cluster, as of the newest archived entry or an earlier moment
@@ -56,7 +59,7 @@ enum Command {
 }
 
 #[derive(Debug, Args)]
-struct Origin {
+pub(super) struct Origin {
     /// A node's configuration, whose `[backup]` names the destination
     #[arg(long)]
     config: PathBuf,
@@ -88,13 +91,13 @@ fn parse_time(text: &str) -> Result<i64, &'static str> {
 pub(crate) async fn run(args: BackupArgs) -> anyhow::Result<()> {
     let format = args.format;
     match args.command {
-        Command::List(origin) => blocking(|| list(&origin, format)),
-        Command::Now(origin) => blocking(|| take_now(&origin, format)),
+        Command::List(origin) => blocking(|| list(&origin.open()?, 0, format)),
+        Command::Now { origin, full } => blocking(|| take_now(&origin, full, format)),
         Command::Verify(origin) => blocking(|| verify(&origin, format)),
-        Command::Promote { config } => promote(&config),
-        Command::Standby(node) => Box::pin(make_node(&node, format, follow)).await,
+        Command::Promote { config } => standby::promote(&config),
+        Command::Standby(node) => Box::pin(make_node(&node, format, standby::follow)).await,
         Command::Restore { node, at } => {
-            Box::pin(make_node(&node, format, move |from, target| restore(from, target, at))).await
+            Box::pin(make_node(&node, format, move |from, node| restore(from, node, at))).await
         }
     }
 }
@@ -106,39 +109,45 @@ fn blocking<T: Send>(work: impl FnOnce() -> T + Send) -> T {
 }
 
 impl Origin {
-    fn open(&self) -> anyhow::Result<Repository> {
+    pub(super) fn keyring(&self) -> anyhow::Result<Option<Keyring>> {
         let config = Config::read(&self.config)?;
         let own = config.security.cluster_file(&config.node.dir).filter(|file| file.exists());
-        let keys = self.keys.clone().or(own).map(|file| config::keys::keyring(&file));
-        self.open_with(keys.transpose()?.as_ref())
+        Ok(self.keys.clone().or(own).map(|file| config::keys::keyring(&file)).transpose()?)
     }
 
-    fn open_with(&self, keys: Option<&Keyring>) -> anyhow::Result<Repository> {
-        let config = Config::read(&self.config)?;
-        let file = self.config.display();
-        let destination = Destination::open(&config.backup, config.node.insecure, keys)?
-            .ok_or_else(|| Failure::usage(format!("{file} has no [backup] with dir or bucket")))?;
-        let clusters = destination.clusters()?;
-        let named =
-            destination.repository(self.cluster.as_ref().unwrap_or(&config.node.cluster_id));
-        match clusters.as_slice() {
-            all if all.iter().any(|name| name == named.cluster()) => Ok(named),
-            [only] if self.cluster.is_none() => Ok(destination.repository(only)),
-            [] => Err(Failure::refused("the destination has no backup yet").into()),
-            all => Err(Failure::refused(format!(
-                "the destination has backups of {}: choose one with --cluster",
-                all.join(", ")
-            ))
-            .into()),
-        }
+    pub(super) fn destination(&self, keys: Option<&Keyring>) -> anyhow::Result<Destination> {
+        let (config, file) = (Config::read(&self.config)?, self.config.display());
+        let none = || Failure::usage(format!("{file} has no [backup] with dir or bucket"));
+        Ok(Destination::open(&config.backup, config.node.insecure, keys)?.ok_or_else(none)?)
+    }
+
+    /// The repository of the cluster that was named, whether it has backups or not.
+    fn named(&self, destination: &Destination) -> anyhow::Result<Repository> {
+        let own = Config::read(&self.config)?.node.cluster_id;
+        Ok(destination.repository(self.cluster.as_ref().unwrap_or(&own)))
+    }
+
+    pub(super) fn select(&self, destination: &Destination) -> anyhow::Result<Repository> {
+        let named = self.named(destination)?;
+        let why = match destination.clusters()?.as_slice() {
+            all if all.iter().any(|name| name == named.cluster()) => return Ok(named),
+            [only] if self.cluster.is_none() => return Ok(destination.repository(only)),
+            [] => "no backup yet".to_owned(),
+            all => format!("backups of {}: choose one with --cluster", all.join(", ")),
+        };
+        Err(Failure::refused(format!("the destination has {why}")).into())
+    }
+
+    fn open(&self) -> anyhow::Result<Repository> {
+        self.select(&self.destination(self.keyring()?.as_ref())?)
     }
 }
 
-fn list(origin: &Origin, format: Format) -> anyhow::Result<()> {
-    let repository = origin.open()?;
-    let backups = repository.backups()?;
+fn list(repository: &Repository, since_us: i64, format: Format) -> anyhow::Result<()> {
+    let mut backups = repository.backups()?;
+    backups.retain(|name| name.time_us >= since_us);
     let mut rows = Vec::new();
-    for (name, until_us) in backups.iter().zip(reachable_until_us(&repository, &backups)?) {
+    for (name, until_us) in backups.iter().zip(reachable_until_us(repository, &backups)?) {
         let manifest = repository.manifest(*name);
         if let Err(error) = &manifest {
             eprintln!("warning: {error}");
@@ -164,29 +173,37 @@ fn list(origin: &Origin, format: Format) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn take_now(origin: &Origin, format: Format) -> anyhow::Result<()> {
-    let (repository, begun, progress) = (origin.open()?, Instant::now(), Progress::default());
+fn take_now(origin: &Origin, full: bool, format: Format) -> anyhow::Result<()> {
+    let repository = origin.named(&origin.destination(origin.keyring()?.as_ref())?)?;
+    let (begun, progress) = (Instant::now(), Progress::default());
     let asked_us = replica::clock::now_us();
-    repository.request_backup()?;
+    repository.request(if full { Request::Full } else { Request::Incremental })?;
     while repository.backups()?.last().is_none_or(|newest| newest.time_us < asked_us) {
         let waited = begun.elapsed();
-        if waited > BACKUP_WITHIN || (waited > PICKED_UP_WITHIN && repository.is_requested()?) {
+        if waited > BACKUP_WITHIN
+            || (waited > PICKED_UP_WITHIN && repository.pending_request()?.is_some())
+        {
             let message = "no backup has come; see hearth doctor".to_owned();
             return Err(BackupError::Unavailable(message).into());
         }
         progress.say(&format!("waiting for the backup: {} s", waited.as_secs()));
-        std::thread::sleep(5 * POLL);
+        std::thread::sleep(POLL);
     }
     drop(progress);
-    list(origin, format)
+    list(&repository, asked_us, format)
 }
 
 fn verify(origin: &Origin, format: Format) -> anyhow::Result<()> {
     let repository = origin.open()?;
     let (name, scratch) = (choose(&repository, None)?, tempfile::tempdir()?);
-    let at = backups::verify(&repository, name, scratch.path(), &warehouse::Settings::default())?;
+    let at = backups::verify(&repository, name, scratch.path(), &warehouse::Settings::default()).inspect_err(|error| {
+ if matches!(error, BackupError::Damaged { .. }) {
+   eprintln!("hearth backup now --full writes a new backup; a restore with --at uses an earlier one");
+ }
+})?;
     warn_of_lake(&repository.manifest(name)?);
     print_reached(&repository, at, format);
+    eprintln!("the trial restore has succeeded");
     Ok(())
 }
 
@@ -194,7 +211,18 @@ fn verify(origin: &Origin, format: Format) -> anyhow::Result<()> {
 fn choose(repository: &Repository, at_us: Option<i64>) -> Result<BackupName, BackupError> {
     let backups = repository.backups()?;
     let none = || BackupError::Refused("the destination has no backup yet".to_owned());
-    let Some(at_us) = at_us else { return backups.last().copied().ok_or_else(none) };
+    let Some(at_us) = at_us else {
+        let newest = *backups.last().ok_or_else(none)?;
+        let readable = backups.iter().rfind(|backup| repository.has_key(backup.key));
+        return match readable.filter(|readable| **readable != newest) {
+            None => Ok(newest),
+            Some(older) => Err(BackupError::Refused(format!(
+                "the newest backup needs key {}: give the key file that was written after the rotation; with this one, --at {} can be restored",
+                newest.key,
+                utc::text(older.time_us)
+            ))),
+        };
+    };
     let ends = reachable_until_us(repository, &backups)?;
     let why = match backups.iter().rposition(|backup| backup.time_us <= at_us) {
         Some(found) if at_us <= ends[found] => return Ok(backups[found]),
@@ -207,15 +235,14 @@ fn choose(repository: &Repository, at_us: Option<i64>) -> Result<BackupName, Bac
 async fn make_node(
     args: &NodeArgs,
     format: Format,
-    fill: impl FnOnce(&Repository, &Target<'_>) -> anyhow::Result<(Claimed, Restore)> + Send,
+    fill: impl FnOnce(&Origin, &NewNode) -> anyhow::Result<(Repository, Claimed, Restore)> + Send,
 ) -> anyhow::Result<()> {
     let NodeArgs { origin, new_cluster_id, erasures } = args;
     let (keys, new_id) = (origin.keys.as_deref(), new_cluster_id.as_deref());
     let node = NewNode::prepare(&origin.config, keys, new_id, erasures.as_deref())?;
     let (repository, filled) =
         blocking(|| -> anyhow::Result<(Repository, (Claimed, Contents))> {
-            let repository = origin.open_with(node.keyring.as_ref())?;
-            let (claimed, restore) = fill(&repository, &node.target())?;
+            let (repository, claimed, restore) = fill(origin, &node)?;
             warn_of_lake(&restore.manifest);
             for id in restore.missing_files() {
                 eprintln!("warning: the file {} was not archived; push it again", hex::encode(&id));
@@ -226,31 +253,45 @@ async fn make_node(
     Box::pin(node.finish(filled, format, || print_reached(&repository, at, format))).await
 }
 
-fn load(from: &Repository, name: BackupName, target: &Target<'_>) -> Result<Restore, BackupError> {
+pub(super) fn load(
+    from: &Repository,
+    name: BackupName,
+    target: &Target<'_>,
+) -> Result<Restore, BackupError> {
     Restore::load(from, name, &target.settings.node.dir, target.settings.warehouse.clone())
 }
 
 fn restore(
-    from: &Repository,
-    target: &Target<'_>,
+    origin: &Origin,
+    node: &NewNode,
     at_us: Option<i64>,
-) -> anyhow::Result<(Claimed, Restore)> {
+) -> anyhow::Result<(Repository, Claimed, Restore)> {
+    let (from, target) =
+        (origin.select(&origin.destination(node.keyring.as_ref())?)?, node.target());
     if at_us.is_none() && target.settings.cluster.members.len() > 1 {
         return Err(Failure::usage(
             "give --new-cluster-id NAME to restore this node alone; or give every node the same --at, such as `reaches` of hearth backup list",
         )
         .into());
     }
-    let name = choose(from, at_us)?;
+    refuse_superseded(origin, &from, node)?;
+    let name = choose(&from, at_us)?;
     let claimed = target.claim(from.manifest(name)?.source())?;
-    let replayed = load(from, name, target).and_then(|mut restore| {
-        if restore.replay(at_us.unwrap_or(i64::MAX))? == Reached::Gap && at_us.is_none() {
+    let replayed = load(&from, name, &target).and_then(|mut restore| {
+        if restore.replay(&from, at_us.unwrap_or(i64::MAX))? == Reached::Gap && at_us.is_none() {
             eprintln!("warning: the archive has a gap, and the entries after it cannot be used");
         }
         Ok(restore)
     });
     match replayed {
-        Ok(restore) => Ok((claimed, restore)),
+        Ok(restore) => {
+            if at_us.is_some() {
+                eprintln!(
+                    "warning: later erasures (unless given by --erasures), legal holds and revocations are undone"
+                );
+            }
+            Ok((from, claimed, restore))
+        }
         Err(error) => {
             claimed.give_up();
             Err(error.into())
@@ -258,73 +299,23 @@ fn restore(
     }
 }
 
-/// Replays the archive as it grows. A destination that goes away is waited for, and does not hinder a promotion.
-fn follow(from: &Repository, target: &Target<'_>) -> anyhow::Result<(Claimed, Restore)> {
-    if target.settings.cluster.members.len() > 1 {
-        return Err(Failure::usage("a standby becomes a single node: give --new-cluster-id").into());
-    }
-    let (claimed, mut restore) = restore(from, target, None)?;
-    let request = target.settings.node.dir.join(PROMOTE);
-    let (mut reported, mut newest): (Option<Instant>, _) = (None, None);
-    loop {
-        let is_promoted = request.exists();
-        let trouble = match catch_up(from, &mut restore, &mut newest) {
-            Ok(Some(name)) if !is_promoted || name.index > restore.at.index => {
-                drop(restore);
-                claimed.empty()?;
-                restore = load(from, name, target)?;
-                continue;
-            }
-            Ok(_) => None,
-            Err(error @ (BackupError::Unavailable(_) | BackupError::Io { .. })) => Some(error),
-            Err(error) if is_promoted && !matches!(error, BackupError::Warehouse(_)) => Some(error),
-            Err(error) => return Err(error.into()),
+/// An old configuration names a cluster that an earlier restore has replaced.
+fn refuse_superseded(origin: &Origin, from: &Repository, node: &NewNode) -> anyhow::Result<()> {
+    let destination = origin.destination(node.keyring.as_ref())?;
+    let new = destination.repository(&node.config.node.cluster_id);
+    let newest = |of: &Repository| Ok::<_, BackupError>(of.backups()?.last().map(|it| it.time_us));
+    for other in destination.clusters()?.iter().filter(|name| *name != from.cluster()) {
+        let why = if other == new.cluster() && node.config.cluster.members.len() == 1 {
+            "has backups there already: choose an unused name"
+        } else if origin.cluster.is_none()
+            && newest(&destination.repository(other))? > newest(from)?
+        {
+            "has newer backups: say with --cluster which cluster to restore"
+        } else {
+            continue;
         };
-        if is_promoted || reported.is_none_or(|at| at.elapsed() >= REPORT_EVERY) {
-            let trouble = trouble.map(|error| format!("; {error}")).unwrap_or_default();
-            eprintln!("the standby is at {}{trouble}", utc::text(restore.at.time_us));
-            reported = Some(Instant::now());
-        }
-        if is_promoted {
-            return Ok((claimed, restore));
-        }
-        for _ in (0..10).take_while(|_| !request.exists()) {
-            std::thread::sleep(POLL);
-        }
+        return Err(Failure::refused(format!("the cluster {other} {why}")).into());
     }
-}
-
-/// Gives a backup to start from anew: one behind a gap, or a full one, which lacks what was sealed or deleted.
-fn catch_up(
-    from: &Repository,
-    restore: &mut Restore,
-    seen: &mut Option<BackupName>,
-) -> Result<Option<BackupName>, BackupError> {
-    let newest = choose(from, None)?;
-    let is_stuck = restore.replay(i64::MAX)? == Reached::Gap && newest.index > restore.at.index;
-    let is_new_full =
-        *seen != Some(newest) && from.manifest(newest)?.full_us != restore.manifest.full_us;
-    *seen = Some(newest);
-    Ok((is_stuck || is_new_full).then_some(newest))
-}
-
-fn promote(file: &Path) -> anyhow::Result<()> {
-    let dir = Config::read(file)?.node.dir;
-    if !is_being_restored(&dir) {
-        let advice = "start hearth backup standby, or use hearth backup restore";
-        return Err(
-            Failure::refused(format!("no standby runs in {}: {advice}", dir.display())).into()
-        );
-    }
-    let request = dir.join(PROMOTE);
-    // Written again and again, because a standby that starts from a new backup empties its folder.
-    while is_being_restored(&dir) {
-        std::fs::write(&request, "")?;
-        std::thread::sleep(POLL);
-    }
-    drop(std::fs::remove_file(request));
-    replica::backup::refuse_unfinished(&dir).map_err(Failure::refused)?;
-    println!("{}", super::recover::next_steps(&Config::read(file)?.node, file));
     Ok(())
 }
 

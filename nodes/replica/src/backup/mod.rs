@@ -35,7 +35,7 @@ pub use error::BackupError;
 pub use manifest::{FileEntry, Manifest, STATE_FILE};
 pub use ranges::{IndexRanges, collect_range};
 pub use restore::{
-    Claimed, Contents, Source, Target, is_being_restored, read_backup, record_current,
+    BACKUP_COPY, Claimed, Contents, Source, Target, is_being_restored, read_backup, record_current,
     refuse_unfinished,
 };
 pub use rows::RowsFile;

@@ -24,9 +24,12 @@ use warehouse::{Recording, WAREHOUSE_FILE, Warehouse};
 
 /// In a folder that is not whole yet.
 const MARK: &str = "restoring";
-/// What may lie in a new folder and is no data: a node's log, the owner's first password, what a new
+/// A standby's copy of the backups.
+pub const BACKUP_COPY: &str = "backup-copy";
+/// What may lie in a new folder and is no data: that copy, a node's log, the owner's first password, what a new
 /// file system has, and keys and certificates.
-const NO_DATA: [&str; 6] = ["node.log", "first-password", "lost+found", ".pem", ".key", ".crt"];
+const NO_DATA: [&str; 7] =
+    [BACKUP_COPY, "node.log", "first-password", "lost+found", ".pem", ".key", ".crt"];
 
 /// Whether a restore or a standby is at work in a folder.
 pub fn is_being_restored(dir: &Path) -> bool {

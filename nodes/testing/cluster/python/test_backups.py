@@ -1,6 +1,7 @@
 """Scheduled backups and the log archive, in a folder and in a bucket, on clusters with TLS and sign-in."""
 
 import json
+import re
 import shlex
 import shutil
 import subprocess
@@ -9,6 +10,7 @@ import tomllib
 from datetime import UTC, datetime
 from itertools import pairwise
 
+from api_client import Api, load_district
 from conftest import HEARTH, REPOSITORY, hearth
 from lakes import BUCKET, SUM, store
 from machines import Machines, event, until
@@ -116,9 +118,17 @@ def test_a_standby_and_any_moment_outlive_all_machines(tmp_path):
         everything = b"".join(path.read_bytes() for path in folder.rglob("*") if path.is_file())
         assert not any(word in everything for word in (b"li.wang", b"mistake", b"sensor_event", ZSTD_HEADER))
 
+        # The destination is lost too, and the standby has been restarted.
+        segment = max(folder.glob("*/log/*")).relative_to(folder)
+        until((site.dir(4) / "backup-copy" / segment).exists)
+        site.kill(4)
+        folder.rename(tmp_path / "away")
+        site.start(4, *shlex.split(follow[0])[1:])
+        until(lambda: re.search("standby is at.*is not there", (tmp_path / "n4.log").read_text()))
         promoted = subprocess.run([HEARTH, *shlex.split(promote[0])[1:]], cwd=site.dir(4), capture_output=True,
                                   text=True, timeout=120, check=False)
         assert "only member of cluster site-b" in done(promoted) and site.running.pop(4).wait(60) == 0
+        (tmp_path / "away").rename(folder)
         # It has the first machine's address.
         shutil.rmtree(site.dir(1))
         site.dir(1).symlink_to(site.dir(4))
@@ -131,7 +141,10 @@ def test_a_standby_and_any_moment_outlive_all_machines(tmp_path):
         site.dir(1).unlink()
 
         empty_machine(site, 1, saved)
-        restore = ("restore", "--keys", key, "--new-cluster-id", "earlier", "--at")
+        restore = ("restore", "--keys", key, "--new-cluster-id")
+        assert "site-b has newer backups" in backup(*restore, "earlier", config=live).stderr
+        assert "unused name" in backup(*restore, "site-b", "--cluster", "hearth", config=live).stderr
+        restore = (*restore, "earlier", "--cluster", "hearth", "--at")
         for wrong, status, why in [("2020-01-01T00:00:00Z", 3, "the earliest is"), ("03:15", 2, "write it as"),
                                    ("2999-01-01T00:00:00Z", 3, "the nearest moment before it")]:
             refused = backup(*restore, wrong, config=live)
@@ -205,3 +218,44 @@ def test_a_bucket_gets_each_month_once_and_is_pruned_and_mended(tmp_path):
         site.start(1)
         assert sign_in_anew(site, 1).sql(SUM) == total
         until(lambda: set(months) <= set(bucket.keys()))
+
+
+def test_an_unmounted_share_an_erasure_and_a_new_key_are_followed(tmp_path):
+    folder, key = tmp_path / "backups", tmp_path / "backup.key"
+    folder.mkdir()
+    with Machines(tmp_path) as site:
+        site.found()
+        cli, config = site.at(1), site.dir(1) / "node.toml"
+        configure(site, 1, f'[backup]\ndir = "{folder}"\nlog_seconds = 1\nverify_every_seconds = 0')
+        site.ready(1)
+        cli.cluster.nodes[0]["flight"] = f"127.0.0.1:{site.port(1) + 1}"
+        load_district(Api(cli), 2, 1)
+        cli.done("keys", "backup-key", "--config", config, "--out", key)
+
+        def now(*words):
+            return json.loads(done(backup("now", *words, "--format", "json", config=config)))[-1]
+
+        until(lambda: listed(config))
+        assert now()["kind"] == "incremental"
+        assert now("--full")["kind"] == "full"
+        cli.done("person", "erase", "r00", "--yes")
+        assert now()["kind"] == "full"
+
+        folder.rename(tmp_path / "share")
+        folder.mkdir()
+        until(lambda: "mount the share" in cli.run("doctor").stdout)
+        assert site.post(1, event("meanwhile")) == 200 and not list(folder.glob("*/backups/*"))
+        shutil.rmtree(folder)
+        (tmp_path / "share").rename(folder)
+        archived(config)
+
+        cli.done("keys", "rotate", "--config", config, "--only", "data-key")
+        until(lambda: listed(config)[-1]["key"] == 2)
+        site.kill(1)
+        assert "needs key 2" in backup("verify", "--keys", key, config=config).stderr
+        empty_machine(site, 1, {name: (site.dir(1) / name).read_bytes() for name in ("node.toml", "cluster.pem")})
+        done(backup("restore", "--new-cluster-id", "again", config=config))
+        site.start(1)
+        assert "meanwhile" in events(sign_in_anew(site, 1))
+        rows = cli.sql("SELECT DISTINCT key FROM register_history WHERE register = 'resident'")
+        assert {row["key"] for row in rows} & {"r00", "r01"} == {"r01"}

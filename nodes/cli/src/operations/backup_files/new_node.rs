@@ -74,6 +74,11 @@ impl NewNode {
         };
         let notices = Box::pin(self.target().finish(claimed, contents, hold)).await?;
         announce();
+        if new_keys.is_some() && self.keyring.as_ref().is_some_and(Keyring::is_for_backups) {
+            eprintln!(
+                "this node has new keys: run hearth keys ca for clients, and hearth keys backup-key"
+            );
+        }
         if format != Format::Table {
             return Ok(());
         }
@@ -108,10 +113,7 @@ fn draft_keys(
     let keys = keys.ok_or_else(|| missing("give the cluster's keys with --keys"))?;
     let authority = match Authority::read(keys) {
         Ok(authority) => authority,
-        Err(_) if config.cluster.members.len() == 1 => {
-            eprintln!("this node gets a new certificate authority: give clients its certificate");
-            Authority::create(&config.node.cluster_id)?
-        }
+        Err(_) if config.cluster.members.len() == 1 => Authority::create(&config.node.cluster_id)?,
         Err(_) => return Err(missing("give all nodes the same one from hearth keys create").into()),
     };
     let absolute = std::path::absolute(&to)?;
