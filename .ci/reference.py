@@ -28,6 +28,8 @@ CONFIGURATION = (
     "nodes/config/src/lib.rs",
     "nodes/replica/src/config.rs",
     "nodes/replica/src/lake/mod.rs",
+    "nodes/replica/src/backup/schedule.rs",
+    "nodes/config/src/telemetry.rs",
     "nodes/config/src/server.rs",
     "nodes/connectors/mqtt/src/config.rs",
     "nodes/connectors/notify/src/settings.rs",
