@@ -21,7 +21,7 @@ from test_provider import provider, secure  # noqa: F401
 # A call counts as a write unless it is named here.
 READS = re.compile(r"""^GET | /(Get|List|Find|Read|Watch|Check|Count|Replay|Render|Poll|DoGet|Server)\w*(\ \w+)?$
     | (Status|History|Match|Export|FamilyFeed|DeadLetters|Ready|Metadata|Config|Statistics|[Ii]ndex|features)$
-    | (/Score|ScoreMany|PrintLetters|Query|Search|Predict|[Ii]nfer|Describe|/Try|/v1/sql)$""", re.VERBOSE)
+    | (/Score|ScoreMany|PrintLetters|Query|Search|Predict|[Ii]nfer|Describe|Diagnose|/Try|/v1/sql)$""", re.VERBOSE)
 # These change only the caller's own session, receipt or saved queries. Emergency access is meant for other regions.
 OWN = re.compile(r"sign-in|sign-out|SignIn|Handshake|DoAction|DoPut (query|statement)|DoExchange|BreakGlass|totp_enrol"
                  r"|BeginLoad|SavePage|Schedule$")
