@@ -1,6 +1,7 @@
 //! What others may read of the state; only its own entries change it.
 
 use super::{Answers, Checks, Dedup, Digest, Entities, Level, Recent, State, Subsidies};
+use crate::retention;
 use access::Access;
 use cases::Cases;
 use features::Store;
@@ -8,6 +9,7 @@ use ledger::Ledger;
 use registers::{Erasures, Homes, Registers, Rows};
 use rules::Monitor;
 use schema::EntityKind;
+use schema::retention::{HeldPerson, Sweep};
 use scores::Scoring;
 use std::collections::BTreeSet;
 
@@ -119,6 +121,22 @@ impl State {
 
     pub fn desk(&self) -> &crate::Desk {
         &self.desk
+    }
+
+    pub fn retention(&self) -> &crate::Retention {
+        &self.retention
+    }
+
+    pub fn held_people(&self) -> BTreeSet<String> {
+        retention::held_people(self)
+    }
+
+    pub fn check_erasable(&self, key: &str) -> Result<(), schema::Refusal> {
+        retention::check_erasable(self, key)
+    }
+
+    pub fn due_sweeps(&self, held: &[HeldPerson]) -> Vec<Sweep> {
+        retention::due_sweeps(self, held)
     }
 
     pub fn seals(&self) -> &schema::lake::Seals {

@@ -112,92 +112,87 @@ impl Retention {
     }
 }
 
-impl State {
-    pub fn retention(&self) -> &Retention {
-        &self.retention
-    }
+/// The people on hold, and the keys that were merged into theirs.
+pub(crate) fn held_people(state: &State) -> BTreeSet<String> {
+    let keys = state.retention.holds.values().filter_map(|hold| hold.scope.person());
+    keys.flat_map(|key| with_duplicates(state, key)).collect()
+}
 
-    /// The people on hold, and the keys that were merged into theirs.
-    pub fn held_people(&self) -> BTreeSet<String> {
-        let keys = self.retention.holds.values().filter_map(|hold| hold.scope.person());
-        keys.flat_map(|key| self.with_duplicates(key)).collect()
-    }
+fn with_duplicates(state: &State, key: &str) -> BTreeSet<String> {
+    state.registers.imports.duplicates_of(key).into_iter().chain([key.to_owned()]).collect()
+}
 
-    fn with_duplicates(&self, key: &str) -> BTreeSet<String> {
-        self.registers.imports.duplicates_of(key).into_iter().chain([key.to_owned()]).collect()
+/// Refuses to erase or forget somebody whose data a legal hold covers.
+pub(crate) fn check_erasable(state: &State, key: &str) -> Result<(), Refusal> {
+    let is_same =
+        |held: &String| !with_duplicates(state, held).is_disjoint(&with_duplicates(state, key));
+    let covers =
+        |hold: &Hold| hold.scope.blocks_erasure() && hold.scope.person().is_none_or(is_same);
+    match state.retention.holds.iter().find(|(_, hold)| covers(hold)) {
+        Some((id, hold)) => Err(Refusal::Precondition(format!(
+            "legal hold {id} on {} keeps the data of {key}: restrict the person until it is released",
+            hold.scope
+        ))),
+        None => Ok(()),
     }
+}
 
-    /// Refuses to erase or forget somebody whose data a legal hold covers.
-    pub fn check_erasable(&self, key: &str) -> Result<(), Refusal> {
-        let is_same =
-            |held: &String| !self.with_duplicates(held).is_disjoint(&self.with_duplicates(key));
-        let covers =
-            |hold: &Hold| hold.scope.blocks_erasure() && hold.scope.person().is_none_or(is_same);
-        match self.retention.holds.iter().find(|(_, hold)| covers(hold)) {
-            Some((id, hold)) => Err(Refusal::Precondition(format!(
-                "legal hold {id} on {} keeps the data of {key}: restrict the person until it is released",
-                hold.scope
-            ))),
-            None => Ok(()),
-        }
-    }
-
-    /// What a run would delete now.
-    pub fn due_sweeps(&self, held: &[HeldPerson]) -> Vec<Sweep> {
-        let rules = self.retention.days.iter().filter(|(kind, _)| !self.retention.is_held(**kind));
-        let sweep = |(&kind, &days): (&DataKind, &u32)| {
-            let cutoff_us = self.clock_us - i64::from(days) * DAY_US;
-            // Whole months go, so that the lake's files are deleted and not rewritten every day.
-            let before_us = match kind {
-                DataKind::Readings => Month::of_time(cutoff_us).span().start,
-                _ => cutoff_us,
-            };
-            let mut open = BTreeMap::new();
-            for (key, since_us) in self.open_matters(kind) {
-                if since_us < before_us && !key.is_empty() {
-                    let earliest = open.entry(key.to_owned()).or_insert(since_us);
-                    *earliest = since_us.min(*earliest);
-                }
-            }
-            Sweep { kind, before_us, log_index: self.applied, held: held.to_vec(), open }
+/// What a run would delete now.
+pub(crate) fn due_sweeps(state: &State, held: &[HeldPerson]) -> Vec<Sweep> {
+    let rules = state.retention.days.iter().filter(|(kind, _)| !state.retention.is_held(**kind));
+    let sweep = |(&kind, &days): (&DataKind, &u32)| {
+        let cutoff_us = state.clock_us - i64::from(days) * DAY_US;
+        // Whole months go, so that the lake's files are deleted and not rewritten every day.
+        let before_us = match kind {
+            DataKind::Readings => Month::of_time(cutoff_us).span().start,
+            _ => cutoff_us,
         };
-        rules.map(sweep).collect()
-    }
-
-    /// The keys of a kind that something unfinished rests on, and since when.
-    fn open_matters(&self, kind: DataKind) -> Vec<(&str, i64)> {
-        let alerts = &self.cases.alerts;
-        let cases = alerts.iter().filter(|case| case.is_open());
-        let cases = cases.flat_map(|case| alerts.merged_into(&case.alert_id).chain([case]));
-        let cases = cases.map(|case| (case, case.raised_us.min(case.opened_us) - EVIDENCE_US));
-        match kind {
-            DataKind::Readings => cases.map(|(it, since)| (&*it.dwelling_id, since)).collect(),
-            DataKind::Cases => cases.map(|(it, since)| (&*it.alert_id, since)).collect(),
-            DataKind::Decisions => cases.map(|(it, since)| (&*it.decision_id, since)).collect(),
-            DataKind::Payments => self.open_payments(),
-            _ => Vec::new(),
+        let mut open = BTreeMap::new();
+        for (key, since_us) in open_matters(state, kind) {
+            if since_us < before_us && !key.is_empty() {
+                let earliest = open.entry(key.to_owned()).or_insert(since_us);
+                *earliest = since_us.min(*earliest);
+            }
         }
-    }
+        Sweep { kind, before_us, log_index: state.applied, held: held.to_vec(), open }
+    };
+    rules.map(sweep).collect()
+}
 
-    /// Whoever has a live claim, an objection, an unsettled payout or a recovery keeps their whole file.
-    fn open_payments(&self) -> Vec<(&str, i64)> {
-        let (claims, payouts) = (&self.subsidies.claims, &self.subsidies.payouts);
-        let recoveries = payouts
-            .claims()
-            .filter(|it| matches!(it.state, ClaimState::Proposed | ClaimState::TakenUp))
-            .map(|it| (it.resident.as_str(), it.from));
-        let owed = payouts.unsettled().chain(recoveries).map(|(key, month)| {
-            (key, Day::new(month.year().into(), month.number() as u8, 1).days())
-        });
-        let owed: Vec<(&str, i64)> = owed.collect();
-        let live = claims.all().filter(|it| it.is_live() || it.open_objection().is_some());
-        let people: BTreeSet<&str> =
-            live.map(|it| it.resident.as_str()).chain(owed.iter().map(|(key, _)| *key)).collect();
-        let files = claims.all().filter(|it| people.contains(it.resident.as_str()));
-        let applied = files.map(|it| (it.resident.as_str(), i64::from(it.applied.days())));
-        // A local day begins up to a day before that of UTC.
-        applied.chain(owed).map(|(key, day)| (key, (day - 1) * DAY_US)).collect()
+/// The keys of a kind that something unfinished rests on, and since when.
+fn open_matters(state: &State, kind: DataKind) -> Vec<(&str, i64)> {
+    let alerts = &state.cases.alerts;
+    let cases = alerts.iter().filter(|case| case.is_open());
+    let cases = cases.flat_map(|case| alerts.merged_into(&case.alert_id).chain([case]));
+    let cases = cases.map(|case| (case, case.raised_us.min(case.opened_us) - EVIDENCE_US));
+    match kind {
+        DataKind::Readings => cases.map(|(it, since)| (&*it.dwelling_id, since)).collect(),
+        DataKind::Cases => cases.map(|(it, since)| (&*it.alert_id, since)).collect(),
+        DataKind::Decisions => cases.map(|(it, since)| (&*it.decision_id, since)).collect(),
+        DataKind::Payments => open_payments(state),
+        _ => Vec::new(),
     }
+}
+
+/// Whoever has a live claim, an objection, an unsettled payout or a recovery keeps their whole file.
+fn open_payments(state: &State) -> Vec<(&str, i64)> {
+    let (claims, payouts) = (&state.subsidies.claims, &state.subsidies.payouts);
+    let recoveries = payouts
+        .claims()
+        .filter(|it| matches!(it.state, ClaimState::Proposed | ClaimState::TakenUp))
+        .map(|it| (it.resident.as_str(), it.from));
+    let owed = payouts
+        .unsettled()
+        .chain(recoveries)
+        .map(|(key, month)| (key, Day::new(month.year().into(), month.number() as u8, 1).days()));
+    let owed: Vec<(&str, i64)> = owed.collect();
+    let live = claims.all().filter(|it| it.is_live() || it.open_objection().is_some());
+    let people: BTreeSet<&str> =
+        live.map(|it| it.resident.as_str()).chain(owed.iter().map(|(key, _)| *key)).collect();
+    let files = claims.all().filter(|it| people.contains(it.resident.as_str()));
+    let applied = files.map(|it| (it.resident.as_str(), i64::from(it.applied.days())));
+    // A local day begins up to a day before that of UTC.
+    applied.chain(owed).map(|(key, day)| (key, (day - 1) * DAY_US)).collect()
 }
 
 /// Carries out a step and writes its entry of the audit log, of which `by` has the caller and the reason.

@@ -193,6 +193,6 @@ fn print_settings(settings: &RetentionSettings, format: Format) {
         print_rows(format, &HOLDS, &holds);
     }
     if let Some(time) = next_run.as_str() {
-        eprintln!("The next run is at {time}.");
+        eprintln!("The next run is not before {time}.");
     }
 }

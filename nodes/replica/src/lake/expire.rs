@@ -3,6 +3,7 @@
 use super::{Lake, LakeError};
 use crate::reading::reach_level;
 use raft::ReadLevel;
+use schema::calendar::DAY_US;
 use schema::personal::{Erasure, Residence};
 use schema::retention::HeldPerson;
 use state::{Reply, RetentionStep};
@@ -45,10 +46,18 @@ impl Lake {
         .await
     }
 
-    pub(super) async fn expire_if_due(self: &Arc<Self>, failed: &mut Option<Instant>) {
+    /// A node deletes nothing on its first day: a restore may have lost holds, which must be placed again.
+    pub(super) async fn expire_if_due(
+        self: &Arc<Self>,
+        started_us: i64,
+        failed: &mut Option<Instant>,
+    ) {
         let is_due = {
             let state = self.replica.machine().read();
-            state.retention().due_us().is_some_and(|due_us| due_us <= state.clock_us())
+            state
+                .retention()
+                .due_us()
+                .is_some_and(|due_us| due_us.max(started_us + DAY_US) <= state.clock_us())
         };
         if !is_due
             || !self.replica.raft().is_leader()

@@ -166,10 +166,10 @@ impl Lake {
         let (mut kept, mut kept_at, mut sealed_at) = (0, Instant::now(), None::<Instant>);
         let every = Duration::from_secs(self.config.seal_every_seconds);
         let mut rewriting = rewrite::Progress::default();
-        let mut expiry_failed = None;
+        let (started_us, mut expiry_failed) = (crate::clock::now_us(), None);
         loop {
             tokio::time::sleep(LOOK).await;
-            self.expire_if_due(&mut expiry_failed).await;
+            self.expire_if_due(started_us, &mut expiry_failed).await;
             self.follow_erasures(&mut rewriting).await;
             let files = self.replica.machine().read().seals().files();
             if files != kept || (files > 0 && kept_at.elapsed() >= ROUND) {

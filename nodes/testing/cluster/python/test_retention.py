@@ -9,12 +9,13 @@ import struct
 import subprocess
 import time
 import urllib.request
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from types import SimpleNamespace
 
 import pyarrow as pa
 import pyarrow.parquet as pq
+from adbc_driver_manager import OperationalError
 from api_client import EAST, POLICY, Api, load_district, sos
 from conftest import REPOSITORY, Dev, connect
 from lakes import BUCKET, Nodes, store
@@ -90,7 +91,7 @@ def test_a_privacy_officer_sets_periods_and_holds_and_the_disk_is_freed(tmp_path
 
         assert "retention has deleted readings" in secure.run("sql", "SELECT count(*) FROM sensor_event").stderr
         past = "FROM features_at('fall_risk', (SELECT 'r00', TIMESTAMP '2026-02-01'))"
-        local = api.account("local", f"analyst@{EAST}").login
+        local = api.account("local", f"data_scientist@{EAST}").login
         assert "retention has deleted readings" in secure.run("sql", past, login=local).stderr
         assert "retention" not in secure.run("sql", "SELECT count(*) FROM resident").stderr
         log = secure.sql(
@@ -152,7 +153,12 @@ def test_the_leader_deletes_daily_and_absent_or_restored_nodes_end_with_the_same
             return done(cluster.run(*words))
 
         def column(query, node=0):
-            return {value for (value,) in cluster.rows(query, node)}
+            def answered():
+                # A linearizable read times out while a busy node frees its disk.
+                with suppress(OperationalError):
+                    return [cluster.rows(query, node)]
+
+            return {value for (value,) in until(answered, query, WITHIN_S)[0]}
 
         def send(*events):
             body = "\n".join(map(json.dumps, events)).encode()
