@@ -47,7 +47,7 @@ impl Node {
         archived.files = files;
         while archived.index < through {
             let read = self.replica.raft().read_committed(archived.index, through, SEGMENT_BYTES);
-            let Some(read) = self.runtime.block_on(read)? else {
+            let Some(read) = self.wait(read)?? else {
                 tracing::warn!(
                     "log entries were purged before they were archived; a backup follows"
                 );

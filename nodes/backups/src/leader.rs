@@ -6,7 +6,7 @@ use crate::Result;
 use crate::archive::contiguous;
 use crate::archiver::Archived;
 use crate::manifest::{BackupName, Manifest};
-use crate::repository::{Destination, Repository};
+use crate::repository::{DEPOSED, Destination, Repository};
 use crate::take::Reuse;
 use replica::backup::{BackupError, Schedule, list_backup};
 use replica::{BackupStatus, Replica};
@@ -17,6 +17,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 use warehouse::Bucket;
 
 /// Has one object, named by the time of the last trial restore that succeeded.
@@ -34,6 +35,8 @@ pub(crate) struct Node {
     pub(crate) schedule: Schedule,
     pub(crate) lake_bucket: Option<Arc<dyn Bucket>>,
     pub(crate) runtime: Handle,
+    /// Closed together with `deposed`.
+    alive: watch::Receiver<()>,
     destination: Destination,
     /// Ends the work: the leadership is lost, or the destination has changed.
     pub(crate) deposed: Arc<AtomicBool>,
@@ -70,11 +73,13 @@ pub async fn run(
             return;
         }
         let depose = Depose(Arc::default());
+        let (_keep_alive, alive) = watch::channel(());
         let node = Node {
             replica: Arc::clone(&replica),
             schedule: schedule.clone(),
             lake_bucket: lake_bucket.clone(),
             runtime: Handle::current(),
+            alive,
             destination: destination.clone(),
             deposed: Arc::clone(&depose.0),
             needs_backup: AtomicBool::new(false),
@@ -111,6 +116,18 @@ impl Node {
             scope.spawn(|| self.keep_archiving(archived));
             self.keep_backing_up(newest);
         });
+    }
+
+    /// Gives up when the node stops or is deposed: the runtime's timers may be gone then.
+    pub(crate) fn wait<T>(&self, work: impl Future<Output = T>) -> Result<T> {
+        let mut alive = self.alive.clone();
+        self.runtime.block_on(async {
+            tokio::select! {
+                biased;
+                _ = alive.changed() => Err(BackupError::Unavailable(DEPOSED.to_owned())),
+                outcome = work => Ok(outcome),
+            }
+        })
     }
 
     /// False if the leadership has ended meanwhile.
@@ -159,17 +176,17 @@ impl Node {
     }
 
     pub(crate) fn confirm_leadership(&self) -> Result<()> {
-        self.runtime.block_on(self.replica.raft().linearize())?;
+        self.wait(self.replica.raft().linearize())??;
         if self.replica.raft().is_leader() {
             return Ok(());
         }
-        Err(BackupError::Unavailable("this node no longer leads".to_owned()))
+        Err(BackupError::Unavailable(DEPOSED.to_owned()))
     }
 
     pub(crate) fn read_file(&self, id: &Digest) -> Result<Vec<u8>> {
         let raft = self.replica.raft();
         let mut content = Vec::new();
-        let read = self.runtime.block_on(raft.fetch_blob(id))?.read_to_end(&mut content);
+        let read = self.wait(raft.fetch_blob(id))??.read_to_end(&mut content);
         read.map_err(BackupError::io(&raft.blob_path(id).unwrap_or_default()))?;
         Ok(content)
     }
@@ -259,6 +276,7 @@ impl Node {
             let verified_us = self.replica.metrics().backups.lock().verified_us;
             if let Some((name, _)) = &newest
                 && verify_every_seconds > 0
+                && !self.needs_backup.load(Ordering::Relaxed)
                 && is_due(verified_us, verify_every_seconds)
                 && is_due(tried_us, RETRY_VERIFY_SECONDS.min(verify_every_seconds))
             {
@@ -298,7 +316,7 @@ impl Node {
             agreed: manifest.agreed,
         };
         *newest = Some((name, manifest));
-        self.runtime.block_on(list_backup(&self.replica, listed));
+        self.wait(list_backup(&self.replica, listed))?;
         if self.replica.metrics().backups.lock().verify_error.is_some() {
             return Ok(());
         }

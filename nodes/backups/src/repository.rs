@@ -19,6 +19,7 @@ pub(crate) const DATA: &str = "data";
 /// The first byte of an object.
 const PLAIN: u8 = 1;
 const ENCRYPTED: u8 = 2;
+pub(crate) const DEPOSED: &str = "this node no longer leads";
 const ZSTD_LEVEL: i32 = 1;
 
 /// Where backups go, and the keys for them.
@@ -124,7 +125,7 @@ impl Repository {
 
     pub(crate) fn path(&self, folder: &str, name: &str) -> Result<String> {
         if self.cancelled.load(Ordering::Relaxed) {
-            return Err(BackupError::Unavailable("this node no longer leads".to_owned()));
+            return Err(BackupError::Unavailable(DEPOSED.to_owned()));
         }
         if name.contains('/') {
             return Err(self.damaged(folder, name, "this is no name of an object"));

@@ -45,14 +45,14 @@ impl Node {
         let (replica, warehouse) = (&self.replica, self.replica.warehouse());
         let (erasures, moved) = (self.erasures(), warehouse.moved_files()?);
         let StateCopy { at, files, frozen, .. } =
-            self.runtime.block_on(capture(replica))?.ok_or_else(|| retry("this node lags"))?;
+            self.wait(capture(replica))??.ok_or_else(|| retry("this node lags"))?;
         if self.erasures() != erasures {
             return Err(retry("somebody was erased meanwhile"));
         }
         let voters = Arc::clone(replica);
         let majority = self.runtime.spawn(async move { majority_digest(&voters, at.index).await });
         let (state, state_sha256) = upload.put_stream(frozen)?;
-        let majority = self.runtime.block_on(majority).ok().flatten();
+        let majority = self.wait(majority)?.ok().flatten();
         if majority.is_some_and(|digest| digest != state_sha256) {
             return Err(retry("this node's state is not what most voters hold"));
         }
@@ -119,7 +119,7 @@ impl Node {
     }
 
     fn put_history(&self, upload: &mut Upload<'_>, after: u64, through: u64) -> Result<Vec<Piece>> {
-        let recorded = self.runtime.block_on(self.replica.recorded(through, RECORDED_WITHIN));
+        let recorded = self.wait(self.replica.recorded(through, RECORDED_WITHIN))?;
         recorded.ok_or_else(|| retry("the warehouse is far behind"))?;
         let mut pieces = Vec::new();
         for table in civil::TABLES.iter().filter(|table| is_history_of_the_log(table)) {
@@ -139,14 +139,14 @@ impl Node {
 
     fn read_rows(&self, table: &Table, from: u64, to: u64) -> Result<Option<Vec<RecordBatch>>> {
         let warehouse = self.replica.warehouse();
-        Ok(self.runtime.block_on(async {
+        Ok(self.wait(async {
             let rows = if table.name == SEALED_TABLE {
                 warehouse.unsealed_readings(from, to).await?
             } else {
                 export_history(warehouse, table, from, to).await?
             };
             collect_range(rows, to - from).await
-        })?)
+        })??)
     }
 
     /// Copies each sealed file once. One that cannot be read is left to a later backup.
