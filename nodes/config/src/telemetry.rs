@@ -14,7 +14,7 @@ pub struct Telemetry {
     /// The authority of the receiver's certificate, if it is not a public one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traces_ca_file: Option<PathBuf>,
-    /// The share of log entries that are traced, from 0 to 1. Use the same on all nodes.
+    /// The share of log entries that are traced, from 0 to 1. Use the same on all nodes. Default: 0.01.
     pub traces_ratio: f64,
 }
 
