@@ -133,8 +133,16 @@ class Browser:
 
     def click(self, words, within="", double=False):
         """Clicks in the open dialog if there is one. `within` are words of the row, form or panel that is meant."""
-        twice = ActionChains(self.driver).double_click
-        self.use(CLICKABLE, words, within, lambda it: twice(it).perform() if double else it.click())
+        def press(found):
+            is_step = found.get_attribute("data-action")
+            if double:
+                ActionChains(self.driver).double_click(found).perform()
+            else:
+                found.click()
+            # The desk ignores a click on buttons that have just changed, and asks for another.
+            if is_step and any(notice in self.text() for notice in ("按钮刚刚变动", "buttons had just changed")):
+                raise ElementClickInterceptedException(words)
+        self.use(CLICKABLE, words, within, press)
 
     def fill(self, label, value, within=""):
         """Types into the field with this label, picks the option with this text, or chooses these files."""
