@@ -46,8 +46,10 @@ def test_a_privacy_officer_sets_periods_and_holds_and_the_disk_is_freed(tmp_path
         def answer(*words, login=officer):
             return json.loads(done(retention(*words, login=login)))
 
-        def allocated():
-            return sum(file.stat().st_blocks * 512 for file in (tmp_path / "node1").glob("hearth.duckdb*"))
+        def allocated(files="hearth.duckdb*"):
+            with suppress(FileNotFoundError):  # A checkpoint has just removed the log.
+                return sum(file.stat().st_blocks * 512 for file in (tmp_path / "node1").glob(files))
+            return allocated(files)
 
         for _ in range(5):
             api("Events/Append", events=[reading("d01", secrets.token_urlsafe(90), 500) for _ in range(8_000)])
@@ -84,6 +86,8 @@ def test_a_privacy_officer_sets_periods_and_holds_and_the_disk_is_freed(tmp_path
         assert [(row["table"], row["rows"]) for row in due] == [("sensor_event", 40_000)]
         assert "--yes" in retention("run").stderr
         assert secure.sql("SELECT count(*) AS n FROM sensor_event") == [{"n": 40_002}]
+        # The erasure folds DuckDB's log into the file, which takes more room for every other table too.
+        until(lambda: allocated("hearth.duckdb.wal") < 1_000_000, "the readings are in the file", WITHIN_S)
         before = allocated()
         assert answer("run", "--yes") == due
         assert [row["event_id"] for row in secure.sql("FROM sensor_event ORDER BY ts")] == ["held", "recent"]
