@@ -8,10 +8,8 @@ import os
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from http.client import HTTPConnection, HTTPException
 from itertools import cycle
@@ -21,7 +19,7 @@ from typing import Any
 import duckdb
 
 from benches.flight import node_in
-from benches.reports import ELDERS, RefusedError, call, line, percentile, settle
+from benches.reports import ELDERS, RefusedError, call, line, paced_p99_ms, settle
 
 ALARM_EVERY_S = 0.05
 IDLE_S = 30
@@ -68,25 +66,9 @@ def send(connection: HTTPConnection, devices: list[str], kind: str, value: float
 
 
 def alarm_p99_ms(address: str, detectors: Iterator[str], work: Callable[[], object]) -> float:
-    """A reading of 25 % LEL opens its case in the entry that the answer acknowledges. Timed from when it was due."""
-    stop = threading.Event()
-
-    def alarms() -> list[float]:
-        due, took = time.perf_counter(), []
-        with closing(HTTPConnection(address, timeout=60)) as connection:
-            while not stop.wait(max(0, due - time.perf_counter())):
-                send(connection, [next(detectors)], "gas", 25)
-                took.append(1e3 * (time.perf_counter() - due))
-                due += ALARM_EVERY_S
-        return took
-
-    with ThreadPoolExecutor(1) as pool:
-        timed = pool.submit(alarms)
-        try:
-            work()
-        finally:
-            stop.set()
-        return percentile(timed.result(), 0.99)
+    """A reading of 25 % LEL opens its case in the entry that the answer acknowledges."""
+    with closing(HTTPConnection(address, timeout=60)) as connection:
+        return paced_p99_ms(lambda: send(connection, [next(detectors)], "gas", 25), ALARM_EVERY_S, work)
 
 
 def measure(program: str, folder: Path, address: str) -> None:

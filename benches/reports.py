@@ -136,26 +136,36 @@ def district_node(program: str, people: int, days: int, *, live: bool) -> Iterat
                 yield connection, keys
 
 
-def score_p99_ms(connection: HTTPConnection, keys: list[str], work: Callable[[], object]) -> float:
-    """Times each score from when it was due, for as long as `work` runs."""
-    stop, scoring = threading.Event(), HTTPConnection(connection.host, connection.port, timeout=60)
+def paced_p99_ms(request: Callable[[], object], every_s: float, work: Callable[[], object]) -> float:
+    """Times each request from when it was due, for as long as `work` runs."""
+    stop = threading.Event()
 
-    def score() -> list[float]:
-        due, took, people = time.perf_counter(), [], cycle(keys)
+    def repeat() -> list[float]:
+        due, took = time.perf_counter(), []
         while not stop.wait(max(0, due - time.perf_counter())):
-            entity = {"name": "entity", "datatype": "BYTES", "shape": [1, 1], "data": [next(people)]}
-            call(scoring, "/v2/models/fall_risk/infer", {"inputs": [entity]})
+            request()
             took.append(1e3 * (time.perf_counter() - due))
-            due += SCORE_EVERY_S
+            due += every_s
         return took
 
-    with closing(scoring), ThreadPoolExecutor(1) as pool:
-        timed = pool.submit(score)
+    with ThreadPoolExecutor(1) as pool:
+        timed = pool.submit(repeat)
         try:
             work()
         finally:
             stop.set()
     return percentile(timed.result(), 0.99)
+
+
+def score_p99_ms(connection: HTTPConnection, keys: list[str], work: Callable[[], object]) -> float:
+    scoring, people = HTTPConnection(connection.host, connection.port, timeout=60), cycle(keys)
+
+    def score() -> None:
+        entity = {"name": "entity", "datatype": "BYTES", "shape": [1, 1], "data": [next(people)]}
+        call(scoring, "/v2/models/fall_risk/infer", {"inputs": [entity]})
+
+    with closing(scoring):
+        return paced_p99_ms(score, SCORE_EVERY_S, work)
 
 
 def line(what: str, value: float, goal: float | None = None) -> None:
