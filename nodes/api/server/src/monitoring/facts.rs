@@ -5,9 +5,9 @@ use crate::doors::Doors;
 use metrics::Scrape;
 use raft::{Disk, LogFigures};
 use replica::BackupStatus;
+use schema::calendar::DAY_US;
 
 pub(super) const SECOND_US: i64 = 1_000_000;
-pub(super) const DAY_US: i64 = 86_400 * SECOND_US;
 /// A token that has expired and was not revoked is reported for so long.
 const EXPIRED_REPORTED_US: i64 = 7 * DAY_US;
 /// The tokens that expire first.

@@ -2,12 +2,13 @@
 //!
 //! A summary or an advice goes into support bundles. Text from outside, such as an error, belongs into the detail.
 
-use super::facts::{BackupTask, DAY_US, Facts, SECOND_US};
+use super::facts::{BackupTask, Facts, SECOND_US};
 use super::process::Usage;
 use crate::doors::Doors;
 use proto::hearth::Finding;
 use raft::{DiskState, LogFigures};
 use schema::Zone;
+use schema::calendar::DAY_US;
 use std::time::Duration;
 use tokio::net::TcpStream;
 
