@@ -63,6 +63,7 @@ fn configs(dir: &Path) -> Vec<Config> {
         telemetry: config::Telemetry::default(),
         lake: config::Lake::default(),
         backup: config::Backup::default(),
+        city: config::City::default(),
         outbox: config::OutboxSettings::default(),
         security: config::Security::default(),
         rules: None,
@@ -85,7 +86,7 @@ async fn a_planted_divergence_is_found_and_takes_the_leader_out_of_service() {
     let configs = configs(dir.path());
     let mut nodes = Vec::new();
     for config in &configs {
-        let node = Node::start(config.clone()).await.unwrap();
+        let node = Box::pin(Node::start(config.clone())).await.unwrap();
         let ports = server::server::start(&node.doors).await.unwrap();
         nodes.push((node, ports));
     }
@@ -125,7 +126,7 @@ async fn a_planted_divergence_is_found_and_takes_the_leader_out_of_service() {
     let (node, ports) = nodes.remove(sick);
     ports.stop().await;
     node.close().await;
-    let refused = Node::start(configs[sick].clone()).await.unwrap_err();
+    let refused = Box::pin(Node::start(configs[sick].clone())).await.unwrap_err();
     assert!(
         matches!(&refused, NodeError::Replica(replica::Error::Quarantined(why)) if why.contains("--rebuild")),
         "{refused}"

@@ -220,6 +220,15 @@ def office(tmp_path_factory):
         yield secure
 
 
+@pytest.fixture(scope="session")
+def city(tmp_path_factory):
+    """Three simulated districts and their city, for tests that only read or add."""
+    from cities import simulated_city
+
+    with simulated_city(tmp_path_factory.mktemp("city")) as made:
+        yield made
+
+
 @pytest.fixture(scope="module")
 def browser(tmp_path_factory):
     from browser import chromium
