@@ -39,7 +39,7 @@ endif
 step = @printf '\n== %(%H:%M:%S)T  %s\n' -1 "$(1)"
 
 .NOTPARALLEL:
-.PHONY: help native venv build demo package test test-rust faults faults-long test-python test-ballista test-superset older upgrade sim sim-long lint lint-rust lint-python fmt bench benchmarks soak day clean
+.PHONY: help native venv build demo city package test test-rust faults faults-long test-python test-ballista test-superset older upgrade sim sim-long lint lint-rust lint-python fmt bench benchmarks soak day clean
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-20s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -74,6 +74,9 @@ demo: native ## A three-node cluster with a living district; ARGS=--once ends af
 	@CARGO="$(CARGO)" $(PYTHON) deploy/demo/build
 	$(call step,hearth demo $(ARGS))
 	@$(HEARTH) demo $(ARGS)
+
+city: override ARGS += --city
+city: demo ## Three districts and their city, on DuckDB and, after deploy/ballista/build, on Ballista
 
 package: native ## A Debian package and an archive: the program with its libraries, models and systemd unit
 	$(call step,cargo build --release)
