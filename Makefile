@@ -11,6 +11,7 @@ CLIENTS := $(CURDIR)/.native/venv-clients
 SUPERSET := $(CURDIR)/.native/venv-superset
 AUTO_ETS := $(CURDIR)/.native/rivals/forecast
 SPLINK := $(CURDIR)/.native/rivals/linkage
+TREE_PEERS := $(CURDIR)/.native/rivals/trees
 TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
 # The one place that says where the program is.
 HEARTH := $(abspath $(TARGET))/debug/hearth
@@ -56,8 +57,9 @@ $(CLIENTS)/.ready: deploy/python/requirements-clients.txt
 $(CLIENTS)/.ready: PIP_OPTIONS := --no-deps
 $(SPLINK)/.ready: deploy/peers/linkage.txt
 $(AUTO_ETS)/.ready: deploy/peers/forecast.txt
+$(TREE_PEERS)/.ready: deploy/peers/trees.txt
 $(SUPERSET)/.ready: deploy/python/requirements-superset.txt
-$(VENV)/.ready $(CLIENTS)/.ready $(SUPERSET)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready:
+$(VENV)/.ready $(CLIENTS)/.ready $(SUPERSET)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready $(TREE_PEERS)/.ready:
 	@if ! cmp -s $^ $@; then \
 		echo "installing $^ into $(@D)"; \
 		$(PYTHON) -m venv --clear $(@D); \
@@ -254,7 +256,7 @@ MEASURE := _RJEM_MALLOC_CONF=thp:always,metadata_thp:auto HEARTH_BIN=$(HEARTH_RE
 	HEARTH_RIVALS=$(CURDIR)/.native/rivals PATH="$$PATH:/usr/sbin:$(PEERS)/usr/bin:$(PEERS)/usr/sbin" \
 	$(VENV)/bin/python benches/figures.py --rust "$(CARGO) bench $(BENCHES) --" --args="$(ARGS)"
 
-benchmarks: native $(VENV)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready
+benchmarks: native $(VENV)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready $(TREE_PEERS)/.ready
 	@deploy/peers/fetch
 	@deploy/peers/fetch-serving
 	$(call step,cargo build --release)
