@@ -13,7 +13,6 @@ mod prune;
 mod repository;
 mod request;
 mod restore;
-mod store;
 mod take;
 
 pub use archive::reachable_until_us;

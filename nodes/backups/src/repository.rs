@@ -1,9 +1,9 @@
 //! The objects of one cluster in a destination, compressed and encrypted.
 
 use crate::Result;
-use crate::store::{OBJECT_BYTES_MAX, Store};
 use encryption::{Error, FrameSealer, Keyring};
 use replica::backup::{BackupError, Schedule};
+use s3::{OBJECT_BYTES_MAX, Store};
 use schema::hex;
 use sha2::{Digest as _, Sha256};
 use state::Digest;
@@ -37,15 +37,9 @@ impl Destination {
         insecure: bool,
         keys: Option<&Keyring>,
     ) -> Result<Option<Self>> {
-        let store = match (&schedule.dir, &schedule.bucket) {
-            (Some(dir), _) => Store::Folder(dir.clone()),
-            (None, Some(bucket)) => {
-                let renamed = |why: String| why.replacen("lake.bucket", "backup.bucket", 1);
-                let bucket = s3::S3::open(bucket, insecure).map_err(renamed);
-                Store::Bucket(Arc::new(bucket.map_err(BackupError::Refused)?))
-            }
-            (None, None) => return Ok(None),
-        };
+        let store =
+            Store::open("backup", schedule.dir.as_deref(), schedule.bucket.as_ref(), insecure);
+        let Some(store) = store.map_err(BackupError::Refused)? else { return Ok(None) };
         if keys.is_none() && !schedule.unencrypted {
             let message = "backups are encrypted and there are no keys: a node needs cluster.pem, \
                            a command --keys FILE; or set backup.unencrypted";
@@ -62,7 +56,7 @@ impl Destination {
 
     /// The folder names of the clusters that have backups here.
     pub fn clusters(&self) -> Result<Vec<String>> {
-        self.store.list(CLUSTERS, "")
+        Ok(self.store.list(CLUSTERS, "")?)
     }
 
     /// The number of the key that encrypts now; 0 for none.
@@ -103,7 +97,7 @@ impl Repository {
     }
 
     pub(crate) fn register(&self) -> Result<()> {
-        self.store.put(&format!("{CLUSTERS}/{}", self.cluster), Vec::new())
+        Ok(self.store.put(&format!("{CLUSTERS}/{}", self.cluster), Vec::new())?)
     }
 
     pub(crate) fn key(&self) -> u32 {
@@ -142,7 +136,8 @@ impl Repository {
         let path = self.path(folder, name)?;
         let object = self.encode(&path, content).map_err(BackupError::io(Path::new(&path)))?;
         let bytes = object.len() as u64;
-        self.store.put(&path, object).map(|()| bytes)
+        self.store.put(&path, object)?;
+        Ok(bytes)
     }
 
     fn encode(&self, path: &str, content: &[u8]) -> io::Result<Vec<u8>> {
@@ -194,11 +189,11 @@ impl Repository {
     }
 
     pub(crate) fn delete(&self, folder: &str, name: &str) -> Result<()> {
-        self.store.delete(&self.path(folder, name)?)
+        Ok(self.store.delete(&self.path(folder, name)?)?)
     }
 
     pub(crate) fn list(&self, folder: &str, after: &str) -> Result<Vec<String>> {
-        self.store.list(&self.path(folder, "")?, after)
+        Ok(self.store.list(&self.path(folder, "")?, after)?)
     }
 }
 

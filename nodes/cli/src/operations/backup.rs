@@ -66,7 +66,8 @@ pub(crate) async fn take_stopped(
     }
     let mut survivor = Box::pin(Survivor::open(settings, &Progress::default())).await?;
     if let Some(bucket) = &config.lake.bucket {
-        let bucket = s3::S3::open(bucket, config.node.insecure).map_err(Failure::refused)?;
+        let bucket =
+            s3::S3::open("lake.bucket", bucket, config.node.insecure).map_err(Failure::refused)?;
         survivor.warehouse.attach_bucket(std::sync::Arc::new(bucket));
     }
     let manifest =

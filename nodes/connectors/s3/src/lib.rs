@@ -2,7 +2,10 @@
 
 mod crypto;
 mod failure;
+mod store;
 mod transport;
+
+pub use store::{OBJECT_BYTES_MAX, Store, StoreError};
 
 use self::failure::Failure;
 use self::transport::Transport;
@@ -40,29 +43,32 @@ const RETRY: RetryConfig = RetryConfig {
 pub struct S3 {
     agent: Agent,
     config: BucketConfig,
+    /// What the configuration calls it, such as `lake.bucket`.
+    setting: String,
     /// With a virtual host, this includes the bucket's name.
     endpoint: String,
 }
 
 impl S3 {
     /// Calls nobody yet. The error is one line for whoever configured it.
-    pub fn open(config: &BucketConfig, insecure: bool) -> Result<Self, String> {
+    pub fn open(setting: &str, config: &BucketConfig, insecure: bool) -> Result<Self, String> {
         let BucketConfig { endpoint, name, prefix, region, key_file, ca_file, .. } = config;
         let content = "readings of people's homes";
-        outgoing::check_address("lake.bucket.endpoint", endpoint, content, insecure)?;
+        outgoing::check_address(&format!("{setting}.endpoint"), endpoint, content, insecure)?;
         for (key, value) in [("name", name), ("region", region)] {
             if !value.chars().all(|c| c.is_ascii_alphanumeric() || "-_.:".contains(c)) {
-                return Err(format!("lake.bucket.{key} {value:?}: use letters, digits and -_.:"));
+                return Err(format!("{setting}.{key} {value:?}: use letters, digits and -_.:"));
             }
         }
-        object_key(prefix, "").map_err(|error| format!("lake.bucket.prefix: {error}"))?;
-        read_credential(key_file)?;
+        object_key(prefix, "").map_err(|error| format!("{setting}.prefix: {error}"))?;
+        read_credential(setting, key_file)?;
         Ok(Self {
             agent: outgoing::agent(ca_file.as_deref(), TIMEOUT)
-                .map_err(|why| format!("lake.bucket.ca_file {why}"))?,
+                .map_err(|why| format!("{setting}.ca_file {why}"))?,
             config: config.clone(),
+            setting: setting.to_owned(),
             endpoint: endpoint_of(config)
-                .map_err(|why| format!("lake.bucket.endpoint {endpoint}: {why}"))?,
+                .map_err(|why| format!("{setting}.endpoint {endpoint}: {why}"))?,
         })
     }
 
@@ -77,7 +83,8 @@ impl S3 {
         send: impl FnOnce(AmazonS3, Key) -> F,
     ) -> Result<T, Failure> {
         let config = &self.config;
-        let credential = read_credential(&config.key_file).map_err(Failure::Credential)?;
+        let credential =
+            read_credential(&self.setting, &config.key_file).map_err(Failure::Credential)?;
         let transport = Transport::new(self.agent.clone(), body_max);
         let builder = AmazonS3Builder::new()
             .with_endpoint(self.endpoint.as_str())
@@ -169,8 +176,8 @@ fn object_key(prefix: &str, path: &str) -> object_store::Result<Key> {
     Ok(Key::parse(parts.collect::<Vec<_>>().join("/"))?)
 }
 
-fn read_credential(file: &Path) -> Result<AwsCredential, String> {
-    let wrong = |why: &str| format!("lake.bucket.key_file {}: {why}", file.display());
+fn read_credential(setting: &str, file: &Path) -> Result<AwsCredential, String> {
+    let wrong = |why: &str| format!("{setting}.key_file {}: {why}", file.display());
     let text = std::fs::read_to_string(file).map_err(|error| wrong(&error.to_string()))?;
     let usage = "write the key's id into the first line and its secret into the second; \
                  a session token goes into the third";

@@ -1,9 +1,9 @@
 //! A folder or a bucket, as named objects that appear atomically.
 
-use crate::Result;
+use crate::S3;
 use encryption::{private_file, private_folder};
 use replica::backup::BackupError;
-use s3::S3;
+use replica::lake::BucketConfig;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -11,20 +11,46 @@ use std::sync::Arc;
 use std::time::Duration;
 use warehouse::{Bucket as _, FileError, FileFault};
 
-/// An object is held in memory. The largest are model packages and files of the lake.
-pub(crate) const OBJECT_BYTES_MAX: u64 = 1 << 30;
+/// An object is held in memory. The largest are model packages and Parquet files.
+pub const OBJECT_BYTES_MAX: u64 = 1 << 30;
 /// Where a folder's objects are written before they get their names.
 const DRAFTS: &str = "drafts";
 const DRAFT_AGE_MAX: Duration = Duration::from_hours(24);
 
+#[derive(Debug, thiserror::Error)]
+pub enum StoreError {
+    #[error("the folder {} is not there: mount it", .0.display())]
+    Unmounted(PathBuf),
+    #[error("{}: {source}", path.display())]
+    Io { path: PathBuf, source: io::Error },
+    #[error("{} is not there", .0.display())]
+    Absent(PathBuf),
+    #[error("{}", error.detail)]
+    Bucket { path: PathBuf, error: FileError },
+}
+
+type Result<T, E = StoreError> = std::result::Result<T, E>;
+
 #[derive(Clone, Debug)]
-pub(crate) enum Store {
+pub enum Store {
     Folder(PathBuf),
     Bucket(Arc<S3>),
 }
 
 impl Store {
-    pub(crate) fn get(&self, path: &str) -> Result<Vec<u8>> {
+    /// The `dir` or the `bucket` of a section of the configuration; `None` without either. Calls nobody yet.
+    pub fn open(
+        section: &str,
+        dir: Option<&Path>,
+        bucket: Option<&BucketConfig>,
+        insecure: bool,
+    ) -> Result<Option<Self>, String> {
+        let bucket = bucket.map(|bucket| S3::open(&format!("{section}.bucket"), bucket, insecure));
+        let bucket = bucket.transpose()?.map(|bucket| Self::Bucket(Arc::new(bucket)));
+        Ok(dir.map(|dir| Self::Folder(dir.to_owned())).or(bucket))
+    }
+
+    pub fn get(&self, path: &str) -> Result<Vec<u8>> {
         match self {
             Self::Bucket(bucket) => bucket.get(path, OBJECT_BYTES_MAX).map_err(of_bucket(path)),
             Self::Folder(root) => {
@@ -32,52 +58,54 @@ impl Store {
                 let read = File::open(&path)
                     .and_then(|file| file.take(OBJECT_BYTES_MAX).read_to_end(&mut content));
                 match read {
-                    Err(error) if error.kind() == ErrorKind::NotFound => Err(absent(&path)),
-                    read => read.map(|_| content).map_err(BackupError::io(&path)),
+                    Err(error) if error.kind() == ErrorKind::NotFound => {
+                        Err(StoreError::Absent(path))
+                    }
+                    read => read.map(|_| content).map_err(StoreError::io(&path)),
                 }
             }
         }
     }
 
-    pub(crate) fn put(&self, path: &str, content: Vec<u8>) -> Result<()> {
+    pub fn put(&self, path: &str, content: Vec<u8>) -> Result<()> {
         match self {
             Self::Bucket(bucket) => bucket.put(path, content).map_err(of_bucket(path)),
             Self::Folder(root) => {
                 let path = mounted(root)?.join(path);
-                write_durably(root, &path, &content).map_err(BackupError::io(&path))
+                write_durably(root, &path, &content).map_err(StoreError::io(&path))
             }
         }
     }
 
-    pub(crate) fn delete(&self, path: &str) -> Result<()> {
+    pub fn delete(&self, path: &str) -> Result<()> {
         match self {
             Self::Bucket(bucket) => bucket.delete(path).map_err(of_bucket(path)),
             Self::Folder(root) => match std::fs::remove_file(root.join(path)) {
                 Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
-                removed => removed.map_err(BackupError::io(&root.join(path))),
+                removed => removed.map_err(StoreError::io(&root.join(path))),
             },
         }
     }
 
     /// The names in a folder that sort behind `after`, in order.
-    pub(crate) fn list(&self, folder: &str, after: &str) -> Result<Vec<String>> {
+    pub fn list(&self, folder: &str, after: &str) -> Result<Vec<String>> {
         let dir = match self {
             Self::Bucket(bucket) => return bucket.list(folder, after).map_err(of_bucket(folder)),
             Self::Folder(root) => mounted(root)?.join(folder),
         };
         let entries = match std::fs::read_dir(&dir) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-            entries => entries.map_err(BackupError::io(&dir))?,
+            entries => entries.map_err(StoreError::io(&dir))?,
         };
         let names = entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()));
-        let mut names = names.collect::<io::Result<Vec<_>>>().map_err(BackupError::io(&dir))?;
+        let mut names = names.collect::<io::Result<Vec<_>>>().map_err(StoreError::io(&dir))?;
         names.retain(|name| name.as_str() > after);
         names.sort();
         Ok(names)
     }
 
     /// Removes what killed writers have left. A bucket has nothing of the kind.
-    pub(crate) fn remove_old_drafts(&self) {
+    pub fn remove_old_drafts(&self) {
         let Self::Folder(root) = self else { return };
         for entry in std::fs::read_dir(root.join(DRAFTS)).into_iter().flatten().flatten() {
             let modified = entry.metadata().and_then(|facts| facts.modified());
@@ -93,8 +121,7 @@ fn mounted(root: &Path) -> Result<&Path> {
     if root.is_dir() {
         return Ok(root);
     }
-    let message = format!("the backup folder {} is not there: mount it", root.display());
-    Err(BackupError::Unavailable(message))
+    Err(StoreError::Unmounted(root.to_owned()))
 }
 
 fn write_durably(root: &Path, path: &Path, content: &[u8]) -> io::Result<()> {
@@ -114,16 +141,39 @@ fn write_durably(root: &Path, path: &Path, content: &[u8]) -> io::Result<()> {
     File::open(folder)?.sync_all()
 }
 
-fn absent(path: &Path) -> BackupError {
-    BackupError::damaged(path, None, "it is not there")
+fn of_bucket(path: &str) -> impl FnOnce(FileError) -> StoreError {
+    move |error| StoreError::Bucket { path: path.into(), error }
 }
 
-fn of_bucket(path: &str) -> impl FnOnce(FileError) -> BackupError {
-    move |error| match error.fault {
-        FileFault::Unreachable => BackupError::Unavailable(error.detail),
-        FileFault::Forbidden => BackupError::Refused(error.detail),
-        FileFault::Absent | FileFault::Damaged => {
-            BackupError::damaged(Path::new(path), None, &error.detail)
+impl StoreError {
+    fn io(path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self::Io { path: path.to_owned(), source }
+    }
+
+    /// Whether the store has answered that there is no such object.
+    pub fn is_absent(&self) -> bool {
+        match self {
+            Self::Absent(_) => true,
+            Self::Bucket { error, .. } => error.fault == FileFault::Absent,
+            Self::Unmounted(_) | Self::Io { .. } => false,
+        }
+    }
+}
+
+impl From<StoreError> for BackupError {
+    fn from(error: StoreError) -> Self {
+        match error {
+            StoreError::Unmounted(root) => Self::Unavailable(format!(
+                "the backup folder {} is not there: mount it",
+                root.display()
+            )),
+            StoreError::Io { path, source } => Self::Io { path, source },
+            StoreError::Absent(path) => Self::damaged(&path, None, "it is not there"),
+            StoreError::Bucket { path, error } => match error.fault {
+                FileFault::Unreachable => Self::Unavailable(error.detail),
+                FileFault::Forbidden => Self::Refused(error.detail),
+                FileFault::Absent | FileFault::Damaged => Self::damaged(&path, None, &error.detail),
+            },
         }
     }
 }
