@@ -198,6 +198,37 @@ FROM member m
 LEFT JOIN (FROM spell WHERE register = 'household') s ON s.key = m.parent AND s.since < m.until AND m.since < s.until
 LEFT JOIN hearth.civil.household h ON h.household_id = m.parent;
 
+-- Superseded classes of assistance and disability certificates, dated as above. The first list that fills a column also
+-- holds for the days before it. After that, a blank means that the household or person is not on the list.
+CREATE OR REPLACE VIEW hearth.civil.v_status_history AS
+WITH versions AS NOT MATERIALIZED (
+    SELECT register, key, log_index, seq, recv_ts, cells FROM hearth.civil.register_history
+    WHERE register IN ('household', 'resident')),
+revised AS (
+    SELECT register, key FROM (
+        SELECT register, key, hash(if(starts_with(cells, '{"as_of":'), substr(cells, 26), cells)) AS content
+        FROM versions WHERE hash(key) IN (SELECT hash(key) FROM versions GROUP BY ALL HAVING count(*) > 1))
+    GROUP BY ALL HAVING min(content) <> max(content)),
+parsed AS MATERIALIZED (
+    SELECT register, key, log_index, seq, c, make_timestamp(least(c.as_of, epoch_us(recv_ts))) AS ts
+    FROM (
+        SELECT *, TRY(from_json(cells,
+            '{"assist_class":"VARCHAR","disab_type":"VARCHAR","disab_level":"BIGINT","as_of":"BIGINT"}')) AS c
+        FROM versions SEMI JOIN revised USING (register, key) WHERE cells <> '')),
+first_list AS (
+    SELECT register, hearth.civil.local_day(min(coalesce(ts, (SELECT min(recv_ts) FROM versions)))) AS first_day FROM (
+        SELECT register, ts FROM parsed WHERE c.assist_class <> '' OR c.disab_level >= 0
+        UNION ALL SELECT 'household', as_of FROM hearth.civil.household WHERE assist_class <> ''
+        UNION ALL SELECT 'resident', as_of FROM hearth.civil.resident WHERE disab_level >= 0)
+    GROUP BY register),
+known AS (
+    SELECT *, CASE WHEN hearth.civil.local_day(ts) > first_day THEN hearth.civil.local_day(ts) ELSE DATE '1900-01-01' END AS held
+    FROM parsed JOIN first_list USING (register))
+SELECT register, key, c.assist_class, c.disab_type, c.disab_level,
+    CASE WHEN lead(held) OVER newer IS NULL THEN DATE '1900-01-01' ELSE min(held) OVER newer END AS since,
+    min(held) OVER (newer ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS until
+FROM known WINDOW newer AS (PARTITION BY register, key ORDER BY log_index DESC, seq DESC) QUALIFY since < until;
+
 -- Who lived here on which days, in the household and home of those days. The last row of somebody who is gone may
 -- have no days.
 CREATE OR REPLACE VIEW hearth.civil.v_residence AS
