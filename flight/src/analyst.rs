@@ -61,7 +61,7 @@ pub(super) struct Analyst {
 impl Analyst {
     pub(super) fn new(warehouse: Arc<Warehouse>, live: Arc<dyn Live>) -> Self {
         Self {
-            reader: warehouse.reader(),
+            reader: warehouse.analytics(),
             warehouse,
             live,
             handles: Handles::default(),

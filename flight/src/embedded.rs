@@ -11,6 +11,7 @@ use futures::TryStreamExt as _;
 use prost::Message as _;
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request, Status};
+use warehouse::city::{DIALECT_KEY, Freshness};
 
 use crate::Front;
 
@@ -29,6 +30,9 @@ pub struct TextRows {
     pub hidden: Option<String>,
     /// Why the rows may be incomplete.
     pub warning: Option<String>,
+    /// Only a city names its districts and its dialect.
+    pub districts: Vec<Freshness>,
+    pub dialect: Option<String>,
 }
 
 /// Rights, limits and the audit entry are those of `GetFlightInfo` and `DoGet`.
@@ -71,6 +75,8 @@ pub async fn query_as_text(
             fields.map(|field| (field.name().clone(), field.data_type().is_numeric())).collect();
         result.hidden = schema.metadata().get(warehouse::HIDDEN_COLUMNS_KEY).cloned();
         result.warning = schema.metadata().get(warehouse::WARNING_KEY).cloned();
+        result.districts = Freshness::in_metadata(schema);
+        result.dialect = schema.metadata().get(DIALECT_KEY).cloned();
     }
     Ok(result)
 }

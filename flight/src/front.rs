@@ -156,7 +156,7 @@ impl Front {
     }
 
     fn listed(&self) -> Result<Vec<Result<FlightInfo, Status>>, Status> {
-        let relations = self.analyst.warehouse.relations();
+        let relations = self.analyst.reader.relations();
         let all = relations.iter().map(|each| (vec![each.name.clone()], Arc::clone(&each.schema)));
         let portrait =
             (vec!["portrait".to_owned(), "<resident_key>".to_owned()], portrait_schema());

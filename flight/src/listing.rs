@@ -17,7 +17,7 @@ pub(super) type ShippedColumns = Mutex<HashMap<String, SchemaRef>>;
 impl Analyst {
     /// The tables and views of `civil`, without those that are limited to another role.
     pub(super) fn relations(&self, caller: &Caller) -> Vec<Relation> {
-        let mut all = self.warehouse.relations();
+        let mut all = self.reader.relations();
         all.retain(|it| !caller.visitor.sight.closed_tables.contains(&it.name));
         all
     }

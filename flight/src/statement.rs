@@ -113,6 +113,9 @@ pub(super) async fn portrait(
 ) -> Result<RecordBatch, Error> {
     let began = Instant::now();
     analyst.authorize(&caller.visitor, Operation::Portrait)?;
+    if analyst.warehouse.city().is_some() {
+        return Err(Error::Query("portrait is not published: ask the district".to_owned()));
+    }
     let sight = &caller.visitor.sight;
     let log_index = analyst.live.log_index();
     let mut found = if sight.is_all() { None } else { analyst.live.open_portrait(key).await? };

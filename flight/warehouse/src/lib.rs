@@ -28,7 +28,6 @@ mod rows;
 mod sight;
 
 pub use cast::read_column;
-pub use database::sql_type;
 pub use database::{
     Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, List, Parameter,
     ParquetWriter, Place, Reader, Recording, Relation, SQL_BYTES_MAX, Scratch, Sealed, Selection,
@@ -38,6 +37,7 @@ pub use database::{
     write_parquet,
 };
 pub use database::{Expired, Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
+pub use database::{city, sql_type};
 pub use error::Error;
 pub use hidden::{
     Dependencies, HIDDEN_COLUMNS_KEY, Lineage, REGIONAL_PAST_MARK, WARNING_KEY, as_analysis,

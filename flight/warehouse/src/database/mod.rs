@@ -5,6 +5,7 @@
 //! Readers are pooled, read-only and bounded in memory, threads, number and time.
 
 mod begin_history;
+pub mod city;
 mod deep;
 mod describe;
 mod feed_source;

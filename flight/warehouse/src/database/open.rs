@@ -3,7 +3,7 @@
 use std::{
     path::{Path, PathBuf},
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -18,7 +18,9 @@ use schema::table::{Cell, Table};
 
 use super::{
     Recording, Relation,
+    city::City,
     deep::NESTING_MAX,
+    forget::FORGOTTEN,
     hold::Hold,
     lake::{self, Lake},
     layout,
@@ -82,7 +84,9 @@ pub struct Warehouse {
     recorded: Arc<AtomicU64>,
     reader: Reader,
     live: LiveTables,
-    local_time: LocalTime,
+    pub(super) local_time: LocalTime,
+    pub(super) city: OnceLock<Arc<City>>,
+    removals: AtomicU64,
     // Last, so that it is let go after the connections.
     pub(super) hold: Arc<Hold>,
 }
@@ -158,6 +162,8 @@ impl Warehouse {
             reader,
             live,
             local_time,
+            city: OnceLock::new(),
+            removals: AtomicU64::new(0),
             hold,
         })
     }
@@ -203,7 +209,19 @@ impl Warehouse {
             pool.reload_cutoffs()?;
         }
         self.recorded.fetch_max(index, Ordering::AcqRel);
+        let mut added = recording.upserts.iter().chain(&recording.appends);
+        if added.any(|(table, rows)| {
+            [FORGOTTEN, "restriction"].contains(&table.name) && !rows.is_empty()
+        }) || !(recording.erasures.is_empty() && recording.sweeps.is_empty())
+        {
+            self.removals.fetch_add(1, Ordering::AcqRel);
+        }
         Ok(())
+    }
+
+    /// A number that changes when an erasure, a restriction or retention has been recorded.
+    pub fn removals(&self) -> u64 {
+        self.removals.load(Ordering::Acquire)
     }
 
     /// Adds to what was recorded at the last index: for a restore, before the node runs.
@@ -272,14 +290,28 @@ impl Warehouse {
         self.reader.clone()
     }
 
+    /// What SQL and reports read: at a city the districts' tables, and otherwise the same as [`Self::reader`].
+    pub fn analytics(&self) -> Reader {
+        let Some(city) = self.city() else { return self.reader() };
+        city.database.reader().beside(&self.reader)
+    }
+
+    /// Set if this is the warehouse of a city endpoint.
+    pub fn city(&self) -> Option<&City> {
+        self.city.get().map(Arc::as_ref)
+    }
+
     /// Lends the node's resident state to the live tables. The warehouse keeps no hold on the node.
     pub fn attach(&self, live: &Arc<dyn Live>) {
         self.live.attach(live);
+        if let Some(city) = self.city() {
+            city.database.attach(live);
+        }
     }
 
     /// Every table and view.
     pub fn relations(&self) -> Vec<Relation> {
-        self.reader.pool().world().relations.clone()
+        self.reader.relations()
     }
 
     /// The site's own columns and tables, as far as they are recorded.

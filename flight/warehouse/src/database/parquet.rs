@@ -19,7 +19,7 @@ use super::{held::CHUNK_ROWS, layout::sql_type_of, open::one_line, paths};
 use crate::{Error, batch_to_rows, cast::at_place, rows_to_batch, table_schema};
 
 const MEMORY: &str = "1GB";
-const OPTIONS: &str = "FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE 122880";
+pub(super) const OPTIONS: &str = "FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SIZE 122880";
 
 /// Writes one file, batch by batch. The file appears when [`Self::finish`] is called, whole.
 #[derive(Debug)]

@@ -92,8 +92,11 @@ impl Pool {
     /// Call after the site's declarations were recorded.
     pub(super) fn reload_world(&self) -> Result<(), Error> {
         let world = self.world().reloaded(&self.apart()?);
-        *self.world.lock() = Arc::new(world.map_err(|error| Error::Internal(one_line(&error)))?);
-        Ok(())
+        world.map(|world| self.set_world(world)).map_err(|error| Error::Internal(one_line(&error)))
+    }
+
+    pub(super) fn set_world(&self, world: World) {
+        *self.world.lock() = Arc::new(world);
     }
 
     pub(super) fn cutoffs(&self) -> Cutoffs {
@@ -102,9 +105,12 @@ impl Pool {
 
     /// Call after a sweep was recorded.
     pub(super) fn reload_cutoffs(&self) -> Result<(), Error> {
-        let found = cutoffs(&self.apart()?).map_err(|error| Error::Internal(one_line(&error)))?;
-        *self.cutoffs.lock() = found;
-        Ok(())
+        let found = cutoffs(&self.apart()?).map_err(|error| Error::Internal(one_line(&error)));
+        found.map(|found| self.set_cutoffs(found))
+    }
+
+    pub(super) fn set_cutoffs(&self, cutoffs: Cutoffs) {
+        *self.cutoffs.lock() = cutoffs;
     }
 
     /// Waits for a place, as long as the settings say.

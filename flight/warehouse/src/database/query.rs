@@ -294,14 +294,15 @@ impl Run {
 
     /// The metadata that says why a result may be incomplete.
     fn warnings(&self, checked: &Checked) -> BTreeMap<String, String> {
-        let mut all: BTreeMap<_, _> =
-            checked.scoped().into_iter().flat_map(Scoped::warnings).collect();
         let is_past = checked.scoped().is_some_and(Scoped::is_past);
         let texts =
             checked.scoped().into_iter().flat_map(Scoped::feature_texts).chain([checked.sql()]);
-        for (_, [text, _]) in retention::warnings(&self.pool.cutoffs(), texts, is_past) {
-            let texts: Vec<String> = all.remove(WARNING_KEY).into_iter().chain([text]).collect();
-            all.insert(WARNING_KEY.to_owned(), texts.join("; "));
+        let expired = retention::warnings(&self.pool.cutoffs(), texts, is_past).into_iter();
+        let expired = expired.map(|(_, [text, _])| (WARNING_KEY, text));
+        let mut all = BTreeMap::new();
+        for (key, text) in checked.scoped().into_iter().flat_map(Scoped::warnings).chain(expired) {
+            let texts: Vec<String> = all.remove(key).into_iter().chain([text]).collect();
+            all.insert(key.to_owned(), texts.join("; "));
         }
         all
     }

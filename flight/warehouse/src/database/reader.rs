@@ -8,7 +8,8 @@ use schema::Class;
 use schema::table::Cell;
 
 use super::{
-    Parameter,
+    Parameter, Relation,
+    city::{is_own, names_own_table},
     deep::spawn_deep,
     guard::{Checked, check},
     pool::Pool,
@@ -32,13 +33,33 @@ pub struct Described {
 #[derive(Clone, Debug)]
 pub struct Reader {
     pool: Arc<Pool>,
+    /// At a city, the cluster's own warehouse, which answers about its audit log, nodes and the like.
+    own: Option<Arc<Pool>>,
     /// What is seen, where that is not everything.
     sight: Option<Arc<Sight>>,
 }
 
 impl Reader {
     pub(super) fn new(pool: Arc<Pool>) -> Self {
-        Self { pool, sight: None }
+        Self { pool, own: None, sight: None }
+    }
+
+    /// The reader of a city's database, with the warehouse of its cluster.
+    pub(super) fn beside(self, own: &Self) -> Self {
+        Self { own: Some(Arc::clone(&own.pool)), ..self }
+    }
+
+    /// The database that answers a statement.
+    fn pool_for(&self, sql: &str) -> &Arc<Pool> {
+        let Some(own) = &self.own else { return &self.pool };
+        // An answer's log index is always that of the cluster that gave it.
+        self.pool.recorded.fetch_max(own.recorded.load(Ordering::Acquire), Ordering::AcqRel);
+        if names_own_table(sql) { own } else { &self.pool }
+    }
+
+    /// Every table and view.
+    pub fn relations(&self) -> Vec<Relation> {
+        self.pool.world().relations.clone()
     }
 
     pub(super) fn pool(&self) -> &Pool {
@@ -49,7 +70,7 @@ impl Reader {
     #[must_use]
     pub fn seen_by(&self, sight: &Sight) -> Self {
         let sight = (!sight.is_unfiltered()).then(|| Arc::new(sight.clone()));
-        Self { pool: Arc::clone(&self.pool), sight }
+        Self { sight, ..self.clone() }
     }
 
     /// Runs one statement that reads.
@@ -77,7 +98,8 @@ impl Reader {
         rows_max: usize,
         today: Option<i64>,
     ) -> Result<Fetched, Error> {
-        let results = &self.pool.results;
+        let pool = self.pool_for(sql);
+        let results = &pool.results;
         let is_now = moment_of(sql)?.is_none();
         let key = today.filter(|_| is_now).map(|day| Key {
             day,
@@ -86,7 +108,7 @@ impl Reader {
             sql: sql.to_owned(),
         });
         // Read first: a result that is still there has outlived everything recorded so far.
-        let recorded = self.pool.recorded.load(Ordering::Acquire);
+        let recorded = pool.recorded.load(Ordering::Acquire);
         if let Some(found) = key.as_ref().and_then(|key| results.find(key)) {
             return Ok(Fetched { log_index: found.log_index.max(recorded), ..found });
         }
@@ -116,7 +138,7 @@ impl Reader {
         sets: Vec<Vec<Parameter>>,
     ) -> Result<Answer, Error> {
         self.has_made(statement)?;
-        query(&self.pool, Task::Run(statement.clone(), sets)).await
+        query(self.pool_for(statement.sql()), Task::Run(statement.clone(), sets)).await
     }
 
     /// Finds out whether a text is one statement that reads.
@@ -126,15 +148,30 @@ impl Reader {
 
     /// As [`Self::check`], of a statement that reads tables of features, which are made before it runs.
     pub async fn check_apart(&self, sql: &str, apart: Vec<Apart>) -> Result<Checked, Error> {
-        let known = self.pool.verdicts.find(sql, self.sight.as_ref());
+        let checked = self.check_in_pool(sql, apart).await?;
+        if self.own.is_some() && names_own_table(sql) {
+            let tables = self.touched(&checked).await?.tables;
+            if let Some(other) = tables.iter().find(|table| !is_own(table)) {
+                return Err(Error::Query(format!(
+                    "{other} is of the districts, and the statement also names a table of the city's \
+                     own cluster: ask for them one after the other"
+                )));
+            }
+        }
+        Ok(checked)
+    }
+
+    async fn check_in_pool(&self, sql: &str, apart: Vec<Apart>) -> Result<Checked, Error> {
+        let pool = self.pool_for(sql);
+        let known = pool.verdicts.find(sql, self.sight.as_ref());
         if let Some(known) = known.filter(|known| apart.is_empty() && self.is_for(known)) {
             return Ok(known);
         }
         let past = moment_of(sql)?.map(|(now, at_us)| (now.to_owned(), at_us));
-        let is_rewritten = past.is_some() || self.pool.world().rewrites(sql);
+        let is_rewritten = past.is_some() || pool.world().rewrites(sql);
         let everything = is_rewritten.then(|| Arc::new(Sight::all()));
         let (sql, sight) = (sql.to_owned(), self.sight.clone().or(everything));
-        self.parse(move |pool, connection| {
+        parse(pool, move |pool, connection| {
             let Some(sight) = sight else { return pool.verdicts.check(connection, &sql) };
             let (text, at_us) =
                 past.as_ref().map_or((&sql, None), |(now, at_us)| (now, Some(*at_us)));
@@ -158,8 +195,8 @@ impl Reader {
 
     /// What a statement's result owes to columns above a class, without running it.
     pub async fn lineage(&self, sql: &str, class: Class) -> Result<Lineage, Error> {
-        let sql = sql.to_owned();
-        self.parse(move |pool, connection| {
+        let (pool, sql) = (self.pool_for(sql), sql.to_owned());
+        parse(pool, move |pool, connection| {
             trace(connection, &pool.world(), class, &tree_of(connection, &sql)?)
         })
         .await
@@ -171,7 +208,7 @@ impl Reader {
             return Ok(known.clone());
         }
         let statement = statement.clone();
-        self.parse(move |pool, connection| {
+        parse(self.pool_for(statement.sql()), move |pool, connection| {
             let found = touched(connection, &pool.world(), &statement).unwrap_or_default();
             statement.keep_touched(found.clone());
             Ok(found)
@@ -181,7 +218,8 @@ impl Reader {
 
     /// Whether a statement was checked for who sees what this reader sees, and for the tables as they are.
     pub fn is_for(&self, statement: &Checked) -> bool {
-        statement.sight() == self.sight.as_ref() && self.pool.world().is_current(statement)
+        statement.sight() == self.sight.as_ref()
+            && self.pool_for(statement.sql()).world().is_current(statement)
     }
 
     fn has_made(&self, statement: &Checked) -> Result<(), Error> {
@@ -191,20 +229,6 @@ impl Reader {
         Err(Error::Denied(
             "the statement was prepared with other rights; prepare it again".to_owned(),
         ))
-    }
-
-    /// Does something with a connection and a deep stack, outside of any transaction.
-    async fn parse<T: Send + 'static>(
-        &self,
-        work: impl FnOnce(&Pool, &duckdb::Connection) -> Result<T, Error> + Send + 'static,
-    ) -> Result<T, Error> {
-        let place = self.pool.place().await?;
-        let pool = Arc::clone(&self.pool);
-        let parsing = spawn_deep(move || {
-            let borrowed = pool.borrow(place)?;
-            work(&pool, borrowed.connection()?)
-        })?;
-        parsing.await.map_err(|_| Error::Internal("the check ended early".to_owned()))?
     }
 
     /// A statement's columns and parameters, without running it.
@@ -220,15 +244,30 @@ impl Reader {
         params: Option<Vec<Parameter>>,
     ) -> Result<Described, Error> {
         self.has_made(statement)?;
+        let pool = self.pool_for(statement.sql());
         if params.is_some() {
-            return describe(&self.pool, statement, params).await;
+            return describe(pool, statement, params).await;
         }
         // A checked statement keeps its columns, and drivers prepare before each run.
         let Some(known) = statement.described().get() else {
-            let described = describe(&self.pool, statement, None).await?;
+            let described = describe(pool, statement, None).await?;
             return Ok(statement.described().get_or_init(|| described).clone());
         };
-        let schema = with_log_index(&known.schema, self.pool.recorded.load(Ordering::Acquire));
+        let schema = with_log_index(&known.schema, pool.recorded.load(Ordering::Acquire));
         Ok(Described { schema, ..known.clone() })
     }
+}
+
+/// Does something with a connection and a deep stack, outside of any transaction.
+async fn parse<T: Send + 'static>(
+    pool: &Arc<Pool>,
+    work: impl FnOnce(&Pool, &duckdb::Connection) -> Result<T, Error> + Send + 'static,
+) -> Result<T, Error> {
+    let place = pool.place().await?;
+    let pool = Arc::clone(pool);
+    let parsing = spawn_deep(move || {
+        let borrowed = pool.borrow(place)?;
+        work(&pool, borrowed.connection()?)
+    })?;
+    parsing.await.map_err(|_| Error::Internal("the check ended early".to_owned()))?
 }

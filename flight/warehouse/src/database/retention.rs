@@ -210,7 +210,7 @@ impl Warehouse {
 
     /// What a reader of a statement's result must know about deleted rows, in English and in Chinese.
     pub fn retention_warnings(&self, sql: &str, is_past: bool) -> Vec<(DataKind, [String; 2])> {
-        warnings(&self.reader().pool().cutoffs(), [sql], is_past)
+        warnings(&self.analytics().pool().cutoffs(), [sql], is_past)
     }
 }
 

@@ -40,6 +40,10 @@ impl LocalTime {
         let zone = rows.split_first().map_or(Zone::DEFAULT, |((name, (_, offset_min)), later)| {
             Zone::named(name, *offset_min, later.iter().map(|it| it.1).collect())
         });
+        self.set(connection, zone)
+    }
+
+    pub(super) fn set(&self, connection: &Connection, zone: Zone) -> duckdb::Result<()> {
         let macros = macros(&zone);
         *self.0.write() = zone;
         connection.execute_batch(&macros)

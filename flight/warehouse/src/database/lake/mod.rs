@@ -99,7 +99,7 @@ fn stored_time(name: &str) -> String {
 }
 
 /// A file's size and SHA-256.
-fn measure(path: &Path) -> std::io::Result<(u64, [u8; 32])> {
+pub(super) fn measure(path: &Path) -> std::io::Result<(u64, [u8; 32])> {
     let mut hash = Sha256::new();
     let bytes = std::io::copy(&mut File::open(path)?, &mut hash)?;
     Ok((bytes, hash.finalize().into()))

@@ -7,12 +7,13 @@
 use arrow::datatypes::{DataType, SchemaRef};
 use schema::civil;
 use schema::dictionary::{Belongs, Owner, belonging};
-use schema::site::Site;
 use schema::sql::{identifier, literal};
 
 use super::{
+    World,
+    city::visible_rows,
     narrow::Filter,
-    places::{Keys, among, in_regions},
+    places::{Keys, among, has_marks, in_regions},
     tree::Found,
 };
 use crate::{
@@ -48,10 +49,10 @@ pub(super) struct TableCopy {
 }
 
 impl TableCopy {
-    pub(super) fn of(relation: &Relation, site: &Site, sight: &Sight, found: &Found) -> Self {
-        let name = relation.name.clone();
+    pub(super) fn of(relation: &Relation, world: &World, sight: &Sight, found: &Found) -> Self {
+        let (name, site) = (relation.name.clone(), &world.site);
         let governing = site.governing(&relation.name);
-        let rows = sight.regions.as_ref().and_then(|regions| match governing {
+        let in_district = |regions: &Vec<String>| match governing {
             // A site's table has the device's key, but not its dwelling.
             "device" if name != governing => {
                 Some(row_of(governing, "device_id", "device_id", regions))
@@ -60,12 +61,16 @@ impl TableCopy {
                 Some(column) => Some(in_regions(&identifier(column), regions)),
                 None => seen_rows(governing, regions),
             },
-        });
+        };
+        let rows = match &world.city {
+            Some(city) => visible_rows(city, relation, sight),
+            None => sight.regions.as_ref().and_then(in_district),
+        };
         // The comparisons of one place say nothing about another.
         let is_alone = found.tables.get(&name) == Some(&1);
         let filters = found.filters.iter().filter(|each| is_alone && each.table == name);
         Self {
-            columns: columns(&name, &relation.schema, site, sight, found),
+            columns: columns(&name, &relation.schema, world, sight, found),
             rows,
             restricted: sight.hides_restricted.then(|| restricted_rows(governing)).flatten(),
             filters: filters.cloned().collect(),
@@ -98,7 +103,7 @@ impl TableCopy {
     }
 
     pub(super) fn needs_keys(&self) -> bool {
-        self.rows.is_some()
+        self.rows.as_deref().is_some_and(has_marks)
     }
 
     /// The statement that makes it; `bound` is what its parameters have, where they have one value each.
@@ -158,7 +163,7 @@ impl Column {
 fn columns(
     table: &str,
     schema: &SchemaRef,
-    site: &Site,
+    world: &World,
     sight: &Sight,
     found: &Found,
 ) -> Vec<Column> {
@@ -166,7 +171,7 @@ fn columns(
         name: field.name().clone(),
         kind: field.data_type().clone(),
         is_read: found.reads(table, field.name()),
-        is_shown: site.class(table, field.name()) <= sight.class,
+        is_shown: world.class(table, field.name()) <= sight.class,
         hidden_where: hidden_keys(table, field.name(), sight),
     };
     schema.fields().iter().map(column).collect()
@@ -193,7 +198,7 @@ fn hidden_keys(table: &str, column: &str, sight: &Sight) -> Option<String> {
 }
 
 /// A test of a table's rows; `None` where they are of no place.
-fn seen_rows(table: &str, regions: &[String]) -> Option<String> {
+pub(super) fn seen_rows(table: &str, regions: &[String]) -> Option<String> {
     let lines = belonging(table)?;
     if let [line] = lines
         && line.only.is_none()
@@ -212,7 +217,7 @@ fn seen_rows(table: &str, regions: &[String]) -> Option<String> {
 }
 
 /// Whether whom a column names is in the regions.
-fn owned(line: &Belongs, regions: &[String]) -> String {
+pub(super) fn owned(line: &Belongs, regions: &[String]) -> String {
     let column = identifier(&line.column);
     match &line.owner {
         Owner::Anybody => "true".to_owned(),

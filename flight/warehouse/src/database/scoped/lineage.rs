@@ -231,7 +231,7 @@ impl Tracer<'_> {
         }
         let fields = self.world.table(&table).into_iter().flat_map(|it| it.schema.fields().iter());
         let columns = fields.map(|field| {
-            let is_hidden = self.world.site.class(&table, field.name()) > self.class;
+            let is_hidden = self.world.class(&table, field.name()) > self.class;
             let needs = if is_hidden {
                 Dependencies::on(&table, field.name())
             } else {

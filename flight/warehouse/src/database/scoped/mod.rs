@@ -10,6 +10,7 @@
 //! nothing of one caller stays on the connection for the next.
 
 mod cached;
+mod city;
 mod copies;
 mod functions;
 mod lineage;
@@ -19,6 +20,7 @@ mod narrow;
 mod places;
 mod portraits;
 mod site;
+mod sources;
 mod told;
 mod touched;
 mod tree;
@@ -34,14 +36,17 @@ use schema::sql::identifier;
 
 use self::{
     cached::{CachedView, Rows},
+    city::Sources,
     copies::TableCopy,
     functions::{DESCRIPTIONS, PORTRAIT},
     names::of_copies,
     places::Keys,
+    sources::tables,
     tree::Found,
 };
 use super::{
     Relation,
+    city::Snapshot,
     guard::{Checked, explained_at},
     lexer::tokens,
     pool::Pool,
@@ -62,6 +67,7 @@ pub use moment::moment_of;
 pub(super) use places::{PLACES, Places, are_changed_by};
 pub(super) use portraits::find as find_portrait;
 pub use site::{captured_view, remark as catalogue_remark, would_capture};
+pub(super) use sources::views_for_export;
 pub use touched::Touched;
 pub(super) use tree::{json_of, tree_of};
 pub(super) use views::{classed_sources, definition};
@@ -72,10 +78,12 @@ const FEATURES: &str =
     "features_at: features are made of health, income and readings, which you do not see";
 
 /// What there is to select from.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct World {
     pub(super) relations: Vec<Relation>,
     pub(super) site: Arc<Site>,
+    /// Set in a city's database.
+    pub(super) city: Option<Arc<Snapshot>>,
     /// The relations without what the site has declared.
     built_in: Vec<Relation>,
     /// The number of the live tables.
@@ -108,6 +116,7 @@ pub(super) struct Scoped {
     runs: String,
     touched: Touched,
     hidden: Dependencies,
+    sources: Option<Sources>,
 }
 
 impl World {
@@ -122,7 +131,19 @@ impl World {
         let taken = statement.query_map([], |row| row.get(0))?.collect::<duckdb::Result<_>>()?;
         drop(statement);
         let site = Arc::new(site::read(connection)?);
-        Ok(Self { relations: site::relations(&site, &built_in), site, built_in, live, taken })
+        let relations = site::relations(&site, &built_in);
+        Ok(Self { relations, site, city: None, built_in, live, taken })
+    }
+
+    /// The same with the tables of a city.
+    pub(super) fn of_city(&self, relations: Vec<Relation>, snapshot: Arc<Snapshot>) -> Self {
+        Self { relations, city: Some(snapshot), ..self.clone() }
+    }
+
+    fn class(&self, table: &str, column: &str) -> Class {
+        self.city
+            .as_ref()
+            .map_or_else(|| self.site.class(table, column), |it| it.class(table, column))
     }
 
     /// The same with the declarations that are recorded now.
@@ -132,14 +153,14 @@ impl World {
 
     /// Whether a statement has to be rewritten even for a reader who sees everything.
     pub(super) fn rewrites(&self, sql: &str) -> bool {
-        site::affects(&self.site, sql) || cached::is_named_in(sql)
+        self.city.is_some() || site::affects(&self.site, sql) || cached::is_named_in(sql)
     }
 
     /// Whether a statement was checked with today's declarations.
     pub(super) fn is_current(&self, statement: &Checked) -> bool {
-        statement
-            .scoped()
-            .map_or_else(|| !self.rewrites(statement.sql()), |it| it.site == self.site)
+        let Some(scoped) = statement.scoped() else { return !self.rewrites(statement.sql()) };
+        scoped.site == self.site
+            && scoped.sources.as_ref().map(|it| &it.snapshot) == self.city.as_ref()
     }
 
     fn table(&self, name: &str) -> Option<&Relation> {
@@ -188,6 +209,9 @@ pub(super) fn scope(
     if !(touched.tables.iter().all(|table| table == LAKE_INVENTORY) && apart.is_empty()) {
         sight.check_free_sql()?;
     }
+    if world.city.is_some() {
+        Snapshot::check_tables(&touched.tables, at_us.is_some() || !apart.is_empty())?;
+    }
     let is_narrowed = !sight.is_all() || at_us.is_some();
     if is_narrowed {
         check_names(world, &found, apart)?;
@@ -209,11 +233,7 @@ pub(super) fn scope(
     }
     steps.extend(tables(connection, world, (sight, at_us), found)?);
     steps.extend(features(sight, apart, lists)?);
-    let copied = steps.iter().filter_map(|step| match step {
-        Step::Copy(copy) => Some(copy.name().to_owned()),
-        _ => None,
-    });
-    let past = at_us.map(|at_us| (at_us, copied.collect()));
+    let past = at_us.map(|at_us| (at_us, steps.iter().filter_map(Step::copied).collect()));
     Ok(Scoped {
         sight: Arc::clone(sight),
         site: Arc::clone(&world.site),
@@ -222,6 +242,7 @@ pub(super) fn scope(
         runs,
         touched,
         hidden: lineage.all(),
+        sources: Sources::of(connection, world, sight, &tree)?,
     })
 }
 
@@ -270,73 +291,6 @@ fn descriptions(found: &Found, site: &Site, is_narrowed: bool) -> Vec<Step> {
         Step::Text(format!("CREATE TEMP MACRO {name}() AS TABLE SELECT {text}"))
     };
     asked.map(own).collect()
-}
-
-/// The tables that a statement reads, and views over them behind what they are made of.
-fn tables(
-    connection: &Connection,
-    world: &World,
-    (sight, at_us): (&Sight, Option<i64>),
-    mut found: Found,
-) -> Result<Vec<Step>, Error> {
-    let named: Vec<String> = found.tables.keys().cloned().collect();
-    let mut order = Vec::new();
-    let is_cached = |name: &str| cached::applies(name, sight, at_us);
-    let is_whole = |name: &str| is_classed(name) || is_cached(name) && !sight.hides_restricted;
-    for name in &named {
-        add(connection, world, (name, &is_whole), &mut found, &mut order)?;
-    }
-    // Only now is it known which columns all of them read.
-    let step = |(name, view): (String, Option<String>)| {
-        if is_cached(&name) {
-            let empty = TableCopy::of(world.table(&name)?, &world.site, sight, &found);
-            return Some(Ok(Step::Cached(CachedView::new(name, view, &named), empty)));
-        }
-        if let Some(text) = view {
-            let text = at_us.map_or(text.clone(), |at_us| moment::on_that_day(&text, at_us));
-            return Some(Ok(Step::Text(format!(
-                "CREATE TEMP VIEW {} AS {text}",
-                identifier(&name)
-            ))));
-        }
-        let copy = TableCopy::of(world.table(&name)?, &world.site, sight, &found)
-            .without(site::limited_rows(&world.site, sight, &name), named.contains(&name));
-        let reads = |column: &str| found.reads(&name, column) || copy.tests(column);
-        let declared = world.site.table(&name);
-        let stored = |table: &str| match at_us {
-            Some(at_us) => moment::source(table, at_us, &|it| declared.is_some() || reads(it)),
-            None => Ok(format!("hearth.civil.{}", identifier(table))),
-        };
-        let source = declared.map_or_else(|| stored(&name), |it| site::source(it, &reads, &stored));
-        Some(source.map(|source| Step::Copy(copy.out_of(source))))
-    };
-    order.into_iter().filter_map(step).collect()
-}
-
-/// Adds a table after those below it. A view that `is_whole` is read as it is, without these.
-fn add(
-    connection: &Connection,
-    world: &World,
-    (name, is_whole): (&str, &dyn Fn(&str) -> bool),
-    found: &mut Found,
-    order: &mut Vec<(String, Option<String>)>,
-) -> Result<(), Error> {
-    if world.table(name).is_none() || order.iter().any(|(known, _)| known == name) {
-        return Ok(());
-    }
-    let text = definition(name).filter(|_| !is_whole(name));
-    let text = text.map(|text| of_copies(text, &|name| world.is_ours(name)).into_owned());
-    if let Some(text) = &text {
-        let tree = tree_of(connection, text)?;
-        found.trust(&tree)?;
-        let mut own = Found::trusting();
-        own.look_through(&tree)?;
-        for below in own.tables.keys() {
-            add(connection, world, (below, is_whole), found, order)?;
-        }
-    }
-    order.push((name.to_owned(), text));
-    Ok(())
 }
 
 /// Features of the past are made of all that was recorded of those whom the caller sees.
@@ -390,8 +344,8 @@ impl Scoped {
         self.past.is_some()
     }
 
-    /// The metadata of its result: the hidden columns that it reads as NULL, and whether it lacks part of the past.
-    pub(super) fn warnings(&self) -> impl Iterator<Item = (String, String)> {
+    /// The metadata of its result: the hidden columns that it reads as NULL, what it lacks, and how fresh it is.
+    pub(super) fn warnings(&self) -> impl Iterator<Item = (&'static str, String)> {
         let hidden = (!self.hidden.is_empty()).then(|| (HIDDEN_COLUMNS_KEY, self.hidden.names()));
         let is_history =
             |table: &String| ["v_residence", "v_home_history"].contains(&table.as_str());
@@ -399,7 +353,9 @@ impl Scoped {
             && (self.touched.tables.iter().any(is_history)
                 || self.runs.contains(REGIONAL_PAST_MARK));
         let past = lacks_past.then(|| (WARNING_KEY, REGIONAL_PAST.to_owned()));
-        hidden.into_iter().chain(past).map(|(key, text)| (key.to_owned(), text))
+        let sources =
+            self.sources.iter().flat_map(|it| it.metadata(&self.sight, &self.touched.tables));
+        hidden.into_iter().chain(past).chain(sources)
     }
 
     /// Takes the values out of an error, unless the caller has the right to all of them.
@@ -450,6 +406,10 @@ impl Scoped {
 }
 
 impl Step {
+    fn copied(&self) -> Option<String> {
+        if let Self::Copy(copy) = self { Some(copy.name().to_owned()) } else { None }
+    }
+
     fn needs_keys(&self, has_rows: bool) -> bool {
         match self {
             Self::Copy(copy) => has_rows && copy.needs_keys(),

@@ -163,6 +163,10 @@ fn mark(table: &str) -> String {
     format!("\u{1}{table}\u{1}")
 }
 
+pub(super) fn has_marks(sql: &str) -> bool {
+    sql.contains('\u{1}')
+}
+
 /// A test of a column that has codes of regions.
 pub(super) fn in_regions(column: &str, regions: &[String]) -> String {
     let one = |region: &String| format!("starts_with({column}, {})", literal(region));

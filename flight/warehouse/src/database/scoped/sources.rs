@@ -1,0 +1,103 @@
+//! The copies and views that stand for the tables of a statement, in the order in which they are made.
+
+use duckdb::Connection;
+use schema::dictionary::is_classed;
+use schema::sql::identifier;
+
+use super::super::{Relation, city::is_published};
+use super::{
+    Step, World,
+    cached::{self, CachedView},
+    copies::TableCopy,
+    definition, moment,
+    names::of_copies,
+    places::Keys,
+    site,
+    tree::{Found, tree_of},
+};
+use crate::{Error, Sight};
+
+/// The statements after which these tables and views have the site's columns and no restricted people. Call it on a
+/// deep stack.
+pub(in crate::database) fn views_for_export(
+    connection: &Connection,
+    world: &World,
+    relations: &[&Relation],
+) -> Result<Vec<String>, Error> {
+    let mut found = Found::trusting();
+    for relation in relations {
+        let sql = format!("SELECT * FROM {}", identifier(&relation.name));
+        found.look_through(&tree_of(connection, &sql)?)?;
+    }
+    let sight = Sight { hides_restricted: true, ..Sight::all() };
+    let steps = tables(connection, world, (&sight, None), found)?;
+    steps.iter().map(|step| step.sql(&Keys::default(), None, true)).collect()
+}
+
+/// The tables that a statement reads, and views over them behind what they are made of.
+pub(super) fn tables(
+    connection: &Connection,
+    world: &World,
+    (sight, at_us): (&Sight, Option<i64>),
+    mut found: Found,
+) -> Result<Vec<Step>, Error> {
+    let named: Vec<String> = found.tables.keys().cloned().collect();
+    let mut order = Vec::new();
+    let is_cached = |name: &str| world.city.is_none() && cached::applies(name, sight, at_us);
+    let is_stored = |name: &str| is_classed(name) || world.city.is_some() && is_published(name);
+    let is_whole = |name: &str| is_stored(name) || is_cached(name) && !sight.hides_restricted;
+    for name in &named {
+        add(connection, world, (name, &is_whole), &mut found, &mut order)?;
+    }
+    // Only now is it known which columns all of them read.
+    let step = |(name, view): (String, Option<String>)| {
+        if is_cached(&name) {
+            let empty = TableCopy::of(world.table(&name)?, world, sight, &found);
+            return Some(Ok(Step::Cached(CachedView::new(name, view, &named), empty)));
+        }
+        if let Some(text) = view {
+            let text = at_us.map_or(text.clone(), |at_us| moment::on_that_day(&text, at_us));
+            return Some(Ok(Step::Text(format!(
+                "CREATE TEMP VIEW {} AS {text}",
+                identifier(&name)
+            ))));
+        }
+        let copy = TableCopy::of(world.table(&name)?, world, sight, &found)
+            .without(site::limited_rows(&world.site, sight, &name), named.contains(&name));
+        let reads = |column: &str| found.reads(&name, column) || copy.tests(column);
+        let declared = world.site.table(&name);
+        let stored = |table: &str| match at_us {
+            Some(at_us) => moment::source(table, at_us, &|it| declared.is_some() || reads(it)),
+            None => Ok(format!("hearth.civil.{}", identifier(table))),
+        };
+        let source = declared.map_or_else(|| stored(&name), |it| site::source(it, &reads, &stored));
+        Some(source.map(|source| Step::Copy(copy.out_of(source))))
+    };
+    order.into_iter().filter_map(step).collect()
+}
+
+/// Adds a table after those below it. A view that `is_whole` is read as it is, without these.
+fn add(
+    connection: &Connection,
+    world: &World,
+    (name, is_whole): (&str, &dyn Fn(&str) -> bool),
+    found: &mut Found,
+    order: &mut Vec<(String, Option<String>)>,
+) -> Result<(), Error> {
+    if world.table(name).is_none() || order.iter().any(|(known, _)| known == name) {
+        return Ok(());
+    }
+    let text = definition(name).filter(|_| !is_whole(name));
+    let text = text.map(|text| of_copies(text, &|name| world.is_ours(name)).into_owned());
+    if let Some(text) = &text {
+        let tree = tree_of(connection, text)?;
+        found.trust(&tree)?;
+        let mut own = Found::trusting();
+        own.look_through(&tree)?;
+        for below in own.tables.keys() {
+            add(connection, world, (below, is_whole), found, order)?;
+        }
+    }
+    order.push((name.to_owned(), text));
+    Ok(())
+}
