@@ -29,6 +29,7 @@ CONFIGURATION = (
     "nodes/replica/src/config.rs",
     "nodes/replica/src/lake/mod.rs",
     "nodes/replica/src/backup/schedule.rs",
+    "nodes/config/src/city.rs",
     "nodes/config/src/telemetry.rs",
     "nodes/config/src/server.rs",
     "nodes/connectors/mqtt/src/config.rs",

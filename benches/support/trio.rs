@@ -135,6 +135,7 @@ fn write_config(
         raft: raft.clone(),
         lake: config::Lake::default(),
         backup: config::Backup::default(),
+        city: config::City::default(),
         outbox: config::OutboxSettings::default(),
         mqtt: Vec::new(),
         sources: config::Sources::default(),

@@ -31,6 +31,8 @@ pub struct Binding {
     pub atlas: crate::Atlas,
     /// Of a future day. Whoever runs the report adds those about its inputs.
     pub warnings: Vec<crate::Warning>,
+    /// At a city, when each district published. Whoever runs the report adds them.
+    pub districts: Vec<String>,
 }
 
 impl Report {
@@ -59,6 +61,7 @@ impl Report {
             shown: Vec::new(),
             atlas: crate::Atlas::default(),
             warnings: Vec::new(),
+            districts: Vec::new(),
             zone: zone.clone(),
         };
         for parameter in &self.parameters {

@@ -173,6 +173,10 @@ impl<'a> Rendered<'a> {
             Label::AskedAt.of(language),
             format!("{} {}", show_time(zone.local_us(asked_us)), zone.offset_text(asked_us)),
         ));
+        if !self.binding.districts.is_empty() {
+            let label = language.pick("各区数据发布时间", "Districts as published");
+            facts.push((label, self.binding.districts.join(", ")));
+        }
         facts.push((Label::LogIndex.of(language), self.answer.log_index.to_string()));
         let short = self.report.sha256.get(..12).unwrap_or_default();
         facts.push((Label::Definition.of(language), format!("{} @ {short}", self.report.id)));

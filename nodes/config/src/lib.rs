@@ -1,5 +1,6 @@
 //! The configuration of one node: every key typed, unknown keys refused with the nearest known one.
 
+mod city;
 pub mod data_dir;
 pub mod keys;
 pub mod local_path;
@@ -9,6 +10,7 @@ mod telemetry;
 
 pub use self::server::{Limits, Listen, Oidc, Security};
 use crate::keys::Keys;
+pub use city::{City, Endpoint, Publish};
 pub use mqtt::Mqtt;
 pub use notify::OutboxSettings;
 pub use replica::backup::Schedule as Backup;
@@ -71,6 +73,9 @@ pub struct Config {
     /// Scheduled backups and the log archive. Use the same settings on all nodes; only the leader writes.
     #[serde(default, skip_serializing_if = "Backup::is_default")]
     pub backup: Backup,
+    /// Publishing to a city, or being one. Use the same settings on all nodes.
+    #[serde(default, skip_serializing_if = "City::is_default")]
+    pub city: City,
     /// The format of the log, and OpenTelemetry traces.
     #[serde(default, skip_serializing_if = "Telemetry::is_default")]
     pub telemetry: Telemetry,
@@ -158,6 +163,7 @@ impl Config {
             ("node.dir", Some(&self.node.dir)),
             ("lake.dir", self.lake.dir.as_ref()),
             ("backup.dir", self.backup.dir.as_ref()),
+            ("city.dir", self.city.dir.as_ref()),
         ];
         let folders = folders.into_iter().filter_map(|(key, dir)| {
             local_path::check(dir?).err().map(|why| format!("{key}: {why}"))
@@ -170,6 +176,7 @@ impl Config {
             self.limits.check(),
             self.lake.check(),
             self.backup.check(&self.node.dir),
+            self.city.check(),
             self.telemetry.check(self.node.insecure),
             mqtt::check(&self.mqtt),
             self.sources.check(),

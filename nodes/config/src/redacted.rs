@@ -5,8 +5,11 @@ use toml::Value;
 
 const HIDDEN: &str = "(hidden)";
 /// The texts that are shown, by the beginning of their key. Any other could hold a secret or name a person.
-const SHOWN: [&str; 20] = [
+const SHOWN: [&str; 23] = [
     "backup.dir",
+    "city.dir",
+    "city.endpoint.districts",
+    "city.publish.",
     "cluster.",
     "lake.dir",
     "listen.",

@@ -57,8 +57,17 @@ impl Node {
         let dir = config.node.dir.clone();
         std::fs::create_dir_all(&dir)
             .map_err(|error| NodeError::Start(format!("{}: {error}", dir.display())))?;
-        let Parts { provider, channels, bucket, destination, server_config, hold, keys, settings } =
-            Parts::open(&config).map_err(NodeError::Start)?;
+        let Parts {
+            provider,
+            channels,
+            bucket,
+            destination,
+            city_store,
+            server_config,
+            hold,
+            keys,
+            settings,
+        } = Parts::open(&config).map_err(NodeError::Start)?;
         close(&dir);
         let way = settings.way.clone();
         let replica = Replica::start(settings, end).await?;
@@ -81,6 +90,10 @@ impl Node {
             let schedule = config.backup.clone();
             tokio::spawn(backups::run(Arc::clone(&replica), schedule, to, bucket.clone()))
         }));
+        if let Some(store) = city_store {
+            let started = Box::pin(city::start(&replica, &config.city, store)).await;
+            tasks.extend(started.map_err(|error| NodeError::Start(format!("[city]: {error}")))?);
+        }
         let lake = Lake::new(Arc::clone(&replica), config.lake.clone(), bucket);
         tasks.push(tokio::spawn(Arc::clone(&lake).run()));
         let ports = keys.of_ports(&config.node.cluster_id, replica.id());

@@ -99,14 +99,14 @@ async fn invite(node: Arc<Node>) {
 }
 
 async fn start(config: Config, rebuilds: bool) -> anyhow::Result<Arc<Node>> {
-    let error = match Node::start(config.clone()).await {
+    let error = match Box::pin(Node::start(config.clone())).await {
         Err(error) if rebuilds => error,
         outcome => return Ok(outcome?),
     };
     let Some(damage) = Damage::of(&error) else { return Err(error.into()) };
     tracing::error!(%error, "this node cannot start from its data");
     rebuild::begin(&config, damage).await?;
-    Ok(Node::start(config).await?)
+    Ok(Box::pin(Node::start(config)).await?)
 }
 
 #[expect(clippy::disallowed_methods, reason = "a word from dev to its children, read once")]

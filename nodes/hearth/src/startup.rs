@@ -14,6 +14,7 @@ pub(crate) struct Parts {
     pub(crate) channels: Vec<Channel>,
     pub(crate) bucket: Option<S3>,
     pub(crate) destination: Option<backups::Destination>,
+    pub(crate) city_store: Option<s3::Store>,
     pub(crate) server_config: server::Config,
     pub(crate) hold: Hold,
     pub(crate) keys: Keys,
@@ -45,8 +46,10 @@ impl Parts {
         let (dir, insecure) = (&config.node.dir, config.node.insecure);
         let provider = problems.note(server::Provider::configured(&config.security));
         let channels = problems.note(Channel::open_all(&config.outbox, insecure));
-        let bucket = config.lake.bucket.as_ref().map(|bucket| S3::open(bucket, insecure));
+        let bucket =
+            config.lake.bucket.as_ref().map(|bucket| S3::open("lake.bucket", bucket, insecure));
         let bucket = problems.note(bucket.transpose());
+        let city_store = problems.note(city::open_store(&config.city, insecure));
         let server_config = problems.note(server_config(config));
         let hold = Hold::open(dir).map_err(|error| format!("{}: {error}", dir.display()));
         let hold = problems.note(hold);
@@ -61,6 +64,7 @@ impl Parts {
             channels: channels?,
             bucket: bucket?,
             destination: destination?,
+            city_store: city_store?,
             server_config: server_config?,
             hold: hold?,
             keys,
@@ -107,9 +111,9 @@ fn server_config(config: &Config) -> Result<server::Config, String> {
     let Config { listen, limits, security, outbox, mqtt, sources, .. } = config.clone();
     let mut report_buckets = Vec::new();
     for delivery in &outbox.reports {
-        let bucket = delivery.bucket.as_ref().map(|bucket| S3::open(bucket, config.node.insecure));
         let key = format!("outbox.reports {}: bucket", delivery.name);
-        let bucket = bucket.transpose().map_err(|why| why.replacen("lake.bucket", &key, 1))?;
+        let bucket = delivery.bucket.as_ref().map(|it| S3::open(&key, it, config.node.insecure));
+        let bucket = bucket.transpose()?;
         report_buckets.push(bucket.map(|bucket| Arc::new(bucket) as Arc<dyn warehouse::Bucket>));
     }
     let change_log = logging::change;

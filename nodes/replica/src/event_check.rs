@@ -10,6 +10,7 @@ pub struct EventCheck {
     pub kinds: Kinds,
     takes_samples: bool,
     takes_totals: bool,
+    pub(crate) is_city: bool,
 }
 
 impl EventCheck {
@@ -18,13 +19,21 @@ impl EventCheck {
         let is_new = state.level() == Level::default() && state.events_total() == 0;
         let takes_samples = is_new || state.level() >= Level::STREAM_SCORING;
         let takes_totals = state.level() >= Level::INTEGRITY;
-        Self { kinds: state.features().kinds().clone(), takes_samples, takes_totals }
+        Self {
+            kinds: state.features().kinds().clone(),
+            takes_samples,
+            takes_totals,
+            is_city: false,
+        }
     }
 
     /// As [`EventRef::settle`]. During an upgrade samples are rejected one by one, so that they do not hold up the
     /// other events of their request.
     #[inline]
     pub fn settle(&self, event: &mut EventRef<'_>, now_us: i64) -> Result<(), EventError> {
+        if self.is_city {
+            return Err(EventError::AtCity);
+        }
         if event.samples.is_some() && !self.takes_samples {
             return Err(SamplesError::Upgrading.into());
         }

@@ -45,7 +45,7 @@ mod standing;
 mod tick;
 mod writable;
 
-pub use self::metrics::{BackupStatus, Metrics};
+pub use self::metrics::{BackupStatus, Metrics, PublishStatus};
 pub use agree::NotYet;
 pub use checker::voters;
 pub use derived::is_history_of_the_log;

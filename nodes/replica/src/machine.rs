@@ -188,10 +188,18 @@ impl Machine {
         self.event_check.read().clone()
     }
 
+    /// Makes this node refuse every event. Call it before the ports are opened.
+    pub fn become_city(&self) {
+        self.event_check.write().is_city = true;
+    }
+
     fn follow_rules(&self, state: &State) {
-        let check = EventCheck::of(state);
+        let mut check = EventCheck::of(state);
+        check.is_city = self.event_check.read().is_city;
         if *self.event_check.read() != check {
-            *self.event_check.write() = check;
+            let mut current = self.event_check.write();
+            check.is_city = current.is_city;
+            *current = check;
         }
         let plan = state.monitor().conditions.plan();
         if !Arc::ptr_eq(&self.plan.read(), plan) {

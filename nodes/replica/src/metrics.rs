@@ -15,6 +15,20 @@ pub struct Metrics {
     commands: AtomicU64,
     command_us: AtomicU64,
     pub backups: Mutex<BackupStatus>,
+    /// Set on the leader of a district that publishes to a city.
+    pub publishing: Mutex<Option<PublishStatus>>,
+}
+
+/// How this leader's publications stand.
+#[derive(Clone, Debug, Default)]
+pub struct PublishStatus {
+    pub every_seconds: u64,
+    /// The log index and the time of the last one.
+    pub published: Option<(u64, i64)>,
+    /// Why the last attempt failed.
+    pub error: Option<String>,
+    /// Set it to have the next one begin at once.
+    pub is_requested: bool,
 }
 
 /// How the scheduled backups stand. Times are microseconds since 1970.

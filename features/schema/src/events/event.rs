@@ -121,6 +121,8 @@ pub enum EventError {
         "running totals are accepted once the upgrade is finished: `hearth cluster finish-upgrade`"
     )]
     TotalsDuringUpgrade,
+    #[error("this cluster is a city, where nobody answers an alarm: send events to the district")]
+    AtCity,
 }
 
 impl Event {

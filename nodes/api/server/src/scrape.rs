@@ -14,6 +14,7 @@ pub(crate) fn text(doors: &Doors) -> String {
     state_metrics(doors, &status, &mut scrape);
     scrape.integer("hearth_build_info", &[env!("CARGO_PKG_VERSION"), doors.config.commit], 1);
     Facts::gather(doors, &status).expose(&mut scrape);
+    crate::monitoring::city::expose(doors, &mut scrape);
     doors.monitor.calls.expose(&mut scrape);
     doors.replica.machine().pipeline().expose(&mut scrape);
     doors.replica.metrics().expose(&mut scrape);

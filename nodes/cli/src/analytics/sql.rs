@@ -57,6 +57,11 @@ pub(crate) fn print_answer(
     if let Some(warning) = answered.schema.metadata().get(warehouse::WARNING_KEY) {
         eprintln!("warning: {warning}");
     }
+    if let Some(dialect) = answered.schema.metadata().get(warehouse::city::DIALECT_KEY) {
+        let districts = warehouse::city::Freshness::in_metadata(&answered.schema);
+        let districts: Vec<_> = districts.iter().map(|it| it.text(&schema::Zone::UTC)).collect();
+        eprintln!("dialect {dialect}; districts as published: {}", districts.join(", "));
+    }
     // An answer without rows still has its columns.
     let batches = if answered.batches.is_empty() {
         vec![RecordBatch::new_empty(answered.schema)]

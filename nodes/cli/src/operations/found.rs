@@ -180,6 +180,7 @@ impl Place {
             outbox: OutboxSettings::default(),
             lake: config::Lake::default(),
             backup: config::Backup::default(),
+            city: config::City::default(),
             mqtt: Vec::new(),
             sources: config::Sources::default(),
             telemetry: config::Telemetry::default(),

@@ -245,6 +245,7 @@ fn lay_out(
         models: config::Models::default(),
         lake: config::Lake::default(),
         backup: config::Backup::default(),
+        city: config::City::default(),
         outbox: config::OutboxSettings::default(),
         mqtt: Vec::new(),
         sources: config::Sources::default(),

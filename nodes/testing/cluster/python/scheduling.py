@@ -17,7 +17,7 @@ def own_share(ports):
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     """A file stays on one worker. So do all files that share a cluster of the session, which then starts once."""
-    groups = {item.path: name for name in ("office", "cluster") for item in items
+    groups = {item.path: name for name in ("city", "office", "cluster") for item in items
               if name in item.fixturenames and not hasattr(item.module, name)}
     for item in items:
         item.add_marker(pytest.mark.xdist_group(groups.get(item.path, item.path.stem)))

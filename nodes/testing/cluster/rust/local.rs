@@ -354,6 +354,7 @@ fn node(dir: &Path, member: &Member, members: &[Member], shape: &Shape) -> Proce
         outbox: shape.outbox.clone(),
         lake: config::Lake::default(),
         backup: config::Backup::default(),
+        city: config::City::default(),
         mqtt: shape.mqtt.clone(),
         sources: config::Sources::default(),
         telemetry: config::Telemetry::default(),

@@ -20,6 +20,10 @@ use tonic::Status;
 #[macros::boxed]
 pub async fn commit(replica: &Replica, command: &Command) -> Result<(u64, Reply), Status> {
     check(&replica.machine().read(), &current(), command)?;
+    if replica.warehouse().city().is_some() && loads_registers(command) {
+        let message = "a city shows what its districts publish: load this into the district";
+        return Err(Status::failed_precondition(message));
+    }
     if let Command::PushView { text, .. } = command {
         crate::views::service::check_site_columns(replica, text).await?;
     }
@@ -36,6 +40,16 @@ pub async fn commit(replica: &Replica, command: &Command) -> Result<(u64, Reply)
         (_, Reply::Refused(refusal)) => Err(from_refusal(refusal)),
         committed => Ok(committed),
     }
+}
+
+fn loads_registers(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::UpsertRows { .. }
+            | Command::DeclareFeed(_)
+            | Command::TellRows { .. }
+            | Command::StepImport(_)
+    )
 }
 
 /// What a command changes.

@@ -45,6 +45,8 @@ pub(crate) async fn query(
     let answer = SqlResult {
         rows: result.rows.into_iter().map(row).collect(),
         more: result.is_cut,
+        districts: crate::sql::city::messages(&result.districts),
+        dialect: result.dialect.unwrap_or_default(),
         warnings: result.hidden.map(warning).into_iter().chain(result.warning).collect(),
         columns: result.columns.into_iter().map(|(name, _)| name).collect(),
     };

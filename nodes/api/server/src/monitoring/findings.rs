@@ -31,6 +31,7 @@ pub(super) fn of_node(doors: &Doors, facts: &Facts) -> Vec<Finding> {
     all.push(usage("descriptors", facts.descriptors, (0, ""), DESCRIPTORS_ADVICE));
     all.extend(certificates(facts, &zone));
     all.extend(backups(facts, &zone));
+    all.extend(super::city::findings(doors, facts.now_us));
     all.extend(channels(doors));
     all.extend(lost_notices(doors, facts));
     all.extend(storage_and_models(doors));

@@ -1,6 +1,7 @@
 //! What a node measures about itself, and what it concludes: the source of metrics, findings and traces.
 
 pub(crate) mod calls;
+pub(crate) mod city;
 mod facts;
 mod files;
 mod findings;

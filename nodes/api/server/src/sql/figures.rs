@@ -3,7 +3,7 @@
 use super::library::{Library, Named};
 use super::rendering::{Given, Ran, refuse, run};
 use super::report_access::plan;
-use super::{catalogue, values};
+use super::{catalogue, city, values};
 use crate::doors::Doors;
 use inference::caller::current;
 use proto::hearth::{
@@ -174,6 +174,8 @@ pub(super) async fn message(
         facts: facts.collect(),
         charts: report.charts.iter().map(|it| chart(it, language)).collect(),
         parameters: ran.binding.shown.iter().cloned().collect(),
+        districts: city::messages(&ran.districts),
+        dialect: ran.dialect.clone().unwrap_or_default(),
     })
 }
 

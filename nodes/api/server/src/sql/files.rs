@@ -2,7 +2,7 @@
 
 use super::library::{Library, Named};
 use super::names::may_query;
-use super::rendering::{Given, Ran, ask, refuse, run, take_language};
+use super::rendering::{Given, Ran, ask_of, refuse, run, take_language};
 use super::values::json_rows;
 use crate::doors::Doors;
 use reports::query::{File, header_values};
@@ -46,7 +46,7 @@ pub(super) async fn render(
 fn json(report: &Report, ran: &Ran, language: Language) -> Result<File, Status> {
     let shown = ran.shown(report)?;
     let left_out = report.left_out(&shown);
-    let body = json!({
+    let mut body = json!({
         "columns": shown.columns.iter().map(|(name, _)| name).collect::<Vec<_>>(),
         "rows": json_rows(&shown),
         "warnings": report.warnings(&ran.binding, &shown, language),
@@ -54,6 +54,9 @@ fn json(report: &Report, ran: &Ran, language: Language) -> Result<File, Status> 
         "log_index": shown.log_index,
         "left_out": left_out,
     });
+    if let Some(dialect) = &ran.dialect {
+        (body["dialect"], body["districts"]) = (json!(dialect), json!(ran.districts));
+    }
     let (name, bytes) = (format!("{}.json", report.id), body.to_string().into_bytes());
     Ok(File { name, content_type: "application/json", bytes, left_out, warnings: Vec::new() })
 }
@@ -66,7 +69,8 @@ async fn with_atlas(
 ) -> Result<Ran, Status> {
     let mut ran = run(doors, named, given, (language, None)).await?;
     if let Some(sql) = Atlas::sql(&named.report, &ran.binding, &ran.answer, output) {
-        ran.binding.atlas = Atlas::new(&ask(doors, &sql, Vec::new(), 0).await?);
+        let reader = doors.replica.warehouse().analytics();
+        ran.binding.atlas = Atlas::new(&ask_of(&reader, &sql, Vec::new(), 0).await?);
     }
     Ok(ran)
 }

@@ -2,6 +2,7 @@
 
 mod arguments;
 mod catalogue;
+pub(crate) mod city;
 pub(crate) mod editions;
 pub(crate) mod figures;
 pub(crate) mod files;

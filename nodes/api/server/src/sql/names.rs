@@ -61,8 +61,13 @@ pub(super) fn parsed(name: &str, text: &str) -> Result<Report, reports::Error> {
     Ok(report)
 }
 
-fn marked(name: &str, sql: String) -> String {
-    if current().class < Class::Sensitive { as_analysis(name, &sql) } else { sql }
+fn marked(doors: &Doors, name: &str, sql: String) -> String {
+    let published = doors.replica.warehouse().city().map(|city| city.snapshot().ceiling(None));
+    if current().class.min(published.unwrap_or(Class::Sensitive)) < Class::Sensitive {
+        as_analysis(name, &sql)
+    } else {
+        sql
+    }
 }
 
 async fn report<'a>(doors: &Doors, library: &'a Library, name: String) -> Result<Named<'a>, Error> {
@@ -83,7 +88,7 @@ async fn expand(
         // An expression that is not constant would refer to the view's own columns.
         given(doors, arguments, None).await?;
         let sql = with_arguments(&view.pushed.text, Some(arguments));
-        return Ok(marked(name, sql.map_err(|why| refused(format!("{name}: {why}")))?));
+        return Ok(marked(doors, name, sql.map_err(|why| refused(format!("{name}: {why}")))?));
     }
     let library = Library::of(doors)?;
     let report = |name| report(doors, &library, name);
@@ -111,7 +116,7 @@ async fn expand(
         let mark = if lacks_past { warehouse::REGIONAL_PAST_MARK } else { "" };
         return Ok(format!("{mark}{}", answer_sql(&ran.shown(&named.report)?)));
     }
-    Ok(marked(name, inlined(doors, &named.report, given, at_us).await?))
+    Ok(marked(doors, name, inlined(doors, &named.report, given, at_us).await?))
 }
 
 /// Whether a report runs with other rights or at another moment than the statement, which then gets only its rows.
@@ -217,7 +222,7 @@ async fn tried(doors: &Doors, wanted: &Definition) -> Result<Push, Error> {
     if wanted.is_report {
         let report = parsed(&wanted.name, &wanted.text).map_err(refused)?;
         check_own_rights(&report)?;
-        let reader = doors.replica.warehouse().reader().seen_by(&sight_of(doors, &current()));
+        let reader = doors.replica.warehouse().analytics().seen_by(&sight_of(doors, &current()));
         let now_us = replica::clock::now_us();
         reader.check(&write_out(&report.sql, doors, &wanted.name).await?).await?;
         if let Some(sql) = inputs_sql(&report) {

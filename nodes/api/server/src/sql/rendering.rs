@@ -1,5 +1,6 @@
 //! Runs a report with its caller's rights. Files, JSON, gRPC and protected figures in SQL all come from [`run`].
 
+use super::city;
 use super::library::Named;
 use super::report_access::{Plan, plan};
 use super::report_checks::Checks;
@@ -13,6 +14,7 @@ use reports::{Answer, Audience, Binding, Language, ROWS_MAX, Report, Value};
 use schema::table::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
+use warehouse::city::{DIALECT_KEY, Freshness};
 use warehouse::{Checked, Reader, Sight, Touched, wants_rows};
 
 /// Parameters as their caller wrote them.
@@ -41,6 +43,7 @@ pub(super) struct Bound {
     plan: Plan,
     known_us: Option<i64>,
     region: String,
+    districts: Vec<Freshness>,
 }
 
 /// `at_us` is the moment of a statement's AS OF.
@@ -64,6 +67,7 @@ pub(super) async fn bind(
         }
         Audience::Figures(_) => None,
     };
+    city::check_region(doors, given.get("region"))?;
     settle_region(doors, report, &mut given).await?;
     if named.authors.is_empty() || named.is_generated {
         within_area(&caller, &mut given)?;
@@ -79,8 +83,9 @@ pub(super) async fn bind(
             checks.filters().await?;
         }
     }
+    let districts = city::describe(doors, report, given.get("region"), &mut binding);
     let region = given.remove("region").unwrap_or_else(|| caller.area.to_string());
-    Ok(Bound { binding, plan, known_us, region })
+    Ok(Bound { binding, plan, known_us, region, districts })
 }
 
 pub(super) struct Ran {
@@ -88,6 +93,9 @@ pub(super) struct Ran {
     /// Small cells are not hidden yet.
     pub(super) answer: Answer,
     pub(super) audience: Audience,
+    /// Only a city has these two.
+    pub(super) districts: Vec<Freshness>,
+    pub(super) dialect: Option<String>,
 }
 
 impl Ran {
@@ -110,10 +118,11 @@ pub(super) async fn run(
     asked: (Language, Option<i64>),
 ) -> Result<Ran, Status> {
     let (language, at_us) = asked;
-    let Bound { mut binding, plan, known_us, region } = bind(doors, named, given, at_us).await?;
+    let Bound { mut binding, plan, known_us, region, districts } =
+        bind(doors, named, given, at_us).await?;
     let sql = named.report.sql_for(plan.audience);
     let sql = known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
-    let reader = doors.replica.warehouse().reader().seen_by(&plan.sight);
+    let reader = doors.replica.warehouse().analytics().seen_by(&plan.sight);
     let sql = warehouse::write_out(&sql, doors, "").await?;
     for (kind, [en, zh]) in doors.replica.warehouse().retention_warnings(&sql, known_us.is_some()) {
         let (input, message) = (kind.to_string(), reports::Words { zh, en });
@@ -125,7 +134,7 @@ pub(super) async fn run(
         });
     }
     let params: Vec<Cell> = binding.values.iter().map(to_cell).collect();
-    let (statement, mut answer) = if wants_rows() {
+    let (Statement { checked, dialect }, mut answer) = if wants_rows() {
         fetch(doors, &reader, &sql, params, !named.report.is_custom).await?
     } else {
         describe(&reader, &sql, params).await?
@@ -133,12 +142,18 @@ pub(super) async fn run(
     answer.withhold(&plan.withheld, language);
     let answer = answer.with_facts();
     if wants_rows() && !doors.guard.is_open() {
-        let (caller, touched) = (current(), reader.touched(&statement).await?);
+        let (caller, touched) = (current(), reader.touched(&checked).await?);
         let (rows, people) = (answer.rows.len() as u64, residents_in(&answer, &touched));
         let seen = caller.saw("report", &named.report.id);
         note(doors, &caller, Seen { region, rows, people, tables: touched.tables, ..seen }).await?;
     }
-    Ok(Ran { binding, answer, audience: plan.audience })
+    Ok(Ran { binding, answer, audience: plan.audience, districts, dialect })
+}
+
+/// What an answer was computed by.
+pub(super) struct Statement {
+    checked: Checked,
+    dialect: Option<String>,
 }
 
 /// The result of a shipped statement is cached.
@@ -148,7 +163,7 @@ pub(super) async fn fetch(
     sql: &str,
     params: Vec<Cell>,
     is_shipped: bool,
-) -> Result<(Checked, Answer), Status> {
+) -> Result<(Statement, Answer), Status> {
     let now_us = replica::clock::now_us();
     let today = is_shipped.then(|| doors.zone().day(now_us));
     let params = params.into_iter().map(Into::into).collect();
@@ -160,7 +175,8 @@ pub(super) async fn fetch(
             "the answer has too many rows, a report may have {ROWS_MAX}: narrow its parameters"
         )));
     }
-    Ok((fetched.statement, answer))
+    let dialect = fetched.schema.metadata().get(DIALECT_KEY).cloned();
+    Ok((Statement { checked: fetched.statement, dialect }, answer))
 }
 
 /// An answer with the statement's columns and no rows.
@@ -168,13 +184,13 @@ async fn describe(
     reader: &Reader,
     sql: &str,
     params: Vec<Cell>,
-) -> Result<(Checked, Answer), Status> {
+) -> Result<(Statement, Answer), Status> {
     let statement = reader.check(sql).await?;
     let params = params.into_iter().map(Into::into).collect();
     let schema = reader.describe_checked(&statement, Some(params)).await?.schema;
     let answer = to_answer(&schema, &[], 0, replica::clock::now_us())
         .map_err(|error| Status::internal(error.to_string()))?;
-    Ok((statement, answer))
+    Ok((Statement { checked: statement, dialect: None }, answer))
 }
 
 /// The keys of those whom the rows name, each once.
@@ -200,7 +216,7 @@ pub(super) async fn settle_region(
     if report.region_given(given).is_none() {
         return Ok(());
     }
-    let reader = doors.replica.warehouse().reader();
+    let reader = doors.replica.warehouse().analytics();
     let (_, known) = fetch(doors, &reader, reports::REGIONS_SQL, Vec::new(), true).await?;
     report.settle_region(given, &known).map_err(|error| refuse(&error))
 }

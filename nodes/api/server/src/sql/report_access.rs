@@ -52,11 +52,27 @@ pub(super) async fn check_use(
 pub(super) async fn plan(doors: &Doors, caller: &Caller, named: &Named<'_>) -> Result<Plan, Error> {
     caller.may(Right::SeeFigures).map_err(|why| Error::Denied(why.to_string()))?;
     let sight = Sight { free_sql: true, ..sight_of(doors, caller) };
-    match named.authors.iter().min_by_key(|author| sql_class(doors, caller, author)) {
+    let plan = match named.authors.iter().min_by_key(|author| sql_class(doors, caller, author)) {
         Some(author) => custom(doors, caller, &named.report, author, sight).await,
         // Its parameter `region` limits a shipped report.
         None => shipped(doors, caller, named, Sight { regions: None, ..sight }).await,
+    };
+    within_published(doors, named, plan?).await
+}
+
+/// At a city, a column that a district does not publish is withheld, or the report is refused. Figures from it would
+/// count that district as zero.
+async fn within_published(doors: &Doors, named: &Named<'_>, mut plan: Plan) -> Result<Plan, Error> {
+    let Some(city) = doors.replica.warehouse().city() else { return Ok(plan) };
+    let (snapshot, regions) = (city.snapshot(), plan.sight.regions.as_deref());
+    let needs = lineage(doors, &named.report, plan.audience, snapshot.ceiling(regions)).await?;
+    let can_withhold =
+        plan.audience == Audience::All && !named.is_generated && needs.rows.is_empty();
+    if !(can_withhold || needs.all().is_empty()) {
+        return Err(snapshot.unpublished(regions, &named.report.id, &needs.all()));
     }
+    plan.withheld.extend(needs.columns.into_iter().map(|(column, _)| column));
+    Ok(plan)
 }
 
 /// The class up to which an author has free SQL in the caller's regions.
@@ -162,7 +178,7 @@ pub(super) async fn lineage(
         return Ok(known.clone());
     }
     let sql = for_columns(write_out(&key.0, doors, "")).await?;
-    let lineage = doors.replica.warehouse().reader().lineage(&sql, class).await?;
+    let lineage = doors.replica.warehouse().analytics().lineage(&sql, class).await?;
     if !report.is_custom {
         let mut known = SHIPPED.lock();
         if known.len() >= LINEAGES_MAX {

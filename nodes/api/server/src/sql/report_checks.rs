@@ -1,7 +1,7 @@
 //! What is asked of the registers before a report runs: whether its parameters name anything, and whether its inputs
 //! are there and fresh.
 
-use super::rendering::{ask, fetch, refuse, sight_of};
+use super::rendering::{ask_of, fetch, refuse, sight_of};
 use crate::doors::Doors;
 use inference::caller::current;
 use reports::query::to_cell;
@@ -66,8 +66,9 @@ impl Checks<'_> {
             }
         }
         // The state of feeds has no history.
+        let reader = self.doors.replica.warehouse().analytics();
         let overdue = match self.known_us {
-            None => ask(self.doors, Warning::OVERDUE_SQL, Vec::new(), 0).await?.rows,
+            None => ask_of(&reader, Warning::OVERDUE_SQL, Vec::new(), 0).await?.rows,
             Some(_) => Vec::new(),
         };
         let found = probed.rows.iter().filter_map(|row| Warning::from_probe(row, &overdue, day));
@@ -82,7 +83,7 @@ impl Checks<'_> {
     async fn ask(&self, sight: &Sight, sql: &str, params: Vec<Cell>) -> Result<Answer, Status> {
         let sql = self.known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
         let sql = warehouse::write_out(&sql, self.doors, "").await?;
-        let reader = self.doors.replica.warehouse().reader().seen_by(sight);
+        let reader = self.doors.replica.warehouse().analytics().seen_by(sight);
         Ok(fetch(self.doors, &reader, &sql, params, !self.report.is_custom).await?.1)
     }
 }

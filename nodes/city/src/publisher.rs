@@ -1,0 +1,207 @@
+//! A district's leader uploads new files, replaces the manifest, and later deletes the files that it replaced.
+//!
+//! The bucket is the only record of what was published, so a new leader goes on where the last one stopped.
+
+use crate::files::{Replaced, data_files, manifest_bytes};
+use crate::{Error, Result, in_background};
+use config::Publish;
+use replica::{PublishStatus, Replica};
+use s3::Store;
+use schema::regions::full_region_code;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use warehouse::city::{Export, MANIFEST, Manifest};
+
+const POLL: Duration = Duration::from_millis(200);
+/// After a failure, unless the schedule is shorter.
+const RETRY: Duration = Duration::from_mins(1);
+const RECORDED_WITHIN: Duration = Duration::from_mins(5);
+/// Below the lake's folder, while files wait for their upload.
+const SCRATCH: &str = "publishing";
+/// Another cluster's manifest is replaced once that cluster has missed so many of its publications.
+const MISSED_BEFORE_TAKEOVER: u64 = 2;
+
+#[derive(Clone)]
+pub(crate) struct Publisher {
+    replica: Arc<Replica>,
+    settings: Publish,
+    /// Twelve digits.
+    district: String,
+    store: Store,
+}
+
+/// The last attempt of this period of leadership.
+struct Attempt {
+    next: Instant,
+    /// [`warehouse::Warehouse::removals`] before it began.
+    removals: u64,
+}
+
+impl Publisher {
+    pub(crate) fn new(replica: &Arc<Replica>, settings: &Publish, store: Store) -> Self {
+        let district = full_region_code(&settings.district);
+        Self { replica: Arc::clone(replica), settings: settings.clone(), district, store }
+    }
+
+    /// Runs for as long as the node does, and works whenever it leads.
+    pub(crate) async fn run(self, keep: Duration) {
+        let every = Duration::from_secs(self.settings.every_seconds);
+        let (mut last, mut replaced) = (None::<Attempt>, Replaced::default());
+        loop {
+            tokio::time::sleep(POLL).await;
+            if !self.replica.raft().is_leader() {
+                (last, replaced) = (None, Replaced::default());
+                *self.replica.metrics().publishing.lock() = None;
+                continue;
+            }
+            let removals = self.replica.warehouse().removals();
+            let is_requested = self.update(|status| std::mem::take(&mut status.is_requested));
+            let is_due =
+                last.as_ref().is_none_or(|it| it.next <= Instant::now() || it.removals != removals);
+            if is_due || is_requested {
+                let begun = Instant::now();
+                let outcome = self.publish(&mut replaced).await;
+                let next =
+                    if outcome.is_ok() { begun + every } else { Instant::now() + every.min(RETRY) };
+                last = Some(Attempt { next, removals });
+                self.report(outcome);
+            }
+            if replaced.is_due(keep) {
+                replaced = self.delete(replaced, keep).await.unwrap_or_else(|error| {
+                    // The next publication finds them again.
+                    tracing::warn!(%error, "replaced files could not be deleted from the city's bucket");
+                    Replaced::default()
+                });
+            }
+        }
+    }
+
+    fn update<T>(&self, change: impl FnOnce(&mut PublishStatus) -> T) -> T {
+        let every_seconds = self.settings.every_seconds;
+        let mut status = self.replica.metrics().publishing.lock();
+        change(
+            status
+                .get_or_insert_with(|| PublishStatus { every_seconds, ..PublishStatus::default() }),
+        )
+    }
+
+    /// Keeps the outcome for the doctor, and logs the first of consecutive failures.
+    fn report(&self, outcome: Result<Manifest>) {
+        self.update(|status| match outcome {
+            Ok(manifest) => {
+                status.published = Some((manifest.log_index, manifest.published_us));
+                status.error = None;
+            }
+            Err(error) => {
+                if status.error.replace(error.to_string()).is_none() {
+                    tracing::error!(%error, "publishing to the city is failing; see hearth doctor");
+                }
+            }
+        });
+    }
+
+    /// The index that the log has committed, unless this node no longer leads.
+    async fn confirm_leadership(&self) -> Result<u64> {
+        let index = self.replica.raft().linearize().await?;
+        if self.replica.raft().is_leader() {
+            return Ok(index);
+        }
+        Err(Error::Refused("this node no longer leads".to_owned()))
+    }
+
+    async fn publish(&self, replaced: &mut Replaced) -> Result<Manifest> {
+        let published_us = self.replica.raft().now_us();
+        let index = self.confirm_leadership().await?;
+        if self.replica.recorded(index, RECORDED_WITHIN).await.is_none() {
+            return Err(Error::Refused("the warehouse has not caught up with the log".to_owned()));
+        }
+        let this = self.clone();
+        let (manifest, stored) = in_background(move || this.upload_files(published_us)).await?;
+        self.confirm_leadership().await?;
+        let (store, path) = (self.store.clone(), Manifest::path(&self.district, MANIFEST));
+        let content = manifest.to_bytes();
+        in_background(move || Ok(store.put(&path, content)?)).await?;
+        replaced.update(stored, Some(&manifest));
+        Ok(manifest)
+    }
+
+    async fn delete(&self, mut replaced: Replaced, keep: Duration) -> Result<Replaced> {
+        self.confirm_leadership().await?;
+        let Self { store, district, .. } = self.clone();
+        in_background(move || replaced.delete_due(&store, &district, keep).map(|()| replaced)).await
+    }
+
+    /// The last manifest, without the files that are no longer in the bucket. An unreadable one counts as none.
+    fn previous(&self, stored: &BTreeSet<String>, now_us: i64) -> Result<Manifest> {
+        let content = manifest_bytes(&self.store, &self.district)?;
+        let found = content.and_then(|content| Manifest::parse(&content, &self.district).ok());
+        let Some(mut previous) = found else { return Ok(Manifest::default()) };
+        let age_s = now_us.saturating_sub(previous.published_us) / 1_000_000;
+        let is_active = age_s.max(0) as u64 / (MISSED_BEFORE_TAKEOVER + 1) < previous.every_seconds;
+        if previous.cluster_id != self.replica.settings().node.cluster_id && is_active {
+            return Err(Error::Refused(format!(
+                "the cluster {} publishes district {} there: correct city.publish.district, or stop that \
+                 cluster and delete {}",
+                previous.cluster_id,
+                self.district,
+                Manifest::path(&self.district, MANIFEST)
+            )));
+        }
+        for table in previous.tables.values_mut() {
+            table.files.retain(|file| stored.contains(&file.name));
+        }
+        Ok(previous)
+    }
+
+    /// The new manifest, whose files are all in the bucket, and the files that were there before.
+    fn upload_files(&self, published_us: i64) -> Result<(Manifest, BTreeSet<String>)> {
+        let stored = data_files(&self.store, &self.district)?;
+        let previous = self.previous(&stored, published_us)?;
+        let (warehouse, zone) =
+            (self.replica.warehouse(), self.replica.machine().read().zone().clone());
+        let folder = warehouse.lake_dir().join(SCRATCH);
+        drop(std::fs::remove_dir_all(&folder));
+        encryption::private_folder(&folder)?;
+        let mut manifest = Manifest {
+            format: Manifest::FORMAT,
+            district: self.district.clone(),
+            cluster_id: self.replica.settings().node.cluster_id.clone(),
+            published_us,
+            every_seconds: self.settings.every_seconds,
+            class: self.settings.class,
+            time_zone: zone.name(),
+            ..Manifest::default()
+        };
+        let first_day = zone.day(published_us) + 1 - i64::from(self.settings.readings_days);
+        let export = Export {
+            previous: &previous,
+            file_rows: self.settings.file_rows,
+            readings_since_us: zone.day_start_us(first_day),
+            folder: &folder,
+            replacements: &[],
+        };
+        let mut upload = || -> Result<(usize, u64)> {
+            export.run(warehouse, &mut manifest)?;
+            // A file of the same name has the same content.
+            let new: Vec<_> =
+                manifest.files().filter(|file| !stored.contains(&file.name)).collect();
+            for file in &new {
+                let content = std::fs::read(folder.join(&file.name))?;
+                self.store.put(&Manifest::file_path(&self.district, &file.name), content)?;
+            }
+            Ok((new.len(), new.iter().map(|file| file.bytes).sum()))
+        };
+        let uploaded = upload();
+        drop(std::fs::remove_dir_all(&folder));
+        let (files, bytes) = uploaded?;
+        self.store.remove_old_drafts();
+        tracing::info!(
+            index = manifest.log_index,
+            files,
+            bytes,
+            "the district's new files are uploaded"
+        );
+        Ok((manifest, stored))
+    }
+}
