@@ -121,7 +121,7 @@ impl District {
         }
         residents.append(&mut younger);
         let scale = if plan.miniature { ground::MINIATURE } else { ground::REAL };
-        let ground = Ground::new(seed, households.len() as u32, scale);
+        let ground = Ground::new(plan.district, seed, households.len() as u32, scale);
         let mut district = Self {
             plan: *plan,
             households,

@@ -23,12 +23,11 @@ pub(super) const MINIATURE: Scale =
 
 /// Registered households a building has at most.
 const BUILDING_HOUSEHOLDS: u32 = 12;
-/// The district's own code: 99 and 01 are given to no province and city.
-pub(super) const DISTRICT: &str = "990101";
 
 /// The borders, as indices of households. Everything of a lower level lies within one of a higher.
 #[derive(Debug)]
 pub(super) struct Ground {
+    district: u32,
     /// The first household of each grid, and the end.
     grids: Vec<u32>,
     /// The first building of each grid, and the end.
@@ -39,7 +38,7 @@ pub(super) struct Ground {
 }
 
 impl Ground {
-    pub(super) fn new(seed: u64, households: u32, scale: Scale) -> Self {
+    pub(super) fn new(district: u32, seed: u64, households: u32, scale: Scale) -> Self {
         let count = ((households + scale.grid_households / 2) / scale.grid_households).max(1);
         let mut grids: Vec<u32> = Vec::with_capacity(count as usize + 1);
         let mut buildings = Vec::with_capacity(count as usize + 1);
@@ -61,7 +60,7 @@ impl Ground {
         }
         let communities = (count * 6 / 7).max(1);
         let streets = communities.div_ceil(scale.street_communities);
-        Self { grids, buildings, communities, streets, scale }
+        Self { district, grids, buildings, communities, streets, scale }
     }
 
     pub(super) fn grid_count(&self) -> u32 {
@@ -102,8 +101,8 @@ impl Ground {
         spread(community, self.streets, self.communities)
     }
 
-    pub(super) fn street_code(street: u32) -> String {
-        format!("{DISTRICT}{:03}000", street + 1)
+    pub(super) fn street_code(&self, street: u32) -> String {
+        format!("{}{:03}000", self.district, street + 1)
     }
 
     pub(super) fn community_code(&self, community: u32) -> String {
@@ -111,7 +110,7 @@ impl Ground {
         // The first community that `spread` gives to this street.
         let first =
             (u64::from(street) * u64::from(self.communities)).div_ceil(u64::from(self.streets));
-        format!("{DISTRICT}{:03}{:03}", street + 1, u64::from(community) - first + 1)
+        format!("{}{:03}{:03}", self.district, street + 1, u64::from(community) - first + 1)
     }
 
     pub(super) fn community_code_of(&self, household: u32) -> String {
@@ -137,7 +136,7 @@ mod tests {
 
     #[test]
     fn grids_keep_their_size_and_codes_are_one_for_one() {
-        let ground = Ground::new(3, 262_000, REAL);
+        let ground = Ground::new(990_101, 3, 262_000, REAL);
         assert_eq!(ground.grid_count(), 655);
         assert!((0..655).all(|grid| (300..=500).contains(&ground.grid_households(grid))));
         assert_eq!((ground.communities, ground.streets), (561, 26));
@@ -149,14 +148,14 @@ mod tests {
 
     #[test]
     fn a_miniature_has_several_streets_and_no_empty_grid() {
-        let ground = Ground::new(3, 1_300, MINIATURE);
+        let ground = Ground::new(990_101, 3, 1_300, MINIATURE);
         assert_eq!((ground.grid_count(), ground.communities, ground.streets), (29, 24, 8));
         assert!((0..29).all(|grid| ground.grid_households(grid) >= 14));
     }
 
     #[test]
     fn a_building_lies_in_one_grid() {
-        let ground = Ground::new(3, 5_000, REAL);
+        let ground = Ground::new(990_101, 3, 5_000, REAL);
         for household in 0..5_000 {
             let building = ground.building_of(household);
             assert_eq!(ground.grid_of_building(building), ground.grid_of(household));

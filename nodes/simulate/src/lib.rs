@@ -58,7 +58,7 @@ pub use feed::{Arrival, Feed};
 pub use live::{Live, LiveError, SPEED_MAX, SPEED_MIN};
 pub use ndjson::{NdjsonError, NdjsonSink, write_event};
 pub use past::Past;
-pub use plan::{DAYS_MAX, Detail, PEOPLE_MAX, PEOPLE_MIN, Plan, PlanError};
+pub use plan::{DAYS_MAX, Detail, FIRST_DISTRICT, PEOPLE_MAX, PEOPLE_MIN, Plan, PlanError};
 pub use sink::{ROWS_A_BATCH, Sink};
 pub use truth::TRUTH;
 

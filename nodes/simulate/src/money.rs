@@ -109,7 +109,7 @@ pub(super) fn policies(district: &District, _: u32, rows: &mut Vec<Row>) {
             text(Policy::id(index)),
             int(1),
             text(policy.name),
-            text(policy.rule_json()),
+            text(policy.rule_json(district.plan.district)),
             Cell::Date(begins(plan.today())),
             Cell::Null,
             Cell::Int(policy.yearly_fen() * people as i64),

@@ -2,7 +2,6 @@
 
 use super::cells::{Row, from, text};
 use super::district::District;
-use super::ground::Ground;
 use super::places::{STREET_STEP, community_spot, street_spot};
 
 type Point = (f64, f64);
@@ -19,7 +18,7 @@ pub(super) fn outlines(district: &District, street: u32, rows: &mut Vec<Row>) {
             format!(r#"{{"type":"MultiPolygon","coordinates":[[[{}]]]}}"#, points.join(","));
         rows.push(from(vec![text(code), text(geojson)], "natural_resources", &district.plan));
     };
-    push(Ground::street_code(street), &square);
+    push(ground.street_code(street), &square);
     let communities =
         (0..ground.communities).filter(|it| ground.street_of_community(*it) == street);
     let middles: Vec<_> = communities.map(|it| (it, community_spot(district, it))).collect();

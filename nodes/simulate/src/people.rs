@@ -28,7 +28,7 @@ pub(super) fn resident(district: &District, index: u32, rows: &mut Vec<Row>) {
     let home = if register.local {
         community
     } else {
-        format!("99010200{:04}", register.name_draw % 10_000)
+        format!("{}00{:04}", plan.next_district(), register.name_draw % 10_000)
     };
     let died = person.died_days.filter(|died| *died >= ago);
     let living = known_living(district, index);

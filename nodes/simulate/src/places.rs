@@ -5,13 +5,16 @@ use schema::table::Cell;
 use super::cells::{Row, date_before, from, int, real, text, year};
 use super::dice::{Dice, Realm};
 use super::district::District;
-use super::ground::{DISTRICT, Ground};
 use super::names;
 use super::person::{key, key_text};
 
-/// Where the district lies, and how far its streets are from each other, in degrees.
+/// Where the city and its first district lie, and how far streets are from each other, in degrees.
 const CENTRE: (f64, f64) = (120.25, 30.16);
 pub(super) const STREET_STEP: f64 = 0.03;
+/// Districts in one row of the city's map.
+const DISTRICTS_ACROSS: u32 = 4;
+/// Rows of streets that the largest district has.
+const STREET_ROWS_MAX: u32 = 11;
 
 /// A building, made from its own stream.
 #[derive(Clone, Copy, Debug)]
@@ -53,10 +56,19 @@ impl Building {
     }
 }
 
+/// Districts lie side by side from west to east, in rows from south to north.
+pub(super) fn centre(district: &District) -> (f64, f64) {
+    let at = district.plan.ordinal();
+    let east = at % DISTRICTS_ACROSS * district.ground.scale.streets_across;
+    let north = at / DISTRICTS_ACROSS * STREET_ROWS_MAX;
+    (CENTRE.0 + f64::from(east) * STREET_STEP, CENTRE.1 + f64::from(north) * STREET_STEP)
+}
+
 pub(super) fn street_spot(district: &District, street: u32) -> (f64, f64) {
     let row = district.ground.scale.streets_across;
     let (across, along) = (f64::from(street % row), f64::from(street / row));
-    (CENTRE.0 + (across - 2.5) * STREET_STEP, CENTRE.1 + (along - 2.0) * STREET_STEP)
+    let (lon, lat) = centre(district);
+    (lon + (across - 2.5) * STREET_STEP, lat + (along - 2.0) * STREET_STEP)
 }
 
 pub(super) fn community_spot(district: &District, community: u32) -> (f64, f64) {
@@ -81,22 +93,22 @@ pub(super) fn region_count(district: &District) -> u32 {
 
 pub(super) fn region(district: &District, index: u32, rows: &mut Vec<Row>) {
     let ground = &district.ground;
+    let own_code = format!("{}000000", district.plan.district);
     let (code, parent, level, name, kind, spot) = if index < 3 {
-        let names = [
-            "虚构省 (Fictitious Province)",
-            "虚构市 (Fictitious City)",
-            "炉边区 (Hearth District)",
-        ];
+        let (chinese, english) = district.plan.name();
+        let own_name = format!("{chinese}区 ({english} District)");
+        let names = ["虚构省 (Fictitious Province)", "虚构市 (Fictitious City)", own_name.as_str()];
         let kinds = ["province", "city", "district"];
-        let codes = ["990000000000", "990100000000", "990101000000"];
+        let codes = ["990000000000", "990100000000", own_code.as_str()];
         let at = index as usize;
         let parent = at.checked_sub(1).map(|up| codes[up].to_owned());
-        (codes[at].to_owned(), parent, index + 1, names[at].to_owned(), kinds[at], CENTRE)
+        let spot = [CENTRE, CENTRE, centre(district)][at];
+        (codes[at].to_owned(), parent, index + 1, names[at].to_owned(), kinds[at], spot)
     } else if index < 3 + ground.streets {
         let street = index - 3;
         let name = street_name(street);
-        let parent = Some(format!("{DISTRICT}000000"));
-        (Ground::street_code(street), parent, 4, name, "street", street_spot(district, street))
+        let parent = Some(own_code);
+        (ground.street_code(street), parent, 4, name, "street", street_spot(district, street))
     } else {
         let community = index - 3 - ground.streets;
         let name = format!(
@@ -104,7 +116,7 @@ pub(super) fn region(district: &District, index: u32, rows: &mut Vec<Row>) {
             names::place_in_chinese(community),
             names::place(community)
         );
-        let parent = Some(Ground::street_code(ground.street_of_community(community)));
+        let parent = Some(ground.street_code(ground.street_of_community(community)));
         let spot = community_spot(district, community);
         (ground.community_code(community), parent, 5, name, "community", spot)
     };

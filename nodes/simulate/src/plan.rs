@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::life::Day;
+use super::names;
 
 /// The fewest people a district is made of.
 pub const PEOPLE_MIN: u32 = 50;
@@ -10,6 +11,9 @@ pub const PEOPLE_MIN: u32 = 50;
 pub const PEOPLE_MAX: u32 = 1_000_000;
 /// The most days of events.
 pub const DAYS_MAX: u32 = 400;
+/// The code of the first district. 99 and 01 are given to no province and city.
+pub const FIRST_DISTRICT: u32 = 990_101;
+const LAST_DISTRICT: u32 = 990_199;
 /// 2026-01-01T00:00:00+08:00.
 const START_US: i64 = 1_767_196_800_000_000;
 /// How far the district's clocks are ahead of Greenwich: its time is UTC+8.
@@ -46,6 +50,8 @@ impl Detail {
 /// The whole order of a simulation: the same plan gives the same bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
+    /// The six digits of the district's region code.
+    pub district: u32,
     /// Residents of 60 and more in the register.
     pub people: u32,
     /// Days of sensor events.
@@ -67,6 +73,7 @@ pub struct Plan {
 impl Default for Plan {
     fn default() -> Self {
         Self {
+            district: FIRST_DISTRICT,
             people: 10_000,
             days: 7,
             seed: 1,
@@ -82,6 +89,8 @@ impl Default for Plan {
 /// Why nothing is simulated.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum PlanError {
+    #[error("a simulated district has a code from {FIRST_DISTRICT} to {LAST_DISTRICT}, not {got}")]
+    District { got: u32 },
     #[error("a district has {PEOPLE_MIN} to {PEOPLE_MAX} people, not {got}")]
     People { got: u32 },
     #[error("a simulation has at most {DAYS_MAX} days, not {got}")]
@@ -96,6 +105,9 @@ pub enum PlanError {
 
 impl Plan {
     pub fn check(&self) -> Result<(), PlanError> {
+        if !(FIRST_DISTRICT..=LAST_DISTRICT).contains(&self.district) {
+            return Err(PlanError::District { got: self.district });
+        }
         if !(PEOPLE_MIN..=PEOPLE_MAX).contains(&self.people) {
             return Err(PlanError::People { got: self.people });
         }
@@ -127,6 +139,25 @@ impl Plan {
     /// The district's date at a moment, in days since 1970.
     pub fn date_at(time_us: i64) -> i32 {
         Day::try_from((time_us + AHEAD_US).div_euclid(DAY_US)).unwrap_or(Day::MAX)
+    }
+
+    /// The district's place among those of the city, from 0.
+    pub(super) fn ordinal(&self) -> u32 {
+        self.district - FIRST_DISTRICT
+    }
+
+    /// The district in which residents from elsewhere are registered.
+    pub(super) fn next_district(&self) -> u32 {
+        if self.district == LAST_DISTRICT { FIRST_DISTRICT } else { self.district + 1 }
+    }
+
+    /// The district's name in Chinese and in English, without the word for a district.
+    pub(super) fn name(&self) -> (String, String) {
+        match self.ordinal() {
+            0 => ("炉边".to_owned(), "Hearth".to_owned()),
+            // Streets take the multiples of seven.
+            at => (names::place_in_chinese(at * 7 + 3), names::place(at * 7 + 3)),
+        }
     }
 
     /// What readings, habits and hazards count from: so long before the end that the most days a

@@ -97,7 +97,7 @@ impl Need {
         }
     }
 
-    fn rule(self) -> serde_json::Value {
+    fn rule(self, district: u32) -> serde_json::Value {
         match self {
             Self::AgeFrom(age) => json!({"column": "resident.age", "at_least": age}),
             Self::AgeBelow(age) => json!({"column": "resident.age", "below": age}),
@@ -119,7 +119,7 @@ impl Need {
                 json!({"column": "health_summary.chronic_codes", "count_at_least": count})
             }
             Self::Local => {
-                json!({"column": "resident.hukou_code12", "within": super::ground::DISTRICT})
+                json!({"column": "resident.hukou_code12", "within": district.to_string()})
             }
         }
     }
@@ -177,8 +177,8 @@ impl Policy {
     }
 
     /// The needs as JSON, all of which must hold, and the papers that prove them.
-    pub(super) fn rule_json(&self) -> String {
-        let all: Vec<_> = self.needs.iter().map(|need| need.rule()).collect();
+    pub(super) fn rule_json(&self, district: u32) -> String {
+        let all: Vec<_> = self.needs.iter().map(|need| need.rule(district)).collect();
         json!({"all": all, "papers": PAPERS}).to_string()
     }
 }
@@ -285,7 +285,8 @@ mod tests {
         assert!(!POLICIES[0].holds(&facts));
         facts = Facts { month: month + 10 * 12, local: true, ..facts };
         assert!(!POLICIES[0].holds(&facts) && POLICIES[1].holds(&facts));
-        let rule: serde_json::Value = serde_json::from_str(&POLICIES[0].rule_json()).unwrap();
+        let rule: serde_json::Value =
+            serde_json::from_str(&POLICIES[0].rule_json(990_101)).unwrap();
         assert_eq!(rule["all"][0]["at_least"], 80);
         assert_eq!(rule["all"][2]["within"], "990101");
     }

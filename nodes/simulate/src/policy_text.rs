@@ -27,15 +27,15 @@ const LIVINGS: [(Living, &str); 5] = [
 ];
 /// Of the certificate, the severest first.
 const GRADES: [&str; 4] = ["一级", "二级", "三级", "四级"];
-/// A department, and how the numbers of its documents begin.
+/// A department, and what follows the district's name in the numbers of its documents.
 const OFFICES: [(&str, &str); 7] = [
-    ("civil_affairs", "炉边民"),
-    ("medical_insurance", "炉边医保"),
-    ("disabled_persons", "炉边残联"),
-    ("health", "炉边卫健"),
-    ("housing", "炉边住建"),
-    ("urban_management", "炉边综执"),
-    ("emergency", "炉边应急"),
+    ("civil_affairs", "民"),
+    ("medical_insurance", "医保"),
+    ("disabled_persons", "残联"),
+    ("health", "卫健"),
+    ("housing", "住建"),
+    ("urban_management", "综执"),
+    ("emergency", "应急"),
 ];
 /// What the dictionary of facts does not have.
 const ILLNESSES: &str = "慢性病数";
@@ -43,9 +43,9 @@ const ILLNESSES: &str = "慢性病数";
 impl District {
     /// Every policy: its id, and its text in the language of `docs/reference/policy-files.md`.
     pub fn policies(&self) -> impl Iterator<Item = (String, String)> {
-        let today = self.plan.today();
+        let (today, (name, _)) = (self.plan.today(), self.plan.name());
         let texts = POLICIES.iter().enumerate();
-        texts.map(move |(at, policy)| (Policy::id(at), text(policy, at, today)))
+        texts.map(move |(at, policy)| (Policy::id(at), text(policy, at, today, &name)))
     }
 }
 
@@ -54,7 +54,7 @@ pub(super) fn begins(today: Day) -> Day {
     first_of(month_of(today - 800))
 }
 
-fn text(policy: &Policy, at: usize, today: Day) -> String {
+fn text(policy: &Policy, at: usize, today: Day, district: &str) -> String {
     let (zh, en) = policy.name.split_once(" (").unwrap_or((policy.name, ""));
     let en = en.strip_suffix(')').unwrap_or(en);
     let (from, known) = (begins(today), begins(today) - KNOWN_BEFORE);
@@ -87,7 +87,7 @@ fn text(policy: &Policy, at: usize, today: Day) -> String {
          [[version]]\n\
          from = {from}\n\
          known_from = {known}\n\
-         basis = {{ document = \"{office}〔{year}〕{number}号\" }}\n\
+         basis = {{ document = \"{district}{office}〔{year}〕{number}号\" }}\n\
          need = [\n{needs}]\n\
          amount = {{ give = \"{amount}\", clause = \"3\" }}\n\
          {cases}",

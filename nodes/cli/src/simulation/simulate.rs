@@ -19,7 +19,7 @@ use proto::hearth::Event;
 use replica::clock::now_us;
 use schema::civil;
 use schema::table::{Mode, Table};
-use simulate::{District, Past, Plan};
+use simulate::{District, FIRST_DISTRICT, Past, Plan};
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
@@ -45,6 +45,9 @@ pub(crate) struct SimulateArgs {
     /// The date of the registers, such as 2026-11-30; events end when that day begins. By default today (UTC+8)
     #[arg(long, value_name = "DATE")]
     until: Option<NaiveDate>,
+    /// The district's code, 990101 to 990199. Give each district of a city its own --seed too
+    #[arg(long, value_name = "CODE", default_value_t = FIRST_DISTRICT)]
+    district: u32,
     /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -61,7 +64,8 @@ pub(crate) struct SimulateArgs {
 
 pub(crate) fn run(args: &SimulateArgs) -> anyhow::Result<()> {
     let until = args.until.map_or_else(|| Plan::date_at(now_us()), |date| date.to_epoch_days());
-    let plan = Plan { people: args.people, days: args.days, seed: args.seed, ..Plan::default() };
+    let SimulateArgs { district, people, days, seed, .. } = *args;
+    let plan = Plan { district, people, days, seed, ..Plan::default() };
     let mut plan = plan.until(until);
     if let Some(share) = args.monitored {
         plan.homes_monitored = share;

@@ -9,7 +9,7 @@ use super::vitality::Course;
 use super::{Stream, words};
 use crate::cells::{Row, from, int, real, text};
 use crate::district::District;
-use crate::ground::Ground;
+use crate::places::centre;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -104,7 +104,7 @@ pub(crate) fn organisation(district: &District, index: u32, rows: &mut Vec<Row>)
         text(id(index)),
         text(KINDS[kind as usize].1),
         text(words::name(kind, place)),
-        text(Ground::street_code(street_of(district, kind, place))),
+        text(district.ground.street_code(street_of(district, kind, place))),
         Cell::Date(founded),
         text(grade),
         capacity,
@@ -121,10 +121,11 @@ pub(crate) fn cemetery(district: &District, index: u32, rows: &mut Vec<Row>) {
     let mut dice = Stream::Cemetery.dice(plan, index);
     let total = dice.whole(600, 9_000);
     let left = (total as f64 * dice.between(0.02, 0.6)) as i64;
+    let (lon, lat) = centre(district);
     let row = vec![
         text(id(index)),
-        real(120.25 + 0.08 * dice.normal(), 6),
-        real(30.16 + 0.06 * dice.normal(), 6),
+        real(lon + 0.08 * dice.normal(), 6),
+        real(lat + 0.06 * dice.normal(), 6),
         int(total),
         int(left),
         int(left * 2),

@@ -2,7 +2,6 @@
 
 use crate::calendar::day_name;
 use crate::dice::{Dice, Realm};
-use crate::ground::DISTRICT;
 use crate::places::{Building, street_in_chinese};
 use crate::{District, names};
 use serde::Serialize;
@@ -18,6 +17,8 @@ pub(super) const MONTH_DAYS: i32 = 30;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Address {
+    #[serde(skip)]
+    pub(super) district: String,
     pub street: String,
     pub community: String,
     pub community_code: String,
@@ -34,6 +35,7 @@ impl Address {
         let number =
             (0..=building).rev().take_while(|it| ground.grid_of_building(*it) == grid).count();
         Self {
+            district: district.plan.name().0,
             street: street_in_chinese(ground.street_of_community(community)),
             community: community_name(community),
             community_code: ground.community_code(community),
@@ -48,13 +50,15 @@ impl Address {
 
     /// One of three usual spellings.
     pub fn spelled(&self, spelling: u32) -> String {
-        let Self { street, community, parts: [estate, building, unit, room], .. } = self;
+        let Self { district, street, community, parts: [estate, building, unit, room], .. } = self;
         match spelling % 3 {
             _ if estate.is_empty() => String::new(),
-            0 => format!("炉边区{street}{community}{estate}{building}幢{unit}单元{room}室"),
+            0 => format!("{district}区{street}{community}{estate}{building}幢{unit}单元{room}室"),
             1 => format!("{community}{estate}{building}-{unit}-{room}"),
             _ => {
-                format!("虚构省虚构市炉边区{street}{community}{estate}{building}栋{unit}单元{room}")
+                format!(
+                    "虚构省虚构市{district}区{street}{community}{estate}{building}栋{unit}单元{room}"
+                )
             }
         }
     }
@@ -86,13 +90,15 @@ pub struct Citizen {
 /// The older residents, in the order of their households.
 pub fn citizens(district: &District) -> Vec<Citizen> {
     let (plan, mut numbers) = (&district.plan, HashSet::new());
+    // Each district has its own million of telephone numbers, and another for contacts.
+    let phones = plan.ordinal() / 10 * 20_000_000 + plan.ordinal() % 10 * 1_000_000;
     let citizen = |index: u32| {
         let person = &district.people[index as usize];
         let mut dice = Dice::new(plan.seed, Realm::Office, u64::from(index), 0);
         let born = day_name(plan.today() - person.age_days);
         let number = loop {
             let serial = 2 * dice.whole(1, 500) + i64::from(!person.female);
-            let body = format!("{DISTRICT}{}{serial:03}", born.replace('-', ""));
+            let body = format!("{}{}{serial:03}", plan.district, born.replace('-', ""));
             if numbers.insert(body.clone()) {
                 break format!("{body}{}", schema::identity::check_digit(&body));
             }
@@ -106,10 +112,10 @@ pub fn citizens(district: &District) -> Vec<Citizen> {
             female: person.female,
             born,
             number,
-            phone: format!("1900{index:07}"),
+            phone: format!("19{:09}", phones + index),
             address: Address::of(district, person.household),
             contact: format!("{family}{}", given_name(&mut dice, index.is_multiple_of(2))),
-            contact_phone: format!("1901{index:07}"),
+            contact_phone: format!("19{:09}", phones + 10_000_000 + index),
             died: person.died_days.map(|days| day_name(plan.today() - days)),
             moved_away: moves == 1,
             moved_to: (moves == 2).then(|| Address::of(district, elsewhere)),

@@ -6,7 +6,6 @@ use crate::District;
 use crate::calendar::day_name;
 use crate::dice::{Dice, Realm};
 use crate::economy::Class;
-use crate::ground::{DISTRICT, Ground};
 use crate::home::Living;
 use crate::kit::Device;
 use crate::places::street_in_chinese;
@@ -59,6 +58,10 @@ impl Office<'_> {
         day_name(self.district.plan.today() - self.ago)
     }
 
+    fn name(&self) -> String {
+        format!("{}区", self.district.plan.name().0)
+    }
+
     fn folder(&self) -> &'static str {
         if self.ago == 0 { "next-month/" } else { "" }
     }
@@ -91,8 +94,13 @@ impl Office<'_> {
         rows: impl Iterator<Item = (&'s str, Row)>,
     ) -> List {
         let head = vec![
-            row![format!("炉边区{title}")],
-            row!["填报单位（盖章）：炉边区民政局", "", "", format!("填报日期：{}", self.day())],
+            row![format!("{}{title}", self.name())],
+            row![
+                format!("填报单位（盖章）：{}民政局", self.name()),
+                "",
+                "",
+                format!("填报日期：{}", self.day())
+            ],
             ["序号"].into_iter().chain(headings.split(' ')).map(str::to_owned).collect(),
         ];
         let mut sheets = BTreeMap::new();
@@ -110,13 +118,16 @@ impl Office<'_> {
     fn divisions(&self) -> List {
         let ground = &self.district.ground;
         let streets =
-            (0..ground.streets).map(|it| row![Ground::street_code(it)[..9], street_in_chinese(it)]);
+            (0..ground.streets).map(|it| row![ground.street_code(it)[..9], street_in_chinese(it)]);
         let communities =
             (0..ground.communities).map(|it| row![ground.community_code(it), community_name(it)]);
         self.csv(
             "行政区划",
             "区划代码 名称",
-            [row![DISTRICT, "炉边区"]].into_iter().chain(streets).chain(communities),
+            [row![self.district.plan.district, self.name()]]
+                .into_iter()
+                .chain(streets)
+                .chain(communities),
         )
     }
 
