@@ -168,9 +168,9 @@ test-install: HEARTH := $(if $(filter dev,$(PROFILE)),$(HEARTH),$(HEARTH_RELEASE
 test-install: native $(VENV)/.ready ## The main job by the Debian package and by `cargo install --git`; PROFILE=dev is quicker
 	@deploy/test-install $(PROFILE) $(abspath $(TARGET)) $(PYTEST) $(END_TO_END)/test_package.py
 
-test-ballista: program venv ## The lake's analyses on a scheduler and two executors of Ballista, which is compiled once
+test-ballista: program venv ## The lake's analyses and a city's reports on a scheduler and two executors of Ballista, which is compiled once
 	@deploy/ballista/build
-	@$(PYTEST) $(END_TO_END)/test_lake_engines.py
+	@HEARTH_BALLISTA=all $(PYTEST) $(END_TO_END)/test_lake_engines.py $(END_TO_END)/test_city_engine.py
 
 test-superset: program $(VENV)/.ready $(SUPERSET)/.ready ## Superset from PyPI browses the tables and draws a chart
 	@$(SUPERSET)/bin/python -m pip install --quiet --no-deps --editable models/python

@@ -37,7 +37,7 @@ pub use database::{
     write_parquet,
 };
 pub use database::{Expired, Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
-pub use database::{city, sql_type};
+pub use database::{city, engine, sql_type};
 pub use error::Error;
 pub use hidden::{
     Dependencies, HIDDEN_COLUMNS_KEY, Lineage, REGIONAL_PAST_MARK, WARNING_KEY, as_analysis,

@@ -9,6 +9,7 @@
     )
 )]
 
+mod engine;
 mod error;
 mod files;
 mod mirror;
@@ -46,6 +47,9 @@ pub async fn start(
         // A start must not wait for a core, so this runs at the usual priority.
         let mirror = tokio::task::spawn_blocking(open).await.map_err(std::io::Error::other)??;
         tasks.push(tokio::spawn(mirror.run()));
+    }
+    if let Some(engine) = engine::Ballista::of(settings)? {
+        replica.warehouse().use_engine(Arc::new(engine))?;
     }
     Ok(tasks)
 }

@@ -55,6 +55,12 @@ pub struct Endpoint {
     /// A district whose last publication is older is called stale.
     #[serde(default = "default_stale_after_seconds")]
     pub stale_after_seconds: u64,
+    /// The `host:port` of a Ballista scheduler that answers this node's reports and SQL instead of DuckDB.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub engine: Option<String>,
+    /// The folder or `s3://bucket/prefix` in which the engine's machines find the files, if not the same as this node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub engine_location: Option<String>,
 }
 
 fn default_every_seconds() -> u64 {
@@ -128,6 +134,14 @@ impl Endpoint {
         codes.sort();
         if let Some([one, other]) = codes.windows(2).find(|pair| pair[1].starts_with(&pair[0])) {
             return Err(format!("city.endpoint.districts: {one} and {other} overlap"));
+        }
+        let has_port = |it: &str| it.rsplit_once(':').is_some_and(|it| it.1.parse::<u16>().is_ok());
+        match (&self.engine, &self.engine_location) {
+            (Some(engine), _) if engine.contains('/') || !has_port(engine) => {
+                return Err(format!("city.endpoint.engine: {engine:?} is no host:port"));
+            }
+            (None, Some(_)) => return Err("city.endpoint.engine_location needs engine".to_owned()),
+            _ => {}
         }
         within("endpoint.poll_seconds", self.poll_seconds, 86_400)?;
         within("endpoint.stale_after_seconds", self.stale_after_seconds, YEAR_SECONDS)
