@@ -291,6 +291,14 @@ FROM (SELECT policy_id, arg_max(name, ver) AS name FROM hearth.civil.policy GROU
 FULL JOIN (SELECT policy_id, arg_max(name, seq) AS name FROM hearth.civil.policy_text WHERE state = 'in_force'
            GROUP BY policy_id) t USING (policy_id);
 
+-- The newest version of each policy in the register. In a year that `hearth payout fund` has a budget for, that counts.
+CREATE OR REPLACE VIEW hearth.civil.v_policy_term AS
+SELECT policy_id, "from", "to", budget_fen, coalesce(funded_years, []) AS funded_years
+FROM (FROM hearth.civil.policy QUALIFY ver = max(ver) OVER (PARTITION BY policy_id))
+LEFT JOIN (
+    SELECT left(owner, -5) AS policy_id, list_sort(list(DISTINCT TRY_CAST(right(owner, 4) AS BIGINT))) AS funded_years
+    FROM hearth.civil.posting WHERE account = 'granted' GROUP BY 1) USING (policy_id);
+
 CREATE OR REPLACE VIEW hearth.civil.v_entitlement AS
 SELECT resident_key, policy_id, hearth.civil.local_day(ts) AS since,
        coalesce(lead(since) OVER (PARTITION BY resident_key, policy_id ORDER BY log_index), DATE '9999-12-31') AS until, "match"

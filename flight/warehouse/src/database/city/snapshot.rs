@@ -88,6 +88,17 @@ impl Snapshot {
         self.districts.iter().filter(move |it| regions.is_none_or(|regions| it.overlaps(regions)))
     }
 
+    /// The digits with which the codes of a region's district begin; `None` for the city and unknown regions.
+    pub fn district_of(&self, region: &str) -> Option<String> {
+        let mut prefixes = self.districts.iter().map(|it| region_prefix(&it.code));
+        prefixes.find(|prefix| region.starts_with(prefix)).map(str::to_owned)
+    }
+
+    /// Whether these regions have every district that they touch whole.
+    pub fn are_whole(&self, regions: &[String]) -> bool {
+        self.of(Some(regions)).all(|district| district.is_within(regions))
+    }
+
     /// The publications of the districts that overlap some regions.
     pub fn manifests<'a>(
         &'a self,

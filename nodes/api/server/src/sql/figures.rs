@@ -2,7 +2,7 @@
 
 use super::library::{Library, Named};
 use super::rendering::{Given, Ran, refuse, run};
-use super::report_access::plan;
+use super::report_access::{plan, within_published};
 use super::{catalogue, city, values};
 use crate::doors::Doors;
 use inference::caller::current;
@@ -129,7 +129,10 @@ pub(super) async fn message(
     let report = &*named.report;
     // Only shipped reports withhold whole columns.
     let withheld = if named.authors.is_empty() {
-        plan(doors, &current(), named).await?.withheld
+        let region = ran.binding.shown.iter().find(|(name, _)| name == "region").map(|it| &it.1);
+        within_published(doors, named, plan(doors, &current(), named).await?, region)
+            .await?
+            .withheld
     } else {
         Vec::new()
     };

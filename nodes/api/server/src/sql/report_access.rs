@@ -52,19 +52,27 @@ pub(super) async fn check_use(
 pub(super) async fn plan(doors: &Doors, caller: &Caller, named: &Named<'_>) -> Result<Plan, Error> {
     caller.may(Right::SeeFigures).map_err(|why| Error::Denied(why.to_string()))?;
     let sight = Sight { free_sql: true, ..sight_of(doors, caller) };
-    let plan = match named.authors.iter().min_by_key(|author| sql_class(doors, caller, author)) {
+    match named.authors.iter().min_by_key(|author| sql_class(doors, caller, author)) {
         Some(author) => custom(doors, caller, &named.report, author, sight).await,
         // Its parameter `region` limits a shipped report.
         None => shipped(doors, caller, named, Sight { regions: None, ..sight }).await,
-    };
-    within_published(doors, named, plan?).await
+    }
 }
 
-/// At a city, a column that a district does not publish is withheld, or the report is refused. Figures from it would
-/// count that district as zero.
-async fn within_published(doors: &Doors, named: &Named<'_>, mut plan: Plan) -> Result<Plan, Error> {
+/// At a city, a report about one district or a part of it reads only that district, as it does there. A column that a
+/// district does not publish is withheld, or the report is refused: figures from it would count that district as zero.
+pub(super) async fn within_published(
+    doors: &Doors,
+    named: &Named<'_>,
+    mut plan: Plan,
+    region: Option<&String>,
+) -> Result<Plan, Error> {
     let Some(city) = doors.replica.warehouse().city() else { return Ok(plan) };
-    let (snapshot, regions) = (city.snapshot(), plan.sight.regions.as_deref());
+    let snapshot = city.snapshot();
+    if plan.sight.regions.is_none() {
+        plan.sight.regions = region.and_then(|it| snapshot.district_of(it)).map(|it| vec![it]);
+    }
+    let regions = plan.sight.regions.as_deref();
     let needs = lineage(doors, &named.report, plan.audience, snapshot.ceiling(regions)).await?;
     let can_withhold =
         plan.audience == Audience::All && !named.is_generated && needs.rows.is_empty();
