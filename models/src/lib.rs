@@ -66,7 +66,7 @@ pub use repository::{Loaded, Repository, load_package};
 pub use score::unordered_classes;
 pub use scoring_policy::ScoringPolicy;
 pub use tensor::{Data, Datatype, TENSOR_BYTES_MAX, TENSOR_ELEMENTS_MAX, Tensor};
-pub use tree::{Forest, Tree, TreeNode};
+pub use tree::{Forest, Tree, TreeNode, round_down};
 pub use validation::{Validation, asks_for_memory, validate};
 pub use view_fit::ViewColumn;
 

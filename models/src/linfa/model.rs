@@ -180,6 +180,9 @@ impl LinfaModel {
     pub(super) fn columns(&self, rows: &[f32], n: usize) -> Result<Vec<f64>, Error> {
         let width = check_rows(rows.len(), n, Some(self.stored.features.len()))?;
         self.check_finite(rows)?;
+        if let (Family::Forest, Some((forest, _)), 2..) = (self.stored.family, &self.forest, n) {
+            return Ok(Trees::votes_of_rows(forest, rows));
+        }
         let wide = wide(&self.stored);
         let mut all = vec![0.0; n * wide];
         let mut standard = Vec::with_capacity(width);

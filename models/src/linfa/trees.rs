@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::family::Family;
 use super::file::Stored;
-use crate::{Error, Forest, Tree, TreeNode};
+use crate::{Error, Forest, Tree, TreeNode, round_down};
 
 /// The `feature` of a leaf.
 pub(super) const LEAF: u32 = u32::MAX;
@@ -87,6 +87,14 @@ impl Trees {
         }
     }
 
+    /// As [`votes`](Self::votes) for many rows, by the flat form of these trees.
+    pub(super) fn votes_of_rows(forest: &Forest, rows: &[f32]) -> Vec<f64> {
+        let mut votes = vec![0.0; rows.len() / forest.width() * forest.outputs()];
+        // Whole votes add up exactly, which the leaves' shares would not.
+        forest.fold_rows(rows, &mut votes, |votes, share| *votes += f32::from(share > 0.0));
+        votes.into_iter().map(|votes| f64::from(votes) / forest.trees() as f64).collect()
+    }
+
     /// As explanations read them: a leaf holds what it adds to each class.
     pub(super) fn to_forest(&self, stored: &Stored) -> Result<Forest, Error> {
         let classes = stored.classes.len();
@@ -129,25 +137,5 @@ impl Trees {
         }
         tree.keep_sound_covers();
         tree
-    }
-}
-
-/// The largest f32 up to the threshold: every f32 then falls on the same side as before.
-fn round_down(threshold: f64) -> f32 {
-    let near = threshold as f32;
-    if f64::from(near) > threshold { near.next_down() } else { near }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_threshold_between_two_values_stays_between_them() {
-        for low in [1.0_f32, -1.0, 0.0, -0.0, 1e30, -1e30, f32::MIN_POSITIVE, 16_777_216.0] {
-            let high = low.next_up();
-            let down = round_down(f64::midpoint(f64::from(low), f64::from(high)));
-            assert!(low <= down && high > down, "{low}");
-        }
     }
 }

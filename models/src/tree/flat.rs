@@ -7,6 +7,9 @@
 //! and takes as many steps as the tree is deep; several walks run side by side, since each waits for
 //! memory. Sums run in the order of the trees, always: a row has the same bits alone and in a batch.
 
+use fearless_simd::Level;
+
+use super::vector::VectorForest;
 use super::{Tree, TreeNode};
 use crate::Error;
 
@@ -67,6 +70,8 @@ pub struct Forest {
     /// How many rows reached each node; empty where the file does not say.
     covers: Vec<f64>,
     trees: Vec<Span>,
+    /// The same trees for batches, unless one is too large for that.
+    vector: Option<Box<VectorForest>>,
     outputs: usize,
     width: usize,
 }
@@ -86,6 +91,7 @@ impl Forest {
             nan_left: Vec::new(),
             covers: Vec::new(),
             trees: Vec::with_capacity(trees.len()),
+            vector: None,
             outputs,
             width,
         };
@@ -99,6 +105,7 @@ impl Forest {
         if !forest.nan_left.contains(&true) {
             forest.nan_left = Vec::new();
         }
+        forest.vector = VectorForest::of(&forest).map(Box::new);
         Ok(forest)
     }
 
@@ -148,6 +155,11 @@ impl Forest {
         self.trees.len()
     }
 
+    /// The steps of one row through all trees, the leaves included.
+    pub(super) fn steps(&self) -> usize {
+        self.trees.iter().map(|tree| tree.depth as usize + 1).sum()
+    }
+
     /// The nodes of a tree, the first of which belongs to nobody; the root follows it.
     pub(crate) fn tree(&self, at: usize) -> Branches<'_> {
         let Span { start, end, .. } = self.trees[at];
@@ -189,6 +201,9 @@ impl Forest {
     /// As [`fold_row`](Self::fold_row) for many rows: `outputs` sums a row, the same bits as alone.
     pub fn fold_rows(&self, rows: &[f32], sums: &mut [f32], add: impl Fn(&mut f32, f32) + Copy) {
         let (width, outputs) = (self.width, self.outputs);
+        let vector = self.vector.as_ref();
+        let done = vector.map_or(0, |vector| vector.fold_rows(Level::new(), rows, sums, add));
+        let (rows, sums) = (&rows[done * width..], &mut sums[done * outputs..]);
         for (rows, sums) in rows.chunks(BLOCK * width).zip(sums.chunks_mut(BLOCK * outputs)) {
             let missing = !self.nan_left.is_empty() && rows.iter().any(|value| value.is_nan());
             if missing || rows.len() < LANES * width {

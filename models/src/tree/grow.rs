@@ -78,3 +78,23 @@ impl Tree {
         }
     }
 }
+
+/// The largest f32 up to the threshold: every f32 then falls on the same side as before.
+pub fn round_down(threshold: f64) -> f32 {
+    let near = threshold as f32;
+    if f64::from(near) > threshold { near.next_down() } else { near }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_threshold_between_two_values_stays_between_them() {
+        for low in [1.0_f32, -1.0, 0.0, -0.0, 1e30, -1e30, f32::MIN_POSITIVE, 16_777_216.0] {
+            let high = low.next_up();
+            let down = round_down(f64::midpoint(f64::from(low), f64::from(high)));
+            assert!(low <= down && high > down, "{low}");
+        }
+    }
+}
