@@ -34,6 +34,13 @@ pub(crate) struct Answer {
     pub(crate) columns: Option<usize>,
 }
 
+/// The labels and outputs of some rows, before the steps that follow the model's operator.
+#[derive(Debug)]
+pub(crate) struct Run {
+    labels: Vec<Label>,
+    outputs: Vec<f32>,
+}
+
 impl Evaluator {
     /// `score` names the output that holds the score and `classifier` whether two columns of it are
     /// two classes. `None` where the file is not of the kind that is evaluated here.
@@ -116,23 +123,41 @@ impl Evaluator {
         });
     }
 
-    /// An output of the file for all rows; `None` where it is not known.
-    pub(crate) fn answer(&self, rows: &[f32], output: &str) -> Option<Answer> {
-        let known = self.chain.known.get(output)?;
-        let mut outputs = vec![0.0; self.chain.outputs()];
-        let Known::Numbers(posts) = known else {
-            let mut labels = Vec::with_capacity(rows.len() / self.width);
-            self.each(rows, &mut outputs, |label, _| labels.push(label));
-            return Some(Answer { data: self.chain.labels.data(&labels)?, columns: None });
-        };
-        let mut all = Vec::with_capacity(rows.len() / self.width * outputs.len());
-        self.each(rows, &mut outputs, |_, outputs| {
-            for post in posts {
-                post.apply(outputs);
-            }
-            all.extend_from_slice(outputs);
+    /// One pass over the rows, from which every output can be taken.
+    pub(crate) fn run(&self, rows: &[f32]) -> Run {
+        let (count, columns) = (rows.len() / self.width, self.chain.outputs());
+        let mut run =
+            Run { labels: Vec::with_capacity(count), outputs: Vec::with_capacity(count * columns) };
+        self.each(rows, &mut vec![0.0; columns], |label, outputs| {
+            run.labels.push(label);
+            run.outputs.extend_from_slice(outputs);
         });
-        Some(Answer { data: Data::Fp32(all), columns: Some(outputs.len()) })
+        run
+    }
+
+    /// An output of the file for all rows; `None` where it is not known.
+    pub(crate) fn answer(&self, run: &Run, output: &str) -> Option<Answer> {
+        Some(match self.chain.known.get(output)? {
+            Known::Label => Answer { data: self.chain.labels.data(&run.labels)?, columns: None },
+            Known::Numbers(posts) => Answer {
+                data: Data::Fp32(self.after(run, posts)),
+                columns: Some(self.chain.outputs()),
+            },
+        })
+    }
+
+    /// What [`score_into`](Self::score_into) gives for the rows of this run.
+    pub(crate) fn scores(&self, run: &Run) -> Vec<f32> {
+        let all = self.after(run, &self.score.posts);
+        all.chunks_exact(self.chain.outputs()).map(|row| row[self.score.column]).collect()
+    }
+
+    fn after(&self, run: &Run, posts: &[Post]) -> Vec<f32> {
+        let mut all = run.outputs.clone();
+        for post in posts {
+            all.chunks_exact_mut(self.chain.outputs()).for_each(|row| post.apply(row));
+        }
+        all
     }
 
     /// Calls `take` with the label and the outputs of each row, before the steps that follow.

@@ -1,5 +1,7 @@
 //! Which evaluator a model gets, and what that one answers.
 
+use std::cell::LazyCell;
+
 use super::OnnxModel;
 use crate::evaluator::{Answer, Evaluator, differs, rows_that_try};
 use crate::feed::Feed;
@@ -46,8 +48,9 @@ impl OnnxModel {
         for block in blocks {
             let count = block.len() / width;
             let theirs = self.run_rows(block, count, width).ok()?;
+            let run = evaluator.run(block);
             for ((name, theirs), answers) in names.iter().zip(&theirs).zip(&mut answers) {
-                *answers &= evaluator.answer(block, name).is_some_and(|ours| {
+                *answers &= evaluator.answer(&run, name).is_some_and(|ours| {
                     shape(&ours, count) == theirs.shape && !differs(&ours.data, &theirs.data)
                 });
             }
@@ -108,13 +111,18 @@ impl OnnxModel {
             wanted.iter().map(String::as_str).collect()
         };
         let mut tensors = Vec::with_capacity(all.len());
-        for name in all {
+        let run = LazyCell::new(|| own.evaluator.run(rows));
+        for &name in &all {
             let place = self.outputs[..self.own_outputs].iter().position(|spec| spec.name == name);
             let answer = match place {
-                Some(at) if own.answers[at] => own.evaluator.answer(rows, name),
+                Some(at) if own.answers[at] => own.evaluator.answer(&run, name),
                 None if name == SCORE => {
                     let mut scores = Vec::new();
-                    own.evaluator.score_into(rows, &mut scores);
+                    if all.len() == 1 {
+                        own.evaluator.score_into(rows, &mut scores);
+                    } else {
+                        scores = own.evaluator.scores(&run);
+                    }
                     Some(Answer { data: Data::Fp32(scores), columns: Some(1) })
                 }
                 _ => None,
