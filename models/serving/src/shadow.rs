@@ -252,7 +252,7 @@ fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError>
     let view = |loaded: &Loaded| loaded.view().map(|view| view.fingerprint().to_owned());
     if view(shadow) == view(active) {
         let own = shadow.model().score_batch(Batch::of(values, scores.len()))?;
-        shadow.watch().observe_rows(&values.values, &own);
+        shadow.watch().observe_rows(&values.values, &[], &own, &[]);
         return Ok(own);
     }
     if entities.is_empty() {
@@ -268,7 +268,7 @@ fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError>
         Batch::of_vector(&row.vector).copy_into(&mut own);
     }
     let scores = shadow.model().score_batch(Batch::of(&own, entities.len()))?;
-    shadow.watch().observe_rows(&own.values, &scores);
+    shadow.watch().observe_rows(&own.values, &[], &scores, &[]);
     Ok(scores)
 }
 

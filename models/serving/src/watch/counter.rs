@@ -15,6 +15,8 @@ use std::sync::{Arc, OnceLock};
 
 /// Scores that wait for something to be compared with.
 const WAITING_MAX: usize = 4_096;
+/// From this many rows on, counting by column is faster.
+const BATCH_MIN: usize = 64;
 /// A score beyond this is summed as this.
 const SCORE_MAX: f64 = 1e6;
 
@@ -94,6 +96,37 @@ impl Counter {
         if !score.is_finite() {
             return;
         }
+        self.count_groups(score, groups);
+        match self.cut.get() {
+            Some(cut) => cut.count(values, statuses, score),
+            None => self.wait(values, statuses, score),
+        }
+    }
+
+    /// As [`observe`](Self::observe) for each row. `statuses` and `groups` may be empty.
+    pub fn observe_rows(
+        &self,
+        values: &[f32],
+        statuses: &[Status],
+        scores: &[f32],
+        groups: &[Codes],
+    ) {
+        let width = values.len() / scores.len().max(1);
+        if let Some(cut) = self.cut.get().filter(|_| scores.len() >= BATCH_MIN && width > 0) {
+            for (score, groups) in scores.iter().zip(groups).filter(|(score, _)| score.is_finite())
+            {
+                self.count_groups(f64::from(*score), *groups);
+            }
+            return cut.count_rows(values, statuses, scores);
+        }
+        for (at, (row, score)) in values.chunks_exact(width.max(1)).zip(scores).enumerate() {
+            let statuses = statuses.get(at * width..(at + 1) * width).unwrap_or(&[]);
+            let groups = groups.get(at).copied().unwrap_or_default();
+            self.observe(row, statuses, f64::from(*score), groups);
+        }
+    }
+
+    fn count_groups(&self, score: f64, groups: Codes) {
         let selected = u64::from(score >= self.selected_min);
         let sum = units(score);
         for (column, code) in groups.iter() {
@@ -102,18 +135,6 @@ impl Counter {
                 group.score_sum.fetch_add(sum, Ordering::Relaxed);
                 group.selected.fetch_add(selected, Ordering::Relaxed);
             }
-        }
-        match self.cut.get() {
-            Some(cut) => cut.count(values, statuses, score),
-            None => self.wait(values, statuses, score),
-        }
-    }
-
-    /// Rows of which no more is known than their values.
-    pub fn observe_rows(&self, values: &[f32], scores: &[f32]) {
-        let width = values.len() / scores.len().max(1);
-        for (row, score) in values.chunks_exact(width.max(1)).zip(scores) {
-            self.observe(row, &[], f64::from(*score), Codes::default());
         }
     }
 
@@ -199,6 +220,34 @@ impl Counter {
     }
 }
 
+impl Feature {
+    /// A value without a status is present.
+    #[inline]
+    fn count_status(&self, status: Option<&Status>, value: f32) {
+        let count = match status {
+            None | Some(Status::Present) if !value.is_nan() => return,
+            Some(Status::Stale | Status::Partial) => &self.stale,
+            None | Some(Status::Present | Status::Default | Status::NotFound | Status::Unheard) => {
+                &self.missing
+            }
+        };
+        count.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+/// Adds each number to its [`bin`]. The compiler vectorises the count up to an edge, unlike a search.
+fn count_column(bins: &[AtomicU64], edges: &[f64], column: &[f32]) {
+    let mut below = 0;
+    for (bin, edge) in bins.iter().zip(edges.iter().chain(&[f64::INFINITY])) {
+        let edge = models::round_down(*edge);
+        let up_to: u32 = column.iter().map(|value| u32::from(*value <= edge)).sum();
+        if up_to > below {
+            bin.fetch_add(u64::from(up_to - below), Ordering::Relaxed);
+            below = up_to;
+        }
+    }
+}
+
 impl Cut {
     fn count(&self, values: &[f32], statuses: &[Status], score: f64) {
         self.scores.fetch_add(1, Ordering::Relaxed);
@@ -208,24 +257,31 @@ impl Cut {
         }
         let columns = self.features.iter().zip(&self.reference.features).zip(values);
         for (at, ((feature, bins), value)) in columns.enumerate() {
-            let status = statuses.get(at).copied().unwrap_or(Status::Present);
-            match status {
-                Status::Default | Status::NotFound | Status::Unheard => {
-                    feature.missing.fetch_add(1, Ordering::Relaxed);
-                }
-                Status::Stale | Status::Partial => {
-                    feature.stale.fetch_add(1, Ordering::Relaxed);
-                }
-                Status::Present => {}
-            }
-            let value = f64::from(*value);
-            if value.is_nan() {
-                if status == Status::Present {
-                    feature.missing.fetch_add(1, Ordering::Relaxed);
-                }
-            } else if let Some(place) = feature.bins.get(bin(&bins.edges, value)) {
+            feature.count_status(statuses.get(at), *value);
+            if !value.is_nan()
+                && let Some(place) = feature.bins.get(bin(&bins.edges, f64::from(*value)))
+            {
                 place.fetch_add(1, Ordering::Relaxed);
             }
+        }
+    }
+
+    /// Counts column by column, with one atomic addition for each bin instead of one for each value.
+    fn count_rows(&self, values: &[f32], statuses: &[Status], scores: &[f32]) {
+        let width = values.len() / scores.len();
+        let rows: Vec<usize> = (0..scores.len()).filter(|row| scores[*row].is_finite()).collect();
+        let mut column: Vec<f32> = rows.iter().map(|row| scores[*row]).collect();
+        let sum = column.iter().map(|score| units(f64::from(*score))).fold(0, i64::wrapping_add);
+        self.scores.fetch_add(rows.len() as u64, Ordering::Relaxed);
+        self.score_sum.fetch_add(sum, Ordering::Relaxed);
+        count_column(&self.score, &self.reference.score.edges, &column);
+        let features = self.features.iter().zip(&self.reference.features).take(width);
+        for (at, (feature, bins)) in features.enumerate() {
+            for (value, row) in column.iter_mut().zip(&rows) {
+                *value = values[row * width + at];
+                feature.count_status(statuses.get(row * width + at), *value);
+            }
+            count_column(&feature.bins, &bins.edges, &column);
         }
     }
 
@@ -282,6 +338,28 @@ mod tests {
         assert_eq!(counts.features[0].bins.last(), Some(&200));
         assert_eq!(counts.score_sum, (200..400).map(|n| n * 1_000_000).sum::<i64>());
         assert_eq!(counter.drain().scores, 0);
+    }
+
+    #[test]
+    fn a_batch_is_counted_as_its_rows_are() {
+        let odd = [f32::NAN, f32::INFINITY, f32::NEG_INFINITY, -0.0];
+        let number = |n: usize| odd.get(n % 23).copied().unwrap_or((n % 97) as f32 / 97.0);
+        let values: Vec<f32> = (0..600).map(number).collect();
+        let scores: Vec<f32> = (0..300).map(|n| number(7 * n)).collect();
+        let wide: Vec<f64> = (0..300).map(|n| f64::from(n % 97) / 97.0).collect();
+        let kinds = [Status::Present, Status::Stale, Status::Default];
+        let statuses: Vec<Status> = (0..600).map(|n| kinds[n % 3]).collect();
+        let counter = Counter::new(&names(), 0.5, Some(of_rows("test", &names(), &values, &wide)));
+        for statuses in [&statuses[..], &[]] {
+            for (at, (row, score)) in values.chunks(2).zip(&scores).enumerate() {
+                let statuses = statuses.get(2 * at..2 * at + 2).unwrap_or(&[]);
+                counter.observe(row, statuses, f64::from(*score), Codes::default());
+            }
+            let alone = counter.drain();
+            counter.observe_rows(&values, statuses, &scores, &[]);
+            assert!(alone.scores > 200 && alone.features[0].missing > 0);
+            assert_eq!(counter.drain(), alone);
+        }
     }
 
     #[test]

@@ -384,6 +384,9 @@ fn scored(
             *score = f32::NAN;
         }
     }
+    if wanted == [SCORE] && !wish.explain {
+        return Ok(vec![Tensor::new(SCORE, [rows as i64, 1], Data::Fp32(scores))?]);
+    }
     let bands = scores
         .iter()
         .map(|score| loaded.manifest().band(f64::from(*score)).unwrap_or_default().into())
@@ -423,12 +426,7 @@ fn observe(
     groups: &[Codes],
 ) {
     let Some(Data::Fp32(scores)) = tensors.first().map(|tensor| &tensor.data) else { return };
-    let width = values.len() / scores.len().max(1);
-    for (at, (score, row)) in scores.iter().zip(values.chunks_exact(width.max(1))).enumerate() {
-        let statuses = statuses.get(at * width..(at + 1) * width).unwrap_or(&[]);
-        let groups = groups.get(at).copied().unwrap_or_default();
-        loaded.watch().observe(row, statuses, f64::from(*score), groups);
-    }
+    loaded.watch().observe_rows(values, statuses, scores, groups);
 }
 
 /// The file's own outputs, with `score` beside them where one number has one meaning.
