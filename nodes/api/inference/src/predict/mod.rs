@@ -119,13 +119,24 @@ impl Job {
             return mapping.score(&self.inference, stable, rows);
         };
         // A canary answers for some of the entities, and may read another view.
-        let mut scored = Vec::with_capacity(rows.len());
-        for row in rows.chunks(1) {
-            let loaded = self.routed.of(row[0][key].trim().as_bytes())?;
+        let mut parts: Vec<(&Arc<Loaded>, Vec<usize>)> = Vec::new();
+        for (at, row) in rows.iter().enumerate() {
+            let loaded = self.routed.of(row[key].trim().as_bytes())?;
+            match parts.iter_mut().find(|(other, _)| Arc::ptr_eq(other, loaded)) {
+                Some((_, places)) => places.push(at),
+                None => parts.push((loaded, vec![at])),
+            }
+        }
+        let mut scored = vec![Prediction::default(); rows.len()];
+        for (loaded, places) in parts {
             let own = loaded.view().filter(|view| !Arc::ptr_eq(view, &mapping.view));
             let own = own.map(|view| Mapping::new(view, &self.columns, Some(key)));
             let own = own.transpose().map_err(ServingError::Invalid)?;
-            scored.extend(own.as_ref().unwrap_or(mapping).score(&self.inference, loaded, row)?);
+            let part: Vec<Row> = places.iter().map(|at| rows[*at].clone()).collect();
+            let part = own.as_ref().unwrap_or(mapping).score(&self.inference, loaded, &part)?;
+            for (at, prediction) in places.into_iter().zip(part) {
+                scored[at] = prediction;
+            }
         }
         Ok(scored)
     }
