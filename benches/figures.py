@@ -136,6 +136,8 @@ def main() -> None:
     is_trial = not commit or options.args or SIZE_VARIABLES & os.environ.keys()
     if is_trial:
         print("Results will not be stored: there are uncommitted changes, arguments or a changed workload size.")
+    # For a script that measures one of its rows in main.rs.
+    os.environ["HEARTH_BENCHES"] = shlex.join(options.rust)
     failed = []
     for name in options.names or benchmarks:
         benchmark = benchmarks[name]

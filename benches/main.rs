@@ -22,6 +22,7 @@ mod soak;
 mod stalls;
 mod stream;
 mod support;
+mod trees;
 mod vector_read;
 mod watch;
 
@@ -46,6 +47,7 @@ fn main() -> anyhow::Result<()> {
         "soak" => soak::main()?,
         "stalls" => stalls::main()?,
         "stream" => stream::main()?,
+        "trees" => trees::main()?,
         "vector_read" => vector_read::main(),
         "watch" => watch::main(),
         other => anyhow::bail!("HEARTH_BENCH={other:?} names no benchmark: run `make bench`"),

@@ -34,7 +34,7 @@ const MATRIX_ROWS: usize = 416_000;
 const MATRIX_BATCHES: [usize; 5] = [128, 1_024, 8_192, 65_536, 262_144];
 
 #[expect(clippy::disallowed_methods, reason = "the library's own variable")]
-fn library() -> PathBuf {
+pub(crate) fn library() -> PathBuf {
     if let Some(path) = std::env::var_os("ORT_DYLIB_PATH") {
         return path.into();
     }

@@ -104,6 +104,8 @@ def test_every_benchmark_has_a_method():
     listed = tomllib.loads((BENCHES / "benchmarks.toml").read_text("utf-8"))
     rust = re.findall(r'"(\w+)" =>', (BENCHES / "main.rs").read_text("utf-8"))
     scripts = [path.name for path in BENCHES.glob("*.py") if path.name != "figures.py"]
+    # A script may measure some of its rows in the Rust module of its own name.
+    rust = [name for name in rust if "script" not in listed.get(name, {})]
     assert {keys.get("script", name) for name, keys in listed.items() if keys["method"]} == {*rust, *scripts}
 
 
