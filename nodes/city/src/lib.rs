@@ -9,12 +9,19 @@
     )
 )]
 
+mod cut;
+mod district;
 mod engine;
 mod error;
+mod exchange;
 mod files;
+mod hashes;
+mod mail;
 mod mirror;
+mod person;
 mod publisher;
 mod regions;
+mod standings;
 
 pub use error::Error;
 
@@ -27,6 +34,7 @@ type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The shared folder or bucket; `None` if the configuration has no `[city]`. Calls nobody yet.
 pub fn open_store(settings: &config::City, insecure: bool) -> Result<Option<Store>, String> {
+    settings.publish.as_ref().map(hashes::shared_key).transpose()?;
     Store::open("city", settings.dir.as_deref(), settings.bucket.as_ref(), insecure)
 }
 
@@ -38,8 +46,7 @@ pub async fn start(
 ) -> Result<Vec<JoinHandle<()>>> {
     let mut tasks = Vec::new();
     if let Some(publish) = &settings.publish {
-        let publisher = publisher::Publisher::new(replica, publish, store.clone());
-        tasks.push(tokio::spawn(publisher.run(settings.keep())));
+        tasks = district::start(replica, publish, &store, settings.keep())?;
     }
     if let Some(endpoint) = &settings.endpoint {
         let (replica, endpoint, keep) = (Arc::clone(replica), endpoint.clone(), settings.keep());

@@ -274,6 +274,13 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Publishes a district to its city, hands residents over, and passes the city's offers on.
+    City {
+        #[command(subcommand)]
+        command: crate::city::CityCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Sets how long each kind of data is kept, places legal holds, and deletes what is due.
     Retention {
         #[command(subcommand)]
@@ -470,6 +477,7 @@ async fn dispatch(
         Command::Audit { command, remote } => audit::run(command, &remote).await?,
         Command::Person { command, remote } => person::run(command, &remote).await?,
         Command::Retention { command, remote } => retention::run(command, &remote).await?,
+        Command::City { command, remote } => Box::pin(crate::city::run(command, &remote)).await?,
         Command::Forget(args) => forget::run(args).await?,
         Command::Portrait(args) => portrait::run(args).await?,
         Command::Sql { query, remote } => sql::run(&query, &remote).await?,

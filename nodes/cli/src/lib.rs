@@ -14,6 +14,7 @@ mod alerts;
 mod analytics;
 mod args;
 mod auditing;
+mod city;
 pub mod exit;
 mod files;
 mod import;

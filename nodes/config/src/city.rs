@@ -42,6 +42,14 @@ pub struct Publish {
     /// A file with more rows is split. A changed row makes its whole file new.
     #[serde(default = "default_file_rows")]
     pub file_rows: u64,
+    /// A secret that all districts share and the city lacks. Handovers and the report `paid-twice` need it.
+    pub key_file: Option<PathBuf>,
+    /// The districts with which residents are handed over, at most 256. Its own code may be among them.
+    #[serde(default)]
+    pub peers: Vec<String>,
+    /// How often it looks for their handovers, and tells the city where it stands with offers.
+    #[serde(default = "default_poll_seconds")]
+    pub poll_seconds: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -115,8 +123,23 @@ impl City {
 }
 
 impl Publish {
+    /// The peers but itself, in twelve digits.
+    pub fn others(&self) -> std::collections::BTreeSet<String> {
+        let own = full_region_code(&self.district);
+        self.peers.iter().map(|code| full_region_code(code)).filter(|code| *code != own).collect()
+    }
+
     fn check(&self) -> Result<(), String> {
         prefix("publish.district", &self.district)?;
+        for peer in &self.peers {
+            prefix("publish.peers", peer)?;
+        }
+        if self.peers.len() > DISTRICTS_MAX || self.key_file.is_none() && !self.peers.is_empty() {
+            return Err(format!(
+                "city.publish.peers needs key_file, and names at most {DISTRICTS_MAX} districts"
+            ));
+        }
+        within("publish.poll_seconds", self.poll_seconds, 86_400)?;
         within("publish.every_seconds", self.every_seconds, YEAR_SECONDS)?;
         within("publish.file_rows", self.file_rows, 5_000_000)
     }

@@ -123,6 +123,9 @@ fn server_config(config: &Config) -> Result<server::Config, String> {
         security,
         outbox,
         report_buckets,
+        city: config.city.clone(),
+        // `Parts::open` reports why it cannot be opened.
+        city_store: city::open_store(&config.city, config.node.insecure).ok().flatten(),
         mqtt,
         sources,
         change_log,

@@ -11,12 +11,14 @@ mod catalog;
 mod endpoint;
 mod export;
 mod manifest;
+mod paid_twice;
 mod snapshot;
 
 pub(super) use catalog::{is_own, is_published, names_own_table, shared_key};
 pub use endpoint::City;
 pub use export::{Export, Replacement};
 pub use manifest::{MANIFEST, Manifest, PublishedColumn, PublishedFile, PublishedTable};
+pub use paid_twice::PAID_TWICE;
 pub use snapshot::{District, Freshness, Gap, Snapshot};
 
 /// The key of a city's result metadata that says, as a JSON list, how fresh each district is.
