@@ -345,7 +345,7 @@ mod tests {
         let odd = [f32::NAN, f32::INFINITY, f32::NEG_INFINITY, -0.0];
         let number = |n: usize| odd.get(n % 23).copied().unwrap_or((n % 97) as f32 / 97.0);
         let values: Vec<f32> = (0..600).map(number).collect();
-        let scores: Vec<f32> = (0..300).map(|n| number(7 * n)).collect();
+        let scores: Vec<f32> = (0..300).map(|n| number(7 * n + 5)).collect();
         let wide: Vec<f64> = (0..300).map(|n| f64::from(n % 97) / 97.0).collect();
         let kinds = [Status::Present, Status::Stale, Status::Default];
         let statuses: Vec<Status> = (0..600).map(|n| kinds[n % 3]).collect();
