@@ -269,6 +269,10 @@ fn a_forest_gives_the_share_of_its_trees() {
         let votes = trees.roots.iter().filter(|root| trees.class[trees.leaf(**root, row)] == 2);
         assert!((votes.count() as f32 / 30.0 - shares[2]).abs() < 1e-6);
     }
+    // With a score, a batch takes the vectorised path.
+    let layout = Layout { class: Some("2".into()), ..Layout::default() };
+    let scored = LinfaModel::load_as(&model.to_bytes().unwrap(), &layout).unwrap();
+    assert_eq!(data.ask(&scored, "probabilities"), data.ask(&model, "probabilities"));
     let other =
         fit(Family::Forest, &data.table(Family::Forest), &Settings { seed: 1, ..settings() });
     assert!(other.unwrap() != model);
