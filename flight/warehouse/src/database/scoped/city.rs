@@ -92,7 +92,7 @@ pub(super) fn visible_rows(city: &Snapshot, relation: &Relation, sight: &Sight) 
 /// In a district a view is computed from filtered tables. Here it is stored, so its first key decides.
 fn within_regions(relation: &Relation, regions: &[String]) -> Option<String> {
     match relation.name.as_str() {
-        STATUS_TABLE | "v_roster" => return None,
+        STATUS_TABLE | "v_policy_term" | "v_roster" => return None,
         "v_status_history" => return seen_rows("register_history", regions),
         name if is_classed(name) => return seen_rows(name, regions),
         _ => {}

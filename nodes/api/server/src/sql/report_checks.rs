@@ -59,7 +59,10 @@ impl Checks<'_> {
         let mut probed = self.ask(&sight, &probe, Vec::new()).await?;
         // A shipped report may read the whole district for a region's reader, but gaps name keys of single rows.
         let regions = sight_of(self.doors, &current()).regions;
-        if regions != sight.regions && probed.rows.iter().any(|row| row[GAPS] != Value::Null) {
+        if regions.is_some()
+            && regions != sight.regions
+            && probed.rows.iter().any(|row| row[GAPS] != Value::Null)
+        {
             let own = self.ask(&Sight { regions, ..sight }, &probe, Vec::new()).await?;
             for (row, own) in probed.rows.iter_mut().zip(own.rows) {
                 row[GAPS] = own[GAPS].clone();
@@ -73,7 +76,10 @@ impl Checks<'_> {
         };
         let found = probed.rows.iter().filter_map(|row| Warning::from_probe(row, &overdue, day));
         binding.warnings.extend(found);
-        if self.sight.regions.is_some() {
+        let city = self.doors.replica.warehouse().city();
+        let are_whole =
+            |regions: &Vec<String>| city.is_some_and(|it| it.snapshot().are_whole(regions));
+        if self.sight.regions.as_ref().is_some_and(|regions| !are_whole(regions)) {
             let is_past = i64::from(day) < binding.zone.day(asked_us);
             binding.warnings.extend(Warning::of_regional_rows(&self.report.sql, is_past));
         }
