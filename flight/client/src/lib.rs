@@ -1,6 +1,9 @@
 //! A small client: what the command line and the recorder need of a node.
 
-use arrow::{array::RecordBatch, datatypes::SchemaRef};
+use arrow::{
+    array::RecordBatch,
+    datatypes::{Schema, SchemaRef},
+};
 use arrow_flight::{
     FlightInfo, Ticket,
     decode::FlightRecordBatchStream,
@@ -10,7 +13,7 @@ use arrow_flight::{
         client::FlightSqlServiceClient,
     },
 };
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream, stream::BoxStream};
 use schema::civil;
 use schema::table::Cell;
 use tls::Way;
@@ -29,6 +32,9 @@ pub const MORE_OPTION: &str = "hearth.more";
 pub struct Client {
     inner: FlightSqlServiceClient<Channel>,
 }
+
+/// The rows of an answer, as they come.
+pub type Batches = BoxStream<'static, Result<RecordBatch, Error>>;
 
 /// A whole answer.
 #[derive(Clone, Debug)]
@@ -60,6 +66,15 @@ impl Client {
             .await
             .map_err(|error| Error::Unavailable(format!("{address} does not answer: {error}")))?;
         Ok(Self::from_channel(channel))
+    }
+
+    /// Opens a session of its own at an engine such as Ballista, which is shown no sign-in of the cluster.
+    #[macros::boxed]
+    pub async fn engine(address: &str) -> Result<Self, Error> {
+        let address = address.strip_prefix("grpc://").unwrap_or(address);
+        let mut engine = Self::connect(&format!("http://{address}")).await?;
+        engine.sign_in("hearth", "").await?;
+        Ok(engine)
     }
 
     pub fn from_channel(channel: Channel) -> Self {
@@ -103,6 +118,21 @@ impl Client {
     ) -> Result<impl futures::Stream<Item = Result<RecordBatch, Error>> + use<>, Error> {
         let info = self.inner.execute(sql.to_owned(), None).await.map_err(failed)?;
         Ok(self.get(ticket_of(info)?).await?.map_err(failed))
+    }
+
+    /// Runs one statement at an engine, whose answer may have any number of parts. They are fetched in turn.
+    #[macros::boxed]
+    pub async fn stream_parts(&mut self, sql: &str) -> Result<(Schema, Batches), Error> {
+        let mut info = self.inner.execute(sql.to_owned(), None).await.map_err(failed)?;
+        let (parts, client) = (std::mem::take(&mut info.endpoint), self.clone());
+        let batches =
+            stream::iter(parts).then(move |part| {
+                let mut client = client.clone();
+                async move {
+                    client.get(part.ticket.unwrap_or_default()).await.map(|it| it.map_err(failed))
+                }
+            });
+        Ok((info.try_decode_schema()?, batches.try_flatten().boxed()))
     }
 
     /// Every online value of a view, or of all views where it is empty, at one log index: the schema,

@@ -8,6 +8,7 @@ mod begin_history;
 pub mod city;
 mod deep;
 mod describe;
+pub mod engine;
 mod feed_source;
 mod fill_org_month;
 mod first_load;

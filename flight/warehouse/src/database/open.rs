@@ -20,6 +20,7 @@ use super::{
     Recording, Relation,
     city::City,
     deep::NESTING_MAX,
+    engine::Engine,
     forget::FORGOTTEN,
     hold::Hold,
     lake::{self, Lake},
@@ -141,7 +142,8 @@ impl Warehouse {
         layout::create_views(&connection, live.id())?;
         connection
             .execute_batch(
-                "SET GLOBAL TimeZone = 'UTC'; USE hearth.civil; SET lock_configuration = true",
+                "SET GLOBAL TimeZone = 'UTC'; USE hearth.civil; \
+                 SET allowed_configs = ['disabled_optimizers']; SET lock_configuration = true",
             )
             .map_err(|error| classify(&error))?;
         let relations = layout::relations(&connection).map_err(|error| classify(&error))?;
@@ -294,6 +296,26 @@ impl Warehouse {
     pub fn analytics(&self) -> Reader {
         let Some(city) = self.city() else { return self.reader() };
         city.database.reader().beside(&self.reader)
+    }
+
+    /// Makes an engine answer the reports and free SQL of this city endpoint.
+    pub fn use_engine(&self, engine: Arc<dyn Engine>) -> Result<(), Error> {
+        let reader = self.analytics();
+        let sql = format!("SET disabled_optimizers = {}", literal(engine.disabled_optimizers()));
+        reader
+            .pool()
+            .apart()?
+            .execute_batch(&sql)
+            .map_err(|error| Error::Internal(one_line(&error)))?;
+        reader
+            .pool()
+            .engine
+            .set(engine)
+            .map_err(|_| Error::Internal("it has an engine already".into()))
+    }
+
+    pub fn has_engine(&self) -> bool {
+        self.analytics().pool().engine.get().is_some()
     }
 
     /// Set if this is the warehouse of a city endpoint.

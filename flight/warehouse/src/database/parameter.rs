@@ -1,8 +1,11 @@
 //! What a statement is run with.
 
+use arrow::temporal_conversions::{date32_to_datetime, timestamp_us_to_datetime};
 use duckdb::types::{TimeUnit, Value};
+use schema::sql::literal;
 use schema::table::Cell;
 
+use super::lexer::{Token, tokens};
 use crate::Error;
 
 /// A value that a table can hold, or one that only SQL knows.
@@ -30,6 +33,38 @@ impl Parameter {
         if let Self::Cell(cell) = self { Some(cell) } else { None }
     }
 
+    /// The value as an expression that DuckDB and DataFusion read alike.
+    fn literal(&self) -> Result<String, Error> {
+        let typed = |text: String, kind: &str| Some(format!("CAST('{text}' AS {kind})"));
+        let written = match self.bound()? {
+            Value::Null => Some("NULL".to_owned()),
+            Value::Boolean(value) => Some(value.to_string()),
+            Value::BigInt(value) => Some(format!("CAST({value} AS BIGINT)")),
+            Value::Double(value) => typed(format!("{value:?}"), "DOUBLE"),
+            Value::Text(value) => (!value.contains('\0')).then(|| literal(&value)),
+            Value::Timestamp(_, us) => {
+                timestamp_us_to_datetime(us).and_then(|it| typed(it.to_string(), "TIMESTAMP(6)"))
+            }
+            Value::Date32(days) => {
+                date32_to_datetime(days).and_then(|it| typed(it.date().to_string(), "DATE"))
+            }
+            Value::Time64(_, us) => {
+                timestamp_us_to_datetime(us).and_then(|it| typed(it.time().to_string(), "TIME"))
+            }
+            Value::Interval { months, days, nanos } => typed(
+                format!("{months} months {days} days {} microseconds", nanos / 1000),
+                "INTERVAL",
+            ),
+            _ => None,
+        };
+        written.ok_or_else(|| {
+            Error::Query(
+                "the engine takes no parameter with bytes, a NUL or a time beyond the calendar"
+                    .to_owned(),
+            )
+        })
+    }
+
     pub(super) fn bound(&self) -> Result<Value, Error> {
         Ok(match *self {
             Self::Bytes(ref bytes) => Value::Blob(bytes.clone()),
@@ -49,4 +84,41 @@ impl Parameter {
             }
         })
     }
+}
+
+/// The parameters of a statement, each with its number as DuckDB counts them, from 1.
+fn numbered(sql: &str) -> Vec<(Token<'_>, usize)> {
+    let (mut found, mut highest) = (Vec::<(Token<'_>, usize)>::new(), 0_usize);
+    for word in tokens(sql) {
+        let Some(name) = word.parameter() else { continue };
+        let earlier =
+            || found.iter().find(|(it, _)| !name.is_empty() && it.is(word.text)).map(|it| it.1);
+        let number = name.parse().ok().or_else(earlier).unwrap_or(highest.saturating_add(1));
+        highest = highest.max(number);
+        found.push((word, number));
+    }
+    found
+}
+
+pub(super) fn parameter_count(sql: &str) -> usize {
+    let numbers: std::collections::BTreeSet<usize> =
+        numbered(sql).into_iter().map(|it| it.1).collect();
+    numbers.len()
+}
+
+/// A statement with the values of its parameters written in, for an engine that binds none.
+pub(super) fn with_literals(sql: &str, params: &[Parameter]) -> Result<String, Error> {
+    let (wanted, given) = (parameter_count(sql), params.len());
+    let mismatch =
+        || Error::Query(format!("the statement has {wanted} parameters, {given} were given"));
+    if wanted != given {
+        return Err(mismatch());
+    }
+    let (mut written, mut end) = (String::new(), 0);
+    for (word, number) in numbered(sql) {
+        let value = number.checked_sub(1).and_then(|at| params.get(at)).ok_or_else(mismatch)?;
+        written.extend([&sql[end..word.start], " (", &value.literal()?, ") "]);
+        end = word.end();
+    }
+    Ok(written + &sql[end..])
 }

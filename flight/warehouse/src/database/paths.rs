@@ -14,7 +14,7 @@ pub(super) fn absolute(path: &Path) -> PathBuf {
 }
 
 /// The glob pattern that matches this path alone.
-pub(super) fn pattern(path: &Path) -> String {
+pub fn pattern(path: &Path) -> String {
     absolute(path).to_string_lossy().replace('[', "[[]").replace('*', "[*]").replace('?', "[?]")
 }
 

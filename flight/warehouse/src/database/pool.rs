@@ -3,7 +3,7 @@
 use std::{
     collections::VecDeque,
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicU64, AtomicUsize, Ordering},
     },
 };
@@ -15,6 +15,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::{
     Settings,
+    engine::Engine,
     guard::Verdicts,
     hold::Hold,
     open::one_line,
@@ -42,6 +43,7 @@ pub(super) struct Pool {
     /// Who and what is in a region.
     pub(super) homes: Places,
     pub(super) results: Results,
+    pub(super) engine: OnceLock<Arc<dyn Engine>>,
     cutoffs: Mutex<Cutoffs>,
     // Last, so that it is let go after the connections.
     _hold: Arc<Hold>,
@@ -80,6 +82,7 @@ impl Pool {
             world: Mutex::new(Arc::new(world)),
             homes: Places::default(),
             results: Results::default(),
+            engine: OnceLock::new(),
             cutoffs: Mutex::default(),
             _hold: hold,
         }

@@ -17,7 +17,7 @@ use std::{
 };
 
 use arrow::{
-    array::{Array, RecordBatch, RecordBatchOptions},
+    array::{Array, RecordBatch},
     compute::concat_batches,
     datatypes::{DataType, Schema, SchemaRef},
 };
@@ -32,15 +32,17 @@ use tokio::{
 
 use super::{
     Described, Parameter,
+    city::DIALECT_KEY,
     deep::{spawn_deep, too_deep},
     describe::{column_names, describe_at},
+    engine::{Prepared, Request, wait},
     guard::Checked,
     offsets,
     open::one_line,
     pool::Pool,
     retention,
     scoped::Scoped,
-    shown::{renamed, shown_column, shown_schema, with_log_index},
+    shown::{renamed, shown_batch, shown_schema, with_log_index},
 };
 use crate::{Error, WARNING_KEY, point_in_time::of_the_list};
 
@@ -90,6 +92,8 @@ pub(super) enum Task {
     Check(String, Vec<Parameter>),
     Run(Checked, Vec<Vec<Parameter>>),
     Describe(Checked, Option<Vec<Parameter>>),
+    /// Unless the engine leaves it to DuckDB.
+    OnEngine(Request, Box<Self>),
 }
 
 /// What is known before the first row.
@@ -115,12 +119,8 @@ pub(super) async fn query(pool: &Arc<Pool>, task: Task) -> Result<Answer, Error>
 }
 
 /// A statement's columns and parameters. The values decide types that the text leaves open.
-pub(super) async fn describe(
-    pool: &Arc<Pool>,
-    statement: &Checked,
-    params: Option<Vec<Parameter>>,
-) -> Result<Described, Error> {
-    let (head, ..) = start(pool, Task::Describe(statement.clone(), params)).await?;
+pub(super) async fn describe(pool: &Arc<Pool>, task: Task) -> Result<Described, Error> {
+    let (head, ..) = start(pool, task).await?;
     let parameters = head.parameter_types.len();
     Ok(Described { schema: head.schema, parameters, parameter_types: head.parameter_types })
 }
@@ -210,6 +210,14 @@ impl Run {
         let (checked, sets) = match task {
             Task::Check(sql, params) => (self.pool.verdicts.check(connection, &sql)?, vec![params]),
             Task::Run(checked, sets) => (checked, sets),
+            Task::OnEngine(request, otherwise) => {
+                let sent = request.prepare(connection, &self.pool).transpose();
+                let Some(sent) = sent.map(|it| self.send_of_engine(&request, it?)) else {
+                    return self.work(connection, *otherwise);
+                };
+                let scoped = request.checked.scoped().into_iter();
+                return sent.map_err(|error| scoped.fold(error, |error, it| it.censor(error)));
+            }
             Task::Describe(checked, given) => {
                 let head = describe_at(connection, &self.pool, &checked, given)?;
                 self.tell(head);
@@ -262,24 +270,13 @@ impl Run {
             self.tell(Head { schema: Arc::clone(&schema), log_index, parameter_types: Vec::new() });
             let stopped = |error| self.stopped(connection, checked, params, &error);
             while let Some(chunk) = statement.step().map_err(stopped)? {
-                let options = RecordBatchOptions::new().with_row_count(Some(chunk.len()));
-                let columns = chunk.columns().iter().zip(schema.fields());
-                let columns =
-                    columns.map(|(column, field)| shown_column(column, field.data_type()));
-                let columns = columns.collect::<Result<Vec<_>, _>>()?;
-                let batch =
-                    RecordBatch::try_new_with_options(Arc::clone(&schema), columns, &options)?;
+                let batch = shown_batch(&schema, chunk.columns(), chunk.len())?;
                 rows += batch.num_rows();
                 bytes += batch.get_array_memory_size();
                 ready.push(batch);
                 if rows >= BATCH_ROWS || bytes >= BATCH_BYTES {
                     sent_bytes += bytes as u64;
-                    if sent_bytes > self.pool.settings.result_bytes_max {
-                        let most = self.pool.settings.result_bytes_max;
-                        return Err(Error::TooMuch(format!(
-                            "a result may have {most} bytes; narrow it down"
-                        )));
-                    }
+                    self.check_size(sent_bytes)?;
                     self.send(concat_batches(&schema, &ready)?)?;
                     ready.clear();
                     (rows, bytes) = (0, 0);
@@ -290,6 +287,41 @@ impl Run {
             Some(schema) => self.send(concat_batches(&schema, &ready)?),
             None => Ok(()),
         }
+    }
+
+    fn send_of_engine(&mut self, request: &Request, prepared: Prepared) -> Result<(), Error> {
+        let Prepared { dialect, log_index, jobs } = prepared;
+        let time = (self.deadline, self.pool.settings.query_time_max);
+        let (mut first, mut bytes): (Option<SchemaRef>, u64) = (None, 0);
+        for job in jobs {
+            let (own, mut rows) = wait(job, &self.batches, time)?;
+            let schema = Arc::clone(first.get_or_insert_with(|| {
+                let mut schema = with_log_index(&own, log_index);
+                let metadata = &mut Arc::make_mut(&mut schema).metadata;
+                if request.wants_rows {
+                    metadata.extend(self.warnings(&request.checked));
+                    metadata.insert(DIALECT_KEY.to_owned(), dialect.to_owned());
+                }
+                schema
+            }));
+            let parameter_types = vec![DataType::Utf8; request.sets.first().map_or(0, Vec::len)];
+            self.tell(Head { schema: Arc::clone(&schema), log_index, parameter_types });
+            while let Some(batch) = wait(rows.try_next(), &self.batches, time)? {
+                let sizes = batch.columns().iter().map(|it| it.to_data().get_slice_memory_size());
+                bytes += sizes.sum::<Result<usize, _>>()? as u64;
+                self.check_size(bytes)?;
+                self.send(shown_batch(&schema, batch.columns(), batch.num_rows())?)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_size(&self, bytes: u64) -> Result<(), Error> {
+        let most = self.pool.settings.result_bytes_max;
+        if bytes > most {
+            return Err(Error::TooMuch(format!("a result may have {most} bytes; narrow it down")));
+        }
+        Ok(())
     }
 
     /// The metadata that says why a result may be incomplete.

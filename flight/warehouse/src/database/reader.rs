@@ -11,7 +11,9 @@ use super::{
     Parameter, Relation,
     city::{is_own, names_own_table},
     deep::spawn_deep,
+    engine::{Request, Written},
     guard::{Checked, check},
+    parameter::parameter_count,
     pool::Pool,
     query::{Answer, Task, describe, query},
     results::{Fetched, Key},
@@ -37,11 +39,13 @@ pub struct Reader {
     own: Option<Arc<Pool>>,
     /// What is seen, where that is not everything.
     sight: Option<Arc<Sight>>,
+    /// Set if its statements go to the engine, where the node has one.
+    written: Option<Written>,
 }
 
 impl Reader {
     pub(super) fn new(pool: Arc<Pool>) -> Self {
-        Self { pool, own: None, sight: None }
+        Self { pool, own: None, sight: None, written: None }
     }
 
     /// The reader of a city's database, with the warehouse of its cluster.
@@ -71,6 +75,12 @@ impl Reader {
     pub fn seen_by(&self, sight: &Sight) -> Self {
         let sight = (!sight.is_unfiltered()).then(|| Arc::new(sight.clone()));
         Self { sight, ..self.clone() }
+    }
+
+    /// The same reader whose statements run on the city's engine, if this node has one.
+    #[must_use]
+    pub fn on_engine(self, written: Written) -> Self {
+        Self { written: self.pool.engine.get().map(|_| written), ..self }
     }
 
     /// Runs one statement that reads.
@@ -138,7 +148,20 @@ impl Reader {
         sets: Vec<Vec<Parameter>>,
     ) -> Result<Answer, Error> {
         self.has_made(statement)?;
-        query(self.pool_for(statement.sql()), Task::Run(statement.clone(), sets)).await
+        let checked = statement.clone();
+        let task = match self.written {
+            Some(written) => {
+                let request = Request {
+                    checked: checked.clone(),
+                    sets: sets.clone(),
+                    written,
+                    wants_rows: true,
+                };
+                Task::OnEngine(request, Box::new(Task::Run(checked, sets)))
+            }
+            None => Task::Run(checked, sets),
+        };
+        query(self.pool_for(statement.sql()), task).await
     }
 
     /// Finds out whether a text is one statement that reads.
@@ -245,12 +268,30 @@ impl Reader {
     ) -> Result<Described, Error> {
         self.has_made(statement)?;
         let pool = self.pool_for(statement.sql());
+        let task = |params| Task::Describe(statement.clone(), params);
+        if let Some(written @ Written::ForEngine) = self.written {
+            let nulls = || vec![Cell::Null.into(); parameter_count(statement.sql())];
+            let sets = vec![params.clone().unwrap_or_else(nulls)];
+            let request = Request { checked: statement.clone(), sets, written, wants_rows: false };
+            let is_open = params.is_none();
+            let described = describe(pool, Task::OnEngine(request, Box::new(task(params)))).await?;
+            // The engine knows no parameters. Where DuckDB can bind the statement, it knows their types.
+            let own = if is_open && described.parameters > 0 {
+                describe(pool, task(None)).await.ok()
+            } else {
+                None
+            };
+            return Ok(Described {
+                schema: Arc::clone(&described.schema),
+                ..own.unwrap_or(described)
+            });
+        }
         if params.is_some() {
-            return describe(pool, statement, params).await;
+            return describe(pool, task(params)).await;
         }
         // A checked statement keeps its columns, and drivers prepare before each run.
         let Some(known) = statement.described().get() else {
-            let described = describe(pool, statement, None).await?;
+            let described = describe(pool, task(None)).await?;
             return Ok(statement.described().get_or_init(|| described).clone());
         };
         let schema = with_log_index(&known.schema, pool.recorded.load(Ordering::Acquire));

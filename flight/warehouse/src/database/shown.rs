@@ -4,7 +4,7 @@
 use std::{collections::HashMap, sync::Arc};
 
 use arrow::{
-    array::{Array, ArrayRef, AsArray},
+    array::{Array, ArrayRef, AsArray, RecordBatch, RecordBatchOptions},
     compute::{CastOptions, cast_with_options},
     datatypes::{
         DataType, Decimal128Type, DurationMicrosecondType, Field, Int64Type,
@@ -64,6 +64,22 @@ fn speaks_of_months(sql: &str) -> bool {
 pub fn with_log_index(schema: &Schema, log_index: u64) -> SchemaRef {
     let metadata = HashMap::from([(LOG_INDEX_KEY.to_owned(), log_index.to_string())]);
     Arc::new(schema.clone().with_metadata(metadata))
+}
+
+/// Columns as a batch of the types that clients see.
+pub(super) fn shown_batch(
+    schema: &SchemaRef,
+    columns: &[ArrayRef],
+    rows: usize,
+) -> Result<RecordBatch, Error> {
+    let columns = columns.iter().zip(schema.fields());
+    let columns = columns.map(|(column, field)| shown_column(column, field.data_type()));
+    let options = RecordBatchOptions::new().with_row_count(Some(rows));
+    Ok(RecordBatch::try_new_with_options(
+        Arc::clone(schema),
+        columns.collect::<Result<_, _>>()?,
+        &options,
+    )?)
 }
 
 /// A column in the type that clients see.

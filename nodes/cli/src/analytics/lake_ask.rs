@@ -147,11 +147,9 @@ async fn sealed_rows(
     Ok(ask(cluster, &rows).await?.unwrap_or(0))
 }
 
-/// A session of one's own in which the files are the table. The engine is shown no sign-in of the cluster.
+/// A session of one's own in which the files are the table.
 async fn reach(address: &str, location: &str) -> Result<Client, warehouse::Error> {
-    let address = address.strip_prefix("grpc://").unwrap_or(address);
-    let mut engine = Client::connect(&format!("http://{address}")).await?;
-    engine.sign_in("hearth", "").await?;
+    let mut engine = Client::engine(address).await?;
     let files = literal(&format!("{}/{SEALED_TABLE}/", location.trim_end_matches('/')));
     // DataFusion infers no schema from files of which only some declare their times as UTC.
     let columns = schema::civil::table(SEALED_TABLE).into_iter().flat_map(|table| table.columns);

@@ -13,12 +13,12 @@ use super::{
     World,
     city::visible_rows,
     narrow::Filter,
-    places::{Keys, among, has_marks, in_regions},
+    places::{Keys, among, has_marks, in_regions, with_subqueries},
     tree::Found,
 };
 use crate::{
     CATALOG, Error, Parameter, SCHEMA, Sight,
-    database::{Relation, layout::sql_type_of},
+    database::{Relation, engine::NO_LIMIT, layout::sql_type_of},
     restricted::restricted_rows,
 };
 
@@ -136,6 +136,13 @@ impl TableCopy {
         }));
         let (read, tests) = (read.join(", "), tests.join(" AND "));
         Ok(format!("CREATE TEMP TABLE {name} AS SELECT {read} FROM {table} WHERE {tests}"))
+    }
+
+    /// The statement that makes it as a view. Its limit keeps the caller's expressions away from hidden rows.
+    pub(super) fn view_sql(&self, regions: &[String]) -> Result<String, Error> {
+        let view = Self { rows: None, ..self.clone() }.sql(&Keys::default(), None)?;
+        let Some(rows) = &self.rows else { return Ok(view) };
+        Ok(format!("{view} WHERE {} LIMIT {NO_LIMIT}", with_subqueries(rows, regions)))
     }
 
     /// The statement that makes it without rows, for who only asks for its columns.

@@ -64,12 +64,25 @@ pub(super) const DESCRIPTIONS: [(&str, &str); 9] = [
 /// Whether a function that gives a value may be called. The parser writes `main` before some of its own.
 pub(super) fn may_compute(catalog: &str, schema: &str, name: &str) -> bool {
     match (catalog, schema) {
-        ("", "") => LISTED.contains(name) || is_own(name) || name == predict_function::FUNCTION,
+        ("", "") => {
+            LISTED.contains(name)
+                || is_own(name)
+                || name == predict_function::FUNCTION
+                || OF_DATAFUSION.split_whitespace().any(|it| it == name)
+        }
         ("", "main") => LISTED.contains(name),
         ("" | "hearth", "civil") => is_own(name),
         _ => false,
     }
 }
+
+/// The functions that only a city's engine has, and whose results depend on their arguments alone.
+const OF_DATAFUSION: &str = "approx_distinct approx_median approx_percentile_cont array_element array_except \
+    array_max array_min array_positions array_remove array_remove_all array_repeat array_replace array_union \
+    arrow_cast arrow_typeof btrim date_bin date_format find_in_set from_unixtime get_field initcap make_array \
+    named_struct nanvl nvl nvl2 percentile_cont regexp_count regexp_instr regexp_like regexp_match sha512 signum \
+    substr_index to_char to_date to_local_time to_time to_timestamp_micros to_timestamp_millis \
+    to_timestamp_seconds to_unixtime var";
 
 /// Whether a function that gives a table may be called.
 pub(super) fn may_give_rows(catalog: &str, schema: &str, name: &str) -> bool {

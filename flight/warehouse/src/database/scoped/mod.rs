@@ -349,7 +349,10 @@ impl Scoped {
         let hidden = (!self.hidden.is_empty()).then(|| (HIDDEN_COLUMNS_KEY, self.hidden.names()));
         let is_history =
             |table: &String| ["v_residence", "v_home_history"].contains(&table.as_str());
-        let lacks_past = self.sight.regions.is_some()
+        let are_whole = |regions: &Vec<String>| {
+            self.sources.as_ref().is_some_and(|it| it.snapshot.are_whole(regions))
+        };
+        let lacks_past = self.sight.regions.as_ref().is_some_and(|regions| !are_whole(regions))
             && (self.touched.tables.iter().any(is_history)
                 || self.runs.contains(REGIONAL_PAST_MARK));
         let past = lacks_past.then(|| (WARNING_KEY, REGIONAL_PAST.to_owned()));
@@ -361,6 +364,25 @@ impl Scoped {
     /// Takes the values out of an error, unless the caller has the right to all of them.
     pub(super) fn censor(&self, error: Error) -> Error {
         if self.sight.is_all() { error } else { told::without_values(error) }
+    }
+
+    /// Begins a transaction in which the statement's tables are views of what is seen, for an engine to read.
+    pub(super) fn begin_with_views(
+        &self,
+        connection: &Connection,
+        pool: &Pool,
+    ) -> Result<u64, Error> {
+        let log_index = begin(connection, &pool.recorded)?;
+        for step in &self.steps {
+            let sql = match step {
+                Step::Copy(copy) => {
+                    copy.view_sql(self.sight.regions.as_deref().unwrap_or_default())?
+                }
+                other => other.sql(&Keys::default(), None, true)?,
+            };
+            connection.execute_batch(&sql).map_err(|error| classify(&error))?;
+        }
+        Ok(log_index)
     }
 
     /// Begins a transaction and makes everything in it that the statement reads: of the rows that it needs with

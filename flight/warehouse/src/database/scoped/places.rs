@@ -123,13 +123,9 @@ impl Places {
 impl Keys {
     fn find(connection: &Connection, regions: &[String]) -> Result<Self, Error> {
         let mut keys = Self::default();
-        for (table, key, by) in PLACES {
-            let found = match keys.0.last() {
-                None => in_regions(by, regions),
-                Some((_, handle)) => format!("{by} IN (FROM hearth_list('{handle}'))"),
-            };
-            let table = if table == "grid" { "v_grid" } else { table };
-            let sql = format!("SELECT {key} FROM hearth.civil.{table} WHERE {found}");
+        for place in PLACES {
+            let before = keys.0.last().map(|(_, handle)| format!("FROM hearth_list('{handle}')"));
+            let sql = keys_sql(place, before.as_deref(), regions);
             let list = Arc::new(list_of(connection, &sql)?);
             let handle = hold(&list);
             keys.0.push((list, handle));
@@ -144,6 +140,28 @@ impl Keys {
             sql.replace(&mark(table), handle)
         })
     }
+}
+
+/// The query for the keys of a place, from that for the keys of the place before it.
+fn keys_sql(
+    (table, key, by): (&str, &str, &str),
+    before: Option<&str>,
+    regions: &[String],
+) -> String {
+    let found = before.map_or_else(|| in_regions(by, regions), |keys| format!("{by} IN ({keys})"));
+    let table = if table == "grid" { "v_grid" } else { table };
+    format!("SELECT {key} FROM hearth.civil.{table} WHERE {found}")
+}
+
+/// A text of ours with queries in the place of its lists of keys.
+pub(super) fn with_subqueries(sql: &str, regions: &[String]) -> String {
+    let (mut sql, mut before) = (sql.to_owned(), None);
+    for place in PLACES {
+        let keys = keys_sql(place, before.as_deref(), regions);
+        sql = sql.replace(&format!("FROM hearth_list('{}')", mark(place.0)), &keys);
+        before = Some(keys);
+    }
+    sql
 }
 
 fn list_of(connection: &Connection, sql: &str) -> Result<List, Error> {

@@ -70,6 +70,16 @@ fn marked(doors: &Doors, name: &str, sql: String) -> String {
     }
 }
 
+/// Tells an engine that a query is in DuckDB's dialect. A saved view is free SQL, and so in the engine's.
+fn in_dialect(doors: &Doors, name: &str, sql: String) -> String {
+    let is_view = || find(doors, name).is_some_and(|saved| saved.pushed.kind == Kind::View);
+    if doors.replica.warehouse().has_engine() && !is_view() {
+        format!("{} {sql}", warehouse::engine::DUCKDB_MARK)
+    } else {
+        sql
+    }
+}
+
 async fn report<'a>(doors: &Doors, library: &'a Library, name: String) -> Result<Named<'a>, Error> {
     let id = name.strip_prefix("planning.").map_or_else(|| name.clone(), |it| it.replace('_', "-"));
     library.for_caller(doors, &id).await.map_err(|why| match why.code() {
@@ -163,7 +173,7 @@ impl Names for Doors {
             if !arguments?.is_empty() {
                 return Err(refused(format!("{name} takes no arguments: filter it with WHERE")));
             }
-            return list_sql(self, list).await.map(Some);
+            return Ok(Some(in_dialect(self, name, list_sql(self, list).await?)));
         }
         let nested = NESTED.try_with(|nested| nested + 1).unwrap_or(0);
         if nested > NESTED_MAX {
@@ -171,7 +181,8 @@ impl Names for Doors {
                 "definitions may call each other {NESTED_MAX} deep, and none itself"
             )));
         }
-        NESTED.scope(nested, Box::pin(expand(self, name, &arguments?, at_us))).await.map(Some)
+        let sql = NESTED.scope(nested, Box::pin(expand(self, name, &arguments?, at_us))).await?;
+        Ok(Some(in_dialect(self, name, sql)))
     }
 
     fn listed(&self) -> Vec<warehouse::Listed> {

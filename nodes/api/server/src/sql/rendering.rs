@@ -2,7 +2,7 @@
 
 use super::city;
 use super::library::Named;
-use super::report_access::{Plan, plan};
+use super::report_access::{Plan, plan, within_published};
 use super::report_checks::Checks;
 use crate::access::people::note;
 use crate::doors::Doors;
@@ -15,6 +15,7 @@ use schema::table::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 use warehouse::city::{DIALECT_KEY, Freshness};
+use warehouse::engine::Written;
 use warehouse::{Checked, Reader, Sight, Touched, wants_rows};
 
 /// Parameters as their caller wrote them.
@@ -72,6 +73,7 @@ pub(super) async fn bind(
     if named.authors.is_empty() || named.is_generated {
         within_area(&caller, &mut given)?;
     }
+    let plan = within_published(doors, named, plan, given.get("region")).await?;
     let asked_us = known_us.unwrap_or_else(replica::clock::now_us);
     let mut binding =
         report.bind_for(plan.audience, &given, asked_us, &zone).map_err(|error| refuse(&error))?;
@@ -122,7 +124,8 @@ pub(super) async fn run(
         bind(doors, named, given, at_us).await?;
     let sql = named.report.sql_for(plan.audience);
     let sql = known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
-    let reader = doors.replica.warehouse().analytics().seen_by(&plan.sight);
+    let reader =
+        doors.replica.warehouse().analytics().seen_by(&plan.sight).on_engine(Written::ForDuckDb);
     let sql = warehouse::write_out(&sql, doors, "").await?;
     for (kind, [en, zh]) in doors.replica.warehouse().retention_warnings(&sql, known_us.is_some()) {
         let (input, message) = (kind.to_string(), reports::Words { zh, en });

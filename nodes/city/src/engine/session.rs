@@ -1,0 +1,142 @@
+//! One statement in a session of its own.
+
+use arrow::datatypes::{DataType, Field, Schema, TimeUnit};
+use dialect::ERROR_MARK;
+use flight_client::Client;
+use futures::{StreamExt as _, TryStreamExt as _};
+use schema::sql::literal;
+use warehouse::Error;
+use warehouse::engine::Rows;
+
+/// The view that has a row for each table of which the engine does not find every row.
+const INCOMPLETE: &str = "hearth_incomplete";
+/// The session is not described to its statement, and the adaptive planner does not recover from a lost executor.
+const SETTINGS: [&str; 2] =
+    ["datafusion.catalog.information_schema = false", "ballista.planner.adaptive.enabled = false"];
+const MESSAGE_CHARS_MAX: usize = 400;
+/// What the engine's errors have in them if they are about a value, about the statement, or about a file.
+const OF_VALUES: [&str; 5] =
+    ["Cast error", "CastError", "Divide by zero", "DivideByZero", "overflow"];
+const OF_STATEMENT: [&str; 5] = [
+    "failed to plan query",
+    "Error during planning",
+    "Schema error",
+    "not implemented",
+    "type_coercion",
+];
+const OF_FILES: [&str; 5] =
+    [".parquet", "Object Store", "ObjectStore", "Parquet error", "ParquetError"];
+
+pub(super) struct Table {
+    pub(super) name: String,
+    pub(super) files: Vec<String>,
+    /// The number of rows that were published.
+    pub(super) rows: String,
+}
+
+pub(super) struct Script {
+    pub(super) tables: Vec<Table>,
+    /// Names and queries. If there are any, the query can read nothing else.
+    pub(super) views: Vec<(String, String)>,
+    pub(super) query: String,
+    pub(super) wants_rows: bool,
+}
+
+pub(super) async fn run(address: String, script: Script) -> Result<Rows, Error> {
+    let Script { tables, views, query, wants_rows } = script;
+    let engine = Client::engine(&address).await;
+    let mut engine =
+        engine.map_err(|error| Error::Unavailable(format!("the engine at {}", line(&error))))?;
+    for Table { name, files, .. } in &tables {
+        let files = files.iter().map(|it| literal(it)).collect::<Vec<_>>().join(", ");
+        let create = format!("CREATE EXTERNAL TABLE {name} STORED AS PARQUET LOCATION ({files})");
+        engine.query(&create).await.map_err(|error| match error {
+            Error::Unavailable(_) => explain(&error),
+            _ => unreadable(&line(&error)),
+        })?;
+    }
+    let count = |Table { name, rows, .. }: &Table| {
+        format!("SELECT 1 AS found FROM {name} HAVING count(*) <> {rows}")
+    };
+    let counts = tables
+        .iter()
+        .map(count)
+        .reduce(|all, one| format!("{all} UNION ALL {one}"))
+        .filter(|_| wants_rows);
+    let mut steps: Vec<String> =
+        views.iter().map(|(name, sql)| format!("CREATE VIEW {name} AS {sql}")).collect();
+    steps.extend(counts.iter().map(|counts| format!("CREATE VIEW {INCOMPLETE} AS {counts}")));
+    if !views.is_empty() {
+        // A view keeps the files of its tables.
+        steps.extend(tables.iter().map(|table| format!("DROP TABLE {}", table.name)));
+    }
+    steps.extend(SETTINGS.map(|setting| format!("SET {setting}")));
+    for step in steps {
+        engine.query(&step).await.map_err(|error| explain(&error))?;
+    }
+    let (schema, batches) = engine.stream_parts(&query).await.map_err(|error| explain(&error))?;
+    // DataFusion takes a file that is not there for an empty folder. By now the query has read all that it reads.
+    if counts.is_some() {
+        let incomplete = engine.query(&format!("SELECT * FROM {INCOMPLETE}")).await;
+        if incomplete.map_err(|error| explain(&error))?.batches.iter().any(|it| it.num_rows() > 0) {
+            return Err(unreadable("it finds other rows than were published"));
+        }
+    }
+    let field =
+        |field: &std::sync::Arc<Field>| Field::new(field.name(), shown(field.data_type()), true);
+    let schema = Schema::new(schema.fields().iter().map(field).collect::<Vec<_>>());
+    Ok((schema, batches.map_err(|error| explain(&error)).boxed()))
+}
+
+/// The type that DuckDB would give clients.
+fn shown(kind: &DataType) -> DataType {
+    match kind {
+        DataType::Utf8View | DataType::LargeUtf8 => DataType::Utf8,
+        DataType::Dictionary(_, value) => shown(value),
+        DataType::Timestamp(_, zone) => DataType::Timestamp(TimeUnit::Microsecond, zone.clone()),
+        DataType::List(item) => DataType::new_list(shown(item.data_type()), true),
+        other => other.clone(),
+    }
+}
+
+fn line(error: &Error) -> String {
+    error
+        .to_string()
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+        .chars()
+        .take(MESSAGE_CHARS_MAX)
+        .collect()
+}
+
+fn unreadable(why: &str) -> Error {
+    Error::Unavailable(format!("the engine cannot read a published file: {why}"))
+}
+
+/// An error of the engine by what the caller can do about it. One that may quote a value has the form of DuckDB's,
+/// so that the warehouse censors it.
+fn explain(error: &Error) -> Error {
+    let (whole, said) = (error.to_string(), line(error));
+    let has = |words: &[&str]| words.iter().any(|word| whole.contains(word));
+    match whole.split(ERROR_MARK).nth(1) {
+        Some(raised) if has(&OF_VALUES) => Error::Query(format!("Invalid Input Error: {raised}")),
+        _ if has(&OF_VALUES) => Error::Query(format!("Conversion Error: the engine: {said}")),
+        _ if has(&OF_STATEMENT) => {
+            Error::Query(format!("Binder Error: in DataFusion's dialect: {said}"))
+        }
+        _ if has(&OF_FILES) => unreadable(&said),
+        _ if has(&["Execution error", "Execution(", "ArrowError", "Arrow error"])
+            && !has(&["Fetch", "onnect"]) =>
+        {
+            Error::Query(format!("Execution Error: the engine: {said}"))
+        }
+        _ => {
+            tracing::warn!(error = said, "the engine has failed");
+            Error::Unavailable(
+                "the engine has failed during the query: ask again, or see the node's log"
+                    .to_owned(),
+            )
+        }
+    }
+}
