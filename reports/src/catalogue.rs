@@ -28,6 +28,7 @@ const DEFINITIONS: &[&str] = &[
     include_str!("../catalogue/hardship-unasked.toml"),
     include_str!("../catalogue/take-up.toml"),
     include_str!("../catalogue/contribution-check.toml"),
+    include_str!("../catalogue/paid-twice.toml"),
     include_str!("../catalogue/inspection-list.toml"),
     include_str!("../catalogue/organisation-activity.toml"),
     include_str!("../catalogue/provider-quality.toml"),

@@ -10,6 +10,10 @@ pub enum Error {
     Raft(#[from] raft::Error),
     #[error(transparent)]
     Io(#[from] std::io::Error),
+    #[error(transparent)]
+    Vault(#[from] replica::identities::Error),
+    #[error("a message of another district cannot be read: {0}")]
+    Encoding(#[from] postcard::Error),
     #[error("{0}")]
     Refused(String),
 }

@@ -33,12 +33,17 @@ pub(crate) struct Mirror {
     verified_since: Instant,
 }
 
+/// A manifest and its bytes; `None` where the district has none.
+type Fetched = (Option<Arc<Manifest>>, Option<Vec<u8>>);
+
 #[derive(Default)]
 struct LocalCopy {
     district: District,
     /// The local files that were found to match their hashes.
     verified: BTreeSet<String>,
     replaced: Replaced,
+    /// A fetched publication with its bytes, which waits for the other district of a handover.
+    waiting: Option<Fetched>,
 }
 
 impl Mirror {
@@ -137,6 +142,7 @@ impl Mirror {
     /// Fetches a district's manifest and the files that are new or damaged here, and then shows them.
     fn follow(&mut self, at: usize) -> Result<()> {
         let code = self.copies[at].district.code.clone();
+        self.copies[at].waiting = None;
         let content = manifest_bytes(&self.bucket, &code)?;
         let manifest =
             content.as_ref().map(|it| Manifest::parse(it, &code)).transpose()?.map(Arc::new);
@@ -149,11 +155,35 @@ impl Mirror {
         if manifest == self.copies[at].district.manifest {
             return Ok(());
         }
-        let before = std::mem::replace(&mut self.copies[at].district.manifest, manifest);
-        self.show().inspect_err(|_| self.copies[at].district.manifest = before)?;
-        let path = Manifest::path(&code, MANIFEST);
-        Ok(content
-            .map_or_else(|| self.local.delete(&path), |content| self.local.put(&path, content))?)
+        self.copies[at].waiting = Some((manifest, content));
+        let states = self.city.snapshot().freshness(None, self.replica.raft().now_us());
+        let shown = self.copies.iter().zip(states);
+        let shown =
+            shown.map(|(it, now)| it.district.manifest.as_deref().filter(|_| now.state == "fresh"));
+        let next: Vec<_> = self.copies.iter().map(|it| it.waiting.as_ref()?.0.as_deref()).collect();
+        let group = crate::cut::together(at, &shown.collect::<Vec<_>>(), &next);
+        group.map_or(Ok(()), |group| self.switch(&group))
+    }
+
+    /// Shows the waiting publications of these districts at once.
+    fn switch(&mut self, group: &[usize]) -> Result<()> {
+        let mut switched = Vec::new();
+        for &at in group {
+            let Some((manifest, content)) = self.copies[at].waiting.take() else { continue };
+            let before = std::mem::replace(&mut self.copies[at].district.manifest, manifest);
+            switched.push((at, before, content));
+        }
+        if let Err(error) = self.show() {
+            for (at, before, _) in switched {
+                self.copies[at].district.manifest = before;
+            }
+            return Err(error);
+        }
+        for (at, _, content) in switched {
+            let path = Manifest::path(&self.copies[at].district.code, MANIFEST);
+            content.map_or_else(|| self.local.delete(&path), |it| self.local.put(&path, it))?;
+        }
+        Ok(())
     }
 
     fn fetch(&self, district: &str, file: &PublishedFile) -> Result<()> {
@@ -176,7 +206,9 @@ impl Mirror {
     }
 
     fn clean(&mut self, at: usize) -> Result<()> {
-        let LocalCopy { district, verified, replaced } = &mut self.copies[at];
+        let LocalCopy { district, verified, replaced, waiting: None } = &mut self.copies[at] else {
+            return Ok(());
+        };
         replaced.update(data_files(&self.local, &district.code)?, district.manifest.as_deref());
         replaced.delete_due(&self.local, &district.code, self.keep)?;
         let stored = data_files(&self.local, &district.code)?;

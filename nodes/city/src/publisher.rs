@@ -2,12 +2,15 @@
 //!
 //! The bucket is the only record of what was published, so a new leader goes on where the last one stopped.
 
+use crate::district::propose;
 use crate::files::{Replaced, data_files, manifest_bytes};
-use crate::{Error, Result, in_background};
+use crate::{Error, Result, hashes, in_background};
 use config::Publish;
+use replica::identities::Vault;
 use replica::{PublishStatus, Replica};
 use s3::Store;
 use schema::regions::full_region_code;
+use state::city::{CityStep, Publication};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -29,6 +32,8 @@ pub(crate) struct Publisher {
     /// Twelve digits.
     district: String,
     store: Store,
+    /// The key that the districts share.
+    key: Option<Vault>,
 }
 
 /// The last attempt of this period of leadership.
@@ -39,9 +44,14 @@ struct Attempt {
 }
 
 impl Publisher {
-    pub(crate) fn new(replica: &Arc<Replica>, settings: &Publish, store: Store) -> Self {
+    pub(crate) fn new(
+        replica: &Arc<Replica>,
+        settings: &Publish,
+        store: Store,
+        key: Option<Vault>,
+    ) -> Self {
         let district = full_region_code(&settings.district);
-        Self { replica: Arc::clone(replica), settings: settings.clone(), district, store }
+        Self { replica: Arc::clone(replica), settings: settings.clone(), district, store, key }
     }
 
     /// Runs for as long as the node does, and works whenever it leads.
@@ -56,16 +66,25 @@ impl Publisher {
                 continue;
             }
             let removals = self.replica.warehouse().removals();
-            let is_requested = self.update(|status| std::mem::take(&mut status.is_requested));
+            let known = self.replica.machine().read().city().publishing.clone();
+            self.update(|_| ());
             let is_due =
                 last.as_ref().is_none_or(|it| it.next <= Instant::now() || it.removals != removals);
-            if is_due || is_requested {
+            if is_due || known.requested > known.attempted {
                 let begun = Instant::now();
                 let outcome = self.publish(&mut replaced).await;
                 let next =
                     if outcome.is_ok() { begun + every } else { Instant::now() + every.min(RETRY) };
                 last = Some(Attempt { next, removals });
-                self.report(outcome);
+                let (attempted, outcome) = (known.requested, outcome.map_err(|it| it.to_string()));
+                self.report(&outcome);
+                // Without this entry a request is served again, by whoever leads then.
+                if propose(&self.replica, CityStep::RecordPublication { attempted, outcome })
+                    .await
+                    .is_err()
+                {
+                    tokio::time::sleep(POLL * 10).await;
+                }
             }
             if replaced.is_due(keep) {
                 replaced = self.delete(replaced, keep).await.unwrap_or_else(|error| {
@@ -87,14 +106,14 @@ impl Publisher {
     }
 
     /// Keeps the outcome for the doctor, and logs the first of consecutive failures.
-    fn report(&self, outcome: Result<Manifest>) {
+    fn report(&self, outcome: &Result<Publication, String>) {
         self.update(|status| match outcome {
-            Ok(manifest) => {
-                status.published = Some((manifest.log_index, manifest.published_us));
+            Ok(publication) => {
+                status.published = Some((publication.log_index, publication.published_us));
                 status.error = None;
             }
             Err(error) => {
-                if status.error.replace(error.to_string()).is_none() {
+                if status.error.replace(error.clone()).is_none() {
                     tracing::error!(%error, "publishing to the city is failing; see hearth doctor");
                 }
             }
@@ -110,7 +129,7 @@ impl Publisher {
         Err(Error::Refused("this node no longer leads".to_owned()))
     }
 
-    async fn publish(&self, replaced: &mut Replaced) -> Result<Manifest> {
+    async fn publish(&self, replaced: &mut Replaced) -> Result<Publication> {
         let published_us = self.replica.raft().now_us();
         let index = self.confirm_leadership().await?;
         if self.replica.recorded(index, RECORDED_WITHIN).await.is_none() {
@@ -122,8 +141,16 @@ impl Publisher {
         let (store, path) = (self.store.clone(), Manifest::path(&self.district, MANIFEST));
         let content = manifest.to_bytes();
         in_background(move || Ok(store.put(&path, content)?)).await?;
+        let new = manifest.files().filter(|file| !stored.contains(&file.name));
+        let (new_files, new_bytes) = new.fold((0, 0), |sum, file| (sum.0 + 1, sum.1 + file.bytes));
         replaced.update(stored, Some(&manifest));
-        Ok(manifest)
+        tracing::info!(
+            index = manifest.log_index,
+            new_files,
+            new_bytes,
+            "the district is published"
+        );
+        Ok(Publication { log_index: manifest.log_index, published_us, new_files, new_bytes })
     }
 
     async fn delete(&self, mut replaced: Replaced, keep: Duration) -> Result<Replaced> {
@@ -171,37 +198,35 @@ impl Publisher {
             every_seconds: self.settings.every_seconds,
             class: self.settings.class,
             time_zone: zone.name(),
+            key_id: self.key.as_ref().map(hashes::key_id),
             ..Manifest::default()
         };
         let first_day = zone.day(published_us) + 1 - i64::from(self.settings.readings_days);
-        let export = Export {
-            previous: &previous,
-            file_rows: self.settings.file_rows,
-            readings_since_us: zone.day_start_us(first_day),
-            folder: &folder,
-            replacements: &[],
-        };
-        let mut upload = || -> Result<(usize, u64)> {
+        let mut upload = || -> Result<()> {
+            let key = self.key.as_ref().filter(|_| self.settings.class == schema::Class::Sensitive);
+            let payments =
+                key.map(|key| hashes::payments(&self.replica, key, &folder)).transpose()?;
+            let export = Export {
+                previous: &previous,
+                file_rows: self.settings.file_rows,
+                readings_since_us: zone.day_start_us(first_day),
+                folder: &folder,
+                replacements: payments.as_slice(),
+            };
             export.run(warehouse, &mut manifest)?;
             // A file of the same name has the same content.
-            let new: Vec<_> =
-                manifest.files().filter(|file| !stored.contains(&file.name)).collect();
-            for file in &new {
+            for file in manifest.files().filter(|file| !stored.contains(&file.name)) {
                 let content = std::fs::read(folder.join(&file.name))?;
                 self.store.put(&Manifest::file_path(&self.district, &file.name), content)?;
             }
-            Ok((new.len(), new.iter().map(|file| file.bytes).sum()))
+            Ok(())
         };
         let uploaded = upload();
         drop(std::fs::remove_dir_all(&folder));
-        let (files, bytes) = uploaded?;
+        uploaded?;
         self.store.remove_old_drafts();
-        tracing::info!(
-            index = manifest.log_index,
-            files,
-            bytes,
-            "the district's new files are uploaded"
-        );
+        let transfers = self.replica.machine().read().city().transfers.clone();
+        manifest.handovers = transfers.checksums(manifest.log_index);
         Ok((manifest, stored))
     }
 }

@@ -7,6 +7,7 @@ use crate::login::{Bearer, Login};
 use proto::FINAL;
 use proto::hearth::access_client::AccessClient;
 use proto::hearth::alerts_client::AlertsClient;
+use proto::hearth::city_client::CityClient;
 use proto::hearth::cluster_client::ClusterClient;
 use proto::hearth::events_client::EventsClient;
 use proto::hearth::feeds_client::FeedsClient;
@@ -325,6 +326,10 @@ pub fn access_client(channel: impl IntoChannel) -> AccessClient<Channel> {
 
 pub fn alerts_client(channel: impl IntoChannel) -> AlertsClient<Channel> {
     AlertsClient::new(channel.into_channel()).max_decoding_message_size(ANSWER_BYTES_MAX)
+}
+
+pub fn city_client(channel: impl IntoChannel) -> CityClient<Channel> {
+    CityClient::new(channel.into_channel()).max_decoding_message_size(ANSWER_BYTES_MAX)
 }
 
 pub fn cluster_client(channel: impl IntoChannel) -> ClusterClient<Channel> {

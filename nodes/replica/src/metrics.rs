@@ -27,8 +27,6 @@ pub struct PublishStatus {
     pub published: Option<(u64, i64)>,
     /// Why the last attempt failed.
     pub error: Option<String>,
-    /// Set it to have the next one begin at once.
-    pub is_requested: bool,
 }
 
 /// How the scheduled backups stand. Times are microseconds since 1970.

@@ -211,6 +211,7 @@ impl Replica {
             | Command::StepPack(_)
             | Command::StepDesk(_)
             | Command::StepRetention { .. }
+            | Command::StepCity { .. }
             | Command::SealMonth(_)
             | Command::TellRows { .. }
             | Command::StepImport(_)

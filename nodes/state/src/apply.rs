@@ -37,6 +37,7 @@ pub struct State {
     pub(crate) saved: Shelf,
     pub(crate) desk: crate::Desk,
     pub(crate) retention: crate::Retention,
+    pub(crate) city: crate::city::City,
     pub(crate) seals: Seals,
     pub(crate) checks: Checks,
     pub(crate) once: Once,
@@ -72,6 +73,7 @@ impl State {
             saved: Shelf::default(),
             desk: crate::Desk::default(),
             retention: crate::Retention::default(),
+            city: crate::city::City::default(),
             seals: Seals::default(),
             checks: Checks::default(),
             once: Once::default(),
@@ -320,6 +322,7 @@ impl State {
             Command::StepRetention { step, by } => {
                 crate::retention::apply(self, at, *step, &by).into()
             }
+            Command::StepCity { step, by } => crate::city::apply(self, at, *step, &by).into(),
             Command::SealMonth(seal) => privacy::seal_month(self, at, &seal).into(),
             Command::Restrict { key, lift, actor, reason } => {
                 self.subsidies.entitlements.look_at(&key, &self.registers.rows);

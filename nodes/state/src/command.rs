@@ -244,6 +244,11 @@ pub enum Command {
         step: Box<crate::RetentionStep>,
         by: Box<Seen>,
     },
+    /// A district's publications, handovers and answers to offers. `by` begins its entry of the audit log.
+    StepCity {
+        step: Box<crate::city::CityStep>,
+        by: Box<Seen>,
+    },
 }
 
 /// What a command answers.

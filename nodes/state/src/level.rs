@@ -23,7 +23,7 @@ pub struct Level(pub u32);
 /// How many commands of their list may be written from a level on. One that stands behind all of these is
 /// written by nobody. The agreement itself may stand in the log of any level: it is proposed once all nodes
 /// know it.
-const COMMANDS: [(Level, u32); 14] = [
+const COMMANDS: [(Level, u32); 15] = [
     (Level(0), 35),
     (Level::FEED_READINGS, 36),
     (Level::SUBSIDIES, 43),
@@ -38,6 +38,7 @@ const COMMANDS: [(Level, u32); 14] = [
     (Level::METRICS, 65),
     (Level::DESK, 66),
     (Level::RETENTION, 67),
+    (Level::CITY, 68),
 ];
 
 /// The positions of the commands whose content decides their level.
@@ -105,8 +106,10 @@ impl Level {
     pub const DESK: Self = Self(14);
     /// Data has retention periods and legal holds.
     pub const RETENTION: Self = Self(15);
+    /// A district hands residents over, and answers its city's offers.
+    pub const CITY: Self = Self(16);
     /// What this program understands.
-    pub const NEWEST: Self = Self(15);
+    pub const NEWEST: Self = Self(16);
 
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {

@@ -17,6 +17,7 @@ mod admission;
 mod apply;
 mod chain;
 mod checks;
+pub mod city;
 mod command;
 mod dedup;
 mod derived_rows;

@@ -79,6 +79,7 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     state.once.erase(key, &places);
     state.desk.handovers.erase(key);
     state.desk.evacuations.erase(key);
+    state.city.transfers.erase(key);
     let slot = |kind, key: &String| state.features.find(kind, key).map(|slot| slot as u32);
     let slots: Vec<u32> = devices.iter().filter_map(|it| slot(EntityKind::Device, it)).collect();
     for dwelling in &dwellings {
@@ -100,6 +101,9 @@ pub(crate) fn forget_documents(state: &mut State, keys: &[String]) {
     let duplicates = keys.iter().flat_map(|key| state.registers.imports.duplicates_of(key));
     let all: BTreeSet<String> = duplicates.chain(keys.iter().cloned()).collect();
     state.subsidies.claims.dossiers.erase(|it| all.contains(it));
+    for key in &all {
+        state.city.transfers.erase(key);
+    }
 }
 
 /// Dates an erasure and adds the previous one, which a node that was down may have missed.

@@ -129,6 +129,7 @@ tables! {
     History time_zone [2] { log_index Int, since Time, name Text, utc_offset_min Int, ts Time }
     Current region_path [1] { code12 Text, current Text, street Text, district Text, scopes Texts }
     History payout_payee [5] { resident_key Text, policy_id Text, log_index Int, state Text, payee_key Text, actor Text, reason Text, ts Time }
+    Current double_payment [3] { resident_key Text, policy_id Text, period Text, amount_fen Int, finding Text, other_district Text, person_hash Text }
 }
 
 /// The columns that say who somebody is, by their tables. Of whoever is forgotten they are empty, in each row whose

@@ -106,6 +106,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("served_score", Link::Entity, Fate::Erase),
     ("entitlement", OWN, Fate::Erase),
     ("restriction", OWN, Fate::Erase),
+    ("double_payment", OWN, Fate::Erase),
     ("alert", OWN, Fate::Erase),
     ("alert_history", Link::Case, Fate::Erase),
     ("notice", Link::Case, Fate::Erase),

@@ -12,6 +12,7 @@
 
 mod access;
 mod cases;
+mod city;
 mod cluster;
 mod cockpit;
 mod compression;

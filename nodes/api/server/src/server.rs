@@ -8,6 +8,7 @@ mod turns;
 
 use crate::access::service::AccessService;
 use crate::cases::alerts::AlertsService;
+use crate::city::CityService;
 use crate::cluster::service::ClusterService;
 use crate::compression::compressed;
 use crate::doors::Doors;
@@ -36,6 +37,7 @@ use proto::feast::serving::serving_service_server::ServingServiceServer;
 use proto::feast_server::grpc_feature_server_server::GrpcFeatureServerServer;
 use proto::hearth::access_server::AccessServer;
 use proto::hearth::alerts_server::AlertsServer;
+use proto::hearth::city_server::CityServer;
 use proto::hearth::cluster_server::ClusterServer;
 use proto::hearth::feeds_server::FeedsServer;
 use proto::hearth::field_work_server::FieldWorkServer;
@@ -194,6 +196,7 @@ async fn services(
         ))
         .add_service(compressed!(AccessServer::new(AccessService::new(shared()))))
         .add_service(compressed!(AlertsServer::new(AlertsService::new(shared()))))
+        .add_service(compressed!(CityServer::new(CityService(shared()))))
         .add_service(compressed!(ClusterServer::new(ClusterService::new(shared()))))
         .add_service(compressed!(FieldWorkServer::new(FieldWorkService(shared()))))
         .add_service(compressed!(ModelsServer::new(ModelsService::new(asked()))))

@@ -14,6 +14,8 @@ pub struct Config {
     pub outbox: OutboxSettings,
     /// In the order of `outbox.reports`.
     pub report_buckets: Vec<Option<Arc<dyn warehouse::Bucket>>>,
+    pub city: config::City,
+    pub city_store: Option<s3::Store>,
     pub mqtt: Vec<Mqtt>,
     pub sources: sources::Sources,
     pub change_log: ChangeLog,

@@ -43,7 +43,7 @@ pub(super) async fn call<R: Clone, T, F: Future<Output = Result<Response<T>, Sta
     Ok(client.call(|channel| method(reports_client(channel), request.clone())).await?.into_inner())
 }
 
-pub(super) fn warn(warnings: &[String]) {
+pub(crate) fn warn(warnings: &[String]) {
     for warning in warnings {
         eprintln!("warning: {}", Format::Table.cell(warning));
     }

@@ -1,6 +1,6 @@
 //! SQL, reports and the data lake.
 
-mod catalogue;
+pub(crate) mod catalogue;
 pub(crate) mod lake;
 mod lake_ask;
 pub(crate) mod pack;

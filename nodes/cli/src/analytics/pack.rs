@@ -73,7 +73,7 @@ pub(crate) async fn run(command: PackCommand, remote: &Remote) -> anyhow::Result
     Ok(())
 }
 
-fn read(given: &Path) -> anyhow::Result<InstallPackRequest> {
+pub(crate) fn read(given: &Path) -> anyhow::Result<InstallPackRequest> {
     let path = given.canonicalize().with_context(|| given.display().to_string())?;
     let name = if path.is_dir() { path.file_name() } else { path.file_stem() };
     let name = name.unwrap_or_default().to_string_lossy().into_owned();

@@ -211,7 +211,7 @@ impl Rows {
 
     /// All rows with a text in a column. Unless that begins the key the table is scanned, since timelines
     /// leave out rows without a time.
-    pub(crate) fn having(&self, table: &Table, column: &str, text: &str) -> Vec<Vec<Cell>> {
+    pub fn having(&self, table: &Table, column: &str, text: &str) -> Vec<Vec<Cell>> {
         match (self.shelf(table.name), table.position(column)) {
             (_, Some(0)) if table.key == 1 => {
                 self.get(table.name, text.as_bytes()).into_iter().collect()

@@ -6,7 +6,7 @@ mod pages;
 mod schedule;
 mod shelf;
 
-pub use packs::{Pack, PackStep, Packs};
+pub use packs::{Pack, PackStep, Packs, check_pack};
 pub use pages::{Page, Pages};
 pub use schedule::Schedule;
 pub use shelf::{By, Kind, Push, Saved, SavedStep, Shelf, TEXT_BYTES_MAX, check_name};

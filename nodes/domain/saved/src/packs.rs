@@ -52,7 +52,7 @@ impl Packs {
             )));
         }
         if let Some(files) = files {
-            check(&name, &files)?;
+            check_pack(&name, &files)?;
             if before.is_some_and(|pack| pack.files == files && pack.owner == by.name) {
                 return Ok(());
             }
@@ -70,7 +70,7 @@ impl Packs {
     }
 }
 
-fn check(name: &str, files: &BTreeMap<String, String>) -> Result<(), Refusal> {
+pub fn check_pack(name: &str, files: &BTreeMap<String, String>) -> Result<(), Refusal> {
     let is_allowed = |sign: char| sign.is_alphanumeric() || "-_".contains(sign);
     if !(1..=64).contains(&name.chars().count()) || !name.chars().all(is_allowed) {
         return Err(Refusal::Invalid(

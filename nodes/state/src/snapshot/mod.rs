@@ -5,6 +5,7 @@
 //! has to be updated. Version 9 is what the program of commit a796ad9 writes and reads: it is written while
 //! the nodes have not agreed on more ([`State::level`]), and read for ever.
 
+mod restore;
 mod section;
 
 use super::dedup::Order;
@@ -88,6 +89,7 @@ pub struct FrozenState {
     saved: Shelf,
     desk: crate::Desk,
     retention: crate::Retention,
+    city: crate::city::City,
     seals: Seals,
 }
 
@@ -223,18 +225,11 @@ impl FrozenState {
         if *level >= Level::RETENTION {
             put("retention", &|to| encode(&self.retention, to))?;
         }
+        if *level >= Level::CITY {
+            put("city", &|to| encode(&(&self.city, &self.subsidies.1.arrivals), to))?;
+        }
         Ok(())
     }
-}
-
-/// Derives the hierarchy of regions, which rules and access need.
-fn with_regions(mut content: Content) -> Content {
-    if content.level >= Level::IMPORTS {
-        let today = content.underway.settings.zone().day(content.parts.clock_us);
-        content.parts.rows.resume_upkeep(today as i32);
-        content.access.regions.clone_from(content.parts.rows.regions());
-    }
-    content
 }
 
 /// Everything that a snapshot says.
@@ -256,6 +251,7 @@ struct Content {
     saved: Shelf,
     desk: crate::Desk,
     retention: crate::Retention,
+    city: crate::city::City,
     seals: Seals,
 }
 
@@ -325,6 +321,7 @@ impl Content {
             ("packs", 1) => self.saved.packs = decode(bytes, name)?,
             ("desk", 1) => self.desk = decode(bytes, name)?,
             ("retention", 1) => self.retention = decode(bytes, name)?,
+            ("city", 1) => (self.city, self.claims.arrivals) = decode(bytes, name)?,
             ("lake", 1) => self.seals = decode(bytes, name)?,
             ("ledger", 1) => parts.ledger = decode(bytes, name)?,
             ("checks", 1) => parts.checks = decode(bytes, name)?,
@@ -404,6 +401,7 @@ impl State {
             saved: self.saved.clone(),
             desk: self.desk.clone(),
             retention: self.retention.clone(),
+            city: self.city.clone(),
             sources: registers.sources.clone(),
             seals: self.seals.clone(),
         }
@@ -414,25 +412,6 @@ impl State {
         let mut bytes = Vec::new();
         self.freeze().write(&mut bytes)?;
         Ok(bytes)
-    }
-
-    /// A snapshot of this program, or of any since commit a796ad9.
-    pub fn from_reader(from: &mut dyn Read) -> Result<Self> {
-        let mut version = [0];
-        from.read_exact(&mut version).map_err(|_| damaged("it is empty"))?;
-        let content = match version {
-            [WHOLE] => Content::whole(from)?,
-            [SECTIONS] => Content::sections(from)?,
-            [newer] if newer > SECTIONS => {
-                return Err(damaged(format!(
-                    "version {newer} is of a newer program, this one reads up to {SECTIONS}: update this node"
-                )));
-            }
-            [older] => return Err(damaged(format!("version {older} was never released"))),
-        };
-        let mut state = Self::of_content(with_regions(content));
-        crate::subsidies::share_zone(&mut state);
-        Ok(state)
     }
 
     fn of_content(content: Content) -> Self {
@@ -487,6 +466,7 @@ impl State {
             saved: content.saved,
             desk: content.desk,
             retention: content.retention,
+            city: content.city,
             seals: content.seals,
             dedup: parts.dedup,
             checks: parts.checks,

@@ -183,6 +183,9 @@ impl City {
         if let Some(clauses) = snapshot.shared_rows(&relation.name) {
             rows = format!("SELECT * FROM ({rows}) {clauses}");
         }
+        if relation.name == super::PAID_TWICE {
+            rows = snapshot.paid_twice(&rows);
+        }
         Ok(format!("VIEW {} AS {rows}", identifier(&relation.name)))
     }
 }

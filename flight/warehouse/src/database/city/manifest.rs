@@ -31,6 +31,12 @@ pub struct Manifest {
     pub readings_since_us: Option<i64>,
     /// For each kind of data, the time before which retention has deleted it.
     pub deleted_before_us: BTreeMap<String, i64>,
+    /// Tells whether two districts hash citizen numbers with the same key; `None` without a key.
+    #[serde(default)]
+    pub key_id: Option<String>,
+    /// For each other district, a checksum of the handovers with it that these files show as completed.
+    #[serde(default)]
+    pub handovers: BTreeMap<String, u64>,
     pub tables: BTreeMap<String, PublishedTable>,
 }
 

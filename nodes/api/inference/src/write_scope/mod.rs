@@ -141,6 +141,7 @@ impl<'a> Scope<'a> {
             | Command::Restrict { .. }
             | Command::Erase(_)
             | Command::StepRetention { .. }
+            | Command::StepCity { .. }
             | Command::StepVault(_)
             | Command::RewriteLake { .. }
             | Command::SealMonth(_)

@@ -15,7 +15,7 @@ use schema::Zone;
 use state::State;
 use tonic::Status;
 
-pub(crate) fn myself(state: &State, caller: &Caller) -> Myself {
+pub(crate) fn myself(state: &State, caller: &Caller, is_city: bool) -> Myself {
     let (access, zone) = (state.access(), state.zone());
     let kind = match caller.kind {
         CallerKind::Node => "node",
@@ -24,6 +24,7 @@ pub(crate) fn myself(state: &State, caller: &Caller) -> Myself {
         CallerKind::Anybody | CallerKind::Program => "anybody",
     };
     Myself {
+        is_city,
         name: caller.name.clone(),
         kind: kind.to_owned(),
         purpose: caller.purpose.clone(),

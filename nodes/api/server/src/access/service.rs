@@ -141,7 +141,9 @@ impl Access for AccessService {
     }
 
     async fn get_myself(&self, _: Request<GetMyselfRequest>) -> Answer<Myself> {
-        Ok(Response::new(message::myself(&self.doors.replica.machine().read(), &current())))
+        let replica = &self.doors.replica;
+        let is_city = replica.warehouse().city().is_some();
+        Ok(Response::new(message::myself(&replica.machine().read(), &current(), is_city)))
     }
 
     async fn list_accounts(

@@ -78,7 +78,7 @@ fn vault_entries(replica: &Replica, key: &str) -> Result<Vec<String>, Status> {
     entries.map(|entry| Ok(serde_json::json!(entry.map_err(from_vault)?).to_string())).collect()
 }
 
-pub(super) fn in_state(state: &State, key: &str) -> [Kept; 3] {
+pub(super) fn in_state(state: &State, key: &str) -> [Kept; 4] {
     let desk = state.desk();
     let marks = desk.evacuations.iter().filter(|(_, it)| it.names(key)).map(|(id, it)| {
         let mark = it.mark_of(key);
@@ -88,7 +88,10 @@ pub(super) fn in_state(state: &State, key: &str) -> [Kept; 3] {
     let notes = notes.map(|it| {
         serde_json::json!({ "from": it.from, "at_us": it.at_us, "note": it.note }).to_string()
     });
+    let transfers = state.city().transfers.all.values().filter(|it| it.resident == key);
+    let transfers = transfers.map(|it| serde_json::json!(it).to_string());
     [
+        ("district_handover", "blanked", transfers.collect()),
         ("claim_document", "erased", documents(state, key)),
         ("evacuation_roll", "erased", marks.collect()),
         ("handover", "blanked", notes.collect()),

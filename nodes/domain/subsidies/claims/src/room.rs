@@ -36,6 +36,9 @@ pub struct Claims {
     pub bases: Bases,
     #[serde(skip)]
     pub dossiers: crate::Dossiers,
+    /// When each resident was handed over from another district. It is stored with the handovers.
+    #[serde(skip)]
+    pub arrivals: imbl::OrdMap<String, Vec<i64>>,
 }
 
 impl Claims {

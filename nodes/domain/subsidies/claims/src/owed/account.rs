@@ -5,7 +5,7 @@ use super::rivals::{self, View};
 use super::{Context, Ground, MonthDue, Payment, REVIEWED_MONTHS};
 use crate::assessor::{Assessment, Beside, Question, Verdict};
 use crate::claim::{Claim, Effect, Rhythm};
-use policies::{FactsAt, Life, Month, OwnGrant, Policy, Subject};
+use policies::{Date, FactsAt, Life, Month, OwnGrant, Policy, Subject};
 use std::cell::RefCell;
 use std::sync::Arc;
 
@@ -134,7 +134,18 @@ impl<'a> Account<'a> {
             return Beneficiary { household, person: Some(person) };
         }
         let household = household.and_then(|_| facts.household_of(applicant, when));
-        Beneficiary { household, person: (!facts.is_absent(applicant, when)).then_some(applicant) }
+        let is_absent = facts.is_absent(applicant, when)
+            || self.arrivals(applicant).any(|(arrived, first)| (arrived..first).contains(&month));
+        Beneficiary { household, person: (!is_absent).then_some(applicant) }
+    }
+
+    /// For each handover from another district: its month, and the first month that the other no longer pays.
+    pub(super) fn arrivals(&self, resident: &str) -> impl Iterator<Item = (Month, Month)> {
+        let claims = self.context.claims;
+        let is_monthly = self.household.is_none() && self.claim.rhythm != Rhythm::Once;
+        let times = claims.arrivals.get(resident).filter(|_| is_monthly).into_iter().flatten();
+        let months = times.map(move |at_us| Date::at(*at_us, &claims.zone).month());
+        months.map(move |month| (month, self.policy.life.last_month(month).plus(1)))
     }
 
     fn question<'q>(&'q self, resident: &'q str, month: Month, own: OwnGrant) -> Question<'q> {

@@ -112,6 +112,7 @@ fn opening(
             "a grant begins between {earliest} and {latest}, not in {from}"
         )));
     }
+    let allowed = account.arrivals(&claim.resident).map(|it| it.1).fold(allowed, Month::max);
     let mut first = from.unwrap_or(allowed);
     for other in related(context, &claim.policy, &claim.resident) {
         let applicant = (other.household != account.household).then_some(claim.resident.as_str());

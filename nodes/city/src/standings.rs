@@ -1,0 +1,33 @@
+//! A district's leader tells the city where it stands with the city's offers.
+
+use crate::district::blocking;
+use replica::Replica;
+use s3::Store;
+use state::city::STANDINGS;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use warehouse::city::Manifest;
+
+/// The file is written again this often, in case the bucket has lost it.
+const REFRESH: Duration = Duration::from_hours(1);
+
+pub(crate) async fn run(replica: Arc<Replica>, store: Store, district: String, poll: Duration) {
+    let (mut written, mut since) = (Vec::new(), Instant::now());
+    loop {
+        tokio::time::sleep(poll).await;
+        if !replica.raft().is_leader() || since.elapsed() > REFRESH {
+            (written, since) = (Vec::new(), Instant::now());
+            continue;
+        }
+        let standings = replica.machine().read().offer_standings();
+        if standings == written {
+            continue;
+        }
+        let content = serde_json::to_vec(&standings).unwrap_or_default();
+        let (store, path) = (store.clone(), Manifest::path(&district, STANDINGS));
+        // The publisher reports a bucket that fails.
+        if blocking(move || Ok(store.put(&path, content)?)).await.is_ok() {
+            written = standings;
+        }
+    }
+}
