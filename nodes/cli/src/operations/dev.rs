@@ -35,7 +35,7 @@ const SUPERVISE_EVERY: Duration = Duration::from_millis(500);
 /// How long a node may take to stop before it is killed.
 const STOP_WITHIN: Duration = Duration::from_secs(15);
 
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub(crate) struct DevArgs {
     /// How many nodes, 1 to 9
     #[arg(long, default_value_t = 3)]
@@ -61,9 +61,16 @@ pub(crate) struct DevArgs {
     /// The file with the key that signs notifications
     #[arg(long)]
     pub(crate) webhook_secret: Option<PathBuf>,
+    #[arg(skip)]
+    pub(crate) city: Box<config::City>,
 }
 
 impl DevArgs {
+    /// A cluster with no flag set.
+    pub(crate) fn local(nodes: u16, dir: PathBuf, base_port: u16) -> Self {
+        Self { nodes, dir, base_port, ..Self::default() }
+    }
+
     fn outbox(&self) -> anyhow::Result<OutboxSettings> {
         let secret_file = self.webhook_secret.as_ref().map(std::path::absolute).transpose()?;
         Ok(OutboxSettings {
@@ -141,7 +148,8 @@ impl DevCluster {
             .map(|id| member(args.base_port, id))
             .collect::<anyhow::Result<Vec<_>>>()?;
         for member in &members {
-            check_free(member)?;
+            let addresses = [&member.grpc, &member.flight, &member.raft, &member.http];
+            addresses.into_iter().try_for_each(|address| check_free(address))?;
         }
         let program = std::env::current_exe()?;
         let keys = args.secure.then(|| DevKeys::of(&dir)).transpose()?;
@@ -149,7 +157,7 @@ impl DevCluster {
         let mut cluster =
             Self { nodes: Vec::new(), login: login.unwrap_or_default(), signed_in: None };
         for member in &members {
-            let config = write_config(&dir, member, &members, args.outbox()?, keys.as_ref())?;
+            let config = write_config(&dir, member, &members, args, keys.as_ref())?;
             let child = spawn(&program, &config, false)?;
             cluster.nodes.push(DevNode { config, member: member.clone(), child });
         }
@@ -292,14 +300,12 @@ fn member(base_port: u16, id: u16) -> anyhow::Result<Member> {
     })
 }
 
-fn check_free(member: &Member) -> anyhow::Result<()> {
-    for address in [&member.grpc, &member.flight, &member.raft, &member.http] {
-        if let Err(error) = TcpListener::bind(address) {
-            let said = format!(
-                "{address} cannot be listened on ({error}): stop what runs there or choose another --base-port"
-            );
-            return Err(Failure::refused(said).into());
-        }
+pub(crate) fn check_free(address: &str) -> anyhow::Result<()> {
+    if let Err(error) = TcpListener::bind(address) {
+        let said = format!(
+            "{address} cannot be listened on ({error}): stop what runs there or choose another --base-port"
+        );
+        return Err(Failure::refused(said).into());
     }
     Ok(())
 }
@@ -308,7 +314,7 @@ fn write_config(
     dir: &Path,
     member: &Member,
     members: &[Member],
-    outbox: OutboxSettings,
+    args: &DevArgs,
     keys: Option<&DevKeys>,
 ) -> anyhow::Result<PathBuf> {
     let home = dir.join(format!("node{}", member.id));
@@ -344,9 +350,10 @@ fn write_config(
         watch: Watch::default(),
         // Nobody has a name here, so nobody can be asked for a second one.
         models: Models { four_eyes: false, ..Models::default() },
-        outbox,
+        outbox: args.outbox()?,
         lake: config::Lake::default(),
         backup: config::Backup::default(),
+        city: (*args.city).clone(),
         mqtt: Vec::new(),
         sources: config::Sources::default(),
         telemetry: config::Telemetry::default(),

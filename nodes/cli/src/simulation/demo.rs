@@ -4,7 +4,7 @@ use schema::sql::literal;
 
 use super::demo_wrist::Recording;
 use super::simulate::{load_district, wait_recorded, write_district};
-use super::{demo_scores, demo_subsidy};
+use super::{demo_city, demo_scores, demo_subsidy};
 use crate::analytics::report;
 use crate::analytics::sql::{self, connect, failure};
 use crate::args::Remote;
@@ -37,16 +37,22 @@ const ALERT_WITHIN: Duration = Duration::from_secs(10);
 pub(crate) struct DemoArgs {
     /// Ends with status 0 after the tour
     #[arg(long)]
-    once: bool,
+    pub(super) once: bool,
+    /// Starts three districts and their city instead, with TLS and sign-in. It takes 32 ports
+    #[arg(long)]
+    city: bool,
+    /// The folder with `ballista-scheduler` and `ballista-executor`; without them the city has only DuckDB
+    #[arg(long, value_name = "DIR", requires = "city", default_value = ".native/ballista/bin")]
+    pub(super) ballista: PathBuf,
     /// Where the cluster and the district are kept; made anew
     #[arg(long, default_value = ".data/demo")]
-    dir: PathBuf,
+    pub(super) dir: PathBuf,
     /// The first node's gRPC port
     #[arg(long, default_value_t = 7400)]
-    base_port: u16,
+    pub(super) base_port: u16,
     /// The random seed
     #[arg(long, default_value_t = 1)]
-    seed: u64,
+    pub(super) seed: u64,
     /// The folder with umafall/wrist.csv.gz; without that file a golden window of the model is streamed
     #[arg(long, env = "HEARTH_DATA", default_value = "../shared/data")]
     data: PathBuf,
@@ -64,17 +70,11 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     if args.dir.exists() {
         std::fs::remove_dir_all(&args.dir)?;
     }
+    if args.city {
+        return Box::pin(demo_city::run(&args)).await;
+    }
     step("three nodes on loopback");
-    let dev = DevArgs {
-        nodes: 3,
-        dir: args.dir.join("cluster"),
-        base_port: args.base_port,
-        supervise: false,
-        secure: false,
-        bare: false,
-        webhook: None,
-        webhook_secret: None,
-    };
+    let dev = DevArgs::local(3, args.dir.join("cluster"), args.base_port);
     let cluster = DevCluster::start(&dev).await?;
     for member in cluster.members() {
         println!(

@@ -1,6 +1,8 @@
 //! The simulated district and the demo.
 
+mod ballista;
 pub(crate) mod demo;
+mod demo_city;
 mod demo_scores;
 mod demo_subsidy;
 mod demo_wrist;
