@@ -170,7 +170,7 @@ test-install: native $(VENV)/.ready ## The main job by the Debian package and by
 
 test-ballista: program venv ## The lake's analyses and a city's reports on a scheduler and two executors of Ballista, which is compiled once
 	@deploy/ballista/build
-	@HEARTH_BALLISTA=all $(PYTEST) $(END_TO_END)/test_lake_engines.py $(END_TO_END)/test_city_engine.py
+	@HEARTH_BALLISTA=all $(PYTEST) $(END_TO_END)/test_lake_engines.py $(END_TO_END)/test_city_engine.py $(END_TO_END)/test_city_demo.py
 
 test-superset: program $(VENV)/.ready $(SUPERSET)/.ready ## Superset from PyPI browses the tables and draws a chart
 	@$(SUPERSET)/bin/python -m pip install --quiet --no-deps --editable models/python
