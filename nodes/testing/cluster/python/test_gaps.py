@@ -65,6 +65,9 @@ def test_a_gap_goes_where_the_library_sends_it(client, make):
     model, made = make()
     load(client, f"gaps_{make.__name__}", made)
     np.testing.assert_allclose(score(client, f"gaps_{make.__name__}", HOLES), model.predict_proba(HOLES)[:, 1], atol=1e-5)
+    rows = HOLES[:70]
+    alone = [score(client, f"gaps_{make.__name__}", row[None])[0] for row in rows]
+    assert score(client, f"gaps_{make.__name__}", rows).tolist() == alone
 
 
 @pytest.mark.parametrize("make", [forest, boosting], ids=lambda make: make.__name__)

@@ -206,3 +206,15 @@ def test_outcomes_from_a_file_count_once(secure, tmp_path):
         until(lambda: secure.sql(count) == [{"n": 600, "fell": 300}], "the warehouse has them", 20)
         served(secure, "frail", keys[0], "--version", 2)
     assert secure.sql("SELECT sum(outcomes) AS n FROM model_calibration WHERE model = 'frail'") == [{"n": 600}]
+
+
+def test_a_canary_answers_for_its_own_rows_of_a_table(secure):
+    query = "SELECT dwelling_id, version, score FROM predict('home', (FROM dwelling ORDER BY 1 LIMIT 300))"
+    secure.done("model", "canary", "home", 2, "--share", 50)
+    try:
+        split = {row["dwelling_id"]: (row["version"], row["score"]) for row in secure.sql(query)}
+        assert {version for version, _ in split.values()} == {"1", "2"}
+        for key in sorted(split)[::40]:
+            assert split[key][1] == served(secure, "home", key)
+    finally:
+        secure.done("model", "canary", "home", 2, "--share", 0)
