@@ -34,15 +34,26 @@ export async function loadSession(): Promise<void> {
   if (session.purposes.length > 1) await choosePurpose(kept?.name ?? me.purpose);
 }
 
+/** A city has no residents, alarms or payments of its own, so the screens of these rights would be empty there. */
+const DISTRICT_RIGHTS = [
+  ...["see_people", "see_cases", "work_on_cases", "set_duty", "send_rows", "run_feeds"],
+  ...["take_claims", "decide_subsidies", "pay", "set_policies"],
+];
+
+/** Whether a right has a use in this cluster. */
+export const appliesHere = (right: string): boolean => !session.me.is_city || !DISTRICT_RIGHTS.includes(right);
+
+const hasAny = (held: string[], rights: string[]): boolean => held.some((right) => rights.includes(right) && appliesHere(right));
+
 /** Whether the chosen purpose has any of these rights. This only decides what is offered: the node checks every call. */
 export function can(...rights: string[]): boolean {
-  return session.me.rights.some((right) => rights.includes(right));
+  return hasAny(session.me.rights, rights);
 }
 
 /** A purpose of the account that has any of these rights. */
 export function purposeFor(...rights: string[]): string | undefined {
   if (can(...rights)) return session.me.purpose;
-  return session.purposes.find((purpose) => purpose.rights.some((right) => rights.includes(right)))?.name;
+  return session.purposes.find((purpose) => hasAny(purpose.rights, rights))?.name;
 }
 
 /** Changes when another purpose has been chosen. */

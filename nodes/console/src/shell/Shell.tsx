@@ -4,7 +4,7 @@ import { Component, lazy, Suspense, useEffect, useRef, useState, type ReactNode 
 import { Button } from "react-bootstrap";
 import { Link, Redirect, useLocation } from "wouter";
 import { ApiError } from "../api/client";
-import { actor, can, chosenPurpose, purposeFor, session, setActor, signOut } from "../api/session";
+import { actor, appliesHere, can, chosenPurpose, purposeFor, session, setActor, signOut } from "../api/session";
 import { switchLanguage, t } from "../i18n";
 import { useStore } from "../store";
 import { ActionButton, Toast } from "../ui/actions";
@@ -47,6 +47,15 @@ function OpenScreen({ path }: { path: string }): ReactNode {
   const other = screen && purposeFor(...screen.rights);
   if (other) return <TakePurpose name={other} />;
   if (!screen && first) return <Redirect to={first.path} replace />;
+  if (screen && !screen.rights.some(appliesHere)) {
+    return (
+      <Page title={screen.title}>
+        <Empty title={t("此页面在各区的控制台", "This screen is at each district's console")}>
+          {t("市级只有各区发布的数据，请在驾驶舱和报表中查看。", "The city has what the districts publish: see the overview and the reports.")}
+        </Empty>
+      </Page>
+    );
+  }
   const needs = screen?.rights.join(", ");
   return (
     <Page title={screen?.title ?? "hearth"}>

@@ -3,7 +3,7 @@ import { Button } from "react-bootstrap";
 import { Link } from "wouter";
 import { t } from "../i18n";
 import { cellAt, cellText, headingOf, namedRows, type NamedRow, type Rows } from "./figures";
-import { number } from "./format";
+import { dateTime, number } from "./format";
 import { Empty } from "./layout";
 import { explain } from "./refusals";
 import { Table } from "./Table";
@@ -25,8 +25,17 @@ interface Props {
 
 /** Why figures may be missing, stale or rounded. */
 export function FigureNotes({ figures }: { figures: Rows }): ReactNode {
+  const districts = (figures.districts ?? []).map(
+    ({ district, published_us }) => `${district} ${published_us ? dateTime(published_us) : t("缺报", "missing")}`,
+  );
   return (
     <>
+      {districts.length > 0 && (
+        <p className="form-text mt-0 mb-2">
+          {t(`各区发布时间：${districts.join("、")}。`, `Districts as published: ${districts.join(", ")}. `)}
+          {t(`SQL 语法：${figures.dialect}。`, `SQL dialect: ${figures.dialect}.`)}
+        </p>
+      )}
       {figures.warnings?.map((warning) => (
         <p key={warning} className="alert alert-warning py-1 mb-2">
           {explain(warning)}

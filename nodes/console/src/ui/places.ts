@@ -46,12 +46,18 @@ export function placeName({ kind, code, name, region }: Api["Place"]): string {
   return `${placeKindLabel(kind)} ${code !== region && code.startsWith(region) ? code.slice(region.length) : code}`;
 }
 
+/** Whether a region, which is empty at the top, stands for all districts of a city. */
+export const isWholeCity = (region: string): boolean => session.me.is_city && !region && ownRegions().length === 0;
+
+/** Whether a region is this place or lies in it. */
+export const contains = (place: Api["Place"], region: string): boolean => region.startsWith(place.region.replace(/(000)+$/, ""));
+
 /** The parts of a region. Without one, they are the caller's highest places among which there is a choice. */
 export async function listParts(region: string, outlines = false): Promise<Api["ListPlacesResponse"]> {
   if (region) return rpc("People/ListPlaces", { kind: kindOf(region), code: region.padEnd(12, "0"), outlines });
   for (let parts = await rpc("People/ListPlaces", { outlines }); ;) {
     const [only, ...others] = parts.places;
-    if (!only || others.length > 0 || only.kind === "community") return parts;
+    if (!only || others.length > 0 || only.kind === "community" || isWholeCity("")) return parts;
     parts = await listParts(only.code, outlines);
   }
 }

@@ -19,7 +19,7 @@ import { actionLabel, modelLabel, stateLabel } from "./words";
 
 /** The stream names people and homes. The class is known only of an account with one purpose. */
 const seesScores = (): boolean =>
-  can("score") && ["personal", "sensitive"].includes(session.me.class);
+  !session.me.is_city && can("score") && ["personal", "sensitive"].includes(session.me.class);
 
 function History({ of: { history } }: { of: Version }): ReactNode {
   const earlier = (history[0]?.seq ?? 1) - 1;

@@ -7,7 +7,7 @@ import { useStore } from "../../store";
 import { duration, number } from "../../ui/format";
 import { Empty, Panel, Tag } from "../../ui/layout";
 import { Waiting } from "../../ui/Loaded";
-import { hasSeveralRegions, inLanguage, isRegion, placeName } from "../../ui/places";
+import { contains, hasSeveralRegions, inLanguage, isRegion, placeName } from "../../ui/places";
 import { casePath, isOpen, placeText } from "../desk/facts";
 import { kindLabel, severityLabel, severityTone, workLabel } from "../desk/words";
 import { addressText } from "../people/describe";
@@ -15,8 +15,6 @@ import type { View } from "./view";
 
 const SHOWN_MAX = 20;
 const SEVERITIES = ["critical", "major", "minor"];
-
-const contains = (place: Api["Place"], community: string): boolean => community.startsWith(place.region.replace(/(000)+$/, ""));
 
 /** Without the street, for which there is no room. */
 function addressOf(alert: Api["Alert"]): string {

@@ -4,13 +4,14 @@ import { useQuery } from "@tanstack/react-query";
 import { lazy, Suspense, useEffect, useMemo, useRef, useState, type ReactNode } from "react";
 import type { Api } from "../../api/client";
 import { queries } from "../../api/queries";
-import { can } from "../../api/session";
+import { can, session } from "../../api/session";
 import { t } from "../../i18n";
 import { Empty, Panel } from "../../ui/layout";
 import { Loaded, Waiting } from "../../ui/Loaded";
 import { placeKindLabel } from "../../ui/places";
 import { opening, type Address } from "./address";
 import { Alarms } from "./Alarms";
+import { Publications } from "./Publications";
 import { Ranking } from "./Ranking";
 import { Residents } from "./Residents";
 import { Tiles } from "./Tiles";
@@ -113,6 +114,7 @@ export function Board({ view, address, isReady, onDrawn }: Props): ReactNode {
           )
         )}
         {can("see_cases") && <Alarms view={view} isWall={address.isWall} />}
+        {session.me.is_city && <Publications view={view} />}
       </div>
     </>
   );

@@ -80,7 +80,7 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
         const part = byCode.get(name);
         return part ? write(part) : "";
       };
-    const areCrowded = layout.shapes.filter(([, , dot]) => dot).length > NAMED_DOTS_MAX;
+    const areCrowded = layout.dots > NAMED_DOTS_MAX;
     const areNarrow = layout.isSchematic && layout.shapes.length > WIDE_TILES_MAX;
     const fontSize = isWall ? 17 : 12;
     const caption = ({ name, cell }: Part): string => `${areCrowded ? "" : `${shortName(name)}\n`}${figureText(figure, cell)}`;
@@ -114,6 +114,7 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
     // The colours depend on the mode.
   }, [layout, byCode, figure, current, isWall, low, high, mode]);
   const blanks = new Set([...byCode.values()].flatMap(({ cell }) => (numberOf(cell) === undefined ? figureText(figure, cell) : [])));
+  const toOpen = (code: string): Api["Place"] | undefined => (byCode.get(code)?.isMissing ? undefined : byCode.get(code)?.place);
   const unplaced = byCode.size - layout.shapes.length;
   return (
     <>
@@ -122,8 +123,8 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
           label={t(`${figure.title}地图，数字见排名`, `Map of ${figure.title}. The ranking has its numbers.`)}
           option={option}
           height="100%"
-          onClick={({ name }) => byCode.has(name) && navigate(address.to(opening(byCode.get(name)?.place)))}
-          onHover={({ name }) => onIntent(byCode.get(name)?.place)}
+          onClick={({ name }) => toOpen(name) && navigate(address.to(opening(toOpen(name))))}
+          onHover={({ name }) => onIntent(toOpen(name))}
           onDrawn={onDrawn}
         />
       </div>

@@ -23,7 +23,7 @@ export function Ranking({ parts, figure, current, address, onIntent }: PartsProp
   const largest = values[0] || 1;
   return (
     <ol className="overview-ranking overview-scroll" tabIndex={address.isWall ? 0 : undefined}>
-      {parts.map(({ place, name, cell }, at) => {
+      {parts.map(({ place, name, cell, isMissing }, at) => {
         const value = values[at];
         const row = (
           <>
@@ -41,7 +41,7 @@ export function Ranking({ parts, figure, current, address, onIntent }: PartsProp
         const intend = (): void => onIntent(place);
         return (
           <li key={place?.code ?? name}>
-            {place && !address.isWall ? (
+            {place && !isMissing && !address.isWall ? (
               <Link
                 to={address.to(opening(place))}
                 aria-current={isCurrent}

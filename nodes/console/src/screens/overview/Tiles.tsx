@@ -107,6 +107,7 @@ export function Tiles({ view, trend, address }: { view: View; trend?: Answers; a
         const span = figure.isFlow || isRough ? month : undefined;
         const cell = total?.(figure.measure) ?? { isHidden: figures.protected };
         const reason = total && !cell.isHidden ? cellText(total(status), headingOf(figures, status)) : "";
+        const refusal = figures.columns.length === 0 && t("有区未发布此类数据", "A district withholds it");
         const caveat = numberOf(cell) === 0 && figure.ifZero;
         return (
           <Tile
@@ -117,7 +118,7 @@ export function Tiles({ view, trend, address }: { view: View; trend?: Answers; a
             isChosen={figure === address.figure}
             span={span}
             isRough={isRough}
-            note={numberOf(cell) === undefined ? reason : caveat || comparison(figure, months.at(-1), past?.protected)}
+            note={numberOf(cell) === undefined ? refusal || reason : caveat || comparison(figure, months.at(-1), past?.protected)}
           >
             <Sparkline months={months} figure={figure} />
           </Tile>

@@ -1,4 +1,4 @@
-/** The overview: key figures, a map, a ranking and live alarms, from the district down to a building's residents. */
+/** The overview: key figures, a map, a ranking and live alarms, from the city or the district down to a building's residents. */
 
 import "./overview.css";
 
@@ -14,12 +14,14 @@ import { ActionButton } from "../../ui/actions";
 import { dateTime, time } from "../../ui/format";
 import { Dialog, Empty, Page, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
-import { hasSeveralRegions, partsQuery, placeName } from "../../ui/places";
+import { hasSeveralRegions, isWholeCity, partsQuery, placeName } from "../../ui/places";
 import { opening, useAddress, type Address } from "./address";
 import { Board } from "./Board";
+import { districtName, districtsOf } from "./city";
 import { refreshEvery, viewQuery, type View } from "./view";
 
 const TITLE = t("驾驶舱", "Overview");
+const CITY = t("全市", "Whole city");
 
 function Welcome({ isWall }: { isWall: boolean }): ReactNode {
   return (
@@ -56,7 +58,7 @@ function Trail({ path, address }: { path: Api["Place"][]; address: Address }): R
     <nav aria-label={t("所在位置", "Where you are")} className="overview-trail">
       {hasSeveralDistricts && (
         <span>
-          <Link to={address.to(opening())}>{t("全部", "All")}</Link> ›
+          <Link to={address.to(opening())}>{session.me.is_city ? CITY : t("全部", "All")}</Link> ›
         </span>
       )}
       {path.map((place, at) =>
@@ -89,6 +91,8 @@ function Basis({ view, readAtMs, isWall }: { view: View; readAtMs: number; isWal
     : answers.some((answer) => answer.protected) && t("≈ 表示已结束月份的约数", "≈ marks a rounded figure of a finished month");
   const readAt = time(readAtMs * 1000);
   const warnings = [...new Set(answers.flatMap((answer) => answer.warnings))];
+  const missing = districtsOf(view.answers).filter(({ state }) => state === "missing");
+  const leftOut = missing.map((each) => districtName(view.parts, each)).join(t("、", ", "));
   const gaps = t("部分数据缺失或过期", "Some data are missing or stale");
   return (
     <div className="overview-basis">
@@ -97,6 +101,7 @@ function Basis({ view, readAtMs, isWall }: { view: View; readAtMs: number; isWal
         {t(`${readAt} 更新`, `read at ${readAt}`)}
         {rounding && ` · ${rounding}`}
       </span>
+      {leftOut && <Tag tone="danger">{t(`合计不含：${leftOut}`, `Totals leave out ${leftOut}`)}</Tag>}
       {warnings.length > 0 &&
         (isWall ? (
           <Tag tone="warning">{gaps}</Tag>
@@ -112,7 +117,9 @@ function Basis({ view, readAtMs, isWall }: { view: View; readAtMs: number; isWal
               <li key={warning}>{warning}</li>
             ))}
           </ul>
-          {t("请数据接入管理员补充或更新这些数据。", "Ask the feed manager to load or update these data.")}
+          {session.me.is_city
+            ? t("请有关区补充数据或重新发布。", "Ask the district to load or publish these data.")
+            : t("请数据接入管理员补充或更新这些数据。", "Ask the feed manager to load or update these data.")}
         </Dialog>
       )}
     </div>
@@ -168,7 +175,8 @@ export default function Overview(): ReactNode {
     return () => removeEventListener("keydown", leave);
   }, [wayOut, navigate]);
   const place = view?.parts.path.at(-1);
-  const title = place ? `${TITLE} · ${placeName(place)}` : TITLE;
+  const name = place ? placeName(place) : view && isWholeCity(view.region) && CITY;
+  const title = name ? `${TITLE} · ${name}` : TITLE;
   return (
     <div
       className={address.isWall ? "overview wall" : "overview"}

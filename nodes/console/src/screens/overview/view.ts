@@ -1,11 +1,12 @@
 /** Reads what the overview shows of a place. One query of the metrics serves its figures, its map and its ranking. */
 
-import { json, post, rpc, type Api } from "../../api/client";
+import { ApiError, json, post, rpc, type Api } from "../../api/client";
 import { queries } from "../../api/queries";
 import { can, session } from "../../api/session";
 import { language, t } from "../../i18n";
 import { namedRows, numberOf, type Cell, type NamedRow } from "../../ui/figures";
-import { isRegion, kindOf, listParts, ownRegions, placeName } from "../../ui/places";
+import { contains, isRegion, isWholeCity, kindOf, listParts, ownRegions, placeName } from "../../ui/places";
+import { districtsOf, MISSING, withDistricts } from "./city";
 import { KEY_FIGURES, RESIDENTS, RESIDENTS_ALONE, type KeyFigure } from "./keyFigures";
 
 const FRESH_MS = 60_000;
@@ -27,14 +28,26 @@ export interface View {
 /** An account that is limited to regions starts at the first. */
 const orOwn = (region: string): string => region || (ownRegions()[0] ?? "");
 
-/** One measure above the caller's class has the whole answer rounded, so those who may see the others exactly ask twice. */
+/** An answer without rows, whose figures all read as unknown. */
+function refused({ message }: ApiError): Api["Figures"] {
+  const empty = { columns: [], rows: [], headings: [], facts: [], charts: [], districts: [], parameters: {} };
+  return { ...empty, title: "", dialect: "", protected: false, log_index: 0, left_out: 0, warnings: [message] };
+}
+
+/**
+ * One measure above the caller's class has the whole answer rounded, so those who may see the others exactly ask twice.
+ * So does a city, which refuses a measure above the class that a district publishes.
+ */
 async function ask(parameters: Record<string, string>, signal?: AbortSignal): Promise<Answers> {
-  const isApart = (figure: KeyFigure): boolean => session.me.class === "personal" && figure.isSensitive === true;
+  const isApart = (figure: KeyFigure): boolean => (session.me.is_city || session.me.class === "personal") && figure.isSensitive === true;
   const groups = [KEY_FIGURES.filter((figure) => !isApart(figure)), KEY_FIGURES.filter(isApart)].filter((group) => group.length);
   const answered = groups.map(async (group) => {
     const measures = group.map((figure) => figure.measure);
     const request = { parameters: { ...parameters, language, measures: measures.join() } };
-    const answer = await json<Api["Figures"]>(post("/v1/rpc/Reports/Query", request, signal));
+    const answer = await json<Api["Figures"]>(post("/v1/rpc/Reports/Query", request, signal)).catch((error: unknown) => {
+      if (session.me.is_city && group.every(isApart) && error instanceof ApiError && error.status === 403) return refused(error);
+      throw error;
+    });
     return measures.map((measure) => [measure, answer] as const);
   });
   return Object.fromEntries((await Promise.all(answered)).flat());
@@ -46,6 +59,10 @@ function loadFigures(region: string, level: string, signal?: AbortSignal): Promi
 
 async function loadView(region: string, grid: string): Promise<View> {
   if (grid) return { region, grid, parts: await rpc("People/ListPlaces", { kind: "grid", code: grid, outlines: true }) };
+  if (isWholeCity(region)) {
+    const [listed, answers] = await Promise.all([listParts("", true), loadFigures("", "district")]);
+    return { region, grid, answers, parts: await withDistricts(listed, districtsOf(answers)) };
+  }
   const code = orOwn(region);
   const level = { district: "street", street: "community" }[kindOf(code)] ?? "";
   // The figures are asked for at once, for the level that the parts nearly always have.
@@ -53,7 +70,9 @@ async function loadView(region: string, grid: string): Promise<View> {
   setTimeout(() => guess.abort(), FRESH_MS);
   const guessed = loadFigures(code, level, guess.signal);
   guessed.catch(() => undefined);
-  const listed = await listParts(code, true);
+  const found = await listParts(code, true);
+  // A city's residents are in the districts' files.
+  const listed = session.me.is_city ? { ...found, is_empty: false } : found;
   // A district of one street is shown by its communities, under its own name.
   const parts = code ? listed : { ...listed, path: listed.path.slice(0, 1) };
   if (parts.is_empty) return { region, grid, parts };
@@ -95,6 +114,8 @@ export interface Part {
   place?: Api["Place"];
   name: string;
   cell: Cell;
+  /** It is a district that has not published, so it cannot be opened. */
+  isMissing?: boolean;
 }
 
 export const countOf = (place: Api["Place"], figure: KeyFigure): number | undefined =>
@@ -120,11 +141,14 @@ export function rank(view: View, chosen: KeyFigure): { figure: KeyFigure; parts:
   // A place without a row has nobody, or too few to tell.
   const total = totalOf(figures)?.(chosen.measure) ?? {};
   const absent: Cell = total.value === undefined && !total.isHidden ? {} : figures.protected ? { isHidden: true } : { value: 0 };
-  const parts: Part[] = places.map((place) => ({
-    place,
-    name: placeName(place),
-    cell: rows.get(place.code)?.(chosen.measure) ?? absent,
-  }));
+  const parts = places.map((place): Part => {
+    const within = districtsOf(view.answers).filter(({ district }) => contains(place, district));
+    const isMissing = within.length > 0 && within.every(({ state }) => state === "missing");
+    const found = rows.get(place.code)?.(chosen.measure) ?? absent;
+    // A warning names a district that has not published one of the inputs, which then counts to zero.
+    const isInDoubt = found.value === 0 && within.some(({ district }) => figures.warnings.join().includes(district));
+    return { place, name: placeName(place), cell: isMissing ? { value: MISSING } : isInDoubt ? {} : found, isMissing };
+  });
   for (const [code, row] of rows) {
     if (numberOf(row(chosen.measure)) && places.every((place) => place.code !== code)) {
       parts.push({ name: String(row("region_name").value ?? t("地区不详", "Place unknown")), cell: row(chosen.measure) });

@@ -5,6 +5,7 @@ import { useEffect, useRef, useState, type KeyboardEvent, type ReactNode } from 
 import { Button } from "react-bootstrap";
 import { sql, type Api } from "../../api/client";
 import { save } from "../../api/files";
+import { session } from "../../api/session";
 import { language, t } from "../../i18n";
 import { BusyButton } from "../../ui/actions";
 import { valueOf } from "../../ui/figures";
@@ -160,10 +161,10 @@ export function SqlEditor(): ReactNode {
               spellCheck={false}
               onKeyDown={onKeyDown}
               label={t("SQL 语句", "Statement")}
-              help={t(
-                "DuckDB 语法。Ctrl+Enter 运行；选中一部分则只运行选中的。",
-                "DuckDB's dialect. Ctrl+Enter runs it, or only what is selected.",
-              )}
+              help={
+                (session.me.is_city ? t("语法见查询结果。", "The result names the dialect. ") : t("DuckDB 语法。", "DuckDB's dialect. ")) +
+                t("Ctrl+Enter 运行；选中一部分则只运行选中的。", "Ctrl+Enter runs it, or only what is selected.")
+              }
             />
             <div className="actions">
               <BusyButton isBusy={Boolean(run.abort)} onClick={start}>
