@@ -51,10 +51,12 @@ class Member(Secure):
 
 
 @contextmanager
-def members(folder: Path, sections: dict[str, str], nodes: int = 1) -> Iterator[dict[str, Member]]:
+def members(
+    folder: Path, sections: dict[str, str], nodes: int = 1, flags: tuple[str, ...] = ()
+) -> Iterator[dict[str, Member]]:
     """A running cluster for each name, with this text below `[city]`."""
     def found(name: str) -> Member:
-        dev = Dev(folder / name, "--secure", nodes=nodes)
+        dev = Dev(folder / name, "--secure", *flags, nodes=nodes)
         try:
             cluster = dev.ready()
         finally:

@@ -75,7 +75,7 @@ def bureau(tmp_path_factory):
         sections = {EAST: publishing(section, EAST, more="file_rows = 10\nreadings_days = 500"),
                     WEST: publishing(section, WEST, "personal"),
                     "city": following(section, [EAST, WEST, SILENT])}
-        with members(folder, sections) as clusters:
+        with members(folder, sections, flags=("--bare",)) as clusters:
             made = Bureau(bucket, section, clusters)
             clusters[EAST].done("site", "column", "resident.veteran", "--title", "退役军人", "--type", "boolean",
                                 "--class", "personal")

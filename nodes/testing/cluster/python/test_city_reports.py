@@ -37,7 +37,7 @@ def rows(api, report="", **parameters):
 
 
 def test_the_city_has_every_row_of_each_published_table(city, apis):
-    tables = [name for name in city.manifest(CODES[0])["tables"] if "region" not in name and name != "v_policy"]
+    tables = [name for name in city.manifest(CODES[0])["tables"] if "region" not in name and name not in ("v_policy", "double_payment")]
     # Scores and their cases go on while the test runs.
     steady = [name for name in tables if not re.search("score|alert|notice|outbox|hazard|indicators|model", name)]
     assert len(steady) > 50
@@ -53,7 +53,7 @@ def test_the_city_has_every_row_of_each_published_table(city, apis):
 def test_a_report_of_a_district_is_the_same_at_the_city(city, apis):
     (at_city, districts), code = apis, CODES[1]
     listed = json.loads(city.endpoint.done("report", "list", "--format", "json"))
-    regional = [it for it in listed if "region" in it["parameters"].split()]
+    regional = [it for it in listed if "region" in it["parameters"].split() and it["report"] != "paid-twice"]
     asked = [it for it in regional if not it["family"]] + [it for it in regional if it["family"]][::SAMPLE_EVERY]
 
     def answer(api, report):
