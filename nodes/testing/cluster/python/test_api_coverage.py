@@ -40,6 +40,9 @@ UNSUPPORTED_ROUTES = {"POST /v2/cudasharedmemory/region/{region}/register": 501,
                       "GET /v2/cudasharedmemory/region/{region}/status": 404}
 # This cluster has no channel, so that its notices wait. test_console_calls.py sends a test notice.
 TEST_CHANNEL = "/hearth.v1.Cluster/TestChannel"
+# This cluster is in no city, and says so. test_across.py makes these calls in one.
+CITY = {"Publish": {}, "GetStatus": {}, "StepTransfer": {"action": "start", "resident_key": "r00", "to": "990102"},
+        "ListTransfers": {}, "PushOffer": {}, "ListOffers": {}, "ReadOffer": {}, "StepOffer": {}}
 
 
 def events_and_feeds(api, _):
@@ -300,6 +303,12 @@ def privacy(api, _):
     assert not api("Privacy/ReleaseHold", id=hold.id, reason="order 8", actor="li").holds
 
 
+def outside_a_city(api, _):
+    for rpc, request in CITY.items():
+        with pytest.raises(grpc.RpcError, match=r"no \[city|only the city"):
+            api(f"City/{rpc}", **request)
+
+
 def imports(api, _):
     first, _ = hold_matches(api, 2)
     matches = api("Imports/ListMatches").matches
@@ -398,7 +407,7 @@ def unsupported(api, _):
 # In this order: later ones use what earlier ones made.
 SCENARIOS = [events_and_feeds, alerts, desk, field_work, own_reports, people_and_reports, metrics, views,
              models_and_scores, open_inference, model_repository, shared_memory, subsidies, accounts, second_factor,
-             privacy, gateway, browser, flight, operations, membership, imports, unsupported]
+             privacy, gateway, browser, flight, operations, membership, imports, outside_a_city, unsupported]
 DECLARED = {*RIGHTS["free"], *RIGHTS["flight"],
             *(call for right in RIGHTS["right"].values() for call in right["calls"])}
 
@@ -429,5 +438,6 @@ def test_every_rpc_and_route_succeeds(secure):  # noqa: F811
     api = Api(secure)
     failures = run_scenarios(api)
     missing = offered(api) - api.succeeded - UNSUPPORTED_RPCS - {*UNSUPPORTED_ROUTES, TEST_CHANNEL}
+    missing -= {f"/hearth.v1.City/{rpc}" for rpc in CITY}
     if failures or missing:
         pytest.fail("\n".join([*failures, "No successful call of:", *sorted(missing)]), pytrace=False)

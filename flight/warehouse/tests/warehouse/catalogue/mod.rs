@@ -39,6 +39,9 @@ const SIMULATED: &str = concat!(
     include_str!("../../../../../nodes/testing/cluster/python/test_oversight.py")
 );
 
+/// Runs the reports that only a city can answer.
+const IN_A_CITY: &str = include_str!("../../../../../nodes/testing/cluster/python/test_across.py");
+
 /// A report as it was asked, for the loops: the settled parameters by name.
 pub(super) struct Asked(BTreeMap<String, Value>);
 
@@ -256,7 +259,8 @@ fn every_report_of_the_catalogue_is_checked() {
     for report in reports::catalogue() {
         let is_checked = checks().any(|(id, ..)| *id == report.id);
         let is_asked = SIMULATED.contains(&format!("planning.{}(", report.table_name()));
-        assert!(is_checked || is_asked, "nothing checks {}", report.id);
+        let is_of_city = IN_A_CITY.contains(&format!("report_id=\"{}\"", report.id));
+        assert!(is_checked || is_asked || is_of_city, "nothing checks {}", report.id);
     }
 }
 
