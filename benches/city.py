@@ -35,6 +35,7 @@ BALLISTA = Path(os.environ.get("HEARTH_BALLISTA_BIN", ".native/ballista/bin"))
 FIRST_DISTRICT = 990101
 CORRECTED = 100
 WAREHOUSE_MIB = 4096
+QUERY_MS = 600_000
 WITHIN_S = 1800
 # Valid in both dialects. Each run has another {run}, so that no cache answers it.
 STATEMENTS = {
@@ -102,6 +103,7 @@ def serving(program: str, folder: Path, city: str) -> Iterator[Node]:
     with node_in(program, folder, ("--bare",)) as made:
         config = Path(made["config"])
     settings = config.read_text().replace("warehouse_mib = 512", f"warehouse_mib = {WAREHOUSE_MIB}")
+    settings = settings.replace("query_ms = 30000", f"query_ms = {QUERY_MS}")
     config.write_text(f"{settings}\n[city]\n{city}\n")
     try:
         with (subprocess.Popen([program, "serve", "--config", config], stdout=sys.stderr) as process,
@@ -284,8 +286,9 @@ def print_answers(engines: dict[str, Answers]) -> None:
         wrong += [] if is_equal else [name]
         times = " | ".join(f"{it[0]:.3f}" if it else "" for it in found)
         verdict = "NOT EQUAL" if not is_equal else "equal" if len(rows) > 1 else "not compared"
+        verdict = "FAILED" if any(it and it[0] == math.inf for it in found) else verdict
         print(f"| {name} | {times} | {verdict} |", flush=True)
-    assert not wrong, f"the engines do not agree on {wrong}"
+    assert not wrong, f"the engines failed or differ on {wrong}"
 
 
 def main(program: str, districts: str = "13") -> None:
