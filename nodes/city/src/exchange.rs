@@ -11,7 +11,7 @@ use replica::Replica;
 use replica::identities::{Vault, unlock, unlock_or_create};
 use s3::Store;
 use schema::regions::region_prefix;
-use state::city::{CityStep, Stage, Transfer, TransferStep};
+use state::city::{CityStep, Stage, Transfer, TransferStep, check_may_leave, check_no_open_case};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -32,7 +32,7 @@ pub(crate) struct Exchange {
 
 impl Exchange {
     pub(crate) async fn run(mut self, poll: Duration) {
-        let mut last = (None::<Instant>, Vec::new());
+        let (mut last, mut recorded) = ((None::<Instant>, Vec::new()), Instant::now());
         loop {
             tokio::time::sleep(QUICK).await;
             if !self.replica.raft().is_leader() {
@@ -47,7 +47,10 @@ impl Exchange {
             last = (Some(Instant::now()), open);
             let problem = self.round().await.err().map(|error| error.to_string());
             let known = self.replica.machine().read().city().problems.get(&self.peer).cloned();
-            if known != problem {
+            // The text of a lasting failure may differ from round to round.
+            let is_news = known.is_some() != problem.is_some() || recorded.elapsed() >= poll;
+            if known != problem && is_news {
+                recorded = Instant::now();
                 let step = CityStep::RecordProblem { peer: self.peer.clone(), problem };
                 drop(propose(&self.replica, step).await);
             }
@@ -125,7 +128,7 @@ impl Exchange {
             reason: it.reason.clone(),
             at_us: it.at_us,
         });
-        let may_leave = self.replica.machine().read().check_may_leave(&own.resident).is_ok();
+        let may_leave = check_may_leave(&self.replica.machine().read(), &own.resident).is_ok();
         let step = match (own.stage, answer.map(|it| it.stage)) {
             (_, Some(stage)) if !stage.is_open() => follow,
             (Stage::Offered | Stage::Accepted, _) if !may_leave => {
@@ -134,7 +137,7 @@ impl Exchange {
                 Some(TransferStep::Withdraw(why.to_owned()))
             }
             (Stage::Offered, Some(Stage::Accepted)) => {
-                let checked = self.replica.machine().read().check_no_open_case(&own.resident);
+                let checked = check_no_open_case(&self.replica.machine().read(), &own.resident);
                 checked.map_err(|why| Error::Refused(format!("handover {id}: {why}")))?;
                 follow
             }
@@ -207,7 +210,7 @@ impl Exchange {
         before: Option<&Mail>,
     ) -> Result<Option<Parcel>> {
         let state = self.replica.machine().read();
-        if state.check_may_leave(resident).is_err() {
+        if check_may_leave(&state, resident).is_err() {
             return Ok(None);
         }
         let mut sent =

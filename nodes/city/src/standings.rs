@@ -3,7 +3,7 @@
 use crate::district::blocking;
 use replica::Replica;
 use s3::Store;
-use state::city::STANDINGS;
+use state::city::{STANDINGS, offer_standings};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use warehouse::city::Manifest;
@@ -19,7 +19,7 @@ pub(crate) async fn run(replica: Arc<Replica>, store: Store, district: String, p
             (written, since) = (Vec::new(), Instant::now());
             continue;
         }
-        let standings = replica.machine().read().offer_standings();
+        let standings = offer_standings(&replica.machine().read());
         if standings == written {
             continue;
         }

@@ -123,6 +123,10 @@ impl State {
         &self.desk
     }
 
+    pub fn city(&self) -> &crate::city::City {
+        &self.city
+    }
+
     pub fn retention(&self) -> &crate::Retention {
         &self.retention
     }

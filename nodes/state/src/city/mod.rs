@@ -3,8 +3,9 @@
 mod offers;
 mod transfers;
 
-pub use offers::{OfferAnswer, OfferKind, OfferStanding};
+pub use offers::{OfferAnswer, OfferKind, OfferStanding, offer_standings};
 pub use transfers::{Arrival, Placement, Stage, Transfer, TransferStep, Transfers};
+pub use transfers::{check_may_leave, check_no_open_case};
 
 use crate::State;
 use access::Seen;
@@ -89,10 +90,4 @@ pub(crate) fn apply(state: &mut State, at: At, step: CityStep, by: &Seen) -> Res
 fn audit_entry(by: &Seen, action: &str, id: &str) -> Result<Seen, Refusal> {
     let entry = Seen { action: action.to_owned(), object: id.to_owned(), ..by.clone() };
     entry.check().map(|()| entry)
-}
-
-impl State {
-    pub fn city(&self) -> &City {
-        &self.city
-    }
 }

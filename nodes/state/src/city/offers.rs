@@ -80,16 +80,14 @@ pub(super) fn apply(
     state.access.note(at, vec![entry], &mut state.changes)
 }
 
-impl State {
-    pub fn offer_standings(&self) -> Vec<OfferStanding> {
-        let standing = |(id, answer): (&String, &OfferAnswer)| {
-            let state = match answer.declined {
-                Some(_) => "declined",
-                None => state_of(self, answer).unwrap_or("removed"),
-            };
-            let reason = answer.declined.clone().unwrap_or_default();
-            OfferStanding { offer: id.clone(), state: state.to_owned(), reason }
+pub fn offer_standings(state: &State) -> Vec<OfferStanding> {
+    let standing = |(id, answer): (&String, &OfferAnswer)| {
+        let state = match answer.declined {
+            Some(_) => "declined",
+            None => state_of(state, answer).unwrap_or("removed"),
         };
-        self.city.answers.iter().map(standing).collect()
-    }
+        let reason = answer.declined.clone().unwrap_or_default();
+        OfferStanding { offer: id.clone(), state: state.to_owned(), reason }
+    };
+    state.city.answers.iter().map(standing).collect()
 }

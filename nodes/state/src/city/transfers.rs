@@ -143,46 +143,44 @@ fn refuse<T>(why: String) -> Result<T, Refusal> {
     Err(Refusal::Precondition(why))
 }
 
-impl State {
-    /// Refuses somebody who is not this district's to hand over.
-    pub fn check_may_leave(&self, key: &str) -> Result<(), Refusal> {
-        if !self.rows().has("resident", key.as_bytes()) {
-            Err(Refusal::NotFound(format!("no resident \"{key:.64}\"")))
-        } else if !self.lives_here(key) {
-            refuse(format!("{key} has died or moved away"))
-        } else if self.is_restricted(key) || self.registers.forgotten.has(key) {
-            refuse(format!("{key} is restricted or forgotten"))
-        } else {
-            Ok(())
-        }
+/// Refuses somebody who is not this district's to hand over.
+pub fn check_may_leave(state: &State, key: &str) -> Result<(), Refusal> {
+    if !state.rows().has("resident", key.as_bytes()) {
+        Err(Refusal::NotFound(format!("no resident \"{key:.64}\"")))
+    } else if !state.lives_here(key) {
+        refuse(format!("{key} has died or moved away"))
+    } else if state.is_restricted(key) || state.registers.forgotten.has(key) {
+        refuse(format!("{key} is restricted or forgotten"))
+    } else {
+        Ok(())
     }
+}
 
-    /// Cases do not travel, so one about the resident has to be closed first.
-    pub fn check_no_open_case(&self, key: &str) -> Result<(), Refusal> {
-        let places = self.homes().dwelling_of_resident(key).into_iter().chain([key]);
-        let mut open = places.flat_map(|place| self.cases.alerts.open_of(place));
-        open.find(|it| it.resident_key == key).map_or(Ok(()), |case| {
-            refuse(format!("close the case {} first: cases do not travel", case.alert_id))
-        })
-    }
+/// Cases do not travel, so one about the resident has to be closed first.
+pub fn check_no_open_case(state: &State, key: &str) -> Result<(), Refusal> {
+    let places = state.homes().dwelling_of_resident(key).into_iter().chain([key]);
+    let mut open = places.flat_map(|place| state.cases.alerts.open_of(place));
+    open.find(|it| it.resident_key == key).map_or(Ok(()), |case| {
+        refuse(format!("close the case {} first: cases do not travel", case.alert_id))
+    })
+}
 
-    fn check_may_arrive(&self, key: &str, placement: &Placement) -> Result<(), Refusal> {
-        let (table, place) = match (placement.household.as_str(), placement.dwelling.as_str()) {
-            (household, "") if !household.is_empty() => ("household", household),
-            ("", dwelling) if !dwelling.is_empty() => ("dwelling", dwelling),
-            _ => return Err(Refusal::Invalid("give either a household or a dwelling".to_owned())),
-        };
-        if !self.rows().has(table, place.as_bytes()) {
-            Err(Refusal::NotFound(format!("no {table} \"{place:.64}\"")))
-        } else if !self.population().is_alive(key) {
-            refuse("the receiving district has this person as dead".to_owned())
-        } else if self.is_restricted(key) || self.registers.forgotten.has(key) {
-            refuse("the receiving district may not register this person".to_owned())
-        } else if self.city.transfers.open().any(|(_, it)| !it.is_incoming && it.resident == key) {
-            refuse("the receiving district is handing this person over itself".to_owned())
-        } else {
-            Ok(())
-        }
+fn check_may_arrive(state: &State, key: &str, placement: &Placement) -> Result<(), Refusal> {
+    let (table, place) = match (placement.household.as_str(), placement.dwelling.as_str()) {
+        (household, "") if !household.is_empty() => ("household", household),
+        ("", dwelling) if !dwelling.is_empty() => ("dwelling", dwelling),
+        _ => return Err(Refusal::Invalid("give either a household or a dwelling".to_owned())),
+    };
+    if !state.rows().has(table, place.as_bytes()) {
+        Err(Refusal::NotFound(format!("no {table} \"{place:.64}\"")))
+    } else if !state.population().is_alive(key) {
+        refuse("the receiving district has this person as dead".to_owned())
+    } else if state.is_restricted(key) || state.registers.forgotten.has(key) {
+        refuse("the receiving district may not register this person".to_owned())
+    } else if state.city.transfers.open().any(|(_, it)| !it.is_incoming && it.resident == key) {
+        refuse("the receiving district is handing this person over itstate".to_owned())
+    } else {
+        Ok(())
     }
 }
 
@@ -240,8 +238,8 @@ fn open(state: &State, at: At, mut new: Transfer) -> Result<Transfer, Refusal> {
         return Ok(new);
     }
     let key = new.resident.as_str();
-    state.check_may_leave(key)?;
-    state.check_no_open_case(key)?;
+    check_may_leave(state, key)?;
+    check_no_open_case(state, key)?;
     if let Some((id, other)) = transfers.open().find(|(_, it)| it.resident == key) {
         return refuse(format!("{key} is in the handover {id} with district {}", other.peer));
     }
@@ -267,7 +265,7 @@ fn advance(
             if !resident.is_empty() && !state.rows().has("resident", resident.as_bytes()) {
                 return Err(Refusal::NotFound(format!("no resident \"{resident:.64}\"")));
             }
-            state.check_may_arrive(&resident, &placement)?;
+            check_may_arrive(state, &resident, &placement)?;
             (it.stage, it.placement, it.resident) = (Accepted, placement, resident);
         }
         (true, Offered | Accepted, TransferStep::Decline(reason)) => {
@@ -280,13 +278,13 @@ fn advance(
             it.stage = if it.stage == Offered { Withdrawn } else { Withdrawing };
         }
         (true, Accepted, TransferStep::Arrive(arrival)) => {
-            state.check_may_arrive(&arrival.resident, &it.placement)?;
+            check_may_arrive(state, &arrival.resident, &it.placement)?;
             arrive(state, at, &arrival)?;
             (it.stage, it.resident, it.changed_us) = (Completed, arrival.resident, at.time_us);
         }
         (false, Offered, TransferStep::Follow { stage: Accepted, .. }) => {
-            state.check_may_leave(&it.resident)?;
-            state.check_no_open_case(&it.resident)?;
+            check_may_leave(state, &it.resident)?;
+            check_no_open_case(state, &it.resident)?;
             it.stage = Accepted;
         }
         (false, own, TransferStep::Follow { stage: Completed, at_us, .. }) if own.is_open() => {

@@ -414,6 +414,13 @@ impl State {
         Ok(bytes)
     }
 
+    /// A snapshot of this program, or of any since commit a796ad9.
+    pub fn from_reader(from: &mut dyn Read) -> Result<Self> {
+        let mut state = Self::of_content(restore::read(from)?);
+        crate::subsidies::share_zone(&mut state);
+        Ok(state)
+    }
+
     fn of_content(content: Content) -> Self {
         let Content { level, parts, features, texts, claims, payouts, canteen, underway, .. } =
             content;

@@ -124,7 +124,10 @@ async fn standings(doors: &Doors) -> Result<Standings, Status> {
     let Some(endpoint) = &doors.config.city.endpoint else {
         let own = full_region_code(&district(doors)?.district);
         catch_up(doors).await?;
-        return Ok(vec![(own, Some(doors.replica.machine().read().offer_standings()))]);
+        return Ok(vec![(
+            own,
+            Some(state::city::offer_standings(&doors.replica.machine().read())),
+        )]);
     };
     let codes: Vec<String> = endpoint.districts.iter().map(|it| full_region_code(it)).collect();
     let read = |store: &Store, code: &str| match store.get(&Manifest::path(code, STANDINGS)) {
