@@ -30,7 +30,7 @@ impl<'a, 'w> Inputs<'a, 'w> {
     }
 
     fn share(&mut self, value: Column) -> Column {
-        match self.values.iter().find(|(known, _)| *known == value) {
+        match self.values.iter().find(|(known, _)| known.name == value.name) {
             Some((_, name)) => Column { name: name.clone(), ..value },
             None => self.add(value),
         }
@@ -65,7 +65,13 @@ pub(crate) fn group(writer: &mut Writer<'_>, node: &Value, rows: &Relation) -> R
     let mut columns = keys.clone();
     for call in items(&node["expressions"]) {
         let order = inputs.scope.sort_keys(&call["order_bys"]["orders"])?;
-        let sql = aggregate(&mut inputs, call, order, "")?;
+        let sql = match (inputs.scope.dialect, text(&call["name"]), items(&call["children"]).len())
+        {
+            (Dialect::DataFusion, "max", 2) if call["filter"].is_null() => {
+                largest(&mut inputs, node, &keys, call)?
+            }
+            _ => aggregate(&mut inputs, call, order, "")?,
+        };
         columns.push(result(inputs.scope.dialect, sql, call)?);
     }
     for positions in items(&node["grouping_functions"]) {
@@ -84,6 +90,51 @@ pub(crate) fn group(writer: &mut Writer<'_>, node: &Value, rows: &Relation) -> R
     };
     let clauses = inputs.clause(rows) + &grouping;
     Ok(writer.define("SELECT", &columns, &clauses))
+}
+
+/// A window's key. Ballista forgets between stages that two columns are equal, and then misses the sort by either.
+fn opaque(key: &str) -> String {
+    format!("CASE WHEN {key} IS NULL THEN NULL ELSE {key} END")
+}
+
+/// `max(value, count)`. The rows are numbered in each grouping set, since Ballista cannot cut a list short.
+fn largest(
+    inputs: &mut Inputs<'_, '_>,
+    node: &Value,
+    keys: &[Column],
+    call: &Value,
+) -> Result<String> {
+    let (arguments, groups) =
+        (inputs.scope.all(&call["children"])?, inputs.scope.all(&node["groups"])?);
+    let mut of_set = |set: &[Value]| {
+        let keys =
+            set.iter().map(|at| Ok(opaque(pick(&groups, at)?))).collect::<Result<Vec<_>>>()?;
+        let keys =
+            if keys.is_empty() { String::new() } else { format!("PARTITION BY {}", list(keys)) };
+        let number =
+            format!("row_number() OVER ({keys} ORDER BY {} DESC NULLS LAST)", arguments[0]);
+        let is_kept =
+            inputs.name(format!("({} IS NOT NULL AND {number} <= {})", arguments[0], arguments[1]));
+        let value = inputs.name(arguments[0].clone());
+        Ok(format!("array_agg({value} ORDER BY {value} DESC) FILTER (WHERE {is_kept})"))
+    };
+    let sets = items(&node["grouping_sets"]);
+    if sets.len() < 2 {
+        return of_set(sets.first().map_or(&[], items));
+    }
+    let case = |set: &Value| {
+        let is_out = |at: usize| u8::from(!items(set).contains(&at.into()));
+        let tests = keys
+            .iter()
+            .enumerate()
+            .map(|(at, it)| format!("grouping({}) = {}", it.name, is_out(at)));
+        Ok(format!(
+            " WHEN {} THEN {}",
+            tests.collect::<Vec<_>>().join(" AND "),
+            of_set(items(set))?
+        ))
+    };
+    Ok(format!("CASE{} END", sets.iter().map(case).collect::<Result<String>>()?))
 }
 
 pub(crate) fn window(writer: &mut Writer<'_>, node: &Value, rows: &Relation) -> Result<Relation> {
@@ -110,8 +161,8 @@ fn window_call(inputs: &mut Inputs<'_, '_>, call: &Value) -> Result<String> {
     if call["exclude_clause"] != "NO_OTHER" || !items(&call["arg_orders"]).is_empty() {
         return Err(unsupported("a window with EXCLUDE or ordered arguments"));
     }
-    let partitions: Vec<String> =
-        scope.all(&call["partitions"])?.into_iter().map(|it| inputs.name(it)).collect();
+    let partitions = scope.all(&call["partitions"])?.into_iter().map(|it| inputs.name(opaque(&it)));
+    let partitions: Vec<String> = partitions.collect();
     let mut order = scope.sort_keys(&call["orders"])?;
     let by_position =
         ["WINDOW_ROW_NUMBER", "WINDOW_LEAD", "WINDOW_LAG", "WINDOW_NTILE"].contains(&kind);
@@ -290,7 +341,7 @@ fn translated(inputs: &mut Inputs<'_, '_>, call: Call<'_>) -> Result<String> {
             )
         }
         ("median" | "quantile_cont", 1) if is_number(&first.kind) => {
-            quantiles(&call, &inputs.name(real))?
+            quantile(&call, &inputs.name(real))?
         }
         _ if !over.is_empty() => return Err(refused()),
         ("string_agg", 1) => {
@@ -307,12 +358,6 @@ fn translated(inputs: &mut Inputs<'_, '_>, call: Call<'_>) -> Result<String> {
             let value = inputs.share(first).name;
             format!("array_agg({distinct}{value}{}){filter}", order_by(&inputs.keys(call.order)))
         }
-        ("min" | "max", 2) => {
-            let (value, direction) =
-                (inputs.name(only(&first.name)), if name == "max" { "DESC" } else { "ASC" });
-            let all = format!("array_agg({value}) FILTER (WHERE {value} IS NOT NULL)");
-            format!("array_slice(array_sort({all}, '{direction}'), 1, {})", call.arguments[1].name)
-        }
         ("first" | "any_value" | "arg_min" | "arg_max" | "arg_min_null" | "arg_max_null", _) => {
             chosen(inputs, &call, &first)?
         }
@@ -320,24 +365,12 @@ fn translated(inputs: &mut Inputs<'_, '_>, call: Call<'_>) -> Result<String> {
     })
 }
 
-/// Interpolates between sorted values. DataFusion's `percentile_cont` keeps only six digits of the position.
-fn quantiles(call: &Call<'_>, value: &str) -> Result<String> {
-    let Call { distinct, over, .. } = call;
-    let sorted = format!("array_sort(array_agg({distinct}{value}){over}, 'ASC', 'NULLS LAST')");
-    let count = format!("count({distinct}{value}){over}");
-    let quantile = |at: &Value| {
-        let at = format!("(({count} - 1) * {})", fraction(at)?);
-        let [below, above] = ["floor", "ceil"]
-            .map(|it| format!("array_element({sorted}, CAST({it}({at}) AS BIGINT) + 1)"));
-        Ok(format!("{below} * (1 - ({at} - floor({at}))) + {above} * ({at} - floor({at}))"))
-    };
-    let data = &call.node["function_data"];
-    if data["desc"] == true {
-        return Err(unsupported("a quantile in descending order"));
-    }
-    let all = list(items(&data["quantiles"]).iter().map(quantile).collect::<Result<Vec<_>>>()?);
-    let all = if is_nested(&type_of(call.node)) { format!("make_array({all})") } else { all };
-    Ok(format!("CASE WHEN {count} > 0 THEN {all} END"))
+/// DataFusion cuts the position between two values off after six digits, so it must not fall short of an exact one.
+fn quantile(call: &Call<'_>, value: &str) -> Result<String> {
+    let at = bound_argument(call)?.ok_or_else(|| unsupported("this quantile"))?;
+    let at = at.split('\'').nth(1).and_then(|it| it.parse::<f64>().ok());
+    let at = at.ok_or_else(|| unsupported("this quantile"))? + 1e-13;
+    Ok(format!("percentile_cont({}{value}, {:.15}){}", call.distinct, at.min(1.0), call.over))
 }
 
 /// The value of the first row that counts, in the order of a key.

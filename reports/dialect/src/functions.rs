@@ -1,10 +1,8 @@
 //! DuckDB's scalar functions in DataFusion.
 
 use crate::expressions::{Scope, string, type_of};
-use crate::values::{self, is_float, is_integer, is_nested, is_number};
-use crate::writer::Column;
+use crate::values::{self, is_float, is_integer, is_number};
 use crate::{Result, items, list, text, unsupported};
-use schema::sql::literal;
 use serde_json::Value;
 
 /// What the text of an error that a statement raises itself stands between.
@@ -28,9 +26,6 @@ pub(crate) fn raise(message: &str) -> String {
 pub(crate) fn call(scope: Scope<'_>, call: &Value) -> Result<String> {
     let (name, kind) = (text(&call["name"]), type_of(call));
     let children = items(&call["children"]);
-    if call["function_data"]["lambda_expr"].is_object() {
-        return with_lambda(scope, call);
-    }
     if name == "error" {
         let failure = raise(&scope.all(&call["children"])?.concat());
         return Ok(format!(
@@ -48,7 +43,7 @@ pub(crate) fn call(scope: Scope<'_>, call: &Value) -> Result<String> {
         ("struct_extract", [_, field]) if string(field).is_some() => {
             format!("get_field({}, {})", sql(0)?, sql(1)?)
         }
-        ("list_value", _) => format!("make_array({})", list(scope.all(&call["children"])?)),
+        ("list_position" | "list_contains", [list, item]) => of_list(scope, name, list, item)?,
         ("constant_or_null", _) => {
             let all = scope.all(&call["children"])?;
             format!(
@@ -66,8 +61,7 @@ pub(crate) fn call(scope: Scope<'_>, call: &Value) -> Result<String> {
         _ => {
             let template = operator(name, &kinds)
                 .or_else(|| of_time(name, &kinds, children))
-                .or_else(|| of_text(name, &kinds, children))
-                .or_else(|| of_list(name, &kinds, call));
+                .or_else(|| of_text(name, &kinds, children));
             let template = template
                 .ok_or_else(|| unsupported(format!("the function {name}({})", list(&kinds))))?;
             fill(&template, sql)?
@@ -203,9 +197,6 @@ fn of_text(name: &str, kinds: &[&str], arguments: &[Value]) -> Option<String> {
         ("~~", _) => "$0 LIKE replace($1, '\\', '\\\\')",
         ("!~~", _) => "$0 NOT LIKE replace($1, '\\', '\\\\')",
         ("~~*", _) => "$0 ILIKE replace($1, '\\', '\\\\')",
-        ("string_split" | "str_split", _) => {
-            "CASE WHEN $0 = '' THEN [''] ELSE string_to_array($0, $1) END"
-        }
         ("regexp_matches", [_, _]) => return Some(format!("regexp_like($0, {pattern})")),
         ("regexp_full_match", [_, _]) => {
             return Some(format!("regexp_like($0, '^(?:' || {pattern} || ')$')"));
@@ -213,12 +204,6 @@ fn of_text(name: &str, kinds: &[&str], arguments: &[Value]) -> Option<String> {
         ("regexp_replace", [_, _, _]) => return Some(format!("regexp_replace($0, {pattern}, $2)")),
         ("regexp_replace", [_, _, _, _]) if string(&arguments[3]) == Some("g") => {
             return Some(format!("regexp_replace($0, {pattern}, $2, 'g')"));
-        }
-        // Each match, with what precedes it, becomes its group and a separator. The last part is what is left over.
-        ("regexp_extract_all", [_, _, "INTEGER"]) => {
-            let (found, group) = (format!("'(?s).*?(?-s)(' || {pattern} || ')'"), number(2)? + 1);
-            let parts = format!("regexp_replace($0, {found}, '\\{group}' || chr(1), 'g')");
-            return Some(format!("array_pop_back(string_to_array({parts}, chr(1)))"));
         }
         ("regexp_extract", [_, _] | [_, _, "INTEGER"]) => {
             let group = if kinds.len() == 3 { number(2)? } else { 0 };
@@ -235,69 +220,31 @@ fn of_text(name: &str, kinds: &[&str], arguments: &[Value]) -> Option<String> {
     Some(template.to_owned())
 }
 
-fn of_list(name: &str, kinds: &[&str], call: &Value) -> Option<String> {
-    let item = kinds.first()?.strip_suffix("[]")?;
-    let template = match (name, &kinds[1..]) {
-        ("len" | "length" | "array_length", []) => {
-            "CASE WHEN $0 IS NOT NULL THEN coalesce(array_length($0), 0) END"
-        }
-        ("array_extract" | "list_extract", [_]) => "array_element($0, $1)",
-        ("list_contains" | "contains", [_]) => "array_has($0, $1)",
-        ("list_position", [_]) => "array_position($0, $1)",
-        ("list_has_any", [_]) => "array_has_any($0, $1)",
-        ("list_sort", []) if !is_nested(item) => "array_sort($0, 'ASC', 'NULLS LAST')",
-        ("list_concat", [_]) => "array_concat($0, $1)",
-        ("||", [_]) => "CASE WHEN $0 IS NOT NULL AND $1 IS NOT NULL THEN array_concat($0, $1) END",
-        ("array_slice", ["BIGINT", "BIGINT"]) => "array_slice($0, $1, $2)",
-        // A bound that is left out is an empty list.
-        ("array_slice", [from, "BIGINT"]) if is_nested(from) => "array_slice($0, 1, $2)",
-        ("list_aggr", _) if item == "VARCHAR" => {
-            let aggregate = &call["function_data"]["bind_data"]["aggr_expr"];
-            let separator =
-                aggregate["function_data"]["separator"].as_str().filter(|it| !it.contains('$'))?;
-            return Some(format!(
-                "CASE WHEN array_length($0) > 0 THEN array_to_string($0, {}) END",
-                literal(separator)
-            ));
-        }
-        _ => return None,
-    };
-    Some(template.to_owned())
-}
-
-/// Ballista cannot send a lambda to its executors, so one is applied here, to the items of a list that is written out.
-fn with_lambda(scope: Scope<'_>, call: &Value) -> Result<String> {
-    let empty = values::typed(scope.dialect, "[]", &type_of(call))?;
-    let part = |(test, item): &(String, Column)| {
-        format!("CASE WHEN {test} THEN make_array({}) ELSE {empty} END", item.name)
-    };
-    Ok(format!("array_concat({})", list(list_items(scope, call)?.iter().map(part))))
-}
-
-/// The items of a list, each with the condition under which the list has it.
-fn list_items(scope: Scope<'_>, call: &Value) -> Result<Vec<(String, Column)>> {
-    let (name, data, children) =
-        (text(&call["name"]), &call["function_data"], items(&call["children"]));
-    match (name, children) {
-        ("list_value", [_, ..]) => {
-            children.iter().map(|it| Ok(("true".to_owned(), scope.column(it)?))).collect()
-        }
-        ("list_filter" | "list_apply" | "list_transform", [source, captured @ ..])
-            if data["has_index"] != true =>
-        {
-            let captured =
-                captured.iter().map(|it| scope.column(it)).collect::<Result<Vec<_>>>()?;
-            let apply = |(test, item): (String, Column)| {
-                let columns = [std::slice::from_ref(&item), &captured].concat();
-                let result = Scope { columns: &columns, ..scope }.column(&data["lambda_expr"])?;
-                Ok(if name == "list_filter" {
-                    (format!("{test} AND {}", result.name), item)
-                } else {
-                    (test, result)
-                })
+/// Ballista's executors have none of DataFusion's functions of lists. These two can do without.
+fn of_list(scope: Scope<'_>, name: &str, list: &Value, item: &Value) -> Result<String> {
+    let (value, item) = (&list["value"], scope.sql(item)?);
+    let constants = items(&value["value"]["children"]).iter();
+    let constants =
+        constants.map(|it| values::constant(scope.dialect, it)).collect::<Result<Vec<_>>>()?;
+    match (name, constants.is_empty()) {
+        ("list_position", false) => {
+            let case = |(at, it): (usize, &String)| {
+                format!(" WHEN ({item} IS NOT DISTINCT FROM {it}) THEN {}", at + 1)
             };
-            list_items(scope, source)?.into_iter().map(apply).collect()
+            Ok(format!(
+                "CASE{} END",
+                constants.iter().enumerate().map(case).collect::<Vec<_>>().concat()
+            ))
         }
-        _ => Err(unsupported("a lambda over a stored list")),
+        ("list_contains", false) => Ok(format!(
+            "CASE WHEN {item} IS NOT NULL THEN coalesce({item} IN ({}), false) END",
+            crate::list(constants)
+        )),
+        // As text a list is `[a, b]`, which is unambiguous for codes.
+        ("list_contains", true) if type_of(list) == "VARCHAR[]" => {
+            let all = format!("left(substr(CAST({} AS VARCHAR), 2), -1)", scope.sql(list)?);
+            Ok(format!("contains(', ' || {all} || ', ', ', ' || {item} || ', ')"))
+        }
+        _ => Err(unsupported(format!("this use of {name}"))),
     }
 }

@@ -239,10 +239,9 @@ pub(crate) fn cast(value: &str, from: &str, to: &str, is_tried: bool) -> Result<
         ("TIMESTAMP", "VARCHAR") => {
             format!("rtrim(rtrim(to_char({value}, '%Y-%m-%d %H:%M:%S%.6f'), '0'), '.')")
         }
-        ("VARCHAR[]", "VARCHAR") => format!("'[' || array_to_string({value}, ', ', 'NULL') || ']'"),
-        ("BOOLEAN" | "DATE", "VARCHAR") | ("VARCHAR", "BOOLEAN") | ("NULL" | "NULL[]", _) => {
-            value.to_owned()
-        }
+        ("BOOLEAN" | "DATE" | "VARCHAR[]", "VARCHAR")
+        | ("VARCHAR", "BOOLEAN")
+        | ("NULL" | "NULL[]", _) => value.to_owned(),
         _ if (is_number(from) || from == "BOOLEAN")
             && (is_number(to) || matches!(to, "BOOLEAN" | "VARCHAR"))
             || is_time(from) && is_time(to)

@@ -10,9 +10,20 @@ use warehouse::engine::Rows;
 
 /// The view that has a row for each table of which the engine does not find every row.
 const INCOMPLETE: &str = "hearth_incomplete";
-/// The session is not described to its statement, and the adaptive planner does not recover from a lost executor.
-const SETTINGS: [&str; 2] =
-    ["datafusion.catalog.information_schema = false", "ballista.planner.adaptive.enabled = false"];
+const SETTINGS: [&str; 6] = [
+    "datafusion.catalog.information_schema = false",
+    // The adaptive planner does not recover from a lost executor.
+    "ballista.planner.adaptive.enabled = false",
+    // An outer sort-merge join fails if its condition has a column that is never NULL. No side is broadcast.
+    "datafusion.optimizer.prefer_hash_join = true",
+    "datafusion.optimizer.hash_join_single_partition_threshold = 0",
+    "datafusion.optimizer.hash_join_single_partition_threshold_rows = 0",
+    // Ballista never finishes a union of counts that were answered from statistics.
+    "datafusion.execution.collect_statistics = false",
+];
+/// Every stage writes a file for each partition, so a query over few rows gets few.
+const PARTITION_ROWS: u64 = 1_000_000;
+const PARTITIONS_MAX: u64 = 64;
 const MESSAGE_CHARS_MAX: usize = 400;
 /// What the engine's errors have in them if they are about a value, about the statement, or about a file.
 const OF_VALUES: [&str; 5] =
@@ -47,6 +58,13 @@ pub(super) async fn run(address: String, script: Script) -> Result<Rows, Error> 
     let engine = Client::engine(&address).await;
     let mut engine =
         engine.map_err(|error| Error::Unavailable(format!("the engine at {}", line(&error))))?;
+    let rows: u64 = tables.iter().filter_map(|table| table.rows.parse::<u64>().ok()).sum();
+    let partitions = (rows / PARTITION_ROWS).clamp(2, PARTITIONS_MAX);
+    let partitions = format!("datafusion.execution.target_partitions = {partitions}");
+    let settings = [&SETTINGS[..], &[partitions.as_str()]].concat();
+    for setting in settings {
+        engine.query(&format!("SET {setting}")).await.map_err(|error| explain(&error))?;
+    }
     for Table { name, files, .. } in &tables {
         let files = files.iter().map(|it| literal(it)).collect::<Vec<_>>().join(", ");
         let create = format!("CREATE EXTERNAL TABLE {name} STORED AS PARQUET LOCATION ({files})");
@@ -70,7 +88,6 @@ pub(super) async fn run(address: String, script: Script) -> Result<Rows, Error> 
         // A view keeps the files of its tables.
         steps.extend(tables.iter().map(|table| format!("DROP TABLE {}", table.name)));
     }
-    steps.extend(SETTINGS.map(|setting| format!("SET {setting}")));
     for step in steps {
         engine.query(&step).await.map_err(|error| explain(&error))?;
     }
@@ -125,6 +142,9 @@ fn explain(error: &Error) -> Error {
         _ if has(&OF_STATEMENT) => {
             Error::Query(format!("Binder Error: in DataFusion's dialect: {said}"))
         }
+        _ if has(&["could not be prepared"]) => Error::Query(
+            "Binder Error: the engine's executors lack a function of the statement, such as one of arrays".to_owned(),
+        ),
         _ if has(&OF_FILES) => unreadable(&said),
         _ if has(&["Execution error", "Execution(", "ArrowError", "Arrow error"])
             && !has(&["Fetch", "onnect"]) =>
