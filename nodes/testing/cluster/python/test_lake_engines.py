@@ -2,27 +2,22 @@
 
 DataFusion plans for Ballista and is asked in every run; Ballista itself where `make test-ballista` has built it."""
 
-import os
 import shutil
-import subprocess
 from collections.abc import Iterator
-from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from conftest import REPOSITORY, free_base_port, hearth, is_free
+from conftest import REPOSITORY, hearth
 from datafusion import SessionContext
+from engines import ballista_cluster
 from lakes import BUCKET, MONTHS, Nodes, Store, loaded, store
-from node import until
 from test_cli import REFUSED, USAGE, done, fails
 from test_lake import late
 
-BALLISTA = REPOSITORY / ".native/ballista/bin"
 NAMES = sorted(path.stem for path in (REPOSITORY / "reports/lake").glob("*.sql"))
 PERIOD = ("--from", MONTHS[0], "--to", MONTHS[-1])
 HAZARDS = [("gas", 12.3456), ("gas", 0.0005), ("smoke", 1), ("co", 55.5), ("sos", 1)]
-WITHIN_S = 60
 Answers = dict[str, tuple[str, list[tuple], str]]
 
 
@@ -64,29 +59,11 @@ def test_datafusion_answers_alike(sealed, name):
 @pytest.fixture(scope="module")
 def ballista(sealed, tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[str, list[Path]]]:
     """A scheduler's address, and the logs of its two executors."""
-    if not (BALLISTA / "ballista-executor").exists():
-        pytest.skip("Ballista is not built: `make test-ballista` does that")
-    folder, base = tmp_path_factory.mktemp("ballista"), free_base_port(3)
-    here = ["--bind-host", "127.0.0.1", "--external-host", "127.0.0.1"]
     # With keys and an endpoint of its own it asks nobody else for any.
-    environment = {"PATH": os.environ["PATH"], "AWS_ENDPOINT": sealed[1].endpoint, "AWS_ALLOW_HTTP": "true",
+    environment = {"AWS_ENDPOINT": sealed[1].endpoint, "AWS_ALLOW_HTTP": "true",
                    "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "us-east-1"}
-    with ExitStack() as running:
-        def start(program: str, port: int, *words: object) -> Path:
-            log = folder / f"{port}.log"
-            process = subprocess.Popen([BALLISTA / program, *here, "--bind-port", str(port), *map(str, words)],
-                                       env=environment, stdout=running.enter_context(log.open("w")), stderr=subprocess.STDOUT)
-            running.callback(process.wait)
-            running.callback(process.kill)
-            until(lambda: not is_free(port), f"{program} listens", WITHIN_S, log.read_text)
-            return log
-
-        start("ballista-scheduler", base, "--flight-sql", "--task-distribution", "round-robin")
-        logs = [start("ballista-executor", port, "--bind-grpc-port", port + 1, "--bind-health-port", port + 2,
-                      "--scheduler-host", "127.0.0.1", "--scheduler-port", base, "--vcores", 2, "--work-dir", folder / str(port))
-                for port in (base + 10, base + 20)]
-        until(lambda: all("registration succeed" in log.read_text() for log in logs), "both are known", WITHIN_S)
-        yield f"127.0.0.1:{base}", logs
+    with ballista_cluster(tmp_path_factory.mktemp("ballista"), environment) as started:
+        yield started.address, started.logs
 
 
 @pytest.mark.parametrize("where", ["folder", "bucket"])

@@ -1,0 +1,237 @@
+"""Two city endpoints on one folder, one with an engine, give the same answers.
+
+The engine is DataFusion behind a stand-in, and a sample of the reports is asked. HEARTH_CITY_REPORTS=all asks them all.
+HEARTH_BALLISTA=all does so on Ballista, and HEARTH_BALLISTA=sample asks it the sample."""
+
+import base64
+import datetime as dt
+import json
+import math
+import os
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import adbc_driver_flightsql.dbapi as flightsql
+import grpc
+import pytest
+from adbc_driver_flightsql import DatabaseOptions
+from api_client import Api
+from cities import CODES, WITHIN_S, City, following, full, members
+from engines import StandIn, ballista_cluster
+from google.protobuf.message_factory import GetMessageClass
+from node import until
+from secure_cluster import TLS_ROOTS
+
+BALLISTA = os.environ.get("HEARTH_BALLISTA")
+ASKS_ALL = "all" in (BALLISTA, os.environ.get("HEARTH_CITY_REPORTS"))
+SAMPLE = ["elder-pyramid", "take-up", "alert-arrival-series", "deaths-places", "visit-routes", "people-groups"]
+# They call the planning solvers, which are functions of the node's DuckDB.
+ON_DUCKDB = {"demand-forecast", "population-needs", "population-projection", "site-choice", "site-demand",
+             "site-plan", "visit-routes"}
+# They compute with lists, which Ballista's executors cannot. If their inputs are empty, nothing is left of that.
+WITH_LISTS = {"evacuation", "events-daily", "hardship-unasked", "home-danger", "inspection-list", "people-groups",
+              "region-rollup", "report-burden", "subsidy-match", "visits-due"}
+# Where a plain translation would give another value. `n` is -3 to 4, `d` a day around a year's end, `s` a text or NULL.
+EXPRESSIONS = [
+    "n / 2", "n // 2", "7 // n", "n % 3", "(n / 2)::INT", "(n * 0.5)::INT", "round(n / 4, 1)", "d + n::INT",
+    "d - DATE '2020-02-29'", "date_trunc('week', d)", "isodow(d)", "strftime(d, '%G-W%V')", "last_day(d)",
+    "d + to_months(n::INT)", "date_diff('month', DATE '2020-01-31', d)", "d::TIMESTAMP::VARCHAR", "s || 'x'",
+    "concat(s, 'x')", "least(s, 'b')", "try_cast(s AS INT)", "regexp_extract(s, '([a-z]+)(\\d)?', 2)",
+    "s LIKE '%\\%'",
+    "list_position(['c', NULL], s)", "s NOT IN (SELECT s FROM t WHERE n > 1)", "n IN (SELECT n + 5 FROM t)",
+    "(SELECT count(*) FROM t AS u WHERE u.n < t.n)", "rank() OVER (ORDER BY s DESC)",
+    "(SELECT quantile_cont(n * n, 0.37) FROM t)", "(SELECT arg_max(s, n) FROM t)", "(SELECT max(n, 2) FROM t)",
+    "(SELECT list(s ORDER BY n DESC) FROM t)", "list_contains((SELECT list(s) FROM t WHERE n < 1), s)",
+]
+ROWS = """WITH t AS MATERIALIZED (SELECT n, DATE '2020-12-31' + n::INT AS d,
+  nullif(split_part('1.5| 7 |ab3|c||-|a\\,王|-', '|', n + 4), '-') AS s
+  FROM (SELECT row_number() OVER (ORDER BY resident_key) - 4 AS n FROM resident) WHERE n < 5)"""
+
+
+@contextmanager
+def endpoint(folder, city, address, more=""):
+    section = following(f'dir = "{city.bucket}"', CODES, f'engine = "{address}"\n{more}')
+    with members(folder, {"city": section}) as made:
+        if BALLISTA:
+            [node] = made["city"].nodes
+            node.stop()
+            patient = node.config.read_text("utf-8").replace("query_ms = 30000", "query_ms = 600000")
+            node.config.write_text(patient, "utf-8")
+            made["city"].start()
+        City(city.bucket, city.districts, made["city"]).wait_shown()
+        yield made["city"]
+
+
+@pytest.fixture(scope="module")
+def engine(tmp_path_factory):
+    with ballista_cluster(tmp_path_factory.mktemp("ballista")) if BALLISTA else StandIn() as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def files(tmp_path_factory):
+    """The engine's machines mount the folder elsewhere."""
+    return tmp_path_factory.mktemp("mounted")
+
+
+@pytest.fixture(scope="module")
+def both(city, engine, files, tmp_path_factory):
+    """The endpoint with DuckDB, and that with the engine."""
+    city.wait_shown()
+    shutil.copytree(city.bucket, files, dirs_exist_ok=True)
+    with endpoint(tmp_path_factory.mktemp("engine"), city, engine.address, f'engine_location = "{files}"') as member:
+        yield Api(city.endpoint), Api(member)
+
+
+def query(api, sql, *parameters):
+    """The rows of a prepared statement."""
+    options = {TLS_ROOTS: api.secure.authority, DatabaseOptions.AUTHORIZATION_HEADER.value: f"Bearer {api.token}"}
+    address = f"grpc+tls://{api.secure.cluster.flight[0]}"
+    with flightsql.connect(address, db_kwargs=options, autocommit=True) as connection, connection.cursor() as cursor:
+        cursor.execute(sql, parameters or None)
+        table = cursor.fetch_arrow_table()
+    return [tuple(row.values()) for row in table.to_pylist()]
+
+
+def report(api, name="", **parameters):
+    """The dialect, and the cells of the rows and of the facts; or the refusal. Unlike `Api`, it sets no time limit."""
+    path, method = next(it for it in api.methods.items() if it[0].endswith("Reports/Query"))
+    asked, answer = map(GetMessageClass, (method.input_type, method.output_type))
+    call = api.grpc.unary_unary(path, asked.SerializeToString, answer.FromString)
+    sign_in = [("authorization", f"Bearer {api.token}")]
+    try:
+        figures = call(asked(report_id=name, parameters=parameters), metadata=sign_in)
+    except grpc.RpcError as refused:
+        return "refused", [[refused.details()]]
+    rows = [row.cells for row in figures.rows] + [[fact.value for fact in figures.facts]]
+    return figures.dialect, [[getattr(it, it.WhichOneof("value") or "", None) for it in row] for row in rows]
+
+
+def differences(ours, theirs):
+    """Sums of floating-point numbers depend on their order."""
+    def is_same(one, other):
+        are_floats = isinstance(one, float) and isinstance(other, float)
+        return math.isclose(one, other, abs_tol=1e-9) if are_floats else one == other
+
+    if len(ours) != len(theirs) or any(len(one) != len(other) for one, other in zip(ours, theirs, strict=True)):
+        return [(len(ours), ours[:1], len(theirs), theirs[:1])]
+    return [(at, one, other) for rows in zip(ours, theirs, strict=True)
+            for at, (one, other) in enumerate(zip(*rows, strict=True)) if not is_same(one, other)][:3]
+
+
+def test_reports_are_equal_on_both_engines(both):
+    own, other = both
+    listed = json.loads(own.secure.done("report", "list", "--format", "json"))
+    names = [it["report"] for it in listed] if ASKS_ALL else SAMPLE
+    differing, dialects = {}, {"duckdb": set(), "datafusion": set(), "refused": set()}
+    for name in names:
+        (_, expected), (dialect, found) = report(own, name), report(other, name)
+        dialects[dialect].add(name)
+        differing[name] = differences(expected, found)
+    print({dialect: len(asked) for dialect, asked in dialects.items()})
+    assert {name: found for name, found in differing.items() if found} == {}
+    assert dialects["refused"] == set()
+    assert dialects["duckdb"] - WITH_LISTS == ON_DUCKDB & set(names)
+
+
+def test_measures_are_equal_and_protected_on_both_engines(both):
+    asked = {"measures": "residents", "by": "age_band", "level": "district"}
+    (_, expected), (dialect, found) = (report(api.account("engine-planner", "planner"), **asked) for api in both)
+    assert (dialect, found) == ("datafusion", expected)
+    assert len(found) > len(CODES)
+
+
+def test_translated_expressions_keep_their_meaning(both):
+    columns = ", ".join(f"{sql} AS c{at}" for at, sql in enumerate(EXPRESSIONS))
+    # The mark makes a subquery one in DuckDB's dialect, as that of `metrics(...)` is.
+    sql = f"SELECT * FROM (/* hearth: duckdb */ {ROWS} SELECT {columns} FROM t ORDER BY n)"
+    expected, found = (query(api, sql) for api in both)
+    assert [(EXPRESSIONS[at], one, other) for at, one, other in differences(expected, found)] == []
+    assert len(found) == 8
+
+
+def test_free_sql_is_in_the_engines_dialect(both, engine):
+    own, other = both
+    answers = [api.http("POST /v1/sql", {"sql": "SELECT count(*) / 1000 FROM civil.resident"})[0] for api in both]
+    assert [answer["dialect"] for answer in answers] == ["duckdb", "datafusion"]
+    assert answers[0]["rows"] != answers[1]["rows"]
+    assert answers[0]["districts"] == answers[1]["districts"] != []
+    assert query(other, "SELECT 7 / 2, arrow_typeof(1) -- ends") == [(3, "Int64")]
+    for sql, *parameters in [
+        ("SELECT district, count(*) FROM resident JOIN household USING (household_id, district) "
+         "WHERE sex <> ? AND size > ? AND ? > DATE '2020-01-01' GROUP BY 1 ORDER BY 1", "it's", 1, dt.date(2021, 1, 1)),
+        ("SELECT m.residents, p.* FROM metrics(measures := 'residents') m, "
+         "(SELECT count(*) FROM planning.visit_routes) p",),
+    ]:
+        assert query(other, sql, *parameters) == query(own, sql, *parameters) != []
+    assert other.http("POST /v1/sql", {"sql": "DESCRIBE resident"})[0]["dialect"] == "duckdb"
+    for sql, error in [
+        ("SELECT local_day()", "in DataFusion's dialect"),
+        ("SELECT * FROM resident, hearth_files_0", "not found"),
+        ("CREATE EXTERNAL TABLE t STORED AS CSV LOCATION 't.csv'", "syntax error"),
+        ("SELECT * FROM register_history", "ask the district"),
+    ]:
+        assert error in other.secure.run("sql", sql).stderr
+    if not BALLISTA:
+        assert engine.sessions.credentials == {f"Basic {base64.b64encode(b'hearth:').decode()}"}
+
+
+def test_a_reader_meets_no_hidden_row_or_cell(both):
+    own, other = (api.account("engine-analyst", f"analyst@{CODES[0]}001") for api in both)
+    seen = "SELECT resident_key, disab_level FROM resident ORDER BY 1"
+    rows = query(other, seen)
+    assert rows == query(own, seen)
+    assert {key[:6] for key, _ in rows} == {CODES[0]}
+    assert {level for _, level in rows} == {None}
+    # It would divide by zero in a row of the third district.
+    fails_there = "SELECT count(*) FROM resident WHERE 1 / (CAST(district AS BIGINT) - {}) < 5"
+    assert query(other, fails_there.format(full(CODES[2]))) == [(len(rows),)]
+    said = other.secure.run("sql", "SELECT CAST(resident_key AS INT) FROM resident", login=other.login).stderr
+    assert "Conversion Error" in said
+    assert "99010" not in said
+    logged = f"SELECT count(*) FROM access_log WHERE who = 'engine-analyst' AND list_contains(people, '{rows[0][0]}')"
+    until(lambda: query(both[1], logged) == [(1,)], "the audit log has who was seen", WITHIN_S)
+
+
+def test_a_file_that_the_engine_lacks_is_an_error(both, city, files):
+    [file] = city.manifest(CODES[1])["tables"]["dwelling"]["files"]
+    path = files / CODES[1] / "data" / file["name"]
+    content = path.read_bytes()
+    path.unlink()
+    try:
+        said = both[1].secure.run("sql", "SELECT count(*) FROM dwelling").stderr
+        assert "the engine cannot read a published file" in said
+    finally:
+        path.write_bytes(content)
+
+
+@pytest.mark.skipif(not BALLISTA, reason="`make test-ballista` runs it")
+def test_an_executor_is_killed_during_a_query(city, tmp_path):
+    flags = ("--executor-timeout-seconds", 10, "--expire-dead-executor-interval-seconds", 1,
+             "--no-executors-grace-period-seconds", 1)
+    with ballista_cluster(tmp_path, flags=flags) as engine, endpoint(tmp_path, city, engine.address) as member:
+        own, other = Api(city.endpoint), Api(member)
+        with ThreadPoolExecutor(1) as pool:
+            asked = pool.submit(report, other, "take-up")
+            until(lambda: "Execute task" in engine.logs[0].read_text(), "the executor has a task", WITHIN_S)
+            assert not asked.done()
+            engine.executors[0].kill()
+            dialect, rows = asked.result()
+        print(dialect, rows[0])
+        if dialect == "refused":
+            assert rows[0][0].startswith("the engine has")
+        else:
+            assert (dialect, differences(report(own, "take-up")[1], rows)) == ("datafusion", [])
+        assert report(other, "elder-pyramid") == ("datafusion", report(own, "elder-pyramid")[1])
+        engine.executors[1].kill()
+        assert report(other, "alert-sla")[1][0][0].startswith("the engine has")
+
+
+def test_without_the_engine_nothing_falls_back(both, engine):
+    """It stops the engine, so it comes last."""
+    engine.shutdown()
+    dialect, [[said]] = report(both[1], "alert-response")
+    assert dialect == "refused"
+    assert said.startswith(f"the engine at http://{engine.address} does not answer")
+    assert len(both[1].secure.sql("FROM district_status")) == len(CODES)
