@@ -28,6 +28,7 @@ const PUBLISH_EVERY_S: u64 = 300;
 const SHOWN_WITHIN: Duration = Duration::from_mins(2);
 const POLL: Duration = Duration::from_millis(200);
 const QUESTION: &str = "SELECT district, count(*) AS residents FROM resident WHERE status = 'living' GROUP BY district ORDER BY district";
+const REPORT: [&str; 7] = ["report", "render", "elder-pyramid", "--as", "csv", "--out", "-"];
 
 /// The processes that have been started so far.
 #[derive(Default)]
@@ -95,8 +96,13 @@ impl Running {
         cities[0].show(&["sql", "FROM district_status"]).await?;
         for city in cities {
             step(&format!("SQL and a report over all districts at {}", city.name));
-            city.show(&["sql", QUESTION]).await?;
-            city.show(&["report", "metrics", "elders_alone", "--param", "level=district"]).await?;
+            for words in [&["sql", QUESTION][..], &REPORT] {
+                match city.show(words).await {
+                    // An unoptimised Ballista can be too slow on a busy machine, and the rest still works.
+                    Err(error) if !args.once => eprintln!("{error}"),
+                    shown => shown?,
+                }
+            }
         }
         self.where_to_look(&sites, &bucket);
         if !args.once {
@@ -134,7 +140,7 @@ impl Running {
         );
         println!("  bucket         {}", bucket.display());
         println!(
-            "  try            at a city: hearth report list; hearth report render elder-pyramid; hearth sql 'SHOW TABLES'"
+            "  try            at a city: hearth report list; hearth report render service-use; hearth sql 'SHOW TABLES'"
         );
         println!("                 at a district: hearth city publish; hearth city status");
         if let [_, executors @ ..] = self.ballista.process_ids().as_slice() {
