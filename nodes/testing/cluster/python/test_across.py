@@ -8,7 +8,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 from api_client import POLICY, Api, sos
-from cities import CODES, City, following, full, members, publishing
+from cities import CODES, WITHIN_S, City, following, full, members, publishing
 from conftest import REPOSITORY
 from node import until
 
@@ -88,7 +88,7 @@ def town(tmp_path_factory):
     for name in ("key", "other-key"):
         (folder / name).write_text(hashlib.sha256(name.encode()).hexdigest() + "\n", "utf-8")
     sections = {code: section(bucket, code) for code in (A, B)} | {"city": following(f'dir = "{bucket}"', CODES)}
-    with members(folder, sections) as clusters:
+    with members(folder, sections, flags=("--bare",)) as clusters:
         city = City(bucket, {code: clusters[code] for code in (A, B)}, clusters["city"])
         offices = [Office(clusters[code], code) for code in (A, B)]
         city.publish()
@@ -245,7 +245,7 @@ def test_a_resident_moves_with_their_records_and_each_month_is_paid_once(town):
     assert [it.resident_key for it in b.api("People/Find", words="13912345678").people] == [key]
     steps = b.member.sql(f"SELECT who FROM access_log WHERE action = 'transfer' AND object = '{handover}' ORDER BY seq")
     assert [it["who"] for it in steps] == ["hearth", "clerk", "hearth"]
-    until(lambda: at_city(city) == [before[0] - 1, before[1] + 1], "the city has the move without being asked", 60)
+    until(lambda: at_city(city) == [before[0] - 1, before[1] + 1], "the city has the move without being asked", WITHIN_S)
     until(lambda: (city.bucket / A / "to" / B).stat().st_size < 40, "the records have left the bucket", 30)
 
     assert list(b.reaches(handover, "completed").grants) == ["allowance"]
@@ -338,7 +338,7 @@ def test_a_resident_is_in_one_district_across_failures(town):
 
 def test_a_follower_takes_the_request_to_publish(tmp_path):
     (bucket := tmp_path / "bucket").mkdir()
-    with members(tmp_path, {A: publishing(f'dir = "{bucket}"', A)}, nodes=3) as clusters:
+    with members(tmp_path, {A: publishing(f'dir = "{bucket}"', A)}, nodes=3, flags=("--bare",)) as clusters:
         district = clusters[A]
         status = Api(district)("Cluster/Status")
         follower = next(it.grpc for it in status.members if it.role != "leader")
