@@ -245,7 +245,7 @@ def test_a_resident_moves_with_their_records_and_each_month_is_paid_once(town):
     assert [it.resident_key for it in b.api("People/Find", words="13912345678").people] == [key]
     steps = b.member.sql(f"SELECT who FROM access_log WHERE action = 'transfer' AND object = '{handover}' ORDER BY seq")
     assert [it["who"] for it in steps] == ["hearth", "clerk", "hearth"]
-    until(lambda: at_city(city) == [before[0] - 1, before[1] + 1], "the city has the move without being asked", WITHIN_S)
+    until(lambda: at_city(city) == [before[0] - 1, before[1] + 1], "the city has the move unasked", WITHIN_S)
     until(lambda: (city.bucket / A / "to" / B).stat().st_size < 40, "the records have left the bucket", 30)
 
     assert list(b.reaches(handover, "completed").grants) == ["allowance"]
