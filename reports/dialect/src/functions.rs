@@ -182,6 +182,11 @@ fn of_text(name: &str, kinds: &[&str], arguments: &[Value]) -> Option<String> {
     let template = match (name, kinds) {
         ("||", ["VARCHAR", "VARCHAR"]) => "$0 || $1",
         ("length" | "len", ["VARCHAR"]) => "character_length($0)",
+        // The separators in the list's text are counted.
+        ("length" | "len", ["VARCHAR[]"]) => {
+            "CASE WHEN CAST($0 AS VARCHAR) = '[]' THEN 0 \
+             WHEN $0 IS NOT NULL THEN regexp_count(CAST($0 AS VARCHAR), ', ') + 1 END"
+        }
         ("trim", ["VARCHAR"]) => "btrim($0, ' \u{a0}\u{3000}')",
         ("trim", [_, _]) => "btrim($0, $1)",
         ("contains", ["VARCHAR", _]) => "contains($0, $1)",
@@ -227,6 +232,7 @@ fn of_list(scope: Scope<'_>, name: &str, list: &Value, item: &Value) -> Result<S
     let constants =
         constants.map(|it| values::constant(scope.dialect, it)).collect::<Result<Vec<_>>>()?;
     match (name, constants.is_empty()) {
+        ("list_position", true) if list["type"] == "VALUE_CONSTANT" => Ok("NULL".to_owned()),
         ("list_position", false) => {
             let case = |(at, it): (usize, &String)| {
                 format!(" WHEN ({item} IS NOT DISTINCT FROM {it}) THEN {}", at + 1)

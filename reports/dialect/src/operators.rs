@@ -55,12 +55,25 @@ fn operator(writer: &mut Writer<'_>, node: &Value) -> Result<Relation> {
         ("CROSS_PRODUCT" | "COMPARISON_JOIN" | "ANY_JOIN" | "DELIM_JOIN", [left, right]) => {
             joins::join(writer, node, left, right)
         }
+        // What DuckDB makes of EXISTS. Ballista can lose a limit that is nested in a join.
+        ("AGGREGATE_AND_GROUP_BY", [limit]) if counts_limited_rows(node, limit) => {
+            let rows = relation(writer, &limit["children"][0])?;
+            let count = format!("least(count(*), {})", limit["limit_val"]["constant_integer"]);
+            Ok(writer.define("SELECT", &[Column::new(count, "BIGINT")], &rows.clauses()))
+        }
         (_, [child]) => {
             let rows = relation(writer, child)?;
             unary(writer, kind, node, rows)
         }
         _ => Err(unsupported(format!("the operator {kind}"))),
     }
+}
+
+fn counts_limited_rows(node: &Value, limit: &Value) -> bool {
+    matches!(items(&node["expressions"]), [call] if call["name"] == "count_star" && call["filter"].is_null())
+        && items(&node["groups"]).is_empty()
+        && limit["limit_val"]["type"] == "CONSTANT_VALUE"
+        && limit["offset_val"]["type"] == "UNSET"
 }
 
 fn unary(

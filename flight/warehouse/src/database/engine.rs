@@ -18,7 +18,8 @@ pub use super::paths::pattern as file_pattern;
 /// Begins a subquery that hearth has written in DuckDB's dialect, such as that of `metrics(...)`.
 pub const DUCKDB_MARK: &str = "/* hearth: duckdb */";
 /// A limit that no table reaches. No optimizer moves a filter past a limit, or drops the sort before one.
-pub const NO_LIMIT: u64 = 1 << 48;
+/// Ballista keeps only 32 bits of a limit.
+pub const NO_LIMIT: u32 = u32::MAX;
 /// The engine gets so much less than a query's time, so that the error can name it.
 const MARGIN: Duration = Duration::from_millis(100);
 

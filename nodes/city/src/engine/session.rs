@@ -10,7 +10,7 @@ use warehouse::engine::Rows;
 
 /// The view that has a row for each table of which the engine does not find every row.
 const INCOMPLETE: &str = "hearth_incomplete";
-const SETTINGS: [&str; 6] = [
+const SETTINGS: [&str; 7] = [
     "datafusion.catalog.information_schema = false",
     // The adaptive planner does not recover from a lost executor.
     "ballista.planner.adaptive.enabled = false",
@@ -18,6 +18,8 @@ const SETTINGS: [&str; 6] = [
     "datafusion.optimizer.prefer_hash_join = true",
     "datafusion.optimizer.hash_join_single_partition_threshold = 0",
     "datafusion.optimizer.hash_join_single_partition_threshold_rows = 0",
+    // It allocates room for as many groups as a limit allows, which kills the executor.
+    "datafusion.optimizer.enable_topk_aggregation = false",
     // Ballista never finishes a union of counts that were answered from statistics.
     "datafusion.execution.collect_statistics = false",
 ];
