@@ -44,6 +44,16 @@ pub(crate) fn start(
     Ok(tasks)
 }
 
+/// Refuses to write to the folder of a district that this cluster knows it is not.
+pub(crate) fn check_own(replica: &Replica, district: &str) -> Result<()> {
+    match replica.machine().read().subsidies().entitlements.district() {
+        Some(own) if !district.starts_with(own) => Err(Error::Refused(format!(
+            "this cluster is district {own} (hearth settings show), not {district}: correct city.publish.district"
+        ))),
+        _ => Ok(()),
+    }
+}
+
 pub(crate) async fn propose(replica: &Replica, step: CityStep) -> Result<()> {
     let by = Box::new(access::Seen { who: ACTOR.to_owned(), ..access::Seen::default() });
     match replica.propose(&Command::StepCity { step: Box::new(step), by }).await?.1 {

@@ -3,7 +3,7 @@
 //! Each round reads the other's [`Mail`], takes the steps that follow from it, and writes what the state then says.
 //! Nothing else is remembered, so a new leader or a bucket that was emptied needs no recovery.
 
-use crate::district::{blocking, propose};
+use crate::district::{blocking, check_own, propose};
 use crate::mail::{Answer, KeyPair, Mail, Offer, Parcel};
 use crate::person::Person;
 use crate::{Error, Result};
@@ -84,10 +84,11 @@ impl Exchange {
     /// A handover that fails holds up no other. The first error is returned.
     async fn round(&mut self) -> Result<()> {
         self.replica.raft().linearize().await?;
+        check_own(&self.replica, &self.district)?;
         let theirs = self.read(Mail::path(&self.peer, &self.district)).await.and_then(|mail| {
             let (peer, own) = (region_prefix(&self.peer), region_prefix(&self.district));
             let why = format!(
-                "district {peer} has written nothing: its city.publish.peers has to name {own}"
+                "district {peer} has written nothing: it has to run, with {own} in its city.publish.peers"
             );
             mail.ok_or(Error::Refused(why))
         });

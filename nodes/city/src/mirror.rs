@@ -33,9 +33,6 @@ pub(crate) struct Mirror {
     verified_since: Instant,
 }
 
-/// A manifest and its bytes; `None` where the district has none.
-type Fetched = (Option<Arc<Manifest>>, Option<Vec<u8>>);
-
 #[derive(Default)]
 struct LocalCopy {
     district: District,
@@ -43,7 +40,7 @@ struct LocalCopy {
     verified: BTreeSet<String>,
     replaced: Replaced,
     /// A fetched publication with its bytes, which waits for the other district of a handover.
-    waiting: Option<Fetched>,
+    waiting: Option<(Arc<Manifest>, Vec<u8>)>,
 }
 
 impl Mirror {
@@ -143,16 +140,21 @@ impl Mirror {
     fn follow(&mut self, at: usize) -> Result<()> {
         let code = self.copies[at].district.code.clone();
         self.copies[at].waiting = None;
-        let content = manifest_bytes(&self.bucket, &code)?;
-        let manifest =
-            content.as_ref().map(|it| Manifest::parse(it, &code)).transpose()?.map(Arc::new);
-        for file in manifest.iter().flat_map(|manifest| manifest.files()) {
+        let Some(content) = manifest_bytes(&self.bucket, &code)? else {
+            // An unmounted share is an empty folder.
+            let gone =
+                "its manifest is gone: mount the share, or take it off city.endpoint.districts";
+            let shown = self.copies[at].district.manifest.as_ref();
+            return shown.map_or(Ok(()), |_| Err(Error::Refused(gone.to_owned())));
+        };
+        let manifest = Arc::new(Manifest::parse(&content, &code)?);
+        for file in manifest.files() {
             if !self.copies[at].verified.contains(&file.name) {
                 self.fetch(&code, file)?;
                 self.copies[at].verified.insert(file.name.clone());
             }
         }
-        if manifest == self.copies[at].district.manifest {
+        if self.copies[at].district.manifest.as_ref() == Some(&manifest) {
             return Ok(());
         }
         self.copies[at].waiting = Some((manifest, content));
@@ -160,7 +162,7 @@ impl Mirror {
         let shown = self.copies.iter().zip(states);
         let shown =
             shown.map(|(it, now)| it.district.manifest.as_deref().filter(|_| now.state == "fresh"));
-        let next: Vec<_> = self.copies.iter().map(|it| it.waiting.as_ref()?.0.as_deref()).collect();
+        let next: Vec<_> = self.copies.iter().map(|it| Some(&*it.waiting.as_ref()?.0)).collect();
         let group = crate::cut::together(at, &shown.collect::<Vec<_>>(), &next);
         group.map_or(Ok(()), |group| self.switch(&group))
     }
@@ -170,7 +172,7 @@ impl Mirror {
         let mut switched = Vec::new();
         for &at in group {
             let Some((manifest, content)) = self.copies[at].waiting.take() else { continue };
-            let before = std::mem::replace(&mut self.copies[at].district.manifest, manifest);
+            let before = self.copies[at].district.manifest.replace(manifest);
             switched.push((at, before, content));
         }
         if let Err(error) = self.show() {
@@ -181,7 +183,7 @@ impl Mirror {
         }
         for (at, _, content) in switched {
             let path = Manifest::path(&self.copies[at].district.code, MANIFEST);
-            content.map_or_else(|| self.local.delete(&path), |it| self.local.put(&path, it))?;
+            self.local.put(&path, content)?;
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 //!
 //! The bucket is the only record of what was published, so a new leader goes on where the last one stopped.
 
-use crate::district::propose;
+use crate::district::{check_own, propose};
 use crate::files::{Replaced, data_files, manifest_bytes};
 use crate::{Error, Result, hashes, in_background};
 use config::Publish;
@@ -132,6 +132,7 @@ impl Publisher {
     async fn publish(&self, replaced: &mut Replaced) -> Result<Publication> {
         let published_us = self.replica.raft().now_us();
         let index = self.confirm_leadership().await?;
+        check_own(&self.replica, &self.district)?;
         if self.replica.recorded(index, RECORDED_WITHIN).await.is_none() {
             return Err(Error::Refused("the warehouse has not caught up with the log".to_owned()));
         }
@@ -166,9 +167,12 @@ impl Publisher {
         let Some(mut previous) = found else { return Ok(Manifest::default()) };
         let age_s = now_us.saturating_sub(previous.published_us) / 1_000_000;
         let is_active = age_s.max(0) as u64 / (MISSED_BEFORE_TAKEOVER + 1) < previous.every_seconds;
-        if previous.cluster_id != self.replica.settings().node.cluster_id && is_active {
+        let identities = previous.identity.as_ref().zip(self.replica.raft().status().identity);
+        let is_foreign = previous.cluster_id != self.replica.settings().node.cluster_id
+            || identities.is_some_and(|(other, own)| *other != own);
+        if is_foreign && is_active {
             return Err(Error::Refused(format!(
-                "the cluster {} publishes district {} there: correct city.publish.district, or stop that \
+                "another cluster, {}, publishes district {} there: correct city.publish.district, or stop that \
                  cluster and delete {}",
                 previous.cluster_id,
                 self.district,
@@ -194,6 +198,7 @@ impl Publisher {
             format: Manifest::FORMAT,
             district: self.district.clone(),
             cluster_id: self.replica.settings().node.cluster_id.clone(),
+            identity: self.replica.raft().status().identity,
             published_us,
             every_seconds: self.settings.every_seconds,
             class: self.settings.class,

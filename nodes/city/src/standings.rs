@@ -1,6 +1,6 @@
 //! A district's leader tells the city where it stands with the city's offers.
 
-use crate::district::blocking;
+use crate::district::{blocking, check_own};
 use replica::Replica;
 use s3::Store;
 use state::city::{STANDINGS, offer_standings};
@@ -20,7 +20,7 @@ pub(crate) async fn run(replica: Arc<Replica>, store: Store, district: String, p
             continue;
         }
         let standings = offer_standings(&replica.machine().read());
-        if standings == written {
+        if standings == written || check_own(&replica, &district).is_err() {
             continue;
         }
         let content = serde_json::to_vec(&standings).unwrap_or_default();

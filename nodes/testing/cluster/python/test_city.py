@@ -123,6 +123,7 @@ def test_a_column_that_is_not_published_is_never_a_zero(bureau):
                    for name in bureau.files(WEST, "household"))
     asked = bureau.city.run("sql", "SELECT sum(income_pc) FROM household")
     assert f"not published by district {full(WEST)} and read as NULL: household.income_pc" in asked.stderr
+    assert "not_published" in str(Api(bureau.city)("Reports/Query", report_id="paid-twice").rows)
     for sql in ("FROM v_ability", "FROM metrics(measures := 'disabled_people')"):
         assert f"above the class published by district {full(WEST)}" in bureau.city.run("sql", sql).stderr
 
@@ -197,6 +198,9 @@ def test_a_city_answers_while_the_bucket_is_wrong_and_says_how_old_that_is(burea
     assert bureau.count("resident") == people
     assert f"district {full(WEST)} is stale" in city.run("sql", "FROM resident").stderr
     assert "its publications cannot be fetched" in city.run("doctor").stdout
+    bureau.bucket.client.delete_object(Bucket=BUCKET, Key=f"care/{WEST}/manifest.json")
+    until(lambda: "mount the share" in bureau.status(WEST)["problem"], "the loss is named", WITHIN_S)
+    assert bureau.count("resident") == people
     bureau.publish(WEST)
     until(lambda: not bureau.status(WEST).get("problem"), "the problem is over", WITHIN_S)
 
@@ -207,5 +211,7 @@ def test_a_mistyped_district_does_not_replace_another(bureau):
     west.configure(publishing(bureau.section, EAST))
     west.start()
     assert "correct city.publish.district" in west.run("city", "publish").stderr
+    west.done("settings", "district", WEST)
+    assert f"this cluster is district {WEST}" in west.run("city", "publish").stderr
     assert "publishing fails" in west.run("doctor").stdout
     assert bureau.manifest(EAST) == manifest

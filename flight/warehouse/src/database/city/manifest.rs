@@ -20,6 +20,8 @@ pub struct Manifest {
     /// Twelve digits.
     pub district: String,
     pub cluster_id: String,
+    /// Tells two clusters of one name apart.
+    pub identity: Option<String>,
     /// Every file shows the district as of this log entry.
     pub log_index: u64,
     pub published_us: i64,
