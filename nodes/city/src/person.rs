@@ -114,6 +114,15 @@ impl Person {
             vault.find(&registers.identities, number).map(|it| registers.imports.survivor(it));
         let known = same.into_iter().find(|it| state.rows().has("resident", it.as_bytes()));
         if named.is_empty() {
+            let born = known.and_then(|key| state.rows().text("resident", key, "birth_ym"));
+            let sent = self.resident.get("birth_ym").and_then(Cell::as_text);
+            let month =
+                |text: &str| text.chars().filter(char::is_ascii_digit).take(6).collect::<String>();
+            if born.zip(sent).is_some_and(|(born, sent)| month(born) != month(sent)) {
+                let why = "the receiver has this number with another month of birth: correct it, or \
+                           accept with --resident";
+                return Err(Error::Refused(why.to_owned()));
+            }
             return Ok(known.map_or_else(|| vault.key_of(&document), str::to_owned));
         }
         let has_number =

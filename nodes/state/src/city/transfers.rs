@@ -178,7 +178,7 @@ fn check_may_arrive(state: &State, key: &str, placement: &Placement) -> Result<(
     } else if state.is_restricted(key) || state.registers.forgotten.has(key) {
         refuse("the receiving district may not register this person".to_owned())
     } else if state.city.transfers.open().any(|(_, it)| !it.is_incoming && it.resident == key) {
-        refuse("the receiving district is handing this person over itstate".to_owned())
+        refuse("the receiving district is handing this person over itself".to_owned())
     } else {
         Ok(())
     }
@@ -248,7 +248,9 @@ fn open(state: &State, at: At, mut new: Transfer) -> Result<Transfer, Refusal> {
     new.who = format!("{:.200}", texts.collect::<Vec<_>>().join(" "));
     let month = Date::at(at.time_us, state.zone()).month();
     let paid = state.subsidies.claims.of(key).filter(|it| it.awarded(month) > 0);
-    new.grants = paid.map(|it| it.policy.clone()).collect();
+    new.grants.extend(paid.map(|it| it.policy.clone()));
+    new.grants.sort();
+    new.grants.dedup();
     Ok(new)
 }
 
@@ -352,6 +354,10 @@ fn winning_time(state: &State, key: &str, at_us: i64) -> i64 {
 fn arrive(state: &mut State, at: At, arrival: &Arrival) -> Result<(), Refusal> {
     let key = arrival.resident.as_str();
     let was_here = state.rows().has("resident", key.as_bytes()) && state.lives_here(key);
+    if !state.rows().has("resident", key.as_bytes()) {
+        // The first version of a row holds from birth on, so it says that the person lived elsewhere.
+        mark_moved(state, at, key, at.time_us - 1)?;
+    }
     let mut rows = arrival.rows.clone();
     for (_, told) in rows.iter_mut().filter(|(table, _)| table == "resident") {
         told.row.time_us = winning_time(state, key, at.time_us);
@@ -377,7 +383,11 @@ fn arrive(state: &mut State, at: At, arrival: &Arrival) -> Result<(), Refusal> {
 /// The move is dated at the commit point, however late the source learns of it.
 fn leave(state: &mut State, at: At, key: &str, at_us: i64) -> Result<(), Refusal> {
     let is_here = state.rows().has("resident", key.as_bytes()) && state.lives_here(key);
-    let table = civil::table("resident").filter(|_| is_here);
+    if is_here { mark_moved(state, at, key, at_us) } else { Ok(()) }
+}
+
+fn mark_moved(state: &mut State, at: At, key: &str, at_us: i64) -> Result<(), Refusal> {
+    let table = civil::table("resident");
     let Some((table, status)) = table.and_then(|it| Some((it, it.position("status")?))) else {
         return Ok(());
     };

@@ -12,7 +12,6 @@ from cities import CODES, WITHIN_S, City, following, full, members, publishing
 from conftest import REPOSITORY
 from node import until
 
-pytestmark = pytest.mark.xdist_group("across")
 A, B, C = CODES
 PEOPLE = 16
 TODAY = datetime.now(timezone(timedelta(hours=8)))
@@ -137,6 +136,8 @@ def test_each_district_approves_an_offer_for_itself(town, tmp_path):
     for office in (a, b):
         office.member.done("policy", "approve", "old_age")
     stand(policy, "in_force", "in_force")
+    local = Api(city.endpoint).account("zhao", f"policy_officer@{A}").login
+    assert [it["district"] for it in rows(city.endpoint, "city", "offer", "list", login=local)] == [full(A)]
     assert "withdraw" in a.member.run("city", "offer", "decline", policy, "--reason", "late").stderr
 
     pack = rows(city.endpoint, "city", "offer", "pack", DEFINITIONS)[0]["id"]
@@ -225,11 +226,14 @@ def test_a_resident_moves_with_their_records_and_each_month_is_paid_once(town):
     a.identify("r06", number(6), bank_account="6222020200112233")
     a.api("People/SetIdentity", key="son", name="王建国", phones=["13912345678"])
     grant(a, "r06")
+    a.api.load(subsidy=[{"grant_id": "meals", "resident_key": "r06", "policy_id": "meals", "state": "paid"}])
+    a.member.wait_recorded()
     before = [a.count(), b.count()]
     handover = offer(a, b, "r06")
     assert a.handover("start", "r06", "--to", B)["id"] == handover
     seen = b.handover("list")
-    assert (seen["responsible"], seen["note"], seen["grants"]) == (full(A), "女儿家", "allowance")
+    assert (seen["responsible"], seen["note"]) == (full(A), "女儿家")
+    assert "allowance" in seen["grants"] and "meals" in seen["grants"]
     assert "1935-03" in seen["who"] and "秀英" not in seen["who"] and [a.count(), b.count()] == before
     assert "no household" in b.refusal("accept", handover, "--household", "nowhere")
     assert "only withdraw" in a.refusal("accept", handover, "--dwelling", "free")
@@ -248,7 +252,11 @@ def test_a_resident_moves_with_their_records_and_each_month_is_paid_once(town):
     until(lambda: at_city(city) == [before[0] - 1, before[1] + 1], "the city has the move unasked", WITHIN_S)
     until(lambda: (city.bucket / A / "to" / B).stat().st_size < 40, "the records have left the bucket", 30)
 
-    assert list(b.reaches(handover, "completed").grants) == ["allowance"]
+    assert list(b.reaches(handover, "completed").grants) == ["allowance", "meals"]
+    last_year = "SELECT count(*) AS n FROM v_residence WHERE since <= local_day() - 365 AND local_day() - 365 < until"
+    assert a.member.sql(f"{last_year} AND resident_key = 'r06'") == [{"n": 1}]
+    assert b.member.sql(f"{last_year} AND resident_key = '{key}'") == [{"n": 0}]
+    assert full(A) in "".join(b.member.done("person", "erase", key, "--dry-run", "--format", "json"))
     grant(b, key)
 
     def due(office, claim):
@@ -286,6 +294,12 @@ def test_a_handover_that_ends_early_leaves_the_resident(town):
     assert "may not register" in a.reaches(erased, "declined").reason
     b.api("Privacy/Restrict", resident_key="r12", reason="ended", lift=True)
     assert [a.count(), b.count()] == [before[0] - 1, before[1]]
+    for office in (a, b):
+        office.identify("r15", number(15))
+    b.api("People/Correct", resident_key="r15", values={"resident.birth_ym": "1942-07"}, reason="on her card")
+    mistyped = offer(a, b, "r15")
+    b.handover("accept", mistyped, "--dwelling", "free")
+    assert "another month of birth" in a.reaches(mistyped, "declined").reason
     # Both districts had this person, and now one has.
     assert complete(a, b, offer(a, b, "r12")) == "r12"
     assert [a.count(), b.count()] == [before[0] - 2, before[1]]

@@ -3,9 +3,12 @@
 use super::{catch_up, commit, district};
 use crate::doors::Doors;
 use crate::paging::{self, Page};
+use crate::sql::rendering::ask;
 use proto::hearth::{ListTransfersRequest, ListTransfersResponse, StepTransferRequest, Transfer};
+use reports::Value;
 use schema::identity::scrub;
 use schema::regions::{full_region_code, region_prefix};
+use schema::table::Cell;
 use state::State;
 use state::city::{self, CityStep, Placement, Stage, TransferStep};
 use tonic::Status;
@@ -40,13 +43,20 @@ fn message(state: &State, own: &str, id: &str, it: &city::Transfer) -> Transfer 
 }
 
 /// The id of a new handover, or of the open one that a repeated request has made.
-fn start(doors: &Doors, request: &StepTransferRequest) -> Result<(String, TransferStep), Status> {
+async fn start(
+    doors: &Doors,
+    request: &StepTransferRequest,
+) -> Result<(String, TransferStep), Status> {
     let (settings, peer) = (district(doors)?, full_region_code(&request.to));
     if !settings.others().contains(&peer) {
         let why = format!("\"{:.12}\" is no other district in city.publish.peers", request.to);
         return Err(Status::failed_precondition(why));
     }
     let (resident, note) = (request.resident_key.clone(), scrub(request.note.trim()));
+    // The register's grants. The state adds those that were decided here.
+    let paid = "SELECT policy_id FROM v_grant WHERE resident_key = ? AND is_paid LIMIT 200";
+    let paid = ask(doors, paid, vec![Cell::text(&resident)], 0).await?.rows;
+    let grants = paid.iter().flatten().filter_map(Value::as_text).map(str::to_owned).collect();
     let state = doors.replica.machine().read();
     let mut open = state.city().transfers.open();
     let same = open.find(|(_, it)| !it.is_incoming && it.resident == resident && it.peer == peer);
@@ -55,7 +65,13 @@ fn start(doors: &Doors, request: &StepTransferRequest) -> Result<(String, Transf
     let id = same.map_or_else(new, |(id, _)| id.clone());
     Ok((
         id,
-        TransferStep::Open(city::Transfer { peer, resident, note, ..city::Transfer::default() }),
+        TransferStep::Open(city::Transfer {
+            peer,
+            resident,
+            note,
+            grants,
+            ..city::Transfer::default()
+        }),
     ))
 }
 
@@ -64,7 +80,7 @@ pub(super) async fn step(doors: &Doors, request: StepTransferRequest) -> Result<
     catch_up(doors).await?;
     let (id, reason) = (request.id.clone(), scrub(request.reason.trim()));
     let (id, step) = match request.action.as_str() {
-        "start" => start(doors, &request)?,
+        "start" => start(doors, &request).await?,
         "accept" => {
             let placement =
                 Placement { household: request.household_id, dwelling: request.dwelling_id };

@@ -4,6 +4,7 @@ use proto::hearth::ReceiptLine;
 use schema::personal::{Fate, Link, OPEN_END, Residence};
 use schema::site::NOTHING;
 use state::State;
+use state::city::Stage;
 use tonic::Status;
 use warehouse::{Subject, Warehouse};
 
@@ -133,6 +134,12 @@ pub(super) fn of_erasure(state: &State, key: &str, own: &Residence) -> Vec<Strin
     add(
         "These devices still raise alarms and store new readings; take them down, then erase again",
         homes.flat_map(|stay| state.homes().devices_of_dwelling(&stay.dwelling)).collect(),
+    );
+    let handovers = state.city().transfers.all.values();
+    let handovers = handovers.filter(|it| it.resident == key && it.stage == Stage::Completed);
+    add(
+        "NOT ERASED: the person moved from or to these districts; ask them to erase their records too",
+        handovers.map(|it| it.peer.as_str()).collect(),
     );
     let unlinked = state.rows().site().tables.iter().filter(|table| {
         table.about == NOTHING && table.columns.iter().any(|it| it.class >= schema::Class::Personal)
