@@ -25,6 +25,8 @@ DISTRICT_FOLDER = re.compile(r"\d{6}(\d{3})?", re.ASCII)
 # The Arrow type of each plain column type in a manifest.
 KINDS = {"Bool": "bool", "Int": "int64", "Real": "double", "Text": "string", "Time": "timestamp[us]", "Date": "date32"}
 DISTRICT = "district"
+# Its files have keyed hashes, from which only a city makes findings.
+NOT_REGISTERED = {"double_payment"}
 # On the namespace, how fresh each district is. On a table, its columns' types, its gaps and a hash of its sources.
 DISTRICTS, TYPES, GAPS, SOURCES = "hearth.districts", "hearth.types", "hearth.gaps", "hearth.sources"
 TABLE_PROPERTIES = {
@@ -238,7 +240,7 @@ def register(location: str, catalog: Any, namespace: str = "city", districts: Op
     codes = {_folder_of(code) for code in districts} if districts else bucket.districts() | known.keys()
     manifests, states = _read_manifests(bucket, codes)
     outcome, missing = Registered(states), [code for code in states if code not in manifests]
-    published = {name for manifest in manifests.values() for name in manifest["tables"]}
+    published = {name for manifest in manifests.values() for name in manifest["tables"]} - NOT_REGISTERED
     present = {identifier[-1] for identifier in catalog.list_tables(namespace)} if exists else set()
     if unknown := set(tables or []) - published - present:
         raise HearthError(f"no district publishes {', '.join(sorted(unknown))}, so nothing was changed")

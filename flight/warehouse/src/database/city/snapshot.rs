@@ -140,7 +140,8 @@ impl Snapshot {
     ) -> Error {
         let (needs, districts) = (needs.names(), self.lowest(regions));
         Error::Denied(format!(
-            "{what} needs {needs}, above the class published by district {districts}"
+            "{what} needs {needs}, above the class published by district {districts}; a report can \
+             be asked for another district with region=CODE"
         ))
     }
 

@@ -72,6 +72,10 @@ pub(super) async fn within_published(
     if plan.sight.regions.is_none() {
         plan.sight.regions = region.and_then(|it| snapshot.district_of(it)).map(|it| vec![it]);
     }
+    // That table has a row for each district that publishes too little.
+    if !named.report.is_custom && named.report.inputs.contains_key(warehouse::city::PAID_TWICE) {
+        return Ok(plan);
+    }
     let regions = plan.sight.regions.as_deref();
     let needs = lineage(doors, &named.report, plan.audience, snapshot.ceiling(regions)).await?;
     let can_withhold =
