@@ -74,7 +74,9 @@ def members(
         yield made
 
 
-def publishing(store: str, code: str, published_class: str = "sensitive", every_seconds: int = 3600, more: str = "") -> str:
+def publishing(
+    store: str, code: str, published_class: str = "sensitive", every_seconds: int = 3600, more: str = ""
+) -> str:
     """`store` is `dir = ...` or a `[city.bucket]`."""
     return (f'keep_seconds = 2\n{store}\n[city.publish]\ndistrict = "{code}"\nclass = "{published_class}"\n'
             f"every_seconds = {every_seconds}\n{more}")

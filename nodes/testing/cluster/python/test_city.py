@@ -32,8 +32,9 @@ def load(api, code, people):
         device=[{"device_id": f"d{at}", "dwelling_id": f"w{at}", "kind": "door"} for at in homes],
         meal=[{"meal_id": f"m{at}", "resident_key": "r1", "ts": NOW - dt.timedelta(at + 1)} for at in range(30)],
     )
+    now_us = time.time_ns() // 1000
     api("Events/Append", events=[
-        sos("d2") | {"event_id": f"{days} days", "kind": "door", "event_time_us": time.time_ns() // 1000 - days * DAY_US}
+        sos("d2") | {"event_id": f"{days} days", "kind": "door", "event_time_us": now_us - days * DAY_US}
         for days in (0, 400, 600)])
 
 
@@ -60,7 +61,8 @@ class Bureau:
 
     def copies(self):
         """Every Parquet file in the bucket and on the city's disk."""
-        stored = [self.get(key.removeprefix("care/")) for key in self.bucket.keys() if key.endswith(".parquet")]
+        keys = self.bucket.keys()
+        stored = [self.get(key.removeprefix("care/")) for key in keys if key.endswith(".parquet")]
         return stored + [path.read_bytes() for path in self.city.folder.glob("node1/city/files/*/data/*")]
 
     def count(self, rows, login=None):
@@ -87,7 +89,7 @@ def bureau(tmp_path_factory):
 
 def test_any_select_sees_all_districts_and_says_what_is_missing(bureau):
     city = bureau.city
-    joined = "SELECT r.district, count(*) AS n FROM resident r JOIN household USING (household_id) GROUP BY 1 ORDER BY 1"
+    joined = "SELECT r.district, count(*) n FROM resident r JOIN household USING (household_id) GROUP BY 1 ORDER BY 1"
     assert city.sql(joined) == [{"district": full(EAST), "n": 5}, {"district": full(WEST), "n": 3}]
     assert bureau.count("v_person WHERE lives_here") == 6
     assert bureau.count("region WHERE code12 = '990200000000'") == 1
@@ -103,9 +105,11 @@ def test_any_select_sees_all_districts_and_says_what_is_missing(bureau):
 
     figures = api("Reports/Query", parameters={"measures": "residents", "level": "district", "language": "en"})
     region, residents = (list(figures.columns).index(name) for name in ("region", "residents"))
-    assert {row.cells[region].text: row.cells[residents].integer for row in figures.rows} == {full(EAST): 4, full(WEST): 2}
+    counts = {row.cells[region].text: row.cells[residents].integer for row in figures.rows}
+    assert counts == {full(EAST): 4, full(WEST): 2}
     assert any(f"{full(SILENT)} is missing" in warning for warning in figures.warnings)
-    assert "is missing, so its figures are unknown" in city.run("report", "render", "elder-pyramid", "--param", f"region={SILENT}", "-o", "-").stderr
+    refused = city.run("report", "render", "elder-pyramid", "--param", f"region={SILENT}", "-o", "-")
+    assert "is missing, so its figures are unknown" in refused.stderr
 
     assert "publishes no readings from before" in city.run("sql", "FROM sensor_event").stderr
     assert bureau.count("sensor_event") == 3

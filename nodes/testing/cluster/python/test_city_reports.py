@@ -37,7 +37,8 @@ def rows(api, report="", **parameters):
 
 
 def test_the_city_has_every_row_of_each_published_table(city, apis):
-    tables = [name for name in city.manifest(CODES[0])["tables"] if "region" not in name and name not in ("v_policy", "double_payment")]
+    # The city lists regions and policies once, and compares payments.
+    tables = [name for name in city.manifest(CODES[0])["tables"] if not re.search("region|v_policy$|double_", name)]
     # Scores and their cases go on while the test runs.
     steady = [name for name in tables if not re.search("score|alert|notice|outbox|hazard|indicators|model", name)]
     assert len(steady) > 50

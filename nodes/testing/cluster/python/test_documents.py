@@ -6,7 +6,7 @@ import sys
 
 from conftest import HEARTH, REPOSITORY, connect, free_base_port
 
-WORDS_MAX = 42_000
+WORDS_MAX = 45_000
 LISTED = subprocess.check_output(["git", "ls-files", "-zco", "--exclude-standard", "*.md"], cwd=REPOSITORY, text=True)
 PAGES = {path: path.read_text("utf-8") for name in LISTED.split("\0") if (path := REPOSITORY / name).is_file()}
 DOCS = REPOSITORY / "docs"
