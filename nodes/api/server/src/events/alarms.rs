@@ -23,19 +23,23 @@ pub(super) struct Alarms {
     pub(super) now_us: i64,
     /// Events from before raise no case by their own time.
     pub(super) oldest_us: i64,
+    /// A gateway must not believe that a city has delivered its alarm.
+    is_city: bool,
 }
 
 impl Alarms {
     pub(super) fn new(doors: &Doors) -> Self {
         let (plan, now_us) = (doors.replica.machine().plan(), doors.replica.raft().now_us());
-        Self { oldest_us: now_us - plan.paging_age_us, plan, now_us }
+        let is_city = doors.replica.warehouse().city().is_some();
+        Self { oldest_us: now_us - plan.paging_age_us, plan, now_us, is_city }
     }
 
     /// A valid event in place of a rejected one, if that is a live alarm and only its envelope is wrong.
     pub(super) fn rescue(&self, mut event: Event, position: usize) -> Option<Event> {
         event.attributes.retain(|name, value| !denies_replay(name, value));
         let excluded = [REPLAY, marks::BACKLOG, marks::CUMULATIVE];
-        if !event.values.is_empty()
+        if self.is_city
+            || !event.values.is_empty()
             || excluded.iter().any(|name| event.attributes.contains_key(*name))
         {
             return None;
