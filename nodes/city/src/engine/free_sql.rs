@@ -61,10 +61,26 @@ impl<'a> FreeSql<'a> {
             end = rest[taken - 1].end();
             rest = &rest[taken..];
         }
+        check_limits(&free.query, free.tables.len() + free.subqueries.len())?;
         free.tables.sort();
         free.tables.dedup();
         Ok(Some(free))
     }
+}
+
+/// Ballista 55 can lose a LIMIT below a join, and then answers wrongly without an error.
+fn check_limits(query: &str, sources: usize) -> Result<(), Error> {
+    let (words, mut depth) = (tokens(query), 0);
+    let is_nested = words.iter().any(|word| {
+        depth += i32::from(word.text == "(") - i32::from(word.text == ")");
+        depth > 0 && word.is("limit")
+    });
+    if is_nested && (sources > 1 || words.iter().any(|word| word.is("join"))) {
+        let why = "the engine may ignore a LIMIT in a subquery beside another table: filter on \
+                   row_number() there instead";
+        return Err(Error::Query(why.to_owned()));
+    }
+    Ok(())
 }
 
 /// The number of tokens before the bracket that closes a subquery.

@@ -171,6 +171,7 @@ def test_free_sql_is_in_the_engines_dialect(both, engine):
         ("SELECT * FROM resident, hearth_files_0", "not found"),
         ("CREATE EXTERNAL TABLE t STORED AS CSV LOCATION 't.csv'", "syntax error"),
         ("SELECT * FROM register_history", "ask the district"),
+        ("SELECT count(*) FROM resident, (SELECT 1 FROM household LIMIT 1)", "may ignore a LIMIT"),
     ]:
         assert error in other.secure.run("sql", sql).stderr
     if not BALLISTA:
