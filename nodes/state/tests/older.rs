@@ -179,3 +179,18 @@ fn retention_is_written_and_stored_from_its_level_on() {
         assert_eq!(again.retention().days.get(&kind), days);
     }
 }
+
+#[test]
+fn a_districts_part_in_its_city_is_written_and_stored_from_its_level_on() {
+    let (peer, problem) = ("990102000000".to_owned(), Some("away".to_owned()));
+    let step = Box::new(state::city::CityStep::RecordProblem { peer, problem });
+    let command = Command::StepCity { step, by: Box::default() };
+    assert!(!Level::RETENTION.allows(&command.encode()) && Level::CITY.allows(&command.encode()));
+    for (level, problems) in [(Level::RETENTION, 0), (Level::CITY, 1)] {
+        let mut state = State::new();
+        apply(&mut state, &Command::AgreeOn(level));
+        assert_eq!(apply(&mut state, &command), Reply::Done);
+        let again = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+        assert_eq!(again.city().problems.len(), problems);
+    }
+}

@@ -152,7 +152,8 @@ mod tests {
         for call in listed.chain(&page.free) {
             // The vault's handlers decide by the caller's rights which fields and people they serve.
             let shared = ["/SetIdentity", "/Reveal", "/reveal", "/Correct", "/UndoCorrection"];
-            let is_shared = shared.iter().any(|it| call.ends_with(it));
+            // An offer takes the right of its kind: a model, a policy or a pack.
+            let is_shared = call.ends_with("Offer") || shared.iter().any(|it| call.ends_with(it));
             assert!(seen.insert(call) || is_shared, "{call} stands twice");
         }
     }

@@ -279,6 +279,10 @@ def test_a_handover_that_ends_early_leaves_the_resident(town):
     assert "close the case" in a.refusal("start", "r08", "--to", B)
 
     declined, withdrawn, died, erased = (offer(a, b, key) for key in ("r09", "r10", "r11", "r12"))
+    first = a.api("City/ListTransfers", limit=3)
+    rest = a.api("City/ListTransfers", limit=3, behind=first.behind)
+    assert (first.left_out, rest.left_out, rest.behind) == (1, 0, "")
+    assert [it.id for it in (*first.transfers, *rest.transfers)] == [erased, died, withdrawn, declined]
     b.handover("decline", declined, "--reason", "no such address")
     assert a.reaches(declined, "declined").reason == "no such address"
     a.handover("withdraw", withdrawn, "--reason", "stays")

@@ -95,7 +95,9 @@ def walk(api, rpc, limit, **changed):
 def test_every_rpc_with_a_limit_is_tested_here(owner):
     limited = {path for path, method in owner.methods.items() if "limit" in method.input_type.fields_by_name}
     # The pages of PrintLetters are files, which test_letters.py counts. A schedule makes one edition a day.
-    assert limited == {f"/hearth.v1.{rpc}" for rpc in (*LISTS, "Subsidies/PrintLetters", "Reports/ListEditions")}
+    # Handovers take two districts, so test_across.py pages through them.
+    others = ("Subsidies/PrintLetters", "Reports/ListEditions", "City/ListTransfers")
+    assert limited == {f"/hearth.v1.{rpc}" for rpc in (*LISTS, *others)}
 
 
 @pytest.mark.parametrize("rpc", LISTS)
