@@ -16,7 +16,8 @@ import grpc
 import pyarrow.parquet as parquet
 import pytest
 import tritonclient.grpc as triton
-from scheduling import own_share, pytest_collection_modifyitems, pytest_runtest_protocol
+from scheduling import (UNTIL_GROUP_ENDS, own_share, pytest_collection_modifyitems, pytest_runtest_protocol,
+                        pytest_runtest_teardown)
 from tritonclient.grpc import service_pb2_grpc
 
 REPOSITORY = Path(__file__).resolve().parents[4]
@@ -225,8 +226,8 @@ def city(tmp_path_factory):
     """Three simulated districts and their city, for tests that only read or add."""
     from cities import simulated_city
 
-    with simulated_city(tmp_path_factory.mktemp("city")) as made:
-        yield made
+    with UNTIL_GROUP_ENDS["city"] as running:
+        yield running.enter_context(simulated_city(tmp_path_factory.mktemp("city")))
 
 
 @pytest.fixture(scope="module")

@@ -2,11 +2,15 @@
 
 import fcntl
 import os
+from collections import defaultdict
+from contextlib import ExitStack
 
 import pytest
 
 WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
 WORKERS = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+# By group: what is stopped once a worker has run the group's last test. Idle nodes would slow all later ones.
+UNTIL_GROUP_ENDS = defaultdict(ExitStack)
 
 
 def own_share(ports):
@@ -21,6 +25,14 @@ def pytest_collection_modifyitems(items):
               if name in item.fixturenames and not hasattr(item.module, name)}
     for item in items:
         item.add_marker(pytest.mark.xdist_group(groups.get(item.path, item.path.stem)))
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_teardown(item, nextitem):
+    group, following = (it and it.get_closest_marker("xdist_group").args[0] for it in (item, nextitem))
+    # Without xdist, the tests of a group do not follow each other.
+    if "PYTEST_XDIST_WORKER" in os.environ and group != following:
+        UNTIL_GROUP_ENDS[group].close()
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
