@@ -14,6 +14,8 @@ CLIENTS = Path(__file__).parent / "clients"
 PYTHON = REPOSITORY / ".native/venv-clients/bin/python"
 PERF_ANALYZER = REPOSITORY / ".native/perf_analyzer"
 WITHIN_S = 120
+# Not --request-count: answers that come before perf_analyzer begins to count are lost, and it waits for them for ever.
+WINDOWS = ["--measurement-mode", "count_windows", "--measurement-request-count", "20", "--stability-percentage", "100000"]
 
 
 def ask(program, address, rows, resident, **more):
@@ -69,7 +71,7 @@ def test_perf_analyzer(cluster, district, tmp_path, words):
     data.write_text(json.dumps({"data": [{"features": {"content": row, "shape": [16]}}]}), encoding="utf-8")
     libraries = f"{PERF_ANALYZER / 'lib'}:{os.environ.get('LD_LIBRARY_PATH', '')}"
     ran = subprocess.run(
-        [program, "-m", "fall_risk", "-u", cluster.grpc[0], "-i", "grpc", "--input-data", data, "--request-count", "200",
+        [program, "-m", "fall_risk", "-u", cluster.grpc[0], "-i", "grpc", "--input-data", data, *WINDOWS,
          "--percentile", "99", *words],
         env=os.environ | {"LD_LIBRARY_PATH": libraries}, capture_output=True, text=True, timeout=WITHIN_S, check=False)
     assert ran.returncode == 0, ran.stdout + ran.stderr
