@@ -220,8 +220,8 @@ fn client(nodes: &Trio, leader: usize) -> anyhow::Result<Client> {
     Ok(Client::new(&turned.collect::<Vec<_>>().join(","))?)
 }
 
-/// A node reads its snapshot and fills its warehouse on threads that give way, here also to the other nodes. So the
-/// one that was killed last may still be starting, or far behind.
+/// A node fills its warehouse on threads that give way, here also to the other nodes. So the one that was killed last
+/// may still be far behind.
 async fn caught_up(nodes: &mut Trio, through: u64) -> anyhow::Result<String> {
     let begun = Instant::now();
     for (member, child) in nodes.members.iter().zip(&mut nodes.children) {

@@ -275,7 +275,8 @@ impl RaftStateMachine<Types> for Adapter {
         self.time_us = time_us;
         self.progress.joined(&self.membership);
         self.progress.ids.lock().clone_from(&file.head().ids);
-        crate::background::in_background("restore", move || {
+        // Not in the background: the node serves nothing new until this is done.
+        run_blocking(move || {
             // On disk first: once this call returns, the log before it may be purged.
             let file = {
                 let mut current = current.lock();
@@ -293,7 +294,10 @@ impl RaftStateMachine<Types> for Adapter {
                 .meta
                 .last_log_id
                 .map_or(Position::default(), |id| position(id, time_us));
-            file.unpack(|from| machine.restore(at, from))
+            tracing::info!(index = at.index, bytes = file.size(), "reading a snapshot");
+            file.unpack(|from| machine.restore(at, from))?;
+            tracing::info!(index = at.index, "the snapshot is read; applying the log after it");
+            Ok(())
         })
         .await?;
         self.progress.snapshot_taken(time_us);

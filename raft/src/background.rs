@@ -1,5 +1,5 @@
 //! Long work that nobody waits for, on threads of its own that give way to all others: writing and
-//! reading whole states takes seconds of a core, and an entry that comes in meanwhile waits for none of it.
+//! hashing whole states takes seconds of a core, and an entry that comes in meanwhile waits for none of it.
 
 use std::io;
 

@@ -76,7 +76,10 @@ impl Derived {
 /// What is recorded and what analysts ask takes no core from an alert.
 fn open_warehouse(settings: &Settings) -> Result<Warehouse, Error> {
     let file = settings.node.dir.join(warehouse::WAREHOUSE_FILE);
-    Ok(Warehouse::open_with_priority(&file, settings.warehouse.clone(), raft::give_way)?)
+    let warehouse =
+        Warehouse::open_with_priority(&file, settings.warehouse.clone(), raft::give_way)?;
+    tracing::info!(index = warehouse.recorded_index(), "the warehouse is open");
+    Ok(warehouse)
 }
 
 /// Keeps the peers' Flight addresses in step with the membership.

@@ -301,9 +301,17 @@ pub(crate) fn fingerprint(source: &str, event_id: &str) -> u128 {
 
 impl From<Vec<u128>> for Dedup {
     fn from(order: Vec<u128>) -> Self {
+        const PREFETCH_AHEAD: usize = 16;
         let mut dedup = Self::default();
-        for key in order {
-            dedup.remember(key);
+        // So many keys would make every part grow to this size, and growing reads each key again.
+        if order.len() > PARTS * BUCKET * BUCKET {
+            dedup.seen.fill(Part { buckets: vec![[0; BUCKET]; BUCKETS] });
+        }
+        for (at, key) in order.iter().enumerate() {
+            if let Some(later) = order.get(at + PREFETCH_AHEAD) {
+                dedup.seen[part_of(*later)].prefetch(*later);
+            }
+            dedup.remember(*key);
         }
         dedup
     }

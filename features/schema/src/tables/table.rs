@@ -156,7 +156,7 @@ impl Cell {
         Self::Text(value.into())
     }
 
-    fn fits(&self, kind: ColumnType) -> bool {
+    pub(crate) fn fits(&self, kind: ColumnType) -> bool {
         matches!(
             (self, kind),
             (Self::Null, _)
@@ -276,6 +276,11 @@ pub fn decode_row(bytes: &[u8]) -> Result<Vec<Cell>, RowError> {
 
 /// The same in the place of another row: those of one table need no new memory.
 pub fn decode_into(bytes: &[u8], row: &mut Vec<Cell>) -> Result<(), RowError> {
+    decode_prefix(bytes, row).map(drop)
+}
+
+/// As [`decode_into`]; returns the bytes that follow the row.
+pub fn decode_prefix<'a>(bytes: &'a [u8], row: &mut Vec<Cell>) -> Result<&'a [u8], RowError> {
     let mut decode = || {
         let (count, mut rest): (usize, _) =
             postcard::take_from_bytes(bytes.strip_prefix(&[ROW_VERSION])?).ok()?;
@@ -288,7 +293,7 @@ pub fn decode_into(bytes: &[u8], row: &mut Vec<Cell>) -> Result<(), RowError> {
             }
             rest = row[at].take(rest)?;
         }
-        Some(())
+        Some(rest)
     };
     decode().ok_or(RowError::Damaged)
 }

@@ -94,6 +94,18 @@ impl Index {
         all
     }
 
+    /// Fills an empty index.
+    pub(super) fn build(&mut self, shelf: &Shelf) {
+        let of_page = |(rows, page)| {
+            self.hashes(shelf, rows).into_iter().map(move |hash| Place { hash, page })
+        };
+        let all: Vec<Place> = shelf.pages().flat_map(of_page).collect();
+        self.places = HashTable::with_capacity(all.len());
+        for place in all {
+            self.places.insert_unique(spread(place), place, |each| spread(*each));
+        }
+    }
+
     /// Follows a row that was put into its place, or taken from it.
     pub(super) fn follow(&mut self, shelf: &Shelf, put: &Put, row: Option<&[u8]>) {
         let (Some(number), Some(page)) =
@@ -189,6 +201,21 @@ mod tests {
                 gone(&mut rows, table, &key);
             }
         }
+        assert_indexed(&rows);
+        let stored = postcard::to_stdvec(&rows.freeze()).unwrap();
+        let mut restored: Rows = postcard::from_bytes(&stored).unwrap();
+        assert_indexed(&restored);
+        // Before the first key, between two and behind the last.
+        for key in ["a", "r00700x", "z"] {
+            let mut row = vec![Cell::Null; table.columns.len()];
+            (row[0], row[household]) = (Cell::text(key), Cell::text("h1"));
+            assert!(restored.upsert(table, &row).unwrap() && rows.upsert(table, &row).unwrap());
+        }
+        assert_indexed(&restored);
+        assert_eq!(restored, rows);
+    }
+
+    fn assert_indexed(rows: &Rows) {
         let (shelf, indexes) = rows.parts("resident").unwrap();
         assert!(shelf.len() < 1_500 && shelf.len() > 1_000 && indexes.len() == 2);
         assert_eq!(shelf.rows().count(), shelf.len());

@@ -7,6 +7,7 @@
 //! A mark is eight bits of the key's hash: most rows need no second look.
 
 use schema::prefetch;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// A page with more than one row is not larger: two KiB with the two counters of its handle.
@@ -112,13 +113,52 @@ impl Page {
     }
 }
 
+/// Fills pages with rows that come in the order of their keys.
+#[derive(Debug, Default)]
+pub(super) struct PageBuilder {
+    /// Each row's mark and its place in `bytes`.
+    rows: Vec<(u8, Range<usize>)>,
+    bytes: Vec<u8>,
+}
+
+impl PageBuilder {
+    /// Returns the previous page if it has no room for this row.
+    pub(super) fn push(&mut self, mark: u8, row: &[u8]) -> Option<Page> {
+        let has_room = fit(self.rows.len() + 1, self.bytes.len() + row.len());
+        let full = if has_room { None } else { self.take() };
+        self.rows.push((mark, self.bytes.len()..self.bytes.len() + row.len()));
+        self.bytes.extend_from_slice(row);
+        full
+    }
+
+    /// The page so far, unless it is empty.
+    pub(super) fn take(&mut self) -> Option<Page> {
+        let rows = self.rows.drain(..).map(|(mark, at)| Marked { mark, row: &self.bytes[at] });
+        let rows: Vec<Marked<'_>> = rows.collect();
+        let page = (!rows.is_empty()).then(|| Page::of(&rows));
+        self.bytes.clear();
+        page
+    }
+}
+
+fn row_bytes(rows: &[Marked<'_>]) -> usize {
+    rows.iter().map(|each| each.row.len()).sum()
+}
+
+fn head_bytes(count: usize) -> usize {
+    1 + count + 2 * count.saturating_sub(1)
+}
+
 fn bytes_of(rows: &[Marked<'_>]) -> usize {
-    let of_rows: usize = rows.iter().map(|each| each.row.len()).sum();
-    1 + rows.len() + 2 * rows.len().saturating_sub(1) + of_rows
+    head_bytes(rows.len()) + row_bytes(rows)
+}
+
+fn fit(count: usize, row_bytes: usize) -> bool {
+    count <= PAGE_ROWS_MAX && head_bytes(count) + row_bytes <= PAGE_BYTES_MAX
 }
 
 fn fits(rows: &[Marked<'_>]) -> bool {
-    rows.len() <= PAGE_ROWS_MAX && bytes_of(rows) <= PAGE_BYTES_MAX
+    fit(rows.len(), row_bytes(rows))
 }
 
 /// Gives the rows to as few pages as there must be. Where the newest is the last one, it begins a page

@@ -13,7 +13,7 @@ use crate::feeds::{Merged, Stamp, Standing, Write, is_taken_back, merge, sign};
 use crate::forgotten::identifiers;
 use schema::derived::{CLAIM, CORRECTION};
 use schema::shorthand::has_plain_key;
-use schema::table::{Cell, Mode, ROW_BYTES_MAX, ROW_VERSION, RowError, Table};
+use schema::table::{Cell, Mode, ROW_BYTES_MAX, RowError, Table};
 use schema::{Cells, EntityKind, Key, RowQuery, RowSource, Shorthand, civil, hash_of};
 use std::sync::{Arc, LazyLock};
 
@@ -21,12 +21,12 @@ use std::sync::{Arc, LazyLock};
 #[derive(Clone, Debug)]
 pub struct Rows {
     /// By the table's place in [`tables`], as are the others.
-    shelves: Vec<Shelf>,
-    shorthands: Vec<Shorthand>,
-    indexes: Vec<Vec<Index>>,
-    timelines: Vec<Vec<Timeline>>,
+    pub(super) shelves: Vec<Shelf>,
+    pub(super) shorthands: Vec<Shorthand>,
+    pub(super) indexes: Vec<Vec<Index>>,
+    pub(super) timelines: Vec<Vec<Timeline>>,
     /// How often somebody moved, and how often a relation changed.
-    moves: u32,
+    pub(super) moves: u32,
     relation_changes: u64,
     pub(crate) upkeep: crate::upkeep::Upkeep,
     /// Parsed from the rows of `site_table`.
@@ -67,7 +67,7 @@ pub(super) fn tables() -> impl Iterator<Item = &'static Table> {
     civil::TABLES.iter().chain([&*CORRECTION, &*CLAIM])
 }
 
-fn place_of(table: &str) -> Option<usize> {
+pub(super) fn place_of(table: &str) -> Option<usize> {
     tables().position(|each| each.name == table)
 }
 
@@ -261,17 +261,8 @@ impl Rows {
 
     /// A row as a snapshot has it, or as it was taken back.
     pub fn put_stored(&mut self, table: &Table, key: &[u8], stored: &[u8]) -> Result<(), RowError> {
-        let (mut row, stamps): (Vec<Cell>, &[u8]) = match stored.split_first() {
-            Some((&ROW_VERSION, rest)) => {
-                postcard::take_from_bytes(rest).map_err(|_| RowError::Damaged)?
-            }
-            _ => return Err(RowError::Damaged),
-        };
-        table.pad(&mut row);
-        table.check(&row)?;
-        if table.key_of(&row)? != key {
-            return Err(RowError::Damaged);
-        }
+        let mut row = Vec::new();
+        let stamps = crate::restore::decode_stored(table, (key, stored), &mut row)?;
         self.put(table, &row, key, Some(stamps)).map(drop)
     }
 

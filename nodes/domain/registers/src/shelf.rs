@@ -44,7 +44,7 @@ pub(super) struct Spot<'a> {
 }
 
 /// Of the hash of a key: bits that no index uses.
-fn mark_of(hash: u64) -> u8 {
+pub(super) fn mark_of(hash: u64) -> u8 {
     (hash >> 40) as u8
 }
 
@@ -195,6 +195,20 @@ impl Shelf {
             pages.push(number);
         }
         Put { before: Some(before), pages, replaced, mark }
+    }
+
+    /// Adds a page whose keys are greater than all others.
+    pub(super) fn push_page(&mut self, page: Page) {
+        let (number, mut scratch) = (self.pages.len() as u32, Vec::new());
+        let first = if number == 0 { &[] } else { self.key_of(page.row(0), &mut scratch) };
+        self.order.insert(first.into(), number);
+        self.len += page.len();
+        self.pages.push(page);
+    }
+
+    /// Each page with its number.
+    pub(super) fn pages(&self) -> impl Iterator<Item = (&Page, u32)> {
+        self.pages.iter().zip(0..)
     }
 
     /// Takes a row from its place. Its page stays, also when it is empty.

@@ -1,14 +1,12 @@
 //! Rows in a snapshot: by table and key, in the form of [`schema::table::encode_row`]. How they lie in
 //! memory is not in it: two nodes that hold the same rows write the same bytes.
 
-use super::rows::{Rows, claim_instead, tables};
+use super::rows::claim_instead;
 use super::shelf::Shelf;
 use super::timeline::{Timeline, newest};
 use schema::derived::CLAIM;
 use schema::{Cells, EntityKind, Key, RowQuery, RowSource};
-use serde::de::{Deserialize, Deserializer, Error, MapAccess, Visitor};
 use serde::ser::{Serialize, SerializeMap, Serializer};
-use std::fmt;
 
 /// The rows as they were at one moment. They share everything with the registers, which copy the pages
 /// that they change from then on.
@@ -22,6 +20,12 @@ impl FrozenRows {
     /// The keys of a table whose key is one text, in their order.
     pub fn keys(&self, table: &str) -> impl Iterator<Item = &str> {
         keys_of(&self.shelves, table)
+    }
+
+    /// The rows of a table in the order of their keys.
+    pub fn scan<'a>(&'a self, table: &'a str) -> impl Iterator<Item = Cells<'a>> {
+        let shelf = self.shelves.iter().filter(move |shelf| shelf.table().name == table);
+        shelf.flat_map(|shelf| shelf.rows().map(|row| shelf.cells(row)))
     }
 
     /// The keys of an entity's register; for applications, then those of the claims.
@@ -96,84 +100,10 @@ impl Serialize for Bytes<'_> {
     }
 }
 
-struct Read(Vec<u8>);
-
-impl<'de> Deserialize<'de> for Read {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        struct ReadBytes;
-        impl Visitor<'_> for ReadBytes {
-            type Value = Read;
-
-            fn expecting(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-                out.write_str("bytes")
-            }
-
-            fn visit_bytes<E: Error>(self, bytes: &[u8]) -> Result<Read, E> {
-                Ok(Read(bytes.to_vec()))
-            }
-        }
-        from.deserialize_bytes(ReadBytes)
-    }
-}
-
-impl<'de> Deserialize<'de> for Rows {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        struct Tables;
-        impl<'de> Visitor<'de> for Tables {
-            type Value = Rows;
-
-            fn expecting(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-                out.write_str("tables and their rows")
-            }
-
-            fn visit_map<A: MapAccess<'de>>(self, mut from: A) -> Result<Rows, A::Error> {
-                let mut rows = Rows::default();
-                while let Some(name) = from.next_key::<String>()? {
-                    let table = tables()
-                        .find(|table| table.name == name)
-                        .ok_or_else(|| A::Error::custom(format!("there is no table {name}")))?;
-                    from.next_value_seed(Table { rows: &mut rows, table })?;
-                }
-                Ok(rows)
-            }
-        }
-        from.deserialize_map(Tables)
-    }
-}
-
-/// One table on its way into the rows.
-struct Table<'a> {
-    rows: &'a mut Rows,
-    table: &'static schema::table::Table,
-}
-
-impl<'de> serde::de::DeserializeSeed<'de> for Table<'_> {
-    type Value = ();
-
-    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
-        from.deserialize_map(self)
-    }
-}
-
-impl<'de> Visitor<'de> for Table<'_> {
-    type Value = ();
-
-    fn expecting(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("rows by key")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut from: A) -> Result<(), A::Error> {
-        while let Some((key, row)) = from.next_entry::<Read, Read>()? {
-            let put = self.rows.put_stored(self.table, &key.0, &row.0);
-            put.map_err(|error| A::Error::custom(format!("{}: {error}", self.table.name)))?;
-        }
-        Ok(())
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Rows;
     use schema::civil;
     use schema::table::{Cell, Mode, encode_row};
     use std::collections::BTreeMap;
@@ -270,6 +200,9 @@ mod tests {
         let foreign = BTreeMap::from([("grid", BTreeMap::from([("g", row)]))]);
         let said = postcard::from_bytes::<Rows>(&postcard::to_stdvec(&foreign).unwrap());
         assert!(said.is_err());
+        let grids = as_ever(&rows(0)).remove("grid").unwrap();
+        let unsorted = vec![("grid", grids.into_iter().rev().collect::<Vec<_>>())];
+        assert!(postcard::from_bytes::<Rows>(&postcard::to_stdvec(&unsorted).unwrap()).is_err());
         let unknown = BTreeMap::from([("no_table", BTreeMap::<&str, &str>::new())]);
         assert!(postcard::from_bytes::<Rows>(&postcard::to_stdvec(&unknown).unwrap()).is_err());
     }

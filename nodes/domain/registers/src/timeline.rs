@@ -6,6 +6,7 @@ use super::shelf::{Put, Shelf};
 use imbl::OrdSet;
 use schema::table::Table;
 use schema::{Cells, Chronicle, Key, RowQuery, hash_of};
+use std::iter::repeat;
 
 const SECOND_US: i64 = 1_000_000;
 
@@ -58,6 +59,15 @@ impl Timeline {
         let mut places: Vec<Place> = places.collect();
         places.sort_unstable();
         places
+    }
+
+    /// Fills an empty timeline. The tree takes sorted places several times faster.
+    pub(super) fn build(&mut self, shelf: &Shelf) {
+        let rows = shelf.pages().flat_map(|(page, number)| page.all().zip(repeat(number)));
+        let mut all: Vec<Place> =
+            rows.filter_map(|(row, number)| self.place(shelf, row, number)).collect();
+        all.sort_unstable();
+        self.places = all.into_iter().collect();
     }
 
     /// Follows a row that was put into its place, or taken from it.
@@ -170,13 +180,16 @@ mod tests {
             row[3] = if step % 11 == 0 { Cell::Null } else { Cell::Time(step % 400 * SECOND_US) };
             rows.upsert(table, &row).unwrap();
         }
-        let (shelf, timelines) = rows.timelines("meal").unwrap();
-        assert_eq!(timelines.len(), 2);
-        for timeline in timelines {
-            let pages = (0..).map_while(|number| Some((shelf.page(number)?, number)));
-            let places = pages.flat_map(|(page, number)| timeline.places_on(shelf, page, number));
-            let want: OrdSet<Place> = places.collect();
-            assert!(want.len() > 900 && timeline.places == want);
+        let restored = postcard::from_bytes(&postcard::to_stdvec(&rows.freeze()).unwrap()).unwrap();
+        for rows in [rows, restored] {
+            let (shelf, timelines) = rows.timelines("meal").unwrap();
+            assert_eq!(timelines.len(), 2);
+            for timeline in timelines {
+                let places =
+                    shelf.pages().flat_map(|(page, at)| timeline.places_on(shelf, page, at));
+                let want: OrdSet<Place> = places.collect();
+                assert!(want.len() > 900 && timeline.places == want);
+            }
         }
     }
 }

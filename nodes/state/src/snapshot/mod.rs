@@ -264,14 +264,6 @@ impl Content {
         Ok(Self { parts, features, ..Self::default() })
     }
 
-    fn sections(from: &mut dyn Read) -> Result<Self> {
-        let mut read = Self::default();
-        while let Some(section) = Section::next(from).map_err(damaged)? {
-            read.take(&section)?;
-        }
-        Ok(read)
-    }
-
     #[expect(clippy::too_many_lines, reason = "one arm for each section")]
     fn take(&mut self, Section { name, version, bytes }: &Section) -> Result<()> {
         let parts = &mut self.parts;
@@ -284,7 +276,6 @@ impl Content {
                 self.level = Level::try_from(decode::<u32>(bytes, name)?)
                     .map_err(|why| damaged(format!("{why}: update this node")))?;
             }
-            ("rows", 1) => parts.rows = decode(bytes, name)?,
             ("feeds", 1) => parts.feeds = decode(bytes, name)?,
             ("tombstones", 1) => parts.tombstones = decode(bytes, name)?,
             ("dead_letters", 1) => parts.dead_letters = decode(bytes, name)?,
@@ -416,7 +407,12 @@ impl State {
 
     /// A snapshot of this program, or of any since commit a796ad9.
     pub fn from_reader(from: &mut dyn Read) -> Result<Self> {
-        let mut state = Self::of_content(restore::read(from)?);
+        Self::from_reader_on(from, registers::run_in_turn)
+    }
+
+    /// The same, with a runner that may decode the parts in parallel.
+    pub fn from_reader_on(from: &mut dyn Read, run: registers::Runner) -> Result<Self> {
+        let mut state = Self::of_content(restore::read(from, run)?);
         crate::subsidies::share_zone(&mut state);
         Ok(state)
     }
