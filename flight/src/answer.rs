@@ -10,7 +10,7 @@ use std::{
 use arrow::{
     array::RecordBatch,
     datatypes::{Schema, SchemaRef},
-    ipc::{MetadataVersion, writer::IpcWriteOptions},
+    ipc::writer::{EncodedData, IpcWriteOptions},
 };
 use arrow_flight::{
     FlightData, FlightDescriptor, FlightEndpoint, FlightInfo, IpcMessage, SchemaAsIpc, Ticket,
@@ -61,16 +61,13 @@ pub(super) fn info(
     Ok(Response::new(info))
 }
 
-/// A small answer: a portrait has hundreds of buffers, which the usual padding to 64 bytes would swell.
 pub(super) fn one_batch(batch: RecordBatch) -> Response<Boxed<FlightData>> {
-    let options = IpcWriteOptions::try_new(8, false, MetadataVersion::V5).unwrap_or_default();
-    let messages = FlightDataEncoderBuilder::new()
-        .with_schema(batch.schema())
-        .with_options(options)
-        .with_max_flight_data_size(MESSAGE_BYTES_AIM)
-        .build(stream::iter([Ok(batch)]))
-        .map_err(Status::from);
-    Response::new(messages.boxed())
+    encoded(batch.schema(), stream::iter([Ok(batch)]))
+}
+
+/// An answer whose messages are encoded already.
+pub(super) fn ready(messages: Vec<EncodedData>) -> Response<Boxed<FlightData>> {
+    Response::new(stream::iter(messages).map(|message| Ok(message.into())).boxed())
 }
 
 /// The batches that a caller sends. A compressed one says by itself how much memory it takes, so none is read.

@@ -2,76 +2,30 @@
 //! structs and lists of structs.
 
 use std::{
-    collections::HashMap,
+    collections::{BTreeMap, HashMap},
     sync::{Arc, LazyLock},
 };
 
 use arrow::{
-    array::{
-        ArrayRef, Float64Array, Int64Array, ListArray, RecordBatch, StringArray, StructArray,
-        TimestampMicrosecondArray,
-    },
-    buffer::{NullBuffer, OffsetBuffer},
+    array::RecordBatch,
     datatypes::{DataType, Field, Fields, Schema, SchemaRef, TimeUnit},
+    ipc::{
+        reader::read_record_batch,
+        root_as_message,
+        writer::{DictionaryTracker, EncodedData, IpcDataGenerator, IpcWriteOptions},
+    },
 };
+use parking_lot::Mutex;
 use schema::civil;
-use schema::table::{Cell, Mode, Table};
+use schema::table::Cell;
 
-use super::{Indicator, Portrait, Reason};
+use super::ipc::{Value, encode_row};
+use super::{Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues};
 use crate::{
     Error, LOG_INDEX_KEY,
-    rows::{BatchBuilder, list_of, table_fields},
+    rows::{list_of, table_fields},
+    with_log_index,
 };
-
-/// A table that parts of a portrait are rows of, with its fields made once.
-struct Part {
-    table: &'static Table,
-    fields: Fields,
-}
-
-struct Parts {
-    resident: Part,
-    household: Part,
-    dwelling: Part,
-    tag: Part,
-    device: Part,
-    alert: Part,
-    relation: Part,
-    subsidy: Part,
-    building: Part,
-    grid: Part,
-    health: Part,
-    assessment: Part,
-    visit: Part,
-    service: Part,
-    meal: Part,
-}
-
-static EMPTY: Table = Table { name: "", mode: Mode::Current, key: 0, columns: &[] };
-
-static PARTS: LazyLock<Parts> = LazyLock::new(|| {
-    let part = |name| {
-        let table = civil::table(name).unwrap_or(&EMPTY);
-        Part { table, fields: table_fields(table) }
-    };
-    Parts {
-        resident: part("resident"),
-        household: part("household"),
-        dwelling: part("dwelling"),
-        tag: part("tag"),
-        device: part("device"),
-        alert: part("alert"),
-        relation: part("relation"),
-        subsidy: part("subsidy"),
-        building: part("building"),
-        grid: part("grid"),
-        health: part("health_summary"),
-        assessment: part("assessment"),
-        visit: part("visit"),
-        service: part("service_record"),
-        meal: part("meal"),
-    }
-});
 
 static INDICATOR: LazyLock<Fields> = LazyLock::new(|| {
     let text = |name| Field::new(name, DataType::Utf8, true);
@@ -133,34 +87,34 @@ static SITE: LazyLock<Fields> = LazyLock::new(|| {
 });
 
 static SCHEMA: LazyLock<SchemaRef> = LazyLock::new(|| {
-    let parts = &*PARTS;
-    let mut fields: Vec<Field> =
-        parts.resident.fields.iter().map(|each| each.as_ref().clone()).collect();
-    let rows_of = |part: &Part| list_of(DataType::Struct(part.fields.clone()));
+    let columns = |table| civil::table(table).map(table_fields).unwrap_or_default();
+    let row_of = |table| DataType::Struct(columns(table));
+    let rows_of = |table| list_of(row_of(table));
+    let mut fields = columns("resident").to_vec();
     let more = [
         ("age", DataType::Int64),
         ("region", DataType::Utf8),
-        ("household", DataType::Struct(parts.household.fields.clone())),
-        ("dwelling", DataType::Struct(parts.dwelling.fields.clone())),
-        ("tags", rows_of(&parts.tag)),
-        ("devices", rows_of(&parts.device)),
+        ("household", row_of("household")),
+        ("dwelling", row_of("dwelling")),
+        ("tags", rows_of("tag")),
+        ("devices", rows_of("device")),
         ("indicators", list_of(DataType::Struct(INDICATOR.clone()))),
-        ("alerts", rows_of(&parts.alert)),
+        ("alerts", rows_of("alert")),
         ("events", list_of(DataType::Struct(EVENT.clone()))),
-        ("relations", rows_of(&parts.relation)),
-        ("subsidies", rows_of(&parts.subsidy)),
-        ("building", DataType::Struct(parts.building.fields.clone())),
-        ("grid", DataType::Struct(parts.grid.fields.clone())),
-        ("health", DataType::Struct(parts.health.fields.clone())),
-        ("assessments", rows_of(&parts.assessment)),
-        ("visits", rows_of(&parts.visit)),
-        ("services", rows_of(&parts.service)),
-        ("meals", rows_of(&parts.meal)),
+        ("relations", rows_of("relation")),
+        ("subsidies", rows_of("subsidy")),
+        ("building", row_of("building")),
+        ("grid", row_of("grid")),
+        ("health", row_of("health_summary")),
+        ("assessments", rows_of("assessment")),
+        ("visits", rows_of("visit")),
+        ("services", rows_of("service_record")),
+        ("meals", rows_of("meal")),
         ("actions", list_of(DataType::Struct(ACTION.clone()))),
         ("left_out", list_of(DataType::Struct(LEFT_OUT.clone()))),
         ("site", list_of(DataType::Struct(SITE.clone()))),
     ];
-    fields.extend(more.into_iter().map(|(name, kind)| Field::new(name, kind, true)));
+    fields.extend(more.into_iter().map(|(name, kind)| Arc::new(Field::new(name, kind, true))));
     Arc::new(Schema::new(fields))
 });
 
@@ -171,174 +125,203 @@ pub fn portrait_schema() -> SchemaRef {
 
 /// A portrait as one row, or no row where there is nobody; the schema says which index it was read at.
 pub fn portrait_batch(portrait: Option<&Portrait>, log_index: u64) -> Result<RecordBatch, Error> {
-    let metadata = HashMap::from([(LOG_INDEX_KEY.to_owned(), log_index.to_string())]);
-    let schema = Arc::new(SCHEMA.as_ref().clone().with_metadata(metadata));
+    let schema = with_log_index(&SCHEMA, log_index);
     let Some(portrait) = portrait else { return Ok(RecordBatch::new_empty(schema)) };
-    let parts = &*PARTS;
-    let mut arrays = rows_of(parts.resident.table, std::slice::from_ref(&portrait.resident))?;
-    arrays.extend([
-        Arc::new(Int64Array::from(vec![portrait.age])) as ArrayRef,
-        Arc::new(StringArray::from(vec![portrait.region.as_deref()])),
-        one_row(&parts.household, portrait.household.as_ref())?,
-        one_row(&parts.dwelling, portrait.dwelling.as_ref())?,
-        all_rows(&parts.tag, &portrait.tags)?,
-        all_rows(&parts.device, &portrait.devices)?,
-        indicators(portrait)?,
-        all_rows(&parts.alert, &portrait.alerts)?,
-        events(portrait)?,
-        all_rows(&parts.relation, &portrait.relations)?,
-        all_rows(&parts.subsidy, &portrait.subsidies)?,
-        one_row(&parts.building, portrait.building.as_ref())?,
-        one_row(&parts.grid, portrait.grid.as_ref())?,
-        one_row(&parts.health, portrait.health.as_ref())?,
-        all_rows(&parts.assessment, &portrait.assessments)?,
-        all_rows(&parts.visit, &portrait.visits)?,
-        all_rows(&parts.service, &portrait.services)?,
-        all_rows(&parts.meal, &portrait.meals)?,
-        actions(portrait)?,
-        left_out(portrait)?,
-        site(portrait)?,
-    ]);
-    Ok(RecordBatch::try_new(schema, arrays)?)
+    let EncodedData { ipc_message, arrow_data } = encode_row(SCHEMA.fields(), &row(portrait))?;
+    let message = root_as_message(&ipc_message).ok();
+    let (batch, version) = message
+        .and_then(|it| Some((it.header_as_record_batch()?, it.version())))
+        .ok_or_else(|| Error::Internal("a portrait cannot be read back".to_owned()))?;
+    Ok(read_record_batch(&arrow_data.into(), batch, schema, &HashMap::new(), None, &version)?)
+}
+
+/// The same as messages of Arrow's IPC format: the schema, and the row if there is one.
+pub fn portrait_messages(
+    portrait: Option<&Portrait>,
+    log_index: u64,
+) -> Result<Vec<EncodedData>, Error> {
+    let row = portrait.map(|portrait| encode_row(SCHEMA.fields(), &row(portrait))).transpose()?;
+    let schema = EncodedData { ipc_message: schema_message(log_index), arrow_data: Vec::new() };
+    Ok([schema].into_iter().chain(row).collect())
+}
+
+/// The schema is encoded once for each length of the log index, whose digits are then written into a copy.
+fn schema_message(log_index: u64) -> Vec<u8> {
+    /// By length: the message, and where the digits belong.
+    static TEMPLATES: Mutex<BTreeMap<usize, (Vec<u8>, usize)>> = Mutex::new(BTreeMap::new());
+    let encode = |digits: String| {
+        let metadata = HashMap::from([(LOG_INDEX_KEY.to_owned(), digits)]);
+        let schema = Schema::new_with_metadata(SCHEMA.fields().clone(), metadata);
+        let (mut dictionaries, options) =
+            (DictionaryTracker::new(false), IpcWriteOptions::default());
+        IpcDataGenerator::default()
+            .schema_to_bytes_with_dictionary_tracker(&schema, &mut dictionaries, &options)
+            .ipc_message
+    };
+    let digits = log_index.to_string();
+    let template = || {
+        let [zeros, ones] = ["0", "1"].map(|digit| encode(digit.repeat(digits.len())));
+        let at = zeros.iter().zip(&ones).take_while(|(zero, one)| zero == one).count();
+        (zeros, at)
+    };
+    let (mut message, at) = TEMPLATES.lock().entry(digits.len()).or_insert_with(template).clone();
+    message[at..at + digits.len()].copy_from_slice(digits.as_bytes());
+    message
+}
+
+/// In the order of [`SCHEMA`].
+fn row(portrait: &Portrait) -> Value<'_> {
+    fn rows(rows: &[Vec<Cell>]) -> Value<'_> {
+        Value::many(rows.iter().map(Value::many))
+    }
+    fn one(row: Option<&Vec<Cell>>) -> Value<'_> {
+        row.map(Value::many).into()
+    }
+    let left_out = portrait.left_out.iter().map(|(section, count)| {
+        Value::Many(vec![Value::Text((*section).into()), (*count as i64).into()])
+    });
+    let more = [
+        portrait.age.into(),
+        portrait.region.as_ref().into(),
+        one(portrait.household.as_ref()),
+        one(portrait.dwelling.as_ref()),
+        rows(&portrait.tags),
+        rows(&portrait.devices),
+        Value::many(portrait.indicators.iter().map(indicator)),
+        rows(&portrait.alerts),
+        Value::many(portrait.events.iter().map(event)),
+        rows(&portrait.relations),
+        rows(&portrait.subsidies),
+        one(portrait.building.as_ref()),
+        one(portrait.grid.as_ref()),
+        one(portrait.health.as_ref()),
+        rows(&portrait.assessments),
+        rows(&portrait.visits),
+        rows(&portrait.services),
+        rows(&portrait.meals),
+        Value::many(portrait.actions.iter().map(action)),
+        Value::many(left_out),
+        Value::many(portrait.site_values().map(site)),
+    ];
+    Value::many(portrait.resident.iter().map(Value::from).chain(more))
 }
 
 /// A hidden column is listed with the value NULL.
-fn site(portrait: &Portrait) -> Result<ArrayRef, Error> {
-    let all: Vec<_> = portrait.site_values().collect();
-    let arrays: Vec<ArrayRef> = vec![
-        Arc::new(StringArray::from_iter_values(all.iter().map(|it| &it.field))),
-        Arc::new(StringArray::from_iter_values(all.iter().map(|it| &it.title))),
-        Arc::new(
-            all.iter()
-                .map(|it| (!it.is_hidden).then(|| it.values.join("; ")))
-                .collect::<StringArray>(),
-        ),
-    ];
-    listed(SITE.clone(), arrays, all.len())
+fn site(site: &SiteValues) -> Value<'_> {
+    let values = (!site.is_hidden).then(|| Value::Text(site.values.join("; ").into()));
+    Value::Many(vec![(&site.field).into(), (&site.title).into(), values.into()])
 }
 
-fn left_out(portrait: &Portrait) -> Result<ArrayRef, Error> {
-    let counts = &portrait.left_out;
-    let arrays: Vec<ArrayRef> = vec![
-        Arc::new(StringArray::from_iter_values(counts.keys().copied())),
-        Arc::new(Int64Array::from_iter_values(counts.values().map(|count| *count as i64))),
-    ];
-    listed(LEFT_OUT.clone(), arrays, counts.len())
+fn indicator(indicator: &Indicator) -> Value<'_> {
+    Value::Many(vec![
+        (&indicator.name).into(),
+        indicator.value.into(),
+        indicator.band.as_ref().into(),
+        indicator.model.as_ref().into(),
+        indicator.version.as_ref().into(),
+        indicator.event_time_us.into(),
+        indicator.known_us.into(),
+        (&indicator.status).into(),
+        indicator.log_index.map(|index| index as i64).into(),
+        Value::many(indicator.reasons.iter().map(reason)),
+    ])
 }
 
-fn rows_of(table: &Table, rows: &[Vec<Cell>]) -> Result<Vec<ArrayRef>, Error> {
-    let mut batch = BatchBuilder::new(table, rows.len());
-    rows.iter().try_for_each(|row| batch.push(row))?;
-    Ok(batch.columns())
+fn reason(reason: &Reason) -> Value<'_> {
+    let Reason { feature, value, contribution, zh, en, .. } = reason;
+    Value::Many(vec![feature.into(), (*value).into(), (*contribution).into(), zh.into(), en.into()])
 }
 
-fn one_row(part: &Part, row: Option<&Vec<Cell>>) -> Result<ArrayRef, Error> {
-    let blank = vec![Cell::Null; part.table.columns.len()];
-    let arrays = rows_of(part.table, std::slice::from_ref(row.unwrap_or(&blank)))?;
-    let nulls = row.is_none().then(|| NullBuffer::new_null(1));
-    Ok(Arc::new(StructArray::try_new(part.fields.clone(), arrays, nulls)?))
+fn action(NextAction { action, due_us, what, id }: &NextAction) -> Value<'_> {
+    Value::Many(vec![action.into(), (*due_us).into(), what.as_ref().into(), id.into()])
 }
 
-fn all_rows(part: &Part, rows: &[Vec<Cell>]) -> Result<ArrayRef, Error> {
-    listed(part.fields.clone(), rows_of(part.table, rows)?, rows.len())
-}
-
-/// One list cell that holds `count` structs.
-fn listed(fields: Fields, arrays: Vec<ArrayRef>, count: usize) -> Result<ArrayRef, Error> {
-    lists(fields, arrays, [count])
-}
-
-/// List cells that hold so many structs each.
-fn lists(
-    fields: Fields,
-    arrays: Vec<ArrayRef>,
-    counts: impl IntoIterator<Item = usize>,
-) -> Result<ArrayRef, Error> {
-    let item = Arc::new(Field::new("item", DataType::Struct(fields.clone()), true));
-    let items = StructArray::try_new(fields, arrays, None)?;
-    let offsets = OffsetBuffer::from_lengths(counts);
-    Ok(Arc::new(ListArray::try_new(item, offsets, Arc::new(items), None)?))
-}
-
-fn indicators(portrait: &Portrait) -> Result<ArrayRef, Error> {
-    let each = &portrait.indicators;
-    let arrays: Vec<ArrayRef> = vec![
-        Arc::new(StringArray::from_iter_values(each.iter().map(|one| &one.name))),
-        Arc::new(each.iter().map(|one| one.value).collect::<Float64Array>()),
-        Arc::new(each.iter().map(|one| one.band.as_deref()).collect::<StringArray>()),
-        Arc::new(each.iter().map(|one| one.model.as_deref()).collect::<StringArray>()),
-        Arc::new(each.iter().map(|one| one.version.as_deref()).collect::<StringArray>()),
-        Arc::new(each.iter().map(|one| one.event_time_us).collect::<TimestampMicrosecondArray>()),
-        Arc::new(each.iter().map(|one| one.known_us).collect::<TimestampMicrosecondArray>()),
-        Arc::new(StringArray::from_iter_values(each.iter().map(|one| &one.status))),
-        Arc::new(
-            each.iter().map(|one| one.log_index.map(|index| index as i64)).collect::<Int64Array>(),
-        ),
-        reasons(each)?,
-    ];
-    listed(INDICATOR.clone(), arrays, each.len())
-}
-
-fn reasons(of: &[Indicator]) -> Result<ArrayRef, Error> {
-    let all: Vec<&Reason> = of.iter().flat_map(|each| &each.reasons).collect();
-    let arrays: Vec<ArrayRef> = vec![
-        Arc::new(StringArray::from_iter_values(all.iter().map(|each| &each.feature))),
-        Arc::new(Float64Array::from_iter_values(all.iter().map(|each| each.value))),
-        Arc::new(Float64Array::from_iter_values(all.iter().map(|each| each.contribution))),
-        Arc::new(StringArray::from_iter_values(all.iter().map(|each| &each.zh))),
-        Arc::new(StringArray::from_iter_values(all.iter().map(|each| &each.en))),
-    ];
-    lists(REASON.clone(), arrays, of.iter().map(|each| each.reasons.len()))
-}
-
-fn actions(portrait: &Portrait) -> Result<ArrayRef, Error> {
-    let each = &portrait.actions;
-    let arrays: Vec<ArrayRef> = vec![
-        Arc::new(StringArray::from_iter_values(each.iter().map(|one| &one.action))),
-        Arc::new(each.iter().map(|one| one.due_us).collect::<TimestampMicrosecondArray>()),
-        Arc::new(each.iter().map(|one| one.what.as_deref()).collect::<StringArray>()),
-        Arc::new(StringArray::from_iter_values(each.iter().map(|one| &one.id))),
-    ];
-    listed(ACTION.clone(), arrays, each.len())
-}
-
-fn events(portrait: &Portrait) -> Result<ArrayRef, Error> {
-    let each = &portrait.events;
-    let arrays: Vec<ArrayRef> = vec![
-        Arc::new(StringArray::from_iter_values(each.iter().map(|one| &one.kind))),
-        Arc::new(TimestampMicrosecondArray::from_iter_values(each.iter().map(|one| one.ts_us))),
-        Arc::new(each.iter().map(|one| one.value).collect::<Float64Array>()),
-    ];
-    listed(EVENT.clone(), arrays, each.len())
+fn event(LastEvent { kind, ts_us, value }: &LastEvent) -> Value<'_> {
+    Value::Many(vec![kind.into(), (*ts_us).into(), (*value).into()])
 }
 
 #[cfg(test)]
 mod tests {
-    use arrow::array::{Array, AsArray};
+    use arrow::array::{Array, AsArray, StructArray};
+    use arrow::ipc::convert::fb_to_schema;
+    use schema::table::ColumnType;
 
     use super::*;
-    use crate::{LastEvent, NextAction};
+    use crate::rows_to_batch;
 
-    fn blank(table: &Table, key: &str) -> Vec<Cell> {
-        let mut row = vec![Cell::Null; table.columns.len()];
+    fn blank(table: &str, key: &str) -> Vec<Cell> {
+        let mut row = vec![Cell::Null; civil::table(table).unwrap().columns.len()];
         row[0] = Cell::text(key);
         row
+    }
+
+    fn cell(kind: ColumnType, number: usize) -> Cell {
+        let text = "居".repeat(number % 4);
+        match kind {
+            _ if number.is_multiple_of(5) => Cell::Null,
+            ColumnType::Bool => Cell::Bool(number.is_multiple_of(3)),
+            ColumnType::Int => Cell::Int(-(number as i64)),
+            ColumnType::Real => Cell::Real(number as f64 / 7.0),
+            ColumnType::Text => Cell::Text(text),
+            ColumnType::Time => Cell::Time(number as i64),
+            ColumnType::Date => Cell::Date(number as i32),
+            ColumnType::Texts => Cell::Texts(vec![text; number % 3]),
+            ColumnType::Ints => Cell::Ints(vec![number as i64; number % 3]),
+            ColumnType::Reasons => Cell::Reasons(vec![(text, 1.0, -2.0); number % 3]),
+        }
+    }
+
+    #[test]
+    fn lists_of_any_length_equal_what_arrows_builders_make() {
+        for count in [0, 1, 7, 8, 9, 50] {
+            let rows = |table| -> Vec<Vec<Cell>> {
+                let columns = civil::table(table).unwrap().columns.iter().enumerate();
+                let row = |row| columns.clone().map(|(at, it)| cell(it.kind, row + at)).collect();
+                (0..count).map(row).collect()
+            };
+            let portrait = Portrait {
+                resident: blank("resident", "r1"),
+                alerts: rows("alert"),
+                relations: rows("relation"),
+                assessments: rows("assessment"),
+                meals: rows("meal"),
+                ..Portrait::default()
+            };
+            let batch = portrait_batch(Some(&portrait), 7).unwrap();
+            for table in ["alert", "relation", "assessment", "meal"] {
+                let want = rows_to_batch(civil::table(table).unwrap(), &rows(table)).unwrap();
+                let got = batch[format!("{table}s").as_str()].as_list::<i32>().value(0);
+                assert_eq!(got.as_struct(), &StructArray::from(want), "{count} of {table}");
+            }
+        }
+        let short = Portrait { resident: vec![Cell::text("r1")], ..Portrait::default() };
+        assert!(portrait_batch(Some(&short), 7).is_err());
+    }
+
+    #[test]
+    fn each_schema_message_has_its_own_log_index() {
+        for index in [0, 7, 10, 99, 3, 1_234_567, u64::MAX] {
+            let messages = portrait_messages(None, index).unwrap();
+            let [only] = messages.as_slice() else { panic!("nobody has no row") };
+            let schema = root_as_message(&only.ipc_message).unwrap().header_as_schema().unwrap();
+            assert_eq!(fb_to_schema(schema), *with_log_index(&SCHEMA, index));
+        }
     }
 
     #[test]
     fn a_portrait_is_one_row_and_nobody_is_none() {
         let portrait = Portrait {
-            resident: blank(PARTS.resident.table, "r1"),
+            resident: blank("resident", "r1"),
             age: Some(81),
-            household: Some(blank(PARTS.household.table, "h1")),
-            devices: vec![blank(PARTS.device.table, "d1"), blank(PARTS.device.table, "d2")],
+            household: Some(blank("household", "h1")),
+            devices: vec![blank("device", "d1"), blank("device", "d2")],
             indicators: vec![Indicator {
                 name: "fall".into(),
                 value: Some(0.5),
                 reasons: vec![Reason { feature: "age".into(), ..Reason::default() }],
                 ..Indicator::default()
             }],
-            visits: vec![blank(PARTS.visit.table, "v1")],
+            visits: vec![blank("visit", "v1")],
             actions: vec![NextAction { action: "visit".into(), ..NextAction::default() }],
             events: vec![LastEvent { kind: "door".into(), ts_us: 5, value: None }],
             ..Portrait::default()

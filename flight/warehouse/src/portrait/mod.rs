@@ -1,10 +1,11 @@
 //! One resident, whole: what stands in the registers and what the node knows of them.
 
 mod columns;
+mod ipc;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use columns::{portrait_batch, portrait_schema};
+pub use columns::{portrait_batch, portrait_messages, portrait_schema};
 use schema::dictionary::class;
 use schema::table::Cell;
 use schema::{Class, civil};
