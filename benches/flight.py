@@ -142,7 +142,7 @@ def measure(address: str, pid: int, peer: flight.FlightClient, here: duckdb.Duck
     print(f"| what, of {len(keys):,} people | p50 | processor time of the node | floor or peer | ratio | goal |")
     print("|---|--:|--:|---|--:|---|")
     line("the whole table `resident`", lambda: get(ours, statement(WHOLE)), "pyarrow's server over DuckDB",
-         lambda: get(peer, flight.Ticket(WHOLE)), 3, "1.0")
+         lambda: get(peer, flight.Ticket(WHOLE)), 3, "0.5")
     line("counts over five tables", lambda: get(ours, statement(COUNTS)), "DuckDB in process",
          lambda: here.execute(COUNTS).to_arrow_table(), 5, "1.2")
     line("one row by key", lambda: get(ours, statement(f"{BY_KEY}'{dice.choice(keys)}'")), "a bare Flight call", bare, 200, "2")

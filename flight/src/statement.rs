@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Instant};
 
-use arrow::{array::RecordBatch, datatypes::SchemaRef};
+use arrow::{datatypes::SchemaRef, ipc::writer::EncodedData};
 use arrow_flight::{
     FlightData, FlightDescriptor, FlightInfo,
     sql::{CommandStatementQuery, ProstMessageExt, TicketStatementQuery},
@@ -10,14 +10,16 @@ use arrow_flight::{
 use futures::{StreamExt, stream};
 use prost::Message;
 use tonic::{Response, Status, metadata::MetadataMap};
-use warehouse::{Change, Checked, Error, Parameter, for_columns, portrait_batch, portrait_schema};
+use warehouse::{
+    Change, Checked, Error, Parameter, for_columns, portrait_messages, portrait_schema,
+};
 
 use super::{
     Operation,
     admit::Caller,
     analyst::{Analyst, Boxed},
-    answer::{Noted, encoded, info, note, one_batch, wants_schema},
-    by_key,
+    answer::{Noted, encoded, info, note, one_batch, ready, wants_schema},
+    from_memory,
     portrait::{Asked, asked},
     seen::{Sighting, portrait_seen, written_down},
     session,
@@ -71,13 +73,13 @@ pub(super) async fn get(
         return Ok(one_batch(session::done()));
     }
     match asked(sql) {
-        Some(Asked::Key(key)) => Ok(one_batch(portrait(analyst, &caller, &key).await?)),
+        Some(Asked::Key(key)) => Ok(ready(portrait(analyst, &caller, &key).await?)),
         Some(Asked::Parameter) => {
             Err(Error::Query("the statement has 1 parameters, 0 were given".to_owned()).into())
         }
         None => {
             let (sql, values) =
-                by_key::with_parameter(sql).unwrap_or_else(|| (sql.to_owned(), Vec::new()));
+                from_memory::with_parameter(sql).unwrap_or_else(|| (sql.to_owned(), Vec::new()));
             let checked = analyst.check(&caller, &sql).await?;
             rows(analyst, caller, &checked, vec![values]).await
         }
@@ -105,12 +107,12 @@ pub(super) async fn schema(
     Ok(described?.schema)
 }
 
-/// A portrait as SQL has it: no row where there is nobody, or nobody whom the caller sees.
+/// The messages of a portrait as SQL has it: the schema, and no row where there is nobody, or nobody whom the caller sees.
 pub(super) async fn portrait(
     analyst: &Analyst,
     caller: &Caller,
     key: &str,
-) -> Result<RecordBatch, Error> {
+) -> Result<Vec<EncodedData>, Error> {
     let began = Instant::now();
     analyst.authorize(&caller.visitor, Operation::Portrait)?;
     if analyst.warehouse.city().is_some() {
@@ -131,16 +133,16 @@ pub(super) async fn portrait(
             analyst.live.note_seen(portrait_seen(caller, people)).await?;
         }
     }
-    let batch = portrait_batch(found.as_ref(), log_index)?;
+    let messages = portrait_messages(found.as_ref(), log_index)?;
     note(
         &analyst.warehouse,
         caller.visitor.name.clone(),
         "portrait:?",
-        batch.num_rows() as u64,
+        u64::from(found.is_some()),
         began,
         "done",
     );
-    Ok(batch)
+    Ok(messages)
 }
 
 /// Runs a statement once for each set of parameters; the answers follow each other.
@@ -153,10 +155,13 @@ pub(super) async fn rows(
     let began = Instant::now();
     let (warehouse, sql) = (Arc::clone(&analyst.warehouse), checked.sql().to_owned());
     let who = caller.visitor.name.clone();
-    let answer = if let Some(row) = by_key::answer(analyst, checked, &sets).await? {
+    let answer = if let Some(row) = from_memory::by_key(analyst, checked, &sets).await? {
         Ok((row.schema(), stream::iter([Ok(row)]).left_stream()))
     } else {
-        let answer = analyst.reader(&caller).run(checked, sets).await;
+        let answer = match from_memory::whole(analyst, checked, &sets).await.transpose() {
+            Some(answer) => answer,
+            None => analyst.reader(&caller).run(checked, sets).await,
+        };
         answer.map(|answer| (Arc::clone(&answer.schema), answer.right_stream()))
     };
     match answer {

@@ -30,11 +30,11 @@ mod sight;
 pub use cast::read_column;
 pub use database::{
     Answer, Bucket, Checked, Described, FileError, FileFault, LakeTimes, List, Parameter,
-    ParquetWriter, Place, Reader, Recording, Relation, SQL_BYTES_MAX, Scratch, Sealed, Selection,
-    Settings, Subject, Touched, WAREHOUSE_FILE, Warehouse, describe_parquet, has_utc_times, hold,
-    is_whole, lexer, moment_of, on_deep_stack, predict_function::Registered, read_local_parquet,
-    read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index, write_batches,
-    write_parquet,
+    ParquetWriter, Place, Reader, Recording, RegisterRows, Relation, SQL_BYTES_MAX, Scratch,
+    Sealed, Selection, Settings, Subject, Touched, WAREHOUSE_FILE, Warehouse, describe_parquet,
+    has_utc_times, hold, is_whole, lexer, moment_of, on_deep_stack, predict_function::Registered,
+    read_local_parquet, read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index,
+    write_batches, write_parquet,
 };
 pub use database::{Expired, Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
 pub use database::{city, engine, sql_type};
@@ -54,7 +54,8 @@ pub use point_in_time::{
     Apart, Give, Question, RecordedReadings, expand as expand_features_at, features_sql, take_apart,
 };
 pub use portrait::{
-    Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_batch, portrait_schema,
+    Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_batch,
+    portrait_messages, portrait_schema,
 };
 pub use predict::{Prediction, Predictor, expand as expand_predict};
 pub use restricted::restricted_entities;

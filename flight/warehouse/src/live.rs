@@ -6,7 +6,7 @@ use features::FeatureView;
 use schema::table::{Cell, Table};
 use tonic::{Extensions, Status};
 
-use crate::{Error, Names, Online, Portrait, Predictor, Seen, Visitor};
+use crate::{Error, Names, Online, Portrait, Predictor, RegisterRows, Seen, Visitor};
 
 /// The node, as the analysts' server sees it.
 #[macros::boxed]
@@ -20,6 +20,11 @@ pub trait Live: Send + Sync + 'static {
     /// The row of a register by its key, if there is one, and the recorded index at which that holds. Nothing while
     /// a change of the registers waits to be recorded.
     fn recorded_row(&self, _table: &Table, _key: &str) -> Option<(Option<Vec<Cell>>, u64)> {
+        None
+    }
+
+    /// The same for all rows of a register.
+    fn recorded_rows(&self, _table: &'static Table) -> Option<(Box<dyn RegisterRows>, u64)> {
         None
     }
 

@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use arrow::{
     array::{
-        ArrayRef, BooleanBuilder, Date32Builder, Float64Builder, Int64Builder, ListBuilder,
-        RecordBatch, RecordBatchOptions, StringBuilder, StructBuilder, TimestampMicrosecondBuilder,
+        ArrayRef, BinaryBuilder, BooleanBuilder, Date32Builder, Float64Builder, Int64Builder,
+        ListBuilder, RecordBatch, RecordBatchOptions, StringArray, StringBuilder, StructBuilder,
+        TimestampMicrosecondBuilder,
     },
     datatypes::{DataType, Field, Fields, Schema, SchemaRef, TimeUnit},
 };
-use schema::EncodedRows;
-use schema::table::{Cell, ColumnType, Table, decode_into};
+use schema::table::{Cell, ColumnType, RowError, Table, decode_row};
+use schema::{CellRef, Cells, EncodedRows};
 
 use crate::{Error, cast::read_column};
 
@@ -64,12 +65,15 @@ pub(crate) fn encoded_to_batches<'a>(
     rows: &'a EncodedRows,
     batch_rows: usize,
 ) -> impl Iterator<Item = Result<RecordBatch, Error>> {
-    let (mut all, mut row) = (rows.iter(), Vec::new());
+    let mut all = rows.iter();
     (0..rows.len()).step_by(batch_rows).map(move |from| {
         let mut batch = BatchBuilder::new(table, batch_rows.min(rows.len() - from));
         for bytes in all.by_ref().take(batch_rows) {
-            decode_into(bytes, &mut row)?;
-            batch.push(&row)?;
+            if let Err(damaged) = batch.push_cells(Cells::of(bytes)) {
+                // This names the column.
+                table.check(&decode_row(bytes)?)?;
+                return Err(damaged);
+            }
         }
         batch.finish()
     })
@@ -88,20 +92,28 @@ impl<'a> BatchBuilder<'a> {
         Self { table, columns: columns.collect(), rows: 0 }
     }
 
-    pub(crate) fn push(&mut self, row: &[Cell]) -> Result<(), Error> {
+    fn push(&mut self, row: &[Cell]) -> Result<(), Error> {
         self.table.check(row)?;
         self.columns.iter_mut().zip(row).for_each(|(column, cell)| column.push(cell));
         self.rows += 1;
         Ok(())
     }
 
-    pub(crate) fn columns(self) -> Vec<ArrayRef> {
-        self.columns.into_iter().map(ColumnBuilder::finish).collect()
+    /// Takes a stored row without decoding it first. After an error the batch is of no use.
+    #[inline]
+    pub(crate) fn push_cells(&mut self, mut cells: Cells<'_>) -> Result<(), Error> {
+        for (builder, column) in self.columns.iter_mut().zip(self.table.columns) {
+            builder.push_next(column.kind, &mut cells).ok_or(RowError::Damaged)?;
+        }
+        self.rows += 1;
+        cells.next().map_or(Ok(()), |_| Err(RowError::Damaged.into()))
     }
 
-    fn finish(self) -> Result<RecordBatch, Error> {
+    pub(crate) fn finish(self) -> Result<RecordBatch, Error> {
         let options = RecordBatchOptions::new().with_row_count(Some(self.rows));
-        Ok(RecordBatch::try_new_with_options(table_schema(self.table), self.columns(), &options)?)
+        let columns =
+            self.columns.into_iter().map(ColumnBuilder::finish).collect::<Result<_, _>>()?;
+        Ok(RecordBatch::try_new_with_options(table_schema(self.table), columns, &options)?)
     }
 }
 
@@ -109,7 +121,8 @@ enum ColumnBuilder {
     Bool(BooleanBuilder),
     Int(Int64Builder),
     Real(Float64Builder),
-    Text(StringBuilder),
+    /// Checked for UTF-8 once, at the end.
+    Text(BinaryBuilder),
     Time(TimestampMicrosecondBuilder),
     Date(Date32Builder),
     Texts(ListBuilder<StringBuilder>),
@@ -134,7 +147,7 @@ impl ColumnBuilder {
             ColumnType::Bool => Self::Bool(BooleanBuilder::with_capacity(rows)),
             ColumnType::Int => Self::Int(Int64Builder::with_capacity(rows)),
             ColumnType::Real => Self::Real(Float64Builder::with_capacity(rows)),
-            ColumnType::Text => Self::Text(StringBuilder::with_capacity(rows, rows * TEXT_BYTES)),
+            ColumnType::Text => Self::Text(BinaryBuilder::with_capacity(rows, rows * TEXT_BYTES)),
             ColumnType::Time => Self::Time(TimestampMicrosecondBuilder::with_capacity(rows)),
             ColumnType::Date => Self::Date(Date32Builder::with_capacity(rows)),
             ColumnType::Texts => Self::Texts(ListBuilder::new(StringBuilder::new())),
@@ -164,8 +177,33 @@ impl ColumnBuilder {
         }
     }
 
-    fn finish(self) -> ArrayRef {
-        each_kind!(self, mut builder => Arc::new(builder.finish()))
+    /// Takes the next cell of a stored row; `None` if it does not fit.
+    #[inline]
+    fn push_next(&mut self, kind: ColumnType, cells: &mut Cells<'_>) -> Option<()> {
+        if cells.skip_null() {
+            each_kind!(self, builder => builder.append_null());
+            return Some(());
+        }
+        match self {
+            Self::Text(column) => column.append_value(cells.next_text()?),
+            Self::Texts(_) | Self::Ints(_) | Self::Reasons(_) => self.push(&cells.next_list(kind)?),
+            _ => match (self, cells.next()?) {
+                (Self::Bool(column), CellRef::Bool(value)) => column.append_value(value),
+                (Self::Int(column), CellRef::Int(value)) => column.append_value(value),
+                (Self::Real(column), CellRef::Real(value)) => column.append_value(value),
+                (Self::Time(column), CellRef::Time(at_us)) => column.append_value(at_us),
+                (Self::Date(column), CellRef::Date(day)) => column.append_value(day),
+                _ => return None,
+            },
+        }
+        Some(())
+    }
+
+    fn finish(self) -> Result<ArrayRef, Error> {
+        Ok(match self {
+            Self::Text(mut texts) => Arc::new(StringArray::try_from_binary(texts.finish())?),
+            other => each_kind!(other, mut builder => Arc::new(builder.finish())),
+        })
     }
 }
 

@@ -11,7 +11,7 @@ use metrics::{Origin, Pipeline, Stage};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use raft::{Frozen, Position, StateMachine};
 use rules::Plan;
-use schema::table::{Cell, Mode, Table};
+use schema::table::Mode;
 use schema::{At, Change, EventRef, Quality, effective_time_us};
 use state::{Digest, Divergence, Level, State};
 use std::collections::{BTreeMap, BTreeSet};
@@ -222,14 +222,14 @@ impl Machine {
         self.recorded.load(Ordering::Acquire)
     }
 
-    /// A register's row from memory, and the recorded index at which the warehouse has just the same. Nothing while a
-    /// change waits to be recorded, or the state is behind the warehouse, as after a start.
-    pub fn recorded_row(&self, table: &Table, key: &str) -> Option<(Option<Vec<Cell>>, u64)> {
+    /// Reads the registers in memory, with the recorded index at which the warehouse has just the same. Nothing while
+    /// a change waits to be recorded, or the state is behind the warehouse, as after a start.
+    pub fn read_recorded<T>(&self, read: impl FnOnce(&State) -> T) -> Option<(T, u64)> {
         let state = self.read();
         let (changed, recorded) =
             (self.registers_changed.load(Ordering::Relaxed), self.recorded_index());
         let is_same = (changed..=state.applied()).contains(&recorded);
-        is_same.then(|| (state.rows().get(table.name, key.as_bytes()), recorded))
+        is_same.then(|| (read(&state), recorded))
     }
 
     /// A reader waits until this entry is recorded.
@@ -321,7 +321,7 @@ impl StateMachine for Machine {
     }
 
     fn restore(&self, at: Position, from: &mut dyn Read) -> Result<()> {
-        let state = State::from_reader(from)?;
+        let state = State::from_reader_on(from, run_in_threads)?;
         self.follow_rules(&state);
         let before = {
             let mut standing = self.state.write();
@@ -345,6 +345,16 @@ impl StateMachine for Machine {
         self.backlog.want_durable();
         self.durable.load(Ordering::Acquire)
     }
+}
+
+/// One thread for each task: there are as many as registers, and most are short.
+fn run_in_threads(tasks: Vec<registers::Task<'_>>, own: &mut dyn FnMut()) {
+    std::thread::scope(|scope| {
+        for task in tasks {
+            scope.spawn(task);
+        }
+        own();
+    });
 }
 
 fn is_of_a_register(change: &Change) -> bool {

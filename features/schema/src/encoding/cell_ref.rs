@@ -4,7 +4,7 @@
 //! the shorter one of [`crate::shorthand`].
 
 use crate::shorthand::{self, Vocabulary};
-use crate::table::{Cell, ROW_VERSION};
+use crate::table::{Cell, ColumnType, ROW_VERSION};
 use crate::varint::{put_signed, put_u64, take_signed, take_u64};
 
 /// One value of a stored row. Of a list it has only the length.
@@ -140,6 +140,25 @@ impl<'a> Cells<'a> {
                 if cell.number()? == 4 { cell.text() } else { None }
             }
         }
+    }
+
+    /// Passes over the next cell if it is empty.
+    #[inline]
+    pub fn skip_null(&mut self) -> bool {
+        let is_null = self.left > 0 && self.bytes.get(self.at) == Some(&0);
+        if is_null {
+            (self.at, self.left) = (self.at + 1, self.left - 1);
+        }
+        is_null
+    }
+
+    /// The next cell with its items, if it is a list of this kind.
+    pub fn next_list(&mut self, kind: ColumnType) -> Option<Cell> {
+        self.left = self.left.checked_sub(1)?;
+        let (from, number) = (self.at, self.clone().number()?);
+        self.pass()?;
+        let bytes = self.word(number).map_or(&self.bytes[from..self.at], |word| word.bytes);
+        postcard::from_bytes(bytes).ok().filter(|cell: &Cell| cell.fits(kind))
     }
 
     /// The bytes of the cell of a column, where it is a text. Of cells that nothing was read of yet.

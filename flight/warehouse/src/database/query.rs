@@ -41,6 +41,7 @@ use super::{
     open::one_line,
     pool::Pool,
     retention,
+    scan::Scan,
     scoped::Scoped,
     shown::{renamed, shown_batch, shown_schema, with_log_index},
 };
@@ -94,6 +95,7 @@ pub(super) enum Task {
     Describe(Checked, Option<Vec<Parameter>>),
     /// Unless the engine leaves it to DuckDB.
     OnEngine(Request, Box<Self>),
+    Scan(Scan),
 }
 
 /// What is known before the first row.
@@ -218,6 +220,7 @@ impl Run {
                 let scoped = request.checked.scoped().into_iter();
                 return sent.map_err(|error| scoped.fold(error, |error, it| it.censor(error)));
             }
+            Task::Scan(scan) => return self.send_scan(&scan),
             Task::Describe(checked, given) => {
                 let head = describe_at(connection, &self.pool, &checked, given)?;
                 self.tell(head);
@@ -307,13 +310,27 @@ impl Run {
             let parameter_types = vec![DataType::Utf8; request.sets.first().map_or(0, Vec::len)];
             self.tell(Head { schema: Arc::clone(&schema), log_index, parameter_types });
             while let Some(batch) = wait(rows.try_next(), &self.batches, time)? {
-                let sizes = batch.columns().iter().map(|it| it.to_data().get_slice_memory_size());
-                bytes += sizes.sum::<Result<usize, _>>()? as u64;
-                self.check_size(bytes)?;
+                self.count(&batch, &mut bytes)?;
                 self.send(shown_batch(&schema, batch.columns(), batch.num_rows())?)?;
             }
         }
         Ok(())
+    }
+
+    fn send_scan(&mut self, scan: &Scan) -> Result<(), Error> {
+        let (schema, mut bytes) = (Arc::clone(&scan.schema), 0);
+        self.tell(Head { schema, log_index: scan.log_index, parameter_types: Vec::new() });
+        scan.batches().try_for_each(|batch| {
+            let batch = batch?;
+            self.count(&batch, &mut bytes).and_then(|()| self.send(batch))
+        })
+    }
+
+    /// Adds a batch to the size of the result.
+    fn count(&self, batch: &RecordBatch, bytes: &mut u64) -> Result<(), Error> {
+        let sizes = batch.columns().iter().map(|it| it.to_data().get_slice_memory_size());
+        *bytes += sizes.sum::<Result<usize, _>>()? as u64;
+        self.check_size(*bytes)
     }
 
     fn check_size(&self, bytes: u64) -> Result<(), Error> {

@@ -5,7 +5,7 @@ use std::sync::{Arc, atomic::Ordering};
 use arrow::datatypes::{DataType, SchemaRef};
 use futures::TryStreamExt as _;
 use schema::Class;
-use schema::table::Cell;
+use schema::table::{Cell, Table};
 
 use super::{
     Parameter, Relation,
@@ -17,6 +17,7 @@ use super::{
     pool::Pool,
     query::{Answer, Task, describe, query},
     results::{Fetched, Key},
+    scan::{RegisterRows, Scan},
     scoped::{Touched, moment_of, scope, touched, trace, tree_of},
     shown::with_log_index,
 };
@@ -162,6 +163,18 @@ impl Reader {
             None => Task::Run(checked, sets),
         };
         query(self.pool_for(statement.sql()), task).await
+    }
+
+    /// Gives rows from the node's memory as the answer to `FROM table`, within the limits of any query.
+    pub async fn scan(
+        &self,
+        table: &'static Table,
+        rows: Box<dyn RegisterRows>,
+        log_index: u64,
+    ) -> Result<Answer, Error> {
+        let schema = self.describe(&format!("FROM {}", table.name)).await?.schema;
+        let schema = with_log_index(&schema, log_index);
+        query(&self.pool, Task::Scan(Scan { table, rows, schema, log_index })).await
     }
 
     /// Finds out whether a text is one statement that reads.

@@ -166,10 +166,12 @@ class Api:
             self.succeeded.add(route.partition("?")[0])
         return json.loads(text) if kind == "application/json" else text, answer.headers
 
-    def load(self, **tables: list[dict[str, Any]]) -> None:
+    def connect(self) -> flightsql.Connection:
         options = {TLS_ROOTS: self.secure.authority, DatabaseOptions.AUTHORIZATION_HEADER.value: f"Bearer {self.token}"}
-        address = f"grpc+tls://{self.secure.cluster.flight[0]}"
-        with flightsql.connect(address, db_kwargs=options, autocommit=True) as sql, sql.cursor() as cursor:
+        return flightsql.connect(f"grpc+tls://{self.secure.cluster.flight[0]}", db_kwargs=options, autocommit=True)
+
+    def load(self, **tables: list[dict[str, Any]]) -> None:
+        with self.connect() as sql, sql.cursor() as cursor:
             for table, rows in tables.items():
                 cursor.adbc_ingest(table, pa.Table.from_pylist(rows), mode="append")
 

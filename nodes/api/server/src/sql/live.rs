@@ -17,11 +17,22 @@ use std::time::Duration;
 use tonic::{Code, Extensions, Status};
 use warehouse::{
     CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Live, Names, NodeRow, Online,
-    Portrait, Visitor,
+    Portrait, RegisterRows, Visitor,
 };
 
 /// How the tokens of a cluster that asks nobody begin.
 const OPEN: &str = "open-";
+
+/// A smaller register is left to DuckDB, which gives it as quickly, and in the order in which it was loaded.
+const SCAN_ROWS_MIN: usize = 10_000;
+
+struct Register(registers::FrozenRows, &'static str);
+
+impl RegisterRows for Register {
+    fn rows(&self) -> Box<dyn Iterator<Item = schema::Cells<'_>> + '_> {
+        Box::new(self.0.scan(self.1))
+    }
+}
 
 #[derive(Debug)]
 pub(crate) struct LiveTables {
@@ -48,7 +59,14 @@ impl Live for LiveTables {
     }
 
     fn recorded_row(&self, table: &Table, key: &str) -> Option<(Option<Vec<Cell>>, u64)> {
-        self.doors.replica.machine().recorded_row(table, key)
+        self.doors.replica.machine().read_recorded(|it| it.rows().get(table.name, key.as_bytes()))
+    }
+
+    fn recorded_rows(&self, table: &'static Table) -> Option<(Box<dyn RegisterRows>, u64)> {
+        let (rows, log_index) = self.doors.replica.machine().read_recorded(|state| {
+            (state.rows().count(table.name) >= SCAN_ROWS_MIN).then(|| state.rows().freeze())
+        })?;
+        Some((Box::new(Register(rows?, table.name)), log_index))
     }
 
     fn special_days(&self) -> std::collections::BTreeMap<i32, bool> {

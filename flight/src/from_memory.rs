@@ -1,5 +1,5 @@
-//! `SELECT * FROM resident WHERE resident_key = ?` without DuckDB, which would look through every key: the node has
-//! each register in memory by its key.
+//! Two statements that the node answers from the registers in its memory, without DuckDB:
+//! `SELECT * FROM resident WHERE resident_key = ?`, and `SELECT * FROM resident`.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use arrow::{array::RecordBatch, compute::cast};
 use schema::civil;
 use schema::table::{Cell, ColumnType, Mode, Table};
 use warehouse::{
-    Checked, Error, Parameter,
+    Answer, Checked, Error, Parameter,
     lexer::{Token, tokens, trimmed},
     rows_to_batch, with_log_index,
 };
@@ -25,7 +25,7 @@ struct Wanted {
 }
 
 /// The answer, where the statement is such a one and the memory holds just what is recorded.
-pub(super) async fn answer(
+pub(super) async fn by_key(
     analyst: &Analyst,
     statement: &Checked,
     sets: &[Vec<Parameter>],
@@ -43,6 +43,36 @@ pub(super) async fn answer(
     Ok(Some(RecordBatch::try_new(Arc::clone(&schema), cells.collect::<Result<_, _>>()?)?))
 }
 
+/// The same for a whole register.
+pub(super) async fn whole(
+    analyst: &Analyst,
+    statement: &Checked,
+    sets: &[Vec<Parameter>],
+) -> Result<Option<Answer>, Error> {
+    let is_plain = statement.is_plain() && matches!(sets, [none] if none.is_empty());
+    let Some(table) = is_plain.then(|| whole_register(statement.sql())).flatten() else {
+        return Ok(None);
+    };
+    let Some((rows, log_index)) = analyst.live.recorded_rows(table) else { return Ok(None) };
+    analyst.reader.scan(table, rows, log_index).await.map(Some)
+}
+
+fn whole_register(sql: &str) -> Option<&'static Table> {
+    let words = tokens(Some(sql).filter(|sql| sql.len() <= BYTES_MAX)?);
+    let (table, rest) = register(after(&words, &["select", "*"]).unwrap_or(&words))?;
+    rest.is_empty().then_some(table)
+}
+
+/// The register of `FROM name`, and the words that follow.
+fn register<'a, 'b>(words: &'b [Token<'a>]) -> Option<(&'static Table, &'b [Token<'a>])> {
+    let mut rest = after(words, &["from"])?;
+    for part in ["hearth", "civil"] {
+        rest = after(rest, &[part, "."]).unwrap_or(rest);
+    }
+    let (name, rest) = rest.split_first()?;
+    civil::table(&name.name()?).filter(|table| table.mode == Mode::Reference).zip(Some(rest))
+}
+
 /// The same statement with a parameter for its key, and the key: one text for all keys is checked once.
 pub(super) fn with_parameter(sql: &str) -> Option<(String, Vec<Parameter>)> {
     let sql = trimmed(sql);
@@ -55,15 +85,10 @@ fn wanted(sql: &str, parameters: &[Parameter]) -> Option<Wanted> {
     let words = tokens(Some(sql).filter(|sql| sql.len() <= BYTES_MAX)?);
     let rest = after(&words, &["select"])?;
     let (names, rest) = rest.split_at(rest.iter().position(|word| word.is("from"))?);
-    let rest = after(&rest[1..], &["hearth", "."]).unwrap_or(&rest[1..]);
-    let [table, word, column, sign, key] = after(rest, &["civil", "."]).unwrap_or(rest) else {
-        return None;
-    };
-    let table = civil::table(&table.name()?)?;
+    let (table, [word, column, sign, key]) = register(rest)? else { return None };
     let first = table.columns.first()?;
-    let is_register =
-        table.mode == Mode::Reference && table.key == 1 && first.kind == ColumnType::Text;
-    if !(is_register && word.is("where") && column.name()? == first.name && sign.text == "=") {
+    let has_plain_key = table.key == 1 && first.kind == ColumnType::Text;
+    if !(has_plain_key && word.is("where") && column.name()? == first.name && sign.text == "=") {
         return None;
     }
     let key = match parameters {
@@ -85,6 +110,20 @@ fn wanted(sql: &str, parameters: &[Parameter]) -> Option<Wanted> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_all_rows_and_columns_of_a_register_are_scanned() {
+        for (sql, table) in [
+            ("select * from hearth.civil.\"tag\"", Some("tag")),
+            ("FROM resident", Some("resident")),
+            ("SELECT sex FROM resident", None),
+            ("FROM resident LIMIT 1", None),
+            ("FROM resident, tag", None),
+            ("FROM alert", None),
+        ] {
+            assert_eq!(whole_register(sql).map(|it| it.name), table, "{sql}");
+        }
+    }
 
     #[test]
     fn only_plain_columns_of_one_key_are_read_from_memory() {

@@ -1,0 +1,42 @@
+//! A whole register as Arrow batches, straight from the node's memory. DuckDB would decompress each text, copy it into
+//! its result buffer and convert it.
+
+use arrow::{array::RecordBatch, datatypes::SchemaRef};
+use schema::Cells;
+use schema::table::Table;
+
+use super::shown::shown_batch;
+use crate::{Error, rows::BatchBuilder};
+
+/// Few enough that a batch stays in the processor's cache until it is encoded, and is one message.
+const BATCH_ROWS: usize = 4096;
+
+/// A register's rows as they were at one moment.
+pub trait RegisterRows: Send {
+    fn rows(&self) -> Box<dyn Iterator<Item = Cells<'_>> + '_>;
+}
+
+pub(super) struct Scan {
+    pub(super) table: &'static Table,
+    pub(super) rows: Box<dyn RegisterRows>,
+    /// As DuckDB would give it.
+    pub(super) schema: SchemaRef,
+    pub(super) log_index: u64,
+}
+
+impl Scan {
+    pub(super) fn batches(&self) -> impl Iterator<Item = Result<RecordBatch, Error>> {
+        let mut rows = self.rows.rows().peekable();
+        std::iter::from_fn(move || {
+            rows.peek()?;
+            Some(self.batch(rows.by_ref().take(BATCH_ROWS)))
+        })
+    }
+
+    fn batch<'a>(&self, mut rows: impl Iterator<Item = Cells<'a>>) -> Result<RecordBatch, Error> {
+        let mut batch = BatchBuilder::new(self.table, BATCH_ROWS);
+        rows.try_for_each(|row| batch.push_cells(row))?;
+        let batch = batch.finish()?;
+        shown_batch(&self.schema, batch.columns(), batch.num_rows())
+    }
+}
