@@ -2,7 +2,7 @@
 
 use metrics::Origin;
 use parking_lot::{Condvar, Mutex};
-use schema::table::Table;
+use schema::table::{Mode, Table};
 use schema::{Change, EncodedRows};
 use state::Touch;
 use std::collections::BTreeSet;
@@ -21,6 +21,8 @@ pub struct ChangedInputs {
     pub rows: Vec<(&'static Table, EncodedRows)>,
     /// Tables with changes that are not in `rows`: deletions, and more rows than may wait.
     pub tables: Vec<&'static Table>,
+    /// How many rows of registers were written, also of tables that are not followed.
+    pub register_rows: usize,
     row_count: usize,
 }
 
@@ -71,6 +73,9 @@ impl InputFeed {
                 Change::Delete { table, .. } => (*table, None),
                 _ => continue,
             };
+            if table.mode == Mode::Reference {
+                changed.register_rows += rows.map_or(0, EncodedRows::len);
+            }
             if !wanted_tables.contains(table.name) {
                 continue;
             }

@@ -162,6 +162,7 @@ impl Job {
             self.sweeps.request(Purpose::Load);
         }
         self.sweeps.note_loaded(loaded);
+        self.sweeps.note_register_rows(changed.register_rows);
     }
 
     /// Looks up who reads the next few changed rows, and says whether there were any.

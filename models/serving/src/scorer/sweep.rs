@@ -65,13 +65,22 @@ pub(super) struct Sweeps {
     refresh_at: Instant,
     /// Rows and past events since the last refresh began.
     loaded: usize,
+    /// When a load last wrote to any register, also to one that this model does not read.
+    registers_loaded: Option<Instant>,
 }
 
 impl Sweeps {
     pub(super) fn new() -> Self {
         let refreshed = Instant::now();
         let refresh_at = refreshed + REFRESH_EVERY;
-        Self { running: None, requested: None, refreshed, refresh_at, loaded: 0 }
+        Self {
+            running: None,
+            requested: None,
+            refreshed,
+            refresh_at,
+            loaded: 0,
+            registers_loaded: None,
+        }
     }
 
     /// Asks for a whole pass from now on. A less urgent one that is running is given up.
@@ -85,6 +94,21 @@ impl Sweeps {
         if count > 0 && self.loaded >= LOAD_MIN {
             self.refresh_at = (Instant::now() + QUIET_FOR).min(self.refreshed + REFRESH_EVERY);
         }
+    }
+
+    pub(super) fn note_register_rows(&mut self, count: usize) {
+        if count >= LOAD_MIN {
+            self.registers_loaded = Some(Instant::now());
+        }
+    }
+
+    /// A pass during a bulk load would slow the load and have to be repeated. It waits, but not beyond a refresh.
+    fn waits_for_load(&self, now: Instant) -> bool {
+        let purpose = self.requested.max(self.running.as_ref().map(|pass| pass.purpose));
+        self.loaded >= BULK_LOAD_MIN
+            && purpose != Some(Purpose::Recovery)
+            && self.registers_loaded.is_some_and(|at| now < at + QUIET_FOR)
+            && now < self.refreshed + REFRESH_EVERY
     }
 
     /// Whether so many changed rows are left to the pass that a bulk load gets anyway.
@@ -119,6 +143,9 @@ impl Sweeps {
         view: &FeatureView,
         limit: usize,
     ) -> Option<(Purpose, Vec<String>)> {
+        if self.waits_for_load(Instant::now()) {
+            return None;
+        }
         let kind = view.entity();
         // A pass that began during a load has to be repeated anyway.
         let has_loaded = self.requested == Some(Purpose::Load)
@@ -169,5 +196,26 @@ impl Sweeps {
         if let Some(pass) = &mut self.running {
             pass.spent += spent;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pass_waits_for_the_end_of_a_bulk_load_but_not_for_ever() {
+        let mut sweeps = Sweeps::new();
+        sweeps.request(Purpose::Load);
+        sweeps.note_loaded(BULK_LOAD_MIN);
+        sweeps.note_register_rows(LOAD_MIN - 1);
+        assert!(!sweeps.waits_for_load(Instant::now()), "single rows are no load");
+        sweeps.note_register_rows(LOAD_MIN);
+        let now = sweeps.registers_loaded.unwrap();
+        assert!(sweeps.waits_for_load(now) && !sweeps.waits_for_load(now + QUIET_FOR));
+        sweeps.registers_loaded = Some(now + REFRESH_EVERY);
+        assert!(!sweeps.waits_for_load(now + REFRESH_EVERY));
+        sweeps.request(Purpose::Recovery);
+        assert!(!sweeps.waits_for_load(now), "a new leader has to look at everybody");
     }
 }
