@@ -17,6 +17,8 @@ use std::sync::{Arc, OnceLock};
 const WAITING_MAX: usize = 4_096;
 /// From this many rows on, counting by column is faster.
 const BATCH_MIN: usize = 64;
+/// So many rows stay in the first cache while each of their columns is read.
+const BLOCK_ROWS: usize = 256;
 /// A score beyond this is summed as this.
 const SCORE_MAX: f64 = 1e6;
 
@@ -117,7 +119,12 @@ impl Counter {
             {
                 self.count_groups(f64::from(*score), *groups);
             }
-            return cut.count_rows(values, statuses, scores);
+            let mut statuses = statuses.chunks(BLOCK_ROWS * width);
+            for (values, scores) in values.chunks(BLOCK_ROWS * width).zip(scores.chunks(BLOCK_ROWS))
+            {
+                cut.count_rows(values, statuses.next().unwrap_or_default(), scores);
+            }
+            return;
         }
         for (at, (row, score)) in values.chunks_exact(width.max(1)).zip(scores).enumerate() {
             let statuses = statuses.get(at * width..(at + 1) * width).unwrap_or(&[]);
@@ -279,7 +286,12 @@ impl Cut {
         for (at, (feature, bins)) in features.enumerate() {
             for (value, row) in column.iter_mut().zip(&rows) {
                 *value = values[row * width + at];
-                feature.count_status(statuses.get(row * width + at), *value);
+            }
+            if !statuses.is_empty() || column.iter().fold(false, |any, value| any | value.is_nan())
+            {
+                for (value, row) in column.iter().zip(&rows) {
+                    feature.count_status(statuses.get(row * width + at), *value);
+                }
             }
             count_column(&feature.bins, &bins.edges, &column);
         }
