@@ -12,8 +12,8 @@ use std::path::Path;
 use std::time::Instant;
 use warehouse::{Settings, WAREHOUSE_FILE, Warehouse};
 
-/// What is wanted.
-const GOAL_S: f64 = 60.0;
+/// What is wanted: of DuckDB's time.
+const GOAL: f64 = 2.0;
 
 pub(crate) fn main() -> anyhow::Result<()> {
     let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(416_000);
@@ -36,14 +36,15 @@ pub(crate) fn main() -> anyhow::Result<()> {
     let said = node.run(&["load", files])?;
     let seconds = begun.elapsed().as_secs_f64();
     let after = Stages::of(node.pids[0])?;
-    drop(node);
+    eprintln!("first_load: restart");
+    let restart = crate::restart::measure(node)?;
 
     eprintln!("first_load: DuckDB alone");
     let (rows, alone) = duckdb_alone(&district, folder.path())?;
     anyhow::ensure!(said.starts_with(&format!("{rows} rows;")), "not {rows} rows: {said}");
     println!(
-        "\n{rows} rows of {people} residents went into one node in {seconds:.0} s; the goal is {GOAL_S:.0}. That is \
-         {:.1} times the {alone:.1} s of DuckDB alone.\n\n{}",
+        "\n{rows} rows of {people} residents went into one node in {seconds:.0} s. That is \
+         {:.1} times the {alone:.1} s of DuckDB alone; the goal is {GOAL:.0}.\n\n{}\n{restart}",
         seconds / alone,
         stages::table(&[before], &[after], (rows as usize, "a row"))
     );

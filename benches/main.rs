@@ -16,6 +16,7 @@ mod peers;
 mod policies;
 mod recall;
 mod record;
+mod restart;
 mod round_trip;
 mod serving;
 mod soak;

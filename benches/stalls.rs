@@ -6,7 +6,7 @@
 
 use crate::support::steady;
 use crate::support::steady::{Call, quantiles};
-use crate::support::trio::{ASK_EVERY, NODES, Trio};
+use crate::support::trio::{ASK_EVERY, NODES, Trio, newest_snapshot};
 use anyhow::Context as _;
 use benches::{EVENTS, Feed, PERIOD};
 use client::Client;
@@ -91,6 +91,7 @@ async fn measure(folder: &Path) -> anyhow::Result<String> {
     }
     near.await??;
     let took = begun.elapsed();
+    let copy = copy_line(&folder.join(format!("node{}", leader + 1)), took)?;
     let after = stream.run(Duration::from_secs(USUAL_S)).await?;
     drop(stop);
     let snapshots = watching.await??;
@@ -113,7 +114,22 @@ async fn measure(folder: &Path) -> anyhow::Result<String> {
         ("and snapshots on the others", catching_in_snapshot, Some(GOAL_SNAPSHOT)),
         ("nothing, afterwards", after, None),
     ];
-    Ok(table(rows) + &visible_table(&visible))
+    Ok(table(rows) + &copy + &visible_table(&visible))
+}
+
+/// The floor of a catch-up: the leader's snapshot is copied and flushed.
+fn copy_line(home: &Path, caught_up: Duration) -> anyhow::Result<String> {
+    let begun = Instant::now();
+    let mut copy = tempfile::tempfile_in(home)?;
+    let bytes = std::io::copy(&mut std::fs::File::open(newest_snapshot(home)?)?, &mut copy)?;
+    copy.sync_all()?;
+    let copied = begun.elapsed();
+    Ok(format!(
+        "\nFrom its start, the follower took {:.0} times the {copied:.2?} that copying the snapshot's {} MB takes; the \
+         goal is 3.\n",
+        caught_up.div_duration_f64(copied),
+        bytes / 1_000_000
+    ))
 }
 
 /// What, the calls meanwhile, and the goal for their p99 by that of the first row.

@@ -133,7 +133,7 @@ impl Drop for Cluster {
 
 /// `HEARTH_BIN`, else the program beside the benches.
 #[expect(clippy::disallowed_methods, reason = "which program is measured")]
-fn program() -> anyhow::Result<PathBuf> {
+pub(crate) fn program() -> anyhow::Result<PathBuf> {
     if let Some(path) = std::env::var_os("HEARTH_BIN") {
         return Ok(path.into());
     }

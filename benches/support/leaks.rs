@@ -79,11 +79,17 @@ impl Leaks {
 }
 
 fn reading(home: u32, number: i64, now_us: i64) -> Event {
+    let at_us = now_us - (2 - number) * SECOND_US;
+    gas_reading(format!("leak-{home}-{number}"), device_id(home, GAS), at_us)
+}
+
+/// Above the level of an alarm.
+pub(crate) fn gas_reading(event_id: String, device_id: String, event_time_us: i64) -> Event {
     Event {
-        event_id: format!("leak-{home}-{number}"),
-        device_id: device_id(home, GAS),
+        event_id,
+        device_id,
         kind: "gas".to_owned(),
-        event_time_us: now_us - (2 - number) * SECOND_US,
+        event_time_us,
         value: 9.0,
         unit: "%LEL".to_owned(),
         source: "leaks".to_owned(),

@@ -1,5 +1,6 @@
 //! Three processes of the built program; they stop with this.
 
+use super::cluster::program;
 use anyhow::Context as _;
 use benches::registers;
 use client::Client;
@@ -158,9 +159,9 @@ fn member(id: u64) -> anyhow::Result<Member> {
     Ok(Member { id, grpc: text(0), flight: text(1), raft: text(2), http: text(3) })
 }
 
-#[expect(clippy::disallowed_methods, reason = "which program is measured")]
-fn program() -> anyhow::Result<PathBuf> {
-    std::env::var_os("HEARTH_BIN")
-        .map(PathBuf::from)
-        .context("run `make bench`, which sets HEARTH_BIN")
+/// The snapshot that a node keeps in its folder.
+pub(crate) fn newest_snapshot(home: &Path) -> anyhow::Result<PathBuf> {
+    let files = std::fs::read_dir(home.join("raft/snapshots"))?.flatten().map(|entry| entry.path());
+    let kept = files.filter(|file| file.extension().is_some_and(|it| it == "snapshot"));
+    kept.max().context("there is no snapshot")
 }
