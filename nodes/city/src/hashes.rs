@@ -50,7 +50,7 @@ pub(crate) fn payments(replica: &Replica, key: &Vault, folder: &Path) -> Result<
     {
         // One spelling for each number. A mistyped one identifies nobody.
         let text = vault.open(entry)?.document;
-        if let Some(document) = Document::parse(&text).ok().or_else(|| Document::other(&text)) {
+        if let Some(document) = Document::from_stored(&text) {
             let hash = key.pseudonym("n", document.as_str());
             writeln!(file, "\"{}\",{hash}", entry.key().replace('"', "\"\""))?;
         }

@@ -106,8 +106,7 @@ impl Person {
     fn key(&self, state: &State, vault: &Vault, id: &str, named: &str) -> Result<String> {
         let registers = state.registers();
         let number = self.identity.as_ref().map_or("", |it| it.0.document.as_str());
-        let Some(document) = Document::parse(number).ok().or_else(|| Document::other(number))
-        else {
+        let Some(document) = Document::from_stored(number) else {
             return Ok(if named.is_empty() { vault.pseudonym("p", id) } else { named.to_owned() });
         };
         let same =

@@ -133,6 +133,11 @@ impl Document {
         is_number.then_some(Self::Other(text))
     }
 
+    /// A valid document of any kind, from the spelling that the vault keeps.
+    pub fn from_stored(text: &str) -> Option<Self> {
+        Self::parse(text).ok().or_else(|| Self::other(text))
+    }
+
     pub fn as_str(&self) -> &str {
         match self {
             Self::Citizen(number) => number.as_str(),

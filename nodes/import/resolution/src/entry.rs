@@ -162,11 +162,6 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// A valid document of any kind, from the spelling that the vault keeps.
-pub(crate) fn stored_document(text: &str) -> Option<Document> {
-    Document::parse(text).ok().or_else(|| Document::other(text))
-}
-
 fn describe(line: Line<'_>, warnings: &mut Vec<String>) -> Description {
     let name = identity::name(line.field(Field::Name));
     let mut identity = Identity {

@@ -1,7 +1,7 @@
 //! Decides whom each line describes: by its number, by an earlier answer, or by record linkage.
 
 use crate::batch::Batch;
-use crate::entry::{Description, Entry, Outcome, stored_document};
+use crate::entry::{Description, Entry, Outcome};
 use crate::{Candidate, Decision, Review, World};
 use linkage::Link;
 use recognition::{Field, ListKind};
@@ -112,7 +112,7 @@ impl Matcher<'_, '_, '_> {
     }
 
     fn new_key(&self, at: usize) -> String {
-        let document = stored_document(&self.entries[at].described.identity.document);
+        let document = Document::from_stored(&self.entries[at].described.identity.document);
         document.map_or_else(|| self.review_id(at), |it| self.world.cluster.key_of(&it))
     }
 

@@ -2,9 +2,9 @@
 
 use crate::Cluster;
 use crate::batch::Record;
-use crate::entry::{Description, stored_document};
+use crate::entry::Description;
 use crate::homes::Homes;
-use schema::identity::Identity;
+use schema::identity::{Document, Identity};
 use schema::personal::{DEAD, LEFT};
 use std::collections::HashMap;
 
@@ -82,7 +82,7 @@ impl People {
             if identity.birth.is_empty() {
                 row.text("birth_ym").clone_into(&mut identity.birth);
             }
-            let has_valid_number = stored_document(&identity.document).is_some();
+            let has_valid_number = Document::from_stored(&identity.document).is_some();
             let is_female = row.get("sex").map(|_| row.text("sex") == "F");
             let person = people.add(key, Description { identity, is_female, has_valid_number });
             people.all[person].status = Status::of(&row);
@@ -95,7 +95,7 @@ impl People {
         });
         for (number, key) in merged {
             if let Some(person) =
-                people.find(cluster, &key).filter(|_| stored_document(&number).is_some())
+                people.find(cluster, &key).filter(|_| Document::from_stored(&number).is_some())
             {
                 people.by_number.entry(number).or_insert(person);
             }
