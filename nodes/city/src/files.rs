@@ -34,6 +34,10 @@ impl Replaced {
         }
     }
 
+    pub(crate) fn contains(&self, name: &str) -> bool {
+        self.0.contains_key(name)
+    }
+
     pub(crate) fn is_due(&self, keep: Duration) -> bool {
         self.0.values().any(|since| since.elapsed() >= keep)
     }

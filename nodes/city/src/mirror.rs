@@ -211,10 +211,11 @@ impl Mirror {
         let LocalCopy { district, verified, replaced, waiting: None } = &mut self.copies[at] else {
             return Ok(());
         };
-        replaced.update(data_files(&self.local, &district.code)?, district.manifest.as_deref());
-        replaced.delete_due(&self.local, &district.code, self.keep)?;
         let stored = data_files(&self.local, &district.code)?;
         verified.retain(|name| stored.contains(name));
-        Ok(())
+        replaced.update(stored, district.manifest.as_deref());
+        // A later publication may name a replaced file again, when it is deleted here.
+        verified.retain(|name| !replaced.contains(name));
+        replaced.delete_due(&self.local, &district.code, self.keep)
     }
 }

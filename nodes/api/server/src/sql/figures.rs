@@ -2,7 +2,7 @@
 
 use super::library::{Library, Named};
 use super::rendering::{Given, Ran, refuse, run};
-use super::report_access::{plan, within_published};
+use super::report_access::plan;
 use super::{catalogue, city, values};
 use crate::doors::Doors;
 use inference::caller::current;
@@ -120,7 +120,7 @@ fn chart(chart: &Chart, language: Language) -> FigureChart {
     }
 }
 
-pub(super) async fn message(
+pub(super) fn message(
     doors: &Doors,
     (library, named): (&Library, &Named<'_>),
     ran: &Ran,
@@ -128,14 +128,7 @@ pub(super) async fn message(
 ) -> Result<Figures, Status> {
     let report = &*named.report;
     // Only shipped reports withhold whole columns.
-    let withheld = if named.authors.is_empty() {
-        let region = ran.binding.shown.iter().find(|(name, _)| name == "region").map(|it| &it.1);
-        within_published(doors, named, plan(doors, &current(), named).await?, region)
-            .await?
-            .withheld
-    } else {
-        Vec::new()
-    };
+    let withheld = if named.authors.is_empty() { ran.withheld.as_slice() } else { &[] };
     let protected = report.protect_marked(&ran.binding, &ran.answer, ran.audience);
     let (shown, hidden) = protected.map_err(|error| refuse(&error))?;
     let is_withheld = |name: &str| withheld.contains(&name.to_lowercase());

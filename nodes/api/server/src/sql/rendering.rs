@@ -95,6 +95,8 @@ pub(super) struct Ran {
     /// Small cells are not hidden yet.
     pub(super) answer: Answer,
     pub(super) audience: Audience,
+    /// Columns that read "not shown".
+    pub(super) withheld: Vec<String>,
     /// Only a city has these two.
     pub(super) districts: Vec<Freshness>,
     pub(super) dialect: Option<String>,
@@ -150,7 +152,14 @@ pub(super) async fn run(
         let seen = caller.saw("report", &named.report.id);
         note(doors, &caller, Seen { region, rows, people, tables: touched.tables, ..seen }).await?;
     }
-    Ok(Ran { binding, answer, audience: plan.audience, districts, dialect })
+    Ok(Ran {
+        binding,
+        answer,
+        audience: plan.audience,
+        withheld: plan.withheld,
+        districts,
+        dialect,
+    })
 }
 
 /// What an answer was computed by.

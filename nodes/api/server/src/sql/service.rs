@@ -61,7 +61,7 @@ impl Reports for ReportsService {
             (library.for_caller(&self.0, &report_id).await?, given)
         };
         let ran = run(&self.0, &named, given, (language, None)).await?;
-        figures::message(&self.0, (&library, &named), &ran, language).await.map(Response::new)
+        figures::message(&self.0, (&library, &named), &ran, language).map(Response::new)
     }
 
     async fn search(&self, request: Request<SearchCatalogueRequest>) -> Answer<ReportList> {
