@@ -113,7 +113,10 @@ def test_any_select_sees_all_districts_and_says_what_is_missing(bureau):
 
     assert "publishes no readings from before" in city.run("sql", "FROM sensor_event").stderr
     assert bureau.count("sensor_event") == 3
+    assert "twelve" not in city.run("sql", f"FROM resident WHERE district = '{full(EAST)}' OR sex = '{EAST}'").stderr
     for sql, error in [
+        (f"FROM resident r WHERE r.district = '{EAST}'", f"write '{full(EAST)}' for '{EAST}'"),
+        (f"FROM resident WHERE district IN ('{full(EAST)}', '{WEST}')", f"write '{full(WEST)}' for '{WEST}'"),
         ("FROM register_history", "ask the district"),
         ("FROM portrait('990201:r1')", "ask the district"),
         ("SELECT * FROM portrait('990201:r1')", "ask the district"),
@@ -139,6 +142,9 @@ def test_the_citys_own_accounts_limit_and_record_its_readers(bureau):
     assert (bureau.count("resident", district.login), bureau.count("v_person", district.login)) == (5, 5)
     assert bureau.count("household WHERE income_pc > 0", district.login) == 5
     assert "missing" not in bureau.city.run("sql", "FROM resident", login=district.login).stderr
+    status = bureau.city.run("city", "status", login=district.login).stdout
+    assert EAST in status and WEST not in status
+    assert WEST not in bureau.city.run("doctor", login=district.login).stdout
     for table in ("resident", "v_person", "v_residence"):
         assert bureau.city.sql(f"SELECT resident_key FROM {table}", street.login) == [{"resident_key": f"{WEST}:r0"}]
     assert bureau.count("meal", street.login) == 0

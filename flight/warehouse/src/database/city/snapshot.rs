@@ -84,7 +84,7 @@ impl Snapshot {
     }
 
     /// The districts that overlap some regions; with `None` all.
-    fn of<'a>(&'a self, regions: Option<&'a [String]>) -> impl Iterator<Item = &'a District> {
+    pub fn of<'a>(&'a self, regions: Option<&'a [String]>) -> impl Iterator<Item = &'a District> {
         self.districts.iter().filter(move |it| regions.is_none_or(|regions| it.overlaps(regions)))
     }
 

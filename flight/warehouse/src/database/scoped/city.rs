@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use duckdb::Connection;
 use schema::dictionary::{Belongs, Owner, is_classed};
+use schema::regions::region_prefix;
 use schema::sql::literal;
 use serde_json::Value;
 
@@ -19,8 +20,8 @@ use crate::{Error, Sight, WARNING_KEY};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Sources {
     pub(super) snapshot: Arc<Snapshot>,
-    /// The warning that columns read as NULL for the districts that do not publish them.
-    unpublished: Option<String>,
+    /// About the statement: columns that some districts do not publish, and codes that match nothing.
+    warnings: Vec<String>,
 }
 
 impl Sources {
@@ -43,7 +44,16 @@ impl Sources {
             let (names, districts) = (needs.names(), snapshot.lowest(regions));
             format!("not published by district {districts} and read as NULL: {names}")
         });
-        Ok(Some(Self { snapshot, unpublished }))
+        let mut texts = Vec::new();
+        compared_with_district(tree, &mut texts);
+        let short = snapshot.of(regions).filter_map(|it| {
+            let (code, prefix) = (&it.code, region_prefix(&it.code));
+            texts
+                .contains(&prefix)
+                .then(|| format!("district has twelve digits: write '{code}' for '{prefix}'"))
+        });
+        let warnings = unpublished.into_iter().chain(short).collect();
+        Ok(Some(Self { snapshot, warnings }))
     }
 
     /// The metadata of an answer from these tables. A key may occur several times.
@@ -57,12 +67,35 @@ impl Sources {
         let regions = sight.regions.as_deref();
         let freshness = serde_json::to_string(&self.snapshot.freshness(regions, now_us));
         let gaps = self.snapshot.gaps(regions, (tables, false), now_us).into_iter().map(|it| it.en);
-        let warnings = gaps.chain(self.unpublished.clone()).map(|text| (WARNING_KEY, text));
+        let warnings = gaps.chain(self.warnings.clone()).map(|text| (WARNING_KEY, text));
         let always = [
             (DISTRICTS_KEY, freshness.unwrap_or_default()),
             (DIALECT_KEY, DUCKDB_DIALECT.to_owned()),
         ];
         warnings.chain(always).collect()
+    }
+}
+
+/// Collects the texts that a statement compares with the column `district` by `=`, `<>` or `IN`.
+fn compared_with_district<'a>(node: &'a Value, texts: &mut Vec<&'a str>) {
+    if matches!(
+        node["type"].as_str(),
+        Some("COMPARE_EQUAL" | "COMPARE_NOTEQUAL" | "COMPARE_IN" | "COMPARE_NOT_IN")
+    ) {
+        let operands = node["children"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .chain([&node["left"], &node["right"]]);
+        let mut columns =
+            operands.clone().filter_map(|it| it["column_names"].as_array()?.last()?.as_str());
+        if columns.any(|name| name.eq_ignore_ascii_case("district")) {
+            texts.extend(operands.filter_map(|it| it["value"]["value"].as_str()));
+        }
+    }
+    let fields = node.as_object().into_iter().flat_map(|fields| fields.values());
+    for child in fields.chain(node.as_array().into_iter().flatten()) {
+        compared_with_district(child, texts);
     }
 }
 

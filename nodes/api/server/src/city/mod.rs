@@ -102,9 +102,12 @@ impl City for CityService {
             catch_up(&self.0).await?;
             return Ok(Response::new(own_status(&self.0, settings)));
         };
-        let snapshot = city.snapshot();
-        let all =
-            snapshot.freshness(None, replica::clock::now_us()).into_iter().zip(&snapshot.districts);
+        let (snapshot, caller) = (city.snapshot(), current());
+        let regions = caller.area.prefixes();
+        let all = snapshot
+            .freshness(regions, replica::clock::now_us())
+            .into_iter()
+            .zip(snapshot.of(regions));
         let districts = all.map(|(it, district)| DistrictStatus {
             district: it.district,
             state: it.state,

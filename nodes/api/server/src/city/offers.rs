@@ -13,7 +13,7 @@ use proto::hearth::{
 };
 use s3::{Store, StoreError};
 use schema::hex;
-use schema::regions::{full_region_code, region_prefix};
+use schema::regions::full_region_code;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use state::city::{CityStep, OfferAnswer, OfferKind, OfferStanding, STANDINGS, TEXT_CHARS_MAX};
@@ -121,7 +121,7 @@ type Standings = Vec<(String, Option<Vec<OfferStanding>>)>;
 
 /// A district knows only its own.
 async fn standings(doors: &Doors) -> Result<Standings, Status> {
-    let Some(endpoint) = &doors.config.city.endpoint else {
+    let Some(city) = doors.replica.warehouse().city() else {
         let own = full_region_code(&district(doors)?.district);
         catch_up(doors).await?;
         return Ok(vec![(
@@ -129,13 +129,9 @@ async fn standings(doors: &Doors) -> Result<Standings, Status> {
             Some(state::city::offer_standings(&doors.replica.machine().read())),
         )]);
     };
-    let mut codes: Vec<String> = endpoint.districts.iter().map(|it| full_region_code(it)).collect();
-    if let Some(regions) = current().area.prefixes() {
-        let is_own = |code: &String, region: &String| {
-            code.starts_with(region) || region.starts_with(region_prefix(code))
-        };
-        codes.retain(|code| regions.iter().any(|region| is_own(code, region)));
-    }
+    let (snapshot, caller) = (city.snapshot(), current());
+    let codes: Vec<String> =
+        snapshot.of(caller.area.prefixes()).map(|it| it.code.clone()).collect();
     let read = |store: &Store, code: &str| match store.get(&Manifest::path(code, STANDINGS)) {
         Err(error) if error.is_absent() => Some(Vec::new()),
         content => serde_json::from_slice(&content.ok()?).ok(),

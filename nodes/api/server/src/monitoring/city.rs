@@ -2,6 +2,7 @@
 
 use super::facts::SECOND_US;
 use crate::doors::Doors;
+use inference::caller::current;
 use metrics::Scrape;
 use proto::hearth::Finding;
 
@@ -29,8 +30,9 @@ pub(crate) fn expose(doors: &Doors, scrape: &mut Scrape) {
 pub(super) fn findings(doors: &Doors, now_us: i64) -> Vec<Finding> {
     let mut all = Vec::from_iter(publishing(doors, now_us));
     let Some(city) = doors.replica.warehouse().city() else { return all };
-    let (snapshot, zone) = (city.snapshot(), doors.zone());
-    for (district, freshness) in snapshot.districts.iter().zip(snapshot.freshness(None, now_us)) {
+    let (snapshot, zone, caller) = (city.snapshot(), doors.zone(), current());
+    let regions = caller.area.prefixes();
+    for (district, freshness) in snapshot.of(regions).zip(snapshot.freshness(regions, now_us)) {
         let summary = format!("district {}", freshness.text(&zone));
         all.push(match &district.problem {
             Some(error) => {
