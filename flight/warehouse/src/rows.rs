@@ -180,12 +180,8 @@ impl ColumnBuilder {
     /// Takes the next cell of a stored row; `None` if it does not fit.
     #[inline]
     fn push_next(&mut self, kind: ColumnType, cells: &mut Cells<'_>) -> Option<()> {
-        if cells.skip_null() {
-            each_kind!(self, builder => builder.append_null());
-            return Some(());
-        }
         match self {
-            Self::Text(column) => column.append_value(cells.next_text()?),
+            Self::Text(column) => column.append_option(cells.next_text_or_null()?),
             Self::Texts(_) | Self::Ints(_) | Self::Reasons(_) => self.push(&cells.next_list(kind)?),
             _ => match (self, cells.next()?) {
                 (Self::Bool(column), CellRef::Bool(value)) => column.append_value(value),
@@ -193,6 +189,7 @@ impl ColumnBuilder {
                 (Self::Real(column), CellRef::Real(value)) => column.append_value(value),
                 (Self::Time(column), CellRef::Time(at_us)) => column.append_value(at_us),
                 (Self::Date(column), CellRef::Date(day)) => column.append_value(day),
+                (column, CellRef::Null) => each_kind!(column, builder => builder.append_null()),
                 _ => return None,
             },
         }

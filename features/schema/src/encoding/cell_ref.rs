@@ -142,17 +142,23 @@ impl<'a> Cells<'a> {
         }
     }
 
-    /// Passes over the next cell if it is empty.
-    #[inline]
-    pub fn skip_null(&mut self) -> bool {
-        let is_null = self.left > 0 && self.bytes.get(self.at) == Some(&0);
-        if is_null {
-            (self.at, self.left) = (self.at + 1, self.left - 1);
+    /// The next cell of a text column: its bytes, or nothing inside if it is empty. It is the inner loop of a scan.
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "a call costs as much as the cell")]
+    pub fn next_text_or_null(&mut self) -> Option<Option<&'a [u8]>> {
+        self.left = self.left.checked_sub(1)?;
+        match self.number()? {
+            0 => Some(None),
+            4 => self.text().map(Some),
+            // A word is the kind, the length and the bytes.
+            word => match self.word(word)?.bytes {
+                [4, 0..0x80, text @ ..] => Some(Some(text)),
+                long => Self { bytes: long, at: 0, left: 1, words: None }.next_text().map(Some),
+            },
         }
-        is_null
     }
 
-    /// The next cell with its items, if it is a list of this kind.
+    /// The next cell with its items, if it is empty or a list of this kind.
     pub fn next_list(&mut self, kind: ColumnType) -> Option<Cell> {
         self.left = self.left.checked_sub(1)?;
         let (from, number) = (self.at, self.clone().number()?);
@@ -300,6 +306,28 @@ mod tests {
             Cell::Reasons(vec![("age".into(), 1.0, 2.0)]),
             Cell::text(""),
         ]
+    }
+
+    #[test]
+    fn texts_and_lists_are_read_whole_also_as_words() {
+        let table = crate::civil::table("relation").unwrap();
+        let (mut words, mut shorthand) = (Vocabulary::new(table), crate::Shorthand::new(table));
+        // The first column of a key of several is always a word, however long.
+        let long = "长".repeat(50);
+        let list = Cell::Texts(vec!["I10".into(), String::new()]);
+        let mut row =
+            vec![Cell::text(&long), Cell::text("短"), list.clone(), Cell::Null, Cell::Int(1)];
+        row.resize(table.columns.len(), Cell::Null);
+        let (plain, mut brief) = (encode_row(&row).unwrap(), Vec::new());
+        shorthand.put(&row, &mut words, &mut brief);
+        for mut cells in [Cells::of(&plain), Cells::brief(&brief, &words)] {
+            assert_eq!(cells.next_text_or_null(), Some(Some(long.as_bytes())));
+            assert_eq!(cells.next_text_or_null(), Some(Some("短".as_bytes())));
+            assert_eq!(cells.clone().next_list(ColumnType::Ints), None);
+            assert_eq!(cells.next_list(ColumnType::Texts).as_ref(), Some(&list));
+            assert_eq!(cells.next_text_or_null(), Some(None));
+            assert_eq!(cells.next_text_or_null(), None, "a number is no text");
+        }
     }
 
     #[test]

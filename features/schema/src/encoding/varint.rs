@@ -29,34 +29,27 @@ pub fn put_signed(out: &mut Vec<u8>, value: i64) {
 /// than 64 bits.
 #[inline]
 pub fn take_u64(bytes: &[u8], at: &mut usize) -> Option<u64> {
-    match bytes.get(*at) {
-        Some(byte) if *byte < 0x80 => {
-            *at += 1;
-            Some(u64::from(*byte))
-        }
-        _ => take_long(bytes, at),
-    }
+    let (value, length) = match *bytes.get(*at..)? {
+        [byte @ 0..0x80, ..] => (u64::from(byte), 1),
+        [low, high @ 0..0x80, ..] => (u64::from(low & 0x7f) | u64::from(high) << 7, 2),
+        ref long => read_long(long)?,
+    };
+    *at += length;
+    Some(value)
 }
 
-#[inline]
-fn take_long(bytes: &[u8], at: &mut usize) -> Option<u64> {
-    // Most that are not of one byte are of two.
-    if let [low, high @ 0..0x80, ..] = bytes.get(*at..)? {
-        *at += 2;
-        return Some(u64::from(low & 0x7f) | u64::from(*high) << 7);
-    }
+/// The number and its length. Not inlined, so that the short cases are.
+#[inline(never)]
+fn read_long(bytes: &[u8]) -> Option<(u64, usize)> {
     let mut value = 0_u64;
-    let mut shift = 0_u32;
-    for byte in bytes.get(*at..)? {
-        *at += 1;
-        if shift == 63 && *byte > 1 {
+    for (at, byte) in bytes.iter().enumerate() {
+        if at == 9 && *byte > 1 {
             return None;
         }
-        value |= u64::from(byte & 0x7f) << shift;
+        value |= u64::from(byte & 0x7f) << (7 * at);
         if *byte < 0x80 {
-            return Some(value);
+            return Some((value, at + 1));
         }
-        shift += 7;
     }
     None
 }
@@ -64,11 +57,10 @@ fn take_long(bytes: &[u8], at: &mut usize) -> Option<u64> {
 /// The same for up to 128 bits.
 #[inline]
 pub fn take(bytes: &[u8], at: &mut usize) -> Option<u128> {
-    let from = *at;
     if let Some(short) = take_u64(bytes, at) {
         return Some(u128::from(short));
     }
-    *at = from;
+    let from = *at;
     let mut value = 0_u128;
     let mut shift = 0_u32;
     for byte in bytes.get(from..)? {

@@ -9,7 +9,7 @@ use super::shown::shown_batch;
 use crate::{Error, rows::BatchBuilder};
 
 /// Few enough that a batch stays in the processor's cache until it is encoded, and is one message.
-const BATCH_ROWS: usize = 4096;
+const BATCH_ROWS: usize = 2048;
 
 /// A register's rows as they were at one moment.
 pub trait RegisterRows: Send {
