@@ -8,8 +8,8 @@ use schema::table::Table;
 use super::shown::shown_batch;
 use crate::{Error, rows::BatchBuilder};
 
-/// Few enough that a batch stays in the processor's cache until it is encoded, and is one message.
-const BATCH_ROWS: usize = 2048;
+/// As many as one entry of the audit log names: each batch waits for its entry.
+const BATCH_ROWS: usize = 10_000;
 
 /// A register's rows as they were at one moment.
 pub trait RegisterRows: Send {

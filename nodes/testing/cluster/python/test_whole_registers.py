@@ -48,8 +48,9 @@ def test_a_whole_register_is_the_warehouses_and_respects_rights(owner):
         assert stored["resident_key"].to_pylist() == KEYS != whole["resident_key"].to_pylist()
         assert whole.sort_by("resident_key").equals(stored.sort_by("resident_key"))
         assert b"hearth.log_index" in whole.schema.metadata
-    seen = "SELECT sum(rows)::BIGINT AS n FROM access_log WHERE who = 'dana' AND list_contains(tables, 'tag')"
-    assert fetch(owner, seen)["n"].to_pylist() == [2 * len(KEYS)]
+    fetch(owner.account("ida", "data_scientist"), "FROM tag")
+    seen = "SELECT unnest(people) AS resident_key FROM access_log WHERE who = 'ida'"
+    assert set(keys(owner, seen)) == set(KEYS)
 
     assert sorted(keys(owner.account("eve", f"data_scientist@{EAST}"), "FROM health_summary")) == ["r00", "r01", "r02"]
     owner.secure.done("person", "restrict", "r01", "--yes")
