@@ -12,16 +12,13 @@ import shutil
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
-import adbc_driver_flightsql.dbapi as flightsql
 import grpc
 import pytest
-from adbc_driver_flightsql import DatabaseOptions
 from api_client import Api
 from cities import CODES, WITHIN_S, City, following, full, members
 from engines import StandIn, ballista_cluster
 from google.protobuf.message_factory import GetMessageClass
 from node import until
-from secure_cluster import TLS_ROOTS
 
 BALLISTA = os.environ.get("HEARTH_BALLISTA")
 ASKS_ALL = "all" in (BALLISTA, os.environ.get("HEARTH_CITY_REPORTS"))
@@ -86,9 +83,7 @@ def both(city, engine, files, tmp_path_factory):
 
 def query(api, sql, *parameters):
     """The rows of a prepared statement."""
-    options = {TLS_ROOTS: api.secure.authority, DatabaseOptions.AUTHORIZATION_HEADER.value: f"Bearer {api.token}"}
-    address = f"grpc+tls://{api.secure.cluster.flight[0]}"
-    with flightsql.connect(address, db_kwargs=options, autocommit=True) as connection, connection.cursor() as cursor:
+    with api.connect() as connection, connection.cursor() as cursor:
         cursor.execute(sql, parameters or None)
         table = cursor.fetch_arrow_table()
     return [tuple(row.values()) for row in table.to_pylist()]
