@@ -20,6 +20,15 @@ LOSE_ONE_ANSWER = """(() => {
     return answer;
   };
 })()"""
+# The screen's code then arrives before the page knows who is signed in.
+SLOW_SESSION = """{
+  const fetch = window.fetch;
+  window.fetch = (url, init) => new Promise((go) => setTimeout(go, url === "/sign-in/session" ? 1000 : 0))
+    .then(() => fetch(url, init));
+}"""
+# The kept copies then look as if they had just been read.
+CLOCK_PUT_BACK = """Object.entries(localStorage).filter(([key]) => key.startsWith("hearth.kept.")).forEach(
+  ([key, text]) => localStorage.setItem(key, JSON.stringify({ ...JSON.parse(text), atMs: Date.now() + 600000 })))"""
 
 
 @pytest.fixture
@@ -95,6 +104,7 @@ def test_visits_and_assessments_wait_offline_and_arrive_once(office, browser, ne
     assert recorded("visit", "finding") == [(first["resident_key"], "well")]
 
     network.cut()
+    browser.script(CLOCK_PUT_BACK)
     browser.reload()
     browser.see("无法更新", second["name"][:2])
     open_visit(second)
@@ -231,7 +241,10 @@ def test_the_list_narrows_to_a_grid_and_somebody_else_is_visited_afterwards(offi
     browser.check("field-area")
     browser.click("确定")
     browser.see("片区：", home["grid_id"], css="main button")
+    assert "grid.worker" in stored(browser, "hearth.beat.")
+    slow = browser.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": SLOW_SESSION})
     browser.reload()
+    browser.driver.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", slow)
     browser.see(home["grid_id"], f"今日名单 {len(in_grid)} 人")
 
     browser.click("名单之外的人")

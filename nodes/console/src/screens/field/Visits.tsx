@@ -26,7 +26,7 @@ import { tierLabel, visitPath } from "./words";
 const REPORT = "visits-due";
 
 function BeatForm({ onClose }: { onClose: () => void }): ReactNode {
-  const draft = useDraft("beat", { region: beat.get().region, grid_id: beat.get().grid_id });
+  const draft = useDraft("beat", { region: beat().get().region, grid_id: beat().get().grid_id });
   const region = chosenOrOnly(draft.values.region);
   const isCommunity = region !== "" && kindOf(region) === "community";
   const parts = useRpc("People/ListPlaces", { kind: "community", code: region }, { enabled: isCommunity }).data?.places ?? [];
@@ -98,7 +98,7 @@ function Row({ stop, progress }: { stop: Stop; progress: ReactNode }): ReactNode
 
 /** The list takes only the most urgent of each grid. The report that it comes from counts everybody, a region at a time. */
 function AllDue(): ReactNode {
-  const chosen = useStore(beat);
+  const chosen = useStore(beat());
   const region = chosenOrOnly(chosen.region);
   const enabled = can("see_figures") && !chosen.grid_id && (region !== "" || ownRegions().length === 0);
   const report = useRpc("Reports/Query", { report_id: REPORT, parameters: { region } }, { enabled, staleTime: 60_000 });
@@ -154,7 +154,7 @@ function List({ day, readUs }: { day: Day; readUs: number }): ReactNode {
 }
 
 export function Visits(): ReactNode {
-  const chosen = useStore(beat);
+  const chosen = useStore(beat());
   const query = useDay(chosen);
   const [, navigate] = useLocation();
   const [search, setSearch] = useSearchParams();

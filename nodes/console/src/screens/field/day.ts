@@ -42,15 +42,18 @@ export function chosenOrOnly(region: string): string {
   return region || (others.length === 0 ? only : "");
 }
 
-const BEAT = `hearth.beat.${session.me.name}`;
-export const beat = new Store(readJson<Beat>(BEAT) ?? { region: "", grid_id: "", title: "" });
+const beatKey = (): string => `hearth.beat.${session.me.name}`;
+let beatStore: Store<Beat> | undefined;
+
+/** It is read on first use, because this module may be loaded before the session is. */
+export const beat = (): Store<Beat> => (beatStore ??= new Store(readJson<Beat>(beatKey()) ?? { region: "", grid_id: "", title: "" }));
 
 const nameOf = ({ region, grid_id }: Beat): string => `visits/${region}/${grid_id}`;
 
 export function setBeat(chosen: Beat): void {
-  if (nameOf(chosen) !== nameOf(beat.get())) forget(nameOf(beat.get()));
-  localStorage.setItem(BEAT, JSON.stringify(chosen));
-  beat.set(chosen);
+  if (nameOf(chosen) !== nameOf(beat().get())) forget(nameOf(beat().get()));
+  localStorage.setItem(beatKey(), JSON.stringify(chosen));
+  beat().set(chosen);
 }
 
 function residentOf({ resident_key: key, name, age, home }: Api["Person"]): Resident {
@@ -75,7 +78,7 @@ export function useDay(of: Beat) {
 
 /** Whom a form is about: from the day's list, or else from the node. Offline, somebody else is known only by their key. */
 export function useResident(key: string): Resident & Partial<Stop> & { isUnknown: boolean } {
-  const listed = kept<Day>(nameOf(beat.get()))?.value.stops.find((stop) => stop.key === key);
+  const listed = kept<Day>(nameOf(beat().get()))?.value.stops.find((stop) => stop.key === key);
   const { data } = useQuery({
     queryKey: ["field resident", key],
     queryFn: () => rpc("People/Find", { words: key }),

@@ -83,6 +83,8 @@ export function useKept<T>(
     queryFn,
     refetchInterval,
     retry: false,
+    // However young the kept copy looks, only a read shows whether it is current.
+    refetchOnMount: "always",
     initialData: () => kept<T>(name)?.value as T,
     initialDataUpdatedAt: () => kept<T>(name)?.atMs,
   });
