@@ -7,12 +7,10 @@ use std::{
 
 use arrow::array::{AsArray, RecordBatch};
 use futures::{Stream, TryStreamExt, stream};
+use schema::personal::AUDITED_PEOPLE_MAX;
 use warehouse::{Error, Live, Seen, Touched};
 
 use super::{admit::Caller, analyst::Analyst};
-
-/// Residents in one entry.
-const PEOPLE_MAX: usize = 10_000;
 
 /// What is written down about one answer.
 pub(super) struct Sighting {
@@ -23,6 +21,8 @@ pub(super) struct Sighting {
     /// Those whom an entry of this answer names already.
     known: HashSet<String>,
     has_begun: bool,
+    /// Rows that showed nobody new, and are not counted in an entry yet.
+    uncounted: u64,
 }
 
 /// What is written down when a portrait was asked for, also of somebody whom the caller does not see.
@@ -65,9 +65,7 @@ pub(super) fn written_down(
 ) -> impl Stream<Item = Result<RecordBatch, Error>> + Send + 'static {
     stream::try_unfold((answer, sighting), |(mut answer, mut sighting)| async move {
         let Some(batch) = answer.try_next().await? else {
-            if !sighting.has_begun {
-                sighting.note(Vec::new(), 0).await?;
-            }
+            sighting.finish().await?;
             return Ok(None);
         };
         sighting.note_rows(&batch).await?;
@@ -89,24 +87,34 @@ impl Sighting {
             touched,
             known: HashSet::new(),
             has_begun: false,
+            uncounted: 0,
         }
     }
 
     async fn note_rows(&mut self, batch: &RecordBatch) -> Result<(), Error> {
-        let mut rows = batch.num_rows() as u64;
+        self.uncounted += batch.num_rows() as u64;
         let mut people = self.new_people(batch).into_iter();
         loop {
-            let part: Vec<String> = people.by_ref().take(PEOPLE_MAX).collect();
-            // Rows about those who are named already, or about nobody, are one entry in the beginning.
+            let part: Vec<String> = people.by_ref().take(AUDITED_PEOPLE_MAX).collect();
+            // Rows about those who are named already, or about nobody, need not wait for an entry.
             if part.is_empty() && self.has_begun {
                 return Ok(());
             }
-            self.note(part, std::mem::take(&mut rows)).await?;
+            self.note(part).await?;
         }
     }
 
-    async fn note(&mut self, people: Vec<String>, rows: u64) -> Result<(), Error> {
+    /// Counts the remaining rows. The entry names somebody again, since one without people stands for a whole region.
+    async fn finish(&mut self) -> Result<(), Error> {
+        if self.has_begun && self.uncounted == 0 {
+            return Ok(());
+        }
+        self.note(self.known.iter().min().cloned().into_iter().collect()).await
+    }
+
+    async fn note(&mut self, people: Vec<String>) -> Result<(), Error> {
         self.has_begun = true;
+        let rows = std::mem::take(&mut self.uncounted);
         self.live.note_seen(Seen { people, rows, ..self.entry.clone() }).await
     }
 

@@ -174,7 +174,8 @@ async fn who_saw_whom_is_written_down_before_the_rows_leave() {
     assert!(keys(&mut all, "SELECT resident_key FROM resident WHERE false").await.is_empty());
     let seen = running.node.seen.lock().take().unwrap();
     let people: Vec<usize> = seen.iter().map(|each| each.people.len()).collect();
-    assert_eq!(people, [10_000, 10_000, 5_000, 0]);
+    assert_eq!(people, [10_000, 10_000, 5_000, 1, 0]);
+    assert_eq!(seen.iter().map(|each| each.rows).sum::<u64>(), 200_000);
     // Where nothing can be written down, nobody is shown.
     *running.node.seen.lock() = Some(Vec::new());
     running.node.is_full.store(true, Ordering::Release);

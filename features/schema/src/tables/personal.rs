@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::table::Cell;
 
+/// The residents that one entry of the audit log names. A longer answer has several entries.
+pub const AUDITED_PEOPLE_MAX: usize = 10_000;
+
 /// Replaces a text that named an erased person.
 pub const ERASED: &str = "[erased]";
 /// The last log index of something that has not ended.

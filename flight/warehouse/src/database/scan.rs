@@ -8,8 +8,8 @@ use schema::table::Table;
 use super::shown::shown_batch;
 use crate::{Error, rows::BatchBuilder};
 
-/// As many as one entry of the audit log names: each batch waits for its entry.
-const BATCH_ROWS: usize = 10_000;
+/// Each batch waits for its entry in the audit log.
+const BATCH_ROWS: usize = schema::personal::AUDITED_PEOPLE_MAX;
 
 /// A register's rows as they were at one moment.
 pub trait RegisterRows: Send {

@@ -10,8 +10,7 @@ use serde::{Deserialize, Serialize};
 pub const TABLE: &str = "access_log";
 /// The first word of every entry's text.
 const TEXT_VERSION: u8 = 1;
-/// Residents in one entry: a longer answer has several.
-pub const PEOPLE_MAX: usize = 10_000;
+pub const PEOPLE_MAX: usize = schema::personal::AUDITED_PEOPLE_MAX;
 const TABLES_MAX: usize = 256;
 /// Of a statement, a list of roles or another long text.
 const LONG_BYTES_MAX: usize = 16 << 10;
