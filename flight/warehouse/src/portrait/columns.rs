@@ -16,13 +16,13 @@ use arrow::{
     },
 };
 use parking_lot::Mutex;
-use schema::civil;
 use schema::table::Cell;
+use schema::{Class, civil};
 
 use super::ipc::{Value, encode_row};
-use super::{Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues};
+use super::{Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, hidden_columns};
 use crate::{
-    Error, LOG_INDEX_KEY,
+    Error, HIDDEN_COLUMNS_KEY, LOG_INDEX_KEY,
     rows::{list_of, table_fields},
     with_log_index,
 };
@@ -141,16 +141,22 @@ pub fn portrait_messages(
     log_index: u64,
 ) -> Result<Vec<EncodedData>, Error> {
     let row = portrait.map(|portrait| encode_row(SCHEMA.fields(), &row(portrait))).transpose()?;
-    let schema = EncodedData { ipc_message: schema_message(log_index), arrow_data: Vec::new() };
+    let ipc_message = schema_message(log_index, portrait.and_then(|it| it.hidden_above));
+    let schema = EncodedData { ipc_message, arrow_data: Vec::new() };
     Ok([schema].into_iter().chain(row).collect())
 }
 
-/// The schema is encoded once for each length of the log index, whose digits are then written into a copy.
-fn schema_message(log_index: u64) -> Vec<u8> {
-    /// By length: the message, and where the digits belong.
-    static TEMPLATES: Mutex<BTreeMap<usize, (Vec<u8>, usize)>> = Mutex::new(BTreeMap::new());
+/// The schema is encoded once for each class and length of the log index, whose digits are then written into a copy.
+fn schema_message(log_index: u64, hidden_above: Option<Class>) -> Vec<u8> {
+    /// The message, and where the digits belong.
+    type Template = (Vec<u8>, usize);
+    static TEMPLATES: Mutex<BTreeMap<(Option<Class>, usize), Template>> =
+        Mutex::new(BTreeMap::new());
     let encode = |digits: String| {
-        let metadata = HashMap::from([(LOG_INDEX_KEY.to_owned(), digits)]);
+        let mut metadata = HashMap::from([(LOG_INDEX_KEY.to_owned(), digits)]);
+        metadata.extend(
+            hidden_above.map(|most| (HIDDEN_COLUMNS_KEY.to_owned(), hidden_columns(most).names())),
+        );
         let schema = Schema::new_with_metadata(SCHEMA.fields().clone(), metadata);
         let (mut dictionaries, options) =
             (DictionaryTracker::new(false), IpcWriteOptions::default());
@@ -164,7 +170,8 @@ fn schema_message(log_index: u64) -> Vec<u8> {
         let at = zeros.iter().zip(&ones).take_while(|(zero, one)| zero == one).count();
         (zeros, at)
     };
-    let (mut message, at) = TEMPLATES.lock().entry(digits.len()).or_insert_with(template).clone();
+    let (mut message, at) =
+        TEMPLATES.lock().entry((hidden_above, digits.len())).or_insert_with(template).clone();
     message[at..at + digits.len()].copy_from_slice(digits.as_bytes());
     message
 }

@@ -10,9 +10,38 @@ use schema::dictionary::class;
 use schema::table::Cell;
 use schema::{Class, civil};
 
-use crate::Sight;
+use crate::{Dependencies, Sight};
 
 type Row = Vec<Cell>;
+
+/// The tables that a portrait has rows of, in the order of [`Portrait::rows_mut`].
+const ONE_ROW: [&str; 6] =
+    ["resident", "household", "dwelling", "building", "grid", "health_summary"];
+const MANY_ROWS: [&str; 9] = [
+    "tag",
+    "device",
+    "alert",
+    "relation",
+    "subsidy",
+    "assessment",
+    "visit",
+    "service_record",
+    "meal",
+];
+
+/// The columns that a portrait shows as NULL to a reader of this class.
+pub(crate) fn hidden_columns(most: Class) -> Dependencies {
+    let tables = ONE_ROW.into_iter().chain(MANY_ROWS).filter_map(civil::table);
+    let columns = tables.flat_map(|table| table.columns.iter().map(|it| (table.name, it.name)));
+    let mut hidden = Dependencies::default();
+    for (table, column) in columns.chain([("feature_current", "value"), ("sensor_event", "value")])
+    {
+        if class(table, column) > most {
+            hidden.add(&Dependencies::on(table, column));
+        }
+    }
+    hidden
+}
 
 /// One resident, whole. Rows are in the column order of their tables in [`schema::civil`]. Those that happened are
 /// few, the newest first.
@@ -20,6 +49,8 @@ type Row = Vec<Cell>;
 pub struct Portrait {
     /// A row of `resident`.
     pub resident: Row,
+    /// The reader's class, if columns above it were emptied.
+    pub hidden_above: Option<Class>,
     pub age: Option<i64>,
     /// The region's twelve-digit code.
     pub region: Option<String>,
@@ -140,28 +171,27 @@ impl Portrait {
     /// Every row in it, with the name of its table.
     fn rows_mut(&mut self) -> impl Iterator<Item = (&'static str, &mut Row)> {
         let one = [
-            ("resident", Some(&mut self.resident)),
-            ("household", self.household.as_mut()),
-            ("dwelling", self.dwelling.as_mut()),
-            ("building", self.building.as_mut()),
-            ("grid", self.grid.as_mut()),
-            ("health_summary", self.health.as_mut()),
+            Some(&mut self.resident),
+            self.household.as_mut(),
+            self.dwelling.as_mut(),
+            self.building.as_mut(),
+            self.grid.as_mut(),
+            self.health.as_mut(),
         ];
         let many = [
-            ("tag", &mut self.tags),
-            ("device", &mut self.devices),
-            ("alert", &mut self.alerts),
-            ("relation", &mut self.relations),
-            ("subsidy", &mut self.subsidies),
-            ("assessment", &mut self.assessments),
-            ("visit", &mut self.visits),
-            ("service_record", &mut self.services),
-            ("meal", &mut self.meals),
+            &mut self.tags,
+            &mut self.devices,
+            &mut self.alerts,
+            &mut self.relations,
+            &mut self.subsidies,
+            &mut self.assessments,
+            &mut self.visits,
+            &mut self.services,
+            &mut self.meals,
         ];
-        let one = one.into_iter().filter_map(|(table, row)| Some((table, row?)));
-        one.chain(
-            many.into_iter().flat_map(|(table, rows)| rows.iter_mut().map(move |row| (table, row))),
-        )
+        let one = ONE_ROW.into_iter().zip(one).filter_map(|(table, row)| Some((table, row?)));
+        let many = MANY_ROWS.into_iter().zip(many);
+        one.chain(many.flat_map(|(table, rows)| rows.iter_mut().map(move |row| (table, row))))
     }
 
     /// The site's own columns that have values or are hidden.
@@ -174,6 +204,7 @@ impl Portrait {
         if most == Class::Sensitive {
             return;
         }
+        self.hidden_above = Some(most);
         let mut known: BTreeSet<String> = self.region.iter().cloned().collect();
         for (table, row) in self.rows_mut() {
             let columns = civil::table(table).map_or(&[][..], |table| table.columns);

@@ -228,8 +228,10 @@ pub(super) fn scope(
     if at_us.is_some() && (found.functions.contains(PORTRAIT) || !apart.is_empty()) {
         return Err(Error::Query(PAST.to_owned()));
     }
+    let mut hidden = lineage.all();
     if found.functions.contains(PORTRAIT) {
         steps.push(Step::Text(portraits::own_macro(world.live, sight)));
+        hidden.add(&crate::portrait::hidden_columns(sight.class));
     }
     steps.extend(tables(connection, world, (sight, at_us), found)?);
     steps.extend(features(sight, apart, lists)?);
@@ -241,7 +243,7 @@ pub(super) fn scope(
         steps,
         runs,
         touched,
-        hidden: lineage.all(),
+        hidden,
         sources: Sources::of(connection, world, sight, &tree)?,
     })
 }
