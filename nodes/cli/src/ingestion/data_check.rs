@@ -7,8 +7,9 @@ use crate::terminal::progress::Progress;
 use arrow::json::ArrayWriter;
 use clap::Subcommand;
 use schema::civil;
-use schema::dictionary::{office, referenced_table};
-use schema::table::Mode;
+use schema::dictionary::{self, office, referenced_table};
+use schema::sql::literal;
+use schema::table::{ColumnType, Mode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -77,6 +78,27 @@ fn reference_checks() -> impl Iterator<Item = Check> {
     })
 }
 
+/// A check for each column that takes only its codes. Feeds and imports translate words, but a Flight load does not.
+fn code_checks() -> impl Iterator<Item = Check> {
+    civil::TABLES.iter().filter(|table| table.mode == Mode::Reference).flat_map(|table| {
+        table.columns.iter().filter(|it| it.kind == ColumnType::Text).filter_map(move |column| {
+            let (name, column) = (table.name, column.name);
+            let known =
+                dictionary::column(name, column).filter(|it| !it.codes.is_empty() && !it.open)?;
+            let codes: Vec<_> = known.codes.iter().map(|code| literal(&code.value)).collect();
+            Some(Check {
+                kind: "dangling".to_owned(),
+                problem: format!("{name}.{column} is not one of its codes"),
+                sql: format!(
+                    "SELECT src_dept, \"{}\" FROM {name} WHERE \"{column}\" NOT IN ({})",
+                    table.columns[0].name,
+                    codes.join(", ")
+                ),
+            })
+        })
+    })
+}
+
 impl Check {
     /// The findings, or `None` if the check needs data that is hidden from the caller.
     async fn run(
@@ -109,8 +131,10 @@ impl DataCommand {
         let Self::Check { department, all, stale_days, strict } = self;
         let listed =
             include_str!("data_checks.toml").replace("$stale_days", &stale_days.to_string());
-        let checks: Vec<_> =
-            reference_checks().chain(toml::from_str::<Checks>(&listed)?.check).collect();
+        let checks: Vec<_> = reference_checks()
+            .chain(code_checks())
+            .chain(toml::from_str::<Checks>(&listed)?.check)
+            .collect();
         let mut client = connect(remote).await?;
         client.wait_for(remote.client()?.status().await?.applied_index);
         // Somebody who may not query at all gets that refusal, and not a list of skipped checks.

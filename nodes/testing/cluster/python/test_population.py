@@ -54,6 +54,26 @@ def api(tmp_path_factory):
         yield api
 
 
+def test_the_data_check_lists_a_word_that_was_loaded_for_a_code(api):
+    found = json.loads(api.secure.done("data", "check", "--all", "--format", "json"))
+    uncoded = [list(row.values()) for row in found if "not one of its codes" in row["problem"]]
+    assert len(uncoded) == 1
+    assert {"resident.living is not one of its codes", "mother"} <= set(uncoded[0])
+
+
+@pytest.mark.parametrize("sql", ["SELECT * FROM portrait('she')", "SELECT p.* FROM portrait('she') p"])
+def test_a_portrait_names_the_columns_that_it_hides(api, sql):
+    def hidden(reader):
+        with reader.connect() as connection, connection.cursor() as cursor:
+            cursor.execute(sql)
+            return cursor.fetch_arrow_table().schema.metadata.get(b"hearth.hidden_columns", b"").decode().split(", ")
+
+    names = hidden(api.account(f"analyst{len(sql)}", "analyst"))
+    assert {"resident.disab_level", "household.income_pc"} <= set(names)
+    assert "resident.birth_ym" not in names
+    assert hidden(api) == [""]
+
+
 def test_a_funeral_stops_the_payment_and_leaves_a_widow_until_it_is_withdrawn(api):
     clerk, officer = api.account("clerk", "owner"), api.account("officer", f"duty_officer@{RIVER}")
     alone = POLICY.replace("old_age", "alone").replace("年龄 >= 80", "居住状况 == 独居")
