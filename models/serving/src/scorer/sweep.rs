@@ -104,9 +104,8 @@ impl Sweeps {
 
     /// A pass during a bulk load would slow the load and have to be repeated. It waits, but not beyond a refresh.
     fn waits_for_load(&self, now: Instant) -> bool {
-        let purpose = self.requested.max(self.running.as_ref().map(|pass| pass.purpose));
         self.loaded >= BULK_LOAD_MIN
-            && purpose != Some(Purpose::Recovery)
+            && self.purpose() != Some(Purpose::Recovery)
             && self.registers_loaded.is_some_and(|at| now < at + QUIET_FOR)
             && now < self.refreshed + REFRESH_EVERY
     }
@@ -118,7 +117,12 @@ impl Sweeps {
 
     /// Whether rows have changed that no pass has covered yet.
     pub(super) fn is_behind_rows(&self) -> bool {
-        self.requested.max(self.running.as_ref().map(|pass| pass.purpose)) >= Some(Purpose::Load)
+        self.purpose() >= Some(Purpose::Load)
+    }
+
+    /// The more urgent of the requested pass and the running one.
+    fn purpose(&self) -> Option<Purpose> {
+        self.requested.max(self.running.as_ref().map(|pass| pass.purpose))
     }
 
     pub(super) fn is_running(&self) -> bool {

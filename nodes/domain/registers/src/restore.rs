@@ -3,7 +3,7 @@
 
 use super::index::Index;
 use super::page::PageBuilder;
-use super::rows::{Rows, place_of, tables};
+use super::rows::{Rows, tables};
 use super::shelf::{Shelf, mark_of};
 use super::timeline::Timeline;
 use schema::table::{Cell, RowError, Table, decode_prefix};
@@ -81,20 +81,19 @@ fn restore_all(
     run: Runner,
     meanwhile: &mut dyn FnMut(),
 ) -> Result<Rows, String> {
-    let mut outcomes: Vec<_> =
-        all.iter().map(|(name, _)| (*name, Err(RowError::Damaged))).collect();
+    let mut outcomes: Vec<_> = all.iter().map(|_| None).collect();
     let mut tasks: Vec<Task<'_>> = Vec::new();
-    for ((name, stored), (_, outcome)) in all.into_iter().zip(&mut outcomes) {
-        let table = tables().find(|table| table.name == name);
-        let table = table.ok_or_else(|| format!("there is no table {name}"))?;
-        tasks.push(Box::new(move || *outcome = restore(table, stored)));
+    for ((name, stored), outcome) in all.into_iter().zip(&mut outcomes) {
+        let found = tables().enumerate().find(|(_, table)| table.name == name);
+        let (place, table) = found.ok_or_else(|| format!("there is no table {name}"))?;
+        tasks.push(Box::new(move || *outcome = Some((place, table, restore(table, stored)))));
     }
     run(tasks, meanwhile);
     let mut rows = Rows::default();
-    for (name, outcome) in outcomes {
+    for outcome in outcomes {
+        let (place, table, restored) = outcome.ok_or("a table was not read")?;
         let Restored { shelf, shorthand, indexes, timelines } =
-            outcome.map_err(|error| format!("{name}: {error}"))?;
-        let (table, Some(place)) = (shelf.table(), place_of(name)) else { continue };
+            restored.map_err(|error| format!("{}: {error}", table.name))?;
         for row in shelf.rows() {
             rows.upkeep.note(table, &shelf.cells(row), true);
         }
