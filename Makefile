@@ -146,13 +146,16 @@ test-ci: $(VENV)/.ready .ci/js/node_modules/.package-lock.json
 	$(call step,pytest .ci/tests benches/tests)
 	@$(PYTEST) .ci/tests benches/tests
 
+FAULTS := SEED=$(SEED) $(CLIPPY) test $(SOME) --test faults -- --ignored --nocapture --test-threads 1
+
 faults: program ## Kills, cuts, slow disks and wrong clocks, each at least once; SEED=n repeats an order
 	$(call step,fault suite)
-	@HEARTH_FAULTS_S=180 SEED=$(SEED) $(CLIPPY) test $(SOME) --test faults -- --ignored --nocapture --test-threads 1 fault_after_fault
+	@HEARTH_FAULTS_S=180 $(FAULTS) fault_after_fault
 
-faults-long: program ## The same for at least half an hour, and then the leader is killed 200 times
+faults-long: program $(VENV)/.ready ## The same for half an hour, then 200 kills of the leader; writes its section of docs/figures.md
 	$(call step,fault suite of 1800 s and 200 kills)
-	@HEARTH_FAULTS_S=1800 SEED=$(SEED) $(CLIPPY) test $(SOME) --test faults -- --ignored --nocapture --test-threads 1
+	@HEARTH_FAULTS_S=1800 $(VENV)/bin/python benches/figures.py faults \
+		--rust "sh -c '$(FAULTS) >&2 && cd $(TARGET)/faults && cat table.md kills.md'"
 
 test-python: program venv $(CONSOLE_MODULES) ## Python clients and the manual against real clusters; FILES names some test files
 	$(call step,pytest $(FILES))
@@ -262,7 +265,7 @@ benchmarks: native $(VENV)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready $(TREE_PEE
 	$(call step,cargo build --release)
 	@$(CARGO) build --release $(BENCHES) --bin hearth
 
-bench: benchmarks ## Run all benchmarks and write docs/figures.md; bench-NAME runs one
+bench: benchmarks ## Run all benchmarks but soak, and write docs/figures.md; bench-NAME runs one
 	@$(MEASURE) $(filter serving,$(MAKECMDGOALS))
 
 bench-%: benchmarks
@@ -271,7 +274,6 @@ bench-%: benchmarks
 # `make bench serving` is `make bench-serving`.
 serving: ; @:
 
-soak: export HEARTH_MINUTES ?= 15
 soak: bench-soak ## A quarter of an hour of a whole district's events with kills: latency, cases, memory
 
 day: bench-first_load bench-day ## A whole district's registers into one node; then a day of its events into three

@@ -16,12 +16,12 @@ from pathlib import Path
 
 PAGE = Path("docs/figures.md")
 # These change a workload, which its method would then not describe.
-SIZE_VARIABLES = {"HEARTH_PEOPLE", "HEARTH_HOMES", "HEARTH_DAYS", "HEARTH_MINUTES"}
+SIZE_VARIABLES = {f"HEARTH_{name}" for name in ("PEOPLE", "HOMES", "DAYS", "MINUTES", "KILLS", "FAULTS_ONLY")}
 # Steal time is reported from this share on, if a benchmark has used so many ticks of 10 ms.
 STEAL_SHARE_MIN = 0.05
 TICKS_MIN = 1000
 # A section is recognised by this sentence.
-RUN = "Run it with `make bench-{}`."
+RUN = "Run it with `make {}`."
 HEADER = """<!-- Written by `make bench`. Edit the methods in benches/benchmarks.toml. -->
 # Figures
 
@@ -35,8 +35,14 @@ class Benchmark:
     title: str
     method: str
     script: str = ""
-    variables: dict[str, str] = field(default_factory=dict)
+    # A long run has a make target of its own, and `make bench` leaves it out.
+    target: str = ""
+    build: str = "release"
     baselines: dict[str, list[str]] = field(default_factory=dict)
+
+
+def make_target(name: str, benchmark: Benchmark) -> str:
+    return benchmark.target or f"bench-{name}"
 
 
 def source_commit() -> str:
@@ -97,7 +103,7 @@ def markdown(output: list[str]) -> str:
 def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
     """Runs a benchmark and shows its output. Returns its figures, or nothing if it failed."""
     with tempfile.TemporaryDirectory() as folder:
-        environment = benchmark.variables | os.environ | {"HEARTH_BENCH": name, "CRITERION_HOME": folder}
+        environment = os.environ | {"HEARTH_BENCH": name, "CRITERION_HOME": folder}
         output, before = [], processor_ticks()
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
             for line in process.stdout or ():
@@ -112,20 +118,21 @@ def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
 def write_section(benchmarks: dict[str, Benchmark], name: str, commit: str, figures: str) -> None:
     """The other sections stay as they are, with the method by which they were measured."""
     _, *old = PAGE.read_text("utf-8").split("\n## ")
-    sections = {other: text for text in old for other in benchmarks if RUN.format(other) in text}
+    runs = {each: RUN.format(make_target(each, benchmark)) for each, benchmark in benchmarks.items()}
+    sections = {other: text for text in old for other, run in runs.items() if run in text}
     sections[name] = "\n\n".join([
         benchmarks[name].title,
-        f"{benchmarks[name].method} {RUN.format(name)}",
+        f"{benchmarks[name].method} {runs[name]}",
         figures or "**This benchmark failed**, so it has no figures.",
-        f"Measured with a release build of commit {commit} on {machine()}.\n",
+        f"Measured with a {benchmarks[name].build} build of commit {commit} on {machine()}.\n",
     ])
     PAGE.write_text("\n## ".join([HEADER, *(sections[each] for each in benchmarks if each in sections)]), "utf-8")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("names", nargs="*", help="the benchmarks to run; all by default")
-    parser.add_argument("--rust", type=shlex.split, required=True, help="the command that runs main.rs")
+    parser.add_argument("names", nargs="*", help="the benchmarks to run; by default all but the long ones")
+    parser.add_argument("--rust", type=shlex.split, required=True, help="the command for benchmarks without a script")
     parser.add_argument("--args", type=shlex.split, default=[], help="arguments for the benchmark")
     options = parser.parse_args()
     listed = tomllib.loads(Path("benches/benchmarks.toml").read_text("utf-8"))
@@ -139,11 +146,13 @@ def main() -> None:
     # For a script that measures one of its rows in main.rs.
     os.environ["HEARTH_BENCHES"] = shlex.join(options.rust)
     failed = []
-    for name in options.names or benchmarks:
+    for name in options.names or [name for name, benchmark in benchmarks.items() if not benchmark.target]:
         benchmark = benchmarks[name]
         print(f"\n== {name}: {benchmark.title}", flush=True)
-        script = [sys.executable, "-m", f"benches.{Path(benchmark.script).stem}", os.environ["HEARTH_BIN"]]
-        figures = measure(name, benchmark, (script if benchmark.script else options.rust) + options.args)
+        command = options.rust
+        if benchmark.script:
+            command = [sys.executable, "-m", f"benches.{Path(benchmark.script).stem}", os.environ["HEARTH_BIN"]]
+        figures = measure(name, benchmark, command + options.args)
         if not figures:
             failed.append(name)
         if not is_trial:
@@ -152,7 +161,8 @@ def main() -> None:
             write_section(benchmarks, name, commit, figures)
             print(f"wrote its section of {PAGE}")
     if failed:
-        sys.exit(f"failed: {', '.join(failed)}; run one again with `make bench-{failed[0]}`")
+        target = make_target(failed[0], benchmarks[failed[0]])
+        sys.exit(f"failed: {', '.join(failed)}; run one again with `make {target}`")
 
 
 if __name__ == "__main__":

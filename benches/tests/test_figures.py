@@ -18,9 +18,10 @@ FILES = {
     "benches/benchmarks.toml": """
         plain = { title = "Plain", method = "First method." }
         timed = { title = "Timed", method = "Second method.", baselines = { "g/1500" = ["g/500"] } }
-        python = { title = "Python", method = "Third method.", script = "script.py", variables = { N = "3" } }
+        python = { title = "Python", method = "Third method.", script = "script.py" }
+        long = { title = "Long", method = "Fourth method.", target = "overnight", build = "debug" }
     """,
-    "benches/script.py": "import os, sys; print('measured', sys.argv[1], os.environ['N'])",
+    "benches/script.py": "import sys; print('measured', sys.argv[1])",
     "rust.sh": r"""
         printf 'before\n| a |\n|---|\n| 1 |\nafter\n'
         [ $HEARTH_BENCH = timed ] && for ns in 1500 500; do
@@ -64,7 +65,7 @@ def test_the_page_has_the_commit_and_each_method_beside_its_figures():
     assert all(head() in section and "logical processors" in section for section in (plain, timed, python))
     assert "First method." in plain and "before\n\n| a |\n|---|\n| 1 |\n\nafter" in plain
     assert "Second method." in timed and "| `g/1500` | 1.50 us | 3.00 times `g/500` |" in timed
-    assert "measured program 3" in python
+    assert "measured program" in python
 
 
 def test_a_failure_keeps_the_other_results_and_can_be_run_again_alone():
@@ -91,6 +92,15 @@ def test_a_run_replaces_only_its_own_section():
     assert again == python.replace(first, head()).replace("method.", "way.").replace("Python", "Script")
 
 
+def test_a_long_run_is_made_only_by_name_and_its_section_is_kept():
+    assert "`make overnight`" in bench("long", FAILS="long").stderr
+    bench("long")
+    _, long = PAGE.read_text().split("\n## ")
+    assert "`make overnight`" in long and "a debug build" in long and "| 1 |" in long
+    assert bench(FAILS="long").returncode == 0
+    assert PAGE.read_text().split("\n## ")[-1] == long
+
+
 def test_a_changed_workload_or_checkout_stores_nothing():
     assert "not be stored" in bench("--args=--quick").stdout
     assert "not be stored" in bench(HEARTH_PEOPLE="10").stdout
@@ -106,7 +116,8 @@ def test_every_benchmark_has_a_method():
     scripts = [path.name for path in BENCHES.glob("*.py") if path.name != "figures.py"]
     # A script may measure some of its rows in the Rust module of its own name.
     rust = [name for name in rust if "script" not in listed.get(name, {})]
-    assert {keys.get("script", name) for name, keys in listed.items() if keys["method"]} == {*rust, *scripts}
+    described = {keys.get("script", name) for name, keys in listed.items() if keys["method"]}
+    assert described == {*rust, *scripts, "faults"}
 
 
 def test_steal_time_is_reported_where_it_matters():
