@@ -83,6 +83,11 @@ class Store:
     def keys(self) -> list[str]:
         return sorted(each["Key"] for each in self.client.list_objects_v2(Bucket=BUCKET).get("Contents", []))
 
+    def environment(self) -> dict[str, str]:
+        """For an engine. With keys and an endpoint of its own it asks nobody else for any."""
+        return {"AWS_ENDPOINT": self.endpoint, "AWS_ALLOW_HTTP": "true", "AWS_ACCESS_KEY_ID": "id",
+                "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "us-east-1"}
+
 
 @contextmanager
 def store(folder: Path) -> Iterator[Store]:

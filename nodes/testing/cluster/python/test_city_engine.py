@@ -11,6 +11,7 @@ import os
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from pathlib import Path
 
 import grpc
 import pytest
@@ -18,6 +19,7 @@ from api_client import Api
 from cities import CODES, WITHIN_S, City, following, full, members
 from engines import StandIn, ballista_cluster
 from google.protobuf.message_factory import GetMessageClass
+from lakes import BUCKET, store
 from node import until
 
 BALLISTA = os.environ.get("HEARTH_BALLISTA")
@@ -47,8 +49,8 @@ ROWS = """WITH t AS MATERIALIZED (SELECT n, DATE '2020-12-31' + n::INT AS d,
 
 
 @contextmanager
-def endpoint(folder, city, address, more=""):
-    section = following(f'dir = "{city.bucket}"', CODES, f'engine = "{address}"\n{more}')
+def endpoint(folder, city, address, more="", bucket=""):
+    section = following(bucket or f'dir = "{city.bucket}"', CODES, f'engine = "{address}"\n{more}')
     with members(folder, {"city": section}) as made:
         if BALLISTA:
             [node] = made["city"].nodes
@@ -222,6 +224,22 @@ def test_an_executor_is_killed_during_a_query(city, tmp_path):
         assert report(other, "elder-pyramid") == ("datafusion", report(own, "elder-pyramid")[1])
         engine.executors[1].kill()
         assert report(other, "alert-sla")[1][0][0].startswith("the engine has")
+
+
+@pytest.mark.skipif(not BALLISTA, reason="`make test-ballista` runs it")
+def test_the_engine_reads_a_bucket(city, tmp_path):
+    with store(tmp_path) as bucket:
+        for path in filter(Path.is_file, city.bucket.rglob("*")):
+            bucket.client.put_object(Bucket=BUCKET, Key=f"care/{path.relative_to(city.bucket)}", Body=path.read_bytes())
+        section = bucket.section.replace("lake.bucket", "city.bucket")
+        with (ballista_cluster(tmp_path, bucket.environment()) as engine,
+              endpoint(tmp_path, city, engine.address, bucket=section) as member):
+            _, expected = report(Api(city.endpoint), "elder-pyramid")
+            assert report(Api(member), "elder-pyramid") == ("datafusion", expected)
+            [file] = city.manifest(CODES[1])["tables"]["dwelling"]["files"]
+            bucket.client.delete_object(Bucket=BUCKET, Key=f"care/{CODES[1]}/data/{file['name']}")
+            said = member.run("sql", "SELECT count(*) FROM dwelling").stderr
+            assert "the engine cannot read a published file" in said
 
 
 def test_without_the_engine_nothing_falls_back(both, engine):

@@ -59,10 +59,7 @@ def test_datafusion_answers_alike(sealed, name):
 @pytest.fixture(scope="module")
 def ballista(sealed, tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[str, list[Path]]]:
     """A scheduler's address, and the logs of its two executors."""
-    # With keys and an endpoint of its own it asks nobody else for any.
-    environment = {"AWS_ENDPOINT": sealed[1].endpoint, "AWS_ALLOW_HTTP": "true",
-                   "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "us-east-1"}
-    with ballista_cluster(tmp_path_factory.mktemp("ballista"), environment) as started:
+    with ballista_cluster(tmp_path_factory.mktemp("ballista"), sealed[1].environment()) as started:
         yield started.address, started.logs
 
 
