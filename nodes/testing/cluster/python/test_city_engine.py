@@ -117,15 +117,18 @@ def differences(ours, theirs):
             for at, (one, other) in enumerate(zip(*rows, strict=True)) if not is_same(one, other)][:3]
 
 
+@pytest.mark.timeout(3600 if ASKS_ALL else 900)
 def test_reports_are_equal_on_both_engines(both):
     own, other = both
     listed = json.loads(own.secure.done("report", "list", "--format", "json"))
     names = [it["report"] for it in listed] if ASKS_ALL else SAMPLE
     differing, dialects = {}, {"duckdb": set(), "datafusion": set(), "refused": set()}
-    for name in names:
-        (_, expected), (dialect, found) = report(own, name), report(other, name)
-        dialects[dialect].add(name)
-        differing[name] = differences(expected, found)
+    with ThreadPoolExecutor(3 if BALLISTA else 1) as pool:
+        answers = pool.map(lambda name: (report(own, name), report(other, name)), names)
+        for name, ((_, expected), (dialect, found)) in zip(names, answers, strict=True):
+            dialects[dialect].add(name)
+            differing[name] = differences(expected, found)
+            print(name, dialect, differing[name] or "equal")
     print({dialect: len(asked) for dialect, asked in dialects.items()})
     assert {name: found for name, found in differing.items() if found} == {}
     assert dialects["refused"] == set()
