@@ -51,7 +51,8 @@ restore:
   # The moment to restore to. The default is the latest.
   at: ""
 
-# For 416,000 residents. They need 3.8 GB of memory; the trial restore of a backup takes as much again.
+# For 416,000 residents. They need 2.2 GB of memory, and more with models or a larger warehouse_mib;
+# the trial restore of a backup takes as much again.
 resources:
   requests: { cpu: "2", memory: 8Gi }
   limits: { memory: 8Gi }
