@@ -37,6 +37,10 @@ CORRECTED = 100
 WAREHOUSE_MIB = 4096
 QUERY_MS = 600_000
 WITHIN_S = 1800
+# A question that takes longer is not asked again.
+REPEAT_MAX_S = 15
+# Until then the executors keep the files between a query's stages, which are gigabytes for a report.
+KEEP_FILES_S = 20
 # Valid in both dialects. Each run has another {run}, so that no cache answers it.
 STATEMENTS = {
     "residents by district": "SELECT district, count(*) AS n FROM resident WHERE {run} > 0 GROUP BY district",
@@ -204,7 +208,8 @@ def ballista(folder: Path, executors: int) -> Iterator[str]:
             running.callback(process.kill)
             wait(lambda: ready in log.read_text(), process)
 
-        start("ballista-scheduler", scheduler, "", "--flight-sql", "--task-distribution", "round-robin")
+        start("ballista-scheduler", scheduler, "", "--flight-sql", "--task-distribution", "round-robin",
+              "--finished-job-data-clean-up-interval-seconds", KEEP_FILES_S)
         for port, grpc, health in zip(*[iter(ports)] * 3, strict=True):
             start("ballista-executor", port, "registration succeed", "--bind-grpc-port", grpc,
                   "--bind-health-port", health, "--scheduler-host", "127.0.0.1", "--scheduler-port", scheduler,
@@ -223,6 +228,8 @@ def timed(name: str, ask: Callable[[int], Rows]) -> tuple[float, Rows]:
             progress(f"{name}: {error}")
             return math.inf, []
         times.append(time.perf_counter() - began)
+        if times[-1] > REPEAT_MAX_S:
+            break
     progress(f"{name}: {', '.join(f'{it:.3f}' for it in times)} s")
     return statistics.median(times), rows
 
