@@ -218,12 +218,12 @@ def ballista(folder: Path, executors: int) -> Iterator[str]:
 
 
 def timed(name: str, ask: Callable[[int], Rows]) -> tuple[float, Rows]:
-    """A question that fails takes for ever, so that it cannot improve a figure."""
-    times, rows = [], []
+    """A question that fails takes for ever, so that it cannot improve a figure. The rows are the first answer."""
+    times, answers = [], []
     for at in range(len(REGIONS)):
         began = time.perf_counter()
         try:
-            rows = ask(at)
+            answers.append(ask(at))
         except RefusedError as error:
             progress(f"{name}: {error}")
             return math.inf, []
@@ -231,7 +231,7 @@ def timed(name: str, ask: Callable[[int], Rows]) -> tuple[float, Rows]:
         if times[-1] > REPEAT_MAX_S:
             break
     progress(f"{name}: {', '.join(f'{it:.3f}' for it in times)} s")
-    return statistics.median(times), rows
+    return statistics.median(times), answers[0]
 
 
 def ask_floor(files: dict[str, dict[str, Any]]) -> Answers:
@@ -290,7 +290,7 @@ def print_answers(engines: dict[str, Answers]) -> None:
         found = [answers.get(name) for answers in engines.values()]
         rows = [comparable(it[1]) for it in found if it]
         is_equal = bool(rows[0]) and all(each == rows[0] for each in rows)
-        wrong += [] if is_equal else [name]
+        wrong += [] if is_equal else [(name, [sorted(set(each) ^ set(rows[0]))[:4] for each in rows])]
         times = " | ".join(f"{it[0]:.3f}" if it else "" for it in found)
         verdict = "NOT EQUAL" if not is_equal else "equal" if len(rows) > 1 else "not compared"
         verdict = "FAILED" if any(it and it[0] == math.inf for it in found) else verdict
