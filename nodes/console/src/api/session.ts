@@ -88,19 +88,25 @@ export function loadStandby(): Promise<Api["Standby"]> {
 }
 
 /** The next person at this desk inherits no drafts or lists. Records that are not sent yet stay. */
-function leave(to: string): void {
+function clearDesk(): void {
   sessionStorage.clear();
   for (const key of Object.keys(localStorage)) if (key.startsWith("hearth.kept.")) localStorage.removeItem(key);
+}
+
+/** Clears again as the page goes: until then a late answer may be stored, or a 401 may leave the page before this does. */
+async function leave(ending: Promise<unknown>, to: string): Promise<void> {
+  addEventListener("pagehide", clearDesk);
+  try {
+    await ending;
+  } catch (error) {
+    removeEventListener("pagehide", clearDesk);
+    throw error;
+  }
+  clearDesk();
   location.assign(endpoint.origin + to);
   if (!endpoint.origin) location.reload();
 }
 
-export async function signOut(): Promise<void> {
-  await request("/sign-out", { method: "POST" });
-  leave("/#/");
-}
+export const signOut = (): Promise<void> => leave(request("/sign-out", { method: "POST" }), "/#/");
 
-export async function startExhibition(): Promise<void> {
-  await post("/sign-in/exhibition");
-  leave("/#/overview");
-}
+export const startExhibition = (): Promise<void> => leave(post("/sign-in/exhibition"), "/#/overview");

@@ -29,6 +29,8 @@ SLOW_SESSION = """{
 # The kept copies then look as if they had just been read.
 CLOCK_PUT_BACK = """Object.entries(localStorage).filter(([key]) => key.startsWith("hearth.kept.")).forEach(
   ([key, text]) => localStorage.setItem(key, JSON.stringify({ ...JSON.parse(text), atMs: Date.now() + 600000 })))"""
+# As when a list arrives between signing out and the end of the page.
+KEEP_LATE = """addEventListener("beforeunload", () => localStorage.setItem("hearth.kept.field.worker/late", "{}"))"""
 
 
 @pytest.fixture
@@ -127,6 +129,7 @@ def test_visits_and_assessments_wait_offline_and_arrive_once(office, browser, ne
     # Signing out takes the network, so until then only the records are held back.
     browser.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*/FieldWork/Record*"]})
     network.is_up = True
+    browser.script(KEEP_LATE)
     browser.click("菜单")
     browser.click("退出")
     browser.one("[name=password]")
