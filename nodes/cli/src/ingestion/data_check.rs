@@ -9,7 +9,7 @@ use clap::Subcommand;
 use schema::civil;
 use schema::dictionary::{self, office, referenced_table};
 use schema::sql::literal;
-use schema::table::{ColumnType, Mode};
+use schema::table::{ColumnType, Mode, Table};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -52,51 +52,47 @@ struct Finding {
     keys: String,
 }
 
-/// A check for each column that the dictionary declares as a reference.
-fn reference_checks() -> impl Iterator<Item = Check> {
-    civil::TABLES.iter().filter(|table| table.mode == Mode::Reference).flat_map(|table| {
-        table.columns.iter().enumerate().filter_map(move |(at, column)| {
-            let (name, column, target) = (table.name, column.name, referenced_table(table, at)?);
-            let exception = match column {
-                // People may be registered in any district of the country.
-                "hukou_code12" => return None,
-                "parent" => "AND level1_5 > 3",
-                "grid_id" => "AND grid_id NOT IN (SELECT grid_id FROM v_grid)",
-                "policy_id" => "AND policy_id NOT IN (SELECT policy_id FROM policy_text)",
-                _ => "",
-            };
+/// The checks of the registers' columns that the dictionary declares as references, or as having only its codes.
+fn column_checks() -> impl Iterator<Item = Check> {
+    let tables = civil::TABLES.iter().filter(|table| table.mode == Mode::Reference);
+    let columns = tables.flat_map(|table| (0..table.columns.len()).map(move |at| (table, at)));
+    [dangling_reference, unknown_code].into_iter().flat_map(move |rule| {
+        columns.clone().filter_map(move |(table, at)| {
+            let (problem, condition) = rule(table, at)?;
+            let (name, key, column) = (table.name, table.columns[0].name, table.columns[at].name);
             Some(Check {
                 kind: "dangling".to_owned(),
-                problem: format!("{name}.{column} refers to no {}", target.name),
+                problem: format!("{name}.{column} {problem}"),
                 sql: format!(
-                    "SELECT src_dept, \"{}\" FROM {name} WHERE {column} IS NOT NULL \
-                     AND {column} NOT IN (SELECT {} FROM {}) {exception}",
-                    table.columns[0].name, target.columns[0].name, target.name
+                    "SELECT src_dept, \"{key}\" FROM {name} WHERE \"{column}\" IS NOT NULL AND \"{column}\" {condition}"
                 ),
             })
         })
     })
 }
 
-/// A check for each column that takes only its codes. Feeds and imports translate words, but a Flight load does not.
-fn code_checks() -> impl Iterator<Item = Check> {
-    civil::TABLES.iter().filter(|table| table.mode == Mode::Reference).flat_map(|table| {
-        table.columns.iter().filter(|it| it.kind == ColumnType::Text).filter_map(move |column| {
-            let (name, column) = (table.name, column.name);
-            let known =
-                dictionary::column(name, column).filter(|it| !it.codes.is_empty() && !it.open)?;
-            let codes: Vec<_> = known.codes.iter().map(|code| literal(&code.value)).collect();
-            Some(Check {
-                kind: "dangling".to_owned(),
-                problem: format!("{name}.{column} is not one of its codes"),
-                sql: format!(
-                    "SELECT src_dept, \"{}\" FROM {name} WHERE \"{column}\" NOT IN ({})",
-                    table.columns[0].name,
-                    codes.join(", ")
-                ),
-            })
-        })
-    })
+/// The problem, and the condition on the column that finds it.
+fn dangling_reference(table: &Table, at: usize) -> Option<(String, String)> {
+    let target = referenced_table(table, at)?;
+    let exception = match table.columns[at].name {
+        // People may be registered in any district of the country.
+        "hukou_code12" => return None,
+        "parent" => "AND level1_5 > 3",
+        "grid_id" => "AND grid_id NOT IN (SELECT grid_id FROM v_grid)",
+        "policy_id" => "AND policy_id NOT IN (SELECT policy_id FROM policy_text)",
+        _ => "",
+    };
+    let (name, key) = (target.name, target.columns[0].name);
+    Some((format!("refers to no {name}"), format!("NOT IN (SELECT {key} FROM {name}) {exception}")))
+}
+
+/// Feeds and imports translate words into codes, but a Flight load does not.
+fn unknown_code(table: &Table, at: usize) -> Option<(String, String)> {
+    let column = Some(&table.columns[at]).filter(|it| it.kind == ColumnType::Text)?;
+    let known = dictionary::column(table.name, column.name);
+    let known = known.filter(|it| !it.codes.is_empty() && !it.open)?;
+    let codes: Vec<_> = known.codes.iter().map(|code| literal(&code.value)).collect();
+    Some(("is not one of its codes".to_owned(), format!("NOT IN ({})", codes.join(", "))))
 }
 
 impl Check {
@@ -131,10 +127,8 @@ impl DataCommand {
         let Self::Check { department, all, stale_days, strict } = self;
         let listed =
             include_str!("data_checks.toml").replace("$stale_days", &stale_days.to_string());
-        let checks: Vec<_> = reference_checks()
-            .chain(code_checks())
-            .chain(toml::from_str::<Checks>(&listed)?.check)
-            .collect();
+        let checks: Vec<_> =
+            column_checks().chain(toml::from_str::<Checks>(&listed)?.check).collect();
         let mut client = connect(remote).await?;
         client.wait_for(remote.client()?.status().await?.applied_index);
         // Somebody who may not query at all gets that refusal, and not a list of skipped checks.
