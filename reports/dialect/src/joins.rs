@@ -3,7 +3,7 @@
 use crate::expressions::comparison;
 use crate::functions::raise;
 use crate::operators::relation;
-use crate::scans::projected;
+use crate::scans::{is_constant, projected};
 use crate::writer::{Column, Dialect, Relation, Writer, names};
 use crate::{Result, items, text, unsupported};
 use serde_json::Value;
@@ -22,8 +22,15 @@ pub(crate) fn join(
     left: &Value,
     right: &Value,
 ) -> Result<Relation> {
+    let kind = node["join_type"].as_str().unwrap_or("CROSS");
+    // DataFusion collects the left side in one task, and the right one keeps its partitions.
+    let is_turned = kind == "CROSS"
+        && writer.dialect == Dialect::DataFusion
+        && is_constant(writer, right, false);
     let mut left = relation(writer, left)?;
-    if left.filter.is_some() {
+    if is_turned {
+        left = writer.table(left);
+    } else if left.filter.is_some() {
         left = writer.copy(&left);
     }
     let is_correlated = node["type"] == "LOGICAL_DELIM_JOIN";
@@ -36,7 +43,6 @@ pub(crate) fn join(
     if is_correlated {
         writer.correlated.pop();
     }
-    let kind = node["join_type"].as_str().unwrap_or("CROSS");
     let mut right = writer.table(right);
     let mut tests = Vec::new();
     if kind == "SINGLE" {
@@ -64,7 +70,9 @@ pub(crate) fn join(
     let equal =
         conditions.iter().map(|it| format!("({} {} {})", it.left.name, it.sign, it.right.name));
     let on = if kind == "CROSS" { String::new() } else { on(equal.chain(tests)) };
-    let from = format!("{} {keyword} JOIN {}{on}", left.from, right.from);
+    let (first, second) =
+        if is_turned { (&right.from, &left.from) } else { (&left.from, &right.from) };
+    let from = format!("{first} {keyword} JOIN {second}{on}");
     Ok(Relation { from, columns, ..left })
 }
 
