@@ -7,6 +7,7 @@
 //! ```
 
 mod free_sql;
+mod plan;
 mod session;
 
 use dialect::Tables;

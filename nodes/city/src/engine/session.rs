@@ -1,5 +1,7 @@
 //! One statement in a session of its own.
 
+use super::plan::{self, Hazard};
+use arrow::array::AsArray as _;
 use arrow::datatypes::{DataType, Field, Schema, TimeUnit};
 use dialect::ERROR_MARK;
 use flight_client::Client;
@@ -56,18 +58,43 @@ pub(super) struct Script {
 }
 
 pub(super) async fn run(address: String, script: Script) -> Result<Rows, Error> {
-    let Script { tables, views, query, wants_rows } = script;
-    let engine = Client::engine(&address).await;
+    let rows: u64 = script.tables.iter().filter_map(|table| table.rows.parse::<u64>().ok()).sum();
+    let mut engine =
+        open(&address, &script, (rows / PARTITION_ROWS).clamp(2, PARTITIONS_MAX)).await?;
+    if script.wants_rows && hazard(&mut engine, &script.query).await?.is_some() {
+        tracing::debug!("a statement runs in one partition");
+        engine = open(&address, &script, 1).await?;
+        if let Some(hazard) = hazard(&mut engine, &script.query).await? {
+            return Err(Error::Query(hazard.advice().to_owned()));
+        }
+    }
+    let (schema, batches) =
+        engine.stream_parts(&script.query).await.map_err(|error| explain(&error))?;
+    // DataFusion takes a file that is not there for an empty folder. By now the query has read all that it reads.
+    if script.wants_rows && !script.tables.is_empty() {
+        let incomplete = engine.query(&format!("SELECT * FROM {INCOMPLETE}")).await;
+        if incomplete.map_err(|error| explain(&error))?.batches.iter().any(|it| it.num_rows() > 0) {
+            return Err(unreadable("it finds other rows than were published"));
+        }
+    }
+    let field =
+        |field: &std::sync::Arc<Field>| Field::new(field.name(), shown(field.data_type()), true);
+    let schema = Schema::new(schema.fields().iter().map(field).collect::<Vec<_>>());
+    Ok((schema, batches.map_err(|error| explain(&error)).boxed()))
+}
+
+/// A new session that has the script's tables and views.
+async fn open(address: &str, script: &Script, partitions: u64) -> Result<Client, Error> {
+    let Script { tables, views, wants_rows, .. } = script;
+    let engine = Client::engine(address).await;
     let mut engine =
         engine.map_err(|error| Error::Unavailable(format!("the engine at {}", line(&error))))?;
-    let rows: u64 = tables.iter().filter_map(|table| table.rows.parse::<u64>().ok()).sum();
-    let partitions = (rows / PARTITION_ROWS).clamp(2, PARTITIONS_MAX);
     let partitions = format!("datafusion.execution.target_partitions = {partitions}");
     let settings = [&SETTINGS[..], &[partitions.as_str()]].concat();
     for setting in settings {
         engine.query(&format!("SET {setting}")).await.map_err(|error| explain(&error))?;
     }
-    for Table { name, files, .. } in &tables {
+    for Table { name, files, .. } in tables {
         let files = files.iter().map(|it| literal(it)).collect::<Vec<_>>().join(", ");
         let create = format!("CREATE EXTERNAL TABLE {name} STORED AS PARQUET LOCATION ({files})");
         engine.query(&create).await.map_err(|error| match error {
@@ -82,7 +109,7 @@ pub(super) async fn run(address: String, script: Script) -> Result<Rows, Error> 
         .iter()
         .map(count)
         .reduce(|all, one| format!("{all} UNION ALL {one}"))
-        .filter(|_| wants_rows);
+        .filter(|_| *wants_rows);
     let mut steps: Vec<String> =
         views.iter().map(|(name, sql)| format!("CREATE VIEW {name} AS {sql}")).collect();
     steps.extend(counts.iter().map(|counts| format!("CREATE VIEW {INCOMPLETE} AS {counts}")));
@@ -93,18 +120,25 @@ pub(super) async fn run(address: String, script: Script) -> Result<Rows, Error> 
     for step in steps {
         engine.query(&step).await.map_err(|error| explain(&error))?;
     }
-    let (schema, batches) = engine.stream_parts(&query).await.map_err(|error| explain(&error))?;
-    // DataFusion takes a file that is not there for an empty folder. By now the query has read all that it reads.
-    if counts.is_some() {
-        let incomplete = engine.query(&format!("SELECT * FROM {INCOMPLETE}")).await;
-        if incomplete.map_err(|error| explain(&error))?.batches.iter().any(|it| it.num_rows() > 0) {
-            return Err(unreadable("it finds other rows than were published"));
-        }
+    Ok(engine)
+}
+
+async fn hazard(engine: &mut Client, query: &str) -> Result<Option<Hazard>, Error> {
+    let answer = engine.query(&format!("EXPLAIN FORMAT indent {query}")).await;
+    let answer = answer.map_err(|error| explain(&error))?;
+    let plan = answer.batches.iter().find_map(|batch| {
+        let text = |name| batch.column_by_name(name)?.as_string_opt::<i32>();
+        let mut plans = text("plan_type")?.iter().zip(text("plan")?);
+        plans.find(|(kind, _)| *kind == Some("physical_plan"))?.1
+    });
+    match plan {
+        Some(plan) => Ok(plan::hazard(plan)),
+        // EXPLAIN shows an error of planning as its text, and the query itself will then return it.
+        None => match engine.stream_parts(query).await {
+            Err(error) => Err(explain(&error)),
+            Ok(_) => Err(Error::Unavailable("the engine has not shown its plan".to_owned())),
+        },
     }
-    let field =
-        |field: &std::sync::Arc<Field>| Field::new(field.name(), shown(field.data_type()), true);
-    let schema = Schema::new(schema.fields().iter().map(field).collect::<Vec<_>>());
-    Ok((schema, batches.map_err(|error| explain(&error)).boxed()))
 }
 
 /// The type that DuckDB would give clients.

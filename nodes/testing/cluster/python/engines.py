@@ -43,7 +43,8 @@ class Ballista:
 
 @contextmanager
 def ballista_cluster(folder: Path, environment: dict[str, str] | None = None, flags: tuple = ()) -> Iterator[Ballista]:
-    """A scheduler with these flags, and two executors."""
+    """A scheduler with these flags, and two executors. With one core each, every partition is a task of its own, as
+    in a large query."""
     if not (PROGRAMS / "ballista-executor").exists():
         pytest.skip("Ballista is not built: `make test-ballista` does that")
     base, here = free_base_port(3), ["--bind-host", "127.0.0.1", "--external-host", "127.0.0.1"]
@@ -60,7 +61,7 @@ def ballista_cluster(folder: Path, environment: dict[str, str] | None = None, fl
 
         scheduler, _ = start("ballista-scheduler", base, "--flight-sql", "--task-distribution", "round-robin", *flags)
         started = [start("ballista-executor", port, "--bind-grpc-port", port + 1, "--bind-health-port", port + 2,
-                         "--scheduler-host", "127.0.0.1", "--scheduler-port", base, "--vcores", 2,
+                         "--scheduler-host", "127.0.0.1", "--scheduler-port", base, "--vcores", 1,
                          "--executor-heartbeat-interval-seconds", 1, "--work-dir", folder / str(port))
                    for port in (base + 10, base + 20)]
         executors, logs = map(list, zip(*started, strict=True))

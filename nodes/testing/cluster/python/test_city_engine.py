@@ -24,7 +24,8 @@ from node import until
 
 BALLISTA = os.environ.get("HEARTH_BALLISTA")
 ASKS_ALL = "all" in (BALLISTA, os.environ.get("HEARTH_CITY_REPORTS"))
-SAMPLE = ["elder-pyramid", "take-up", "alert-arrival-series", "deaths-places", "visit-routes", "people-groups"]
+SAMPLE = ["elder-pyramid", "take-up", "alert-arrival-series", "deaths-places", "visit-routes", "people-groups",
+          "service-use"]
 # They call the planning solvers, which are functions of the node's DuckDB.
 ON_DUCKDB = {"demand-forecast", "population-needs", "population-projection", "site-choice", "site-demand",
              "site-plan", "visit-routes"}
@@ -46,6 +47,35 @@ EXPRESSIONS = [
 ROWS = """WITH t AS MATERIALIZED (SELECT n, DATE '2020-12-31' + n::INT AS d,
   nullif(split_part('1.5| 7 |ab3|c||-|a\\,王|-', '|', n + 4), '-') AS s
   FROM (SELECT row_number() OVER (ORDER BY resident_key) - 4 AS n FROM resident) WHERE n < 5)"""
+# Valid in both dialects. Each has an operator that needs rows of other partitions.
+ACROSS_PARTITIONS = [
+    "SELECT district FROM resident INTERSECT SELECT district FROM grid ORDER BY 1",
+    "SELECT count(*) FROM (SELECT household_id FROM household "
+    "EXCEPT SELECT household_id FROM resident WHERE sex = 'F')",
+    "SELECT count(*) FROM (SELECT household_id FROM household UNION SELECT household_id FROM resident)",
+    "SELECT resident_key FROM resident ORDER BY 1 DESC LIMIT 5 OFFSET 3",
+    "SELECT count(*) FROM (SELECT resident_key FROM resident LIMIT 7)",
+    "SELECT district, sex, count(*) FROM resident GROUP BY ROLLUP (district, sex) "
+    "ORDER BY 1 NULLS LAST, 2 NULLS LAST, 3",
+    "SELECT count(DISTINCT household_id), count(DISTINCT sex), min(resident_key) FROM resident",
+    "SELECT max(n), max(m) FROM (SELECT row_number() OVER (ORDER BY resident_key) AS n, "
+    "count(*) OVER (PARTITION BY sex) AS m FROM resident)",
+    "SELECT max(n) FROM (SELECT count(*) OVER () AS n FROM resident)",
+    "SELECT count(*) FROM household WHERE size > (SELECT avg(size) FROM household)",
+    "SELECT count(*) FROM household h WHERE size > (SELECT count(*) FROM resident r "
+    "WHERE r.household_id = h.household_id AND sex = 'F')",
+    "SELECT count(*) FROM grid g WHERE EXISTS (SELECT 1 FROM organisation)",
+    "SELECT count(*) FROM grid g WHERE grid_id < '0' "
+    "OR EXISTS (SELECT 1 FROM organisation o WHERE o.district > g.district)",
+    "SELECT count(*), count(org_id), count(grid_id) FROM grid g FULL JOIN organisation o ON o.district < g.district",
+    "SELECT count(*), count(grid_id) FROM grid g RIGHT JOIN organisation o ON o.district < g.district",
+    "SELECT count(*) FROM grid, organisation",
+    "SELECT count(*) FROM (SELECT grid_id, n FROM grid, (SELECT count(*) AS n FROM resident) "
+    "UNION ALL SELECT org_id, n FROM (SELECT count(*) AS n FROM grid), organisation) WHERE n > 0",
+    "SELECT count(*) FROM (SELECT grid_id FROM grid JOIN (VALUES ('0'), ('1')) t(x) ON x = left(grid_id, 0) || '0' "
+    "UNION ALL SELECT org_id FROM organisation)",
+    "SELECT district FROM grid GROUP BY 1 UNION ALL VALUES ('all') ORDER BY 1",
+]
 
 
 @contextmanager
@@ -176,6 +206,37 @@ def test_free_sql_is_in_the_engines_dialect(both, engine):
         assert error in other.secure.run("sql", sql).stderr
     if not BALLISTA:
         assert engine.sessions.credentials == {f"Basic {base64.b64encode(b'hearth:').decode()}"}
+
+
+def test_free_sql_that_crosses_partitions_is_equal(both):
+    answers = {sql: [query(api, sql) for api in both] for sql in ACROSS_PARTITIONS}
+    assert {sql: rows for sql, rows in answers.items() if rows[0] != rows[1] or not rows[0]} == {}
+
+
+def test_plans_that_the_engine_would_split_wrongly_are_right_or_refused(both):
+    own, other = both
+    codes = f"(VALUES ('0'), ('{CODES[0]}'), ('{CODES[2]}'), ('z')) t(x)"
+    within = "o.district BETWEEN t.x AND t.x || '9'"
+    twice = "SELECT count(*) FROM (SELECT x FROM {0} UNION ALL SELECT x + 1 FROM {0}) WHERE x > 0"
+    for sql in [
+        f"SELECT count(*), count(org_id) FROM {codes} LEFT JOIN organisation o ON {within}",
+        f"SELECT count(*), count(x) FROM {codes} FULL JOIN organisation o ON {within}",
+        f"SELECT count(*) FROM {codes} WHERE EXISTS (SELECT 1 FROM organisation o WHERE o.district > t.x)",
+        f"SELECT count(*) FROM {codes} WHERE NOT EXISTS (SELECT 1 FROM organisation o WHERE {within})",
+        "SELECT count(*) FROM household WHERE household_id NOT IN "
+        "(SELECT household_id FROM resident WHERE sex = 'F' AND household_id IS NOT NULL)",
+        twice.format("(VALUES (1)) t(x), organisation"),
+        "SELECT count(*) FROM resident, (SELECT 1) UNION ALL SELECT count(*) FROM household, (SELECT 1) ORDER BY 1",
+        f"SELECT * FROM (/* hearth: duckdb */ {twice.format('organisation, (VALUES (1), (2)) t(x)')})",
+    ]:
+        assert query(other, sql) == query(own, sql), sql
+    both_tables = "(SELECT district FROM organisation UNION ALL SELECT district FROM grid) o"
+    for sql, advice in [
+        (twice.format("organisation, (VALUES (1)) t(x)"), "name the constants first"),
+        (f"SELECT count(*) FROM {codes} LEFT JOIN {both_tables} ON {within}", "join on equal columns"),
+        ("SELECT district FROM grid UNION ALL SELECT 'all'", "write VALUES"),
+    ]:
+        assert advice in other.secure.run("sql", sql).stderr
 
 
 def test_a_reader_meets_no_hidden_row_or_cell(both):
