@@ -14,24 +14,10 @@ use crate::{Dependencies, Sight};
 
 type Row = Vec<Cell>;
 
-/// The tables that a portrait has rows of, in the order of [`Portrait::rows_mut`].
-const ONE_ROW: [&str; 6] =
-    ["resident", "household", "dwelling", "building", "grid", "health_summary"];
-const MANY_ROWS: [&str; 9] = [
-    "tag",
-    "device",
-    "alert",
-    "relation",
-    "subsidy",
-    "assessment",
-    "visit",
-    "service_record",
-    "meal",
-];
-
 /// The columns that a portrait shows as NULL to a reader of this class.
 pub(crate) fn hidden_columns(most: Class) -> Dependencies {
-    let tables = ONE_ROW.into_iter().chain(MANY_ROWS).filter_map(civil::table);
+    let tables = Portrait::default().tables_mut().map(|(name, _)| name);
+    let tables = tables.into_iter().filter_map(civil::table);
     let columns = tables.flat_map(|table| table.columns.iter().map(|it| (table.name, it.name)));
     let mut hidden = Dependencies::default();
     for (table, column) in columns.chain([("feature_current", "value"), ("sensor_event", "value")])
@@ -168,30 +154,25 @@ fn source_of(action: &str) -> (&'static str, &'static str) {
 }
 
 impl Portrait {
-    /// Every row in it, with the name of its table.
-    fn rows_mut(&mut self) -> impl Iterator<Item = (&'static str, &mut Row)> {
-        let one = [
-            Some(&mut self.resident),
-            self.household.as_mut(),
-            self.dwelling.as_mut(),
-            self.building.as_mut(),
-            self.grid.as_mut(),
-            self.health.as_mut(),
-        ];
-        let many = [
-            &mut self.tags,
-            &mut self.devices,
-            &mut self.alerts,
-            &mut self.relations,
-            &mut self.subsidies,
-            &mut self.assessments,
-            &mut self.visits,
-            &mut self.services,
-            &mut self.meals,
-        ];
-        let one = ONE_ROW.into_iter().zip(one).filter_map(|(table, row)| Some((table, row?)));
-        let many = MANY_ROWS.into_iter().zip(many);
-        one.chain(many.flat_map(|(table, rows)| rows.iter_mut().map(move |row| (table, row))))
+    /// Its rows, by the name of their table.
+    fn tables_mut(&mut self) -> [(&'static str, &mut [Row]); 15] {
+        [
+            ("resident", std::slice::from_mut(&mut self.resident)),
+            ("household", self.household.as_mut_slice()),
+            ("dwelling", self.dwelling.as_mut_slice()),
+            ("building", self.building.as_mut_slice()),
+            ("grid", self.grid.as_mut_slice()),
+            ("health_summary", self.health.as_mut_slice()),
+            ("tag", &mut self.tags),
+            ("device", &mut self.devices),
+            ("alert", &mut self.alerts),
+            ("relation", &mut self.relations),
+            ("subsidy", &mut self.subsidies),
+            ("assessment", &mut self.assessments),
+            ("visit", &mut self.visits),
+            ("service_record", &mut self.services),
+            ("meal", &mut self.meals),
+        ]
     }
 
     /// The site's own columns that have values or are hidden.
@@ -206,9 +187,9 @@ impl Portrait {
         }
         self.hidden_above = Some(most);
         let mut known: BTreeSet<String> = self.region.iter().cloned().collect();
-        for (table, row) in self.rows_mut() {
+        for (table, rows) in self.tables_mut() {
             let columns = civil::table(table).map_or(&[][..], |table| table.columns);
-            for (cell, column) in row.iter_mut().zip(columns) {
+            for (cell, column) in rows.iter_mut().flat_map(|row| row.iter_mut().zip(columns)) {
                 if class(table, column.name) > most {
                     *cell = Cell::Null;
                 }
