@@ -96,12 +96,7 @@ function clearDesk(): void {
 /** Clears again as the page goes: until then a late answer may be stored, or a 401 may leave the page before this does. */
 async function leave(ending: Promise<unknown>, to: string): Promise<void> {
   addEventListener("pagehide", clearDesk);
-  try {
-    await ending;
-  } catch (error) {
-    removeEventListener("pagehide", clearDesk);
-    throw error;
-  }
+  await ending;
   clearDesk();
   location.assign(endpoint.origin + to);
   if (!endpoint.origin) location.reload();

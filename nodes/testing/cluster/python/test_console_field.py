@@ -134,7 +134,9 @@ def test_visits_and_assessments_wait_offline_and_arrive_once(office, browser, ne
     browser.click("退出")
     browser.one("[name=password]")
     browser.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": []})
-    assert stored(browser, "hearth.kept.") == "" and "药快吃完了" in stored(browser, "hearth.outbox.")
+    # The old page may still be ending in another process.
+    browser.until(lambda: stored(browser, "hearth.kept.") == "", "nothing is kept")
+    assert "药快吃完了" in stored(browser, "hearth.outbox.")
     browser.until(lambda: browser.script("caches.keys()") == [], "the page is no longer kept")
     sign_in_again(browser, "field.other")
     browser.go("/field/outbox")
