@@ -108,8 +108,10 @@ impl Level {
     pub const RETENTION: Self = Self(15);
     /// A district hands residents over, and answers its city's offers.
     pub const CITY: Self = Self(16);
+    /// A reading belongs to a person or a place, residents can be away, and scores state their coverage.
+    pub const ATTRIBUTION: Self = Self(17);
     /// What this program understands.
-    pub const NEWEST: Self = Self(16);
+    pub const NEWEST: Self = Self(17);
 
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {
