@@ -16,7 +16,7 @@ use prost::Message;
 use schema::civil;
 use schema::sql::{identifier, literal};
 use tonic::{Request, Response, Status, Streaming, metadata::MetadataMap};
-use warehouse::{CATALOG, Live, SCHEMA, Warehouse, export_history, portrait_schema};
+use warehouse::{CATALOG, Live, SCHEMA, Warehouse, export_history_to_peer, portrait_schema};
 
 use super::{
     Operation,
@@ -108,7 +108,7 @@ impl Front {
         let (after, through) =
             (after.parse().map_err(|_| wrong())?, through.parse().map_err(|_| wrong())?);
         note_whole(&self.analyst, &caller, "history", asked, table.name).await?;
-        let answer = export_history(&self.analyst.warehouse, table, after, through).await?;
+        let answer = export_history_to_peer(&self.analyst.warehouse, table, after, through).await?;
         Ok(encoded(Arc::clone(&answer.schema), answer))
     }
 

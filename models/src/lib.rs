@@ -12,6 +12,7 @@
 mod applies;
 mod background;
 mod batch;
+mod coverage;
 mod demands;
 mod digest;
 mod error;
@@ -46,6 +47,7 @@ mod wire;
 pub use applies::{Applies, Span};
 pub use background::Background;
 pub use batch::Batch;
+pub use coverage::{CoverageRule, Grade, UNKNOWN_BAND};
 pub use demands::{FeatureDemand, Priority, UnknownPriority};
 pub use digest::sha256_hex;
 pub use error::Error;

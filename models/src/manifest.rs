@@ -7,7 +7,10 @@ use serde::{Deserialize, Serialize};
 use crate::oversight::check_bands;
 use registry::{Gates, check_name};
 
-use crate::{Applies, Effect, Error, FeatureDemand, Layout, Priority, ScoringPolicy, WatchRules};
+use crate::{
+    Applies, CoverageRule, Effect, Error, FeatureDemand, Layout, Priority, ScoringPolicy,
+    WatchRules,
+};
 
 /// The longest manifest, in bytes.
 pub(crate) const MANIFEST_BYTES_MAX: usize = 256 * 1024;
@@ -72,6 +75,9 @@ pub struct Manifest {
     pub gates: Gates,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub bands: Vec<Band>,
+    /// When too little is measured for a band. Without it every score has its band.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub coverage: Option<CoverageRule>,
     /// By feature: the words a person reads.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub reasons: BTreeMap<String, Reason>,
@@ -223,6 +229,7 @@ impl Manifest {
             scoring: ScoringPolicy::default(),
             gates: Gates::default(),
             bands: Vec::new(),
+            coverage: None,
             reasons: BTreeMap::new(),
             watch: WatchRules::default(),
             demands: BTreeMap::new(),
@@ -237,7 +244,7 @@ impl Manifest {
         self.features.is_empty()
     }
 
-    /// The highest band whose minimum the score reaches.
+    /// The highest band whose minimum the score reaches. What is shown is [`Self::grade`].
     pub fn band(&self, score: f64) -> Option<&str> {
         let reached = self.bands.iter().filter(|band| score >= band.min_score);
         reached.max_by(|a, b| a.min_score.total_cmp(&b.min_score)).map(|band| band.name.as_str())
@@ -275,6 +282,9 @@ impl Manifest {
             minima.push(band.min_score);
         }
         check_bands(self.effect, self.bands.iter().map(|band| band.name.as_str()))?;
+        if let Some(rule) = &self.coverage {
+            rule.check(self).map_err(|said| refuse(&said))?;
+        }
         self.watch.check()?;
         if let Some(alert) = &self.alert {
             check_name("alert.kind", &alert.kind)?;

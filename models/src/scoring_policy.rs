@@ -10,7 +10,7 @@ pub struct ScoringPolicy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub min_interval_s: Option<u32>,
     /// A score that differs from the stored one by less is not stored, unless it crosses a band or the alert
-    /// threshold.
+    /// threshold, or its reasons have changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub min_change: Option<f64>,
 }

@@ -391,23 +391,23 @@ UNION ALL SELECT NULL, ts, 'case', case_id, stage FROM hearth.civil.case_event
 UNION ALL SELECT resident_key, died::TIMESTAMP, 'death', case_id, disposal_form FROM hearth.civil.death_case;
 
 CREATE OR REPLACE VIEW hearth.civil.v_indicators AS
-SELECT resident_key, model AS name, p AS "value", band, model, ver AS version FROM (
+SELECT resident_key, model AS name, p AS "value", band, model, ver AS version, coverage FROM (
     SELECT * FROM hearth.civil.risk_score
     QUALIFY row_number() OVER (PARTITION BY resident_key, model ORDER BY log_index DESC) = 1)
 UNION ALL
-SELECT r.resident_key, 'hardship', h.idx, h.verified_state, NULL, NULL
+SELECT r.resident_key, 'hardship', h.idx, h.verified_state, NULL, NULL, NULL
 FROM hearth.civil.resident r JOIN hearth.civil.hardship h USING (household_id)
 QUALIFY row_number() OVER (PARTITION BY r.resident_key ORDER BY h.ym DESC) = 1
 UNION ALL
-SELECT resident_key, 'service_minutes_90d', sum(minutes)::DOUBLE, NULL, NULL, NULL
+SELECT resident_key, 'service_minutes_90d', sum(minutes)::DOUBLE, NULL, NULL, NULL, NULL
 FROM hearth.civil.service_record WHERE ts >= hearth.civil.utc_time(hearth.civil.local_day() - 90)
 GROUP BY resident_key
 UNION ALL
 SELECT resident_key, 'days_since_visit',
-       date_diff('day', hearth.civil.local_time(max(done_ts)), hearth.civil.local_day()::TIMESTAMP)::DOUBLE, NULL, NULL, NULL
+       date_diff('day', hearth.civil.local_time(max(done_ts)), hearth.civil.local_day()::TIMESTAMP)::DOUBLE, NULL, NULL, NULL, NULL
 FROM hearth.civil.v_visit WHERE met GROUP BY resident_key
 UNION ALL
-SELECT resident_key, 'ability_level', level1_5::DOUBLE, scale, NULL, NULL FROM (
+SELECT resident_key, 'ability_level', level1_5::DOUBLE, scale, NULL, NULL, NULL FROM (
     SELECT * FROM hearth.civil.assessment WHERE level1_5 IS NOT NULL
     QUALIFY row_number() OVER (PARTITION BY resident_key ORDER BY "date" DESC) = 1)
 WHERE valid_to IS NULL OR valid_to >= hearth.civil.local_day();
@@ -440,7 +440,8 @@ SELECT resident_key, model, ver, ts, p, band, reason.feature AS feature,
        CASE WHEN NOT starts_with(reason.feature, 'not measured: ')
             THEN reason."value"::FLOAT::VARCHAR::DOUBLE END AS "value",
        reason.contrib AS contrib, log_index,
-       CASE WHEN starts_with(reason.feature, 'not measured: ') THEN 'not measured' ELSE 'measured' END AS status
+       CASE WHEN starts_with(reason.feature, 'not measured: ') THEN 'not measured' ELSE 'measured' END AS status,
+       coverage
 FROM hearth.civil.risk_score, unnest(reasons) AS u(reason);
 
 -- One row a case, with how long each step took. Duplicates are other cases' rows; of what an outage or a

@@ -41,6 +41,8 @@ pub struct Prediction {
     pub error: String,
     /// Whether everybody whom the entity concerns has died or moved away; `None` without an entity.
     pub departed: Option<bool>,
+    /// The share of the view's features that were measured or given.
+    pub coverage: Option<f64>,
 }
 
 impl Prediction {
@@ -50,7 +52,7 @@ impl Prediction {
             let cells = rows.iter().map(|row| Some(of(row)).filter(|text| !text.is_empty()));
             Arc::new(cells.collect::<StringArray>())
         };
-        let columns: [(&str, ArrayRef); 7] = [
+        let columns: [(&str, ArrayRef); 8] = [
             ("score", Arc::new(rows.iter().map(|row| row.score).collect::<Float64Array>())),
             ("band", texts(|row| &row.band)),
             ("version", texts(|row| &row.version)),
@@ -58,6 +60,7 @@ impl Prediction {
             ("defaulted", texts(|row| &row.defaulted)),
             ("error", texts(|row| &row.error)),
             ("departed", Arc::new(rows.iter().map(|row| row.departed).collect::<BooleanArray>())),
+            ("coverage", Arc::new(rows.iter().map(|row| row.coverage).collect::<Float64Array>())),
         ];
         let named = columns.map(|(name, column)| {
             (Arc::new(Field::new(name, column.data_type().clone(), true)), column)

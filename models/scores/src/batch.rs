@@ -34,6 +34,25 @@ pub struct EntityScore {
     pub scored_us: i64,
     /// Set if the score opens a case.
     pub finding: Option<Finding>,
+    /// The log has it beside the batch, from level 17 on.
+    #[serde(skip)]
+    pub basis: Basis,
+}
+
+/// What a score rests on. A score from before level 17 has the default.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Basis {
+    pub measured: u16,
+    pub features: u16,
+    /// When this changes, the stored reasons are out of date.
+    pub digest: u32,
+}
+
+impl Basis {
+    /// The share of the features that were measured.
+    pub fn coverage(self) -> Option<f64> {
+        (self.features > 0).then(|| f64::from(self.measured) / f64::from(self.features))
+    }
 }
 
 /// What a case says of the score that opened it.
@@ -46,6 +65,13 @@ pub struct Finding {
 }
 
 impl ScoreBatch {
+    /// Gives each score its basis, in order.
+    pub fn set_bases(&mut self, bases: &[Basis]) {
+        for (score, basis) in self.scores.iter_mut().zip(bases) {
+            score.basis = *basis;
+        }
+    }
+
     /// The position of a name in `names`, where it is added if it is new.
     pub fn name_id(&mut self, name: &str) -> u32 {
         let known = self.names.iter().position(|each| each == name);
@@ -101,6 +127,7 @@ impl ScoreBatch {
             read_index: record.read_index,
             scored_us: record.scored_us,
             finding: batch.alert.is_some().then(Finding::default),
+            basis: Basis::default(),
         };
         batch.scores.push(score);
         batch
@@ -113,11 +140,11 @@ impl ScoreBatch {
         (log_index, seq): (u64, u32),
         changes: &mut schema::Changes,
     ) {
-        let row = self.record(score).into_row(log_index);
+        let row = self.record(score).into_row(log_index, score.basis.coverage());
         if self.entity_kind == EntityKind::Resident {
             changes.append("risk_score", &row);
         }
-        let [entity, model, version, ts, value, band, reasons, .., log_index] = row;
+        let [entity, model, version, ts, value, band, reasons, .., log_index, coverage] = row;
         let kind = Cell::text(self.entity_kind.as_str());
         let region = if score.region.is_empty() { Cell::Null } else { Cell::text(&score.region) };
         let (seq, read_index) = (Cell::Int(seq.into()), Cell::Int(score.read_index as i64));
@@ -125,7 +152,7 @@ impl ScoreBatch {
             "score",
             [
                 log_index, seq, model, version, entity, kind, region, ts, value, band, reasons,
-                read_index,
+                read_index, coverage,
             ],
         );
     }

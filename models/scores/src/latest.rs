@@ -1,7 +1,7 @@
 //! The latest score of every entity by every model, from level 8 on. Reasons are in the table `score` only.
 
 use crate::newest_scores::{NewestScore, Said};
-use crate::{EntityScore, ScoreBatch};
+use crate::{Basis, EntityScore, ScoreBatch};
 use schema::{At, Changes, EntityKind, Keyed};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -27,6 +27,9 @@ struct Stored {
     label: u32,
     read_index: u64,
     scored_us: i64,
+    /// It has a snapshot section of its own.
+    #[serde(skip)]
+    basis: Basis,
 }
 
 impl ModelScores {
@@ -35,7 +38,13 @@ impl ModelScores {
         let (kind, label) = self.labels.get(stored.label as usize)?;
         Some((
             *kind,
-            NewestScore::new(label, stored.score.into(), stored.read_index, stored.scored_us),
+            NewestScore::new(
+                label,
+                stored.score.into(),
+                stored.read_index,
+                stored.scored_us,
+                stored.basis,
+            ),
         ))
     }
 
@@ -75,7 +84,13 @@ impl LatestScores {
         let label = model.label(EntityKind::Resident, [old.model(), old.version(), "", old.band()]);
         if let Some(stored) = model.entry(resident) {
             let (read_index, scored_us) = (old.read_index(), old.scored_us());
-            *stored = Stored { score: old.score() as f32, label, read_index, scored_us };
+            *stored = Stored {
+                score: old.score() as f32,
+                label,
+                read_index,
+                scored_us,
+                basis: old.basis(),
+            };
         }
     }
 
@@ -102,8 +117,8 @@ impl LatestScores {
             let names = [&batch.model, &batch.version, &batch.model_sha256, batch.name(last.band)];
             let label = model.label(batch.entity_kind, names);
             let Some(stored) = model.entry(&last.entity) else { continue };
-            let EntityScore { score, read_index, scored_us, .. } = *last;
-            let new = Stored { score, label, read_index, scored_us };
+            let EntityScore { score, read_index, scored_us, basis, .. } = *last;
+            let new = Stored { score, label, read_index, scored_us, basis };
             if new == *stored {
                 continue;
             }
@@ -118,6 +133,23 @@ impl LatestScores {
             }
         }
         alerts
+    }
+
+    /// For each model, the bases of its scores in the order in which these are serialized.
+    pub fn bases(&self) -> Vec<Vec<Basis>> {
+        let of = |model: &ModelScores| model.scores.iter().map(|(_, it)| it.basis).collect();
+        self.models.values().map(of).collect()
+    }
+
+    /// The inverse of [`Self::bases`].
+    pub fn restore_bases(&mut self, bases: Vec<Vec<Basis>>) {
+        for (model, bases) in self.models.values_mut().zip(bases) {
+            for (id, basis) in bases.into_iter().enumerate() {
+                if let Some(stored) = model.scores.get_mut(id) {
+                    stored.basis = basis;
+                }
+            }
+        }
     }
 
     /// Drops the scores of an entity.

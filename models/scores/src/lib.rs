@@ -24,7 +24,7 @@ mod turns;
 pub mod views;
 pub mod watched;
 
-pub use batch::{EntityScore, Finding, ScoreBatch};
+pub use batch::{Basis, EntityScore, Finding, ScoreBatch};
 pub use latest::LatestScores;
 pub use models::{ModelAction, ModelPush, ModelRecord, ModelReport, ModelStep};
 pub use newest_scores::NewestScore;

@@ -3,7 +3,7 @@
 //!
 //! This is the layout below level 8, which the released programs store and hash. `latest.rs` replaces it.
 
-use crate::ScoreRecord;
+use crate::{Basis, ScoreRecord};
 use imbl::{OrdSet, Vector};
 use schema::hex;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
@@ -46,11 +46,22 @@ struct Kept {
 pub struct NewestScore<'a> {
     kept: Kept,
     said: &'a Said,
+    basis: Basis,
 }
 
 impl<'a> NewestScore<'a> {
-    pub(crate) fn new(said: &'a Said, score: f64, read_index: u64, scored_us: i64) -> Self {
-        Self { kept: Kept { score, feature_hash: [0; 32], read_index, scored_us, said: 0 }, said }
+    pub(crate) fn new(
+        said: &'a Said,
+        score: f64,
+        read_index: u64,
+        scored_us: i64,
+        basis: Basis,
+    ) -> Self {
+        Self {
+            kept: Kept { score, feature_hash: [0; 32], read_index, scored_us, said: 0 },
+            said,
+            basis,
+        }
     }
 
     pub fn model(&self) -> &'a str {
@@ -63,6 +74,10 @@ impl<'a> NewestScore<'a> {
 
     pub fn band(&self) -> &'a str {
         &self.said.band
+    }
+
+    pub fn basis(&self) -> Basis {
+        self.basis
     }
 
     pub fn score(&self) -> f64 {
@@ -200,7 +215,11 @@ impl NewestScores {
     pub(super) fn of(&self, resident: &str) -> impl Iterator<Item = NewestScore<'_>> {
         let kept = self.all.get(resident.as_bytes()).into_iter().flat_map(Scored::kept);
         kept.filter_map(|kept| {
-            Some(NewestScore { said: &self.said.get(kept.said as usize)?.said, kept })
+            Some(NewestScore {
+                said: &self.said.get(kept.said as usize)?.said,
+                kept,
+                basis: Basis::default(),
+            })
         })
     }
 

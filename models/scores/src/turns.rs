@@ -145,7 +145,7 @@ impl Scores {
             if old.is_some_and(|old| old.is_of(&score.feature_hash, &score.model_sha256)) {
                 continue;
             }
-            changes.append("risk_score", score.clone().into_row(at.index));
+            changes.append("risk_score", score.clone().into_row(at.index, None));
             self.latest.put(&score);
             if score.alert.is_some() && !self.is_of_replay(&score.resident_key, store) {
                 alarming.push(score);
@@ -167,7 +167,7 @@ impl Scores {
 
 impl ScoreRecord {
     /// A row of `risk_score`.
-    pub(crate) fn into_row(self, log_index: u64) -> [Cell; 11] {
+    pub(crate) fn into_row(self, log_index: u64, coverage: Option<f64>) -> [Cell; 12] {
         [
             Cell::Text(self.resident_key),
             Cell::Text(self.model),
@@ -180,6 +180,7 @@ impl ScoreRecord {
             Cell::Text(self.feature_hash),
             Cell::Text(self.model_sha256),
             Cell::Int(log_index as i64),
+            coverage.map_or(Cell::Null, Cell::Real),
         ]
     }
 }

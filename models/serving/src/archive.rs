@@ -36,6 +36,7 @@ impl Archive {
 pub struct Replayed {
     pub score: f64,
     pub band: String,
+    pub coverage: Option<f64>,
     pub base: f64,
     pub contributions: Vec<f64>,
 }
@@ -87,6 +88,6 @@ pub fn replay(loaded: &Loaded, record: &DecisionRecord) -> Result<Replayed, Serv
         let explained = loaded.explain(row)?;
         (base, contributions) = (explained.base, explained.contributions);
     }
-    let band = loaded.manifest().band(score).unwrap_or_default().to_owned();
-    Ok(Replayed { score, band, base, contributions })
+    let models::Grade { band, coverage } = loaded.grade_recorded(score, record);
+    Ok(Replayed { score, band: band.to_owned(), coverage, base, contributions })
 }

@@ -16,6 +16,7 @@ pub mod admission;
 mod archive;
 mod blame;
 pub mod config;
+mod coverage;
 mod error;
 mod exposition;
 mod follow;

@@ -118,6 +118,7 @@ impl Loaded {
             .bands
             .iter()
             .map(|band| format!("{}>={}", band.name, band.min_score))
+            .chain(self.manifest().coverage.iter().map(ToString::to_string))
             .collect();
         format!("{} {} bands {}", self.name(), self.version(), bands.join(" "))
     }

@@ -170,9 +170,11 @@ impl Models {
             score.ok_or_else(|| ServingError::Failed("the model gave no score".to_owned()))?;
         let (values, statuses) = (&row.vector.values, &row.vector.statuses);
         loaded.watch().observe(values, statuses, score, row.groups);
+        let grade = loaded.grade(score, values, statuses);
         let mut scored = Scored {
             score,
-            band: loaded.manifest().band(score).unwrap_or_default().to_owned(),
+            band: grade.band.to_owned(),
+            coverage: grade.coverage,
             base: 0.0,
             link: "",
             contributions: Vec::new(),

@@ -32,8 +32,7 @@ pub(crate) fn ranked(
     effects: &[f64],
 ) -> Vec<(String, f64, f64)> {
     let (names, values) = (&model.manifest().features, row.values());
-    let is_measured =
-        |at: &usize| model.rules().told(*at, statuses[*at].as_str()) != Status::Default.as_str();
+    let is_measured = |at: &usize| model.is_measured(*at, values[*at], statuses[*at].as_str());
     let (mut known, unknown): (Vec<_>, Vec<_>) =
         (0..effects.len().min(statuses.len())).partition(is_measured);
     known.sort_by(|a, b| effects[*b].abs().total_cmp(&effects[*a].abs()));

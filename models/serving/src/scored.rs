@@ -59,6 +59,7 @@ pub struct Scored {
     pub row: Row,
     pub score: f64,
     pub band: String,
+    pub coverage: Option<f64>,
     pub base: f64,
     /// The space in which `base` and contributions add up to the score; empty without contributions.
     pub link: &'static str,

@@ -8,6 +8,7 @@
     reason = "a test may stop at once"
 )]
 
+mod coverage;
 mod exports;
 mod linfa;
 mod onnx;

@@ -160,6 +160,7 @@ impl Replica {
             Command::IngestEvents { .. }
             | Command::RecordScores { .. }
             | Command::StoreScores(_)
+            | Command::StoreScoresWithBases(..)
             | Command::Tick
             | Command::IngestSamples { .. }
             | Command::CheckState { .. }

@@ -220,6 +220,11 @@ impl State {
                 self.store_scores(at, &batch);
                 Reply::Done
             }
+            Command::StoreScoresWithBases(mut batch, bases) => {
+                batch.set_bases(&bases);
+                self.store_scores(at, &batch);
+                Reply::Done
+            }
             Command::PushModel(push) => self.scoring.push_model(at, *push, changes).into(),
             Command::ReportModel(report) => self.scoring.report_model(at, *report, changes).into(),
             Command::StepModel(step) => self.scoring.step_model(at, &step, changes).into(),

@@ -249,6 +249,8 @@ pub enum Command {
         step: Box<crate::city::CityStep>,
         by: Box<Seen>,
     },
+    /// [`Self::StoreScores`] with the basis of each score.
+    StoreScoresWithBases(Box<scores::ScoreBatch>, Vec<scores::Basis>),
 }
 
 /// What a command answers.

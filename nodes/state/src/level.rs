@@ -23,7 +23,7 @@ pub struct Level(pub u32);
 /// How many commands of their list may be written from a level on. One that stands behind all of these is
 /// written by nobody. The agreement itself may stand in the log of any level: it is proposed once all nodes
 /// know it.
-const COMMANDS: [(Level, u32); 15] = [
+const COMMANDS: [(Level, u32); 16] = [
     (Level(0), 35),
     (Level::FEED_READINGS, 36),
     (Level::SUBSIDIES, 43),
@@ -39,6 +39,7 @@ const COMMANDS: [(Level, u32); 15] = [
     (Level::DESK, 66),
     (Level::RETENTION, 67),
     (Level::CITY, 68),
+    (Level::ATTRIBUTION, 69),
 ];
 
 /// The positions of the commands whose content decides their level.

@@ -18,6 +18,13 @@ pub(crate) fn withhold(state: &State, command: &mut Command) -> Result<(), Refus
             batch.scores.retain(|score| !state.is_withheld(kind, &score.entity));
             return Ok(());
         }
+        Command::StoreScoresWithBases(batch, bases) => {
+            let kind = batch.entity_kind;
+            let pairs = std::mem::take(&mut batch.scores).into_iter().zip(std::mem::take(bases));
+            (batch.scores, *bases) =
+                pairs.filter(|(score, _)| !state.is_withheld(kind, &score.entity)).unzip();
+            return Ok(());
+        }
         Command::RecordServed(scores) => {
             scores.retain(|score| !is_erased(&score.entity));
             return Ok(());

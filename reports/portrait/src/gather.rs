@@ -203,6 +203,7 @@ fn of_score(state: &State, score: &NewestScore<'_>) -> Indicator {
         name: score.model().to_owned(),
         value: Some(score.score()),
         band: Some(score.band().to_owned()),
+        coverage: score.basis().coverage(),
         model: Some(score.model().to_owned()),
         version: Some(score.version().to_owned()),
         event_time_us: Some(score.scored_us()),

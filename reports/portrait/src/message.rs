@@ -258,6 +258,7 @@ fn risks(indicators: &[Indicator]) -> Vec<PersonRisk> {
             scored_us: each.event_time_us.unwrap_or_default(),
             reasons: each.reasons.iter().map(reason).collect(),
             not_measured: Vec::new(),
+            coverage: each.coverage,
         });
     }
     risks

@@ -71,7 +71,7 @@ tables! {
     Reference organisation [1] { org_id Text, kind Text, name Text, street Text, founded Date, grade Text, capacity Int, status Text, src_dept Text, as_of Time }
     Reference org_month [2] { org_id Text, ym Text, events Int, people Int, reports Int, annual_check Text, funds_fen Int, vol_hours Real, activity_idx Real, rank Int, dormant_p Real, src_dept Text, as_of Time }
     Reference tag [3] { resident_key Text, tag_code Text, ver Int, source Text, value Text, score Real, from Date, to Date, reason Text, src_dept Text, as_of Time }
-    History risk_score [4] { resident_key Text, model Text, ver Text, ts Time, p Real, band Text, reasons Reasons, calib_id Text, feature_hash Text, model_sha256 Text, log_index Int }
+    History risk_score [4] { resident_key Text, model Text, ver Text, ts Time, p Real, band Text, reasons Reasons, calib_id Text, feature_hash Text, model_sha256 Text, log_index Int, coverage Real }
     Reference hardship [2] { household_id Text, ym Text, idx Real, dept_flags Int, overlap_n Int, reasons Texts, verified_state Text, src_dept Text, as_of Time }
     Reference death_case [1] { case_id Text, resident_key Text, died Date, cremated Date, disposal_form Text, cemetery_id Text, steps Int, satisfaction Int, src_dept Text, as_of Time }
     Reference cemetery [1] { cem_id Text, lon Real, lat Real, graves_total Int, graves_left Int, niches_left Int, sold_12m Int, area_m2 Real, src_dept Text, as_of Time }
@@ -114,7 +114,7 @@ tables! {
     History sample_packet [1] { seq Int, source Text, event_id Text, device_id Text, dwelling_id Text, ts Time, interval_us Int, samples Int, x Ints, y Ints, z Ints, recv_ts Time, log_index Int }
     Current event_kind [1] { kind Text, unit Text, min Real, max Real, actor Text }
     History served_score [4] { model Text, version Text, entity Text, ts Time, score Real, log_index Int }
-    History score [2] { log_index Int, seq Int, model Text, version Text, entity Text, entity_kind Text, region Text, ts Time, score Real, band Text, reasons Reasons, read_index Int }
+    History score [2] { log_index Int, seq Int, model Text, version Text, entity Text, entity_kind Text, region Text, ts Time, score Real, band Text, reasons Reasons, read_index Int, coverage Real }
     Current restriction [1] { resident_key Text, actor Text, reason Text, ts Time, log_index Int }
     Current erasure [1] { resident_key Text, actor Text, reason Text, ts Time, log_index Int }
     History erased_entry [1] { seq Int, erasure_index Int, content_sha256 Text, recorded_ts Time, previous_hash Text, hash Text, log_index Int }

@@ -42,6 +42,7 @@ static INDICATOR: LazyLock<Fields> = LazyLock::new(|| {
         text("status"),
         Field::new("log_index", DataType::Int64, true),
         Field::new("reasons", list_of(DataType::Struct(REASON.clone())), true),
+        Field::new("coverage", DataType::Float64, true),
     ])
 });
 
@@ -231,6 +232,7 @@ fn indicator(indicator: &Indicator) -> Value<'_> {
         (&indicator.status).into(),
         indicator.log_index.map(|index| index as i64).into(),
         Value::many(indicator.reasons.iter().map(reason)),
+        indicator.coverage.into(),
     ])
 }
 

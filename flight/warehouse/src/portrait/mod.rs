@@ -98,6 +98,8 @@ pub struct Indicator {
     pub name: String,
     pub value: Option<f64>,
     pub band: Option<String>,
+    /// The share of a score's inputs that were measured.
+    pub coverage: Option<f64>,
     pub model: Option<String>,
     pub version: Option<String>,
     /// When the newest thing in it happened; a score's is when it was made.
@@ -198,7 +200,7 @@ impl Portrait {
         }
         if class("feature_current", "value") > most {
             for each in &mut self.indicators {
-                (each.value, each.band) = (None, None);
+                (each.value, each.band, each.coverage) = (None, None, None);
                 each.reasons.clear();
             }
         }

@@ -11,7 +11,7 @@ use features::{FeatureDef, FeatureRows, FeatureView, Source};
 use metrics::Origin;
 use parking_lot::Mutex;
 use schema::EntityKind;
-use scores::{EntityScore, Finding};
+use scores::{Basis, EntityScore, Finding};
 use state::State;
 use std::ops::Range;
 use std::sync::Arc;
@@ -78,6 +78,7 @@ struct Entity {
     /// Its rows: one, or one for each new window of a sequence.
     rows: Range<usize>,
     previous: Option<f64>,
+    basis: Option<Basis>,
     /// Set if it counts for the drift figures.
     groups: Option<Codes>,
 }
@@ -207,7 +208,8 @@ impl Evaluation {
             schedule.wake_at(&mut due, at_us);
         }
         if !rows.is_empty() {
-            self.entities.push(Entity { due, rows, previous, groups });
+            let basis = outbox.basis(state, model, &due.key);
+            self.entities.push(Entity { due, rows, previous, basis, groups });
         } else if previous.is_some()
             && let Some(tracked) = schedule.track(&mut due)
         {
@@ -252,7 +254,7 @@ impl Evaluation {
             serving.models.shade(&beside, keys);
         }
         let mut changed = Vec::new();
-        for Entity { mut due, rows, mut previous, groups } in entities {
+        for Entity { mut due, rows, mut previous, mut basis, groups } in entities {
             let (causes, is_muted) = (due.causes, due.tracked.is_muted);
             for at in rows.filter(|at| scores[*at].is_finite()) {
                 let (row, to) = (batch.row(at), f64::from(scores[at]));
@@ -262,7 +264,8 @@ impl Evaluation {
                 }
                 let change = Transition { kind, causes, from: previous, to, is_muted };
                 let fires = fires_alert(manifest, change, row.values(), schedule, &mut due);
-                if !fires && !change.is_worth_storing(manifest) {
+                let new_basis = basis.map(|_| model.basis(row.values(), statuses));
+                if !fires && new_basis == basis && !change.is_worth_storing(manifest) {
                     continue;
                 }
                 let crosses = fires || change.crosses_alert(manifest);
@@ -272,7 +275,7 @@ impl Evaluation {
                 }
                 let (key, origin) = (due.key.clone(), due.origin);
                 changed.push(Changed { key, row: at, change, fires_alert: fires, origin });
-                previous = Some(to);
+                (previous, basis) = (Some(to), new_basis);
                 if self.is_limited(causes)
                     && let Some(tracked) = schedule.track(&mut due)
                 {
@@ -311,12 +314,14 @@ impl Evaluation {
                 read_index: self.rows.log_index,
                 scored_us: self.now_us,
                 finding: finding.flatten(),
+                basis: model.basis(read.0.values(), read.1),
                 ..EntityScore::default()
             };
             let within =
                 if change.causes.any(Causes::EVENT) { GATHER_EVENTS } else { GATHER_OTHERS };
             is_urgent |= score.finding.is_some() || change.causes.any(Causes::EVENT | Causes::ROW);
-            outbox.push(model, score, &reasons, within, origin);
+            let band = model.grade(change.to, read.0.values(), read.1).band;
+            outbox.push(model, score, (band, &reasons), within, origin);
         }
         is_urgent
     }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use metrics::Origin;
 use replica::{InputFeed, Replica};
 use schema::{EntityKind, Severity};
-use scores::{EntityScore, ScoreAlert, ScoreBatch};
+use scores::{Basis, EntityScore, ScoreAlert, ScoreBatch};
 use state::{Command, Level, State};
 use std::collections::hash_map::{Entry, HashMap};
 use std::sync::{Arc, mpsc};
@@ -26,8 +26,8 @@ pub(super) struct Outbox {
     open: Vec<Unsent>,
     closed: Vec<Unsent>,
     send_by: Option<Instant>,
-    /// The newest uncommitted score of each entity, with its version and the index that it read.
-    uncommitted: HashMap<String, (Arc<Loaded>, f32, u64)>,
+    /// The newest uncommitted score of each entity, with its version, the index that it read and its basis.
+    uncommitted: HashMap<String, (Arc<Loaded>, f32, u64, Basis)>,
     in_flight: usize,
     receipts: (mpsc::Sender<Receipt>, mpsc::Receiver<Receipt>),
 }
@@ -63,7 +63,7 @@ impl Outbox {
 
     /// The entity's newest score, committed or not, if this version made it.
     pub(super) fn previous(&self, state: &State, model: &Arc<Loaded>, entity: &str) -> Option<f64> {
-        if let Some((by, score, _)) = self.uncommitted.get(entity) {
+        if let Some((by, score, ..)) = self.uncommitted.get(entity) {
             return Arc::ptr_eq(by, model).then_some(f64::from(*score));
         }
         let stored = state.scoring().scores.latest(entity, model.name())?;
@@ -72,12 +72,19 @@ impl Outbox {
         (is_same && stored.is_by(model.sha256_hex())).then(|| stored.score())
     }
 
-    /// Adds a score with its reasons. It is sent after `within` at the latest.
+    /// The basis of the entity's newest score; `None` without a score, and while the cluster stores no bases.
+    pub(super) fn basis(&self, state: &State, model: &Loaded, entity: &str) -> Option<Basis> {
+        let stored = || Some(state.scoring().scores.latest(entity, model.name())?.basis());
+        let basis = self.uncommitted.get(entity).map(|it| it.3).or_else(stored);
+        basis.filter(|_| self.level >= Level::ATTRIBUTION)
+    }
+
+    /// Adds a score with its band and reasons. It is sent after `within` at the latest.
     pub(super) fn push(
         &mut self,
         model: &Arc<Loaded>,
         mut score: EntityScore,
-        reasons: &[(String, f64, f64)],
+        (band, reasons): (&str, &[(String, f64, f64)]),
         within: Duration,
         origin: Option<Origin>,
     ) {
@@ -88,13 +95,15 @@ impl Outbox {
         });
         let (batch, origins) = &mut self.open[at];
         origins.push(origin);
-        score.band = batch.name_id(model.manifest().band(score.score.into()).unwrap_or_default());
+        score.band = batch.name_id(band);
         score.reasons = reasons
             .iter()
             .map(|(name, value, part)| (batch.name_id(name), *value, *part))
             .collect();
-        self.uncommitted
-            .insert(score.entity.clone(), (Arc::clone(model), score.score, score.read_index));
+        self.uncommitted.insert(
+            score.entity.clone(),
+            (Arc::clone(model), score.score, score.read_index, score.basis),
+        );
         batch.scores.push(score);
         self.send_by = self.send_by.into_iter().chain([Instant::now() + within]).min();
     }
@@ -192,6 +201,10 @@ fn empty_batch(model: &Loaded, entity_kind: EntityKind) -> ScoreBatch {
 
 /// The command for a batch that all nodes of this level can read.
 fn command(batch: ScoreBatch, level: Level) -> Command {
+    if level >= Level::ATTRIBUTION {
+        let bases = batch.scores.iter().map(|score| score.basis).collect();
+        return Command::StoreScoresWithBases(Box::new(batch), bases);
+    }
     if level >= Level::STREAM_SCORING {
         return Command::StoreScores(Box::new(batch));
     }

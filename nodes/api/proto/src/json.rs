@@ -27,7 +27,7 @@ pub fn score_update(score: &crate::hearth::ScoreUpdate) -> Value {
         "entity_kind": score.entity_kind, "region": score.region, "score": score.score,
         "band": score.band, "scored_us": score.scored_us, "read_index": score.read_index,
         "log_index": score.log_index, "seq": score.seq, "hidden": score.hidden,
-        "reasons": score.reasons.iter().map(score_reason).collect::<Vec<_>>(),
+        "reasons": score.reasons.iter().map(score_reason).collect::<Vec<_>>(), "coverage": score.coverage,
     })
 }
 
@@ -147,7 +147,7 @@ pub fn score(score: &ScoreResponse) -> Value {
         "base": score.base, "link": score.link, "log_index": score.log_index,
         "known_at_us": score.known_at_us, "readings": readings(&score.readings),
         "oldest_feature_us": score.oldest_feature_us, "missing_features": score.missing_features,
-        "stale_features": score.stale_features, "departed": score.departed,
+        "stale_features": score.stale_features, "departed": score.departed, "coverage": score.coverage,
         "decision_id": score.decision_id, "hidden": score.hidden,
     })
 }

@@ -26,8 +26,8 @@ pub(crate) fn portrait(portrait: &Portrait, most: Class) -> Value {
         "indicators": portrait.indicators.iter().map(|each| json!({
             "name": each.name, "value": each.value, "band": each.band, "model": each.model, "version": each.version,
             "event_time": each.event_time_us.map(schema::utc::text),
-            "known_at": each.known_us.map(schema::utc::text), "status": each.status,
-            "log_index": each.log_index, "hidden": hidden("feature_current", &["value", "band", "reasons"]),
+            "known_at": each.known_us.map(schema::utc::text), "status": each.status, "coverage": each.coverage,
+            "log_index": each.log_index, "hidden": hidden("feature_current", &["value", "band", "reasons", "coverage"]),
             "reasons": each.reasons.iter().map(|reason| json!({
                 "feature": reason.feature, "value": reason.value, "contribution": reason.contribution,
                 "zh": reason.zh, "en": reason.en, "complete": reason.is_complete,

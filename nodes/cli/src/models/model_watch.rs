@@ -64,8 +64,10 @@ pub(crate) fn line(score: &ScoreUpdate) -> String {
     let reason = score.reasons.first().filter(|it| !it.en.is_empty());
     let reason = reason.map(|it| format!(", mainly {}", it.en.replace(char::is_control, " ")));
     let (entity, reason) = (entity.escape_debug(), reason.unwrap_or_default());
+    let coverage =
+        score.coverage.map(|share| format!("; {:.0}% measured", share * 100.0)).unwrap_or_default();
     format!(
-        "{model} {version} of {entity}: {:.4} {band}{reason}; log index {log_index}",
+        "{model} {version} of {entity}: {:.4} {band}{reason}{coverage}; log index {log_index}",
         score.score
     )
 }

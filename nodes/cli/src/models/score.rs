@@ -10,7 +10,7 @@ use serde_json::json;
 use serving::UNMEASURED;
 use std::path::PathBuf;
 
-const HEADINGS: [&str; 12] = [
+const HEADINGS: [&str; 13] = [
     "entity",
     "model",
     "version",
@@ -23,6 +23,7 @@ const HEADINGS: [&str; 12] = [
     "model_sha256",
     "decision_id",
     "note",
+    "coverage",
 ];
 
 #[derive(Debug, Args)]
@@ -113,6 +114,7 @@ pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
         json!(schema::hex::encode(&answer.model_sha256)),
         json!(answer.decision_id),
         json!(if answer.departed { "deceased or moved away" } else { "" }),
+        json!(answer.coverage),
     ];
     print_rows(args.remote.format, &HEADINGS, &[row]);
     if (args.explain || args.readings) && !answer.hidden.is_empty() {

@@ -169,8 +169,9 @@ impl Scorer<'_> {
                        defaulted,
                        error,
                        departed,
+                       coverage,
                    }| {
-            Prediction { score, band, version, overridden, defaulted, error, departed }
+            Prediction { score, band, version, overridden, defaulted, error, departed, coverage }
         };
         Ok(predictions.into_iter().map(own).collect())
     }

@@ -268,7 +268,12 @@ fn print(claims: &[SubsidyClaim], format: Format) {
         "ground",
         "waits_for",
         "proposal",
+        "need_band",
+        "need_coverage",
+        "approval_band",
+        "approval_coverage",
     ];
+    let share = |it: Option<f64>| it.map(|it| format!("{it:.2}")).unwrap_or_default();
     let row = |claim: &SubsidyClaim| -> Vec<Value> {
         vec![
             json!(claim.claim_id),
@@ -294,15 +299,15 @@ fn print(claims: &[SubsidyClaim], format: Format) {
                 "score",
                 if claim.score.is_nan() { String::new() } else { format!("{:.2}", claim.score) },
             ),
-            shown(
-                &claim.hidden,
-                "approval",
-                claim.approval.map(|it| format!("{it:.2}")).unwrap_or_default(),
-            ),
+            shown(&claim.hidden, "approval", share(claim.approval)),
             shown(&claim.hidden, "checks", claim.checks.join("; ")),
             shown(&claim.hidden, "ground", claim.ground.as_str()),
             json!(claim.waits_for),
             shown(&claim.hidden, "proposal", claim.proposal.as_str()),
+            shown(&claim.hidden, "score_band", claim.score_band.as_str()),
+            shown(&claim.hidden, "score_coverage", share(claim.score_coverage)),
+            shown(&claim.hidden, "approval_band", claim.approval_band.as_str()),
+            shown(&claim.hidden, "approval_coverage", share(claim.approval_coverage)),
         ]
     };
     print_rows(format, &headings, &claims.iter().map(row).collect::<Vec<_>>());

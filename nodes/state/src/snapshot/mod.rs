@@ -148,6 +148,9 @@ impl FrozenState {
         put("scores", &|to| encode(&parts.scores, to))?;
         if let Some(latest) = &parts.scores.all {
             put("latest_scores", &|to| encode(latest, to))?;
+            if *level >= Level::ATTRIBUTION {
+                put("score_bases", &|to| encode(&latest.bases(), to))?;
+            }
         }
         put("watched", &|to| encode(&parts.watched, to))?;
         put("ledger", &|to| encode(&parts.ledger, to))?;
@@ -302,6 +305,9 @@ impl Content {
             ("views", 1) => parts.views = decode(bytes, name)?,
             ("scores", 1) => parts.scores = decode(bytes, name)?,
             ("latest_scores", 1) => parts.scores.all = Some(decode(bytes, name)?),
+            ("score_bases", 1) => {
+                parts.scores.all.get_or_insert_default().restore_bases(decode(bytes, name)?);
+            }
             ("watched", 1) => parts.watched = decode(bytes, name)?,
             ("forgotten", 1) => self.forgotten = decode(bytes, name)?,
             ("erasures", 1) => self.forgotten.erasures = decode(bytes, name)?,

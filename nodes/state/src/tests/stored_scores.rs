@@ -2,7 +2,7 @@
 
 use crate::{Command, Level, State};
 use schema::{At, Change, Severity};
-use scores::{ScoreAlert, ScoreBatch, ScoreRecord};
+use scores::{Basis, ScoreAlert, ScoreBatch, ScoreRecord};
 
 fn record(score: f64, read_index: u64) -> ScoreRecord {
     ScoreRecord {
@@ -70,4 +70,25 @@ fn scores_from_before_level_8_are_kept() {
     assert_eq!(restored(&state), [0.5]);
     assert_eq!(apply(&mut state, &old(0.75, 2)), ["risk_score", "score"]);
     assert_eq!(restored(&state), [0.75]);
+}
+
+#[test]
+fn a_basis_is_written_from_its_level_on_and_survives_a_snapshot() {
+    let basis = Basis { measured: 1, features: 4, digest: 7 };
+    let mut batch = ScoreBatch::of_record(record(0.25, 8), String::new());
+    batch.scores[0].entity = "r0".to_owned();
+    let command = Command::StoreScoresWithBases(Box::new(batch), vec![basis]);
+    assert!(!Level::CITY.allows(&command.encode()) && Level::ATTRIBUTION.allows(&command.encode()));
+    let mut state = State::new();
+    for command in [
+        Command::AgreeOn(Level::CITY),
+        store(0.5, 7),
+        Command::AgreeOn(Level::ATTRIBUTION),
+        command,
+    ] {
+        apply(&mut state, &command);
+    }
+    let again = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+    let of = |key| again.scoring().scores.latest(key, "m").unwrap().basis();
+    assert_eq!((of("r0"), of("r1").coverage()), (basis, None));
 }

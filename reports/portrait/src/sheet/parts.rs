@@ -336,9 +336,13 @@ impl Said<'_> {
             (lacks, Language::Zh) => format!("{lacks} 项未测"),
             (lacks, Language::En) => format!("{lacks} not measured"),
         };
+        let coverage = each
+            .coverage
+            .map(|share| format!("{} {:.0}%", self.say("数据完整度", "coverage"), share * 100.0));
         let band = self.word("risk_score", "band", &each.band);
         let score = format!("{band} {}", rounded(each.score));
-        let text = self.joined(std::iter::once(score).chain(reasons).chain([lacks]));
+        let text =
+            self.joined(std::iter::once(score).chain(coverage).chain(reasons).chain([lacks]));
         let is_urgent = matches!(each.band.as_str(), "high" | "very_high");
         Line { is_urgent, ..line(term(&each.model, self.language), text) }
     }

@@ -224,6 +224,9 @@ pub(crate) async fn tell(inference: &Arc<Inference>, entries: &[Arc<Entry>]) -> 
     let Some(record) = entries.first().and_then(|first| first.decision()) else { return message };
     // Without its package a decision has its numbers, but no words for them.
     let Ok(loaded) = version_of(&inference.serving, record).await else { return message };
+    if let Some(score) = &mut message.score {
+        score.coverage = loaded.grade_recorded(record.score, record).coverage;
+    }
     let told = message.score.iter_mut().flat_map(|score| &mut score.contributions);
     for (at, (told, part)) in told.zip(&record.contributions).enumerate() {
         let status = loaded.rules().told(at, &told.status);

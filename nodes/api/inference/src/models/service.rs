@@ -212,6 +212,7 @@ fn required_level(package: &Package) -> Option<Level> {
         (manifest.trained_on.is_some() || manifest.baseline.is_some(), Level::BENEFITS),
         (!manifest.applies.is_empty(), Level::APPLIES),
         (manifest.alert.as_ref().is_some_and(|it| !it.applies.is_empty()), Level::STREAM_SCORING),
+        (manifest.coverage.is_some(), Level::ATTRIBUTION),
         (!manifest.scoring.is_empty(), Level::STREAM_SCORING),
     ];
     keys.into_iter().filter_map(|(is_used, level)| is_used.then_some(level)).max()

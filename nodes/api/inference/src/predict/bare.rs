@@ -78,7 +78,11 @@ impl Mapping {
         let blank = Prediction { version: loaded.version().to_owned(), ..Prediction::default() };
         let mut predictions = vec![blank; rows.len()];
         let mut all: Vec<_> = predictions.iter_mut().collect();
-        fill_scores(loaded, &mut all, 0..rows.len(), &|part| self.run(loaded, &rows[part]))?;
+        fill_scores(&mut all, 0..rows.len(), &|part| self.run(loaded, &rows[part]))?;
+        for prediction in &mut predictions {
+            let Some(score) = prediction.score else { continue };
+            prediction.band = loaded.grade(score, &[], &[]).band.into();
+        }
         Ok(predictions)
     }
 

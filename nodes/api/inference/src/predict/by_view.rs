@@ -95,9 +95,15 @@ impl Mapping {
             }
         }
         let (all, batch) = (0..ready.len(), Batch::of(&features, ready.len()));
-        fill_scores(loaded, &mut ready, all, &|rows| {
+        fill_scores(&mut ready, all, &|rows| {
             loaded.score_rows(&batch.slice(rows.clone()).to_rows(), rows.len())
         })?;
+        let read = features.values.chunks(width).zip(features.statuses.chunks(width));
+        for (prediction, (values, statuses)) in ready.into_iter().zip(read) {
+            let Some(score) = prediction.score else { continue };
+            let grade = loaded.grade(score, values, statuses);
+            (prediction.band, prediction.coverage) = (grade.band.into(), grade.coverage);
+        }
         if let Some(key) = self.key {
             // The answer to a what-if question is not a score of the entity.
             let actual = rows

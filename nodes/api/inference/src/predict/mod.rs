@@ -145,7 +145,6 @@ impl Job {
 /// Sets the scores of these rows. Where the model rejects its input, the range is halved until the rows at fault
 /// are found.
 fn fill_scores(
-    loaded: &Loaded,
     predictions: &mut [&mut Prediction],
     rows: Range<usize>,
     run: &dyn Fn(Range<usize>) -> Result<Vec<f32>, ServingError>,
@@ -158,8 +157,6 @@ fn fill_scores(
             for (prediction, score) in predictions[rows].iter_mut().zip(scores) {
                 if score.is_finite() {
                     prediction.score = Some(score.into());
-                    prediction.band =
-                        loaded.manifest().band(score.into()).unwrap_or_default().into();
                 } else {
                     prediction.error = format!("the model gave {score}");
                 }
@@ -170,8 +167,8 @@ fn fill_scores(
         }
         Err(ServingError::Invalid(_)) => {
             let middle = rows.start.midpoint(rows.end);
-            fill_scores(loaded, predictions, rows.start..middle, run)?;
-            fill_scores(loaded, predictions, middle..rows.end, run)?;
+            fill_scores(predictions, rows.start..middle, run)?;
+            fill_scores(predictions, middle..rows.end, run)?;
         }
         Err(error) => return Err(error),
     }
@@ -203,9 +200,19 @@ pub(crate) async fn call(
         .err()
         .filter(|_| overrides);
     let predictions = job.run(rows.into_iter().map(|row| row.cells).collect(), hidden).await?;
-    let message = |Prediction { score, band, version, overridden, defaulted, error, departed }| {
-        proto::hearth::Prediction { score, band, version, overridden, defaulted, error, departed }
-    };
+    let message =
+        |Prediction { score, band, version, overridden, defaulted, error, departed, coverage }| {
+            proto::hearth::Prediction {
+                score,
+                band,
+                version,
+                overridden,
+                defaulted,
+                error,
+                departed,
+                coverage,
+            }
+        };
     Ok(PredictResponse {
         predictions: predictions.into_iter().map(message).collect(),
         key_column,

@@ -332,15 +332,17 @@ fn by_entity(
         observe(loaded, &rows.features, &tensors, &rows.groups);
     }
     let names = loaded.manifest().features.as_slice();
+    let mut parameters = told::parameters(loaded, &rows);
     if let Some(Data::Fp32(scores)) = tensors.first().map(|tensor| &tensor.data) {
         let keys = keys.iter().map(|key| std::str::from_utf8(key).unwrap_or_default());
         inference.note_served(loaded, keys.zip(scores.iter().copied().map(f64::from)));
+        let shares = told::grades(loaded, &rows.features, scores).map(|it| it.coverage);
+        parameters.extend(told::least_coverage(shares));
     }
     // What nobody measured is no reason: an explanation says so row by row.
     let missing = [told::MISSING.to_owned()];
     let wanted = if wanted.is_empty() && wish.explain { &missing[..] } else { wanted };
     tensors.extend(told::by_row(&rows, names, keys.len(), wanted)?);
-    let parameters = told::parameters(loaded, &rows);
     Ok(Answer { tensors, rows: keys.len(), parameters, values: rows.features })
 }
 
@@ -387,15 +389,7 @@ fn scored(
     if wanted == [SCORE] && !wish.explain {
         return Ok(vec![Tensor::new(SCORE, [rows as i64, 1], Data::Fp32(scores))?]);
     }
-    let bands = scores
-        .iter()
-        .map(|score| loaded.manifest().band(f64::from(*score)).unwrap_or_default().into())
-        .collect();
-    let rows_by_one = [rows as i64, 1];
-    let mut tensors = vec![
-        Tensor::new("score", rows_by_one, Data::Fp32(scores))?,
-        Tensor::new("band", rows_by_one, Data::Bytes(bands))?,
-    ];
+    let mut tensors = told::graded(loaded, values, scores, wanted)?;
     if wish.explain || wanted.iter().any(|name| is_explanation(name)) {
         tensors.extend(explained(loaded, Batch::of(values, rows), unknown)?);
     }

@@ -34,6 +34,7 @@ pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
         model_sha256: loaded.sha256().to_vec(),
         score: scored.score,
         band: scored.band.clone(),
+        coverage: scored.coverage,
         contributions: scored
             .contributions
             .iter()

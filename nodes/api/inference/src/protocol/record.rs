@@ -70,7 +70,8 @@ pub(super) async fn run(
     let wanted: Vec<String> = made.asked.iter().map(|output| output.name.clone()).collect();
     let explains = request.parameters.get("explain").is_some_and(parameters::is_true)
         || wanted.iter().any(|name| name == "contributions" || name == "base");
-    let tensors = outputs(&scored, &ids, explains).map_err(|error| from_serving(&error))?;
+    let tensors =
+        outputs(&scored, &ids, explains, &wanted).map_err(|error| from_serving(&error))?;
     let tensors = match made.own {
         Some(own) => beside(own, tensors, wanted.is_empty()),
         None => tensors,
@@ -273,6 +274,7 @@ fn outputs(
     scored: &[&Scored],
     ids: &[String],
     explains: bool,
+    wanted: &[String],
 ) -> Result<Vec<Tensor>, ServingError> {
     let column = [scored.len() as i64, 1];
     let numbers = |of: &dyn Fn(&Scored) -> f64| {
@@ -284,6 +286,10 @@ fn outputs(
         Tensor::new(BAND, column, words(scored.iter().map(|each| each.band.as_str()).collect()))?,
         Tensor::new(DECISION_ID, column, words(ids.iter().map(String::as_str).collect()))?,
     ];
+    if wanted.iter().any(|name| name == told::COVERAGE) {
+        let shares = numbers(&|each| each.coverage.unwrap_or(f64::NAN));
+        tensors.push(Tensor::new(told::COVERAGE, column, shares)?);
+    }
     if explains {
         let width = scored.first().map_or(0, |each| each.contributions.len());
         let parts = scored
@@ -309,6 +315,7 @@ fn describe(response: &mut ModelInferResponse, scored: &[&Scored], ids: &[String
     }
     let log_index = scored.iter().map(|each| each.log_index).max().unwrap_or_default();
     if log_index > 0 {
+        response.parameters.extend(told::least_coverage(scored.iter().map(|each| each.coverage)));
         let oldest = scored.iter().filter_map(|each| each.row.vector.oldest_us()).min();
         let oldest = parameter(ParameterChoice::Int64Param(oldest.unwrap_or_default()));
         response.parameters.insert("oldest_feature_us".to_owned(), oldest);

@@ -244,8 +244,12 @@ impl Scores for ScoresService {
         let replayed = replay(&loaded, record).map_err(|error| from_serving(&error))?;
         let difference = difference(&entry, &replayed);
         let identical = difference.is_empty();
-        let replayed =
-            ScoreResponse { score: replayed.score, band: replayed.band, ..score_message(record) };
+        let replayed = ScoreResponse {
+            score: replayed.score,
+            band: replayed.band,
+            coverage: replayed.coverage,
+            ..score_message(record)
+        };
         Ok(Response::new(ReplayResponse { identical, replayed: Some(replayed), difference }))
     }
 

@@ -1,7 +1,8 @@
 //! What an answer by entity tells of the rows that it was made from.
 
 use super::parameters;
-use models::{Data, Tensor};
+use features::FeatureRows;
+use models::{Data, Grade, Tensor};
 use proto::inference::InferParameter;
 use proto::inference::infer_parameter::ParameterChoice;
 use serving::{Gaps, Loaded, Rows, ServingError};
@@ -9,6 +10,7 @@ use std::collections::HashMap;
 
 /// Outputs that are given when they are asked for by name.
 pub(super) const MISSING: &str = "missing";
+pub(super) const COVERAGE: &str = "coverage";
 const STALE: &str = "stale";
 const OLDEST: &str = "oldest_feature_us";
 
@@ -42,7 +44,52 @@ pub(super) fn parameters(loaded: &Loaded, rows: &Rows) -> HashMap<String, InferP
     told
 }
 
-/// The same row by row, as far as it is wanted.
+/// The band and coverage of each score.
+pub(super) fn grades<'a>(
+    loaded: &'a Loaded,
+    rows: &FeatureRows,
+    scores: &[f32],
+) -> impl Iterator<Item = Grade<'a>> {
+    let width = rows.values.len().checked_div(scores.len()).unwrap_or(0);
+    scores.iter().enumerate().map(move |(row, score)| {
+        let cells = row * width..(row + 1) * width;
+        let statuses = rows.statuses.get(cells.clone()).unwrap_or_default();
+        loaded.grade(f64::from(*score), &rows.values[cells], statuses)
+    })
+}
+
+/// The outputs `score` and `band`, and `coverage` if it is wanted and the model's file has none of that name.
+pub(super) fn graded(
+    loaded: &Loaded,
+    rows: &FeatureRows,
+    scores: Vec<f32>,
+    wanted: &[String],
+) -> Result<Vec<Tensor>, ServingError> {
+    let column = [scores.len() as i64, 1];
+    let (bands, shares) = grades(loaded, rows, &scores)
+        .map(|it| (Vec::from(it.band), it.coverage.unwrap_or(f64::NAN) as f32))
+        .unzip();
+    let mut tensors = vec![
+        Tensor::new("score", column, Data::Fp32(scores))?,
+        Tensor::new("band", column, Data::Bytes(bands))?,
+    ];
+    if wanted.iter().any(|name| name == COVERAGE)
+        && loaded.model().outputs().iter().all(|spec| spec.name != COVERAGE)
+    {
+        tensors.push(Tensor::new(COVERAGE, column, Data::Fp32(shares))?);
+    }
+    Ok(tensors)
+}
+
+/// The parameter `coverage`: the least of all rows that have a score.
+pub(super) fn least_coverage(
+    shares: impl Iterator<Item = Option<f64>>,
+) -> Option<(String, InferParameter)> {
+    let least = shares.flatten().reduce(f64::min)?;
+    Some((COVERAGE.to_owned(), parameters::of(ParameterChoice::DoubleParam(least))))
+}
+
+/// Gaps and ages row by row, as far as it is wanted.
 pub(super) fn by_row(
     rows: &Rows,
     names: &[String],

@@ -170,8 +170,8 @@ fn in_turn<T: Clone>(rows: &[bool], columns: usize, a: &[T], b: &[T]) -> Vec<T> 
 
 type Told = HashMap<String, InferParameter>;
 
-/// What is told of all rows: the older index, the oldest feature, every gap, and unknown rows by their
-/// place in the whole request.
+/// What is told of all rows: the older index, the oldest feature, the least coverage, every gap, and unknown
+/// rows by their place in the whole request.
 #[expect(clippy::iter_over_hash_type, reason = "what is told of one name depends on no other")]
 fn told(rows: &[bool], (stable, mut canary): (Told, Told)) -> Told {
     let mut all = Told::with_capacity(stable.len() + 1);
@@ -182,6 +182,9 @@ fn told(rows: &[bool], (stable, mut canary): (Told, Told)) -> Told {
                 // 0 is no time at all.
                 let least = if a == 0 || b == 0 { a.max(b) } else { a.min(b) };
                 Some(ParameterChoice::Int64Param(least))
+            }
+            (Some(ParameterChoice::DoubleParam(a)), Some(ParameterChoice::DoubleParam(b))) => {
+                Some(ParameterChoice::DoubleParam(a.min(b)))
             }
             (Some(ParameterChoice::StringParam(a)), other) => {
                 let b = match other {

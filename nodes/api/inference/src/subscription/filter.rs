@@ -41,11 +41,8 @@ impl Filter {
         check_model(inference, &model)?;
         let mut versions = inference.serving.models.all_loaded();
         versions.retain(|version| model.is_empty() || version.name() == model);
-        let known: BTreeSet<&str> = versions
-            .iter()
-            .flat_map(|it| &it.manifest().bands)
-            .map(|band| band.name.as_str())
-            .collect();
+        let known: BTreeSet<&str> =
+            versions.iter().flat_map(|it| it.manifest().band_names()).collect();
         // A node that has not loaded the model yet cannot tell.
         if let Some(band) =
             bands.iter().find(|band| !versions.is_empty() && !known.contains(band.as_str()))
@@ -93,7 +90,7 @@ pub(super) fn check_model(inference: &Inference, model: &str) -> Result<(), Stat
 /// A row of the table `score` as a message.
 pub(super) fn update_of(row: Vec<Cell>) -> Option<ScoreUpdate> {
     use Cell::{Int, Real, Reasons, Text, Time};
-    let row: [Cell; 12] = row.try_into().ok()?;
+    let row: [Cell; 13] = row.try_into().ok()?;
     let [
         Int(log_index),
         Int(seq),
@@ -107,6 +104,7 @@ pub(super) fn update_of(row: Vec<Cell>) -> Option<ScoreUpdate> {
         band,
         reasons,
         Int(read_index),
+        coverage,
     ] = row
     else {
         return None;
@@ -127,6 +125,7 @@ pub(super) fn update_of(row: Vec<Cell>) -> Option<ScoreUpdate> {
         region: text(region),
         score,
         band: text(band),
+        coverage: if let Real(share) = coverage { Some(share) } else { None },
         reasons: reasons.into_iter().map(reason).collect(),
         scored_us,
         read_index: read_index as u64,

@@ -152,6 +152,7 @@ impl<'a> Scope<'a> {
             | Command::Backfill { .. }
             | Command::RecordServed(_)
             | Command::StoreScores(_)
+            | Command::StoreScoresWithBases(..)
             | Command::ChangeSetting { .. } => Self::District,
         }
     }

@@ -23,7 +23,7 @@ const READINGS: &str = "
     WHERE dwelling_id = $1 AND ts >= make_timestamp($2::BIGINT) AND ts <= make_timestamp($4::BIGINT)
     GROUP BY 1, 2 ORDER BY 1, 2";
 const RISKS: &str = "
-    SELECT model, epoch_us(ts), p, band, ver FROM risk_score
+    SELECT model, epoch_us(ts), p, band, ver, coverage FROM risk_score
     WHERE resident_key = $1 AND ts >= make_timestamp($2::BIGINT) AND p IS NOT NULL
     QUALIFY row_number() OVER (
         PARTITION BY model, epoch_us(ts) // $3::BIGINT ORDER BY ts DESC, log_index DESC) = 1
@@ -86,6 +86,7 @@ async fn risks(doors: &Doors, resident: &str, days: i64) -> Result<Vec<RiskCurve
         score: real_at(row, 2).unwrap_or(f64::NAN),
         band: text_at(row, 3),
         version: text_at(row, 4),
+        coverage: real_at(row, 5),
     };
     let curve = |rows: &[Vec<Value>]| RiskCurve {
         model: text_at(&rows[0], 0),

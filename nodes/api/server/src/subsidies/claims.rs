@@ -370,6 +370,7 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
     let proposal = dossier.open_proposal(claim);
     let community =
         region_of(state, &claim.resident).and_then(|it| state.rows().text("region", it, "name"));
+    let need = score(state, claim);
     SubsidyClaim {
         claim_id: claim.id.clone(),
         resident: claim.resident.clone(),
@@ -402,7 +403,9 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
         due: due(state, claim),
         look: [Vec::from_iter(look), contradictions(state, claim)].concat().join("; "),
         overpaid_fen: answers.overpaid_fen(&claim.id),
-        score: score(state, claim).unwrap_or(f64::NAN),
+        score: need.map_or(f64::NAN, |it| it.score()),
+        score_band: need.map_or("", |it| it.band()).to_owned(),
+        score_coverage: need.and_then(|it| it.basis().coverage()),
         missing: missing(state, claim),
         ..SubsidyClaim::default()
     }

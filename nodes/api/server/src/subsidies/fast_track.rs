@@ -16,7 +16,8 @@ const EFFECT_MIN: f64 = 0.25;
 
 pub(super) struct Forecast {
     probability: f64,
-    pub(super) is_fast: bool,
+    pub(super) band: String,
+    coverage: Option<f64>,
     /// The features that lower the probability, the strongest first, in the manifest's words.
     checks: Vec<String>,
 }
@@ -29,17 +30,24 @@ pub(super) fn forecast(doors: &Doors, state: &State, claim: &Claim) -> Option<Fo
     let models = &doors.serving.models;
     let model = models.resolve(state, MODEL, "").ok()?;
     let vector = models.read_row(state, &model, (&claim.id, &[])).ok()?.vector;
-    let (row, manifest) = (Batch::of_vector(&vector), model.manifest());
+    let row = Batch::of_vector(&vector);
     let probability = f64::from(*model.model().score_batch(row).ok()?.first()?);
     let checks = reasons(&model, (row, &vector.statuses))
         .into_iter()
         .filter(|(name, _, effect)| *effect <= -EFFECT_MIN && !name.starts_with(NOT_MEASURED))
         .map(|(name, value, _)| model.phrase(&name, value).zh)
         .collect();
-    Some(Forecast { probability, is_fast: manifest.band(probability) == Some(FAST_TRACK), checks })
+    let grade = model.grade(probability, &vector.values, &vector.statuses);
+    Some(Forecast { probability, band: grade.band.to_owned(), coverage: grade.coverage, checks })
 }
 
 pub(super) fn annotate(message: SubsidyClaim, forecast: Option<Forecast>) -> SubsidyClaim {
-    let Some(Forecast { probability, checks, .. }) = forecast else { return message };
-    SubsidyClaim { approval: Some(probability), checks, ..message }
+    let Some(Forecast { probability, band, coverage, checks }) = forecast else { return message };
+    SubsidyClaim {
+        approval: Some(probability),
+        approval_band: band,
+        approval_coverage: coverage,
+        checks,
+        ..message
+    }
 }

@@ -41,8 +41,10 @@ pub(super) fn queue(
         let (calendar, mut deadlines) = (state.subsidies().settings.calendar(), BTreeMap::new());
         let waiting = state.subsidies().claims.waiting();
         for claim in waiting.filter(|claim| is_asked(&state, &caller, request, claim)) {
-            let need =
-                score(&state, claim).filter(|score| sees_scores && !score.is_nan()).unwrap_or(0.0);
+            let need = score(&state, claim)
+                .map(|it| it.score())
+                .filter(|score| sees_scores && !score.is_nan())
+                .unwrap_or(0.0);
             let begun = (
                 claim.state == claims::State::Waiting,
                 claim.applied,
@@ -63,7 +65,9 @@ pub(super) fn queue(
         keys.retain(|(.., id)| {
             let state = doors.replica.machine().read();
             let claim = state.subsidies().claims.get(id);
-            claim.and_then(|claim| forecast(doors, &state, claim)).is_some_and(|it| it.is_fast)
+            claim
+                .and_then(|claim| forecast(doors, &state, claim))
+                .is_some_and(|it| it.band == FAST_TRACK)
         });
     }
     let page = Page::cut(keys, limit);
@@ -88,8 +92,8 @@ fn deadline(claim: &Claim, calendar: &Calendar) -> Date {
     own.map(|(_, deadline)| deadline.day).min().unwrap_or(Date::LAST)
 }
 
-pub(super) fn score(state: &State, claim: &Claim) -> Option<f64> {
-    state.scoring().scores.latest(&claim.resident, TRIAGE).map(|score| score.score())
+pub(super) fn score<'a>(state: &'a State, claim: &Claim) -> Option<scores::NewestScore<'a>> {
+    state.scoring().scores.latest(&claim.resident, TRIAGE)
 }
 
 /// For each column of the list that a model fills: which model, and what it was trained on.
