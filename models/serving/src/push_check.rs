@@ -9,7 +9,7 @@ use scores::Views;
 /// The first versions of the shipped models, by name, version and the SHA-256 of the model's file. Their view
 /// gives them another scale than they were made with. Clusters run them, scripts push them, and decisions are
 /// replayed by them, so that they are taken, and told of, where any other model is refused.
-const FIRST: [(&str, &str, &str); 2] = [
+pub const FIRST: [(&str, &str, &str); 2] = [
     ("fall_risk", "1", "3d0a2f9dde8a071e680d8dec4369a7751f03815595ca510b1f0f0563f9c31c22"),
     ("subsidy_triage", "1", "97d1cc46a00876be04f385675b891ff25847a6cb4977f276495f0dad59733bcd"),
 ];

@@ -48,10 +48,15 @@ const CHALLENGER: Files = package!("fall_risk_card": "manifest.toml", "model.lin
 pub(crate) async fn challenge(client: &Client) -> anyhow::Result<ModelVersion> {
     let pushed = push(client, &packed(CHALLENGER)?, AUTHOR).await?;
     if pushed.state == "validated" {
-        change(client, &pushed, "approve").await?;
+        change(client, &pushed, "approve", AUTHOR).await?;
     }
-    change(client, &pushed, "shadow").await?;
+    change(client, &pushed, "shadow", AUTHOR).await?;
     Ok(pushed)
+}
+
+/// The packages of each model, the oldest first.
+pub(crate) fn packages() -> anyhow::Result<Vec<Vec<Package>>> {
+    MODELS.iter().map(|versions| versions.iter().copied().map(packed).collect()).collect()
 }
 
 fn packed(files: Files) -> anyhow::Result<Package> {
@@ -82,12 +87,12 @@ async fn install(client: &Client, versions: &[Files]) -> anyhow::Result<()> {
         };
         let (state, is_newest) = (pushed.state.as_str(), at + 1 == versions.len());
         if state == "validated" {
-            change(client, &pushed, "approve").await?;
+            change(client, &pushed, "approve", AUTHOR).await?;
         }
         // An older version is active once, so that a rollback returns to it.
         if state == "validated" || (state == "approved" && is_newest) {
             match decided(client, &pushed.name).await? {
-                None => change(client, &pushed, "activate").await?,
+                None => change(client, &pushed, "activate", AUTHOR).await?,
                 Some(who) => eprintln!(
                     "hearth: {} {} is there; what answers stays as {who} has left it: `hearth model activate {} {}`",
                     pushed.name, pushed.version, pushed.name, pushed.version
@@ -104,18 +109,25 @@ async fn install(client: &Client, versions: &[Files]) -> anyhow::Result<()> {
 /// Who has last decided which version of a model answers, where that was somebody else than this program.
 async fn decided(client: &Client, name: &str) -> anyhow::Result<Option<String>> {
     const DECISIONS: [&str; 6] = ["activate", "canary", "shadow", "rollback", "retire", "kill"];
-    let request = ListModelsRequest { name: name.to_owned(), detail: true, ..Default::default() };
+    let listed = versions(client, name).await?;
+    // The history is the model's, and each of its versions tells it.
+    let history = listed.into_iter().next().map(|model| model.history).unwrap_or_default();
+    let is_decision =
+        |step: &ModelChange| step.actor != AUTHOR && DECISIONS.contains(&step.action.as_str());
+    Ok(history.into_iter().rev().find(is_decision).map(|step| step.actor))
+}
+
+/// The versions of a model in detail; without a name, those of all models in brief.
+pub(crate) async fn versions(client: &Client, name: &str) -> anyhow::Result<Vec<ModelVersion>> {
+    let request =
+        ListModelsRequest { name: name.to_owned(), detail: !name.is_empty(), ..Default::default() };
     let listed = client
         .call(|channel| {
             let request = request.clone();
             async move { Ok(models_client(channel).list(request).await?.into_inner()) }
         })
         .await?;
-    // The history is the model's, and each of its versions tells it.
-    let history = listed.models.into_iter().next().map(|model| model.history).unwrap_or_default();
-    let is_decision =
-        |step: &ModelChange| step.actor != AUTHOR && DECISIONS.contains(&step.action.as_str());
-    Ok(history.into_iter().rev().find(is_decision).map(|step| step.actor))
+    Ok(listed.models)
 }
 
 /// Sends a package in parts.
@@ -145,12 +157,17 @@ pub(crate) async fn push(
     Ok(pushed)
 }
 
-async fn change(client: &Client, model: &ModelVersion, action: &str) -> anyhow::Result<()> {
+pub(crate) async fn change(
+    client: &Client,
+    model: &ModelVersion,
+    action: &str,
+    actor: &str,
+) -> anyhow::Result<()> {
     let request = ChangeModelRequest {
         name: model.name.clone(),
         version: model.version.clone(),
         action: action.to_owned(),
-        actor: AUTHOR.to_owned(),
+        actor: actor.to_owned(),
         // Everybody, in the one step that has a share.
         share: if action == "shadow" { 100 } else { 0 },
         ..ChangeModelRequest::default()

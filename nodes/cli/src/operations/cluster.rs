@@ -42,6 +42,8 @@ pub(crate) enum ClusterCommand {
     TransferLeader { to: u64 },
     /// Finishes a rolling upgrade; nodes cannot be downgraded afterwards.
     FinishUpgrade,
+    /// Takes the newer models, views and rules that come with this program, and keeps the site's own.
+    TakeShipped(super::take_shipped::TakeArgs),
     /// Writes a snapshot now on the node that receives the request
     Snapshot,
     /// Copies the state, the model files and the history, all up to one entry of the log, into a folder
@@ -105,6 +107,7 @@ pub(crate) async fn run(command: ClusterCommand, remote: &Remote) -> anyhow::Res
     match command {
         ClusterCommand::TransferLeader { to } => transfer(to, remote).await,
         ClusterCommand::FinishUpgrade => finish_upgrade(remote).await,
+        ClusterCommand::TakeShipped(args) => Box::pin(super::take_shipped::run(args, remote)).await,
         ClusterCommand::Snapshot => backup::snapshot(remote).await,
         ClusterCommand::Backup { out, keys, open, config: Some(file) } => {
             Box::pin(backup::take_stopped(&out, (keys.as_deref(), open), &file, remote.format))

@@ -1,6 +1,6 @@
 //! `hearth doctor`: asks every node for its findings, and adds those that only the whole cluster shows.
 
-use super::status;
+use super::{shipped_survey, status};
 use crate::args::Remote;
 use crate::exit;
 use crate::terminal::harmless::on_a_line;
@@ -68,7 +68,12 @@ fn row(finding: &Finding) -> Vec<Value> {
 }
 
 pub(crate) async fn run(remote: &Remote) -> anyhow::Result<i32> {
-    let examination = examine(&remote.client()?, false).await;
+    let client = remote.client()?;
+    let mut examination = examine(&client, false).await;
+    if examination.answers.iter().any(|it| it.status.leader_id == it.status.node_id) {
+        examination.findings.extend(Box::pin(of_shipped(&client)).await);
+        sort(&mut examination.findings);
+    }
     match remote.format {
         Format::Json => println!("{}", examination.to_json()),
         Format::Table => print(&examination),
@@ -83,6 +88,25 @@ pub(crate) async fn run(remote: &Remote) -> anyhow::Result<i32> {
         None if is_well => Ok(exit::DONE),
         None => Ok(exit::FINDINGS),
     }
+}
+
+/// `None` if the cluster does not show its models and rules to this caller.
+async fn of_shipped(client: &Client) -> Option<Finding> {
+    match tokio::time::timeout(2 * ANSWER_WITHIN, shipped_survey::survey(client)).await {
+        Ok(Ok(items)) => Some(shipped_survey::finding(&items)),
+        Ok(Err(error)) if matches!(error.downcast_ref(), Some(ClientError::Refused(it)) if it.code() == Code::PermissionDenied) => {
+            None
+        }
+        _ => Some(Finding::unknown(
+            shipped_survey::CHECK,
+            "the models and rules were not listed",
+            "Ask again.",
+        )),
+    }
+}
+
+fn sort(findings: &mut [Finding]) {
+    findings.sort_by_key(|finding| (finding.rank(), finding.check.clone(), finding.node_id));
 }
 
 fn print(examination: &Examination) {
@@ -153,7 +177,7 @@ pub(super) async fn examine(client: &Client, with_files: bool) -> Examination {
     });
     let mut findings = of_cluster(&answers, &failures);
     findings.extend(answers.iter().flat_map(of_node));
-    findings.sort_by_key(|finding| (finding.rank(), finding.check.clone(), finding.node_id));
+    sort(&mut findings);
     findings.dedup();
     let failure = failures.pop().filter(|_| answers.is_empty()).map(|(_, error)| error);
     Examination { answers, findings, failure }

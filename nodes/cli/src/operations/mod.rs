@@ -12,6 +12,8 @@ pub(crate) mod key_rotation;
 pub(crate) mod keys;
 mod recover;
 pub(crate) mod scheduled_backups;
+mod shipped_survey;
 mod standby;
 pub(crate) mod status;
 pub(crate) mod support_bundle;
+mod take_shipped;

@@ -21,15 +21,10 @@ pub(super) fn describe(
 ) -> Option<ModelVersion> {
     let models = &inference.serving.models;
     let ready = models.is_loaded(name, version);
-    let manifest = || {
-        let text = models.document(name, version, "manifest.toml")?;
-        Manifest::parse(&text).ok()
-    };
     // Files are read while nobody waits for the state.
-    let (card, manifest) = match detail {
-        Detail::Line => (None, None),
-        Detail::Whole => (models.document(name, version, CARD), manifest()),
-    };
+    let read = |file| (detail == Detail::Whole).then(|| models.document(name, version, file))?;
+    let [card, manifest_text, view_text] = [CARD, "manifest.toml", models::VIEW].map(read);
+    let manifest = manifest_text.as_ref().and_then(|text| Manifest::parse(text).ok());
     let card = with_applies(card, manifest.as_ref());
     let (intended_use, titles) =
         manifest.map(|it| (it.intended_use, it.reasons)).unwrap_or_default();
@@ -62,6 +57,8 @@ pub(super) fn describe(
         feature_titles_zh: titles.into_iter().map(|(name, it)| (name, it.zh)).collect(),
         intended_use,
         card: card.unwrap_or_default(),
+        manifest_text: manifest_text.unwrap_or_default(),
+        view_text: view_text.unwrap_or_default(),
         shadow: (!known.compared.is_empty()).then(|| shadow(&known.compared)),
         backfill: crate::views::backfill::of_model(&state, name, version),
         ..ModelVersion::default()

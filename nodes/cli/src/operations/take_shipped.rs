@@ -1,0 +1,122 @@
+//! `hearth cluster take-shipped`: brings a cluster to the models and rules that come with this program.
+
+use super::shipped_survey::{Item, Offer, RULES, Standing, survey};
+use crate::args::Remote;
+use crate::models::shipped;
+use crate::terminal::output::{Failure, print_rows};
+use client::{Client, ClientError, rules_client};
+use proto::hearth::PushRulesRequest;
+use serde_json::json;
+use tonic::Code;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct TakeArgs {
+    /// Only these models, or `rules`. A model that the cluster does not have is added only if it is named
+    names: Vec<String>,
+    /// Says what would be done, and changes nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Takes the named ones even where the site has its own, or has gone back to an older one
+    #[arg(long, requires = "names")]
+    replace: bool,
+    /// Who acts
+    #[arg(long, env = "USER", default_value = "operator")]
+    actor: String,
+}
+
+const FAILED: &str = "failed";
+
+pub(super) async fn run(args: TakeArgs, remote: &Remote) -> anyhow::Result<()> {
+    let client = remote.client()?;
+    let mut items = survey(&client).await?;
+    let known: Vec<&str> = items.iter().map(|item| item.name.as_str()).collect();
+    if let Some(name) = args.names.iter().find(|name| !known.contains(&name.as_str())) {
+        let said = format!("{name:?} is not shipped: one of {}", known.join(", "));
+        return Err(Failure::usage(said).into());
+    }
+    if !args.dry_run && client.status().await?.can_finish_upgrade {
+        let said = "the upgrade is not finished: run hearth cluster finish-upgrade first";
+        return Err(Failure::refused(said).into());
+    }
+    items.retain(|item| args.names.is_empty() || args.names.contains(&item.name));
+    let (mut rows, mut failed) = (Vec::new(), Vec::new());
+    for item in &items {
+        let (outcome, detail) = settle(&client, item, &args).await;
+        failed.extend((outcome == FAILED).then_some(item.name.as_str()));
+        rows.push(vec![
+            json!(item.name),
+            json!(item.in_use),
+            json!(item.offer.version()),
+            json!(outcome),
+            json!(detail),
+        ]);
+    }
+    print_rows(remote.format, &["name", "from", "to", "outcome", "detail"], &rows);
+    if failed.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::refused(format!("not taken: {}", failed.join(", "))).into())
+}
+
+/// Takes one item if that is wanted, and gives the outcome with its explanation.
+async fn settle(client: &Client, item: &Item, args: &TakeArgs) -> (&'static str, String) {
+    let name = &item.name;
+    match &item.standing {
+        Standing::Current => return ("current", String::new()),
+        Standing::Absent if args.names.is_empty() => {
+            return ("not used", "name it to add it".to_owned());
+        }
+        Standing::Own(why) if !args.replace => {
+            return ("kept", format!("{why}; to take it, add: {name} --replace"));
+        }
+        Standing::Barred(why) => return (if args.replace { FAILED } else { "kept" }, why.clone()),
+        _ if args.dry_run => return ("would take", item.content.clone()),
+        _ => {}
+    }
+    let mut step =
+        if name == RULES { "push them (duty_manager)" } else { "push it (data_scientist)" };
+    let Err(error) = take(client, &item.offer, &args.actor, &mut step).await else {
+        return ("taken", item.content.clone());
+    };
+    match error.downcast_ref() {
+        Some(ClientError::Refused(status))
+            if status.code() == Code::PermissionDenied
+                || status.message().contains("another person must approve") =>
+        {
+            ("waiting", format!("another person must {step}, by the same command"))
+        }
+        _ => (FAILED, format!("{error:#}")),
+    }
+}
+
+/// Does the steps that are left. After a failure, `step` says which one it was and whose role it is.
+async fn take(client: &Client, offer: &Offer, actor: &str, step: &mut &str) -> anyhow::Result<()> {
+    match offer {
+        Offer::Rules(rules) => {
+            let request = PushRulesRequest {
+                text: rules.to_text(),
+                actor: actor.to_owned(),
+                note: "the suggested set".to_owned(),
+            };
+            let pushed = client.call(|channel| {
+                let request = request.clone();
+                async move { rules_client(channel).push(request).await }
+            });
+            pushed.await?;
+            Ok(())
+        }
+        Offer::Model { package, held } => {
+            let version = match held {
+                Some(held) if !matches!(held.state.as_str(), "pushed" | "refused") => {
+                    (**held).clone()
+                }
+                _ => shipped::push(client, package, actor).await?,
+            };
+            *step = "approve and activate it (model_officer)";
+            if version.state == "validated" {
+                shipped::change(client, &version, "approve", actor).await?;
+            }
+            shipped::change(client, &version, "activate", actor).await
+        }
+    }
+}
