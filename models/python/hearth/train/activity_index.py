@@ -46,6 +46,12 @@ FEATURES = [
 ]
 VIEW_TEXT = view_text(VIEW, "organisation", FEATURES, HELPERS)
 BANDS = {"dormant": 0.0, "weak": 0.13, "active": 0.3, "very_active": 0.6}
+COVERAGE = """
+
+[coverage]
+all_of = ["events_365d"]
+keep_bands = ["active", "very_active"]
+"""
 MODEL = Linear(
     np.append(np.full(len(PARTS), 1 / len(PARTS)), 0), 0.0,
     title="a fixed index", logistic=False, meaning="how active the organisation is, from 0 to 1",
@@ -77,7 +83,7 @@ def fit(source: Source, options: Options, _family: str) -> Candidate:
             "organisation's next quarter was more active than the median. Quarters of one organisation are not "
             "independent, so this is less certain than their number suggests."
         )
-    manifest = "applies.months_reported.from = 1\n\n" + manifest_text(FEATURES, BANDS, min_change=0)
+    manifest = "applies.months_reported.from = 1\n\n" + manifest_text(FEATURES, BANDS, min_change=0) + COVERAGE
     card = f"{FORMULA}\n\n## How good it is\n\n{quality}\n\n{LIMITS}"
     return Candidate(MODEL, rows.table, VIEW, PURPOSE, manifest, card, measured)
 

@@ -138,6 +138,10 @@ GROUP BY household_id""",
 missing = "flag"
 effect = "benefit"
 
+[coverage]
+all_of = ["income_pc"]
+keep_bands = ["first"]
+
 [[bands]]
 name = "in_turn"
 min_score = 0.0

@@ -33,6 +33,12 @@ FEATURES = [
 ]
 VIEW_TEXT = view_text(VIEW, "service_record", FEATURES, HELPERS)
 BANDS = {"good": 0.0, "uncertain": 0.3, "poor": 0.5}
+COVERAGE = """
+
+[coverage]
+any_of = ["waited", "comment"]
+keep_bands = ["uncertain", "poor"]
+"""
 CEILING = 0.99
 PURPOSE = (
     "Find services that probably disappointed, above all those without a mark, so that somebody asks and the provider "
@@ -64,6 +70,6 @@ def fit(source: Source, options: Options, _family: str) -> Candidate:
         f"A service's own mark is never read. After the test below it was fitted again on all {len(rows):,} services."
         f"\n\n{measured.markdown(len(learnt))}\n\n{LIMITS}"
     )
-    manifest = manifest_text(FEATURES, BANDS, min_change=0.01)
+    manifest = manifest_text(FEATURES, BANDS, min_change=0.01) + COVERAGE
     answers = model.predict(rows.table)
     return Candidate(model.to_onnx(), rows.table, VIEW, PURPOSE, manifest, card, measured, answers)

@@ -42,6 +42,11 @@ FEATURES = [
 ]
 VIEW_TEXT = view_text(VIEW, "application", FEATURES, HELPERS)
 BANDS = {"in_turn": 0.0, "fast_track": 0.9}
+COVERAGE = """
+
+[coverage]
+all_of = ["conditions_met", "condition_failed", "papers_missing"]
+"""
 # Not learnt: in a loaded register, those who have died since were alive when they applied.
 LIVING_LOGIT = 6.0
 CEILING = 0.99
@@ -85,6 +90,6 @@ def fit(source: Source, options: Options, _family: str) -> Candidate:
     )
     ceiling = gates.best(options.ceiling, CEILING)
     measured = measure(held, model.of(held.table.matrix()), options.capacity, ceiling, "applications")
-    manifest = 'effect = "benefit"\n\n' + manifest_text(FEATURES, BANDS, min_change=0.001)
+    manifest = 'effect = "benefit"\n\n' + manifest_text(FEATURES, BANDS, min_change=0.001) + COVERAGE
     card = f"{measured.markdown(len(learnt))}\n\n{LIMITS}"
     return Candidate(model, learnt.table, VIEW, PURPOSE, manifest, card, measured)

@@ -35,10 +35,10 @@ const MODELS: &[&[Files]] = &[
     &[package!("fall_risk_2"), package!("fall_risk")],
     &[package!("fall_detect")],
     &[package!("home_hazard", "model.linfa")],
-    &[package!("subsidy_triage"), package!("subsidy_triage_3")],
-    &[package!("subsidy_approval", "model.linfa")],
-    &[package!("activity", "model.linfa")],
-    &[package!("satisfaction")],
+    &[package!("subsidy_triage"), package!("subsidy_triage_3"), package!("subsidy_triage_4")],
+    &[package!("subsidy_approval", "model.linfa"), package!("subsidy_approval_2", "model.linfa")],
+    &[package!("activity", "model.linfa"), package!("activity_2", "model.linfa")],
+    &[package!("satisfaction"), package!("satisfaction_2")],
 ];
 
 /// A points scorecard of the same name as the trees.

@@ -221,7 +221,7 @@ def test_traces(cluster, client, zoo):
         items = trace_file(cluster, "triage.json", 3 * 11)
         heads = [item for item in items if "model_name" in item]
         assert [head["request_id"] for head in heads] == ["r1", "r3", "r5"]
-        assert {(head["model_name"], head["model_version"]) for head in heads} == {("subsidy_triage", 3)}
+        assert {(head["model_name"], head["model_version"]) for head in heads} == {("subsidy_triage", 4)}
         first = [item for item in items if item["id"] == heads[0]["id"]]
         stamps = [(each["name"], each["ns"]) for item in first for each in item.get("timestamps", [])]
         assert [name for name, _ in stamps] == [
@@ -374,7 +374,7 @@ def test_statistics_say_where_the_time_went(client, zoo):
     rows, _ = golden(zoo, "subsidy_triage")
 
     def counted():
-        return client.get_inference_statistics("subsidy_triage", "3").model_stats[0]
+        return client.get_inference_statistics("subsidy_triage", "4").model_stats[0]
 
     before = counted()
     for size in (1, 1, 1, 7, 7):
