@@ -8,12 +8,12 @@ import { connection } from "../../api/live";
 import { can } from "../../api/session";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
-import { HIDDEN, number, timeWithSeconds } from "../../ui/format";
+import { HIDDEN, number, percent, timeWithSeconds } from "../../ui/format";
 import { Empty, Panel, Tag } from "../../ui/layout";
 import { Problem } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
 import { precise } from "./versions";
-import { bandLabel, bandTone } from "./words";
+import { bandLabel, bandTone, COVERAGE } from "./words";
 
 const SHOWN_MAX = 50;
 /** Thousands of scores can come in a second, so they are drawn in batches. */
@@ -124,6 +124,11 @@ export function LiveScores({ model }: { model: string }): ReactNode {
               numeric: true,
             },
             { title: t("等级", "Band"), cell: ({ band }) => band && <Tag tone={bandTone(band)}>{bandLabel(band)}</Tag> },
+            {
+              title: COVERAGE,
+              cell: (score) => (score.hidden.includes("coverage") ? HIDDEN : percent(score.coverage)),
+              numeric: true,
+            },
             { title: t("主要原因", "Main reasons"), cell: reasons },
           ]}
         />

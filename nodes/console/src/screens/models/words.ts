@@ -1,4 +1,5 @@
 import { labels, t } from "../../i18n";
+import { percent } from "../../ui/format";
 import type { Tone } from "../../ui/layout";
 
 /** The shipped models. A site's own is shown by its name. */
@@ -16,6 +17,7 @@ export const modelLabel = labels({
 });
 
 const BANDS: Record<string, [string, Tone]> = {
+  unknown: [t("数据不足", "Unknown"), "secondary"],
   low: [t("低", "Low"), "success"],
   medium: [t("中", "Medium"), "warning"],
   high: [t("高", "High"), "danger"],
@@ -35,6 +37,10 @@ const BANDS: Record<string, [string, Tone]> = {
   soon: [t("尽快办理", "Soon"), "warning"],
   first: [t("优先办理", "First"), "danger"],
 };
+
+export const COVERAGE = t("数据完整度", "Coverage");
+/** Empty for a score that an older release stored. */
+export const coverageText = (share?: number): string => (share === undefined ? "" : `${COVERAGE} ${percent(share)}`);
 
 export const bandLabel = (band: string): string => BANDS[band]?.[0] ?? band;
 export const bandTone = (band: string): Tone => BANDS[band]?.[1] ?? "secondary";

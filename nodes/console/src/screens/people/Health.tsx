@@ -9,7 +9,7 @@ import { Chart } from "../../ui/Chart";
 import { date, number, UNKNOWN } from "../../ui/format";
 import { Facts, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
-import { bandLabel, bandTone, modelLabel } from "../models/words";
+import { bandLabel, bandTone, coverageText, modelLabel } from "../models/words";
 import { useWord, type Word } from "./codes";
 import { joined } from "./describe";
 import { Part, type Portrait } from "./Part";
@@ -130,7 +130,7 @@ export function Risks({ portrait }: { portrait: Portrait }): ReactNode {
       title={t("风险", "Risks")}
       empty={t("还没有模型为这位居民评分。", "No model has scored this resident yet.")}
     >
-      {portrait.risks.map(({ model, band, score, scored_us, reasons, not_measured }) => (
+      {portrait.risks.map(({ model, band, score, coverage, scored_us, reasons, not_measured }) => (
         <li key={model} className="people-risk">
           <div>
             <strong>{modelLabel(model)}</strong> {band && <Tag tone={bandTone(band)}>{bandLabel(band)}</Tag>} {number(score)}{" "}
@@ -144,6 +144,7 @@ export function Risks({ portrait }: { portrait: Portrait }): ReactNode {
               {joined(
                 reasons.length > REASONS_MAX &&
                   t(`另有 ${reasons.length - REASONS_MAX} 项次要原因`, `${reasons.length - REASONS_MAX} lesser reasons`),
+                coverageText(coverage),
                 not_measured.length > 0 && t(`${not_measured.length} 项未测`, `${not_measured.length} not measured`),
               )}
             </p>

@@ -11,6 +11,7 @@ import { Empty, Panel, Tag } from "../../ui/layout";
 import { Loaded, More } from "../../ui/Loaded";
 import { placeName } from "../../ui/places";
 import { Table } from "../../ui/Table";
+import { bandLabel, coverageText } from "../models/words";
 import { claimPath, policyOptions, today, usePolicies } from "./api";
 import { say } from "./sentences";
 import { NONE, POLICY, stateLabel, stateTone } from "./words";
@@ -84,11 +85,22 @@ function Claims({ claims }: { claims: SubsidyClaim[] }): ReactNode {
           claims.some((claim) => claim.approval !== undefined) && {
             title: t("获批可能", "Likely granted"),
             numeric: true,
-            cell: (claim) => (claim.approval === undefined ? NONE : percent(claim.approval)),
+            cell: approvalOf,
           },
         ]}
       />
     </div>
+  );
+}
+
+/** A probability from too little would read as a recommendation, so the band takes its place. */
+function approvalOf({ approval, approval_band, approval_coverage }: SubsidyClaim): ReactNode {
+  if (approval === undefined) return NONE;
+  return (
+    <>
+      {approval_band === "unknown" ? <Tag>{bandLabel(approval_band)}</Tag> : percent(approval)}
+      <div className="small text-body-secondary">{coverageText(approval_coverage)}</div>
+    </>
   );
 }
 
