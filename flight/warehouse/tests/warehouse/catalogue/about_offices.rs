@@ -219,6 +219,7 @@ pub(super) fn activities(district: &District, asked: &Asked) -> Found {
             of(lasts.max()),
             of(Some(state)),
             Value::Int(1),
+            Value::Null,
         ]
     };
     let rows: Vec<_> = all.iter().enumerate().map(row).collect();

@@ -210,12 +210,19 @@ pub(super) fn services(district: &District, asked: &Asked) -> Found {
 /// A community and a band of risk.
 type Group<'a> = (Option<&'a str>, Option<&'a str>);
 
+/// The mean over the scores that state a coverage.
+pub(super) fn mean_coverage<'a>(scores: impl Iterator<Item = &'a Row>) -> Value {
+    let shares: Vec<f64> = scores.filter_map(|row| real(row, "coverage")).collect();
+    let mean = shares.iter().sum::<f64>() / shares.len() as f64;
+    if shares.is_empty() { Value::Null } else { Value::Real((mean * 1e6).round() / 1e6) }
+}
+
 pub(super) fn falls(district: &District, asked: &Asked) -> Found {
     let today = asked.day("on_day");
     let mut people = district.people(asked.text("region"), today);
     people.retain(|person| person.age.unwrap_or(0) >= asked.int("min_age"));
-    let mut groups: BTreeMap<Group<'_>, Vec<(&Person, Option<f64>)>> = BTreeMap::new();
-    let (mut scored, mut newest) = (0, None);
+    let mut groups: BTreeMap<Group<'_>, Vec<(&Person, Option<&Row>)>> = BTreeMap::new();
+    let (mut scored, mut unknown, mut newest) = (0, 0, None);
     for person in &people {
         let own = district.rows("risk_score").iter().filter(|row| {
             text(row, "resident_key") == Some(person.key.as_str())
@@ -224,13 +231,13 @@ pub(super) fn falls(district: &District, asked: &Asked) -> Found {
         });
         let last = own.max_by_key(|row| number(row, "log_index"));
         let band = last.map_or(Some("not_scored"), |row| text(row, "band"));
-        let p = last.and_then(|row| real(row, "p"));
-        groups.entry((person.home.community.as_deref(), band)).or_default().push((person, p));
+        unknown += usize::from(band == Some("unknown"));
+        groups.entry((person.home.community.as_deref(), band)).or_default().push((person, last));
         scored += usize::from(last.is_some());
         newest = newest.max(last.and_then(|row| number(row, "ts")));
     }
-    let row = |((community, band), people): (Group<'_>, Vec<(&Person, Option<f64>)>)| {
-        let scores: Vec<f64> = people.iter().filter_map(|(_, p)| *p).collect();
+    let row = |((community, band), people): (Group<'_>, Vec<(&Person, Option<&Row>)>)| {
+        let scores: Vec<f64> = people.iter().filter_map(|(_, last)| real((*last)?, "p")).collect();
         let sum: f64 = scores.iter().sum();
         let round = |number: f64, to: f64| Value::Real((number * to).round() / to);
         let is_any = !scores.is_empty();
@@ -244,6 +251,7 @@ pub(super) fn falls(district: &District, asked: &Asked) -> Found {
             or_none(round(sum, 1e3)),
             count(people.iter().filter(|(person, _)| person.is_alone).count()),
             or_none(count(scores.len())),
+            mean_coverage(people.iter().filter_map(|(_, last)| *last)),
         ]
     };
     Found {
@@ -253,6 +261,7 @@ pub(super) fn falls(district: &District, asked: &Asked) -> Found {
             count(scored),
             count(people.len() - scored),
             newest.map_or(Value::Null, Value::Time),
+            count(unknown),
         ],
     }
 }

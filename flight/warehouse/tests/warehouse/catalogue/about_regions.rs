@@ -235,6 +235,7 @@ pub(super) fn reach(district: &District, asked: &Asked) -> Found {
     let mut people = district.people(asked.text("region"), today);
     people.retain(|person| person.age.unwrap_or(0) >= asked.int("min_age"));
     let mut scores: Vec<(f64, &str)> = Vec::new();
+    let mut latest = Vec::new();
     for person in &people {
         let own = district.rows("risk_score").iter().filter(|row| {
             text(row, "resident_key") == Some(person.key.as_str())
@@ -242,6 +243,7 @@ pub(super) fn reach(district: &District, asked: &Asked) -> Found {
                 && number(row, "ts").unwrap() < midnight(today + 1)
         });
         let last = own.max_by_key(|row| number(row, "log_index"));
+        latest.extend(last);
         scores.extend(last.map(|row| (real(row, "p").unwrap(), person.key.as_str())));
     }
     scores.sort_by(|one, other| other.0.total_cmp(&one.0).then(one.1.cmp(other.1)));
@@ -264,6 +266,8 @@ pub(super) fn reach(district: &District, asked: &Asked) -> Found {
         count(scores.len()),
         if scores.is_empty() { Value::Null } else { rounded(all, 1e1) },
         newest(district, "risk_score", "ts"),
+        count(latest.iter().filter(|row| text(row, "band") == Some("unknown")).count()),
+        super::about_people::mean_coverage(latest.into_iter()),
     ];
     Found { rows, facts }
 }

@@ -319,7 +319,11 @@ impl District {
                 ("ver", Cell::text("1")),
                 ("ts", ts),
                 ("p", Cell::Real(dice.below(64) as f64 / 64.0)),
-                ("band", dice.word(&["low", "high"])),
+                ("band", dice.word(&[if at % 2 == 0 { "low" } else { "unknown" }, "high"])),
+                (
+                    "coverage",
+                    if at % 5 == 0 { Cell::Null } else { Cell::Real((at % 5) as f64 / 4.0) },
+                ),
                 ("log_index", Cell::Int(at)),
             ];
             self.add("risk_score", score);
