@@ -147,6 +147,7 @@ def test_the_fast_track_takes_nobody_back_in_the_queue(office, scientist):
 
     queue = listed("waiting")
     assert list(listed("fast_track")) == ["a-entitled"] and "条件" in queue["a-young"]["check"]
+    assert queue["a-entitled"]["approval_band"] == "fast_track" and float(queue["a-young"]["need_coverage"]) > 0.5
     assert scores(office, "subsidy_approval", "a-", 2)["a-young"]["score"] < 0.2
     office.done("model", "kill", "subsidy_approval", "--reason", "test")
     assert list(listed("waiting")) == list(queue) and not listed("fast_track")

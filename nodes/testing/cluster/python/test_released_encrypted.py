@@ -76,11 +76,10 @@ def cursor_of(site, login):
         yield cursor
 
 
-@pytest.fixture(scope="module", params=[from_folder, from_backup])
-def site(request, tmp_path_factory):
-    folder = tmp_path_factory.mktemp("encrypted")
+@contextmanager
+def opened_site(folder, way):
     unpacked(KIT / "nodes.tar.zst", folder)
-    node = request.param(folder)
+    node = way(folder)
     site = Site(Cluster(1, [{"grpc": node.grpc, "flight": node.flight, "http": node.http}]), folder)
     node.start()
     try:
@@ -88,6 +87,12 @@ def site(request, tmp_path_factory):
         yield site
     finally:
         node.stop()
+
+
+@pytest.fixture(scope="module", params=[from_folder, from_backup])
+def site(request, tmp_path_factory):
+    with opened_site(tmp_path_factory.mktemp("encrypted"), request.param) as opened:
+        yield opened
 
 
 def test_every_table_has_its_rows(site):
