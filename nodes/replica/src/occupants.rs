@@ -1,9 +1,11 @@
 //! Who lives in a home, as cases, notices, portraits and lists show them.
 
+use cases::Alert;
 use features::Transform;
 use schema::CellRef;
 use schema::identity::Occupant;
 use state::State;
+use std::collections::BTreeSet;
 
 /// A care home may have hundreds.
 const SHOWN_MAX: usize = 20;
@@ -15,10 +17,32 @@ pub fn age(state: &State, resident_key: &str) -> Option<i64> {
     Transform::YearsSince.apply(born, today_us).map(|years| years as i64)
 }
 
+/// Whether a case is about its resident alone, such as the wearer of a watch, and not about all in the home.
+pub fn is_personal(state: &State, alert: &Alert) -> bool {
+    (alert.is_of_one() || alert.dwelling_id.is_empty())
+        && state.rows().text("resident", &alert.resident_key, "resident_key").is_some()
+        && state.lives_here(&alert.resident_key)
+}
+
+/// The rooms of the devices that raised a case, each once.
+pub fn rooms(state: &State, alert: &Alert) -> Vec<String> {
+    let rooms = alert.devices.iter().filter_map(|id| state.rows().text("device", id, "room"));
+    rooms.collect::<BTreeSet<_>>().into_iter().map(str::to_owned).collect()
+}
+
 /// Everybody in the home of a case, its own resident first, and how many are left out. A rescuer must also know of
 /// restricted people.
-pub fn of_case(state: &State, dwelling: &str, resident_key: &str) -> (Vec<Occupant>, u64) {
+pub fn of_case(
+    state: &State,
+    alert_id: &str,
+    dwelling: &str,
+    resident_key: &str,
+) -> (Vec<Occupant>, u64) {
     let mut keys = state.population().occupants(dwelling);
+    // A wearer may have no home in the registers, or another than the device.
+    let personal = state.cases().alerts.get(alert_id).filter(|alert| is_personal(state, alert));
+    let absent = personal.map(|alert| alert.resident_key.as_str()).filter(|it| !keys.contains(it));
+    keys.extend(absent);
     keys.sort_by_key(|key| *key != resident_key);
     describe(state, &keys)
 }

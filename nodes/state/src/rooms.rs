@@ -1,6 +1,7 @@
 //! What the rooms may ask of each other while they are written to.
 
 use super::{Level, State, Subsidies};
+use cases::Triage;
 use features::Store;
 use registers::{Directory, Follower, Rows};
 use rules::{Conditions, Rules};
@@ -30,6 +31,7 @@ impl Follower for Learning<'_> {
 struct Watching<'a> {
     conditions: &'a mut Conditions,
     rules: &'a Rules,
+    level: Level,
     registers: Directory<'a>,
 }
 
@@ -40,6 +42,18 @@ impl cases::Watchers for Watching<'_> {
 
     fn kinds(&self) -> BTreeSet<String> {
         kinds_of(self.rules)
+    }
+
+    fn triage(&self) -> Option<Triage> {
+        (self.level >= Level::ATTRIBUTION).then(|| triage_of(self.rules))
+    }
+
+    fn dawn_us(&self, at_us: i64) -> i64 {
+        self.conditions.plan().hours.dawn(at_us)
+    }
+
+    fn after_daytime_us(&self, from_us: i64, span_us: i64) -> i64 {
+        self.conditions.plan().hours.after_day_time(from_us, span_us)
     }
 
     fn knows_gateway(&self, name: &str) -> bool {
@@ -69,7 +83,16 @@ fn kinds_of(rules: &Rules) -> BTreeSet<String> {
     rules.kinds().chain(built_in.kinds()).cloned().collect()
 }
 
+fn triage_of(rules: &Rules) -> Triage {
+    Triage::new(rules.alerts.iter().map(|rule| (rule.kind.as_str(), rule.alert.as_str())))
+}
+
 impl State {
+    /// The categories and the order of cases under the rules in force.
+    pub fn triage(&self) -> Triage {
+        triage_of(&self.monitor.rules)
+    }
+
     /// Agreed levels stay: a node that does not know them cannot come back.
     pub(crate) fn agree_on(&mut self, at: At, level: Level) {
         self.level = self.level.max(level);
@@ -122,10 +145,10 @@ impl State {
     }
 
     pub(crate) fn write_cases<T>(&mut self, work: impl FnOnce(&mut cases::Writer<'_>) -> T) -> T {
-        let Self { registers, features, monitor, cases, changes, clock_us, .. } = self;
+        let Self { registers, features, monitor, cases, changes, clock_us, level, .. } = self;
         let registers = Directory { rows: &registers.rows, store: features };
         let (rules, conditions) = (&monitor.rules, &mut monitor.conditions);
-        let mut watching = Watching { conditions, rules, registers };
+        let mut watching = Watching { conditions, rules, level: *level, registers };
         let maintenance = &rules.maintenance;
         work(&mut cases.writer(*clock_us, registers, maintenance, &mut watching, changes))
     }

@@ -70,7 +70,8 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
     let places = dwelling_id.into_iter().chain([resident_key]);
     let mut alerts: Vec<&Alert> =
         places.flat_map(|place| state.cases().alerts.open_of(place)).collect();
-    alerts.sort_by_key(|alert| (std::cmp::Reverse(alert.raised_us), alert.alert_id.as_str()));
+    let triage = state.triage();
+    alerts.sort_by_key(|&alert| triage.position(alert));
     alerts.dedup_by_key(|alert| alert.alert_id.as_str());
     let care = care::of(state, &in_force, resident_key);
     let mut portrait = Portrait {

@@ -49,6 +49,11 @@ pub fn alert(alert: &Alert) -> Value {
     value["address"] = json!(alert.address);
     value["occupants"] = occupants(&alert.occupants);
     value["occupants_left_out"] = json!(alert.occupants_left_out);
+    value["category"] = json!(alert.category);
+    value["rank"] = json!(alert.rank);
+    value["rings"] = json!(alert.rings);
+    value["is_personal"] = json!(alert.is_personal);
+    value["rooms"] = json!(alert.rooms);
     value
 }
 

@@ -129,6 +129,9 @@ impl Subscription {
         };
         let state = doors.replica.machine().read();
         status.applied_index = state.applied();
+        let (access, caller) = (state.access(), &self.caller);
+        let pass = access.passes_of(&caller.name).find(|it| Some(it.id.as_str()) == caller.pass());
+        status.session_ends_us = pass.map_or(0, |pass| access.expiry_us(pass));
         // A node that is behind the one that the client came from has nothing to add yet.
         if !status.sees_cases || self.sent.is_some_and(|sent| sent > state.applied()) {
             return (Vec::new(), status);
@@ -139,7 +142,7 @@ impl Subscription {
         status.open_cases = Some(open as u64);
         let changed = match self.sent {
             Some(sent) => all.changed_after(sent).filter(|alert| is_visible(alert)).collect(),
-            None => all.first_to_see(open, CLOSED_MAX, &is_visible),
+            None => all.first_to_see(&state.triage(), open, CLOSED_MAX, &is_visible),
         };
         let summary = |alert| Alert {
             history: Vec::new(),

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AlertCommand {
-    /// Lists open alerts, most severe first, with who is responsible and the deadline
+    /// Lists open alerts, danger first and upkeep last, with who is responsible and the deadline
     List(super::alert_list::ListArgs),
     /// Shows an alert, its history and who was notified
     Show { alert_id: String },
@@ -71,7 +71,8 @@ pub(crate) struct ActArgs {
     /// A note for the case's history
     #[arg(long, default_value = "")]
     note: String,
-    /// The outcome of the case; required to close it
+    /// The outcome of the case; required to close it. Feedback without a dispatch takes settled_by_telephone,
+    /// false_alarm, test or duplicate
     #[arg(long, default_value = "")]
     outcome: String,
     /// dispatch, reassign: the assignee.
@@ -321,6 +322,8 @@ pub(crate) fn print_alerts(alerts: &[Alert], remote: &Remote) {
         "note",
         "address",
         "occupants",
+        "category",
+        "rooms",
     ];
     let rows: Vec<Vec<Value>> = alerts
         .iter()
@@ -347,6 +350,8 @@ pub(crate) fn print_alerts(alerts: &[Alert], remote: &Remote) {
                     "occupants",
                     portrait::occupants_text(&alert.occupants, alert.occupants_left_out),
                 ),
+                json!(alert.category),
+                shown(&alert.hidden, "rooms", alert.rooms.join(", ")),
             ]
         })
         .collect();

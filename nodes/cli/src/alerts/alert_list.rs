@@ -1,4 +1,4 @@
-//! `hearth alert list`: what is open, the gravest first, however many newer alerts there are.
+//! `hearth alert list`: what is open, danger first, however many newer alerts there are.
 
 use super::alert::print_alerts;
 use crate::args::Remote;
@@ -19,6 +19,9 @@ pub(crate) struct ListArgs {
     /// Only alerts in these states of work, such as closed; by default all that are open
     #[arg(long, value_delimiter = ',')]
     state: Vec<String>,
+    /// Only these categories: danger, other, upkeep
+    #[arg(long, value_delimiter = ',')]
+    category: Vec<String>,
     /// The maximum number to list; 0 for all
     #[arg(long, default_value_t = 100)]
     limit: u32,
@@ -35,6 +38,7 @@ pub(crate) async fn run(client: &Client, args: ListArgs, remote: &Remote) -> any
     let mut request = ListAlertsRequest {
         region: args.region,
         states,
+        categories: args.category,
         limit: PAGE,
         ..ListAlertsRequest::default()
     };
@@ -60,12 +64,15 @@ pub(crate) async fn run(client: &Client, args: ListArgs, remote: &Remote) -> any
     Ok(())
 }
 
-/// Keeps so many: what is open, the gravest first and the oldest of them first, then what was closed last.
+/// Keeps so many: what is open, by the rank that the node gives and the oldest first, then what was closed last.
 /// Gives how many are left out.
 fn keep_first(alerts: &mut Vec<Alert>, limit: usize) -> usize {
-    alerts.sort_by_key(|alert| match Severity::parse(&alert.severity) {
-        _ if alert.work == Work::Closed.as_str() => (true, None, -alert.closed_us),
-        severity => (false, severity, alert.raised_us),
+    // A node of an earlier release gives no rank.
+    alerts.sort_by_cached_key(|alert| match Severity::parse(&alert.severity) {
+        _ if alert.work == Work::Closed.as_str() => {
+            (u32::MAX, None, -alert.closed_us, String::new())
+        }
+        severity => (alert.rank, severity, alert.raised_us, alert.alert_id.clone()),
     });
     let left_out = alerts.len().saturating_sub(limit);
     alerts.truncate(limit);

@@ -6,7 +6,7 @@
 use super::release::still_goes;
 use crate::Notifier;
 use crate::rate::RateLimit;
-use cases::{Notice, Outbox};
+use cases::{Notice, Outbox, Triage};
 use schema::Severity;
 use state::State;
 use std::collections::BTreeMap;
@@ -31,7 +31,7 @@ pub(super) struct Attempt {
 #[derive(Debug, Default)]
 pub(super) struct Pauses {
     by_notice: BTreeMap<String, (i64, u32)>,
-    /// Until then only the first word of what is critical is tried.
+    /// Until then only the first notice of a case that rings is tried.
     throttled_until_us: i64,
     /// The outbox when everything that was ready was on its way, and when that was.
     idle: Option<(Figures, Instant)>,
@@ -88,10 +88,17 @@ impl Pauses {
             self.by_notice.retain(|id, _| outbox.get(id).is_some());
         }
         let mut chosen = Vec::new();
-        for notice in outbox.ready(now_us).filter(|notice| is_wanted(notice)) {
+        let triage = state.triage();
+        let is_urgent = |notice: &Notice| is_urgent(state, &triage, notice);
+        // The outbox is ordered by severity alone, in which a fall equals a flat battery.
+        let severe = outbox.ready(now_us).take_while(|notice| notice.severity != Severity::Minor);
+        let urgent = severe.filter(|notice| is_wanted(notice) && is_urgent(notice));
+        let others = outbox.ready(now_us).filter(|notice| is_wanted(notice) && !is_urgent(notice));
+        for notice in urgent.chain(others) {
+            let is_first_word = notice.what != "reminder" && is_urgent(notice);
             let until_us = self.by_notice.get(&notice.notice_id).map_or(0, |(until, _)| *until);
             let is_early =
-                now_us < until_us || (now_us < self.throttled_until_us && !is_first_word(notice));
+                now_us < until_us || (now_us < self.throttled_until_us && !is_first_word);
             if is_early {
                 continue;
             }
@@ -99,7 +106,7 @@ impl Pauses {
                 self.by_notice.insert(notice.notice_id.clone(), (i64::MAX, 0));
                 continue;
             }
-            if self.rate.as_mut().is_some_and(|rate| !rate.admit(now_us, is_first_word(notice))) {
+            if self.rate.as_mut().is_some_and(|rate| !rate.admit(now_us, is_first_word)) {
                 continue;
             }
             chosen.push(Arc::clone(notice));
@@ -126,7 +133,14 @@ impl Pauses {
     }
 }
 
-/// Whether a life may hang on it, and it is no repetition.
-fn is_first_word(notice: &Notice) -> bool {
-    notice.severity == Severity::Critical && notice.what != "reminder"
+/// Whether a life may hang on it.
+fn is_urgent(state: &State, triage: &Triage, notice: &Notice) -> bool {
+    match notice.severity {
+        Severity::Critical => true,
+        Severity::Major => {
+            let alert = state.cases().alerts.get(&notice.alert_id);
+            alert.is_some_and(|alert| alert.is_open() && triage.rings(alert))
+        }
+        Severity::Minor => false,
+    }
 }

@@ -34,7 +34,8 @@ fn people(replica: &Replica, notice: &Notice) -> Vec<Revealed> {
         let phone = identity.phones.into_iter().next();
         Some(Revealed { key: key.to_owned(), name: identity.name, phone, relation })
     };
-    let (living, _) = occupants::of_case(&state, &notice.dwelling_id, &notice.resident_key);
+    let (living, _) =
+        occupants::of_case(&state, &notice.alert_id, &notice.dwelling_id, &notice.resident_key);
     let keys = living.iter().take(RESIDENTS_MAX).map(|it| it.resident_key.as_str());
     let mut people: Vec<_> = keys.clone().filter_map(|key| open(key, None)).collect();
     let most = people.len() + CONTACTS_MAX;

@@ -25,24 +25,34 @@ impl Content {
         let is_staff = !hears_the_minimum(&notice.role, notice.level);
         let address = state.rows().homes().address_of(&notice.dwelling_id).filter(|_| is_staff);
         let (mut living, left_out) =
-            occupants::of_case(state, &notice.dwelling_id, &notice.resident_key);
+            occupants::of_case(state, &notice.alert_id, &notice.dwelling_id, &notice.resident_key);
         living.retain(|occupant| is_staff || occupant.resident_key == notice.resident_key);
         let residents: Vec<String> = living.iter().map(|it| describe(it, revealed)).collect();
         let kind = chinese("alert", "kind", &notice.kind);
         let severity = chinese("alert", "severity", notice.severity.as_str());
         let mut lines =
             vec![format!("{kind}预警（{severity}）：{}", chinese("notice", "what", &notice.what))];
+        let alert = state.cases().alerts.get(&notice.alert_id).filter(|_| is_staff);
+        let is_personal = alert.is_some_and(|alert| occupants::is_personal(state, alert));
+        let (label, others) = match residents.split_first() {
+            Some((person, others)) if is_personal => {
+                lines.push(format!("当事人：{person}"));
+                ("同住", others)
+            }
+            _ => ("住户", residents.as_slice()),
+        };
         if is_staff {
             lines.push(format!("地址：{}", address.as_deref().unwrap_or("未登记")));
         }
-        if residents.len() > RESIDENTS_MAX {
-            lines.push(format!(
-                "住户：{}等{}人",
-                residents[..RESIDENTS_MAX].join("、"),
-                residents.len() as u64 + left_out
-            ));
-        } else if !residents.is_empty() {
-            lines.push(format!("住户：{}", residents.join("、")));
+        let rooms = alert.map(|alert| occupants::rooms(state, alert)).unwrap_or_default();
+        if !rooms.is_empty() {
+            lines.push(format!("房间：{}", rooms.join("、")));
+        }
+        if others.len() > RESIDENTS_MAX {
+            let count = others.len() as u64 + left_out;
+            lines.push(format!("{label}：{}等{count}人", others[..RESIDENTS_MAX].join("、")));
+        } else if !others.is_empty() {
+            lines.push(format!("{label}：{}", others.join("、")));
         }
         let time =
             |at_us| state.zone().text(at_us).replace('T', " ").chars().take(16).collect::<String>();

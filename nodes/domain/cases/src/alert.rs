@@ -3,11 +3,11 @@
 //! ```text
 //! work: new -> l1_notified -> l1_ack -> dispatched -> en_route -> on_site -> feedback -> verified -> closed
 //!              ^_____________/ \           \_____________________/    / \______________/
-//!              no dispatch      \__ a false alarm by telephone ______/
+//!              no dispatch      \__ settled by telephone ____________/
 //! a deadline that passes gives the turn to the next level (1 family, 2 grid, 3 centre)
 //! ```
 
-use super::RULES;
+use super::{RULES, Triage};
 use imbl::{OrdMap, OrdSet};
 use schema::{Condition, Severity, words};
 use serde::{Deserialize, Serialize};
@@ -249,11 +249,6 @@ impl Alert {
         if self.is_of_one() { &self.resident_key } else { self.place() }
     }
 
-    /// What lists of open alerts are sorted by.
-    fn place_in_list(&self) -> (Severity, i64, &str) {
-        (self.severity, self.raised_us, &self.alert_id)
-    }
-
     /// The case or silence that people look at in place of this one: what explains it while it is open,
     /// what it was merged into once it is closed. Empty for none.
     fn stood_for_by(&self) -> &str {
@@ -340,47 +335,29 @@ impl Alerts {
         self.by_id.values().map(Arc::as_ref)
     }
 
-    /// So many open alerts, the gravest first and the oldest of them first; then so many of those closed
-    /// last. Where not even the critical ones have room, a quarter of it is for those opened last.
+    /// So many open alerts in order, then so many of those closed last. Where not even those that ring have
+    /// room, a quarter of it is for those opened last.
     pub fn first_to_see(
         &self,
+        triage: &Triage,
         open_max: usize,
         closed_max: usize,
         is_visible: &dyn Fn(&Alert) -> bool,
     ) -> Vec<&Alert> {
-        let mut seen = self.gravest_first();
-        seen.retain(|alert| is_visible(alert));
-        let critical = seen.partition_point(|alert| alert.severity == Severity::Critical);
-        if critical > open_max {
+        let mut seen = triage.sorted(self.iter().filter(|it| it.is_open() && is_visible(it)), None);
+        let ringing = seen.partition_point(|alert| triage.rings(alert));
+        if ringing > open_max {
             let newest = open_max / 4;
             let mut rest = seen.split_off(open_max - newest);
-            rest.truncate(critical - seen.len());
+            rest.truncate(ringing - seen.len());
             rest.sort_by_key(|alert| std::cmp::Reverse(alert.opened_us));
             rest.truncate(newest);
-            rest.sort_by_key(|alert| alert.place_in_list());
-            seen.extend(rest);
+            seen.extend(triage.sorted(rest.into_iter(), None));
         }
         seen.truncate(open_max);
         let closed = self.closed.iter().rev().filter_map(|(_, id)| self.get(id));
         seen.extend(closed.filter(|alert| is_visible(alert)).take(closed_max));
         seen
-    }
-
-    /// The next open alerts after one of this id, open or not, the gravest first and the oldest of them
-    /// first; from the first one on after an empty id. Nothing where no such alert is known.
-    pub fn open_after(&self, id: &str) -> Option<Vec<&Alert>> {
-        let mut seen = self.gravest_first();
-        if !id.is_empty() {
-            let after = self.get(id)?.place_in_list();
-            seen.drain(..seen.partition_point(|alert| alert.place_in_list() <= after));
-        }
-        Some(seen)
-    }
-
-    fn gravest_first(&self) -> Vec<&Alert> {
-        let mut open: Vec<&Alert> = self.iter().filter(|alert| alert.is_open()).collect();
-        open.sort_by_key(|alert| alert.place_in_list());
-        open
     }
 
     /// Alerts that an entry after this one changed, in the order of their last change.

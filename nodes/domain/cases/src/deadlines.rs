@@ -7,7 +7,7 @@ use schema::{At, Severity};
 
 /// The highest level there is to climb to.
 const LEVEL_MAX: u32 = 3;
-/// How often, in seconds, the highest level hears of a critical case that nobody has in hand, however
+/// How often, in seconds, the highest level hears of a ringing case that nobody has in hand, however
 /// seldom the linkage reminds.
 const CRITICAL_REMINDER_S: u32 = 180;
 /// What begins the line of an acknowledgement that did not come.
@@ -34,8 +34,11 @@ impl Writer<'_> {
         self.end_silences(at);
         while let Some(overdue) = self.alerts.overdue(self.clock_us) {
             let alert = overdue.clone();
+            let waking_us = self.waking_us(&alert, self.clock_us);
             if alert.silent_until_us > 0 {
                 self.end_silence(at, alert);
+            } else if waking_us > self.clock_us {
+                self.keep_alert(Alert { due_us: waking_us, log_index: at.index, ..alert });
             } else {
                 self.miss_deadline(at, alert);
             }
@@ -69,12 +72,13 @@ impl Writer<'_> {
             alert.escalations += 1;
         }
         self.set_due(&mut alert);
-        let is_critical = alert.severity == Severity::Critical && alert.is_unanswered();
-        let is_pressing = self.presses && is_last && is_critical;
+        let is_critical = alert.severity == Severity::Critical;
+        let rings = self.watchers.triage().map_or(is_critical, |triage| triage.rings(&alert));
+        let is_pressing = self.presses && is_last && rings && alert.is_unanswered();
         if is_last {
             let usual_s = self.casework.linkage.reminder_s;
             let reminder_s = if is_pressing { usual_s.min(CRITICAL_REMINDER_S) } else { usual_s };
-            alert.due_us = alert.due_us.max(self.clock_us + i64::from(reminder_s) * 1_000_000);
+            alert.due_us = alert.due_us.max(self.deadline_us(&alert, reminder_s));
         }
         let level = alert.turn;
         let told = self.tell_level(at, &mut alert, level, Telling { what, reason: &missed });

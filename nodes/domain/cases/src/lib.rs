@@ -32,6 +32,7 @@ mod kinds;
 mod linkage;
 mod merge;
 mod moment;
+mod night;
 mod notices;
 mod outbox;
 mod raise;
@@ -41,6 +42,7 @@ mod silences;
 mod silencing;
 mod steps;
 mod suppressed;
+mod triage;
 mod writer;
 mod written;
 
@@ -61,6 +63,7 @@ pub use raise::{Actor, Hazard, MACHINE, RULES, Raise};
 pub use rosters::{Absence, Roster, Rosters, Shift};
 pub use silences::{PlaceSilence, PlaceSilences, Scope, SilenceMode, SilenceWanted};
 pub use steps::{Action, CaseStep, possible};
+pub use triage::{Category, Triage};
 pub use writer::{Watchers, Writer};
 
 use schema::{At, Changes, civil};

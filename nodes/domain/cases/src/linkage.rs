@@ -5,6 +5,7 @@
 
 use super::moment::{LocalTime, Minute};
 use crate::Work;
+use crate::triage::DEVICES;
 use schema::Zone;
 use schema::{Deadlines, OUTAGE, Severity};
 use serde::{Deserialize, Serialize};
@@ -134,10 +135,6 @@ pub struct Linkage {
     pub tell_closed: bool,
     pub delivering: Delivering,
 }
-
-/// Kinds of alerts about a device itself.
-const DEVICES: [&str; 5] =
-    ["device_offline", "device_fault", "battery_low", "tamper", "end_of_life"];
 
 fn level_one() -> Vec<u32> {
     vec![1]

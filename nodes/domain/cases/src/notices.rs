@@ -93,7 +93,8 @@ impl Writer<'_> {
             alert.add_told(&person.key, &person.role, level);
             return true;
         }
-        let now_us = self.clock_us;
+        // A held notice is dated by its morning, so that the night does not count as a delay.
+        let at_us = self.sending_us(alert, telling.what, self.clock_us);
         let notice = Notice {
             notice_id: notice_id(&alert.alert_id, step, &person.key),
             alert_id: alert.alert_id.clone(),
@@ -112,9 +113,9 @@ impl Writer<'_> {
             reason: crate::with_doubt(telling.reason, crate::doubt_of(alert)),
             raised_us: alert.raised_us,
             due_us: alert.due_us,
-            at_us: now_us,
+            at_us,
             attempts: 0,
-            next_us: now_us,
+            next_us: at_us,
             lines: 0,
             error: String::new(),
         };
@@ -229,6 +230,10 @@ impl Writer<'_> {
                 }
                 None => notice.fail(&delivering, self.clock_us),
             };
+            if let (Settled::TryAgain, Some(alert)) = (&settled, self.alerts.get(&notice.alert_id))
+            {
+                notice.next_us = self.sending_us(alert, &notice.what, notice.next_us);
+            }
             let provider_id = bounded(delivery.provider_id.as_deref().unwrap_or_default());
             let error = bounded(&delivery.error);
             let outbox = &mut self.casework.outbox;

@@ -343,7 +343,7 @@ impl Writer<'_> {
         alert.due_us = match wait_s {
             _ if !alert.suppressed_by.is_empty() => 0,
             _ if alert.silent_until_us > 0 && alert.is_open() => alert.silent_until_us,
-            Some(wait_s) => self.clock_us + i64::from(wait_s) * 1_000_000,
+            Some(wait_s) => self.deadline_us(alert, wait_s),
             None => 0,
         };
     }

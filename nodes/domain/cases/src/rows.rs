@@ -15,6 +15,9 @@ impl Writer<'_> {
         let is_done_now =
             old.is_some_and(|old| old.done_us().is_none()) && alert.done_us().is_some();
         let ended = (is_closed_now || is_done_now).then(|| alert.clone());
+        if old.is_some_and(|old| old.severity != alert.severity) {
+            self.release_held(&alert);
+        }
         let fresh = (alert.transitions - written) as usize;
         for (at, transition) in
             alert.history.iter().enumerate().skip(alert.history.len().saturating_sub(fresh))

@@ -16,6 +16,8 @@ words! { Action {
 
 /// What a case can be closed as. Other words of an outcome are what was found or done: `handled`.
 pub(crate) const CLOSED_AS: [&str; 4] = ["handled", "false_alarm", "test", "duplicate"];
+/// The outcome of a real alarm for which nobody had to be sent. It is closed as `handled`.
+const BY_TELEPHONE: &str = "settled_by_telephone";
 /// How far ahead of the log's clock a step may say it happened: clocks of telephones differ.
 const AHEAD_US: i64 = 300_000_000;
 
@@ -210,7 +212,17 @@ impl Writer<'_> {
             }
             Refusal::Precondition(said)
         };
-        let to = step(alert.work, action, &wanted.outcome).map_err(refuse)?;
+        let may_settle = (action, alert.work) == (Action::Feedback, Work::L1Ack)
+            && self.watchers.triage().is_some();
+        let to = match step(alert.work, action, &wanted.outcome) {
+            Err(_) if may_settle && wanted.outcome == BY_TELEPHONE => Work::Feedback,
+            Err(why) if may_settle => {
+                return Err(refuse(&format!(
+                    "{why}, as of a real alarm with the outcome {BY_TELEPHONE}"
+                )));
+            }
+            other => other.map_err(refuse)?,
+        };
         if to == Work::Closed
             && action == Action::Close
             && wanted.outcome.is_empty()

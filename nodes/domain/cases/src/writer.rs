@@ -1,6 +1,6 @@
 //! Whoever changes cases in an entry: what it may read, and what it may touch.
 
-use crate::{Alerts, Cases, Casework};
+use crate::{Alerts, Cases, Casework, Triage};
 use registers::{Directory, Homes, Rows};
 use schema::{Changes, Deadlines, EntitySlots, Maintenance, Severity};
 use std::collections::BTreeSet;
@@ -11,6 +11,12 @@ pub trait Watchers {
     fn deadlines(&self, severity: Severity) -> Deadlines;
     /// Kinds of alerts that rules can raise.
     fn kinds(&self) -> BTreeSet<String>;
+    /// `None` until all nodes treat danger and upkeep differently, and settle cases by telephone.
+    fn triage(&self) -> Option<Triage>;
+    /// When the night ends; the time itself by day.
+    fn dawn_us(&self, at_us: i64) -> i64;
+    /// When so much time has passed, not counting nights.
+    fn after_daytime_us(&self, from_us: i64, span_us: i64) -> i64;
     fn knows_gateway(&self, name: &str) -> bool;
     /// The gateway that a device was heard by last.
     fn gateway_of(&self, device: u32) -> Option<&str>;

@@ -211,6 +211,12 @@ impl Access {
         if right == Right::Administer { self.settings.administers_from(by.from) } else { Ok(()) }
     }
 
+    /// When a sign-in or token expires, however much it is used.
+    pub fn expiry_us(&self, pass: &Pass) -> i64 {
+        let lifetime_us = i64::from(self.settings.sign_in_h) * HOUR_US;
+        pass.token().map_or(pass.made_us.saturating_add(lifetime_us), |token| token.ends_us)
+    }
+
     /// The account of a sign-in or token that opens doors now; the refusal says what ended it.
     pub(crate) fn alive(
         &self,
@@ -227,7 +233,7 @@ impl Access {
         match &pass.what {
             What::SignIn(_) => {
                 let (hours, minutes) = (self.settings.sign_in_h, self.settings.idle_min);
-                if now_us >= pass.made_us.saturating_add(i64::from(hours) * HOUR_US) {
+                if now_us >= self.expiry_us(pass) {
                     return refuse(format!("{name} signed in {hours} hours ago: sign in again"));
                 }
                 if now_us >= pass.used_us.saturating_add(i64::from(minutes) * MINUTE_US) {

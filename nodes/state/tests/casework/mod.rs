@@ -12,3 +12,4 @@ mod silences;
 mod steps;
 mod street;
 mod told;
+mod triage;

@@ -54,6 +54,10 @@ pub(crate) fn relation(resident: &str, other: &str, kind: &str, consent: bool) -
 /// Homes `w1` and `w2` with residents `r1`, `r2` and devices `d1`, `d2`, in one community.
 /// `r1` has a daughter and a neighbour who may be told, and a son who may not.
 pub(crate) fn street() -> Street {
+    street_at(Level::NEWEST)
+}
+
+pub(crate) fn street_at(level: Level) -> Street {
     let mut street = Street { state: State::new(), index: 0, now_us: NOW_US, written: Vec::new() };
     let text = |value: &str| Cell::text(value);
     street.done(&row(
@@ -93,7 +97,7 @@ pub(crate) fn street() -> Street {
     ] {
         street.done(&relation("r1", other, kind, consent));
     }
-    street.done(&Command::AgreeOn(Level::NEWEST));
+    street.done(&Command::AgreeOn(level));
     street
 }
 

@@ -43,10 +43,10 @@ fn an_unanswered_case_skips_no_level_and_is_then_reminded() {
         street.deliver_all();
     }
     assert_eq!(street.alert(&id).escalations, 2);
-    for seconds in [300, 3_600] {
-        street.wait_s(seconds);
+    for _ in 0..2 {
+        street.wait_s(300);
         assert_eq!(street.waiting(&id)[0].3, "reminder");
-        assert_eq!(street.alert(&id).due_us - street.now_us, 3_600 * SECOND_US);
+        assert_eq!(street.alert(&id).due_us - street.now_us, 300 * SECOND_US);
         street.deliver_all();
     }
     let missed: Vec<String> = street.written("alert_history", "reason");

@@ -25,7 +25,8 @@ fn a_critical_case_is_not_lost_behind_hundreds_of_newer_ones() {
     for home in 0..600 {
         street.now(&format!("d{home}"), "tamper", 1.0);
     }
-    let listed = street.state.cases().alerts.first_to_see(500, 50, &|_| true);
+    let listed =
+        street.state.cases().alerts.first_to_see(&street.state.triage(), 500, 50, &|_| true);
     let homes: Vec<&str> = listed.iter().map(|alert| alert.dwelling_id.as_str()).collect();
     assert_eq!((homes.len(), &homes[..2]), (501, &["w601", "w602"][..]));
     assert_eq!(homes[500], "w600", "closed ones come last");
@@ -47,7 +48,7 @@ fn every_open_case_is_listed_and_the_newest_critical_ones_are_always_among_the_f
     for home in 50..60 {
         street.now(&format!("d{home}"), "tamper", 1.0);
     }
-    let alerts = &street.state.cases().alerts;
+    let (alerts, triage) = (&street.state.cases().alerts, street.state.triage());
     let homes = |listed: Vec<&Alert>| -> Vec<String> {
         listed.into_iter().map(|alert| alert.dwelling_id.clone()).collect()
     };
@@ -55,19 +56,26 @@ fn every_open_case_is_listed_and_the_newest_critical_ones_are_always_among_the_f
         numbers.map(|home| format!("w{home:02}")).collect()
     };
     let first = [named(0..15), named(45..50)].concat();
-    assert_eq!(homes(alerts.first_to_see(20, 5, &|_| true)), first, "the last five came last");
-    assert_eq!(homes(alerts.first_to_see(55, 5, &|_| true)), named(0..55));
+    assert_eq!(
+        homes(alerts.first_to_see(&triage, 20, 5, &|_| true)),
+        first,
+        "the last five came last"
+    );
+    assert_eq!(homes(alerts.first_to_see(&triage, 55, 5, &|_| true)), named(0..55));
     let is_visible = |alert: &Alert| alert.dwelling_id == "w59";
-    assert_eq!(homes(alerts.first_to_see(20, 5, &is_visible)), ["w59"], "hidden ones take no room");
+    assert_eq!(
+        homes(alerts.first_to_see(&triage, 20, 5, &is_visible)),
+        ["w59"],
+        "hidden ones take no room"
+    );
 
     let (mut walked, mut after) = (Vec::new(), String::new());
     loop {
-        let mut page = alerts.open_after(&after).unwrap();
+        let mut page = triage.sorted(alerts.iter(), alerts.get(&after));
         page.truncate(7);
         let Some(last) = page.last() else { break };
         after.clone_from(&last.alert_id);
         walked.extend(homes(page));
     }
     assert_eq!(walked, named(0..60));
-    assert!(alerts.open_after("a-nobody").is_none());
 }

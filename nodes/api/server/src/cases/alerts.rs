@@ -1,7 +1,7 @@
 //! Alerts out, actions in.
 
 use super::message::alert_message;
-use super::{casework, family_feed, shifts, silences};
+use super::{casework, family_feed, open_cases, shifts, silences};
 use crate::doors::Doors;
 use crate::paging::{self, Page};
 use crate::people::curves;
@@ -57,21 +57,26 @@ impl Alerts for AlertsService {
             return Err(Status::invalid_argument(said));
         }
         let state = self.doors.replica.machine().read();
-        let caller = current();
-        // Newest first; the page is the id to go on below.
+        let (caller, triage) = (current(), state.triage());
+        let categories = open_cases::categories(request.categories.iter().map(String::as_str))?;
         let found = state
             .cases()
             .alerts
             .iter()
             .rev()
-            .filter(|alert| request.page.is_empty() || alert.alert_id < request.page)
             .filter(|alert| state.rows().regions().contains(&request.region, &alert.region))
             .filter(|alert| caller.sees_region(&alert.region))
             .filter(|alert| request.alert_id.is_empty() || alert.alert_id == request.alert_id)
             .filter(|alert| {
                 request.states.is_empty()
                     || request.states.iter().any(|word| word == alert.work.as_str())
-            });
+            })
+            .filter(|alert| categories.contains(&triage.category(alert)));
+        let found = if request.by_urgency {
+            triage.sorted(found, open_cases::cursor(&state, "page", &request.page)?)
+        } else {
+            found.filter(|alert| request.page.is_empty() || alert.alert_id < request.page).collect()
+        };
         let page = Page::cut(found, paging::size(request.limit, LIST_MAX, LIST_MAX));
         let next_page = page.next_cursor(|last| last.alert_id.clone());
         let mut alerts: Vec<Alert> =

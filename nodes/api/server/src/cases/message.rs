@@ -4,9 +4,19 @@ use crate::people::places::home;
 use proto::hearth;
 
 pub(crate) fn alert_message(state: &state::State, alert: &cases::Alert) -> hearth::Alert {
-    let (occupants, occupants_left_out) =
-        replica::occupants::of_case(state, &alert.dwelling_id, &alert.resident_key);
+    let (occupants, occupants_left_out) = replica::occupants::of_case(
+        state,
+        &alert.alert_id,
+        &alert.dwelling_id,
+        &alert.resident_key,
+    );
+    let triage = state.triage();
     hearth::Alert {
+        category: triage.category(alert).as_str().to_owned(),
+        rank: triage.rank(alert),
+        rings: triage.rings(alert),
+        is_personal: replica::occupants::is_personal(state, alert),
+        rooms: replica::occupants::rooms(state, alert),
         address: state.homes().address_of(&alert.dwelling_id).unwrap_or_default(),
         occupants: occupants.iter().map(portrait::occupant).collect(),
         occupants_left_out,

@@ -2,8 +2,9 @@
 
 use super::message::alert_message;
 use crate::access::people;
+use crate::field_work::sent;
 use crate::paging::{self, Page};
-use cases::Alert;
+use cases::{Alert, Category};
 use inference::caller::current;
 use proto::hearth::{self, Person, Roster};
 use proto::json as messages;
@@ -47,23 +48,50 @@ struct Place {
     room: String,
 }
 
+/// The categories that a request names, or all if it names none.
+pub(super) fn categories<'a>(
+    words: impl Iterator<Item = &'a str>,
+) -> Result<Vec<Category>, Status> {
+    let mut words: Vec<&str> = words.collect();
+    if words.is_empty() {
+        words = Category::WORDS.to_vec();
+    }
+    let unknown = |word| sent::unknown_word("category", word, Category::WORDS);
+    words.into_iter().map(|word| Category::parse(word).ok_or_else(|| unknown(word))).collect()
+}
+
+/// The case after which a page begins, open or not. `field` is where the request names it.
+pub(super) fn cursor<'a>(
+    state: &'a State,
+    field: &str,
+    id: &str,
+) -> Result<Option<&'a Alert>, Status> {
+    let found = state.cases().alerts.get(id).filter(|alert| current().sees_region(&alert.region));
+    if found.is_none() && !id.is_empty() {
+        return Err(Status::not_found(format!(
+            "no alert {id:?}: begin again with an empty `{field}`"
+        )));
+    }
+    Ok(found)
+}
+
 /// Without parameters what is to be seen first, and what was closed last. With `after`, an alert's id or
 /// nothing, the next `limit` open ones of the whole list.
 pub(crate) fn listed(state: &State, asked: &BTreeMap<String, String>) -> Result<Listing, Status> {
     let limit = paging::http_size(asked, OPEN_MAX, OPEN_MAX)?;
-    let (all, caller) = (&state.cases().alerts, current());
-    let is_visible = |alert: &Alert| caller.sees_region(&alert.region);
-    let after = asked.get("after").map_or("", String::as_str);
-    let is_hidden = all.get(after).is_some_and(|alert| !is_visible(alert));
-    let open = all.open_after(after).filter(|_| !is_hidden).ok_or_else(|| {
-        Status::not_found(format!("no alert {after:?}: begin again with an empty `after`"))
-    })?;
-    let mut page = Page::cut(open.into_iter().filter(|alert| is_visible(alert)), limit);
+    let (all, caller, triage) = (&state.cases().alerts, current(), state.triage());
+    let wanted = categories(asked.get("category").into_iter().flat_map(|words| words.split(',')))?;
+    let is_visible = |alert: &Alert| {
+        caller.sees_region(&alert.region) && wanted.contains(&triage.category(alert))
+    };
+    let after = cursor(state, "after", asked.get("after").map_or("", String::as_str))?;
+    let open = all.iter().filter(|alert| alert.is_open() && is_visible(alert));
+    let mut page = Page::cut(triage.sorted(open, after), limit);
     let (shown, closed_left_out) = if asked.contains_key("after") {
         (page.items.clone(), None)
     } else {
-        let shown = all.first_to_see(limit, CLOSED_MAX, &is_visible);
-        // The overview may skip ahead to the newest critical alerts. Paging continues where it skipped.
+        let shown = all.first_to_see(&triage, limit, CLOSED_MAX, &is_visible);
+        // The overview may skip ahead to the newest alerts that ring. Paging continues where it skipped.
         let pairs = page.items.iter().zip(&shown);
         let in_order = pairs.take_while(|(one, other)| one.alert_id == other.alert_id).count();
         page.items.truncate(in_order);

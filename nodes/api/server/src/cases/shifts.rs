@@ -47,12 +47,17 @@ fn is_visible(caller: &Caller, handover: &cases::Handover) -> bool {
 
 fn message(state: &State, handover: &cases::Handover) -> Handover {
     let cases = handover.cases.iter().filter_map(|id| state.cases().alerts.get(id));
+    let (triage, mut alert_ids) = (state.triage(), handover.cases.clone());
+    alert_ids.sort_by_cached_key(|id| {
+        let open = state.cases().alerts.get(id).filter(|alert| alert.is_open());
+        (open.is_none(), open.map(|alert| triage.position(alert)))
+    });
     Handover {
         handover_id: handover.id.clone(),
         from: handover.from.clone(),
         to: handover.to.clone(),
         note: handover.note.clone(),
-        alert_ids: handover.cases.clone(),
+        alert_ids,
         still_open: cases.filter(|alert| alert.is_open()).count() as u32,
         at_us: handover.at_us,
         accepted_by: handover.accepted_by.clone(),
