@@ -200,7 +200,12 @@ impl FromStr for ColumnPath {
         let steps = text.split('>').map(parse_step).collect::<Result<Vec<_>, _>>()?;
         for pair in steps.windows(2) {
             let (from, to) = (pair[0], pair[1]);
-            if from.column().kind != ColumnType::Text || from.column().name != to.key() {
+            let holds = if from.column().name == civil::WEARER {
+                "resident_key"
+            } else {
+                from.column().name
+            };
+            if from.column().kind != ColumnType::Text || holds != to.key() {
                 let from = format!("{}.{}", from.table.name, from.column().name);
                 return Err(PathError::Foreign { from, to: to.table.name, key: to.key() });
             }

@@ -47,6 +47,15 @@ impl Device {
         }
     }
 
+    const fn room(self) -> &'static str {
+        match self {
+            Self::Door => "门厅",
+            Self::Gas => "厨房",
+            Self::Resp => "卧室",
+            Self::Smoke | Self::Motion | Self::Gateway => "客厅",
+        }
+    }
+
     /// Whether a battery drives it; the others hang on the mains.
     pub(super) const fn has_battery(self) -> bool {
         matches!(self, Self::Door | Self::Smoke | Self::Motion)
@@ -196,6 +205,13 @@ pub(super) fn devices(district: &District, index: u32, rows: &mut Vec<Row>) {
             if device.has_battery() { real(battery, 0) } else { Cell::Null },
             text(health),
         ];
-        rows.push(from(row, device.department(), plan));
+        let mut row = from(row, device.department(), plan);
+        let sleeper = if device == Device::Resp {
+            text(district.people[home.resident as usize].key_text())
+        } else {
+            Cell::Null
+        };
+        row.extend([sleeper, text(device.room()), Cell::Null, Cell::Null]);
+        rows.push(row);
     }
 }

@@ -142,7 +142,14 @@ impl Past {
                 Cell::Null,
                 text("ok"),
             ];
-            devices.push(from(row, "health", plan));
+            let mut row = from(row, "health", plan);
+            row.extend([
+                text(district.people[person as usize].key_text()),
+                Cell::Null,
+                Cell::Null,
+                Cell::Null,
+            ]);
+            devices.push(row);
         }
         self.add("device", devices);
     }

@@ -7,9 +7,11 @@
 use super::Command;
 use super::command::place_of;
 use claims::ClaimStep;
+use features::views::column::ColumnPath;
 use features::{FeatureView, Source};
 use rules::Rules;
 use schema::Kind;
+use schema::table::Table;
 use serde::{Deserialize, Serialize};
 
 /// Everything up to a number. 0 is the program of commit a796ad9. One above [`Level::NEWEST`] is not read: a
@@ -114,13 +116,18 @@ impl Level {
     /// What this program understands.
     pub const NEWEST: Self = Self(17);
 
+    /// Whether every node that agreed on this level knows all columns of a table.
+    pub fn knows_all_of(self, table: &Table) -> bool {
+        table.width_at(self.0) == table.columns.len()
+    }
+
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {
         let known = COMMANDS.iter().filter(|(since, _)| *since <= self).map(|(_, count)| *count);
         // What is no command is refused by whoever reads it.
         place_of(command).is_none_or(|place| Some(place) < known.max())
             && self >= text_since(command)
-            && (self >= Self::STREAM_SCORING || !extends_registers(command))
+            && (self >= Self::ATTRIBUTION || !extends_registers(command, self))
             && (self >= Self::IMPORTS || !names_import_table(command))
             && (self >= Self::BENEFITS || !extends_subsidies(command))
             && (self >= Self::METRICS || !limits_site_table(command))
@@ -191,25 +198,37 @@ fn names_import_table(command: &[u8]) -> bool {
         && Command::decode(command).is_ok_and(|command| names(&command))
 }
 
-/// Whether a command has columns, entities or features over rows that came with level 8. The rows of a feed do
+/// Whether a command has columns, entities or features over rows that came after a level. The rows of a feed do
 /// not name their table, so whoever proposes them checks.
-fn extends_registers(command: &[u8]) -> bool {
-    fn extends(command: &Command) -> bool {
+fn extends_registers(command: &[u8], level: Level) -> bool {
+    fn extends(command: &Command, level: Level) -> bool {
+        let is_new = |table: &Table, at: usize| at >= table.width_at(level.0);
         match command {
-            Command::Once { command, .. } => extends(command),
-            Command::UpsertRows { table, rows } => schema::civil::table(table)
-                .is_some_and(|table| rows.iter().any(|row| table.has_added_cells(row))),
-            Command::DeclareFeed(spec) => schema::civil::table(&spec.table).is_some_and(|table| {
-                spec.columns.iter().any(|name| table.position(name) >= Some(table.original_width()))
-            }),
-            Command::PushView { text, .. } => {
-                FeatureView::parse(text).is_ok_and(|view| view.reads_extended_rows())
+            Command::Once { command, .. } => extends(command, level),
+            Command::UpsertRows { table, rows } => {
+                schema::civil::table(table).is_some_and(|table| {
+                    !level.knows_all_of(table) && rows.iter().any(|row| table.has_added_cells(row))
+                })
             }
+            Command::DeclareFeed(spec) => schema::civil::table(&spec.table).is_some_and(|table| {
+                spec.columns
+                    .iter()
+                    .any(|name| table.position(name).is_some_and(|at| is_new(table, at)))
+            }),
+            Command::PushView { text, .. } => FeatureView::parse(text).is_ok_and(|view| {
+                let paths = view.definitions().iter().filter_map(|feature| match &feature.source {
+                    Source::Column { path, .. } => Some(path),
+                    _ => None,
+                });
+                let reads_new =
+                    paths.flat_map(ColumnPath::steps).any(|step| is_new(step.table, step.column));
+                reads_new || (level < Level::STREAM_SCORING && view.reads_extended_rows())
+            }),
             _ => false,
         }
     }
     matches!(place_of(command), Some(UPSERT_ROWS | DECLARE_FEED | PUSH_VIEW))
-        && Command::decode(command).is_ok_and(|command| extends(&command))
+        && Command::decode(command).is_ok_and(|command| extends(&command, level))
 }
 
 /// The level from which on every program can read the view or the rules that a command brings.

@@ -115,8 +115,8 @@ impl State {
             self.registers.keep_all(at, &mut self.changes);
             self.cases.keep_all(at, &mut self.changes);
         }
-        if self.level >= Level::STREAM_SCORING && !self.registers.has_added_columns {
-            self.registers.has_added_columns = true;
+        let previous = Level(std::mem::replace(&mut self.registers.level, self.level.0));
+        if self.level >= Level::STREAM_SCORING && previous < Level::STREAM_SCORING {
             crate::derived_rows::seed(self);
         }
         if self.level >= Level::BENEFITS {

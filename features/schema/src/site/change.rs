@@ -268,8 +268,10 @@ fn declare_column(
     if let Some(known) = table.columns.iter_mut().find(|it| it.name == column.name) {
         known.clone_from(column);
     } else {
-        let is_free =
-            column.name != "log_index" && table.layout().iter().all(|it| it.0 != column.name);
+        let is_added = crate::civil::table(name)
+            .is_some_and(|it| it.position(&column.name) >= Some(it.original_width()));
+        let is_free = is_added
+            || (column.name != "log_index" && table.layout().iter().all(|it| it.0 != column.name));
         require(is_free, format!("{} is built in", table.field(column)))?;
         require(table.columns.len() < COLUMNS_MAX, format!("a table takes {COLUMNS_MAX} columns"))?;
         table.columns.push(column.clone());

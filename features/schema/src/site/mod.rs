@@ -28,6 +28,10 @@ pub const SUBJECTS: [&str; 6] =
 /// What a table without a subject is about.
 pub const NOTHING: &str = "nothing";
 
+/// What SQL and feeds call a built-in column whose name a site has taken, as it could before that column was added.
+const SHADOWED: [&str; 4] =
+    ["built_in_wearer_key", "built_in_room", "built_in_worn_from", "built_in_worn_to"];
+
 /// All declarations of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Site {
@@ -166,10 +170,17 @@ impl SiteTable {
         usize::from(self.about != NOTHING) + usize::from(self.has_own_key)
     }
 
+    /// The other name of a built-in column, if a declared one hides it.
+    pub fn alias(&self, built_in: &str) -> Option<&'static str> {
+        let alias = SHADOWED.into_iter().find(|it| it.strip_prefix("built_in_") == Some(built_in));
+        alias.filter(|_| self.column(built_in).is_some())
+    }
+
     /// All columns, as SQL and feeds have them. Declaring a column moves no other.
     pub fn layout(&self) -> Vec<(&str, ColumnType)> {
         let built_in = self.subject().into_iter().flat_map(|table| table.columns);
-        let mut all: Vec<(&str, ColumnType)> = built_in.map(|it| (it.name, it.kind)).collect();
+        let mut all: Vec<(&str, ColumnType)> =
+            built_in.map(|it| (self.alias(it.name).unwrap_or(it.name), it.kind)).collect();
         let mut declared = self.columns.iter().map(|it| (it.name.as_str(), it.kind.column_type()));
         if self.is_own() {
             all.truncate(1);

@@ -27,8 +27,15 @@ pub fn position(name: &str) -> Option<usize> {
     TABLES.iter().position(|each| each.name == name)
 }
 
-/// Registers that gained columns at their end with level 8, and how many they had before.
-pub(crate) const ORIGINAL_WIDTHS: [(&str, usize); 1] = [("service_record", 11)];
+/// Registers that gained columns at their end after a release: how many they had before, and the level that added them.
+pub(crate) const ORIGINAL_WIDTHS: [(&str, usize, u32); 2] =
+    [("service_record", 11, 8), ("device", 10, 17)];
+
+/// The column of `device` that names its wearer or sleeper. Called `resident_key`, it would make that name ambiguous
+/// in every existing query that joins devices to residents.
+pub const WEARER: &str = "wearer_key";
+/// The wearer, and their first and last day.
+pub const WEARING: [&str; 3] = [WEARER, "worn_from", "worn_to"];
 
 /// A table travels as its name.
 impl Serialize for Table {
@@ -55,7 +62,7 @@ tables! {
     Reference relation [3] { resident_key Text, other_key Text, kind Text, phone_mask Text, consent Bool, distance_km Real, src_dept Text, as_of Time }
     Reference health_summary [1] { resident_key Text, chronic_codes Texts, drugs_n Int, bmi Real, vision Int, hearing Int, cognition_score Int, dep_score Int, falls_12m Int, gait_aid Bool, vertigo Bool, updated Time, src_dept Text, as_of Time }
     Reference assessment [1] { assess_id Text, resident_key Text, scale Text, items Ints, total Int, level1_5 Int, assessor Text, date Date, valid_to Date, src_dept Text, as_of Time }
-    Reference device [1] { device_id Text, dwelling_id Text, kind Text, model Text, installed Time, last_seen Time, battery Real, health Text, src_dept Text, as_of Time }
+    Reference device [1] { device_id Text, dwelling_id Text, kind Text, model Text, installed Time, last_seen Time, battery Real, health Text, src_dept Text, as_of Time, wearer_key Text, room Text, worn_from Date, worn_to Date }
     History sensor_event [2] { source Text, event_id Text, device_id Text, dwelling_id Text, ts Time, kind Text, value Real, unit Text, quality Text, recv_ts Time, boot_id Int, seq Int, log_index Int }
     Current feat_window [2] { resident_key Text, window Text, end_ts Time, dwelling_id Text, door_n Int, motion_n Int, max_gap_h Real, night_out_n Int, resp_mean Real, resp_sd Real, apnoea_idx Real, gas_max Real, gas_alarm_n Int, smoke_n Int, gait_speed Real, gait_delta28 Real, meal_n Int, z_inactivity Real, missing_share Real }
     Current alert [1] { alert_id Text, dwelling_id Text, resident_key Text, region Text, kind Text, severity Text, level Int, raised_ts Time, evidence Texts, model Text, model_ver Text, condition Text, state Text, L1_ts Time, L2_ts Time, L3_ts Time, due_ts Time, closed_ts Time, outcome Text, decision_id Text, log_index Int, turn Int, event_ts Time, opened_ts Time, ack_ts Time, dispatch_ts Time, arrive_ts Time, feedback_ts Time, verify_ts Time, missed Texts, escalations Int, reopened Int, assignee Text, closed_as Text, reference Text, merged_into Text, suppressed_by Text, silent_until Time }

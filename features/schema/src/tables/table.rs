@@ -65,10 +65,21 @@ impl Table {
         self.columns.iter().position(|each| each.name == column)
     }
 
-    /// How many of the columns programs below level 8 know.
+    /// How many of the columns all programs of a level know.
+    pub fn width_at(&self, level: u32) -> usize {
+        let mut widened = crate::civil::ORIGINAL_WIDTHS.iter();
+        let older = widened.find(|(name, _, since)| level < *since && *name == self.name);
+        older.map_or(self.columns.len(), |(_, width, _)| *width)
+    }
+
+    /// How many columns it was first released with.
     pub fn original_width(&self) -> usize {
-        let widened = crate::civil::ORIGINAL_WIDTHS.iter().find(|(name, _)| *name == self.name);
-        widened.map_or(self.columns.len(), |(_, width)| *width)
+        self.width_at(0)
+    }
+
+    /// The columns that it has gained since.
+    pub fn added_columns(&self) -> &'static [Column] {
+        self.columns.get(self.original_width()..).unwrap_or_default()
     }
 
     /// A row as logs and snapshots hold it: without the added columns if all of them are empty, so that older
@@ -87,7 +98,7 @@ impl Table {
         }
     }
 
-    /// Whether an encoded row has columns that programs below level 8 do not know.
+    /// Whether an encoded row has columns that older programs do not know.
     pub fn has_added_cells(&self, row: &[u8]) -> bool {
         varint::take_u64(row, &mut 1).is_some_and(|cells| cells > self.original_width() as u64)
     }

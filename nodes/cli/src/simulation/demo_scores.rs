@@ -50,8 +50,9 @@ pub(crate) async fn run(
 ) -> anyhow::Result<()> {
     step("all models on the stream: data changes, and a subscriber gets the new score");
     let watch = format!(
-        "SELECT '{WATCH}' AS device_id, {} AS dwelling_id, 'wear' AS kind",
-        literal(dwelling)
+        "SELECT '{WATCH}' AS device_id, {} AS dwelling_id, 'wear' AS kind, {} AS wearer_key",
+        literal(dwelling),
+        literal(resident)
     );
     upsert(remote, "device", &watch).await?;
     println!("  a watch sends {}", recording.origin);

@@ -85,7 +85,11 @@ pub(crate) fn parse(
     {
         cells = literal;
     }
-    let row = encode_row(table.trimmed(&cells)).map_err(|error| error.to_string())?;
+    // A row with the site's columns stays whole, since its empty cells may clear values.
+    let is_built_in =
+        schema::civil::table(table.name).is_some_and(|it| it.columns.len() == cells.len());
+    let row = encode_row(if is_built_in { table.trimmed(&cells) } else { &cells })
+        .map_err(|error| error.to_string())?;
     Ok(ToldRow { row: FeedRow { seq: line.seq, time_us, row }, said, gone: line.deleted })
 }
 

@@ -23,6 +23,11 @@ impl<'a> Homes<'a> {
         self.rows.belonging("device", "dwelling_id", dwelling).into_iter()
     }
 
+    /// The devices that name a resident as their wearer, whatever the dates.
+    pub fn devices_naming(self, resident: &str) -> Vec<&'a str> {
+        self.rows.belonging("device", civil::WEARER, resident)
+    }
+
     pub fn subsidies_of(self, resident: &str) -> impl Iterator<Item = &'a str> + use<'a> {
         self.rows.of_resident("subsidy", resident).into_iter()
     }

@@ -26,6 +26,7 @@ const INDEXED: &[(&str, &str)] = &[
     ("subsidy", "resident_key"),
     // Not by its own key: a device is looked up once, and again when somebody has moved.
     ("device", "dwelling_id"),
+    ("device", schema::civil::WEARER),
     ("relation", "other_key"),
     // Those that are due have no time yet, by which the others are found.
     ("visit", "resident_key"),

@@ -79,8 +79,8 @@ pub struct Registers {
     pub keeps_chronicles: bool,
     /// The history has every register.
     pub keeps_all: bool,
-    /// All nodes know the columns that registers gained with level 8.
-    pub has_added_columns: bool,
+    /// The level that all nodes have agreed on, which says what columns they know.
+    pub level: u32,
     /// Relatives to whom a row of the command that is being applied gives no consent.
     withdrawn_consents: BTreeSet<String>,
 }
@@ -93,7 +93,8 @@ impl Registers {
 
     /// The columns of a table that all nodes know, one bit each.
     fn agreed_columns(&self, table: &str) -> u64 {
-        let older = (!self.has_added_columns).then(|| schema::civil::table(table)).flatten();
+        let older =
+            schema::civil::table(table).filter(|it| it.width_at(self.level) < it.columns.len());
         older.map_or(u64::MAX, |table| feeds::bit(table.original_width()).wrapping_sub(1))
     }
 

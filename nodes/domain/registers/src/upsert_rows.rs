@@ -27,8 +27,15 @@ impl Writer<'_> {
         for bytes in rows {
             // To decode a row again takes less than the memory to keep them all.
             decode_into(bytes, &mut row).map_err(invalid)?;
-            table.pad(&mut row);
             let key = table.key_of(&row).map_err(invalid)?;
+            // A load that does not know wearers and rooms keeps them, unless the device moves to another dwelling.
+            if table.name == "device"
+                && let Some(stored) = self.registers.rows.get(table.name, &key)
+                && stored.get(1) == row.get(1)
+            {
+                row.extend(stored.into_iter().skip(row.len()));
+            }
+            table.pad(&mut row);
             if self.is_of_erased(table, &row) {
                 self.keep_letter(DeadLetter::new("feed", table.name, OF_ERASED, &[]));
                 continue;

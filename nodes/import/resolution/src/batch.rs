@@ -91,7 +91,10 @@ impl Record {
             formats::check_level(table, &cells)?;
         }
         let key = table.key_of(&cells).map_err(|error| error.to_string())?;
-        let cells = encode_row(&cells).map_err(|error| error.to_string())?.as_slice().to_vec();
+        let cells = encode_row(table.trimmed(&cells))
+            .map_err(|error| error.to_string())?
+            .as_slice()
+            .to_vec();
         Ok((
             table,
             row_id(table.name, &key),

@@ -444,7 +444,7 @@ impl State {
         registers.imports = content.imports;
         registers.keeps_chronicles = level >= Level::CHRONICLES;
         registers.keeps_all = level >= Level::HISTORIES;
-        registers.has_added_columns = level >= Level::STREAM_SCORING;
+        registers.level = level.0;
         let now = (parts.clock_us, level, &registers.rows);
         let subsidies = Subsidies::restore(texts, (claims, payouts, canteen), underway, now);
         Self {

@@ -3,6 +3,7 @@
 
 mod corrected;
 mod offline;
+mod wearers;
 mod withdrawn;
 
 use rand::{Rng as _, SeedableRng as _};

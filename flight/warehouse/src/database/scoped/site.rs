@@ -71,9 +71,23 @@ pub(super) fn source(
             identifier(&column.name)
         )
     };
+    let built_in = || {
+        let (rows, added) = (
+            stored(&table.name)?,
+            table.subject().into_iter().flat_map(schema::table::Table::added_columns),
+        );
+        let renamed =
+            added.filter_map(|it| Some(format!("{} AS {}", it.name, table.alias(it.name)?)));
+        let renamed = renamed.collect::<Vec<_>>().join(", ");
+        Ok::<_, Error>(if renamed.is_empty() {
+            rows
+        } else {
+            format!("(SELECT * RENAME ({renamed}) FROM {rows})")
+        })
+    };
     let mut columns: Vec<String> = table.columns.iter().map(aggregate).collect();
     if !table.is_own() && !table.columns.iter().any(|it| reads(&it.name)) {
-        return Ok(format!("(SELECT *, {} FROM {})", columns.join(", "), stored(&table.name)?));
+        return Ok(format!("(SELECT *, {} FROM {})", columns.join(", "), built_in()?));
     }
     let key = table.subject().map(|subject| identifier(subject.columns[0].name));
     columns.extend(key.iter().map(|key| format!("v.subject AS {key}")));
@@ -85,7 +99,7 @@ pub(super) fn source(
     Ok(match key.filter(|_| !table.is_own()) {
         Some(key) => format!(
             "(FROM {} AS b LEFT JOIN (SELECT {columns} {grouped}) AS s USING ({key}))",
-            stored(&table.name)?
+            built_in()?
         ),
         None => format!(
             "(SELECT {columns}, arg_max(v.src_dept, (v.as_of, v.field)) AS src_dept, max(v.as_of) AS as_of {grouped})"

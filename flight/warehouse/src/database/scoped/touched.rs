@@ -9,7 +9,7 @@ use super::{World, functions::PORTRAIT, tree::Found};
 use crate::database::lake::has_readings;
 
 /// Columns that name a resident wherever they stand.
-const PEOPLE: [&str; 3] = ["resident_key", "other_key", "residents"];
+const PEOPLE: [&str; 4] = ["resident_key", schema::civil::WEARER, "other_key", "residents"];
 
 /// The tables that a statement reads, and the columns of its answer in which residents' keys stand.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -110,6 +110,15 @@ pub fn check_row(
             *cell = before.as_ref().and_then(|row| row.get(at)).cloned().unwrap_or(Cell::Null);
         }
     }
+    // A device's readings enter its wearer's scores.
+    let wearer = table.position(civil::WEARER).filter(|at| written & bit(*at) != 0);
+    if let Some(wearer) = wearer.and_then(|at| after.get(at)?.as_text()) {
+        let region =
+            rows.homes().dwelling_of_resident(wearer).and_then(|it| rows.homes().region_of(it));
+        if !region.is_some_and(|it| caller.sees_region(it)) {
+            return Err(outside(caller, "the wearer"));
+        }
+    }
     if before.iter().chain([&after]).all(|row| is_inside(rows, caller, table, row)) {
         return Ok(());
     }

@@ -16,7 +16,7 @@ use registers::imports::{Operation, Outcome, Step};
 use registers::{DeadLetter, Fed, ToldRow};
 use replica::reading::reach_level;
 use schema::table::{Cell, Table};
-use state::{Command, Level, Reply};
+use state::{Command, Reply};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tonic::{Code, Status};
@@ -123,7 +123,7 @@ async fn commit_lines(
     };
     let mut rows: Vec<Result<ToldRow, String>> = lines.iter().map(read).collect();
     if rows.iter().flatten().any(|told| table.has_added_cells(&told.row.row)) {
-        await_added_columns(doors).await?;
+        await_added_columns(doors, table).await?;
     }
     reject_outside(doors, &spec, &mut rows);
     refuse_others(doors, (spec.feed.as_str(), table), &mut rows).await?;
@@ -161,9 +161,9 @@ async fn commit_lines(
     Ok(answer)
 }
 
-/// Waits until every node knows the columns that were added to the registers.
-pub(super) async fn await_added_columns(doors: &Doors) -> Result<(), Status> {
-    let agreed = doors.replica.until_level(|level| level >= Level::STREAM_SCORING);
+/// Waits until every node knows the columns that were added to a register.
+pub(super) async fn await_added_columns(doors: &Doors, table: &Table) -> Result<(), Status> {
+    let agreed = doors.replica.until_level(|level| level.knows_all_of(table));
     agreed.await.map_err(|error| from_raft(&error))
 }
 

@@ -24,6 +24,15 @@ pub(crate) async fn load(
     let mut rows = crate::identities::mask_rows(table, rows)?;
     super::places::pad_codes(doors, table, &mut rows)?;
     let loaded = if current().may_send_any_feed() {
+        // Added columns that were sent empty clear their values; those that were left out do not.
+        if columns >> table.original_width() != 0
+            && doors.replica.machine().read().level().knows_all_of(table)
+        {
+            super::places::rewrite(&mut rows, |cells| {
+                table.pad(cells);
+                Ok(())
+            })?;
+        }
         let command = Command::UpsertRows { table: table.name.to_owned(), rows };
         doors.commit(&command).await.map(|(index, _)| index)
     } else {
@@ -56,7 +65,7 @@ async fn load_into_feeds(
         sent.push(ToldRow { row, said: columns, gone: false });
     }
     if sent.iter().any(|each| table.has_added_cells(&each.row.row)) {
-        await_added_columns(doors).await?;
+        await_added_columns(doors, table).await?;
     }
     for spec in feeds {
         let (feed, mut rows) = (spec.feed.clone(), sent.clone());

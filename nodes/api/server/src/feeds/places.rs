@@ -69,9 +69,9 @@ pub(super) fn convert<'a>(
     })
 }
 
-fn rewrite<'a>(
+pub(super) fn rewrite<'a>(
     rows: impl IntoIterator<Item = &'a mut Vec<u8>>,
-    change: impl Fn(&mut [Cell]) -> Result<(), String>,
+    change: impl Fn(&mut Vec<Cell>) -> Result<(), String>,
 ) -> Result<(), Status> {
     for row in rows {
         let mut cells = decode_row(row).map_err(|error| Status::internal(error.to_string()))?;

@@ -224,7 +224,8 @@ impl Snapshot {
             Ending::Clear(marks, others) => bits(table, marks) | bits(table, others),
             Ending::Withdraw => u64::MAX,
         };
-        let row = FeedRow { seq: newest.seq, time_us, row: encode_row(&cells).ok()? };
+        let row =
+            FeedRow { seq: newest.seq, time_us, row: encode_row(table.trimmed(&cells)).ok()? };
         Some(ToldRow { row, said, gone: matches!(ending, Ending::Withdraw) })
     }
 }

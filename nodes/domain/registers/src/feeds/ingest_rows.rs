@@ -152,6 +152,9 @@ impl Writer<'_> {
         told: &ToldRow,
         mut recorder: Option<&mut Recorder>,
     ) -> Outcome {
+        let declared = self.registers.rows.site().table(feeding.table.name);
+        let widened = declared.and_then(|_| told.widened(feeding.table, self.registers.level));
+        let told = widened.as_ref().unwrap_or(told);
         let parts = match feeding.spec.site_parts(self.registers.rows.site(), told) {
             None => return self.take_recorded(feeding, told, recorder),
             Some(Err(reason)) => return Outcome::Rejected(reason),

@@ -7,6 +7,25 @@ use schema::table::{Cell, Table, decode_row, encode_row};
 /// A row of a built-in register, with the feed as it is for that register.
 type Part = (FeedSpec, ToldRow);
 
+impl ToldRow {
+    /// The row in today's layout, if it was written at a level at which the site's columns followed a narrower table.
+    pub(super) fn widened(&self, table: &Table, level: u32) -> Option<Self> {
+        let (width, added) = (table.width_at(level), table.added_columns().len());
+        if width == table.columns.len() || !table.has_added_cells(&self.row.row) {
+            return None;
+        }
+        let mut cells = decode_row(&self.row.row).ok()?;
+        cells.splice(width..width, vec![Cell::Null; added]);
+        let original = bit(width) - 1;
+        let said = (self.said & original) | ((self.said & !original) << added);
+        Some(Self {
+            row: FeedRow { row: encode_row(&cells).ok()?, ..self.row },
+            said,
+            gone: self.gone,
+        })
+    }
+}
+
 impl FeedSpec {
     /// Whether the feed owns a column that is not part of the key.
     pub fn names(&self, column: &str) -> bool {
@@ -62,7 +81,11 @@ impl FeedSpec {
             let row = FeedRow { seq: sent.row.seq, time_us: sent.row.time_us, row };
             Ok((spec, ToldRow { row, said, gone: sent.gone }))
         };
-        let base = built_in.filter(|it| self.owned(it) & named != 0);
+        let hidden = |it: &Table| {
+            let positions = table.columns.iter().filter_map(|column| it.position(&column.name));
+            positions.filter(|_| sent.gone).fold(0, |all, at| all | bit(at))
+        };
+        let base = built_in.filter(|it| self.owned(it) & named & !hidden(it) != 0);
         let base = base.map(|it| part(self.clone(), &cells[..it.columns.len()], sent.said));
         base.into_iter()
             .chain(values.iter().map(|row| part(self.of_values(table), row, u64::MAX)))

@@ -25,7 +25,7 @@ impl Editor<'_, '_> {
         check(self.writer.registers, duplicate)?;
         check(self.writer.registers, survivor)?;
         for table in civil::TABLES.iter().filter(|table| table.mode == Mode::Reference) {
-            for column in ["resident_key", "other_key"] {
+            for column in ["resident_key", "other_key", civil::WEARER] {
                 let Some(at) = table.position(column) else { continue };
                 for mut key in self.writer.registers.rows.having(table, column, duplicate) {
                     key.truncate(table.key);
@@ -46,8 +46,15 @@ impl Editor<'_, '_> {
     ) {
         let mut values = values_of(table, standing(self.writer.registers, table, &key));
         if column >= table.key {
-            for value in values.iter_mut().filter(|it| it.column == column && it.cell != Cell::Null)
-            {
+            // Another vendor's older row may name a former wearer.
+            let shown = values
+                .iter()
+                .find(|it| it.column == column && it.cell != Cell::Null)
+                .map(|it| it.cell.clone());
+            let is_moved = |cell: &Cell| {
+                *cell != Cell::Null && (table.name != "device" || Some(cell) == shown.as_ref())
+            };
+            for value in values.iter_mut().filter(|it| it.column == column && is_moved(&it.cell)) {
                 value.cell = Cell::text(survivor);
             }
             return self.replace_row(table, &key, Some(values));

@@ -109,7 +109,8 @@ impl Recorder {
             _ if is_superseded => counts.superseded += 1,
             _ => counts.unchanged += 1,
         }
-        let person = table.position("resident_key").filter(|at| *at >= table.key);
+        let person = table.position("resident_key").or_else(|| table.position(civil::WEARER));
+        let person = person.filter(|at| *at >= table.key);
         let people = rows.iter().flatten().filter_map(|row| row.get(person?)?.as_text());
         let mut people: Vec<String> = people.map(str::to_owned).collect();
         people.dedup();

@@ -106,6 +106,7 @@ impl Store {
                 list.tables.iter().flat_map(|it| it.rows.iter().map(|row| (it.table, row)))
             {
                 let mut cells = decode_row(&row.cells).unwrap();
+                table.pad(&mut cells);
                 table.check(&cells).unwrap();
                 cells[table.position("src_dept").unwrap()] = Cell::text(&plan.department);
                 let key = (table.name.to_owned(), table.key_of(&cells).unwrap());
