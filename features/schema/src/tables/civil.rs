@@ -37,6 +37,10 @@ pub const WEARER: &str = "wearer_key";
 /// The wearer, and their first and last day.
 pub const WEARING: [&str; 3] = [WEARER, "worn_from", "worn_to"];
 
+/// Kinds of device that measure one person, so that they need a wearer in a shared home.
+pub const PERSONAL_DEVICES: [&str; 6] =
+    ["wear", "bed", "resp", "respiration", "heart_rate", "steps"];
+
 /// A table travels as its name.
 impl Serialize for Table {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -74,6 +74,9 @@ impl<'a> Candidate<'a> {
                 }
             }
         }
+        if !self.has(Field::Name) {
+            self.replace(Field::Wearer, Field::Name);
+        }
         if !(self.has(Field::Name) || self.has(Field::Number) && self.has(Field::HeadNumber)) {
             self.replace(Field::HeadName, Field::Name);
             self.replace(Field::HeadNumber, Field::Number);
@@ -263,7 +266,27 @@ fn guess(kind: &Kind, sample: &Sample<'_>) -> (Target, Rank) {
         let target = targets.find(|it| kind.reads(it) && !sample.is_about_others());
         target.map(|target| (target.clone(), BY_VALUES))
     };
+    // 房间 and 安装位置 mean a room of the home, the flat's number or the whole address.
+    let room = Target::column("device", "room");
     match by_heading.cloned().or_else(by_values) {
+        Some((Target::Field(Field::Room | Field::Address), rank))
+            if sample.has_rooms() && kind.reads(&room) =>
+        {
+            (room, rank)
+        }
+        Some((target, rank)) if target == room && kind.list_kind() == ListKind::Devices => {
+            let is_number = |value: &&str| value.starts_with(|it: char| it.is_ascii_digit());
+            if sample.is(Field::Address) {
+                (Target::Field(Field::Address), BY_VALUES)
+            } else if !sample.values.is_empty()
+                && !sample.has_rooms()
+                && sample.values.iter().all(is_number)
+            {
+                (Target::Field(Field::Room), rank)
+            } else {
+                (room, rank)
+            }
+        }
         Some((Target::Field(Field::Number), rank)) if sample.is(Field::DisabilityNumber) => {
             (Target::Field(Field::DisabilityNumber), rank)
         }

@@ -69,6 +69,8 @@ named! {
         SecondPhone "phone2",
         BankAccount "bank_account",
         Bank "bank",
+        /// 佩戴人, where a list of devices also names a customer.
+        Wearer "wearer",
         HeadName "head_name",
         HeadNumber "head_number",
         /// 与户主关系.

@@ -41,6 +41,13 @@ impl Sample<'_> {
         self.looks_like.contains(&Target::Field(field))
     }
 
+    /// Whether most values are rooms within a home, such as 卧室.
+    pub(crate) fn has_rooms(&self) -> bool {
+        let is_room =
+            |value: &&&str| !is_address(value) && WORDS.rooms.found_in(&key(value)).is_some();
+        2 * self.values.iter().filter(is_room).count() > self.values.len()
+    }
+
     pub(crate) fn is_about_others(&self) -> bool {
         WORDS.others.found_in(&key(self.heading)).is_some()
     }

@@ -61,6 +61,7 @@ pub(crate) struct Words {
     pub(crate) day_labels: WordList,
     pub(crate) department_labels: WordList,
     pub(crate) removals: WordList,
+    pub(crate) rooms: WordList,
     pub(crate) endings: BTreeMap<Target, WordList>,
     pub(crate) contacts: ContactWords,
     pub(crate) flag: Vec<Flag>,

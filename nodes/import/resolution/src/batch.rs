@@ -60,6 +60,12 @@ impl Record {
         }
     }
 
+    /// Empties the stored value, which leaving the column out would keep.
+    pub(crate) fn clear(&mut self, column: &'static str) {
+        self.set(column, Cell::Null);
+        self.values.push((column, Cell::Null));
+    }
+
     /// Sets a column unless the list states it.
     pub(crate) fn fill(&mut self, column: &'static str, cell: Cell) {
         if self.get(column).is_none() {

@@ -17,6 +17,9 @@ pub trait Cluster {
 
     fn site(&self) -> &Site;
 
+    /// The level that all nodes have agreed on.
+    fn level(&self) -> u32;
+
     /// A key made of the prefix and a keyed hash of the text. It never changes.
     fn pseudonym(&self, prefix: &str, text: &str) -> String;
 

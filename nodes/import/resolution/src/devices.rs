@@ -1,16 +1,54 @@
 //! Finds the home of a device. A list of devices adds no people.
 
-use crate::World;
-use crate::batch::Batch;
+use crate::batch::{Batch, Record};
 use crate::entry::{Entry, Outcome};
 use crate::identify::names_agree;
+use crate::{World, wearers};
+use recognition::ListKind;
+use schema::civil;
+use schema::table::Cell;
 
-/// Sets the home of an entry, and its person if the named user lives there.
-pub(crate) fn place(
+/// Adds the home and the wearer to the entry of a device.
+pub(crate) fn complete(
     world: &World<'_>,
     entry: &mut Entry<'_>,
     batch: &mut Batch<'_>,
 ) -> Result<(), String> {
+    let id = entry.value("device_id").and_then(Cell::as_text).unwrap_or_default();
+    let stored = Record::of_row("device", world.cluster.row("device", id).unwrap_or_default());
+    if entry.value("dwelling_id").is_none() {
+        // A line without an address leaves a known device where it is, unless it names somebody from elsewhere.
+        let dwelling = stored.text("dwelling_id");
+        let is_vendors = entry.line.kind() == ListKind::Devices;
+        let stays = !is_vendors
+            || match place(world, entry, batch) {
+                Ok(()) => false,
+                Err(_)
+                    if entry.unsettled.is_none()
+                        && !wearers::candidates(world, entry, dwelling).is_empty() =>
+                {
+                    true
+                }
+                Err(reason) => return Err(reason),
+            };
+        if stays {
+            Record::among(&mut entry.records, "device").set("dwelling_id", Cell::text(dwelling));
+        }
+    }
+    wearers::assign(world, entry, &stored, batch)?;
+    if let Some(table) = civil::table("device") {
+        let width = Some(table.width_at(world.cluster.level()));
+        let values = &mut Record::among(&mut entry.records, "device").values;
+        let unknown = values.extract_if(.., |it| table.position(it.0) >= width);
+        if unknown.filter(|it| it.1 != Cell::Null).count() > 0 {
+            batch.warn(entry.line, "left out the wearer and the room: import the list again when all nodes are upgraded");
+        }
+    }
+    Ok(())
+}
+
+/// Sets the home of an entry, and its person if the named user lives there.
+fn place(world: &World<'_>, entry: &mut Entry<'_>, batch: &mut Batch<'_>) -> Result<(), String> {
     // The user's name and the rest of the address outweigh a misspelled community.
     if let Some(address) = entry.unsettled.as_mut().filter(|it| {
         it.area.code.is_empty()

@@ -162,11 +162,14 @@ impl<'a> Entry<'a> {
     }
 }
 
+/// A name without its remark, as in 徐金秀(户主).
+pub(crate) fn bare_name(text: &str) -> String {
+    identity::name(text).split('(').next().unwrap_or_default().to_owned()
+}
+
 fn describe(line: Line<'_>, warnings: &mut Vec<String>) -> Description {
-    let name = identity::name(line.field(Field::Name));
     let mut identity = Identity {
-        // 徐金秀(户主)
-        name: name.split('(').next().unwrap_or_default().to_owned(),
+        name: bare_name(line.first_of(&[Field::Name, Field::Wearer])),
         birth: birth(line),
         phones: identity::phones(
             &[Field::Phone, Field::SecondPhone].map(|it| line.field(it)).join(","),

@@ -15,6 +15,7 @@ mod regions;
 mod rows;
 #[cfg(test)]
 mod tests;
+mod wearers;
 
 pub use cluster::{Cluster, Decision};
 pub use output::{Candidate, Remark, Resolved, Review, Row, TableRows};
@@ -186,8 +187,8 @@ impl<'c> World<'c> {
             let (line, person) = (entry.line, entry.person());
             let checked = match entry.error.take() {
                 Some(reason) => Err(reason),
-                None if kind == ListKind::Devices && entry.value("dwelling_id").is_none() => {
-                    devices::place(self, &mut entry, batch)
+                None if line.list.register().is_some_and(|it| it.name == "device") => {
+                    devices::complete(self, &mut entry, batch)
                 }
                 None => Ok(()),
             };
@@ -256,8 +257,7 @@ impl<'c> World<'c> {
         }
     }
 
-    /// The people of the entry's name who are not known to live elsewhere.
-    fn namesakes(&self, entry: &Entry<'_>) -> Vec<usize> {
+    fn named(&self, name: &str) -> &[usize] {
         let by_name = self.by_name.get_or_init(|| {
             let mut by_name: HashMap<String, Vec<usize>> = HashMap::new();
             for (at, person) in self.people.all.iter().enumerate() {
@@ -266,17 +266,16 @@ impl<'c> World<'c> {
             by_name.remove("");
             by_name
         });
+        by_name.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    /// The people of the entry's name who are not known to live elsewhere.
+    fn namesakes(&self, entry: &Entry<'_>) -> Vec<usize> {
         let fits = |person: &usize| {
             let both = self.people.home_of(*person).zip(entry.address(&self.homes));
             both.is_none_or(|(home, address)| self.homes.may_be_at(home, address))
         };
-        by_name
-            .get(&entry.described.identity.name)
-            .into_iter()
-            .flatten()
-            .copied()
-            .filter(fits)
-            .collect()
+        self.named(&entry.described.identity.name).iter().copied().filter(fits).collect()
     }
 
     fn mention(&self, person: usize, line: Line<'_>, batch: &mut Batch<'_>) {

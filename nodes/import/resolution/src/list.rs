@@ -96,6 +96,12 @@ impl<'a> List<'a> {
         self.fields[field as usize].is_some()
     }
 
+    /// Empty if no column has the field.
+    pub(crate) fn heading(&self, field: Field) -> &str {
+        let at = self.fields[field as usize].and_then(|it| it.cell);
+        at.and_then(|at| self.table.headings.get(at)).map_or("", String::as_str)
+    }
+
     pub(crate) fn has_column(&self, name: &str) -> bool {
         self.columns.iter().any(|it| it.table.columns[it.at].name == name)
     }
@@ -187,7 +193,7 @@ impl<'a> Column<'a> {
     fn is_detail(&self, kind: ListKind) -> bool {
         match self.table.columns[self.at].name {
             "status" | "death_date" | "consent" => false,
-            "installed" => kind == ListKind::Devices,
+            "installed" | "room" | "worn_from" | "worn_to" => kind == ListKind::Devices,
             _ => kind == ListKind::Roster,
         }
     }

@@ -87,6 +87,10 @@ impl resolution::Cluster for Base {
         self.today().into()
     }
 
+    fn level(&self) -> u32 {
+        self.registers.level
+    }
+
     fn site(&self) -> &Site {
         self.registers.rows.site()
     }

@@ -1,4 +1,5 @@
 mod store;
+mod wearers;
 
 use crate::{Decision, Resolved};
 use schema::table::Cell;

@@ -14,6 +14,7 @@ pub(super) struct Store {
     pub(super) merges: BTreeMap<String, String>,
     pub(super) erased: BTreeSet<String>,
     pub(super) decisions: BTreeMap<String, Decision>,
+    pub(super) level: Option<u32>,
     site: Site,
 }
 
@@ -28,6 +29,10 @@ impl Cluster for Store {
 
     fn local_day(&self) -> i64 {
         schema::calendar::Day::new(2027, 2, 1).days()
+    }
+
+    fn level(&self) -> u32 {
+        self.level.unwrap_or(u32::MAX)
     }
 
     fn site(&self) -> &Site {

@@ -1,0 +1,130 @@
+//! Decides who wears a listed device, or sleeps on it.
+
+use crate::World;
+use crate::batch::{Batch, Record};
+use crate::entry::{Entry, bare_name};
+use crate::identify::names_agree;
+use crate::list::Line;
+use crate::people::Status;
+use recognition::{Field, Target};
+use schema::civil::{PERSONAL_DEVICES, WEARER};
+use schema::table::Cell;
+
+/// Words in a product's name that say it is worn, or that it watches a whole room.
+const WORN: &str = "手环 手表 腕 胸卡 胸牌 吊坠 挂坠 挂脖 项链 随身 佩戴 穿戴 watch band pendant";
+const OF_A_ROOM: &str = "雷达 毫米波 radar";
+
+fn has_any(text: &str, words: &str) -> bool {
+    let text = text.to_lowercase();
+    words.split(' ').any(|word| text.contains(word))
+}
+
+/// The column that may name the wearer.
+fn name_field(line: Line<'_>) -> Field {
+    if line.list.has(Field::Wearer) { Field::Wearer } else { Field::Name }
+}
+
+/// Whom the line may mean: the holder of its number, or else those of its name who live in the dwelling.
+pub(crate) fn candidates(world: &World<'_>, entry: &Entry<'_>, dwelling: &str) -> Vec<usize> {
+    let (people, field) = (&world.people, name_field(entry.line));
+    let name = bare_name(entry.line.field(field));
+    let name_of = |person: usize| people.all[person].described.identity.name.as_str();
+    let holder = people.with_number(&entry.described.identity.document);
+    // Beside a column of wearers, the number may be the customer's.
+    let is_customers = field == Field::Wearer && holder.is_none_or(|it| name_of(it) != name);
+    let mut found: Vec<usize> = if holder.is_some() && !is_customers {
+        holder.into_iter().filter(|it| names_agree(name_of(*it), &name)).collect()
+    } else {
+        let household = entry.home.and_then(|it| world.homes.all[it].household);
+        let members = household.into_iter().flat_map(|it| people.present(it));
+        let masked = members.filter(|it| fits_mask(name_of(*it), &name));
+        let is_at_home = |person: &usize| {
+            people.home_of(*person).is_some_and(|it| world.homes.all[it].key == dwelling)
+        };
+        world.named(&name).iter().copied().chain(masked).filter(is_at_home).collect()
+    };
+    found.retain(|it| people.all[*it].status == Status::Here);
+    found.dedup();
+    found
+}
+
+/// Whether a name such as 韩*兰 may stand for this one.
+fn fits_mask(name: &str, mask: &str) -> bool {
+    mask.split_once('*').is_some_and(|(start, end)| {
+        name.starts_with(start) && name.ends_with(end.trim_start_matches('*'))
+    })
+}
+
+/// Sets the wearer that the line names, and clears what the register says about a former one.
+pub(crate) fn assign(
+    world: &World<'_>,
+    entry: &mut Entry<'_>,
+    stored: &Record,
+    batch: &mut Batch<'_>,
+) -> Result<(), String> {
+    let (line, former) = (entry.line, stored.text(WEARER));
+    let text = |column| entry.value(column).and_then(Cell::as_text);
+    let home = entry.home.map(|it| world.homes.all[it].key.as_str());
+    let dwelling = text("dwelling_id").or(home).unwrap_or_default();
+    let has_moved = stored.get("dwelling_id").is_some_and(|it| it.as_text() != Some(dwelling));
+
+    let (field, product) = (name_field(line), line.target(&Target::column("device", "kind")));
+    let heading = line.list.heading(field);
+    let is_assignment =
+        product.is_empty() && (text(WEARER).is_some() || has_any(heading, "佩戴 wearer sleeper"));
+    let kind = text("kind").unwrap_or(stored.text("kind"));
+    let is_personal = is_assignment
+        || has_any(product, WORN)
+        || (PERSONAL_DEVICES.contains(&kind) && !has_any(product, OF_A_ROOM));
+    let has_number = field == Field::Name && !line.field(Field::Number).is_empty();
+    let is_named = (has_number || !line.field(field).is_empty()) && !has_any(heading, "户主 业主");
+
+    // `None` leaves the wearer as it is, and an empty key clears it.
+    let wearer = if let Some(key) = text(WEARER) {
+        Some(key.to_owned())
+    } else if is_personal && is_named {
+        let found = candidates(world, entry, dwelling);
+        let keys: Vec<&str> = found.iter().map(|it| world.people.all[*it].key.as_str()).collect();
+        Some(choose(&keys, former).unwrap_or_else(|reason| {
+            batch.warn(line, &format!("the device has no wearer, since {reason}"));
+            String::new()
+        }))
+    } else {
+        (has_moved && !former.is_empty()).then(String::new)
+    };
+
+    let device = Record::among(&mut entry.records, "device");
+    if matches!((device.get("worn_from"), device.get("worn_to")), (Some(Cell::Date(from)), Some(Cell::Date(to))) if to < from)
+    {
+        return Err("the wearer's last day is before the first".to_owned());
+    }
+    if has_moved && device.get("room").is_none() && stored.get("room").is_some() {
+        device.clear("room");
+    }
+    let Some(wearer) = wearer else { return Ok(()) };
+    for column in ["worn_from", "worn_to"] {
+        if device.get(column).is_none() && (wearer != former || line.list.has_column(column)) {
+            device.clear(column);
+        }
+    }
+    // A correction by hand wins over the vendor's list of the same day.
+    device.overrides = is_assignment && line.list.day().is_none();
+    if wearer.is_empty() {
+        device.clear(WEARER);
+    } else {
+        device.set(WEARER, Cell::Text(wearer));
+    }
+    Ok(())
+}
+
+/// Of namesakes, the one who was set before stays.
+fn choose(keys: &[&str], former: &str) -> Result<String, &'static str> {
+    match keys {
+        [key] => Ok((*key).to_owned()),
+        [] => Err(
+            "nobody in its home has this name and number: correct them, or import the roster and then this list again",
+        ),
+        _ if keys.contains(&former) => Ok(former.to_owned()),
+        _ => Err("several people in its home fit the name: add the citizen number"),
+    }
+}
