@@ -1,7 +1,9 @@
 //! SQL that finds the rows of people whose processing is restricted, derived from the dictionary's ownership of rows.
 //!
-//! A household counts as restricted when all its members are. Homes and devices are not people, and stay.
+//! A household counts as restricted when all its members are. A device and its body readings go with their wearer.
+//! Homes are not people, and stay.
 
+use crate::database::readings_of_any;
 use schema::civil;
 use schema::dictionary::{Belongs, Owner, belonging};
 use schema::sql::{identifier, literal};
@@ -61,10 +63,22 @@ pub(crate) fn restricted_rows(table: &str) -> Option<String> {
     // Mentions that say nothing about a row's region, so that the dictionary does not list them.
     match table {
         "relation" => tests.push(format!("\"other_key\" IN ({RESIDENTS})")),
+        "device" => tests.push(format!(
+            "\"device_id\" IN (SELECT device_id FROM hearth.civil.device WHERE wearer_key IN ({RESIDENTS}))"
+        )),
+        "sensor_event" => tests.push(readings_of_any(RESIDENTS, "\"kind\"")),
+        "sample_packet" => tests.push(readings_of_any(RESIDENTS, "'acceleration'")),
         "score" => tests.extend(entity_kinds().map(|(kind, keys)| {
             format!("\"entity_kind\" = {} AND \"entity\" IN ({keys})", literal(kind))
         })),
-        "register_history" => tests.push(in_history("register", "key")),
+        "register_history" => tests.extend([
+            format!("\"register\" <> 'attribution_row' AND {}", in_history("register", "key")),
+            // A device's other wearers keep their versions.
+            format!(
+                "CASE \"register\" WHEN 'device' THEN json_extract_string(\"cells\", 'wearer_key') \
+                 WHEN 'attribution_row' THEN json_extract_string(\"cells\", 'resident_key') END IN ({RESIDENTS})"
+            ),
+        ]),
         "row_provenance" => tests.push(in_history("table_name", "row_key")),
         _ => {}
     }

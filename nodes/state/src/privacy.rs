@@ -66,13 +66,15 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     }
     let devices = dwellings.iter().flat_map(|it| homes.devices_of_dwelling(it));
     let devices: Vec<String> = devices.map(str::to_owned).collect();
+    let worn = homes.devices_naming(key).into_iter().map(str::to_owned);
+    let measuring: Vec<String> = devices.iter().cloned().chain(worn).collect();
     let claims = state.subsidies.claims.of(key).map(|claim| claim.id.as_str());
     let applications = homes.subsidies_of(key).chain(claims);
     let mut entities: Vec<_> = applications.map(|id| ("subsidy", id.to_owned())).collect();
     entities.extend(["resident", "health_summary"].map(|table| (table, key.to_owned())));
     entities.extend(dwellings.iter().map(|it| ("dwelling", it.clone())));
-    entities.extend(devices.iter().map(|it| ("device", it.clone())));
-    entities.extend(state.write_registers(at, |it| it.erase(&erasure, &devices)));
+    entities.extend(measuring.iter().map(|it| ("device", it.clone())));
+    entities.extend(state.write_registers(at, |it| it.erase(&erasure, &measuring)));
     erase_entities(state, &entities);
     state.subsidies.claims.dossiers.erase(|it| it == key);
 
@@ -94,7 +96,7 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
         let has_open_case = state.cases.alerts.open_of(dwelling).next().is_some();
         rules::erase_home(&mut state.monitor.conditions, home, &slots, has_open_case);
     }
-    state.recent.erase(&devices);
+    state.recent.erase(&measuring);
     for key in state.registers.imports.duplicates_of(key) {
         let (actor, reason) = (erasure.actor.clone(), erasure.reason.clone());
         erase(state, at, Erasure { key, actor, reason, ..Erasure::default() })?;

@@ -28,7 +28,12 @@ pub enum Link {
     SharedHousehold,
     /// This column names a dwelling or one of its devices, while the person lived there alone.
     OwnHome(&'static str),
+    /// Readings of the person's body, and those of their own home that are not of another's body.
+    OwnReadings,
+    /// Readings of a shared home that are of no known person's body.
     SharedHome,
+    /// History that names the person as a device's wearer.
+    Wearing,
     /// Rows of any dwelling in which the person lived.
     Dwelling,
     /// Rows of the cases that were filed under the person.
@@ -58,6 +63,8 @@ pub enum Fate {
     Erase,
     /// These columns lose their text.
     Blank(&'static [&'static str]),
+    /// The row of a device stays, without its wearer.
+    Unlink,
     /// The ledger entry is replaced by a row of `erased_entry`.
     Digest,
     /// Why the rows stay, and for how many years after the year of the newest.
@@ -101,8 +108,8 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("household_value", Link::OwnHousehold, Fate::Erase),
     ("register_history", Link::Versions { erased: true }, Fate::Erase),
     ("row_provenance", Link::Provenance { erased: true }, Fate::Erase),
-    ("sensor_event", Link::OwnHome("dwelling_id"), Fate::Erase),
-    ("sample_packet", Link::OwnHome("dwelling_id"), Fate::Erase),
+    ("sensor_event", Link::OwnReadings, Fate::Erase),
+    ("sample_packet", Link::OwnReadings, Fate::Erase),
     ("feat_window", OWN, Fate::Erase),
     ("risk_score", OWN, Fate::Erase),
     ("score", Link::Entity, Fate::Erase),
@@ -117,6 +124,8 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("decision_review", NO_BENEFIT, Fate::Digest),
     ("decision_outcome", NO_BENEFIT, Fate::Digest),
     ("decision", NO_BENEFIT, Fate::Digest),
+    ("device", Link::Person(&[crate::civil::WEARER]), Fate::Unlink),
+    ("register_history", Link::Wearing, Fate::Unlink),
     ("silence", Link::OwnHome("key"), Fate::Blank(&["reason"])),
     mention("silence", &["reason"]),
     mention("alert", &CASE_TEXTS),

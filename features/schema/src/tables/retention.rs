@@ -131,10 +131,11 @@ const LIVE_DECISION: &[Spare] = &[Spare::LiveDecision];
 const NEWEST_OF_GRANT: &[Spare] = &[Spare::Newest(&["resident_key", "policy_id"])];
 const CASE_VERSIONS: &[Spare] =
     &[Spare::Where("register NOT IN ('alert', 'case_row')"), Spare::RecentCase("key")];
-/// Erasure and the features of residents need who lived where. The others are cases or records of public money.
+/// Erasure and the features of residents need who lived where and wore what. The others are cases or records of
+/// public money.
 const REGISTER_VERSIONS: &[Spare] = &[
     Spare::Where(
-        "register IN ('resident', 'household', 'population_row', 'alert', 'case_row', \
+        "register IN ('resident', 'household', 'population_row', 'attribution_row', 'alert', 'case_row', \
          'claim_row', 'subsidy', 'payment_leg', 'recon')",
     ),
     Spare::InForce(&["register", "key"]),

@@ -56,6 +56,7 @@ pub use parquet::{
     ParquetWriter, describe_parquet, has_utc_times, read_local_parquet, read_parquet,
     read_parquet_batches, read_parquet_by_key, write_batches, write_parquet,
 };
+pub(crate) use person::readings_of_any;
 pub use person::{Selection, Subject};
 pub use query::Answer;
 pub use reader::{Described, Reader};

@@ -99,6 +99,7 @@ impl Writer<'_> {
             found.extend(own.map(|row| (table, row)));
         }
         let erased = found.iter().filter_map(|(table, row)| self.erase_row(table, row)).collect();
+        self.unlink_devices(key);
         self.replace_letters(|letter| {
             let texts = [&letter.source, &letter.reason, &letter.payload];
             let is_named = |key: &String| texts.iter().any(|text| mentions(text, key));
@@ -111,6 +112,37 @@ impl Writer<'_> {
         erasures.people.insert(key.to_owned(), Arc::new(erasure.clone()));
         (erasures.last_index, erasures.lake_due) = (self.at.index, self.at.index);
         erased
+    }
+
+    /// Takes a wearer out of `device`, and out of the older values of other feeds, which no index finds.
+    fn unlink_devices(&mut self, wearer: &str) -> Option<()> {
+        let (table, bytes) = (civil::table("device")?, wearer.as_bytes());
+        let at = table.position(civil::WEARER)?;
+        let shelf = self.registers.rows.shelves.get(civil::position(table.name)?)?;
+        let found = shelf.rows().filter(|row| {
+            shelf.cells(row).text_at(at) == Some(bytes)
+                || row.windows(bytes.len()).any(|it| it == bytes)
+        });
+        let found: Vec<Vec<Cell>> = found.filter_map(|row| shelf.decode(row)).collect();
+        for before in found {
+            let key = table.key_of(&before).ok()?;
+            let mut device = self.registers.rows.standing(table, &key)?;
+            if !device.blank_value(at, &Cell::text(wearer)) {
+                continue;
+            }
+            if device.row[at] != before[at] {
+                for column in civil::WEARING {
+                    device.row[table.position(column)?] = Cell::Null;
+                }
+            }
+            let behind =
+                if device.stamps.is_empty() { Vec::new() } else { device.behind().ok()? };
+            self.announce_row(table, &before);
+            self.registers.rows.put(table, &device.row, &key, Some(&behind)).ok()?;
+            self.learn_row(table, &device.row);
+            self.changes.upsert(table, &device.row);
+        }
+        Some(())
     }
 
     fn erase_row(&mut self, table: &'static Table, row: &[Cell]) -> Option<(&'static str, String)> {
@@ -128,11 +160,13 @@ impl Writer<'_> {
         Some((table.name, first.to_owned()))
     }
 
-    /// Whether an erasure would have removed this row. A household may come back for new members.
+    /// Whether an erasure would have removed this row or its wearer. A household may come back for new members.
     pub(crate) fn is_of_erased(&self, table: &Table, row: &[Cell]) -> bool {
         let Erasures { people, households, .. } = &self.registers.forgotten.erasures;
         let text = |column: &str| row.get(table.position(column)?)?.as_text();
-        let mut rules = RULES.iter().filter(|rule| rule.0 == table.name && rule.2 == Fate::Erase);
+        let mut rules = RULES
+            .iter()
+            .filter(|rule| rule.0 == table.name && matches!(rule.2, Fate::Erase | Fate::Unlink));
         !people.is_empty()
             && rules.any(|(_, link, _)| match link {
                 Link::Person(columns) => {

@@ -1,6 +1,7 @@
 //! The columns that `device` gained with level 17, beside rows and declarations from before.
 
 use registers::{FeedRow, ToldRow};
+use schema::personal::Erasure;
 use schema::site::{Change, SiteColumn, TEXT, ValueType};
 use schema::table::{Cell, encode_row};
 use schema::{At, Class};
@@ -77,4 +78,24 @@ fn a_sites_own_room_keeps_its_values_across_the_level() {
         (value(&state), state.homes().devices_naming("her")),
         (Cell::text("hall"), vec!["d"])
     );
+}
+
+#[test]
+fn an_erasure_finds_a_former_wearer_behind_a_newer_feeds_row() {
+    let mut state = State::new();
+    apply(&mut state, &Command::AgreeOn(Level::ATTRIBUTION));
+    send(&mut state, "old", 1, device("w", &["her", "", "", ""]));
+    send(&mut state, "new", 2, device("w", &["him", "", "", ""]));
+    let table = schema::civil::table("device").unwrap();
+    let has_her = |state: &State| {
+        let values = state.rows().standing(table, b"d").unwrap().into_values(table);
+        values.iter().any(|it| it.cell == Cell::text("her"))
+    };
+    assert!(has_her(&state));
+    let erasure =
+        Erasure { key: "her".to_owned(), reason: "her request".to_owned(), ..Erasure::default() };
+    apply(&mut state, &Command::Erase(Box::new(erasure)));
+    send(&mut state, "old", 3, device("w", &["her", "", "", ""]));
+    assert!(!has_her(&state));
+    assert_eq!(state.homes().devices_naming("him"), ["d"]);
 }

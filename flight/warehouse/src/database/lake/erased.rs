@@ -14,11 +14,15 @@ use crate::{Error, Warehouse};
 pub(super) const REPLACED: &str = "hearth.internal.lake_replaced";
 /// Stays whose readings may still be in this node's files.
 const STAYS: &str = "hearth.internal.erased_stay";
+/// The same for the readings of a wearer's body. Other wearers' are listed too, since they are no part of a stay.
+const SPANS: &str = "hearth.internal.erased_span";
 
 pub(in crate::database) const ERASURE_TABLES: &str = "
     CREATE TABLE IF NOT EXISTS hearth.internal.lake_replaced AS FROM hearth.civil.lake_file LIMIT 0;
     CREATE TABLE IF NOT EXISTS hearth.internal.erased_stay
         (dwelling VARCHAR, from_index BIGINT, to_index BIGINT, erasure_index BIGINT);
+    CREATE TABLE IF NOT EXISTS hearth.internal.erased_span
+        (device VARCHAR, measure VARCHAR, from_index BIGINT, to_index BIGINT, erasure_index BIGINT, is_erased BOOLEAN);
     CREATE TABLE IF NOT EXISTS hearth.internal.expired
         (kind VARCHAR, log_index BIGINT, before_us BIGINT, readings VARCHAR)";
 
@@ -29,13 +33,18 @@ pub(in crate::database) const RETIRE_REPLACED: &str = "
     DELETE FROM hearth.civil.lake_file WHERE rowid IN (SELECT rowid FROM hearth.civil.lake_file
     QUALIFY row_number() OVER (PARTITION BY from_ts, first_index ORDER BY log_index DESC) > 1)";
 
-const NOT_ERASED: &str = "NOT EXISTS (FROM hearth.internal.erased_stay AS stay \
-    WHERE stay.dwelling = dwelling_id AND log_index BETWEEN stay.from_index AND stay.to_index)";
+const NOT_ERASED: &str = "NOT coalesce((SELECT bool_or(is_erased) FROM hearth.internal.erased_span AS span \
+    WHERE span.device = device_id AND span.measure = kind AND log_index BETWEEN span.from_index AND span.to_index), \
+    EXISTS (FROM hearth.internal.erased_stay AS stay \
+    WHERE stay.dwelling = dwelling_id AND log_index BETWEEN stay.from_index AND stay.to_index))";
 
 /// The condition for the rows of files that may be read.
 pub(super) fn visible(connection: &Connection) -> duckdb::Result<&'static str> {
-    let has_stays =
-        connection.query_row(&format!("SELECT EXISTS (FROM {STAYS})"), [], |row| row.get(0))?;
+    let has_stays = connection.query_row(
+        &format!("SELECT EXISTS (FROM {STAYS}) OR EXISTS (FROM {SPANS} WHERE is_erased)"),
+        [],
+        |row| row.get(0),
+    )?;
     Ok(if has_stays { NOT_ERASED } else { "true" })
 }
 
@@ -68,6 +77,7 @@ impl Warehouse {
     pub fn files_to_check(&self, done: u64) -> Result<Vec<LakeFile>, Error> {
         let source = format!(
             "{CURRENT} WHERE bytes > 0 AND (EXISTS (FROM {STAYS} WHERE from_index <= last_index AND first_index <= to_index) \
+             OR EXISTS (FROM {SPANS} WHERE is_erased AND from_index <= last_index AND first_index <= to_index) \
              OR (log_index > {done} AND last_index <= (SELECT max(log_index) FROM hearth.civil.erasure)) \
              OR epoch_us(from_ts) < (SELECT max(before_us) FROM hearth.internal.expired WHERE readings IS NOT NULL))"
         );
@@ -119,8 +129,10 @@ impl Warehouse {
     pub fn finish_erasures(&self, done: u64) -> Result<(), Error> {
         let (writer, mut deleted) = (self.writer.lock(), 0);
         writer.in_transaction(|connection| {
-            let sql = format!("DELETE FROM {STAYS} WHERE erasure_index <= {done}");
-            deleted = connection.execute(&sql, []).map_err(|error| broken(&error))?;
+            for table in [STAYS, SPANS] {
+                let sql = format!("DELETE FROM {table} WHERE erasure_index <= {done}");
+                deleted += connection.execute(&sql, []).map_err(|error| broken(&error))?;
+            }
             Ok(())
         })?;
         if deleted > 0 { self.lake.refresh(&writer) } else { Ok(()) }

@@ -3,7 +3,7 @@
 use duckdb::types::{TimeUnit, Value};
 use duckdb::{Connection, params};
 use schema::hex;
-use schema::personal::{CASE_TEXTS, ERASED, Erasure, Fate, Link, mentions_sql};
+use schema::personal::{CASE_TEXTS, ERASED, Erasure, Fate, Link, Residence, mentions_sql};
 use schema::sql::identifier;
 use schema::table::{Cell, Mode, Table};
 
@@ -26,14 +26,21 @@ pub(in crate::database) fn erase(
     if connection.query_row(is_done, params![key, log_index], |row| row.get(0))? {
         return Ok(());
     }
-    let subject = Subject::find(connection, key, own.clone(), *log_index)?;
+    let subject = Subject::find(connection, key, (own.clone(), Residence::default()), *log_index)?;
     for Selection { table, link, fate, condition } in subject.selections() {
         let name = format!("hearth.civil.{}", identifier(stored_name(table, has_lake)));
         let rows = format!("FROM {name} WHERE {condition}");
         match fate {
             Fate::Keep(..) => {}
-            // The state has deleted these.
-            Fate::Erase if table.mode == Mode::Reference => {}
+            // The state has changed these.
+            Fate::Erase | Fate::Unlink if table.mode == Mode::Reference => {}
+            Fate::Unlink => {
+                let cells =
+                    schema::civil::WEARING.map(|column| format!("\"{column}\":null")).join(",");
+                connection.execute_batch(&format!(
+                    "UPDATE {name} SET cells = json_merge_patch(cells, '{{{cells},\"resident_key\":null}}') WHERE {condition}"
+                ))?;
+            }
             Fate::Erase if matches!(link, Link::Versions { .. }) => {
                 erase_versions(connection, &subject, &condition)?;
             }
@@ -60,6 +67,13 @@ pub(in crate::database) fn erase(
     for stay in &own.stays {
         let row = params![stay.dwelling, stay.first_index, stay.last_index, log_index];
         connection.execute("INSERT INTO hearth.internal.erased_stay VALUES (?, ?, ?, ?)", row)?;
+    }
+    for span in &subject.spans {
+        let (last_index, is_erased) = (span.last_index.min(*log_index), span.is_of(key));
+        let row =
+            params![span.device, span.kind, span.first_index, last_index, log_index, is_erased];
+        connection
+            .execute("INSERT INTO hearth.internal.erased_span VALUES (?, ?, ?, ?, ?, ?)", row)?;
     }
     connection.execute("DELETE FROM hearth.civil.erasure WHERE resident_key = ?", [key])?;
     let insert = "INSERT INTO hearth.civil.erasure VALUES (?, ?, ?, make_timestamp(?::BIGINT), ?)";

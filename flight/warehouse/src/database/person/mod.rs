@@ -3,6 +3,7 @@
 mod erase;
 mod read;
 mod residence;
+mod worn;
 
 use std::collections::BTreeSet;
 
@@ -17,6 +18,7 @@ use super::{Warehouse, open::one_line};
 use crate::Error;
 
 pub(super) use erase::{erase, keep_digests};
+pub(crate) use worn::readings_of_any;
 
 const HISTORY: &str = "hearth.civil.register_history";
 
@@ -31,6 +33,8 @@ pub struct Subject {
     through: u64,
     /// Register and key of every row that was ever about the person.
     rows: BTreeSet<(String, String)>,
+    /// When the person and their housemates wore which device.
+    spans: Vec<worn::Span>,
 }
 
 /// The rows of a table that one rule finds.
@@ -47,10 +51,22 @@ impl Warehouse {
     /// Finds a person in the history. `erased` are the stays of an earlier erasure, which it no longer has. Blocks.
     pub fn subject(&self, key: &str, erased: &[Stay]) -> Result<Subject, Error> {
         let connection = self.reader().pool().apart()?;
-        let found = residence::find(&connection, key, erased).and_then(|(own, shared)| {
-            Ok(Subject { shared, ..Subject::find(&connection, key, own, OPEN_END)? })
-        });
+        let found = residence::find(&connection, key, erased)
+            .and_then(|(own, shared)| Subject::find(&connection, key, (own, shared), OPEN_END));
         found.map_err(|error| Error::Internal(one_line(&error)))
+    }
+
+    /// A test for the rows of `sensor_event` about a resident's body, or about their dwelling as a place. Blocks.
+    pub fn readings_about(&self, key: &str, dwelling: &str) -> Result<String, Error> {
+        let connection = self.reader().pool().apart()?;
+        let spans = worn::find(&connection, key, [dwelling])
+            .map_err(|error| Error::Internal(one_line(&error)))?;
+        Ok(worn::own_rows(
+            &spans,
+            key,
+            "sensor_event",
+            &format!("dwelling_id = {}", literal(dwelling)),
+        ))
     }
 }
 
@@ -59,12 +75,26 @@ pub(super) fn selections_of(
     connection: &Connection,
     person: &HeldPerson,
 ) -> duckdb::Result<Vec<Selection>> {
-    Ok(Subject::find(connection, &person.key, person.residence.clone(), OPEN_END)?.selections())
+    Ok(Subject::find(
+        connection,
+        &person.key,
+        (person.residence.clone(), Residence::default()),
+        OPEN_END,
+    )?
+    .selections())
 }
 
 pub(super) fn any(conditions: impl IntoIterator<Item = String>) -> String {
     let all: Vec<String> = conditions.into_iter().filter(|it| it != "false").collect();
     if all.is_empty() { "false".to_owned() } else { format!("(({}))", all.join(") OR (")) }
+}
+
+fn without(rows: &str, others: &str) -> String {
+    if rows == "false" || others == "false" {
+        rows.to_owned()
+    } else {
+        format!("{rows} AND NOT {others}")
+    }
 }
 
 fn among<'a>(column: &str, texts: impl IntoIterator<Item = &'a String>) -> String {
@@ -97,6 +127,7 @@ fn during(stays: &[Stay], column: &str, by_device: bool) -> String {
 fn registers(erased: bool) -> impl Iterator<Item = (&'static str, Link)> {
     let rules = RULES.iter().filter(move |(name, link, fate)| {
         (*fate == Fate::Erase) == erased
+            && *fate != Fate::Unlink
             && matches!(link, Link::Person(_) | Link::OwnHousehold)
             && civil::table(name).is_some_and(|table| table.mode != Mode::History)
     });
@@ -113,11 +144,13 @@ impl Subject {
     fn find(
         connection: &Connection,
         key: &str,
-        own: Residence,
+        (own, shared): (Residence, Residence),
         through: u64,
     ) -> duckdb::Result<Self> {
-        let (shared, rows) = Default::default();
-        let mut subject = Self { key: key.to_owned(), own, shared, through, rows };
+        let dwellings = own.stays.iter().chain(&shared.stays).map(|it| it.dwelling.as_str());
+        let (mut spans, rows) = (worn::find(connection, key, dwellings)?, BTreeSet::new());
+        spans.retain(|it| it.wearer.is_some());
+        let mut subject = Self { key: key.to_owned(), own, shared, through, rows, spans };
         let sql = format!(
             "SELECT register, key FROM {HISTORY} WHERE {} \
              UNION SELECT 'alert', alert_id FROM hearth.civil.alert WHERE resident_key = $1 \
@@ -151,16 +184,23 @@ impl Subject {
             }
             Link::OwnHousehold => among("household_id", &own.households),
             Link::SharedHousehold => among("household_id", &shared.households),
-            Link::OwnHome(column @ "dwelling_id") => during(&own.stays, column, false),
+            Link::OwnReadings => self.with_worn(table, &during(&own.stays, "dwelling_id", false)),
             Link::OwnHome(column) => {
                 any([false, true].map(|by_device| during(&own.stays, column, by_device)))
             }
-            Link::SharedHome => during(&shared.stays, "dwelling_id", false),
+            Link::SharedHome => without(
+                &during(&shared.stays, "dwelling_id", false),
+                &any(self.spans.iter().map(|it| it.rows(table))),
+            ),
+            Link::Wearing => any([("device", civil::WEARER), ("attribution_row", "resident_key")]
+                .map(|(register, column)| {
+                    format!("register = '{register}' AND {}", has_cell(column, &self.key))
+                })),
             Link::Dwelling => {
-                let column = if table == "site_value" {
-                    "about = 'dwelling' AND row_key"
-                } else {
-                    "dwelling_id"
+                let column = match table {
+                    "site_value" => "about = 'dwelling' AND row_key",
+                    "device" => "wearer_key IS NULL AND dwelling_id",
+                    _ => "dwelling_id",
                 };
                 among(column, own.stays.iter().chain(&shared.stays).map(|it| &it.dwelling))
             }
@@ -184,6 +224,10 @@ impl Subject {
             }
             Link::Where(condition) => condition.replace("$key", &key),
         }
+    }
+
+    fn with_worn(&self, table: &str, of_home: &str) -> String {
+        worn::own_rows(&self.spans, &self.key, table, of_home)
     }
 
     fn keys(&self, register: &str) -> impl Iterator<Item = &String> {
@@ -212,7 +256,8 @@ impl Subject {
             let claims = self.keys(derived::CLAIM.name).filter(|_| kind.includes_claims());
             let keys = match kind {
                 EntityKind::Grid => return None,
-                EntityKind::Dwelling | EntityKind::Device => during(&self.own.stays, "entity", kind == EntityKind::Device),
+                EntityKind::Dwelling => during(&self.own.stays, "entity", false),
+                EntityKind::Device => self.with_worn("score", &during(&self.own.stays, "entity", true)),
                 _ => among("entity", self.keys(kind.table_name()).chain(claims)),
             };
             (keys != "false").then(|| format!(

@@ -43,6 +43,7 @@ pub(super) fn lines(
         let (outcome, why, years) = match selection.fate {
             Fate::Erase => ("erased", "", None),
             Fate::Blank(_) => ("blanked", "the texts go; the rest is not about the person", None),
+            Fate::Unlink => ("blanked", "the device stays, without its wearer", None),
             Fate::Digest => ("digest", "only a digest stays, so that the ledger verifies", None),
             Fate::Keep(why, years) => ("kept", why, years),
         };
@@ -85,7 +86,7 @@ pub(super) fn of_restriction(state: &State, key: &str, lift: bool) -> Result<Vec
         (false, _) => &[
             "The data stays stored, but is not scored, searched, reported or trained on.",
             "Alarms by rules (SOS, gas, smoke, inactivity) still open cases and notify people.",
-            "Alarms by models stop. If the person lives alone, that includes fall detection by their devices.",
+            "Alarms by models stop. That includes fall detection by the devices that they wear, and by all if they live alone.",
             "The person is missing from lists made by SQL, including those for visits and evacuation. The roll of an evacuation that is started in the console has them.",
             "Payments that were granted continue. New entitlements are not looked for, but the person can apply.",
         ],
@@ -134,6 +135,10 @@ pub(super) fn of_erasure(state: &State, key: &str, own: &Residence) -> Vec<Strin
     add(
         "These devices still raise alarms and store new readings; take them down, then erase again",
         homes.flat_map(|stay| state.homes().devices_of_dwelling(&stay.dwelling)).collect(),
+    );
+    add(
+        "These devices lose their wearer, and new readings may count as a housemate's; collect or reassign them",
+        state.homes().devices_naming(key),
     );
     let handovers = state.city().transfers.all.values();
     let handovers = handovers.filter(|it| it.resident == key && it.stage == Stage::Completed);

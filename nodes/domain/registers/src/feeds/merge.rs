@@ -87,6 +87,18 @@ impl Standing {
         }
     }
 
+    /// Empties the values of a column that equal this one, whichever feed gave them; false if there are none.
+    pub(crate) fn blank_value(&mut self, at: usize, value: &Cell) -> bool {
+        let beaten = self.beaten.iter_mut().filter(|word| usize::from(word.column) == at);
+        let mut is_found = false;
+        for cell in beaten.map(|word| &mut word.cell).chain(self.row.get_mut(at)) {
+            if *cell == *value {
+                (*cell, is_found) = (Cell::Null, true);
+            }
+        }
+        is_found
+    }
+
     /// Takes out what the feeds say of a column; gives the version that stood.
     fn take_words(&mut self, at: usize, words: &mut Vec<Word>) -> Option<Version> {
         words.clear();
