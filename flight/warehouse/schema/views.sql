@@ -412,6 +412,17 @@ SELECT resident_key, 'ability_level', level1_5::DOUBLE, scale, NULL, NULL, NULL 
     QUALIFY row_number() OVER (PARTITION BY resident_key ORDER BY "date" DESC) = 1)
 WHERE valid_to IS NULL OR valid_to >= hearth.civil.local_day();
 
+-- The named wearers who count today. `Homes::named_wearer` is the same in the state.
+CREATE OR REPLACE VIEW hearth.civil.v_wearer AS
+SELECT d.device_id, r.resident_key, h.dwelling_id
+FROM hearth.civil.device d JOIN hearth.civil.resident r ON r.resident_key = d.wearer_key
+LEFT JOIN hearth.civil.household h ON h.household_id = r.household_id
+LEFT JOIN hearth.civil.v_departure g ON g.resident_key = r.resident_key
+WHERE coalesce(hearth.civil.local_day() BETWEEN d.worn_from AND d.worn_to, true)
+  AND coalesce(g.gone_since > hearth.civil.local_day(), true)
+  AND (coalesce(d.dwelling_id = h.dwelling_id, true)
+       OR lower(trim(d.kind)) IN ('wear', 'wearable', '穿戴', '可穿戴设备', '手环', '智能手环', '手表', '智能手表'));
+
 -- What is open for the living. A grant is over by its own state, or when no version of its policy holds.
 CREATE OR REPLACE VIEW hearth.civil.v_next_actions AS
 WITH gone AS (SELECT resident_key FROM hearth.civil.v_departure WHERE gone_since <= hearth.civil.local_day()),
@@ -426,10 +437,13 @@ SELECT s.resident_key, 'subsidy', NULL, s.policy_id || ': ' || s.match, s.grant_
 FROM hearth.civil.subsidy s ANTI JOIN over USING (policy_id)
 WHERE s.match IN ('full', 'partial') AND s.paid_ts IS NULL AND NOT hearth.internal.has_ended(s.state)
 UNION ALL
-SELECT r.resident_key, 'device', v.last_seen, v.kind || ': ' || v.health, v.device_id
+SELECT o.resident_key, 'device', v.last_seen, v.kind || ': ' || v.health, v.device_id
 FROM hearth.civil.device v
-JOIN hearth.civil.household h USING (dwelling_id)
-JOIN hearth.civil.resident r USING (household_id)
+JOIN (SELECT device_id, resident_key FROM hearth.civil.v_wearer
+      UNION ALL
+      SELECT d.device_id, r.resident_key FROM hearth.civil.device d
+      JOIN hearth.civil.household h USING (dwelling_id) JOIN hearth.civil.resident r USING (household_id)
+      ANTI JOIN hearth.civil.v_wearer USING (device_id)) o USING (device_id)
 WHERE v.health IS NOT NULL AND v.health NOT IN ('ok', 'good', 'online', 'removed', 'retired'))
 SELECT * FROM open ANTI JOIN gone USING (resident_key);
 

@@ -71,6 +71,7 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
     let mut alerts: Vec<&Alert> =
         places.flat_map(|place| state.cases().alerts.open_of(place)).collect();
     let triage = state.triage();
+    alerts.retain(|alert| !alert.is_of_one() || alert.resident_key == resident_key);
     alerts.sort_by_key(|&alert| triage.position(alert));
     alerts.dedup_by_key(|alert| alert.alert_id.as_str());
     let care = care::of(state, &in_force, resident_key);

@@ -125,8 +125,9 @@ impl Check {
 impl DataCommand {
     pub(crate) async fn run(self, remote: &Remote) -> anyhow::Result<()> {
         let Self::Check { department, all, stale_days, strict } = self;
-        let listed =
-            include_str!("data_checks.toml").replace("$stale_days", &stale_days.to_string());
+        let listed = include_str!("data_checks.toml")
+            .replace("$stale_days", &stale_days.to_string())
+            .replace("$personal_devices", &civil::PERSONAL_DEVICES.map(literal).join(", "));
         let checks: Vec<_> =
             column_checks().chain(toml::from_str::<Checks>(&listed)?.check).collect();
         let mut client = connect(remote).await?;

@@ -7,12 +7,13 @@ use super::district::Dice;
 
 /// Functions that callers with a part of the data may call.
 const FUNCTIONS: &str = include_str!("../../../src/database/scoped/functions.txt");
-const VIEWS: [&str; 9] = [
+const VIEWS: [&str; 10] = [
     "v_portrait_head",
     "v_tags_active",
     "v_timeline",
     "v_indicators",
     "v_next_actions",
+    "v_wearer",
     "v_explain",
     "v_alert_steps",
     "v_outbox",

@@ -12,16 +12,17 @@ use proto::hearth::{
 use reports::Value;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::table::Cell;
+use std::sync::Arc;
 use tonic::Status;
 
 const BUCKET_MINUTES: [i64; 8] = [1, 5, 15, 30, 60, 120, 240, 2_880];
 const BUCKETS_MAX: i64 = 192;
 const READINGS: &str = "
-    SELECT kind, epoch_us(ts) // $3::BIGINT * $3::BIGINT AS at_us, any_value(unit), count(*),
+    SELECT kind, epoch_us(ts) // $2::BIGINT * $2::BIGINT AS at_us, any_value(unit), count(*),
         min(value), avg(value), max(value)
     FROM sensor_event
-    WHERE dwelling_id = $1 AND ts >= make_timestamp($2::BIGINT) AND ts <= make_timestamp($4::BIGINT)
-    GROUP BY 1, 2 ORDER BY 1, 2";
+    WHERE ts >= make_timestamp($1::BIGINT) AND ts <= make_timestamp($3::BIGINT)
+        AND quality IS DISTINCT FROM 'no_signal'";
 const RISKS: &str = "
     SELECT model, epoch_us(ts), p, band, ver, coverage FROM risk_score
     WHERE resident_key = $1 AND ts >= make_timestamp($2::BIGINT) AND p IS NOT NULL
@@ -45,15 +46,30 @@ fn real_at(row: &[Value], column: usize) -> Option<f64> {
     row.get(column)?.as_number()
 }
 
-/// `home` is empty for none.
-async fn readings(doors: &Doors, home: &str, hours: i64) -> Result<Curves, Status> {
+/// `home` is empty for none. With a resident, the only body readings are theirs.
+async fn readings(
+    doors: &Doors,
+    home: &str,
+    resident: Option<String>,
+    hours: i64,
+) -> Result<Curves, Status> {
     paging::until_recorded(doors).await?;
     let (until_us, bucket_us) = (now(doors), bucket_us(hours * HOUR_US));
     let from_us = (until_us - hours * HOUR_US) / bucket_us * bucket_us;
-    let home = if home.is_empty() { Cell::Null } else { Cell::text(home) };
+    let whose = match resident {
+        _ if home.is_empty() => "false".to_owned(),
+        None => format!("dwelling_id = {}", schema::sql::literal(home)),
+        Some(resident) => {
+            let (warehouse, home) = (Arc::clone(doors.replica.warehouse()), home.to_owned());
+            let found =
+                tokio::task::spawn_blocking(move || warehouse.readings_about(&resident, &home));
+            found.await.map_err(|error| Status::internal(error.to_string()))??
+        }
+    };
+    let sql = format!("{READINGS} AND {whose} GROUP BY 1, 2 ORDER BY 1, 2");
     // A device's clock may be a little ahead.
     let times = [from_us, bucket_us, until_us + MINUTE_US].map(Cell::Int);
-    let answer = ask(doors, READINGS, [home].into_iter().chain(times).collect(), until_us).await?;
+    let answer = ask(doors, &sql, times.into(), until_us).await?;
     let point = |row: &Vec<Value>| CurvePoint {
         at_us: number_at(row, 1),
         count: number_at(row, 3) as u64,
@@ -117,7 +133,7 @@ pub(super) async fn of_resident(
     if is_restricted {
         return Err(Status::failed_precondition("this person's data may only be stored"));
     }
-    let curves = readings(doors, &home, hours).await?;
+    let curves = readings(doors, &home, Some(resident.to_owned()), hours).await?;
     Ok(Curves { risks: risks(doors, resident, days).await?, ..curves })
 }
 
@@ -126,15 +142,16 @@ pub(crate) async fn of_case(
     request: &GetCaseCurvesRequest,
 ) -> Result<Curves, Status> {
     let (caller, hours) = (current(), span("hours", request.hours, 12, 72)?);
-    let (home, case_closed_us, people) = {
+    let (home, resident, case_closed_us, people) = {
         let (state, id) = (doors.replica.machine().read(), &request.alert_id);
         let alert = state.cases().alerts.get(id).filter(|it| caller.sees_region(&it.region));
         let alert = alert.ok_or_else(|| {
             Status::not_found(format!("no alert \"{id:.64}\" in {}", caller.area))
         })?;
         let people = state.population().occupants(&alert.dwelling_id).into_iter();
-        (alert.dwelling_id.clone(), alert.closed_us, people.map(str::to_owned).collect())
+        let resident = alert.is_of_one().then(|| alert.resident_key.clone());
+        (alert.dwelling_id.clone(), resident, alert.closed_us, people.map(str::to_owned).collect())
     };
     doors.inference.audit.record_people(("cases", "curves"), people).await?;
-    Ok(Curves { case_closed_us, ..readings(doors, &home, hours).await? })
+    Ok(Curves { case_closed_us, ..readings(doors, &home, resident, hours).await? })
 }
