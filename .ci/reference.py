@@ -318,7 +318,7 @@ def event_kinds() -> Page:
     yield "These kinds of [events](events.md) are built in. Values in another accepted unit are converted."
     notes = toml(f"{DICTIONARY}/kind_notes.toml")
     lines = subprocess.check_output([Path(sys.argv[1]).parent / "examples/event_kinds"], encoding="utf-8").splitlines()
-    yield table("Kind, Unit, Also accepted, Range, Without a value, Meaning",
+    yield table("Kind, About, Unit, Also accepted, Range, Without a value, Meaning",
                 ((code(kind), *rest, notes[kind]) for kind, *rest in (line.split("\t") for line in lines)))
 
 

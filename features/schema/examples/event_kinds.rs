@@ -1,4 +1,4 @@
-//! Prints the units, range and implied value of each built-in event kind, for `make docs`.
+//! Prints the subject, units, range and implied value of each built-in event kind, for `make docs`.
 
 use std::io::{self, Write as _};
 
@@ -13,7 +13,8 @@ fn main() -> io::Result<()> {
             measure.unsaid.map_or_else(|| "refused".to_owned(), |value| value.to_string());
         writeln!(
             io::stdout(),
-            "{kind}\t{}\t{others}\t{}\t{implied}",
+            "{kind}\t{}\t{}\t{others}\t{}\t{implied}",
+            kind.subject().as_str(),
             measure.unit,
             measure.possible()
         )?;

@@ -54,7 +54,7 @@ pub use entry::{At, Change, Changes, Refusal};
 pub use events::event::{Event, EventError, Quality, effective_time_us};
 pub use events::event_columns::{EventColumns, EventRow, Texts};
 pub use events::event_ref::EventRef;
-pub use events::kind::{Kind, UnknownKind};
+pub use events::kind::{Kind, Subject, UnknownKind};
 pub use events::kinds::{DeclaredKind, KindName, Kinds};
 pub use events::measure::Measure;
 pub use events::{event, kind, marks, measure, samples};

@@ -189,6 +189,7 @@ impl Replica {
             | Command::RecordWatch(_)
             | Command::DeclareFeed(_)
             | Command::DeclareKind(_)
+            | Command::DeclareBodyKind(_)
             | Command::ChangeSite { .. }
             | Command::SetSampleRetention { .. }
             | Command::SetFeedReading { .. }

@@ -11,7 +11,7 @@ use access::Access;
 use cases::Cases;
 use features::Store;
 use ledger::{Ledger, Observed, ObservedRecord, Written};
-use registers::{Places, Registers};
+use registers::{Assignments, Places, Registers};
 use rules::Monitor;
 use saved::Shelf;
 use schema::lake::Seals;
@@ -46,6 +46,7 @@ pub struct State {
     /// A chain over every entry's commands and replies: equal at equal index on every node.
     pub(crate) hash: [u8; 32],
     pub(crate) places: Places,
+    pub(crate) assignments: Assignments,
     pub(crate) recent: Recent,
     pub(crate) lookahead: Lookahead,
     pub(crate) changes: Changes,
@@ -81,6 +82,7 @@ impl State {
             events_total: 0,
             hash: [0; 32],
             places: Places::default(),
+            assignments: Assignments::default(),
             recent: Recent::default(),
             lookahead: Lookahead::default(),
             changes: Changes::default(),
@@ -168,6 +170,7 @@ impl State {
                 said.into_iter().next().unwrap_or(Reply::Done)
             }
             Command::DeclareKind(kind) => samples::declare_kind(self, *kind).into(),
+            Command::DeclareBodyKind(kind) => samples::declare_body_kind(self, *kind).into(),
             Command::SetSampleRetention { seconds } => {
                 self.features.samples_mut().set_retention_s(seconds).into()
             }

@@ -251,6 +251,8 @@ pub enum Command {
     },
     /// [`Self::StoreScores`] with the basis of each score.
     StoreScoresWithBases(Box<scores::ScoreBatch>, Vec<scores::Basis>),
+    /// [`Command::DeclareKind`] of a kind whose readings belong to the wearer.
+    DeclareBodyKind(Box<schema::DeclaredKind>),
 }
 
 /// What a command answers.

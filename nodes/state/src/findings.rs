@@ -2,6 +2,7 @@
 //! those that are open. The one file that knows both the rules and the cases.
 
 use super::State;
+use super::attribution::Filing;
 use cases::{Hazard, RULES, Raise};
 use registers::Directory;
 use rules::{PlaceId, Sight, Spot, Verdict, What, is_replay};
@@ -45,6 +46,7 @@ impl State {
             id: event.event_id,
             source: event.source,
             is_replay: is_replay(event),
+            is_body: self.is_body(kind),
         })
     }
 
@@ -114,19 +116,19 @@ impl State {
                 self.end_withdrawn(at, &verdict, health);
                 continue;
             }
-            let (dwelling, other) = verdict.spot.names(self.directory());
-            let place = if dwelling.is_empty() { &other } else { &dwelling };
+            let filing = self.filing_of(&verdict);
+            let place = filing.subject();
             // What fires joins the case of the same hazard; what is over ends only its own kind's.
             let joins = matches!(verdict.what, What::Fire { .. } | What::Again { .. });
             let open = if joins {
                 self.open_case(&verdict.alert, place)
             } else {
                 let open = self.cases.alerts.open_at(&verdict.alert, place);
-                open.map(|open| open.alert_id.clone())
+                open.filter(|open| !self.has_firing_body(open)).map(|open| open.alert_id.clone())
             };
             if matches!(verdict.what, What::Fire { .. }) {
                 if !verdict.alert.is_empty() {
-                    self.fire(at, verdict, (dwelling, other), open.as_deref());
+                    self.fire(at, verdict, filing, open.as_deref());
                 }
                 continue;
             }
@@ -134,7 +136,7 @@ impl State {
                 (What::Again { id, rule, device }, Some(open)) => {
                     if let Some(returned) = self.returned(&open, &verdict.spot, rule) {
                         // By the way of what is new: the case is found and begins another round.
-                        self.fire(at, returned, (dwelling, other), None);
+                        self.fire(at, returned, filing, None);
                         continue;
                     }
                     let devices = self.device_names(&[device]);
@@ -177,6 +179,22 @@ impl State {
         }
     }
 
+    fn filing_of(&self, verdict: &Verdict) -> Filing {
+        match verdict.spot {
+            Spot::Place(place) if place.as_body().is_some() => {
+                self.filing_of_body(place.name(self.directory()), &verdict.alert)
+            }
+            _ => Filing::at(verdict.spot.names(self.directory())),
+        }
+    }
+
+    /// Whether a body sensor of a case still fires, so that another's recovery does not clear it.
+    fn has_firing_body(&self, case: &cases::Alert) -> bool {
+        let slots = case.devices.iter().filter_map(|device| self.directory().slot_of(device));
+        let conditions = &self.monitor.conditions;
+        slots.map(PlaceId::body).any(|it| conditions.firing_rules(it, &case.kind).next().is_some())
+    }
+
     /// The id of the open case that a hazard of this kind at this place belongs to.
     pub(crate) fn open_case(&mut self, kind: &str, place: &str) -> Option<String> {
         self.write_cases(|cases| cases.open_case(kind, place).map(|open| open.alert_id.clone()))
@@ -190,13 +208,7 @@ impl State {
     }
 
     /// What fires joins the case that is open, or becomes one.
-    fn fire(
-        &mut self,
-        at: At,
-        verdict: Verdict,
-        (dwelling, resident): (String, String),
-        open: Option<&str>,
-    ) {
+    fn fire(&mut self, at: At, verdict: Verdict, filing: Filing, open: Option<&str>) {
         let What::Fire { severity, level, event_us, mut evidence, devices, reason } = verdict.what
         else {
             return;
@@ -232,12 +244,12 @@ impl State {
                     return cases.set_condition(at, &id, Condition::Firing);
                 }
             }
-            let raise = Raise {
+            let mut raise = Raise {
                 kind: verdict.alert.to_string(),
                 severity,
                 level,
-                resident,
-                dwelling,
+                resident: String::new(),
+                dwelling: String::new(),
                 evidence,
                 event_us,
                 model: RULES.to_owned(),
@@ -246,6 +258,7 @@ impl State {
                 devices,
                 suppressed_by: String::new(),
             };
+            filing.file(&mut raise);
             cases.raise(at, raise);
         });
     }

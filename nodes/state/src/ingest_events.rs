@@ -2,13 +2,15 @@
 //! against the alert rules. The safety rules fire here, in the event's own log entry, without a model.
 
 use super::admission::{Admission, admit};
+use super::attribution::Owner;
 use super::doubts::{self, Compared, Doubt};
 use super::findings::SeenFrom;
 use super::lookahead::{AHEAD, Coming};
 use super::{Level, Recent, Reply, State, Touch};
 use features::Store;
 use registers::Hung;
-use rules::{Novelty, is_replay, is_undated};
+use rules::{Novelty, Signal, is_replay, is_undated};
+use schema::event::NO_SIGNAL;
 use schema::{At, EntityKind, EventRef, EventRow, Kind, Quality, effective_time_us};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
@@ -170,7 +172,13 @@ impl State {
         let (at_us, quality) = effective_time_us(event.event_time_us, self.clock_us);
         let is_past = self.monitor.conditions.is_past(at_us, self.clock_us);
         let is_live = !is_past && !is_replay(event);
-        let (hangs, from) = self.fold(at, &Received { event, kind, device, at_us, is_live });
+        let received = Received { event, kind, device, at_us, is_live };
+        let (hangs, from) = self.locate(&received);
+        let (owner, signal) = self.attribute(at, (event, kind, at_us), from);
+        if signal == Signal::Measured {
+            self.fold(at, &received, (&hangs, from), owner);
+        }
+        let kind = if signal == Signal::Missing { Kind::Heartbeat } else { kind };
         let mut doubt = Doubt::Absent;
         if let Some(from) = from {
             let mut seen_as = kind;
@@ -191,6 +199,7 @@ impl State {
             super::samples::record(self, at, event, samples);
         }
         let quality = match quality {
+            _ if signal != Signal::Measured => NO_SIGNAL,
             Quality::Good | Quality::Backfill if doubt != Doubt::Absent => "doubtful",
             _ if compared.is_unchanged && kind == Kind::Heartbeat => "no_change",
             _ if compared.is_conflict => "id_conflict",
@@ -201,69 +210,83 @@ impl State {
         doubt
     }
 
-    /// Updates the features of all that the event concerns; says which dwelling it came from, and the
-    /// slots that rules know it by.
-    fn fold(&mut self, at: At, received: &Received<'_>) -> (Hangs, Option<SeenFrom>) {
-        let (hangs, from) = self.fold_people(at, received);
-        // A view may be pushed while a reading waits for its time, and a backfill leaves such readings out.
-        let waits = received.at_us > self.clock_us && self.level >= Level::STREAM_SCORING;
-        if !self.features.wants(EntityKind::Dwelling) && !waits {
-            return (hangs, from);
-        }
-        let slot = match &hangs {
-            Hangs::Nowhere => None,
-            Hangs::At(slot) => Some(*slot as usize),
-            Hangs::Named(dwelling) => self.features.slot(EntityKind::Dwelling, dwelling),
-        };
-        if let Some(slot) = slot {
-            let Received { event, kind, at_us, .. } = *received;
-            self.features.record_at(EntityKind::Dwelling, slot, kind, at_us, event.value);
-            self.touches.push(received.touch(EntityKind::Dwelling, slot));
-        }
-        (hangs, from)
-    }
-
-    fn fold_people(&mut self, at: At, received: &Received<'_>) -> (Hangs, Option<SeenFrom>) {
-        let Received { event, kind, at_us, .. } = *received;
-        let (device, value) = (event.device_id, event.value);
-        let moved = (at.index, self.monitor.rules.score_interval_us());
-        let is_replay = is_replay(event);
-        let Self { features, registers, places, scoring, touches, .. } = self;
-        let (homes, scores) = (registers.homes(), &mut scoring.scores);
+    /// Says which dwelling an event came from, and the slots that rules know it by.
+    fn locate(&mut self, received: &Received<'_>) -> (Hangs, Option<SeenFrom>) {
+        let Self { features, registers, places, .. } = self;
+        let (device, homes) = (received.event.device_id, registers.homes());
         let slot = received.device.or_else(|| features.slot(EntityKind::Device, device));
-        let mut from = slot.map(|slot| SeenFrom { device: slot as u32, home: None });
-        if features.takes(at_us, value)
+        let from = |home| slot.map(|slot| SeenFrom { device: slot as u32, home });
+        if features.takes(received.at_us, received.event.value)
             && let Some(slot) = slot
         {
-            features.record_at(EntityKind::Device, slot, kind, at_us, value);
-            touches.push(received.touch(EntityKind::Device, slot));
             match places.of_device(slot, device, homes, features) {
-                Hung::Nowhere => return (Hangs::Nowhere, from),
+                Hung::Nowhere => return (Hangs::Nowhere, from(None)),
                 Hung::In(home, place) if !place.is_partial => {
-                    for slot in &place.residents {
-                        let slot = *slot as usize;
-                        features.record_at(EntityKind::Resident, slot, kind, at_us, value);
-                        scores.touch(slot, moved, is_replay);
-                        touches.push(received.touch(EntityKind::Resident, slot));
-                    }
-                    from = from.map(|from| SeenFrom { home: Some(home), ..from });
-                    return (Hangs::At(home), from);
+                    return (Hangs::At(home), from(Some(home)));
                 }
                 Hung::In(..) | Hung::Unplaced => {}
             }
         }
         let Some(dwelling) = homes.dwelling_of_device(device) else {
-            return (Hangs::Nowhere, from);
+            return (Hangs::Nowhere, from(None));
         };
-        for resident in homes.residents_of_dwelling(dwelling) {
-            features.record(EntityKind::Resident, resident, kind, at_us, value);
-            if let Some(slot) = features.find(EntityKind::Resident, resident) {
-                scores.touch(slot, moved, is_replay);
-                touches.push(received.touch(EntityKind::Resident, slot));
-            }
-        }
         let home = features.slot(EntityKind::Dwelling, dwelling).map(|slot| slot as u32);
-        (Hangs::Named(dwelling.into()), from.map(|from| SeenFrom { home, ..from }))
+        (Hangs::Named(dwelling.into()), from(home))
+    }
+
+    /// Updates the features of the device, of the reading's owner and of the dwelling.
+    fn fold(
+        &mut self,
+        at: At,
+        received: &Received<'_>,
+        (hangs, from): (&Hangs, Option<SeenFrom>),
+        owner: Owner,
+    ) {
+        let Received { event, kind, at_us, .. } = *received;
+        let (moved, is_replay) =
+            ((at.index, self.monitor.rules.score_interval_us()), is_replay(event));
+        // A view may be pushed while a reading waits for its time, and a backfill leaves such readings out.
+        let waits = at_us > self.clock_us && self.level >= Level::STREAM_SCORING;
+        let Self { features, registers, places, scoring, touches, .. } = self;
+        let mut record = |features: &mut Store, entity, slot: usize| {
+            features.record_at(entity, slot, kind, at_us, event.value);
+            touches.push(received.touch(entity, slot));
+            if entity == EntityKind::Resident {
+                scoring.scores.touch(slot, moved, is_replay);
+            }
+        };
+        if let Some(from) = from.filter(|_| features.takes(at_us, event.value)) {
+            record(features, EntityKind::Device, from.device as usize);
+        }
+        match (owner, hangs) {
+            (Owner::Wearer(Some(slot)), _) => record(features, EntityKind::Resident, slot as usize),
+            (Owner::Home, Hangs::At(home)) => {
+                for slot in places.residents(*home) {
+                    record(features, EntityKind::Resident, *slot as usize);
+                }
+            }
+            (Owner::Home, Hangs::Named(dwelling)) => {
+                for resident in registers.homes().residents_of_dwelling(dwelling) {
+                    let slot = if features.takes(at_us, event.value) {
+                        features.slot(EntityKind::Resident, resident)
+                    } else {
+                        features.find(EntityKind::Resident, resident)
+                    };
+                    if let Some(slot) = slot {
+                        record(features, EntityKind::Resident, slot);
+                    }
+                }
+            }
+            (Owner::Wearer(None), _) | (Owner::Home, Hangs::Nowhere) => {}
+        }
+        let home = match hangs {
+            Hangs::Nowhere => None,
+            Hangs::At(slot) => Some(*slot as usize),
+            Hangs::Named(dwelling) => features.find(EntityKind::Dwelling, dwelling),
+        };
+        if let Some(slot) = home.filter(|_| waits || features.wants(EntityKind::Dwelling)) {
+            record(features, EntityKind::Dwelling, slot);
+        }
     }
 
     fn write_down(&mut self, at: At, event: &EventRef<'_>, quality: &str, hangs: &Hangs) {

@@ -41,7 +41,7 @@ const COMMANDS: [(Level, u32); 16] = [
     (Level::DESK, 66),
     (Level::RETENTION, 67),
     (Level::CITY, 68),
-    (Level::ATTRIBUTION, 69),
+    (Level::ATTRIBUTION, 70),
 ];
 
 /// The positions of the commands whose content decides their level.

@@ -15,6 +15,7 @@
 
 mod admission;
 mod apply;
+mod attribution;
 mod chain;
 mod checks;
 pub mod city;

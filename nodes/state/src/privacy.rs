@@ -97,6 +97,9 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
         rules::erase_home(&mut state.monitor.conditions, home, &slots, has_open_case);
     }
     state.recent.erase(&measuring);
+    if let Some(resident) = slot(EntityKind::Resident, &erasure.key) {
+        state.monitor.conditions.erase_wearer(resident);
+    }
     for key in state.registers.imports.duplicates_of(key) {
         let (actor, reason) = (erasure.actor.clone(), erasure.reason.clone());
         erase(state, at, Erasure { key, actor, reason, ..Erasure::default() })?;

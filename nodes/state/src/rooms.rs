@@ -100,6 +100,10 @@ impl State {
         if self.level >= Level::INTEGRITY {
             self.monitor.conditions.previous_mut().since_us.get_or_insert(at.time_us);
         }
+        if self.level >= Level::ATTRIBUTION {
+            self.monitor.conditions.previous_mut().dropped_totals.get_or_insert_default();
+            self.monitor.conditions.separate_bodies(self.features.kinds());
+        }
         if self.level >= Level::PRIVACY {
             self.access.upgrade();
         }

@@ -48,3 +48,11 @@ pub(crate) fn declare_kind(state: &mut State, kind: DeclaredKind) -> Result<(), 
     state.changes.upsert_current("event_kind", row);
     Ok(())
 }
+
+pub(crate) fn declare_body_kind(state: &mut State, kind: DeclaredKind) -> Result<(), Refusal> {
+    let name = kind.name.clone();
+    declare_kind(state, kind)?;
+    state.features.kinds_mut().mark_body(&name);
+    state.monitor.conditions.separate_bodies(state.features.kinds());
+    Ok(())
+}

@@ -65,7 +65,9 @@ impl State {
         let place = self.entities().place(kind, key);
         let site = place.case_site().unwrap_or_default();
         let Some(mut raise) = case_of(score, site, finding.event_us) else { return };
-        if let Some(resident) = place.resident {
+        if kind == EntityKind::Device && self.measures_body(key) {
+            self.filing_of_body(key, &raise.kind).file(&mut raise);
+        } else if let Some(resident) = place.resident {
             resident.clone_into(&mut raise.resident);
         } else if let Some(dwelling) = place.dwelling {
             // The case is about the whole home, and one with a rule's. It names the oldest who lives there.

@@ -25,6 +25,8 @@ pub const ATTRIBUTES_BYTES_MAX: usize = 4096;
 /// The attribute that marks an event of a recording which is sent again: it is never taken for the word of a
 /// device whose clock is behind.
 pub const REPLAY: &str = "replay";
+/// The `quality` of a reading whose 0 says that the device measured nothing.
+pub const NO_SIGNAL: &str = "no_signal";
 /// The largest value, of either sign.
 pub const VALUE_MAX: f64 = 1e9;
 /// The earliest event time: 1990-01-01.

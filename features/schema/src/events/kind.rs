@@ -53,6 +53,24 @@ kinds! {
     Tamper "tamper", Acceleration "acceleration",
 }
 
+/// What a reading describes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Subject {
+    /// One person: the wearer of the device, or the sleeper in the bed.
+    Body,
+    /// The dwelling or its equipment, and so everybody who lives there.
+    Place,
+}
+
+impl Subject {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Body => "body",
+            Self::Place => "place",
+        }
+    }
+}
+
 impl Kind {
     /// The size of a table that is indexed by kind.
     pub const CODES: usize = 128;
@@ -63,6 +81,23 @@ impl Kind {
     #[inline]
     pub const fn index(self) -> usize {
         self.code() as usize
+    }
+
+    /// What a built-in kind describes. [`crate::Kinds::subject`] knows the declared ones too.
+    #[inline]
+    pub const fn subject(self) -> Subject {
+        match self {
+            Self::Respiration
+            | Self::HeartRate
+            | Self::Bed
+            | Self::GaitSpeed
+            | Self::Steps
+            | Self::Fall
+            | Self::Sos
+            | Self::Help
+            | Self::Acceleration => Subject::Body,
+            _ => Subject::Place,
+        }
     }
 
     pub fn from_code(code: u8) -> Option<Self> {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::entry::Refusal;
 use crate::event::{EventError, UNIT_BYTES_MAX, VALUE_MAX, check_text};
-use crate::kind::{Kind, UnknownKind};
+use crate::kind::{Kind, Subject, UnknownKind};
 use crate::measure::plain;
 use crate::table::Cell;
 
@@ -131,6 +131,9 @@ impl DeclaredKind {
 pub struct Kinds {
     /// Never shrinks: stored series refer to a kind by its position.
     declared: Arc<[DeclaredKind]>,
+    /// A bit for each declared kind that describes a body. It is stored in another section.
+    #[serde(skip)]
+    pub bodies: u64,
 }
 
 impl Kinds {
@@ -155,6 +158,19 @@ impl Kinds {
     pub fn parse(&self, name: &str) -> Result<Kind, UnknownKind> {
         let declared = self.declared.iter().map(|kind| kind.name.as_str());
         self.find(name).ok_or_else(|| UnknownKind::among(name, declared))
+    }
+
+    #[inline]
+    pub fn subject(&self, kind: Kind) -> Subject {
+        match kind {
+            Kind::Declared(at) if (self.bodies >> at) & 1 == 1 => Subject::Body,
+            _ => kind.subject(),
+        }
+    }
+
+    /// Makes a declared kind one about a body, for good.
+    pub fn mark_body(&mut self, name: &str) {
+        self.bodies |= self.position(name).map_or(0, |at| 1 << at);
     }
 
     pub fn name(&self, kind: Kind) -> &str {

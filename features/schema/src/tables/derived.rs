@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use crate::calendar::DAY_US;
 use crate::civil;
-use crate::table::{Mode, Table};
+use crate::table::{Column, ColumnType, Mode, Table};
 
 /// A claim, with the columns of `subsidy`.
 pub static CLAIM: LazyLock<Table> = LazyLock::new(|| shaped_like("claim_row", "subsidy"));
@@ -15,6 +15,18 @@ pub static CASE: LazyLock<Table> = LazyLock::new(|| shaped_like("case_row", "ale
 /// The cells of `resident` that other rows overrule: a death in `death_case`, or who is left alone at home.
 pub static CORRECTION: LazyLock<Table> =
     LazyLock::new(|| shaped_like("population_row", "resident"));
+/// Whose the readings of one device and one body kind are, until the next such row. Without a resident they are
+/// nobody's. Readings before the first row belong to the whole home.
+pub static ATTRIBUTION: Table = Table {
+    name: "attribution_row",
+    mode: Mode::Current,
+    key: 2,
+    columns: &[
+        Column { name: "device_id", kind: ColumnType::Text },
+        Column { name: "kind", kind: ColumnType::Text },
+        Column { name: "resident_key", kind: ColumnType::Text },
+    ],
+};
 
 /// Columns of `alert` that are not kept for features, because they are large or change with every step.
 pub const CASE_COLUMNS_OMITTED: [&str; 5] =

@@ -84,7 +84,7 @@ fn sql(needs: &Needs, Range { start, end }: &Range<u64>) -> String {
         _ => "key AS entity FROM hearth.civil.register_history WHERE register = 'resident'",
     };
     let mut sql = format!(
-        "WITH hearth_range AS (SELECT device_id, dwelling_id, kind, ts, recv_ts, value, log_index \
+        "WITH hearth_range AS (SELECT device_id, dwelling_id, kind, ts, recv_ts, value, quality, log_index \
          FROM {EVENTS_OF}({start}, {end}) WHERE {wanted}),\nhearth_ask AS (SELECT {keys})"
     );
     readings::attribute(&mut sql, *entity, Some(*end), "hearth_range");

@@ -1,10 +1,12 @@
 //! Which readings count for which row of the list: those received by the time it was known, of the
-//! device or the dwelling itself, or of the dwelling where the resident lived when they came in.
+//! device or the dwelling itself, or of the dwelling where the resident lived when they came in. A body
+//! reading counts only for the resident to whom the state attributed it.
 
 use std::fmt::Write as _;
 
 use schema::EntityKind;
-use schema::event::CLOCK_AHEAD_US;
+use schema::derived::ATTRIBUTION;
+use schema::event::{CLOCK_AHEAD_US, NO_SIGNAL};
 
 use super::windows::{Packed, Windows};
 use crate::database::lake::{IN_ORDER, MIXED};
@@ -13,6 +15,8 @@ use crate::database::lake::{IN_ORDER, MIXED};
 const PLACES: u64 = 1 << 24;
 /// Behind every place.
 const END: i64 = i64::MAX;
+/// The time given to a reading that counts for nothing. It is in no window, but makes its entity known, as online.
+const NEVER_US: i64 = 1 << 60;
 
 /// Adds `hearth_seen`: a row for each row of the list and each reading that was received in time, or for
 /// many of them together. Whether the reading's own time is in a window is said by columns of the windows.
@@ -35,23 +39,47 @@ pub(super) fn write(sql: &mut String, entity: EntityKind, through: Option<u64>, 
 pub(super) fn attribute(sql: &mut String, entity: EntityKind, through: Option<u64>, events: &str) {
     let from = if entity == EntityKind::Resident {
         homes(sql, through, events);
-        "hearth_home AS h JOIN hearth_event AS e \
-         ON e.dwelling_id = h.dwelling AND e.place > h.since AND e.place <= h.until"
+        wearers(sql, through);
+        "SELECT e.*, coalesce(e.place <= b.since, true) AS is_own \
+         FROM (SELECT h.entity, e.* FROM hearth_home AS h JOIN hearth_event AS e \
+         ON e.dwelling_id = h.dwelling AND e.place > h.since AND e.place <= h.until) AS e \
+         LEFT JOIN hearth_body AS b USING (device_id, kind) \
+         UNION ALL SELECT w.entity, e.*, true FROM hearth_worn AS w JOIN hearth_event AS e \
+         ON e.device_id = w.device_id AND e.kind = w.kind AND e.place > w.since AND e.place <= w.until"
             .to_owned()
     } else {
         let own = if entity == EntityKind::Device { "device_id" } else { "dwelling_id" };
         let cut = through.map_or_else(String::new, |last| format!(" AND e.log_index <= {last}"));
         format!(
-            "(SELECT DISTINCT entity FROM hearth_ask) AS h \
+            "SELECT h.entity, e.*, true AS is_own FROM (SELECT DISTINCT entity FROM hearth_ask) AS h \
              JOIN {events} AS e ON e.{own} = h.entity{cut}"
         )
     };
     // Past five minutes ahead a clock is not believed: the event counts at its receipt.
     let _ = write!(
         sql,
-        ",\nhearth_own AS (SELECT h.entity, e.kind, e.log_index, epoch_us(e.recv_ts) AS got_us, \
-         epoch_us(CASE WHEN epoch_us(e.ts) > epoch_us(e.recv_ts) + {CLOCK_AHEAD_US} \
-         THEN e.recv_ts ELSE e.ts END) AS us, CAST(e.value * 1e6 AS BIGINT) AS micros FROM {from})"
+        ",\nhearth_own AS (SELECT e.entity, e.device_id, if(counts, e.kind, '') AS kind, e.log_index, \
+         epoch_us(e.recv_ts) AS got_us, \
+         if(counts, epoch_us(CASE WHEN epoch_us(e.ts) > epoch_us(e.recv_ts) + {CLOCK_AHEAD_US} \
+         THEN e.recv_ts ELSE e.ts END), {NEVER_US}) AS us, CAST(e.value * 1e6 AS BIGINT) AS micros \
+         FROM (SELECT *, is_own AND quality IS DISTINCT FROM '{NO_SIGNAL}' AS counts FROM ({from})) AS e)"
+    );
+}
+
+/// Adds `hearth_body`, from where in the log a device's readings of a kind no longer belong to the home, and
+/// `hearth_worn`, the stretches in which they belong to an entity of `hearth_ask`.
+fn wearers(sql: &mut String, through: Option<u64>) {
+    let cut = through.map_or_else(String::new, |last| format!(" AND log_index <= {last}"));
+    let register = ATTRIBUTION.name;
+    let _ = write!(
+        sql,
+        ",\nhearth_attribution AS MATERIALIZED (SELECT cells->>'device_id' AS device_id, cells->>'kind' AS kind, \
+         cells->>'resident_key' AS entity, log_index * {PLACES} + events_before AS since, seq \
+         FROM hearth.civil.register_history WHERE register = '{register}'{cut}),\n\
+         hearth_body AS (SELECT device_id, kind, min(since) AS since FROM hearth_attribution GROUP BY device_id, kind),\n\
+         hearth_worn AS MATERIALIZED (SELECT * FROM (SELECT *, \
+         lead(since, 1, {END}) OVER (PARTITION BY device_id, kind ORDER BY since, seq) AS until \
+         FROM hearth_attribution) WHERE entity IN (SELECT entity FROM hearth_ask))"
     );
 }
 
@@ -107,14 +135,14 @@ fn homes(sql: &mut String, through: Option<u64>, events: &str) {
         "dwelling",
         "SELECT household FROM hearth_member",
     ));
-    let columns = "dwelling_id, kind, ts, recv_ts, value, log_index";
+    let columns = "device_id, dwelling_id, kind, ts, recv_ts, value, quality, log_index";
     let _ = write!(
         sql,
         ",\nhearth_home AS MATERIALIZED (SELECT m.entity, o.dwelling, greatest(m.since, o.since) AS since, \
          least(m.until, o.until) AS until FROM hearth_member AS m JOIN hearth_house AS o USING (household) \
          WHERE o.dwelling IS NOT NULL AND greatest(m.since, o.since) < least(m.until, o.until)),\n\
          hearth_mixed AS MATERIALIZED ({MIXED}),\n\
-         hearth_event AS (SELECT {columns}, log_index * {PLACES} + 1 AS place FROM {events} \
+         hearth_event AS NOT MATERIALIZED (SELECT {columns}, log_index * {PLACES} + 1 AS place FROM {events} \
          WHERE log_index NOT IN (SELECT log_index FROM hearth_mixed){cut} UNION ALL \
          SELECT {columns}, log_index * {PLACES} + row_number() OVER (PARTITION BY log_index ORDER BY recorded) AS place \
          FROM {IN_ORDER} WHERE log_index IN (SELECT log_index FROM hearth_mixed){cut})"

@@ -7,7 +7,7 @@ use client::kinds_client;
 use proto::hearth::{
     DeclareKindRequest, EventKind, KindList, ListKindsRequest, SetSampleRetentionRequest,
 };
-use schema::{DeclaredKind, Kinds};
+use schema::{DeclaredKind, Kinds, Subject};
 use serde_json::json;
 
 #[derive(Debug, Subcommand)]
@@ -24,6 +24,9 @@ pub(crate) enum KindCommand {
         /// Events with a larger value are rejected
         #[arg(long, allow_negative_numbers = true)]
         max: f64,
+        /// Its readings belong to the device's wearer, not to the home; this cannot be undone
+        #[arg(long)]
+        body: bool,
         /// Who declares it
         #[arg(long, env = "USER", default_value = "operator")]
         actor: String,
@@ -41,8 +44,8 @@ pub(crate) enum KindCommand {
 pub(crate) async fn run(command: KindCommand, remote: &Remote) -> anyhow::Result<()> {
     let client = remote.client()?;
     match command {
-        KindCommand::Declare { name, unit, min, max, actor } => {
-            let request = DeclareKindRequest { name, unit, min, max, actor };
+        KindCommand::Declare { name, unit, min, max, body, actor } => {
+            let request = DeclareKindRequest { name, unit, min, max, actor, body };
             let declared = client.call(|channel| {
                 let request = request.clone();
                 async move { Ok(kinds_client(channel).declare(request).await?.into_inner()) }
@@ -78,9 +81,12 @@ async fn list(remote: &Remote) -> anyhow::Result<KindList> {
 /// The kinds of the cluster.
 pub(crate) async fn fetch(remote: &Remote) -> anyhow::Result<Kinds> {
     let mut kinds = Kinds::default();
-    for EventKind { name, unit, min, max, declared_by: actor } in list(remote).await?.kinds {
+    for EventKind { name, unit, min, max, declared_by: actor, about } in list(remote).await?.kinds {
         if !actor.is_empty() {
-            kinds.declare(DeclaredKind { name, unit, min, max, actor })?;
+            kinds.declare(DeclaredKind { name: name.clone(), unit, min, max, actor })?;
+            if about == Subject::Body.as_str() {
+                kinds.mark_body(&name);
+            }
         }
     }
     Ok(kinds)
@@ -94,10 +100,11 @@ fn print_kinds(kinds: &[EventKind], remote: &Remote) {
             json!(kind.min),
             json!(kind.max),
             json!(kind.declared_by),
+            json!(kind.about),
         ]
     };
     let rows: Vec<_> = kinds.iter().map(row).collect();
-    print_rows(remote.format, &["kind", "unit", "min", "max", "declared_by"], &rows);
+    print_rows(remote.format, &["kind", "unit", "min", "max", "declared_by", "about"], &rows);
 }
 
 fn parse_seconds(text: &str) -> Result<u32, &'static str> {

@@ -153,7 +153,9 @@ impl Alert {
         // The home as first evidence marks whom a model's case is about, which no later addition may change.
         let is_settled = self.transitions > 0 && !self.model.is_empty() && self.model != RULES;
         let new = event_ids.into_iter().filter(|id| !is_settled || *id != self.dwelling_id);
-        self.evidence.extend(new.take(room));
+        // So does the resident as the first evidence of a rule's case.
+        let is_filed = self.transitions > 0 && !self.dwelling_id.is_empty();
+        self.evidence.extend(new.filter(|id| !is_filed || *id != self.resident_key).take(room));
     }
 
     pub fn add_told(&mut self, person: &str, role: &str, level: u32) {
@@ -223,9 +225,13 @@ impl Alert {
         lapse.map_or(self.opened_us, |step| step.at_us.max(self.opened_us))
     }
 
-    /// Whether a model found something about one person, which is no matter of who else lives there.
+    /// Whether it is about one person, which is no matter of who else lives there.
     pub fn is_of_one(&self) -> bool {
-        crate::raise::is_about_one_person(&self.model, &self.dwelling_id, &self.evidence)
+        crate::raise::is_about_one_person(
+            &self.model,
+            (&self.dwelling_id, &self.resident_key),
+            &self.evidence,
+        )
     }
 
     /// When the work on an open case was done, by the log's clock: it waits for verifying and closing

@@ -59,7 +59,7 @@ pub use linkage::{Band, Delivering, Linkage, LinkageError, Policy, StepDeadlines
 pub use moment::{Minute, Moment};
 pub use notices::{Delivery, Routing};
 pub use outbox::{Notice, NoticeState, Outbox, WAITING_MAX};
-pub use raise::{Actor, Hazard, MACHINE, RULES, Raise};
+pub use raise::{Actor, EVERYBODY, Hazard, MACHINE, RULES, Raise};
 pub use rosters::{Absence, Roster, Rosters, Shift};
 pub use silences::{PlaceSilence, PlaceSilences, Scope, SilenceMode, SilenceWanted};
 pub use steps::{Action, CaseStep, possible};

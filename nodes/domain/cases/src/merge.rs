@@ -3,7 +3,7 @@
 use super::graver::Audience;
 use super::notices::Telling;
 use crate::alert::EVIDENCE_MAX;
-use crate::raise::{Actor, Hazard, MACHINE, Raise};
+use crate::raise::{Actor, Hazard, MACHINE, RULES, Raise};
 use crate::{Alert, Told, Transition, Work, Writer};
 use schema::{At, Condition, Refusal};
 
@@ -167,7 +167,7 @@ impl Writer<'_> {
         let reason = format!("merge: {} is a duplicate of this; {note}", merged.alert_id);
         let addition = Addition {
             hazard: Hazard::of(merged),
-            evidence: &merged.evidence,
+            evidence: &merged.evidence[usize::from(merged.model == RULES && merged.is_of_one())..],
             devices: &merged.devices,
             merged: &merged.alert_id,
             told: &merged.told,

@@ -17,8 +17,8 @@ pub struct Raise {
     pub level: u32,
     /// Empty where it is not known.
     pub dwelling: String,
-    /// Empty for the first resident of the dwelling. Without a dwelling this is the place, so that an
-    /// alarm of a device without a home is not lost: its own id then.
+    /// Empty for the first resident of the dwelling, or [`EVERYBODY`]. Without a dwelling this is the place, so
+    /// that an alarm of a device without a home is not lost: its own id then.
     pub resident: String,
     pub evidence: Vec<String>,
     /// Event time of the newest evidence; 0 for now.
@@ -39,16 +39,36 @@ impl Raise {
         self.evidence.insert(0, self.dwelling.clone());
     }
 
+    /// Makes a rule's finding one about its resident only, as a model's is. This too is kept as the first evidence.
+    pub fn concern_one_person(&mut self) {
+        if self.model == RULES {
+            self.evidence.insert(0, self.resident.clone());
+        }
+    }
+
     /// That of the case which it becomes: [`Alert::subject`].
     pub(super) fn subject(&self) -> &str {
-        let is_of_one = is_about_one_person(&self.model, &self.dwelling, &self.evidence);
+        let is_of_one =
+            is_about_one_person(&self.model, (&self.dwelling, &self.resident), &self.evidence);
         if is_of_one || self.dwelling.is_empty() { &self.resident } else { &self.dwelling }
     }
 }
 
-/// Whether a case is a model's finding about one resident. See [`Raise::concern_whole_home`].
-pub(crate) fn is_about_one_person(model: &str, dwelling: &str, evidence: &[String]) -> bool {
-    !model.is_empty() && model != RULES && evidence.first().is_none_or(|first| first != dwelling)
+/// As [`Raise::resident`]: it is not known which occupant the case is about, so it is filed under none.
+pub const EVERYBODY: &str = "*";
+
+/// Whether a case is about one resident. See [`Raise::concern_whole_home`] and [`Raise::concern_one_person`].
+pub(crate) fn is_about_one_person(
+    model: &str,
+    (dwelling, resident): (&str, &str),
+    evidence: &[String],
+) -> bool {
+    let first = evidence.first().map(String::as_str);
+    match model {
+        "" => false,
+        RULES => !dwelling.is_empty() && first == Some(resident),
+        _ => first != Some(dwelling),
+    }
 }
 
 /// What fires, as far as it decides whom it is told to.
@@ -153,6 +173,7 @@ impl Writer<'_> {
         let residents = self.homes().occupants(&raise.dwelling);
         let resident = match raise.resident.as_str() {
             "" => residents.first().copied().unwrap_or_default().to_owned(),
+            EVERYBODY => String::new(),
             resident => resident.to_owned(),
         };
         let place = if raise.dwelling.is_empty() { &resident } else { &raise.dwelling };

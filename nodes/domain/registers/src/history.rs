@@ -60,7 +60,7 @@ static BY_NAME: LazyLock<BTreeMap<&'static str, Vec<(usize, String)>>> = LazyLoc
     };
     civil::TABLES
         .iter()
-        .chain([&*derived::CASE, &*derived::CLAIM, &*derived::CORRECTION])
+        .chain([&*derived::CASE, &*derived::CLAIM, &*derived::CORRECTION, &derived::ATTRIBUTION])
         .map(sorted)
         .collect()
 });
@@ -108,12 +108,25 @@ impl Writer<'_> {
 }
 
 /// A row as a table has it from an entry on; one that is gone has no cells.
-pub fn keep_history(
+pub fn keep_history(changes: &mut Changes, at: (u64, i64), row: (&Table, &str, Option<&[Cell]>)) {
+    let position = changes.next_register_row();
+    append(changes, at, position, row);
+}
+
+/// Records a row of [`derived::ATTRIBUTION`]. The first of its key holds from the start of the entry, which spares
+/// SQL from ordering that entry's events.
+pub fn keep_attribution(changes: &mut Changes, at: At, row: &[Cell], is_first: bool) {
+    let (table, (place, events)) = (&derived::ATTRIBUTION, changes.next_register_row());
+    let position = (place, if is_first { 0 } else { events });
+    append(changes, (at.index, at.time_us), position, (table, &key_text(table, row), Some(row)));
+}
+
+fn append(
     changes: &mut Changes,
     (log_index, time_us): (u64, i64),
+    (place, events): (u32, u32),
     (table, key, row): (&Table, &str, Option<&[Cell]>),
 ) {
-    let (place, events) = changes.next_register_row();
     let Some(history) = *HISTORY else { return };
     let cells = row.map(|row| cells(table, row));
     let said = [

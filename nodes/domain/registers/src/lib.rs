@@ -40,6 +40,7 @@ mod stored;
 mod timeline;
 mod upkeep;
 mod upsert_rows;
+mod wearers;
 mod writer;
 
 pub use by_slot::extend_to;
@@ -48,7 +49,7 @@ pub use directory::Directory;
 pub use erasure::{Erasures, check_key, check_request};
 pub use feeds::{Fed, FeedRow, FeedSpec, Feeds, ToldRow, Tombstones};
 pub use forgotten::{FORGET_AT_ONCE_MAX, Forgotten};
-pub use history::keep_history;
+pub use history::{keep_attribution, keep_history};
 pub use homes::Homes;
 pub use past::{DatedCell, Past, RowPast};
 pub use people::{Population, means_moved};
@@ -59,6 +60,7 @@ pub use site::change_site;
 pub use sources::{SourcePosition, SourceState, SourceStates};
 pub use stored::FrozenRows;
 pub use upkeep::derive_population_and_regions;
+pub use wearers::{Assignment, Assignments};
 pub use writer::{Follower, Writer};
 
 use schema::{At, Changes};

@@ -73,6 +73,14 @@ impl<'a> Population<'a> {
         self.lives_here(resident) && is_one_of(self.living(resident), alone)
     }
 
+    /// Whether somebody is said to live with others. A roster lists only the old, so those may have no row.
+    pub(crate) fn has_housemates(self, resident: &str) -> bool {
+        static UNKNOWN: LazyLock<Vec<String>> =
+            LazyLock::new(|| dictionary::spellings("resident", "living", "unknown"));
+        let living = self.living(resident);
+        living.is_some() && !is_one_of(living, UNKNOWN.as_slice()) && !self.lives_alone(resident)
+    }
+
     /// The earliest day of death that a register has.
     pub fn died(self, resident: &str) -> Option<i32> {
         self.versions(resident).find_map(|row| date(&row, DEATH_DATE))
@@ -132,7 +140,7 @@ fn date(row: &Cells<'_>, column: usize) -> Option<i32> {
     if let CellRef::Date(day) = row.clone().nth(column)? { Some(day) } else { None }
 }
 
-fn is_one_of(word: Option<&str>, words: &[impl AsRef<str>]) -> bool {
+pub(crate) fn is_one_of(word: Option<&str>, words: &[impl AsRef<str>]) -> bool {
     word.map(str::trim)
         .is_some_and(|word| words.iter().any(|it| word.eq_ignore_ascii_case(it.as_ref())))
 }

@@ -63,6 +63,11 @@ impl Places {
         places
     }
 
+    /// The residents of a dwelling that [`Self::of_device`] has just returned.
+    pub fn residents(&self, dwelling: u32) -> &[u32] {
+        self.all.get(dwelling as usize).map_or(&[], |place| &place.residents)
+    }
+
     /// The place of a device, as its registers stand now.
     pub fn of_device(
         &mut self,

@@ -16,6 +16,8 @@ pub(crate) struct Upkeep {
     pub(crate) today: Option<i32>,
     /// Since when somebody is gone, by their key and by whether a correction says so.
     gone: BTreeMap<(String, bool), i32>,
+    /// Counts the changes of rows that decide who wears a device.
+    pub(crate) wearer_changes: u64,
     links: Links,
     hierarchy: Hierarchy,
     /// What the command that is being applied has changed.
@@ -30,6 +32,8 @@ impl Upkeep {
     pub(crate) fn note(&mut self, table: &Table, row: &Cells<'_>, arrives: bool) {
         let marked = |column| self.today.and_then(|_| text(row, column)).map(str::to_owned);
         let is_correction = table.name == CORRECTION.name;
+        self.wearer_changes +=
+            u64::from(is_correction || matches!(table.name, "device" | "resident" | "household"));
         match table.name {
             "resident" => {
                 let household = marked(HOUSEHOLD);

@@ -235,6 +235,8 @@ impl Street {
                     ("device_id", self.key("d", DEVICES)),
                     ("dwelling_id", self.maybe("w", DWELLINGS)),
                     ("battery", Cell::Real(0.5)),
+                    ("kind", Cell::text(*["wear", "resp"].choose(&mut self.random).unwrap())),
+                    (civil::WEARER, self.maybe("r", RESIDENTS)),
                 ],
             ),
             8 => (

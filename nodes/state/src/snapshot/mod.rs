@@ -228,6 +228,11 @@ impl FrozenState {
         if *level >= Level::RETENTION {
             put("retention", &|to| encode(&self.retention, to))?;
         }
+        if *level >= Level::ATTRIBUTION {
+            let Kept { bodies, previous, .. } = &parts.conditions;
+            let content = (bodies, &previous.dropped_totals, self.kinds.bodies);
+            put("attribution", &|to| encode(&content, to))?;
+        }
         if *level >= Level::CITY {
             put("city", &|to| encode(&(&self.city, &self.subsidies.1.arrivals), to))?;
         }
@@ -297,6 +302,11 @@ impl Content {
             }
             ("conditions", 1) => parts.conditions = decode(bytes, name)?,
             ("previous_readings", 1) => parts.conditions.previous = decode(bytes, name)?,
+            ("attribution", 1) => {
+                let Kept { bodies, previous, .. } = &mut parts.conditions;
+                let kinds = self.features.kinds_mut();
+                (*bodies, previous.dropped_totals, kinds.bodies) = decode(bytes, name)?;
+            }
             ("alerts", 1) => (parts.alerts, parts.alerts_total) = decode(bytes, name)?,
             ("casework", 1) => parts.casework = decode(bytes, name)?,
             ("models", 1) => {

@@ -2,6 +2,7 @@
 
 mod beds;
 mod closed;
+mod couples;
 mod fleet;
 mod hazards;
 mod health;

@@ -16,10 +16,10 @@ pub(in crate::database) const OPEN_TABLE: &str = "sensor_event_open";
 pub(crate) const EVENTS_OF: &str = "hearth.internal.events_of";
 /// The readings that are still rows, each with `recorded`, which grows in the order of their recording.
 pub(crate) const IN_ORDER: &str = "hearth.internal.event_in_order";
-/// Entries in which somebody moves house between two readings. A file has its own order, so their readings are read
-/// from the table even where a file has them, too.
+/// Entries in which somebody moves house or hands a device on between two readings. A file has its own order, so their
+/// readings are read from the table even where a file has them, too.
 pub(crate) const MIXED: &str = "SELECT DISTINCT log_index FROM hearth.civil.register_history \
-                                WHERE register IN ('resident', 'household') AND events_before > 0";
+                                WHERE register IN ('resident', 'household', 'attribution_row') AND events_before > 0";
 
 /// A file whose rows are read from it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -146,6 +146,7 @@ impl<'a> Scope<'a> {
             | Command::RewriteLake { .. }
             | Command::SealMonth(_)
             | Command::DeclareKind(_)
+            | Command::DeclareBodyKind(_)
             | Command::ChangeSite { .. }
             | Command::StepPack(_)
             | Command::SetSampleRetention { .. }

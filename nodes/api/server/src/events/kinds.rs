@@ -40,14 +40,17 @@ impl KindsService {
             min: kind.measure().range.0.max(-VALUE_MAX),
             max: kind.measure().range.1.min(VALUE_MAX),
             declared_by: String::new(),
+            about: kind.subject().as_str().to_owned(),
         });
-        let declared = state.features().kinds().declared().iter().cloned().map(
-            |DeclaredKind { name, unit, min, max, actor }| EventKind {
+        let kinds = state.features().kinds();
+        let declared = kinds.declared().iter().cloned().zip(0..).map(
+            |(DeclaredKind { name, unit, min, max, actor }, at)| EventKind {
                 name,
                 unit,
                 min,
                 max,
                 declared_by: actor,
+                about: kinds.subject(Kind::Declared(at)).as_str().to_owned(),
             },
         );
         Response::new(KindList {
@@ -63,7 +66,7 @@ impl Kinds for KindsService {
         &self,
         request: Request<DeclareKindRequest>,
     ) -> Result<Response<KindList>, Status> {
-        let DeclareKindRequest { name, unit, min, max, actor } = request.into_inner();
+        let DeclareKindRequest { name, unit, min, max, actor, body } = request.into_inner();
         let actor = acting(&actor);
         if actor.is_empty() || actor.len() > ID_BYTES_MAX {
             let problem = format!("say who declares the kind: actor has 1 to {ID_BYTES_MAX} bytes");
@@ -71,7 +74,8 @@ impl Kinds for KindsService {
         }
         let kind = DeclaredKind { name, unit, min, max, actor };
         kind.check().map_err(Status::invalid_argument)?;
-        self.change(&Command::DeclareKind(Box::new(kind))).await
+        let command = if body { Command::DeclareBodyKind } else { Command::DeclareKind };
+        self.change(&command(Box::new(kind))).await
     }
 
     async fn list(&self, request: Request<ListKindsRequest>) -> Result<Response<KindList>, Status> {

@@ -23,7 +23,7 @@ const REGISTERS: [(&str, &[&str]); 6] = [
     ("dwelling", &["dwelling_id", "building_id"]),
     ("household", &["household_id", "dwelling_id"]),
     ("resident", &["resident_key", "household_id"]),
-    ("device", &["device_id", "dwelling_id", "kind"]),
+    ("device", &["device_id", "dwelling_id", "kind", civil::WEARER, "room"]),
 ];
 
 /// A trial holds a copy of the registers and a thread, so the next one waits.
@@ -110,6 +110,10 @@ impl Trials {
                 "grid" => "v_grid",
                 "resident" => &format!(
                     "v_population WHERE coalesce(gone_since >= local_day(make_timestamp({from_us})), true)"
+                ),
+                "device" => &format!(
+                    "(SELECT * REPLACE (if(worn_to < local_day(make_timestamp({from_us})), NULL, {0}) AS {0}) FROM device)",
+                    civil::WEARER
                 ),
                 name => name,
             };

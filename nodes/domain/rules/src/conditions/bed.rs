@@ -1,7 +1,7 @@
 //! The bed: who leaves it at night and does not come back.
 
 use super::engine::Conditions;
-use super::home::{Bed, Home, IDLE_BITS};
+use super::home::{Bed, BedState, Home};
 use super::kept::Timer;
 use super::sight::{PlaceId, Sight};
 use super::tick;
@@ -11,59 +11,89 @@ use crate::set::When;
 use schema::Kind;
 use std::sync::Arc;
 
-/// The bit of [`super::home::Home::told`] that no inactivity rule has.
-const TOLD: u8 = !IDLE_BITS;
 /// From this value on somebody is in it, in millionths.
 const TAKEN: i64 = 500_000;
 
 impl Conditions {
-    pub(super) fn lie_or_rise(&mut self, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
-        let Some(slot) = sight.place.as_home() else { return };
-        let at = tick::floor(sight.at_us.min(sight.now_us));
-        let bed = if sight.value >= TAKEN { Bed::Taken } else { Bed::Empty };
-        let Some(home) = self.home_mut(slot) else { return };
-        let before = *home;
-        home.bed_said = home.bed_said.max(at);
-        if at < before.bed_at || before.bed == bed {
-            return;
+    /// The beds of a home, each with the subject of its rules.
+    fn beds(&self, home: u32) -> impl Iterator<Item = (PlaceId, BedState)> {
+        let place = PlaceId::home(home);
+        let mats = self.kept.bodies.of_home(home).map(|(mat, it)| (PlaceId::body(mat), it.bed));
+        mats.chain(self.home(place).map(|it| (place, it.bed_state()))).filter(|it| it.1.is_known())
+    }
+
+    /// Whether any bed of a home is taken at a time.
+    pub(super) fn bed_of(&self, place: PlaceId, at_us: i64) -> Bed {
+        let beds = place.as_home().into_iter().flat_map(|home| self.beds(home));
+        let states = beds.map(|(_, it)| it.at(at_us, self.plan.bed_word));
+        states.max_by_key(|bed| (*bed == Bed::Taken, *bed == Bed::Empty)).unwrap_or_default()
+    }
+
+    /// The state of the bed by which a reading is judged.
+    pub(super) fn bed_under(&self, sight: &Sight<'_>) -> Bed {
+        if !sight.is_body {
+            return self.bed_of(sight.place, sight.at_us);
         }
-        if at < before.bed_said && before.bed != Bed::Unknown {
-            return self.was_otherwise(slot, (sight, bed), &before, out);
-        }
-        (home.bed, home.bed_at) = (bed, at);
-        if bed == Bed::Empty {
-            self.leave_watches(sight, i64::MAX, out);
-            if before.bed == Bed::Taken && !self.is_old(sight) {
-                self.wait_for_return((slot, at), sight.at_us);
+        let paired = self.paired_bed(sight.device, sight.at_us).map(|(_, bed)| bed);
+        let of_home =
+            || Some(self.home(sight.place)?.bed_state().at(sight.at_us, self.plan.bed_word));
+        paired.or_else(of_home).unwrap_or_default()
+    }
+
+    fn set_bed(&mut self, subject: PlaceId, state: BedState) {
+        if let Some(mat) = subject.as_body() {
+            if let Some(sensor) = self.kept.bodies.by_device.get_mut(&mat) {
+                sensor.bed = state;
             }
-        } else if before.told & TOLD != 0 {
-            home.told &= !TOLD;
-            self.return_to_bed(sight, before.bed_at, out);
+        } else if let Some(home) = self.home_mut(subject.slot()) {
+            home.set_bed_state(state);
         }
     }
 
-    /// A word that came late: the bed has said since that it is as it was thought to be. It was otherwise
-    /// in between, and is as it was said from its last word on.
-    fn was_otherwise(
-        &mut self,
-        slot: u32,
-        (sight, bed): (&Sight<'_>, Bed),
-        before: &Home,
-        out: &mut Vec<Verdict>,
-    ) {
-        let said = before.bed_said;
-        if let Some(home) = self.home_mut(slot) {
-            home.bed_at = said;
-            home.told &= if bed == Bed::Taken { !TOLD } else { u8::MAX };
+    /// The subjects whose rules go by the bed that this reading is from.
+    fn judged_by(&self, sight: &Sight<'_>) -> Vec<PlaceId> {
+        let Some(home) = sight.place.as_home().filter(|_| sight.is_body) else {
+            return vec![sight.place];
+        };
+        let sensors = self.kept.bodies.of_home(home).map(|(device, _)| device);
+        let paired = sensors.filter(|device| {
+            self.paired_bed(*device, sight.at_us).is_some_and(|(mat, _)| mat == sight.device)
+        });
+        let decides =
+            (self.bed_of(sight.place, sight.at_us) == Bed::Taken) == (sight.value >= TAKEN);
+        paired.map(PlaceId::body).chain(decides.then_some(sight.place)).collect()
+    }
+
+    pub(super) fn lie_or_rise(&mut self, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
+        let Some(slot) = sight.place.as_home() else { return };
+        let (subject, at) = (sight.subject(), tick::floor(sight.at_us.min(sight.now_us)));
+        let bed = if sight.value >= TAKEN { Bed::Taken } else { Bed::Empty };
+        let own = self.beds(slot).find(|(of, _)| *of == subject).map(|(_, state)| state);
+        // After an upgrade, the first mat that reports takes over the home's one bed.
+        let before = own.unwrap_or_else(|| {
+            let inherited = self.home(sight.place).map(Home::bed_state);
+            self.set_bed(sight.place, BedState::default());
+            inherited.unwrap_or_default()
+        });
+        let mut state = BedState { reported: before.reported.max(at), ..before };
+        if at < before.since || before.bed == bed {
+            return self.set_bed(subject, state);
         }
+        // A late reading changes only the time before the bed's newest reading.
+        let is_late = at < before.reported && before.is_known();
+        (state.bed, state.since) = if is_late { (before.bed, before.reported) } else { (bed, at) };
+        state.has_fired &= bed == Bed::Empty;
+        self.set_bed(subject, state);
+        let since_us = if is_late { tick::to_us(state.since) } else { sight.at_us };
         if bed == Bed::Empty {
-            return self.leave_watches(sight, tick::to_us(said), out);
+            for subject in self.judged_by(sight) {
+                self.leave_watches(subject, sight, if is_late { since_us } else { i64::MAX }, out);
+            }
+        } else if before.has_fired {
+            self.return_to_bed(sight, before.since, out);
         }
-        if before.told & TOLD != 0 {
-            self.return_to_bed(sight, before.bed_at, out);
-        }
-        if !self.is_old(sight) {
-            self.wait_for_return((slot, said), tick::to_us(said));
+        if state.bed == Bed::Empty && before.is_known() && !self.is_old(sight) {
+            self.wait_for_return((slot, state.since), since_us);
         }
     }
 
@@ -88,18 +118,15 @@ impl Conditions {
             What::Over
         };
         let alert = Arc::clone(alert);
-        out.push(Verdict { alert, spot: Spot::Place(sight.place), what });
+        out.push(Verdict { alert, spot: Spot::Place(sight.subject()), what });
     }
 
     /// The time has come at which somebody should be back.
     pub(super) fn miss_in_bed(&mut self, slot: u32, left: u32, out: &mut Vec<Verdict>) {
         let Some((alert, rule)) = self.plan.bed_exit.clone() else { return };
-        let is_night = self.plan.hours.is_night(self.kept.now_us);
-        let Some(home) = self.home_mut(slot) else { return };
-        if home.bed != Bed::Empty || home.bed_at != left || !is_night || home.told & TOLD != 0 {
+        if !self.plan.hours.is_night(self.kept.now_us) {
             return;
         }
-        home.told |= TOLD;
         let since_us = tick::to_us(left);
         let what = What::Fire {
             severity: rule.severity,
@@ -109,13 +136,32 @@ impl Conditions {
             devices: Vec::new(),
             reason: format!("out of bed since {}", self.plan.hours.timestamp(since_us)),
         };
-        out.push(Verdict { alert, spot: Spot::Place(PlaceId::home(slot)), what });
+        let missed = self.beds(slot).filter(|(subject, it)| {
+            it.bed == Bed::Empty
+                && it.since == left
+                && !it.has_fired
+                && !self.sleeps_elsewhere(slot, *subject)
+        });
+        for (subject, state) in missed.collect::<Vec<_>>() {
+            self.set_bed(subject, BedState { has_fired: true, ..state });
+            let (alert, what) = (Arc::clone(&alert), what.clone());
+            out.push(Verdict { alert, spot: Spot::Place(subject), what });
+        }
+    }
+
+    /// Whether the sleeper of a bed is in another bed of theirs.
+    fn sleeps_elsewhere(&self, home: u32, bed: PlaceId) -> bool {
+        let bodies = &self.kept.bodies;
+        let sleeper = bed.as_body().and_then(|mat| bodies.by_device.get(&mat)?.wearer);
+        let mut theirs =
+            bodies.of_home(home).filter(|(_, it)| sleeper.is_some() && it.wearer == sleeper);
+        theirs.any(|(_, it)| it.bed.at(self.kept.now_us, self.plan.bed_word) == Bed::Taken)
     }
 
     /// Remembers the newest reading of its kind where only the bed keeps it from counting: the bed's word may
     /// be on its way.
     pub(super) fn wait_for_bed(&mut self, sight: &Sight<'_>) {
-        let key = (sight.place, sight.kind.code());
+        let key = (sight.subject(), sight.kind.code());
         let known = self.kept.beside_bed.get(&key);
         let is_newer = known.is_none_or(|known| known.at_us <= sight.at_us);
         if !is_newer || sight.place.as_home().is_none() || self.is_old(sight) {
@@ -140,7 +186,8 @@ impl Conditions {
         if sight.value < TAKEN || self.kept.beside_bed.is_empty() || self.is_old(sight) {
             return;
         }
-        let of_home = self.kept.beside_bed.range((sight.place, 0)..=(sight.place, u8::MAX));
+        let subjects = self.judged_by(sight).into_iter();
+        let of_home = subjects.flat_map(|it| self.kept.beside_bed.range((it, 0)..=(it, u8::MAX)));
         let later = of_home.filter(|(_, reading)| reading.at_us > sight.at_us);
         let later: Vec<_> = later.map(|(key, reading)| (*key, Arc::clone(reading))).collect();
         for (key, reading) in later {
@@ -153,6 +200,7 @@ impl Conditions {
                 said_us: reading.said_us,
                 boot: reading.boot,
                 id: &reading.id,
+                is_body: key.0.as_body().is_some(),
                 ..*sight
             };
             if self.applies(When::InBed, &again) {
@@ -165,16 +213,22 @@ impl Conditions {
     /// Who is not in bed does not breathe for its sensor: rules that ask for the bed are over. If the
     /// bed was empty before the reading that they rest on, they were wrong. What rests on a reading of
     /// later than `until_us`, when it was taken again, stands.
-    fn leave_watches(&mut self, sight: &Sight<'_>, until_us: i64, out: &mut Vec<Verdict>) {
+    fn leave_watches(
+        &mut self,
+        subject: PlaceId,
+        sight: &Sight<'_>,
+        until_us: i64,
+        out: &mut Vec<Verdict>,
+    ) {
         let plan = Arc::clone(&self.plan);
         for (rule, judge) in plan.judges.iter().enumerate() {
             if !matches!(judge.when, When::InBed | When::NotOutOfBed) {
                 continue;
             }
-            if self.rests_on_us(sight.place, rule as u16).is_some_and(|us| us >= until_us) {
+            if self.rests_on_us(subject, rule as u16).is_some_and(|us| us >= until_us) {
                 continue;
             }
-            if let Some(rests_on_us) = self.drop_watch(sight.place, rule as u16) {
+            if let Some(rests_on_us) = self.drop_watch(subject, rule as u16) {
                 let what = if sight.at_us <= rests_on_us {
                     let time = self.plan.hours.timestamp(sight.at_us);
                     let reason =
@@ -184,7 +238,7 @@ impl Conditions {
                     What::Over
                 };
                 let alert = Arc::clone(&judge.alert);
-                out.push(Verdict { alert, spot: Spot::Place(sight.place), what });
+                out.push(Verdict { alert, spot: Spot::Place(subject), what });
             }
         }
     }

@@ -83,7 +83,8 @@ impl Conditions {
     /// that time to be another gateway's copy.
     pub fn has_stopped_clock(&self, sight: &Sight<'_>) -> bool {
         self.plan.of_kind(sight.kind).iter().any(|(rule, part)| {
-            let Some(watch) = self.kept.watches.get(&(sight.place, *rule)) else { return false };
+            let key = self.plan.judge(*rule).map(|judge| (sight.subject_for(judge), *rule));
+            let Some(watch) = key.and_then(|key| self.kept.watches.get(&key)) else { return false };
             let own =
                 watch.readings.iter().filter(|it| (it.device, it.part) == (sight.device, *part));
             own.max_by_key(|it| (it.said_us, Reverse(it.came_us))).is_some_and(|first| {

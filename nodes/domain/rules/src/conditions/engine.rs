@@ -40,8 +40,8 @@ pub struct Conditions {
     pub(super) wheel_is_stale: bool,
     /// Buildings may lie in other communities than is known.
     pub(super) grids_moved: bool,
-    /// Homes, and devices without one, that have a watch.
-    busy: [Bits; 2],
+    /// Homes, devices without one, and bodies that have a watch.
+    busy: [Bits; 3],
     /// What follows from rows of the command that is being applied.
     pub(super) unsaid: Vec<Verdict>,
 }
@@ -64,7 +64,7 @@ impl Default for Conditions {
             home_wheel: Wheel::default(),
             wheel_is_stale: false,
             grids_moved: false,
-            busy: [Bits::default(), Bits::default()],
+            busy: Default::default(),
             unsaid: Vec::new(),
         }
     }
@@ -239,6 +239,7 @@ impl Conditions {
         }
         named.iter().any(|(rule, part)| self.plan.counts((*rule, *part), sight.value))
             || self.is_busy(sight.place)
+            || self.is_busy(sight.subject())
     }
 
     /// Asks for what an event of the device will change.
@@ -398,10 +399,9 @@ impl Conditions {
             }
             watches.insert((place, rule), watch);
         }
-        self.busy = [Bits::default(), Bits::default()];
+        self.busy = Default::default();
         for (place, _) in watches.keys() {
-            let side = usize::from(place.as_home().is_none());
-            self.busy[side].set(place.slot(), true);
+            self.busy[place.class()].set(place.slot(), true);
         }
         self.kept.watches = watches;
         self.kept.beside_bed = OrdMap::new();
@@ -446,11 +446,11 @@ impl Conditions {
 
     #[inline]
     pub(super) fn is_busy(&self, place: PlaceId) -> bool {
-        self.busy[usize::from(place.as_home().is_none())].has(place.slot())
+        self.busy[place.class()].has(place.slot())
     }
 
     pub(super) fn set_busy(&mut self, place: PlaceId, is_busy: bool) {
-        self.busy[usize::from(place.as_home().is_none())].set(place.slot(), is_busy);
+        self.busy[place.class()].set(place.slot(), is_busy);
     }
 
     /// By whom a device was heard last.

@@ -3,6 +3,7 @@
 use super::engine::Conditions;
 use super::home::Home;
 use super::kept::Timer;
+use super::nights::OF_DEVICE;
 use super::sight::PlaceId;
 
 /// The readings that a rule is watching stay if the home `has_open_case`, which they have to clear.
@@ -13,7 +14,7 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
     }
     for rule in 0..=u8::MAX {
         kept.idle.remove(&(home, rule));
-        kept.nights.remove(&(home, rule));
+        kept.nights.remove(&(home, rule & !OF_DEVICE));
         kept.beside_bed.remove(&(place, rule));
     }
     for device in devices {
@@ -21,9 +22,8 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
     }
     let mut timers: Vec<(i64, Timer)> = std::mem::take(&mut kept.timers).into();
     timers.retain(|(_, timer)| match *timer {
-        Timer::Bed(of, _) | Timer::Night(of, _) | Timer::Still(of, ..) | Timer::Out(of, ..) => {
-            of != home
-        }
+        Timer::Night(of, rule) => of != home || rule >= OF_DEVICE,
+        Timer::Bed(of, _) | Timer::Still(of, ..) | Timer::Out(of, ..) => of != home,
         Timer::Watch(of, _) => of != place || has_open_case,
         Timer::Flap(..) | Timer::Missing(_) => true,
     });
@@ -33,6 +33,9 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
             kept.watches.remove(key);
         }
         conditions.set_busy(place, false);
+        for device in devices {
+            conditions.erase_body_sensor(*device);
+        }
     }
     conditions.arm_all();
 }

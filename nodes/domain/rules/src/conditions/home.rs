@@ -64,13 +64,40 @@ impl Home {
         is_confirmed
     }
 
+    /// The one bed of a home from before each mat had its own.
+    pub(super) fn bed_state(&self) -> BedState {
+        let has_fired = self.told & !IDLE_BITS != 0;
+        BedState { bed: self.bed, since: self.bed_at, reported: self.bed_said, has_fired }
+    }
+
+    pub(super) fn set_bed_state(&mut self, state: BedState) {
+        (self.bed, self.bed_at, self.bed_said) = (state.bed, state.since, state.reported);
+        self.told = (self.told & IDLE_BITS) | if state.has_fired { !IDLE_BITS } else { 0 };
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct BedState {
+    pub bed: Bed,
+    /// The ticks of the last change and of the last reading.
+    pub since: u32,
+    pub reported: u32,
+    /// The rule `bed_exit` has fired for the current absence.
+    pub has_fired: bool,
+}
+
+impl BedState {
+    pub(super) fn is_known(&self) -> bool {
+        self.bed != Bed::Unknown
+    }
+
     /// The bed at a time. Before the last change it was the other way round; so many ticks after its
     /// last word it may be broken.
-    pub fn bed_at(&self, at_us: i64, word: u32) -> Bed {
-        if tick::floor(at_us) > self.bed_said.saturating_add(word) {
+    pub(super) fn at(&self, at_us: i64, word: u32) -> Bed {
+        if tick::floor(at_us) > self.reported.saturating_add(word) {
             return Bed::Unknown;
         }
-        if at_us >= tick::to_us(self.bed_at) {
+        if at_us >= tick::to_us(self.since) {
             return self.bed;
         }
         match self.bed {

@@ -2,7 +2,7 @@
 
 use super::device::Life;
 use super::engine::Conditions;
-use super::home::{Bed, Home, IDLE_BITS};
+use super::home::{Home, IDLE_BITS};
 use super::hours::HOUR_US;
 use super::idle_plan::IdlePlan;
 use super::plan::Plan;
@@ -272,11 +272,5 @@ impl Conditions {
         }
         let is_deaf = beats > 0 && newest.saturating_add(quickest.saturating_mul(beats)) < now;
         !expected || alive && !is_deaf
-    }
-
-    /// Whether a bed is taken at a time; nothing where no bed ever spoke.
-    pub(super) fn bed_of(&self, place: PlaceId, at_us: i64) -> Bed {
-        let word = self.plan.bed_word;
-        self.home(place).map_or(Bed::Unknown, |home| home.bed_at(at_us, word))
     }
 }

@@ -1,6 +1,7 @@
 //! What of the conditions is in a snapshot. Copies share what is large.
 
 use super::battery::Charge;
+use super::body_sensors::BodySensors;
 use super::device::Device;
 use super::flaps::Flaps;
 use super::home::Home;
@@ -59,7 +60,7 @@ pub struct Kept {
     pub homes: Paged<Home>,
     /// Inactivity that was told, by home and rule. From 128 on rules are those over outings.
     pub idle: OrdMap<(u32, u8), Idle>,
-    /// By home and rule.
+    /// By home and rule, or by device and rule plus 128.
     pub nights: OrdMap<(u32, u8), Packed<Nights>>,
     /// By the device's slot.
     pub devices: Paged<Device>,
@@ -77,4 +78,7 @@ pub struct Kept {
     /// Stored in a section of its own.
     #[serde(skip)]
     pub previous: Previous,
+    /// Stored in the section `attribution`.
+    #[serde(skip)]
+    pub bodies: BodySensors,
 }

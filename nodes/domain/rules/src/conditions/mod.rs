@@ -6,6 +6,7 @@
 mod battery;
 mod bed;
 mod bits;
+mod body_sensors;
 mod clock;
 mod closed;
 mod device;
@@ -42,6 +43,7 @@ mod watches;
 mod wheel;
 mod withdrawn;
 
+pub use body_sensors::{BodySensors, Signal, WearerChange};
 pub use clock::is_replay;
 pub use engine::Conditions;
 pub use erasure::erase_home;

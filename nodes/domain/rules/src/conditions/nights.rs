@@ -15,6 +15,8 @@ use std::sync::Arc;
 const GRACE_US: i64 = 30 * 60 * 1_000_000;
 /// So many unusual nights in a row are not learned; from then on they are the home's new habit.
 const UNUSUAL_MAX: u8 = 2;
+/// Added to the number of a rule whose nights are those of one device, not of a home.
+pub(super) const OF_DEVICE: u8 = 0x80;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Nights {
@@ -133,12 +135,16 @@ impl Conditions {
             if !counts && night.measure == NightMeasure::Mean {
                 continue;
             }
-            let key = (home, rule as u8);
+            let mut key = (home, rule as u8);
+            if sight.is_body {
+                let of_home = std::mem::replace(&mut key, (sight.device, rule as u8 | OF_DEVICE));
+                self.inherit_nights(of_home, key);
+            }
             let known = self.kept.nights.get_mut(&key);
             let mut nights = known.as_deref().map(Packed::get).unwrap_or_default();
             if nights.dawn_us == 0 {
                 nights.dawn_us = dawn_us;
-                self.kept.timers.insert(dawn_us + GRACE_US, Timer::Night(home, rule as u8));
+                self.kept.timers.insert(dawn_us + GRACE_US, Timer::Night(key.0, key.1));
             }
             if nights.dawn_us == dawn_us {
                 nights.see(night, (sight.value, counts), sight.at_us);
@@ -151,11 +157,19 @@ impl Conditions {
         }
     }
 
-    /// The night of a home is over.
+    /// After an upgrade, the first device that reports takes over the earlier nights of its home.
+    fn inherit_nights(&mut self, of_home: (u32, u8), of_device: (u32, u8)) {
+        if let Some(nights) = self.kept.nights.get(&of_home).map(Packed::get) {
+            self.kept.nights.remove(&of_home);
+            self.kept.nights.insert(of_device, Packed::of(&Nights { dawn_us: 0, ..nights }));
+        }
+    }
+
+    /// The night of a home or a device is over.
     pub(super) fn end_night(&mut self, home: u32, rule: u8, out: &mut Vec<Verdict>) {
         let plan = Arc::clone(&self.plan);
         let (Some(night), Some(known)) =
-            (plan.nights.get(usize::from(rule)), self.kept.nights.get(&(home, rule)))
+            (plan.nights.get(usize::from(rule & !OF_DEVICE)), self.kept.nights.get(&(home, rule)))
         else {
             return;
         };
@@ -183,7 +197,8 @@ impl Conditions {
             None if was_told => What::Over,
             None => return,
         };
-        let spot = Spot::Place(PlaceId::home(home));
+        let spot =
+            Spot::Place(if rule < OF_DEVICE { PlaceId::home(home) } else { PlaceId::body(home) });
         out.push(Verdict { alert: Arc::clone(&night.alert), spot, what });
     }
 }

@@ -10,6 +10,10 @@ use serde::{Deserialize, Serialize};
 
 /// Devices whose newest doubtful alarm is remembered.
 const DOUBTS_MAX: usize = 10_000;
+/// A total that is back this soon after a drop was not reset.
+const GLITCH_US: i64 = 2 * 3_600 * MICROS;
+/// Nobody keeps up more steps a second.
+const STEPS_PER_S_MAX: i64 = 4;
 
 /// The on/off states of one device, a bit for each kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +45,10 @@ pub struct Previous {
     values: OrdMap<(u32, u8), (i64, i64)>,
     /// Event id and reason by device slot. A rule may fire on an alarm long after it came.
     doubts: OrdMap<u32, (String, String)>,
+    /// By device slot and kind: what a total was before it dropped, until it rises again. `None` until all nodes
+    /// keep this. It is stored in the section `attribution`.
+    #[serde(skip)]
+    pub dropped_totals: Option<OrdMap<(u32, u8), i64>>,
 }
 
 impl Previous {
@@ -118,13 +126,38 @@ impl Previous {
             Some((_, before)) if before == value => Novelty::NoChange,
             _ if !is_total => Novelty::AsSent,
             None => Novelty::NoChange,
-            Some((_, before)) => {
-                // A total that falls has begun again at 0.
-                let increase = if value > before { value - before } else { value };
+            Some(before) => {
+                let increase = self.increase((device, kind), before, (at_us, value));
                 // Of water, 1 says that it ran and 2 is a leak.
                 let is_flow = kind == Kind::Water && increase > 0;
                 Novelty::Increase(if is_flow { 1.0 } else { fixed::from_micros(increase) })
             }
+        }
+    }
+
+    /// What a running total has gained. One that falls has begun again at 0, unless its next change takes it back
+    /// to where it was.
+    fn increase(
+        &mut self,
+        (device, kind): (u32, Kind),
+        (before_us, before): (i64, i64),
+        (at_us, value): (i64, i64),
+    ) -> i64 {
+        let (key, elapsed_us) = ((device, kind.code()), at_us - before_us);
+        let gain = if value > before { value - before } else { value };
+        let Some(dropped) = &mut self.dropped_totals else { return gain };
+        if value < before {
+            dropped.entry(key).or_insert(before);
+            return gain;
+        }
+        // Steps in millionths and times in microseconds have the same scale.
+        let is_walkable = |us: i64| gain <= us.saturating_mul(STEPS_PER_S_MAX);
+        let is_new_walk = kind == Kind::Steps && elapsed_us > GLITCH_US && is_walkable(elapsed_us);
+        match dropped.remove(&key) {
+            Some(old) if value >= old / 10 * 9 && !is_new_walk => (gain - old).max(0),
+            // The first total that arrived was the wrong one.
+            _ if kind == Kind::Steps && before == 0 && !is_walkable(elapsed_us + GLITCH_US) => 0,
+            _ => gain,
         }
     }
 
@@ -147,6 +180,9 @@ impl Previous {
         }
         for kind in 0..=u8::MAX {
             self.values.remove(&(device, kind));
+            if let Some(dropped) = &mut self.dropped_totals {
+                dropped.remove(&(device, kind));
+            }
         }
         self.doubts.remove(&device);
     }

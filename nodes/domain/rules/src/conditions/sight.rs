@@ -1,14 +1,16 @@
 //! One event as rules look at it, and the place it is from.
 
+use super::plan::{Judge, Test};
 use registers::Directory;
 use schema::{EntityKind, Kind};
 use serde::{Deserialize, Serialize};
 
-/// A home by its slot, or a device that hangs in none by its own.
+/// A home by its slot, a device that hangs in none by its own, or the body that a device measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PlaceId(u32);
 
 const DEVICE: u32 = 1 << 31;
+const BODY: u32 = 1 << 30;
 
 impl PlaceId {
     pub const fn home(slot: u32) -> Self {
@@ -19,13 +21,27 @@ impl PlaceId {
         Self(slot | DEVICE)
     }
 
+    pub const fn body(device: u32) -> Self {
+        Self(device | DEVICE | BODY)
+    }
+
+    /// The slot of the device that measures this body.
+    pub const fn as_body(self) -> Option<u32> {
+        if self.0 & BODY == 0 { None } else { Some(self.slot()) }
+    }
+
+    /// 0 for a home, 1 for a device and 2 for a body.
+    pub(super) const fn class(self) -> usize {
+        (self.0 & (DEVICE | BODY)).count_ones() as usize
+    }
+
     pub const fn as_home(self) -> Option<u32> {
         if self.0 & DEVICE == 0 { Some(self.0) } else { None }
     }
 
     /// The slot of whichever it is.
     pub const fn slot(self) -> u32 {
-        self.0 & !DEVICE
+        self.0 & !(DEVICE | BODY)
     }
 
     pub fn name(self, registers: Directory<'_>) -> &str {
@@ -54,4 +70,18 @@ pub struct Sight<'a> {
     pub source: &'a str,
     /// From a recording that is sent again: learned from, and no reason to tell anybody.
     pub is_replay: bool,
+    /// The reading is about one person. It is false until all nodes tell people apart.
+    pub is_body: bool,
+}
+
+impl Sight<'_> {
+    /// The body or the place that the reading is about.
+    pub(super) const fn subject(&self) -> PlaceId {
+        if self.is_body { PlaceId::body(self.device) } else { self.place }
+    }
+
+    /// Where a rule keeps the reading. One that combines several sensors looks at the whole home.
+    pub(super) const fn subject_for(&self, judge: &Judge) -> PlaceId {
+        if matches!(judge.test, Test::Together { .. }) { self.place } else { self.subject() }
+    }
 }

@@ -1,21 +1,22 @@
 //! A rule set tried on events of the past: the very same engine, with a book of cases of its own.
 //! Nothing in here touches a state.
 
+use super::body_sensors::Signal;
 use super::engine::Conditions;
 use super::kept::Kept;
 use super::previous::Novelty;
 use super::sight::{PlaceId, Sight};
 use super::verdict::{Spot, Verdict, What};
 use crate::set::Rules;
-use registers::Directory;
 use registers::Rows;
-use schema::Zone;
+use registers::{Assignments, Directory};
 use schema::event::REPLAY;
 use schema::table::{Cell, RowError, Table};
 use schema::{
     EntityKind, EntitySlots as _, Event, EventRef, Kind, Kinds, Quality, Severity, SlotTable,
     effective_time_us, fixed,
 };
+use schema::{Subject, Zone};
 use std::collections::BTreeMap;
 
 /// A running cluster lets its clock move more often; rules cannot tell the difference.
@@ -46,6 +47,8 @@ pub struct Trial {
     conditions: Conditions,
     rows: Rows,
     store: SlotTable,
+    assignments: Assignments,
+    zone: Zone,
     now_us: i64,
     /// Open finds by kind and place.
     open: BTreeMap<(String, String), usize>,
@@ -67,9 +70,22 @@ impl Trial {
         let registers = Directory { rows: &rows, store: &store };
         let mut conditions = Conditions::restore(Kept::default(), rules, zone, registers);
         conditions.previous_mut().since_us = Some(0);
+        conditions.previous_mut().dropped_totals.get_or_insert_default();
+        let (assignments, zone) = (Assignments::default(), zone.clone());
         let (open, found) = (BTreeMap::new(), Vec::new());
         let same_hazard = Vec::new();
-        Self { conditions, rows, store, now_us: 0, open, found, handled_us, same_hazard }
+        Self {
+            conditions,
+            rows,
+            store,
+            assignments,
+            zone,
+            now_us: 0,
+            open,
+            found,
+            handled_us,
+            same_hazard,
+        }
     }
 
     /// Counts kinds of a group as one find, as cases do with a linkage's `same_hazard`; without it each is
@@ -104,7 +120,7 @@ impl Trial {
         };
         let dwelling = self.rows.homes().dwelling_of_device(&event.device_id);
         let home = dwelling.and_then(|name| self.store.slot(EntityKind::Dwelling, name));
-        let sight = Sight {
+        let mut sight = Sight {
             place: home.map_or(PlaceId::device(slot as u32), |home| PlaceId::home(home as u32)),
             device: slot as u32,
             kind,
@@ -116,7 +132,16 @@ impl Trial {
             id: &event.event_id,
             source: &event.source,
             is_replay: event.attributes.contains_key(REPLAY),
+            is_body: self.store.kinds().subject(kind) == Subject::Body,
         };
+        if sight.is_body {
+            let (day, homes) = (self.zone.day(at_us) as i32, self.rows.homes());
+            let assignment = self.assignments.of_device(sight.device, day, homes, &mut self.store);
+            self.conditions.assign(&sight, assignment);
+            if self.conditions.signal(&sight, assignment) == Signal::Missing {
+                (sight.kind, sight.is_body) = (Kind::Heartbeat, false);
+            }
+        }
         let mut verdicts = Vec::new();
         let registers = Directory { rows: &self.rows, store: &self.store };
         self.conditions.see(&sight, registers, &mut verdicts);

@@ -25,6 +25,9 @@ impl Spot {
             Self::Place(place) if place.as_home().is_some() => {
                 (place.name(registers).to_owned(), none())
             }
+            Self::Place(place) if place.as_body().is_some() => {
+                Self::Device(place.slot()).names(registers)
+            }
             Self::Place(place) => (none(), place.name(registers).to_owned()),
             Self::Device(slot) => match registers.home_of(*slot) {
                 Some(dwelling) => (dwelling.to_owned(), none()),

@@ -35,7 +35,9 @@ impl Conditions {
                 continue;
             }
             let applies = about.counts(sight.value) && self.applies(judge.when, sight);
-            let is_watched = is_busy && self.kept.watches.contains_key(&(sight.place, *rule));
+            let subject = sight.subject_for(judge);
+            let is_watched =
+                self.is_busy(subject) && self.kept.watches.contains_key(&(subject, *rule));
             if !applies && !is_watched {
                 continue;
             }
@@ -85,8 +87,8 @@ impl Conditions {
     pub(super) fn applies(&self, when: When, sight: &Sight<'_>) -> bool {
         match when {
             When::Always => true,
-            When::InBed => self.bed_of(sight.place, sight.at_us) == Bed::Taken,
-            When::NotOutOfBed => self.bed_of(sight.place, sight.at_us) != Bed::Empty,
+            When::InBed => self.bed_under(sight) == Bed::Taken,
+            When::NotOutOfBed => self.bed_under(sight) != Bed::Empty,
             When::Day => !self.plan.hours.is_night(sight.at_us),
             When::Night => self.plan.hours.is_night(sight.at_us),
         }
@@ -99,7 +101,7 @@ impl Conditions {
         look: Look<'_>,
         out: &mut Vec<Verdict>,
     ) {
-        let key = (sight.place, rule);
+        let key = (sight.subject_for(judge), rule);
         // Taken out and put back: its readings are many, and a copy of them is dear.
         let known = self.kept.watches.get_mut(&key);
         let known = known.map(|watch| std::mem::take(Arc::make_mut(watch)));
@@ -192,11 +194,14 @@ impl Conditions {
 
     /// Another rule sees the same hazard at the place.
     pub(super) fn fires_otherwise(&self, place: PlaceId, rule: u16, judge: &Judge) -> bool {
-        self.kept.watches.range((place, 0)..=(place, u16::MAX)).any(|((_, other), watch)| {
-            *other != rule
-                && watch.is_firing()
-                && self.plan.judge(*other).is_some_and(|other| other.alert == judge.alert)
-        })
+        self.firing_rules(place, &judge.alert).any(|other| other != rule)
+    }
+
+    /// The rules over readings that raise this kind of alert and are firing at a place.
+    pub fn firing_rules(&self, place: PlaceId, alert: &str) -> impl Iterator<Item = u16> {
+        let watches = self.kept.watches.range((place, 0)..=(place, u16::MAX));
+        let firing = watches.filter(|(_, watch)| watch.is_firing()).map(|((_, rule), _)| *rule);
+        firing.filter(move |rule| self.plan.judge(*rule).is_some_and(|it| &*it.alert == alert))
     }
 
     /// The time of a watch has come.
@@ -241,21 +246,19 @@ impl Conditions {
     pub(super) fn forget_device(&mut self, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
         let plan = Arc::clone(&self.plan);
         for (rule, _) in plan.of_kind(sight.kind) {
-            let key = (sight.place, *rule);
-            let (Some(watch), Some(judge)) = (self.kept.watches.get(&key), plan.judge(*rule))
-            else {
-                continue;
-            };
+            let Some(judge) = plan.judge(*rule) else { continue };
+            let key = (sight.subject_for(judge), *rule);
+            let Some(watch) = self.kept.watches.get(&key) else { continue };
             let (due_us, mut watch) = (watch.due_us, Watch::clone(watch));
             let is_over = watch.forget_device(judge, sight.device);
             self.keep_watch(key, watch, due_us);
-            if is_over && !self.fires_otherwise(sight.place, *rule, judge) {
+            if is_over && !self.fires_otherwise(key.0, *rule, judge) {
                 let reason = format!(
                     "the {} sensor flaps: a fault of its own",
                     self.plan.kinds.name(sight.kind)
                 );
                 let what = What::Wrong { event_us: sight.at_us, reason };
-                let spot = Spot::Place(sight.place);
+                let spot = Spot::Place(key.0);
                 out.push(Verdict { alert: Arc::clone(&judge.alert), spot, what });
             }
         }

@@ -1,0 +1,81 @@
+//! Whose body a device measures: the wearer of a watch, or the sleeper on a mat.
+
+use crate::Homes;
+use schema::table::Cell;
+use schema::{EntityKind, EntitySlots, civil, dictionary};
+use std::collections::HashMap;
+use std::sync::{Arc, LazyLock};
+
+static WEARABLE: LazyLock<Vec<String>> =
+    LazyLock::new(|| dictionary::spellings("device", "kind", "wear"));
+
+impl<'a> Homes<'a> {
+    /// The person whom a device's body readings of a local day are about: the one that the register names, or
+    /// else somebody who lives alone in the device's dwelling.
+    pub fn wearer(self, device: &str, day: i32) -> Option<&'a str> {
+        self.named_wearer(device, day).or_else(|| {
+            let population = self.rows.population(day);
+            match population.occupants(self.dwelling_of_device(device)?)[..] {
+                [only] if !population.has_housemates(only) => Some(only),
+                _ => None,
+            }
+        })
+    }
+
+    fn named_wearer(self, device: &str, day: i32) -> Option<&'a str> {
+        let named = self.rows.text("device", device, civil::WEARER)?;
+        let (table, row) = (civil::table("device")?, self.rows.get("device", device.as_bytes())?);
+        let date = |column| match row.get(table.position(column)?)? {
+            Cell::Date(day) => Some(*day),
+            _ => None,
+        };
+        // A watch moves house with its wearer, and a mat stays behind.
+        let homes = self.dwelling_of_device(device).zip(self.dwelling_of_resident(named));
+        let is_near = self.is_wearable(device) || homes.is_none_or(|(its, theirs)| its == theirs);
+        (is_near
+            && date("worn_from").is_none_or(|from| from <= day)
+            && date("worn_to").is_none_or(|to| day <= to)
+            && self.rows.has("resident", named.as_bytes())
+            && self.rows.population(day).lives_here(named))
+        .then_some(named)
+    }
+
+    fn is_wearable(self, device: &str) -> bool {
+        crate::people::is_one_of(self.rows.text("device", device, "kind"), WEARABLE.as_slice())
+    }
+}
+
+/// What the registers say about a device that sends body readings.
+#[derive(Clone, Debug, Default)]
+pub struct Assignment {
+    /// The resident's slot.
+    pub wearer: Option<u32>,
+    pub room: Option<Arc<str>>,
+    pub is_wearable: bool,
+}
+
+/// Caches [`Assignment`]s by device slot until a row or the day changes. It is never stored.
+#[derive(Clone, Debug, Default)]
+pub struct Assignments(HashMap<u32, (Option<(u64, i32)>, Assignment)>);
+
+impl Assignments {
+    pub fn of_device(
+        &mut self,
+        slot: u32,
+        day: i32,
+        homes: Homes<'_>,
+        store: &mut dyn EntitySlots,
+    ) -> &Assignment {
+        let version = Some((homes.rows.upkeep.wearer_changes, day));
+        let (cached, assignment) = self.0.entry(slot).or_default();
+        if std::mem::replace(cached, version) != version {
+            let device = store.key(EntityKind::Device, slot as usize);
+            let room = homes.rows.text("device", device, "room").filter(|room| !room.is_empty());
+            let (wearer, is_wearable) = (homes.wearer(device, day), homes.is_wearable(device));
+            let wearer = wearer.and_then(|key| store.slot(EntityKind::Resident, key));
+            let (wearer, room) = (wearer.map(|slot| slot as u32), room.map(Arc::from));
+            *assignment = Assignment { wearer, room, is_wearable };
+        }
+        assignment
+    }
+}

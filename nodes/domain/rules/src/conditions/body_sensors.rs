@@ -1,0 +1,189 @@
+//! Devices that measure a body. Rules follow each of them separately, so that the readings of two people never mix.
+
+use super::engine::Conditions;
+use super::home::{Bed, BedState};
+use super::nights::OF_DEVICE;
+use super::plan::Test;
+use super::sight::{PlaceId, Sight};
+use imbl::{OrdMap, OrdSet};
+use registers::Assignment;
+use schema::{Kind, Kinds, Subject};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// A device as of its last body reading.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct BodySensor {
+    home: Option<u32>,
+    pub(super) wearer: Option<u32>,
+    room: Option<Arc<str>>,
+    pub(super) bed: BedState,
+    /// A bit for each kind that it has sent, and for each that it has sent for this wearer.
+    kinds: u128,
+    wearers_kinds: u128,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct BodySensors {
+    pub(super) by_device: OrdMap<u32, BodySensor>,
+    /// Slots of a home and of a device in it.
+    by_home: OrdSet<(u32, u32)>,
+}
+
+impl BodySensors {
+    pub fn contains(&self, device: u32) -> bool {
+        self.by_device.contains_key(&device)
+    }
+
+    pub(super) fn of_home(&self, home: u32) -> impl Iterator<Item = (u32, &BodySensor)> {
+        let devices = self.by_home.range((home, 0)..=(home, u32::MAX));
+        devices.filter_map(|(_, device)| Some((*device, self.by_device.get(device)?)))
+    }
+
+    fn remove(&mut self, device: u32) -> Option<BodySensor> {
+        let sensor = self.by_device.remove(&device)?;
+        if let Some(home) = sensor.home {
+            self.by_home.remove(&(home, device));
+        }
+        Some(sensor)
+    }
+}
+
+/// How a reading's wearer compares with that of the device's previous reading of the same kind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WearerChange {
+    Same,
+    First,
+    Changed,
+}
+
+/// Whether a body reading is a measurement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Signal {
+    Measured,
+    /// No value for features. Rules still judge it, because somebody may be in the bed.
+    RulesOnly,
+    /// It shows only that the device is alive.
+    Missing,
+}
+
+impl Conditions {
+    /// Records whose a body reading is. Call it before [`Self::see`].
+    pub fn assign(&mut self, sight: &Sight<'_>, to: &Assignment) -> WearerChange {
+        let (home, bit) = (sight.place.as_home(), 1_u128 << sight.kind.code());
+        if self.kept.bodies.by_device.get(&sight.device).is_some_and(|known| {
+            (known.home, known.wearer, &known.room) == (home, to.wearer, &to.room)
+                && known.wearers_kinds & bit != 0
+        }) {
+            return WearerChange::Same;
+        }
+        let mut sensor = self.kept.bodies.remove(sight.device).unwrap_or_default();
+        let has_moved = sensor.home.is_some() && sensor.home != home;
+        let is_handed_on = sensor.wearer.is_some() && sensor.wearer != to.wearer;
+        if has_moved || (is_handed_on && !self.is_old(sight)) {
+            self.forget_body(sight.device);
+        }
+        if has_moved {
+            sensor.bed = BedState::default();
+        }
+        if sensor.wearer != to.wearer {
+            sensor.wearers_kinds = 0;
+        }
+        let change = match (sensor.kinds & bit, sensor.wearers_kinds & bit) {
+            (0, _) => WearerChange::First,
+            (_, 0) => WearerChange::Changed,
+            _ => WearerChange::Same,
+        };
+        let sensor = BodySensor {
+            home,
+            wearer: to.wearer,
+            room: to.room.clone(),
+            bed: sensor.bed,
+            kinds: sensor.kinds | bit,
+            wearers_kinds: sensor.wearers_kinds | bit,
+        };
+        self.kept.bodies.by_device.insert(sight.device, sensor);
+        self.kept.bodies.by_home.extend(home.map(|home| (home, sight.device)));
+        change
+    }
+
+    /// Devices report 0 when they find no pulse, no breath or no walk.
+    pub fn signal(&self, sight: &Sight<'_>, assignment: &Assignment) -> Signal {
+        let is_rate = matches!(sight.kind, Kind::HeartRate | Kind::Respiration | Kind::GaitSpeed);
+        if sight.value != 0 || !is_rate {
+            return Signal::Measured;
+        }
+        match (sight.kind, self.bed_under(sight)) {
+            _ if assignment.is_wearable => Signal::Missing,
+            (Kind::HeartRate, Bed::Taken) | (Kind::Respiration, Bed::Empty) => Signal::RulesOnly,
+            (Kind::Respiration, _) => Signal::Measured,
+            _ => Signal::Missing,
+        }
+    }
+
+    /// The device that reports a sensor's bed, and that bed's state. It is the sensor itself, or else the best
+    /// match in its home: the same sleeper, the same room, an occupied bed. It is never another person's.
+    pub(super) fn paired_bed(&self, device: u32, at_us: i64) -> Option<(u32, Bed)> {
+        let sensor = self.kept.bodies.by_device.get(&device)?;
+        let state = |it: &BodySensor| it.bed.at(at_us, self.plan.bed_word);
+        if sensor.bed.is_known() {
+            return Some((device, state(sensor)));
+        }
+        let beds = self.kept.bodies.of_home(sensor.home?).filter(|(_, it)| {
+            state(it) != Bed::Unknown && it.wearer.zip(sensor.wearer).is_none_or(|(a, b)| a == b)
+        });
+        let best = beds.max_by_key(|(_, it)| {
+            let same_sleeper = it.wearer.is_some() && it.wearer == sensor.wearer;
+            let same_room = it.room.is_some() && it.room == sensor.room;
+            (same_sleeper, same_room, state(it) == Bed::Taken, it.bed.since)
+        });
+        best.map(|(device, it)| (device, state(it)))
+    }
+
+    /// Moves the body readings that rules keep for a whole home to their devices.
+    pub fn separate_bodies(&mut self, kinds: &Kinds) {
+        let plan = Arc::clone(&self.plan);
+        for ((place, rule), watch) in self.kept.watches.clone() {
+            let judge = plan.judge(rule).filter(|it| !matches!(it.test, Test::Together { .. }));
+            let subject = judge.and_then(|it| it.parts.first()?.kind).map(|it| kinds.subject(it));
+            if subject != Some(Subject::Body) || place.as_body().is_some() {
+                continue;
+            }
+            self.drop_watch(place, rule);
+            for reading in watch.readings.iter().filter(|it| it.counts) {
+                let mut own = watch.as_ref().clone();
+                own.readings.retain(|it| it.device == reading.device);
+                self.keep_watch((PlaceId::body(reading.device), rule), own, 0);
+            }
+        }
+    }
+
+    /// Drops what the rules have learned from the devices of an erased resident.
+    pub fn erase_wearer(&mut self, resident: u32) {
+        for (device, sensor) in &self.kept.bodies.by_device.clone() {
+            if sensor.wearer == Some(resident) {
+                self.erase_body_sensor(*device);
+                self.kept.previous.erase(*device);
+            }
+        }
+    }
+
+    pub(super) fn erase_body_sensor(&mut self, device: u32) {
+        if self.kept.bodies.remove(device).is_some() {
+            self.forget_body(device);
+        }
+    }
+
+    fn forget_body(&mut self, device: u32) {
+        let place = PlaceId::body(device);
+        for rule in 0..self.plan.judges.len() as u16 {
+            self.drop_watch(place, rule);
+        }
+        for code in 0..Kind::CODES as u8 {
+            self.kept.beside_bed.remove(&(place, code));
+        }
+        for rule in 0..self.plan.nights.len() as u8 {
+            self.kept.nights.remove(&(device, rule | OF_DEVICE));
+        }
+    }
+}
