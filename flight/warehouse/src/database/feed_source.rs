@@ -3,8 +3,9 @@
 use arrow::{array::ArrayRef, datatypes::SchemaRef};
 
 use super::{
+    callback::Failure,
     live_sources::{From, Taken, column_of, schema_of, taken},
-    live_tables::{Failure, Source},
+    live_tables::Source,
 };
 use crate::{FeedRow, Live};
 

@@ -9,16 +9,15 @@ use std::{
 use arrow::{array::RecordBatch, datatypes::SchemaRef};
 use duckdb::{
     Connection,
-    core::{DataChunkHandle, LogicalTypeHandle, LogicalTypeId},
+    core::{DataChunkHandle, LogicalTypeId},
     vtab::{
-        BindInfo, InitInfo, TableFunctionInfo, VTab, record_batch_to_duckdb_data_chunk,
-        to_duckdb_logical_type_for_field,
+        BindInfo, InitInfo, record_batch_to_duckdb_data_chunk, to_duckdb_logical_type_for_field,
     },
 };
 use parking_lot::Mutex;
 
+use super::callback::{Arguments, Failure, TableFunction, register_table};
 use super::held::{CHUNK_ROWS, Held};
-use super::live_tables::Failure;
 
 /// Rows that somebody sent, for as long as somebody holds them.
 #[derive(Debug)]
@@ -43,8 +42,8 @@ pub(super) fn random_handle() -> String {
 }
 
 pub(super) fn register(connection: &Connection) -> duckdb::Result<()> {
-    connection.register_table_function::<super::scoped::CachedTable>("hearth_cached")?;
-    connection.register_table_function::<ListTable>("hearth_list")
+    register_table::<super::scoped::CachedTable>(connection, "hearth_cached")?;
+    register_table::<ListTable>(connection, "hearth_list")
 }
 
 pub(super) struct ListTable;
@@ -56,12 +55,14 @@ pub(super) struct Scan {
     row: usize,
 }
 
-impl VTab for ListTable {
-    type InitData = Mutex<Scan>;
-    type BindData = Arc<List>;
+impl TableFunction for ListTable {
+    type Scan = Mutex<Scan>;
+    type Bound = Arc<List>;
+    const PARAMETERS: &'static [LogicalTypeId] = &[LogicalTypeId::Varchar];
+    const PROJECTS: bool = false;
 
-    fn bind(bind: &BindInfo) -> Result<Arc<List>, Failure> {
-        let handle = bind.get_parameter(0).to_string();
+    fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Arc<List>, Failure> {
+        let handle = arguments.text(0).ok_or("a list is named by its handle, a text")?;
         let list = LISTS.find(&handle);
         let list = list.ok_or("the list is gone; send it again")?;
         for field in list.schema.fields() {
@@ -70,13 +71,16 @@ impl VTab for ListTable {
         Ok(list)
     }
 
-    fn init(_: &InitInfo) -> Result<Self::InitData, Failure> {
-        Ok(Mutex::default())
+    fn init(_: &InitInfo) -> Self::Scan {
+        Mutex::default()
     }
 
-    fn func(info: &TableFunctionInfo<Self>, output: &mut DataChunkHandle) -> Result<(), Failure> {
-        let list = info.get_bind_data();
-        let mut scan = info.get_init_data().lock();
+    fn read(
+        list: &Self::Bound,
+        scan: &Self::Scan,
+        output: &mut DataChunkHandle,
+    ) -> Result<(), Failure> {
+        let mut scan = scan.lock();
         while let Some(batch) = list.batches.get(scan.batch) {
             let rows = CHUNK_ROWS.min(batch.num_rows() - scan.row);
             if rows > 0 {
@@ -88,9 +92,5 @@ impl VTab for ListTable {
         }
         output.set_len(0);
         Ok(())
-    }
-
-    fn parameters() -> Option<Vec<LogicalTypeHandle>> {
-        Some(vec![LogicalTypeHandle::from(LogicalTypeId::Varchar)])
     }
 }

@@ -10,10 +10,7 @@ use arrow::{
     datatypes::{DataType, Field, Schema, SchemaRef, TimeUnit},
 };
 
-use super::{
-    live_tables::{Failure, Source},
-    scoped::find_portrait,
-};
+use super::{callback::Failure, live_tables::Source, scoped::find_portrait};
 use crate::{FeatureRow, Live, NodeRow, portrait_batch, portrait_schema};
 
 const TIME: DataType = DataType::Timestamp(TimeUnit::Microsecond, None);

@@ -2,12 +2,9 @@
 //!
 //! Each open warehouse has a number, and the views of `schema/views.sql` pass it.
 
-use std::{
-    error::Error as StdError,
-    sync::{
-        Arc, Weak,
-        atomic::{AtomicU64, Ordering},
-    },
+use std::sync::{
+    Arc, Weak,
+    atomic::{AtomicU64, Ordering},
 };
 
 use arrow::{
@@ -16,14 +13,14 @@ use arrow::{
 };
 use duckdb::{
     Connection,
-    core::{DataChunkHandle, LogicalTypeHandle, LogicalTypeId},
+    core::{DataChunkHandle, LogicalTypeId},
     vtab::{
-        BindInfo, InitInfo, TableFunctionInfo, VTab, record_batch_to_duckdb_data_chunk,
-        to_duckdb_logical_type_for_field,
+        BindInfo, InitInfo, record_batch_to_duckdb_data_chunk, to_duckdb_logical_type_for_field,
     },
 };
 use parking_lot::{Mutex, RwLock};
 
+use super::callback::{Arguments, Failure, TableFunction, register_table};
 use super::feed_source::FeedTable;
 use super::held::{CHUNK_ROWS, Held};
 use super::live_lists;
@@ -32,7 +29,6 @@ use super::watch_sources::{CalibrationTable, DriftTable, GroupTable};
 use crate::Live;
 
 type Slot = RwLock<Option<Weak<dyn Live>>>;
-pub(super) type Failure = Box<dyn StdError>;
 
 static SLOTS: Held<u64, Slot> = Held::new();
 static NEXT_ID: AtomicU64 = AtomicU64::new(1);
@@ -53,14 +49,13 @@ impl LiveTables {
     pub(super) fn register(connection: &Connection) -> duckdb::Result<Self> {
         let tables = Self { id: NEXT_ID.fetch_add(1, Ordering::Relaxed), slot: Arc::default() };
         SLOTS.hold(tables.id, &tables.slot);
-        connection.register_table_function::<LiveTable<FeatureTable>>("hearth_live_features")?;
-        connection.register_table_function::<LiveTable<NodeTable>>("hearth_live_nodes")?;
-        connection.register_table_function::<LiveTable<PortraitTable>>("hearth_live_portrait")?;
-        connection.register_table_function::<LiveTable<FeedTable>>("hearth_live_feeds")?;
-        connection.register_table_function::<LiveTable<DriftTable>>("hearth_live_drift")?;
-        connection.register_table_function::<LiveTable<GroupTable>>("hearth_live_groups")?;
-        connection
-            .register_table_function::<LiveTable<CalibrationTable>>("hearth_live_calibration")?;
+        register_table::<LiveTable<FeatureTable>>(connection, "hearth_live_features")?;
+        register_table::<LiveTable<NodeTable>>(connection, "hearth_live_nodes")?;
+        register_table::<LiveTable<PortraitTable>>(connection, "hearth_live_portrait")?;
+        register_table::<LiveTable<FeedTable>>(connection, "hearth_live_feeds")?;
+        register_table::<LiveTable<DriftTable>>(connection, "hearth_live_drift")?;
+        register_table::<LiveTable<GroupTable>>(connection, "hearth_live_groups")?;
+        register_table::<LiveTable<CalibrationTable>>(connection, "hearth_live_calibration")?;
         live_lists::register(connection)?;
         Ok(tables)
     }
@@ -106,27 +101,35 @@ pub(super) struct Scan<R> {
     at: usize,
 }
 
-impl<S: Source> VTab for LiveTable<S> {
-    type InitData = Mutex<Scan<S::Row>>;
-    type BindData = Bound;
+impl<S: Source> TableFunction for LiveTable<S> {
+    type Scan = Mutex<Scan<S::Row>>;
+    type Bound = Bound;
+    const PARAMETERS: &'static [LogicalTypeId] = if S::KEYED {
+        &[LogicalTypeId::Bigint, LogicalTypeId::Varchar]
+    } else {
+        &[LogicalTypeId::Bigint]
+    };
 
-    fn bind(bind: &BindInfo) -> Result<Bound, Failure> {
+    fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Bound, Failure> {
         for field in S::schema().fields() {
             bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
         }
-        let key = if S::KEYED { bind.get_parameter(1).to_string() } else { String::new() };
-        Ok(Bound { id: bind.get_parameter(0).to_int64().unsigned_abs(), key })
+        // Nobody has the empty key, so NULL gives no row.
+        Ok(Bound { id: arguments.number(0)?, key: arguments.text(1).unwrap_or_default() })
     }
 
-    fn init(info: &InitInfo) -> Result<Self::InitData, Failure> {
+    fn init(info: &InitInfo) -> Self::Scan {
         let columns = info.get_column_indices().into_iter();
         let columns = columns.map(|at| usize::try_from(at).unwrap_or(usize::MAX)).collect();
-        Ok(Mutex::new(Scan { columns, next_page: 0, rows: Vec::new(), at: 0 }))
+        Mutex::new(Scan { columns, next_page: 0, rows: Vec::new(), at: 0 })
     }
 
-    fn func(info: &TableFunctionInfo<Self>, output: &mut DataChunkHandle) -> Result<(), Failure> {
-        let bound = info.get_bind_data();
-        let mut scan = info.get_init_data().lock();
+    fn read(
+        bound: &Self::Bound,
+        scan: &Self::Scan,
+        output: &mut DataChunkHandle,
+    ) -> Result<(), Failure> {
+        let mut scan = scan.lock();
         while scan.at == scan.rows.len() {
             let live = live_of(bound.id)?;
             let Some(rows) = S::page(live.as_ref(), &bound.key, scan.next_page)? else {
@@ -142,18 +145,6 @@ impl<S: Source> VTab for LiveTable<S> {
         record_batch_to_duckdb_data_chunk(&batch, output)?;
         scan.at = end;
         Ok(())
-    }
-
-    fn supports_pushdown() -> bool {
-        true
-    }
-
-    fn parameters() -> Option<Vec<LogicalTypeHandle>> {
-        let mut kinds = vec![LogicalTypeHandle::from(LogicalTypeId::Bigint)];
-        if S::KEYED {
-            kinds.push(LogicalTypeHandle::from(LogicalTypeId::Varchar));
-        }
-        Some(kinds)
     }
 }
 

@@ -5,6 +5,7 @@
 //! Readers are pooled, read-only and bounded in memory, threads, number and time.
 
 mod begin_history;
+mod callback;
 pub mod city;
 mod deep;
 mod describe;

@@ -17,17 +17,17 @@ use duckdb::{
 use planning::{DayKind, Distances, Population, Quantity, Site};
 use schema::calendar::Day;
 
-use super::live_tables::live_of;
+use super::{callback::register_scalar, live_tables::live_of};
 
 type Answer<T> = Result<T, Box<dyn Error>>;
 
 pub(super) fn register(connection: &Connection, live: u64) -> duckdb::Result<()> {
-    connection.register_scalar_function_with_state::<KindOfDay>("day_kind", &live)?;
-    connection.register_scalar_function::<ProjectPopulation>("project_population")?;
-    connection.register_scalar_function::<PlanSites>("plan_sites")?;
-    connection.register_scalar_function::<Forecast>("forecast")?;
-    connection.register_scalar_function::<BestSites>("best_sites")?;
-    connection.register_scalar_function::<RoundTrip>("round_trip")
+    register_scalar::<KindOfDay>(connection, "day_kind", &live)?;
+    register_scalar::<ProjectPopulation>(connection, "project_population", &())?;
+    register_scalar::<PlanSites>(connection, "plan_sites", &())?;
+    register_scalar::<Forecast>(connection, "forecast", &())?;
+    register_scalar::<BestSites>(connection, "best_sites", &())?;
+    register_scalar::<RoundTrip>(connection, "round_trip", &())
 }
 
 /// `day_kind(day)`: what the district's calendar says, in the words that `forecast` takes.
@@ -180,13 +180,11 @@ impl VArrowScalar for PlanSites {
                 budget,
             )?)
         })?;
-        let most: Int64Array = rows.iter().map(|row| Some(row.as_ref()?.most as i64)).collect();
-        let served: Vec<_> = rows.into_iter().map(|row| Some(row?.served)).collect();
-        let loads: Int64Array =
-            served.iter().flatten().flatten().map(|load| Some((*load)? as i64)).collect();
-        let known = most.nulls().cloned();
+        let most: Int64Array = rows.iter().map(|row| row.most as i64).collect();
+        let served: Vec<_> = rows.into_iter().map(|row| row.served).collect();
+        let loads: Int64Array = served.iter().flatten().map(|load| Some((*load)? as i64)).collect();
         let columns = vec![lists(&served, Arc::new(loads))?, Arc::new(most)];
-        Ok(Arc::new(StructArray::try_new(plan_fields(), columns, known)?))
+        Ok(Arc::new(StructArray::try_new(plan_fields(), columns, None)?))
     }
 
     fn signatures() -> Vec<ArrowFunctionSignature> {
@@ -218,15 +216,13 @@ impl VArrowScalar for BestSites {
                 _ => far.covering(&people, sites, number(&input, 3, row)?)?,
             })
         })?;
-        let sites: Vec<_> =
-            rows.iter().map(|row| row.as_ref().map(|it| it.places.clone())).collect();
+        let sites: Vec<_> = rows.iter().map(|row| row.places.clone()).collect();
         let column = |of: fn(&planning::Choice) -> u64| -> ArrayRef {
-            let values = rows.iter().map(|row| row.as_ref().map(|choice| of(choice) as i64));
+            let values = rows.iter().map(|choice| of(choice) as i64);
             Arc::new(values.collect::<Int64Array>())
         };
         let columns = vec![places(&sites)?, column(|it| it.cost), column(|it| it.least)];
-        let known = rows.iter().map(Option::is_some).collect();
-        Ok(Arc::new(StructArray::try_new(choice_fields(), columns, Some(known))?))
+        Ok(Arc::new(StructArray::try_new(choice_fields(), columns, None)?))
     }
 
     fn signatures() -> Vec<ArrowFunctionSignature> {
@@ -261,10 +257,8 @@ impl VArrowScalar for RoundTrip {
     }
 }
 
-/// An answer a row; none where an argument is NULL.
-fn each_row<T>(input: &RecordBatch, answer: impl Fn(usize) -> Answer<T>) -> Answer<Vec<Option<T>>> {
-    let is_given = |row| input.columns().iter().all(|column| column.is_valid(row));
-    (0..input.num_rows()).map(|row| is_given(row).then(|| answer(row)).transpose()).collect()
+fn each_row<T>(input: &RecordBatch, answer: impl Fn(usize) -> Answer<T>) -> Answer<Vec<T>> {
+    (0..input.num_rows()).map(answer).collect()
 }
 
 fn items<T: ArrowPrimitiveType>(
@@ -305,9 +299,9 @@ fn reals(names: [&str; 3]) -> Fields {
 }
 
 /// Lists of structs with three named numbers.
-fn series(rows: &[Option<Vec<[f64; 3]>>], names: [&str; 3]) -> Answer<ArrayRef> {
+fn series(rows: &[Vec<[f64; 3]>], names: [&str; 3]) -> Answer<ArrayRef> {
     let column = |at: usize| -> ArrayRef {
-        Arc::new(Float64Array::from_iter_values(rows.iter().flatten().flatten().map(|it| it[at])))
+        Arc::new(Float64Array::from_iter_values(rows.iter().flatten().map(|it| it[at])))
     };
     lists(rows, Arc::new(StructArray::try_new(reals(names), (0..3).map(column).collect(), None)?))
 }
@@ -321,15 +315,14 @@ fn list_of(kind: DataType) -> DataType {
 }
 
 /// Places in lists, as SQL counts them: from 1.
-fn places(rows: &[Option<Vec<usize>>]) -> Answer<ArrayRef> {
-    let all = rows.iter().flatten().flatten().map(|at| *at as i64 + 1);
+fn places(rows: &[Vec<usize>]) -> Answer<ArrayRef> {
+    let all = rows.iter().flatten().map(|at| *at as i64 + 1);
     lists(rows, Arc::new(Int64Array::from_iter_values(all)))
 }
 
 /// Lists as long as these rows, of the items of all of them.
-fn lists<T>(rows: &[Option<Vec<T>>], items: ArrayRef) -> Answer<ArrayRef> {
-    let ends = OffsetBuffer::from_lengths(rows.iter().map(|row| row.as_ref().map_or(0, Vec::len)));
+fn lists<T>(rows: &[Vec<T>], items: ArrayRef) -> Answer<ArrayRef> {
+    let ends = OffsetBuffer::from_lengths(rows.iter().map(Vec::len));
     let item = Arc::new(Field::new_list_field(items.data_type().clone(), true));
-    let known = rows.iter().map(Option::is_some).collect();
-    Ok(Arc::new(ListArray::try_new(item, ends, items, Some(known))?))
+    Ok(Arc::new(ListArray::try_new(item, ends, items, None)?))
 }

@@ -11,7 +11,7 @@ use duckdb::{
     vscalar::{ArrowFunctionSignature, VArrowScalar},
 };
 
-use super::{held::Held, live_lists::random_handle};
+use super::{callback::register_scalar, held::Held, live_lists::random_handle};
 use crate::{Prediction, Predictor};
 
 pub(crate) const FUNCTION: &str = "hearth_predict";
@@ -46,7 +46,7 @@ impl PartialEq for Registered {
 impl Eq for Registered {}
 
 pub(super) fn register(connection: &Connection) -> duckdb::Result<()> {
-    connection.register_scalar_function::<Predict>(FUNCTION)
+    register_scalar::<Predict>(connection, FUNCTION, &())
 }
 
 struct Predict;

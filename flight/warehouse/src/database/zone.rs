@@ -13,6 +13,8 @@ use duckdb::{
 use parking_lot::RwLock;
 use schema::Zone;
 
+use super::callback::register_scalar;
+
 pub(super) const TABLE: &str = "time_zone";
 const NEWEST: &str = "SELECT name, epoch_us(since), utc_offset_min FROM hearth.civil.time_zone \
                       WHERE name IS NOT NULL AND since IS NOT NULL AND utc_offset_min BETWEEN -1440 AND 1440 \
@@ -25,9 +27,8 @@ pub(super) struct LocalTime(Arc<RwLock<Zone>>);
 impl LocalTime {
     pub(super) fn register(connection: &Connection) -> duckdb::Result<Self> {
         let this = Self::default();
-        connection
-            .register_scalar_function_with_state::<Convert<true>>("hearth_local_us", &this)?;
-        connection.register_scalar_function_with_state::<Convert<false>>("hearth_utc_us", &this)?;
+        register_scalar::<Convert<true>>(connection, "hearth_local_us", &this)?;
+        register_scalar::<Convert<false>>(connection, "hearth_utc_us", &this)?;
         this.reload(connection)?;
         Ok(this)
     }

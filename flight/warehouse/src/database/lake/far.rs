@@ -13,10 +13,9 @@ use std::{
 use arrow::array::RecordBatch;
 use duckdb::{
     Connection,
-    core::{DataChunkHandle, LogicalTypeHandle, LogicalTypeId},
+    core::{DataChunkHandle, LogicalTypeId},
     vtab::{
-        BindInfo, InitInfo, TableFunctionInfo, VTab, record_batch_to_duckdb_data_chunk,
-        to_duckdb_logical_type_for_field,
+        BindInfo, InitInfo, record_batch_to_duckdb_data_chunk, to_duckdb_logical_type_for_field,
     },
 };
 use parking_lot::{Mutex, RwLock};
@@ -29,7 +28,10 @@ use super::{Bucket, FileFault, is_whole};
 use crate::{
     Error,
     database::{
-        held::Held, live_lists::random_handle, live_tables::Failure, parquet::select_of_parquet,
+        callback::{Arguments, Failure, TableFunction, register_table},
+        held::Held,
+        live_lists::random_handle,
+        parquet::select_of_parquet,
     },
     table_schema,
 };
@@ -82,7 +84,7 @@ impl Far {
             fetched: Mutex::default(),
         });
         LAKES.hold(id, &far);
-        connection.register_table_function::<FarTable>(FUNCTION)?;
+        register_table::<FarTable>(connection, FUNCTION)?;
         Ok(far)
     }
 
@@ -153,20 +155,24 @@ enum Scan {
     Over,
 }
 
-impl VTab for FarTable {
-    type InitData = Mutex<Scan>;
-    type BindData = Bound;
+impl TableFunction for FarTable {
+    type Scan = Mutex<Scan>;
+    type Bound = Bound;
+    const PARAMETERS: &'static [LogicalTypeId] = {
+        use LogicalTypeId::{Bigint, Varchar};
+        &[Bigint, Varchar, Bigint, Bigint]
+    };
 
-    fn bind(bind: &BindInfo) -> Result<Bound, Failure> {
+    fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Bound, Failure> {
         let table = civil::table(SEALED_TABLE).ok_or(SEALED_TABLE)?;
         for field in table_schema(table).fields() {
             bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
         }
-        let number = |at| bind.get_parameter(at).to_int64().unsigned_abs();
-        let far = LAKES.find(&number(0)).ok_or("the lake is closed")?;
-        let (after, through, known) = (number(2), number(3), far.files.read());
+        let far = LAKES.find(&arguments.number(0)?).ok_or("the lake is closed")?;
+        let (after, through, known) =
+            (arguments.number(2)?, arguments.number(3)?, far.files.read());
         let mut files = Vec::new();
-        for path in bind.get_parameter(1).to_string().split(' ') {
+        for path in arguments.text(1).ok_or("no files are named")?.split(' ') {
             let file = known.get(path).ok_or_else(|| format!("{path} is no file of the lake"))?;
             files.extend(
                 (after < file.slice.last_index && file.slice.first_index <= through)
@@ -183,17 +189,21 @@ impl VTab for FarTable {
         })
     }
 
-    fn init(info: &InitInfo) -> Result<Self::InitData, Failure> {
+    fn init(info: &InitInfo) -> Self::Scan {
         let columns = info.get_column_indices().into_iter();
-        Ok(Mutex::new(Scan::Before(
+        Mutex::new(Scan::Before(
             columns.map(|at| usize::try_from(at).unwrap_or(usize::MAX)).collect(),
-        )))
+        ))
     }
 
-    fn func(info: &TableFunctionInfo<Self>, output: &mut DataChunkHandle) -> Result<(), Failure> {
-        let mut scan = info.get_init_data().lock();
+    fn read(
+        bound: &Self::Bound,
+        scan: &Self::Scan,
+        output: &mut DataChunkHandle,
+    ) -> Result<(), Failure> {
+        let mut scan = scan.lock();
         if let Scan::Before(columns) = &*scan {
-            *scan = Scan::Reading(begin(info.get_bind_data(), columns, output)?);
+            *scan = Scan::Reading(begin(bound, columns, output)?);
         }
         if let Scan::Reading(chunks) = &*scan
             && let Some(batch) = chunks.recv()??
@@ -203,15 +213,6 @@ impl VTab for FarTable {
         *scan = Scan::Over;
         output.set_len(0);
         Ok(())
-    }
-
-    fn supports_pushdown() -> bool {
-        true
-    }
-
-    fn parameters() -> Option<Vec<LogicalTypeHandle>> {
-        use LogicalTypeId::{Bigint, Varchar};
-        Some([Bigint, Varchar, Bigint, Bigint].map(LogicalTypeHandle::from).into())
     }
 }
 

@@ -9,17 +9,17 @@ use std::sync::{
 use arrow::array::{ArrayRef, BooleanArray, Int64Array, RecordBatch};
 use duckdb::{
     Connection,
-    core::{DataChunkHandle, LogicalTypeHandle, LogicalTypeId},
-    vtab::{BindInfo, InitInfo, TableFunctionInfo, VTab, record_batch_to_duckdb_data_chunk},
+    core::{DataChunkHandle, LogicalTypeId},
+    vtab::{BindInfo, InitInfo, record_batch_to_duckdb_data_chunk},
 };
 use parking_lot::Mutex;
 use schema::Class;
 
 use super::super::{
+    callback::{Arguments, Failure, TableFunction},
     held::CHUNK_ROWS,
     lexer::tokens,
     live_lists::{List, ListTable, hold},
-    live_tables::Failure,
     query::classify,
 };
 use super::places::Places;
@@ -137,13 +137,14 @@ impl Cache {
 /// `hearth_cached(handle)`: unlike `hearth_list` it converts only the wanted columns, and on several threads.
 pub(in crate::database) struct CachedTable;
 
-impl VTab for CachedTable {
+impl TableFunction for CachedTable {
     /// The wanted columns, and the next batch.
-    type InitData = (Vec<u64>, AtomicUsize);
-    type BindData = Arc<List>;
+    type Scan = (Vec<u64>, AtomicUsize);
+    type Bound = Arc<List>;
+    const PARAMETERS: &'static [LogicalTypeId] = ListTable::PARAMETERS;
 
-    fn bind(bind: &BindInfo) -> Result<Arc<List>, Failure> {
-        let list = ListTable::bind(bind)?;
+    fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Arc<List>, Failure> {
+        let list = ListTable::bind(bind, arguments)?;
         if list.batches.iter().any(|batch| batch.num_rows() > CHUNK_ROWS) {
             return Err("this is no cached view".into());
         }
@@ -151,15 +152,18 @@ impl VTab for CachedTable {
         Ok(list)
     }
 
-    fn init(info: &InitInfo) -> Result<Self::InitData, Failure> {
+    fn init(info: &InitInfo) -> Self::Scan {
         info.set_max_threads(THREADS_MAX);
-        Ok((info.get_column_indices(), AtomicUsize::new(0)))
+        (info.get_column_indices(), AtomicUsize::new(0))
     }
 
-    fn func(info: &TableFunctionInfo<Self>, output: &mut DataChunkHandle) -> Result<(), Failure> {
-        let (columns, next) = info.get_init_data();
-        let Some(batch) = info.get_bind_data().batches.get(next.fetch_add(1, Ordering::Relaxed))
-        else {
+    fn read(
+        bound: &Self::Bound,
+        scan: &Self::Scan,
+        output: &mut DataChunkHandle,
+    ) -> Result<(), Failure> {
+        let (columns, next) = scan;
+        let Some(batch) = bound.batches.get(next.fetch_add(1, Ordering::Relaxed)) else {
             output.set_len(0);
             return Ok(());
         };
@@ -179,13 +183,5 @@ impl VTab for CachedTable {
         });
         let wanted = RecordBatch::try_from_iter(arrays)?;
         record_batch_to_duckdb_data_chunk(&wanted, output)
-    }
-
-    fn supports_pushdown() -> bool {
-        true
-    }
-
-    fn parameters() -> Option<Vec<LogicalTypeHandle>> {
-        ListTable::parameters()
     }
 }
