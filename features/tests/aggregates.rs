@@ -123,7 +123,12 @@ fn what_is_asked_for_anew_is_partial_until_its_window_has_passed() {
     for hour in 0..24 * 45 {
         let now_us = BASE_US + hour * HOUR_US;
         store.advance(now_us);
-        let event = Event { kind: Kind::Respiration, at_us: now_us, value: (hour % 13) as f64 };
+        let event = Event {
+            device: "hall",
+            kind: Kind::Respiration,
+            at_us: now_us,
+            value: (hour % 13) as f64,
+        };
         events.push(event);
         record(&mut store, &event);
         if hour == 24 * 10 {
@@ -140,4 +145,42 @@ fn what_is_asked_for_anew_is_partial_until_its_window_has_passed() {
     // Seven days of values were there already, of gaps and squares none: 28 days and a hop later all is.
     assert!(statuses[&32] > 2 && statuses[&32] < every, "{statuses:?}");
     assert_eq!(statuses[&40], every, "{statuses:?}");
+}
+
+fn single(entity: &str, feature: &str) -> Result<FeatureView, features::ViewError> {
+    FeatureView::parse(&format!(
+        "name = 'v'\nentity = '{entity}'\nversion = 1\nfeature = [{{ name = 'a', {feature} }}]"
+    ))
+}
+
+#[test]
+fn the_devices_that_reported_last_are_kept_in_any_order() {
+    let view = single("resident", "kind = 'gas', aggregate = 'last_max'").unwrap();
+    // The device `n` reads `n`, and did so `n` weeks ago.
+    let [one, other] = [1, 37].map(|step| {
+        let mut store = Store::serving([&view].into_iter());
+        store.advance(BASE_US);
+        let owner = (view.entity(), store.slot(view.entity(), KEY).unwrap());
+        for n in (0..100_i64).map(|at| at * step % 100) {
+            let device = features::DeviceId::of(&n.to_string());
+            store.record_from(device, owner, Kind::Gas, BASE_US - n * 7 * DAY_US, n as f64);
+        }
+        restored(&store)
+    });
+    assert_eq!(one.hash(), other.hash());
+    assert_eq!(one.read(&view, KEY, 0, &()).values, [63.0]);
+}
+
+#[test]
+fn an_aggregate_is_refused_where_it_means_nothing() {
+    for (entity, feature, cause) in [
+        ("dwelling", "kind = 'any', aggregate = 'last_max'", "need one kind"),
+        ("household", "kind = 'gas', aggregate = 'last_min'", "has no readings"),
+        ("resident", "kind = 'fall', aggregate = 'episodes'", "needs a window"),
+        ("device", "kind = 'fall', aggregate = 'incidents', window = '1d'", "which have cases"),
+        ("resident", "rows = 'meal', of = 'price_fen', aggregate = 'last_max'", "not for rows"),
+    ] {
+        let error = single(entity, feature).unwrap_err().to_string();
+        assert!(error.contains(cause), "{feature}: {error}");
+    }
 }

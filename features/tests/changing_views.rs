@@ -181,6 +181,8 @@ fn chunks_of(store: &Store, recorded: &[Event]) -> Vec<Vec<u8>> {
     for event in recorded.iter().filter(|event| event.at_us <= needs.until_us) {
         let value = schema::fixed::to_micros(event.value).unwrap();
         let reading = features::Reading { at_us: event.at_us, value };
+        let reading =
+            features::DeviceReading { reading, device: features::DeviceId::of(event.device) };
         history.add((needs.entity, KEY), event.kind.as_str(), reading, 0);
     }
     history.chunks().map(|(chunk, _)| chunk).collect()

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::aggregates::part::Part;
 use crate::windows::window::Window;
+use schema::EntityKind;
 
 macro_rules! aggregates {
     ($($(#[$doc:meta])* $name:ident $text:literal $part:ident),* $(,)?) => {
@@ -58,17 +59,24 @@ aggregates! {
     HourZ "hour_z" Hours,
     /// Slope of a straight line through the values, a day.
     TrendPerDay "trend_per_day" Trend,
+    /// The largest of each device's newest reading.
+    LastMax "last_max" Devices,
+    LastMin "last_min" Devices,
+    /// Runs of positive readings.
+    Episodes "episodes" Episodes,
+    /// Episodes, with those that a model found and without those that staff dismissed.
+    Incidents "incidents" Episodes,
 }
 
 impl Aggregate {
     /// Whether it is also known over a series' whole life, without a window.
     pub const fn is_lifelong(self) -> bool {
-        matches!(self, Self::Count | Self::Last | Self::TimeSinceS)
+        matches!(self, Self::Count | Self::Last | Self::TimeSinceS | Self::LastMax | Self::LastMin)
     }
 
     /// Whether it needs more than the newest reading.
     pub(crate) const fn needs_tiles(self) -> bool {
-        !matches!(self, Self::Last | Self::TimeSinceS)
+        !matches!(self, Self::Last | Self::TimeSinceS | Self::LastMax | Self::LastMin)
     }
 
     /// Whether it needs to know what the readings were, and not only how many.
@@ -82,6 +90,15 @@ impl Aggregate {
             Self::HourShare => window >= Window::D1,
             // Tiles of a week cannot tell one day from another.
             Self::HourMean | Self::HourZ => (Window::D7..=Window::D90).contains(&window),
+            _ => true,
+        }
+    }
+
+    /// Whether it means something for an entity, over one kind or over all kinds together.
+    pub fn applies(self, entity: EntityKind, is_of_one_kind: bool) -> bool {
+        match self {
+            Self::LastMax | Self::LastMin | Self::Episodes => is_of_one_kind,
+            Self::Incidents => is_of_one_kind && entity != EntityKind::Device,
             _ => true,
         }
     }

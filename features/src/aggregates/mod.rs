@@ -2,6 +2,7 @@
 
 pub mod aggregate;
 pub(crate) mod exact;
+pub mod incidents;
 pub mod part;
 pub(crate) mod statistic;
 pub mod summary;

@@ -2,7 +2,8 @@
 
 use crate::aggregates::aggregate::Aggregate;
 use crate::aggregates::part::{
-    Distinct, First, Gaps, Hours, Profile, Squares, TilePart, Trend, gap_max_s,
+    Devices, Distinct, Episodes, First, Gaps, Hours, Part, Profile, Span, Squares, TilePart, Trend,
+    gap_max_s, join_spans,
 };
 use crate::views::clock::Clock;
 use crate::views::plan::PartPlan;
@@ -19,7 +20,7 @@ pub(crate) fn statistic(
     clock: Clock<'_>,
 ) -> Option<f64> {
     let Some(series) = series else {
-        return (plan.aggregate == Aggregate::Distinct).then_some(0.0);
+        return matches!(plan.part, Part::Distinct | Part::Episodes).then_some(0.0);
     };
     let start_us = plan.window.start_us(as_of_us);
     let from_min = start_us.div_euclid(MINUTE_US);
@@ -41,8 +42,26 @@ pub(crate) fn statistic(
             if plan.aggregate == Aggregate::HourZ { profile.z() } else { profile.mean() }
         }
         Aggregate::TrendPerDay => sum::<Trend>(series, from_min)?.slope_per_day(),
+        Aggregate::Episodes | Aggregate::Incidents => Some(episodes(series, start_us).len() as f64),
         _ => None,
     }
+}
+
+/// The episodes of the window that begins there.
+pub(crate) fn episodes(series: &Series<'_>, start_us: i64) -> Vec<Span> {
+    join_spans(series.tiles::<Episodes>(start_us.div_euclid(MINUTE_US)).flat_map(|tile| tile.spans))
+}
+
+/// `last_max` or `last_min` of the devices that have reported since then.
+pub(crate) fn across_devices(
+    series: &Series<'_>,
+    aggregate: Aggregate,
+    start_us: i64,
+) -> Option<f64> {
+    let Devices(newest) = series.tiles::<Devices>(i64::MIN).next()?;
+    let values = newest.iter().filter(|it| it.reading.at_us >= start_us).map(|it| it.reading.value);
+    let value = if aggregate == Aggregate::LastMax { values.max() } else { values.min() };
+    value.map(fixed::from_micros)
 }
 
 /// All tiles from a minute on as one that begins there.

@@ -5,7 +5,7 @@
 
 use imbl::{OrdMap, OrdSet};
 
-use crate::aggregates::summary::Reading;
+use crate::aggregates::part::DeviceReading;
 use schema::{EntityKind, Kind};
 
 /// How many readings may wait.
@@ -23,7 +23,7 @@ pub(crate) struct Owner {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ahead {
     /// The readings of each owner, in order.
-    waiting: OrdMap<Owner, Vec<Reading>>,
+    waiting: OrdMap<Owner, Vec<DeviceReading>>,
     /// When something of which owner is due.
     due: OrdSet<(i64, Owner)>,
     count: usize,
@@ -34,16 +34,16 @@ impl Ahead {
         self.count >= AHEAD_MAX
     }
 
-    pub(crate) fn hold(&mut self, owner: Owner, reading: Reading) {
+    pub(crate) fn hold(&mut self, owner: Owner, taken: DeviceReading) {
         let readings = self.waiting.entry(owner).or_default();
-        let at = readings.partition_point(|each| *each <= reading);
-        readings.insert(at, reading);
-        self.due.insert((reading.at_us, owner));
+        let at = readings.partition_point(|each| *each <= taken);
+        readings.insert(at, taken);
+        self.due.insert((taken.reading.at_us, owner));
         self.count += 1;
     }
 
     /// Everything that is due at `now_us`, the earliest owner first.
-    pub(crate) fn release(&mut self, now_us: i64) -> Vec<(Owner, Reading)> {
+    pub(crate) fn release(&mut self, now_us: i64) -> Vec<(Owner, DeviceReading)> {
         let mut released = Vec::new();
         while let Some((at_us, owner)) = self.due.get_min().copied() {
             if at_us > now_us {
@@ -51,7 +51,7 @@ impl Ahead {
             }
             self.due.remove(&(at_us, owner));
             let Some(readings) = self.waiting.get_mut(&owner) else { continue };
-            let reached = readings.partition_point(|each| each.at_us <= now_us);
+            let reached = readings.partition_point(|each| each.reading.at_us <= now_us);
             released.extend(readings.drain(..reached).map(|reading| (owner, reading)));
             if readings.is_empty() {
                 self.waiting.remove(&owner);
@@ -67,7 +67,7 @@ impl Ahead {
         (entity, slot): (EntityKind, usize),
         kind: Option<Kind>,
         as_of_us: i64,
-    ) -> impl Iterator<Item = Reading> {
+    ) -> impl Iterator<Item = DeviceReading> {
         let ends = (!self.waiting.is_empty()).then_some((Kind::ALL[0], Kind::Declared(u8::MAX)));
         let owner = move |kind| Owner { entity, slot: slot as u32, kind };
         let range = ends.map(|(first, last)| {
@@ -75,11 +75,11 @@ impl Ahead {
         });
         let readings =
             range.into_iter().flatten().flat_map(|(_, readings)| readings.iter().copied());
-        readings.filter(move |reading| reading.at_us <= as_of_us)
+        readings.filter(move |taken| taken.reading.at_us <= as_of_us)
     }
 
     /// All that waits, in the order of the owners.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (Owner, Reading)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Owner, DeviceReading)> {
         self.waiting.iter().flat_map(|(owner, all)| all.iter().map(|reading| (*owner, *reading)))
     }
 
@@ -89,14 +89,14 @@ impl Ahead {
 
     pub(crate) fn heap_bytes(&self) -> usize {
         // A reading, its due date and its share of an owner; tree nodes are two thirds full.
-        self.count * (size_of::<Reading>() + size_of::<(i64, Owner)>() * 3)
+        self.count * (size_of::<DeviceReading>() + size_of::<(i64, Owner)>() * 3)
     }
 
     pub(crate) fn erase(&mut self, entity: EntityKind, slot: u32) {
         let own = self.iter().filter(|(owner, _)| owner.entity == entity && owner.slot == slot);
-        for (owner, reading) in own.collect::<Vec<_>>() {
+        for (owner, taken) in own.collect::<Vec<_>>() {
             self.waiting.remove(&owner);
-            self.due.remove(&(reading.at_us, owner));
+            self.due.remove(&(taken.reading.at_us, owner));
             self.count -= 1;
         }
     }
@@ -109,7 +109,7 @@ mod tests {
     #[test]
     fn readings_wait_until_their_time() {
         let owner = |slot| Owner { entity: EntityKind::Device, slot, kind: Kind::Door };
-        let reading = |at_us| Reading { at_us, value: 1 };
+        let reading = |at_us| DeviceReading::from(crate::Reading { at_us, value: 1 });
         let mut ahead = Ahead::default();
         for at_us in [30, 10, 10, 20] {
             ahead.hold(owner(1), reading(at_us));

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::sequences::{RecordedSample, SequenceHistory};
 use crate::store::demands::Demands;
-use crate::{CodecError, FeatureView, FrozenStore, Reading, Store};
+use crate::{CodecError, DeviceReading, FeatureView, FrozenStore, Reading, Store};
 use schema::{EntityKind, Kind, Refusal};
 
 /// A chunk is closed when it reaches either limit, so that applying it delays no event for long.
@@ -64,7 +64,7 @@ pub(crate) fn fold(
     store: &mut Store,
     (entity, key): (EntityKind, &str),
     kind: Kind,
-    reading: Reading,
+    reading: DeviceReading,
 ) -> Option<usize> {
     let kept = store.demands.of_kind(entity, kind);
     if kept.is_empty() {
@@ -198,7 +198,7 @@ pub struct Needs {
     pub entity: EntityKind,
     /// `None` is every kind.
     pub kinds: Option<Vec<String>>,
-    /// No window reaches further back. Of older readings only the number and the newest one matter.
+    /// No window reaches further back. Of older readings only the number and each device's newest matter.
     pub windows_from_us: i64,
     /// Readings dated later are left out.
     pub until_us: i64,
@@ -250,7 +250,13 @@ impl History {
     }
 
     /// Adds a reading, and counts `older` more that precede it and are outside every window.
-    pub fn add(&mut self, owner: (EntityKind, &str), kind: &str, reading: Reading, older: u32) {
+    pub fn add(
+        &mut self,
+        owner: (EntityKind, &str),
+        kind: &str,
+        reading: DeviceReading,
+        older: u32,
+    ) {
         let Some(kind) = self.store.kinds.find(kind) else { return };
         let store = &mut self.store;
         let Some(slot) = fold(store, owner, kind, reading).filter(|_| older > 0) else { return };

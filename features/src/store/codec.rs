@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 
-use crate::aggregates::part::{Part, of_version_4};
+use crate::aggregates::part::{DeviceId, DeviceReading, Part, of_version_4};
 use crate::aggregates::summary::Reading;
 use crate::store::ahead::{AHEAD_MAX, Ahead, Owner};
 use crate::store::demands::{Demand, Demands};
@@ -28,6 +28,8 @@ const STORE_VERSION: u8 = 7;
 /// what is older than itself, and up to 6 none that had been deepened; nor did values join what was counted.
 const STORE_VERSION_MIN: u8 = 3;
 const STORE_VERSION_LONG: u8 = 4;
+/// In the entity byte of a waiting reading: its device follows it. Not written below level 17.
+const HAS_DEVICE: u8 = 0x80;
 /// How many demands there may be: every place of every entity kind.
 const DEMANDS_MAX: usize = EntityKind::ALL.len() * (Kind::CODES + 1) * Part::ALL.len();
 
@@ -114,11 +116,15 @@ impl FrozenStore {
             }
         }
         varint::put(&mut part, self.ahead.len() as u128);
-        for (owner, reading) in self.ahead.iter() {
-            part.push(owner.entity as u8);
+        for (owner, DeviceReading { reading, device }) in self.ahead.iter() {
+            let has_device = device != DeviceId::UNKNOWN;
+            part.push(owner.entity as u8 | if has_device { HAS_DEVICE } else { 0 });
             varint::put(&mut part, u128::from(owner.slot));
             part.push(owner.kind.code());
             put_reading(&mut part, reading);
+            if has_device {
+                varint::put_u64(&mut part, device.0);
+            }
         }
         take(&part);
     }
@@ -175,6 +181,10 @@ enum Stop {
     Version(u8),
 }
 
+fn entity_of(code: u8) -> Result<EntityKind, Stop> {
+    EntityKind::ORIGINAL.get(usize::from(code)).copied().ok_or(Stop::Damaged)
+}
+
 struct Input<'a> {
     bytes: &'a [u8],
     at: usize,
@@ -196,14 +206,22 @@ impl<'a> Input<'a> {
             self.roster(roster, &generation, version)?;
         }
         for _ in 0..self.count(AHEAD_MAX)? {
-            let entity = self.entity()?;
+            let code = self.byte()?;
+            let entity = entity_of(code & !HAS_DEVICE)?;
             let slot = self.count(ENTITIES_MAX)?;
             let kind = self.kind()?;
             let reading = self.reading()?;
+            let device = if code & HAS_DEVICE == 0 {
+                DeviceId::UNKNOWN
+            } else {
+                DeviceId(varint::take_u64(self.bytes, &mut self.at).ok_or(Stop::Damaged)?)
+            };
             if slot >= store.rosters[entity as usize].len() || reading.at_us <= store.now_us {
                 return Err(Stop::Damaged);
             }
-            store.ahead.hold(Owner { entity, slot: slot as u32, kind }, reading);
+            store
+                .ahead
+                .hold(Owner { entity, slot: slot as u32, kind }, DeviceReading { reading, device });
         }
         Ok(store)
     }
@@ -212,7 +230,7 @@ impl<'a> Input<'a> {
         let generation = self.byte()?;
         let mut all = BTreeMap::new();
         for _ in 0..self.count(DEMANDS_MAX)? {
-            let entity = self.entity()?;
+            let entity = entity_of(self.byte()?)?;
             let (topic, part) = self.place()?;
             let generation = self.byte()?;
             let since_us = self.signed()?;
@@ -261,10 +279,6 @@ impl<'a> Input<'a> {
             }
         }
         Ok(())
-    }
-
-    fn entity(&mut self) -> Result<EntityKind, Stop> {
-        EntityKind::ORIGINAL.get(usize::from(self.byte()?)).copied().ok_or(Stop::Damaged)
     }
 
     fn place(&mut self) -> Result<(Topic, Part), Stop> {

@@ -10,7 +10,7 @@ pub(crate) mod roster;
 
 use std::sync::{Arc, LazyLock};
 
-use crate::aggregates::part::Part;
+use crate::aggregates::part::{DeviceId, DeviceReading, Part};
 use crate::aggregates::summary::{Reading, Summary};
 use crate::sequences::SampleBuffer;
 use crate::store::ahead::{Ahead, Owner};
@@ -230,6 +230,18 @@ impl Store {
         at_us: i64,
         value: f64,
     ) -> Landing {
+        self.record_from(DeviceId::UNKNOWN, (entity, slot), kind, at_us, value)
+    }
+
+    /// [`Store::record_at`] with the device that took the reading, which `last_max` and `last_min` need.
+    pub fn record_from(
+        &mut self,
+        device: DeviceId,
+        (entity, slot): (EntityKind, usize),
+        kind: Kind,
+        at_us: i64,
+        value: f64,
+    ) -> Landing {
         let roster = &mut self.rosters[entity as usize];
         let is_ahead = at_us > self.now_us;
         let Some(micros) = fixed::to_micros(value).filter(|_| value.abs() <= VALUE_MAX) else {
@@ -240,6 +252,7 @@ impl Store {
         }
         let reading = Reading { at_us, value: micros };
         self.samples.add_reading(entity, slot, kind, reading);
+        let reading = DeviceReading { reading, device };
         if is_ahead {
             self.ahead.hold(Owner { entity, slot: slot as u32, kind }, reading);
             return Landing::Ahead;
@@ -248,7 +261,7 @@ impl Store {
     }
 
     #[inline]
-    fn add(&mut self, Owner { entity, slot, kind }: Owner, reading: Reading) -> Landing {
+    fn add(&mut self, Owner { entity, slot, kind }: Owner, reading: DeviceReading) -> Landing {
         let (roster, slot) = (&mut self.rosters[entity as usize], slot as usize);
         if let Some(running) = &mut self.backfill {
             backfill::fold(&mut running.side, (entity, roster.key(slot)), kind, reading);

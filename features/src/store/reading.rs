@@ -1,10 +1,12 @@
 //! How a view becomes a vector: windows from the store, cells from the registers.
 
+mod incidents;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::aggregates::part::Part;
-use crate::aggregates::statistic::statistic;
+use crate::aggregates::statistic::{across_devices, statistic};
 use crate::aggregates::summary::Summary;
 use crate::store::Store;
 use crate::store::lookahead::{OWN_ROWS, own_rows};
@@ -173,6 +175,9 @@ impl Store {
                 let mut put = |feature, value, at_us| row.put(feature, value, at_us);
                 chronicle.read((key, asked.rows), at, &mut put);
             }
+            for each in &plan.incidents {
+                incidents::correct(self, (entity, slot), each, asked, &mut row);
+            }
             row.finish(overrides, asked.request);
         } else {
             row.statuses.fill(Status::NotFound);
@@ -256,6 +261,13 @@ impl Store {
                 row.put_of(*feature, value, last.at_us, is_partial);
             }
         }
+        for &(feature, aggregate, window) in &plan.devices {
+            let Some(demand) = demand(Part::Devices) else { continue };
+            let start_us = window.map_or(i64::MIN, |window| row.zones.start_us(window));
+            let series = self.series_at(of, (topic, Part::Devices), demand, as_of_us);
+            let value = series.and_then(|series| across_devices(&series, aggregate, start_us));
+            row.put_of(feature, value, last.at_us, start_us < demand.since_us);
+        }
         for part in &plan.parts {
             let Some(demand) = demand(part.part) else { continue };
             if demand.reach.deepest() < Some(part.window) {
@@ -280,7 +292,8 @@ impl Store {
         let windows = plan.windows.iter().flat_map(|(window, features)| {
             features.iter().map(move |(feature, _)| (*feature, *window))
         });
-        for (feature, window) in windows.chain(parts) {
+        let devices = plan.devices.iter().map(|(feature, _, window)| (*feature, *window));
+        for (feature, window) in windows.chain(parts).chain(devices) {
             let start_us = window.map_or(i64::MIN, |window| row.zones.start_us(window));
             row.put_of(feature, None, 0, start_us < since_us);
         }

@@ -3,8 +3,7 @@
 //! A series that no view asks for any more is as if it were not there: nobody reads or stores it, and a
 //! sweep gives its memory back.
 
-use crate::aggregates::part::Part;
-use crate::aggregates::summary::Reading;
+use crate::aggregates::part::{DeviceReading, Part};
 use crate::store::demands::{Demand, Kept};
 use crate::windows::bundle::Bundle;
 use crate::windows::series::{Head, Landing, Series};
@@ -107,7 +106,7 @@ impl Roster {
         &mut self,
         slot: usize,
         kept: &[Kept],
-        reading: Reading,
+        reading: DeviceReading,
         zones: &Zones,
         scratch: &mut Vec<u8>,
     ) -> Landing {
@@ -203,7 +202,13 @@ mod tests {
         let slot = roster.intern("a").unwrap();
         let add = |roster: &mut Roster, slot, kind| {
             let kept = demands.of_kind(EntityKind::Device, kind);
-            roster.add(slot, kept, Reading { at_us: 5, value: 7 }, &zones, &mut Vec::new())
+            roster.add(
+                slot,
+                kept,
+                crate::Reading { at_us: 5, value: 7 }.into(),
+                &zones,
+                &mut Vec::new(),
+            )
         };
         for kind in [Kind::Gas, Kind::Door, Kind::Help, Kind::Gas] {
             assert_eq!(add(&mut roster, slot, kind), Landing::Window);

@@ -208,7 +208,7 @@ impl RowsColumn {
 
 impl RowSelection {
     /// The query for one entity; nothing where `via` leads to no key.
-    fn query<'a>(
+    pub(crate) fn query<'a>(
         &'a self,
         entity: Key<'a>,
         rows: &'a dyn RowSource,

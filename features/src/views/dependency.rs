@@ -36,9 +36,10 @@ impl FeatureView {
             }
         };
         for feature in self.definitions() {
-            let steps = match &feature.source {
-                Source::Column { path, .. } => path.steps(),
-                Source::Rows { of, .. } => {
+            let cases = feature.source.cases();
+            let steps = match (&feature.source, &cases) {
+                (Source::Column { path, .. }, _) => path.steps(),
+                (Source::Rows { of, .. }, _) | (_, Some(of)) => {
                     let Some(rows) = of.selection(entity) else { continue };
                     add(Dependency {
                         table: civil::TABLES[rows.chronicle.table].name,
@@ -93,6 +94,9 @@ impl FeatureView {
             match &definition.source {
                 Source::Window { .. } | Source::Sequence(_) => {
                     columns.insert(("sensor_event", "value"));
+                    columns.extend(
+                        definition.source.cases().map(|of| (of.table().name, of.column().name)),
+                    );
                 }
                 Source::Column { path, .. } => {
                     columns.extend(path.steps().iter().filter(|it| it.table.key == 1).map(named));

@@ -4,7 +4,7 @@ use crate::aggregates::aggregate::Aggregate;
 use crate::aggregates::part::Part;
 use crate::expressions::{CLOCK_HOUR, Expression, REQUEST_PREFIX};
 use crate::sequences::Sequence;
-use crate::views::chronicle::ChroniclePlan;
+use crate::views::chronicle::{ChroniclePlan, RowSelection};
 use crate::views::column::{ColumnPath, SiteField, Step, Transform};
 use crate::views::vector::{FeatureRows, Status};
 use crate::views::view::{FeatureDef, RequestValue, Source};
@@ -24,6 +24,7 @@ pub(crate) struct Plan {
     pub(crate) cells: usize,
     pub(crate) chronicles: Vec<ChroniclePlan>,
     pub(crate) series: Vec<SeriesPlan>,
+    pub(crate) incidents: Vec<IncidentPlan>,
     /// With the position of each among the features.
     pub(crate) sequences: Vec<(usize, Sequence)>,
     /// Those of the helpers, then those of the features: each reads only what stands before it.
@@ -68,6 +69,17 @@ pub(crate) struct SeriesPlan {
     /// The shortest first.
     pub(crate) windows: Vec<WindowPlan>,
     pub(crate) parts: Vec<PartPlan>,
+    /// The features over each device's newest reading.
+    pub(crate) devices: Vec<(usize, Aggregate, Option<Window>)>,
+}
+
+/// The cases that correct a feature's episodes.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct IncidentPlan {
+    pub(crate) feature: usize,
+    pub(crate) kind: Option<KindName>,
+    pub(crate) window: Window,
+    pub(crate) cases: RowSelection,
 }
 
 /// A feature that more than the values is kept for.
@@ -107,20 +119,33 @@ impl Plan {
     ) -> Self {
         let mut draft = Draft::default();
         let mut series: Vec<SeriesPlan> = Vec::new();
-        let (mut expressions, mut sequences) = (Vec::new(), Vec::new());
+        let (mut expressions, mut sequences, mut incidents) = (Vec::new(), Vec::new(), Vec::new());
         for (feature, def) in features.iter().enumerate() {
             match &def.source {
                 Source::Window { kind, aggregate, window, hour } => {
                     let of = place(
                         &mut series,
                         |each| each.kind == *kind,
-                        || SeriesPlan { kind: *kind, windows: Vec::new(), parts: Vec::new() },
+                        || SeriesPlan {
+                            kind: *kind,
+                            windows: Vec::new(),
+                            parts: Vec::new(),
+                            devices: Vec::new(),
+                        },
                     );
                     let part = aggregate.part();
+                    if part == Part::Devices {
+                        series[of].devices.push((feature, *aggregate, *window));
+                        continue;
+                    }
                     if let Some(window) = window.filter(|_| part != Part::Values) {
                         let hour = hour.unwrap_or(0);
                         let plan = PartPlan { feature, part, aggregate: *aggregate, window, hour };
                         series[of].parts.push(plan);
+                        if let Some(cases) = def.source.cases().and_then(|it| it.selection(entity))
+                        {
+                            incidents.push(IncidentPlan { feature, kind: *kind, window, cases });
+                        }
                         continue;
                     }
                     let windows = &mut series[of].windows;
@@ -151,6 +176,7 @@ impl Plan {
             utc_offset_h,
             chronicles: ChroniclePlan::all_of(entity, features),
             series,
+            incidents,
             sequences,
             expressions,
             blank: FeatureRows {

@@ -243,8 +243,10 @@ impl FeatureDef {
             return Err(FeatureError::Ttl(ttl_us));
         }
         match &self.source {
-            Source::Window { aggregate, window, hour, .. } => {
-                check_window(entity, *aggregate, *window, *hour)
+            Source::Window { kind, aggregate, window, hour } => {
+                check_window(entity, *aggregate, *window, *hour)?;
+                let applies = aggregate.applies(entity, kind.is_some());
+                applies.then_some(()).ok_or(FeatureError::NotApplicable(*aggregate))
             }
             Source::Rows { of, aggregate, window } => {
                 of.check(entity, *aggregate)?;

@@ -32,7 +32,9 @@ pub enum ViewError {
     Request(String),
     #[error("{0} request values: a view may have {REQUEST_VALUES_MAX}")]
     Requests(usize),
-    #[error("the views of this entity would keep {got} series of declared kinds: at most {max}")]
+    #[error(
+        "the views of this entity would keep {got} series of declared kinds, devices and episodes: at most {max}"
+    )]
     Series { got: usize, max: usize },
     #[error(transparent)]
     Entity(#[from] UnknownEntity),
@@ -59,6 +61,10 @@ pub enum FeatureError {
     Hour,
     #[error("a {0} has no readings of its own: windows are for device, dwelling and resident")]
     NoReadings(EntityKind),
+    #[error(
+        "aggregate {0} does not apply: last_max, last_min, episodes and incidents need one kind, not any; incidents needs a resident or a dwelling, which have cases"
+    )]
+    NotApplicable(Aggregate),
     #[error("default is not a finite number: give one")]
     Default,
     #[error("a text or a sequence has no default: a missing one is empty")]

@@ -9,7 +9,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use crate::aggregates::part::Part;
+use crate::aggregates::part::{DeviceReading, Part};
 use crate::aggregates::summary::Reading;
 use crate::store::demands::Demand;
 use crate::windows::packed::Added;
@@ -215,7 +215,7 @@ impl Bundle {
     pub(crate) fn add(
         &mut self,
         at: usize,
-        reading: Reading,
+        DeviceReading { reading, device }: DeviceReading,
         (zones, reach): (&Zones, &Reach),
         scratch: &mut Vec<u8>,
     ) -> Landing {
@@ -223,14 +223,16 @@ impl Bundle {
         let is_late = head.lifetime > 0 && reading.at_us < head.last.at_us;
         head.lifetime = head.lifetime.saturating_add(1);
         head.last = head.last.max(reading);
-        let Some(place) = reach.place(zones, reading.at_us.div_euclid(MINUTE_US)) else {
+        let minute = reading.at_us.div_euclid(MINUTE_US);
+        let Some(place) = series::place(head.part, (zones, reach), minute) else {
             self.set_head(at, &head);
             return Landing::Past;
         };
         let reading = if reach.counts_only() { Reading { value: 0, ..reading } } else { reading };
         // Tiles that are still finer than their age asks for may share the time of this one. No window
         // can begin between them any more, and the next compaction makes them one.
-        let (range, added) = series::add(head.part, self.tiles(at), place, reading, scratch);
+        let taken = DeviceReading { reading, device };
+        let (range, added) = series::add(head.part, self.tiles(at), place, taken, scratch);
         self.replace(at, range, scratch);
         head.fresh += u8::from(added == Added::New);
         self.set_head(at, &head);
@@ -345,7 +347,7 @@ mod tests {
     }
 
     fn add(all: &mut Bundle, reading: Reading, now_us: i64) -> Landing {
-        all.add(0, reading, (&Zones::at(now_us), &reach(Window::D7)), &mut Vec::new())
+        all.add(0, reading.into(), (&Zones::at(now_us), &reach(Window::D7)), &mut Vec::new())
     }
 
     fn count(all: &Bundle, window: Window, as_of_us: i64) -> u64 {
@@ -406,7 +408,7 @@ mod tests {
     fn windows_shrink_without_events() {
         let mut all = of(PLACE);
         let year = reach(Window::D365);
-        all.add(0, at(NOW_US), (&Zones::at(NOW_US), &year), &mut Vec::new());
+        all.add(0, at(NOW_US).into(), (&Zones::at(NOW_US), &year), &mut Vec::new());
         for window in Window::ALL {
             assert_eq!(count(&all, window, NOW_US + window.length_us()), 1);
             assert_eq!(count(&all, window, NOW_US + window.length_us() + window.hop_us()), 0);
@@ -465,7 +467,7 @@ mod tests {
                 let zones = Zones::at(now_min * MINUTE_US);
                 match step {
                     Step::Add(_, _, ago, value) => {
-                        let reading = Reading { at_us: (now_min - ago) * MINUTE_US, value };
+                        let reading = Reading { at_us: (now_min - ago) * MINUTE_US, value }.into();
                         let landed = own.add(0, reading, (&zones, &reach), &mut scratch);
                         prop_assert_eq!(all.add(at, reading, (&zones, &reach), &mut scratch), landed);
                     }

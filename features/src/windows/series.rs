@@ -9,7 +9,9 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use crate::aggregates::part::{Distinct, First, Gaps, Hours, Part, Squares, TilePart, Trend};
+use crate::aggregates::part::{
+    DeviceReading, Devices, Distinct, Episodes, First, Gaps, Hours, Part, Squares, TilePart, Trend,
+};
 use crate::aggregates::summary::{Reading, Summary, Tile};
 use crate::store::demands::{Demand, Heritage};
 use crate::windows::packed;
@@ -46,6 +48,14 @@ macro_rules! by_part {
             }
             Part::Hours => {
                 type $tile = Hours;
+                $does
+            }
+            Part::Devices => {
+                type $tile = Devices;
+                $does
+            }
+            Part::Episodes => {
+                type $tile = Episodes;
                 $does
             }
             Part::Trend => {
@@ -171,6 +181,7 @@ impl Series<'_> {
         match self.head.part {
             // Slots grow coarser with age, also where the tile stays as it is.
             Part::Gaps => self.tiles.is_empty(),
+            Part::Devices => true,
             part => by_part!(part, T => self.has_places::<T>(zones, reach)),
         }
     }
@@ -225,15 +236,25 @@ impl Series<'_> {
     }
 }
 
+/// [`Reach::place`] for a part.
+#[inline]
+pub(crate) fn place(
+    part: Part,
+    (zones, reach): (&Zones, &Reach),
+    minute: i64,
+) -> Option<(i64, Window)> {
+    if part == Part::Devices { Some(Devices::PLACE) } else { reach.place(zones, minute) }
+}
+
 /// Puts a reading into a tile: which of the bytes those in `scratch` replace.
 pub(crate) fn add(
     part: Part,
     bytes: &[u8],
     (start_min, zone): (i64, Window),
-    reading: Reading,
+    taken: DeviceReading,
     scratch: &mut Vec<u8>,
 ) -> (Range<usize>, Added) {
-    by_part!(part, T => packed::add(bytes, &<T as TilePart>::of_one(start_min, zone, reading), scratch))
+    by_part!(part, T => packed::add(bytes, &<T as TilePart>::of_device(start_min, zone, taken), scratch))
 }
 
 /// What a series keeps of its tiles when its demand has changed.
@@ -249,7 +270,7 @@ pub(crate) fn rearrange(
     (zones, reach): (&Zones, &Reach),
     out: &mut Vec<u8>,
 ) {
-    let place = |minute| reach.place(zones, minute);
+    let place = |minute| place(part, (zones, reach), minute);
     by_part!(part, T => packed::rearrange::<T>(bytes, place, out));
 }
 
@@ -264,7 +285,7 @@ pub(crate) fn rearrange_newest(
     // Tiles of both hops end here.
     let from_min = zones.start_min(Window::M5) - NEWEST_MIN;
     let from_min = (from_min - from_min.rem_euclid(HOP_MIN)).max(zones.start_min(Window::H1));
-    let place = |minute| reach.place(zones, minute);
+    let place = |minute| place(part, (zones, reach), minute);
     by_part!(part, T => packed::rearrange_from::<T>(bytes, from_min, place, scratch))
 }
 

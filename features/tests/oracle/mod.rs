@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use features::{Aggregate, FeatureView, Source, Status, Store, Window};
+use features::{Aggregate, DeviceId, FeatureView, Source, Status, Store, Window};
 use proptest::prelude::*;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::{EntityKind, Kind, fixed};
@@ -11,6 +11,7 @@ use schema::{EntityKind, Kind, fixed};
 /// Not a whole minute, so that edges are met on purpose only.
 pub(crate) const BASE_US: i64 = 1_800_000_000_000_000 + 12_345_678;
 const KINDS: [Kind; 2] = [Kind::Respiration, Kind::Door];
+const DEVICES: [&str; 3] = ["kitchen", "hall", "bedroom"];
 pub(crate) const KEY: &str = "r";
 const ENTITY: EntityKind = EntityKind::Resident;
 /// Beijing's.
@@ -18,6 +19,7 @@ const OFFSET_H: i64 = 8;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Event {
+    pub device: &'static str,
     pub kind: Kind,
     pub at_us: i64,
     pub value: f64,
@@ -28,7 +30,7 @@ pub(crate) fn view(kind: &str, windows: &[Window]) -> FeatureView {
     let mut text = format!(
         "name = 'all_{kind}'\nentity = 'resident'\nversion = 1\nutc_offset_h = {OFFSET_H}\n"
     );
-    for aggregate in Aggregate::ALL {
+    for aggregate in Aggregate::ALL.iter().filter(|it| it.applies(ENTITY, kind != "any")) {
         for window in windows.iter().filter(|window| aggregate.fits(**window)) {
             let hour = if aggregate.wants_hour() { "\nhour = 7" } else { "" };
             let _ = write!(
@@ -64,6 +66,20 @@ pub(crate) fn recompute(
         Aggregate::Sum => Some(sum as f64 / 1e6),
         Aggregate::RatePerH => Some(count as f64 * 3.6e9 / (as_of_us - start_us) as f64),
         Aggregate::Distinct => Some(values().collect::<BTreeSet<_>>().len() as f64),
+        // There are no cases here.
+        Aggregate::Episodes | Aggregate::Incidents => {
+            let alarms: BTreeSet<i64> =
+                inside.iter().filter(|it| it.1 > 0).map(|it| it.0).collect();
+            let begins = |us: &&i64| alarms.range(**us - 15 * MINUTE_US..**us).next().is_none();
+            Some(alarms.iter().filter(begins).count() as f64)
+        }
+        Aggregate::LastMax | Aggregate::LastMin => {
+            let last = DEVICES.into_iter().filter_map(|device| {
+                let own: Vec<_> = events.iter().filter(|it| it.device == device).copied().collect();
+                recompute(&own, Aggregate::Last, window, as_of_us)
+            });
+            last.reduce(if aggregate == Aggregate::LastMax { f64::max } else { f64::min })
+        }
         _ if inside.is_empty() && !matches!(aggregate, Aggregate::HourMean | Aggregate::HourZ) => {
             None
         }
@@ -211,8 +227,16 @@ fn offset() -> impl Strategy<Value = i64> {
 }
 
 pub(crate) fn event() -> impl Strategy<Value = Event> {
-    let value = prop_oneof![Just(1.0), (10..40_i32).prop_map(f64::from), -1e3..1e3_f64, Just(1e9)];
-    (prop::sample::select(&KINDS[..]), offset(), value).prop_map(|(kind, offset, value)| Event {
+    let value = prop_oneof![
+        Just(0.0),
+        Just(1.0),
+        (10..40_i32).prop_map(f64::from),
+        -1e3..1e3_f64,
+        Just(1e9)
+    ];
+    let (device, kind) = (prop::sample::select(&DEVICES[..]), prop::sample::select(&KINDS[..]));
+    (device, kind, offset(), value).prop_map(|(device, kind, offset, value)| Event {
+        device,
         kind,
         at_us: BASE_US + offset,
         value,
@@ -220,7 +244,14 @@ pub(crate) fn event() -> impl Strategy<Value = Event> {
 }
 
 pub(crate) fn record(store: &mut Store, event: &Event) {
-    store.record(ENTITY, KEY, event.kind, event.at_us, event.value);
+    let slot = store.slot(ENTITY, KEY).unwrap();
+    store.record_from(
+        DeviceId::of(event.device),
+        (ENTITY, slot),
+        event.kind,
+        event.at_us,
+        event.value,
+    );
 }
 
 pub(crate) fn restored(store: &Store) -> Store {

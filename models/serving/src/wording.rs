@@ -106,7 +106,7 @@ impl Wording {
     }
 
     fn of_source(&self, source: &Source) -> Scale {
-        use Aggregate::{Count, Last, Max, Min, Sum};
+        use Aggregate::{Count, Episodes, Incidents, Last, LastMax, LastMin, Max, Min, Sum};
         match source {
             Source::Sequence(_) => Scale::Length,
             Source::Expression(expression) => self.of_expression(expression),
@@ -115,16 +115,16 @@ impl Wording {
                     of_column(step.table.name, &step.table.columns[step.column], transform)
                 })
             }
-            Source::Window { aggregate: Count | Sum, .. }
+            Source::Window { aggregate: Count | Sum | Episodes | Incidents, .. }
             | Source::Rows { aggregate: Count | Sum, .. } => Scale::Amount,
             Source::Rows { of, aggregate: Last | Min | Max, .. } => {
                 of_column(of.table().name, of.column(), &Transform::Number)
             }
-            Source::Window { kind: Some(kind), aggregate: Last | Min | Max, .. }
-                if kind.builtin().is_some_and(|kind| kind.measure().is_truth()) =>
-            {
-                Scale::Flag
-            }
+            Source::Window {
+                kind: Some(kind),
+                aggregate: Last | LastMax | LastMin | Min | Max,
+                ..
+            } if kind.builtin().is_some_and(|kind| kind.measure().is_truth()) => Scale::Flag,
             Source::Window { .. } | Source::Rows { .. } => Scale::Measurement,
         }
     }

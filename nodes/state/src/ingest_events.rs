@@ -7,7 +7,7 @@ use super::doubts::{self, Compared, Doubt};
 use super::findings::SeenFrom;
 use super::lookahead::{AHEAD, Coming};
 use super::{Level, Recent, Reply, State, Touch};
-use features::Store;
+use features::{DeviceId, Store};
 use registers::Hung;
 use rules::{Novelty, Signal, is_replay, is_undated};
 use schema::event::NO_SIGNAL;
@@ -247,9 +247,14 @@ impl State {
             ((at.index, self.monitor.rules.score_interval_us()), is_replay(event));
         // A view may be pushed while a reading waits for its time, and a backfill leaves such readings out.
         let waits = at_us > self.clock_us && self.level >= Level::STREAM_SCORING;
+        let device = if self.level >= Level::ATTRIBUTION {
+            DeviceId::of(event.device_id)
+        } else {
+            DeviceId::UNKNOWN
+        };
         let Self { features, registers, places, scoring, touches, .. } = self;
         let mut record = |features: &mut Store, entity, slot: usize| {
-            features.record_at(entity, slot, kind, at_us, event.value);
+            features.record_from(device, (entity, slot), kind, at_us, event.value);
             touches.push(received.touch(entity, slot));
             if entity == EntityKind::Resident {
                 scoring.scores.touch(slot, moved, is_replay);

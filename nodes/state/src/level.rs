@@ -253,6 +253,11 @@ fn text_since(command: &[u8]) -> Level {
     // What is no view and no rule set is refused by whoever takes it in.
     match pushed {
         Command::PushView { text, .. }
+            if FeatureView::parse(&text).is_ok_and(|view| view.has_attribution_aggregates()) =>
+        {
+            Level::ATTRIBUTION
+        }
+        Command::PushView { text, .. }
             if FeatureView::parse(&text).is_ok_and(|view| {
                 reads_new_events(&view)
                     || !view.helpers().is_empty()
@@ -287,6 +292,19 @@ mod tests {
     use crate::command::COMMAND_VERSION;
     use rules::{OutingRule, RulePush, When};
     use schema::Severity;
+
+    #[test]
+    fn aggregates_of_devices_and_episodes_wait_until_every_node_knows_them() {
+        for aggregate in ["last", "last_max", "last_min", "episodes", "incidents"] {
+            let text = format!(
+                "name = 'v'\nentity = 'dwelling'\nversion = 1\nfeature = [{{ name = 'a', expression = 'b' }}]\n\
+                 helper = [{{ name = 'b', kind = 'gas', aggregate = '{aggregate}', window = '1h' }}]"
+            );
+            let push = Command::PushView { text, author: "li".to_owned() }.encode();
+            assert_eq!(Level::CITY.allows(&push), aggregate == "last");
+            assert!(Level::ATTRIBUTION.allows(&push));
+        }
+    }
 
     #[test]
     fn rules_over_outings_wait_until_every_node_can_read_them() {

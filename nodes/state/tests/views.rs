@@ -125,7 +125,7 @@ fn a_backfill_starts_at_its_level_and_survives_a_snapshot() {
     let mut state = restored(&state);
     let mut history = History::for_backfill(state.features()).unwrap();
     let recorded = features::Reading { at_us: NOW_US + 10 * HOUR_US, value: 3_000_000 };
-    history.add((EntityKind::Resident, "r"), "motion", recorded, 0);
+    history.add((EntityKind::Resident, "r"), "motion", recorded.into(), 0);
     let (chunk, _) = history.chunks().next().unwrap();
     let step = |step| Command::Backfill { through: 12, step };
     assert!(!Level::DIGESTS.allows(&step(Step::Finish).encode()));

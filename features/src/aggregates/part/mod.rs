@@ -1,7 +1,9 @@
 //! What is kept of the readings of a series: each part is a list of tiles of its own, kept only where a
 //! view in force asks for it.
 
+mod devices;
 mod distinct;
+mod episodes;
 mod first;
 mod gaps;
 mod hours;
@@ -9,7 +11,11 @@ mod squares;
 mod trend;
 mod values;
 
+pub(crate) use devices::Devices;
+pub use devices::{DEVICES_MAX, DeviceId, DeviceReading};
 pub(crate) use distinct::Distinct;
+pub use episodes::EPISODE_GAP_US;
+pub(crate) use episodes::{Episodes, Span, join_spans};
 pub(crate) use first::First;
 pub(crate) use gaps::{Gaps, gap_max_s};
 pub(crate) use hours::{Hours, Profile};
@@ -33,10 +39,12 @@ pub enum Part {
     Gaps,
     Hours,
     Trend,
+    Devices,
+    Episodes,
 }
 
 impl Part {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 9] = [
         Self::Values,
         Self::Squares,
         Self::First,
@@ -44,7 +52,15 @@ impl Part {
         Self::Gaps,
         Self::Hours,
         Self::Trend,
+        Self::Devices,
+        Self::Episodes,
     ];
+    /// How many of them programs below level 17 know.
+    pub(crate) const ORIGINAL: usize = 7;
+
+    pub(crate) const fn is_original(self) -> bool {
+        (self as usize) < Self::ORIGINAL
+    }
 
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -55,6 +71,8 @@ impl Part {
             Self::Gaps => "gaps",
             Self::Hours => "hours",
             Self::Trend => "trend",
+            Self::Devices => "devices",
+            Self::Episodes => "episodes",
         }
     }
 
@@ -74,6 +92,11 @@ pub(crate) trait TilePart: Sized {
 
     /// One reading in the tile that begins there, in the zone of that window.
     fn of_one(start_min: i64, zone: Window, reading: Reading) -> Self;
+
+    /// The same for a part that may tell devices apart.
+    fn of_device(start_min: i64, zone: Window, taken: DeviceReading) -> Self {
+        Self::of_one(start_min, zone, taken.reading)
+    }
 
     /// Minutes since 1970.
     fn start_min(&self) -> i64;

@@ -6,8 +6,8 @@ use arrow::{
     array::{AsArray, RecordBatch},
     datatypes::Int64Type,
 };
-use features::Reading;
 use features::backfill::{History, Needs};
+use features::{DeviceId, DeviceReading, Reading};
 use futures::TryStreamExt;
 use schema::EntityKind;
 
@@ -55,16 +55,17 @@ impl RecordedReadings {
 
     pub fn add_to(&self, history: &mut History) {
         for batch in &self.batches {
-            let [keys, kinds] = [0, 1].map(|at| batch.column(at).as_string::<i32>());
+            let [keys, kinds, devices] = [0, 1, 5].map(|at| batch.column(at).as_string::<i32>());
             let [times, values, older] =
                 [2, 3, 4].map(|at| batch.column(at).as_primitive::<Int64Type>());
             for row in 0..batch.num_rows() {
                 let reading = Reading { at_us: times.value(row), value: values.value(row) };
+                let device = DeviceId::of(devices.value(row));
                 let older = u32::try_from(older.value(row)).unwrap_or(u32::MAX);
                 let (owner, kind) = ((self.entity, keys.value(row)), kinds.value(row));
                 match self.sequence_reach_us {
                     Some(reach_us) => history.add_sample(owner, kind, reading, reach_us),
-                    None => history.add(owner, kind, reading, older),
+                    None => history.add(owner, kind, DeviceReading { reading, device }, older),
                 }
             }
         }
@@ -90,11 +91,11 @@ fn sql(needs: &Needs, Range { start, end }: &Range<u64>) -> String {
     readings::attribute(&mut sql, *entity, Some(*end), "hearth_range");
     let _ = write!(
         sql,
-        ",\nhearth_wanted AS (SELECT entity, kind, us, micros FROM hearth_own WHERE {wanted} AND us <= {until_us})\n\
-         SELECT entity, kind, newest.us, newest.micros, older FROM (\
-         SELECT entity, kind, max({{'us': us, 'micros': micros}}) AS newest, count(*) - 1 AS older \
-         FROM hearth_wanted WHERE us < {windows_from_us} GROUP BY entity, kind) \
-         UNION ALL SELECT *, 0 FROM hearth_wanted WHERE us >= {windows_from_us}"
+        ",\nhearth_wanted AS (SELECT entity, kind, us, micros, device_id FROM hearth_own WHERE {wanted} AND us <= {until_us})\n\
+         SELECT entity, kind, newest.us, newest.micros, older, device_id FROM (\
+         SELECT entity, kind, device_id, max({{'us': us, 'micros': micros}}) AS newest, count(*) - 1 AS older \
+         FROM hearth_wanted WHERE us < {windows_from_us} GROUP BY entity, kind, device_id) \
+         UNION ALL SELECT entity, kind, us, micros, 0, device_id FROM hearth_wanted WHERE us >= {windows_from_us}"
     );
     if let Some(reach_us) = sequence_reach_us {
         let _ = write!(sql, " QUALIFY us >= max(us) OVER (PARTITION BY entity) - {reach_us}");

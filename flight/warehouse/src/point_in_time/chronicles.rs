@@ -92,6 +92,15 @@ impl Chronicles {
         Made { value, event_us: format!("coalesce({newest}, 0)") }
     }
 
+    /// A query of the entity's own rows: the row of the list, the row's time, then these expressions over `cells`.
+    pub(super) fn select(&mut self, of: &RowsColumn, cells: &[String]) -> Option<String> {
+        let read = |cell: &String| Read { micros: cell.clone(), window: None, made: "count" };
+        let (at, reads) = (self.all.len(), cells.iter().map(read).collect());
+        self.all.push(Group { selection: of.selection(self.entity)?, via: None, reads });
+        let columns: Vec<_> = (0..cells.len()).map(|read| format!("cell{read}")).collect();
+        Some(format!("SELECT ask, us, {} FROM hearth_rows_{at}", columns.join(", ")))
+    }
+
     /// Adds of each table `hearth_rows`, the newest rows of each row of the list, and `hearth_told`, what is
     /// made of them.
     pub(super) fn write(&self, sql: &mut String, through: Option<u64>) {

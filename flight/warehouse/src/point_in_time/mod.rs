@@ -6,6 +6,8 @@ mod backfill;
 pub(crate) mod call;
 mod chronicles;
 mod clock;
+mod devices;
+mod episodes;
 mod expression;
 mod readings;
 mod registers;

@@ -3,13 +3,13 @@
 
 use std::fmt::Write as _;
 
-use features::{FeatureDef, FeatureView, Source, ValueType};
+use features::{Aggregate, FeatureDef, FeatureView, Part, Source, ValueType};
 use schema::EntityKind;
 use schema::sql::identifier;
 
 use super::{
-    chronicles::Chronicles, readings, registers::Registers, sequences, text, windows::Windows,
-    worked::Worked,
+    chronicles::Chronicles, episodes::Episodes, readings, registers::Registers, sequences, text,
+    windows::Windows, worked::Worked,
 };
 
 /// What is asked for.
@@ -57,11 +57,19 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
     let mut windows = Windows::in_view(view);
     let mut registers = Registers::of(view.entity());
     let mut chronicles = Chronicles::of(view.entity());
+    let mut episodes = Episodes::default();
     let made: Vec<Option<Made>> = view
         .definitions()
         .iter()
         .enumerate()
         .map(|(at, feature)| match &feature.source {
+            Source::Window { kind: Some(kind), aggregate, window: Some(window), .. }
+                if aggregate.part() == Part::Episodes =>
+            {
+                let newest_us = windows.make((Some(*kind), None), Aggregate::Last, None).event_us;
+                let cases = feature.source.cases();
+                Some(episodes.make((*kind, *window), &newest_us, cases.as_ref(), &mut chronicles))
+            }
             Source::Window { kind, aggregate, window, hour } => {
                 Some(windows.make((*kind, *window), *aggregate, *hour))
             }
@@ -101,7 +109,8 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
     }
     registers.write(&mut sql, question.through);
     chronicles.write(&mut sql, question.through);
-    write_made(&mut sql, view, &made, (&windows, &registers, &chronicles), has_readings);
+    episodes.write(&mut sql);
+    write_made(&mut sql, view, &made, (&windows, &registers, &chronicles, &episodes), has_readings);
     sql.push_str("\nSELECT l.* EXCLUDE (hearth_row)");
     give(&mut sql, question);
     sql.push_str("\nFROM hearth_list AS l JOIN hearth_made AS v ON v.ask = l.hearth_row");
@@ -131,7 +140,7 @@ fn write_made(
     sql: &mut String,
     view: &FeatureView,
     made: &[Option<Made>],
-    (windows, registers, chronicles): (&Windows, &Registers, &Chronicles),
+    (windows, registers, chronicles, episodes): (&Windows, &Registers, &Chronicles, &Episodes),
     has_readings: bool,
 ) {
     let heard = |words: &'static str| if has_readings { words } else { "" };
@@ -151,7 +160,7 @@ fn write_made(
         let is_kept = has_readings || !matches!(feature.source, Source::Window { .. });
         let (value, event_us) = match feature.source {
             // Of nobody that is known there is no number of rows either.
-            Source::Rows { .. } => {
+            Source::Rows { .. } | Source::Window { aggregate: Aggregate::Incidents, .. } => {
                 (format!("CASE WHEN {is_known} THEN {} END", made.value), made.event_us.as_str())
             }
             _ if is_kept => (made.value.clone(), made.event_us.as_str()),
@@ -169,6 +178,7 @@ fn write_made(
     }
     registers.join(sql);
     chronicles.join(sql);
+    episodes.join(sql);
     sequences::join(sql, view, "a.ask");
     sql.push_str("),\nhearth_read AS (SELECT ask, at_us, known, is_known, log_index");
     for (at, feature, _) in read() {

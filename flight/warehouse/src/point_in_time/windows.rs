@@ -9,7 +9,7 @@ use schema::KindName;
 use schema::calendar::DAY_US;
 use schema::sql::identifier;
 
-use super::{sql::Made, statistics::Statistics, text};
+use super::{devices::Devices, sql::Made, statistics::Statistics, text};
 
 /// 2^64: the time stands before it and the value, made positive, behind.
 const WIDE: &str = "18446744073709551616::HUGEINT";
@@ -97,6 +97,7 @@ pub(super) struct Windows {
     /// What is looked at of one kind, or of all.
     read: BTreeMap<(Option<KindName>, Reach, Base), String>,
     statistics: Statistics,
+    devices: Devices,
 }
 
 impl Windows {
@@ -160,6 +161,10 @@ impl Windows {
                 }
                 None => "CAST(NULL AS DOUBLE)".to_owned(),
             },
+            Aggregate::LastMax | Aggregate::LastMin => match kind {
+                Some(kind) => self.devices.make(kind, reach, aggregate),
+                None => "CAST(NULL AS DOUBLE)".to_owned(),
+            },
             _ => match reach {
                 Some(window) => self.statistics.make((kind, window), aggregate, hour),
                 None => "CAST(NULL AS DOUBLE)".to_owned(),
@@ -217,11 +222,13 @@ impl Windows {
         }
         sql.push_str(" FROM hearth_kind GROUP BY ask)");
         self.statistics.write(sql);
+        self.devices.write(sql);
     }
 
     pub(super) fn join(&self, sql: &mut String) {
         sql.push_str(" LEFT JOIN hearth_wide AS w ON w.ask = a.ask");
         self.statistics.join(sql);
+        self.devices.join(sql);
     }
 }
 

@@ -36,7 +36,7 @@ version = 1
 feature = [{ name = 'doors', kind = 'door', aggregate = 'count', window = '1d', default = -1 }]
 ";
 
-fn row(table: &str, cells: &[(&str, Cell)]) -> Command {
+pub(crate) fn row(table: &str, cells: &[(&str, Cell)]) -> Command {
     Command::UpsertRows { table: table.to_owned(), rows: vec![encoded(table, cells)] }
 }
 

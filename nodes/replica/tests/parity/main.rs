@@ -7,6 +7,7 @@
     reason = "a test may stop at once"
 )]
 
+mod alarms;
 mod later;
 mod street;
 mod view;

@@ -155,7 +155,7 @@ impl Street {
         self.apply(clock_us, &commands);
     }
 
-    fn apply(&mut self, clock_us: i64, commands: &[Command]) {
+    pub(crate) fn apply(&mut self, clock_us: i64, commands: &[Command]) {
         let at = At { index: self.state.applied() + 1, term: 1, time_us: clock_us };
         let bytes: Vec<Vec<u8>> = commands.iter().map(Command::encode).collect();
         self.state.apply(at, &bytes).unwrap();

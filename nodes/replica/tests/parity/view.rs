@@ -39,6 +39,9 @@ fn of(entity: &str, columns: &str) -> FeatureView {
     let mut text = format!("name = '{entity}_busy'\nentity = '{entity}'\nversion = 1\n");
     for kind in ["door", "gas", "any"] {
         for aggregate in Aggregate::ALL {
+            if !aggregate.applies(entity.parse().unwrap(), kind != "any") {
+                continue;
+            }
             for window in features::Window::ALL {
                 if !aggregate.fits(window) {
                     continue;

@@ -29,6 +29,9 @@ def view_file(folder, entity):
     features = [f'{{ name = "{kind}_{it}", kind = "{kind}", aggregate = "{it}", window = "{window}" }}'
                 for kind, window in [("temperature", "90d"), ("any", "7d")] for it in AGGREGATES]
     features.append('{ name = "ever", kind = "temperature", aggregate = "count" }')
+    features.append('{ name = "highest", kind = "battery", aggregate = "last_max" }')
+    features += [f'{{ name = "{it}", kind = "{kind}", aggregate = "{it}", window = "90d" }}'
+                 for kind, it in [("battery", "last_min"), ("motion", "episodes")]]
     file = folder / f"{entity}.toml"
     file.write_text(f'name = "of_{entity}"\nentity = "{entity}"\nversion = 1\nfeature = [{", ".join(features)}]')
     return file
