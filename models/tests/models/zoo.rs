@@ -11,6 +11,7 @@ fn golden_rows_hold() {
     for (name, view, width) in [
         ("fall_risk", "fall_risk", 16),
         ("fall_risk_2", "fall_risk", 16),
+        ("fall_risk_4", "fall_risk", 16),
         ("subsidy_triage", "subsidy", 9),
     ] {
         let package = package(name);
@@ -20,7 +21,7 @@ fn golden_rows_hold() {
         let manifest = package.manifest();
         assert_eq!(
             (manifest.name.as_str(), manifest.view.as_str()),
-            (name.trim_end_matches("_2"), view)
+            (name.trim_end_matches(['_', '2', '4']), view)
         );
         assert_eq!((manifest.entity.as_str(), manifest.features.len()), ("resident", width));
         for feature in &manifest.features {

@@ -80,6 +80,11 @@ max_age_s = 34560000
 
 {FALL_RISK.applies}
 
+[coverage]
+min = 0.25
+any_of = ["falls_12m", "gait_aid", "gait_speed_mean_7d"]
+keep_bands = ["high"]
+
 [alert]
 min_score = 0.6
 kind = "fall_risk"
@@ -92,8 +97,14 @@ LIMITS = """- The effect of walking speed comes from a study of past falls that 
 A prospective study that adjusts for health found only 1.07 per 0.1 m/s (PMC2709543), \
 so a slow walker with a poor examination may be scored \
 too high. Fast walkers fall more often outdoors (PubMed 21649615), which a monotone model cannot show.
-- A `fall` event counts for everybody in the home, half where it is shared. A false alarm counts too.
-- The counts of doors and movements have no effect. They are inputs so that the tensor of version 2 still fits."""
+- A fall counts for the wearer, from a `fall` event or a `fall` case. In a shared home it counts for nobody if the \
+wearer is unknown, and for everybody if it was recorded before hearth knew wearers.
+- Alarms up to 15 minutes apart are one fall, as are all that a model adds to one open case. A fall stops counting \
+when its case is closed as a false alarm, a test or a duplicate, unless its event has a wrong time.
+- The band is `unknown` unless four inputs are measured, among them earlier falls, a walking aid or walking speed. \
+`high` is always shown.
+- The counts of doors and movements are the whole home's and have no effect, so neither a housemate nor an absence \
+changes the score. They are inputs so that the tensor of version 2 still fits."""
 
 
 def fit(source: Source, options: Options, _family: str) -> Candidate:

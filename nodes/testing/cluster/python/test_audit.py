@@ -49,7 +49,7 @@ def test_recorded_by_entity(client, cluster, residents):
         told = [shown(address, decision) for address in cluster.grpc]
         assert told[0] == told[1] == told[2]
         told = told[0]
-        assert told["score"]["entity"] == resident and told["score"]["version"] == "3"
+        assert told["score"]["entity"] == resident and told["score"]["version"] == "4"
         assert np.float32(told["score"]["score"]) == answer.as_numpy("score")[at, 0]
         assert told["purpose"] == "a round of visits" and told["human_reviewer"] == "li"
         assert told["outcome"] == "advised" and not told["needs_review"]
@@ -104,7 +104,7 @@ def test_people_and_outcomes(client, cluster, zoo, run):
                                "--reason", "income of a neighbour")))
     assert told["outcome"] == "overturned" and told["human_reviewer"] == "wang" and not told["needs_review"]
     observed = json.loads(done(run("audit", "outcome", "--decision", decision, "--observed", "1", "--source", "office")))
-    assert observed["version"] == "3" and observed["observed"] == 1.0
+    assert observed["version"] == "4" and observed["observed"] == 1.0
     told = shown(cluster.grpc[2], decision)
     assert len(told["reviews"]) == 1 and len(told["outcomes"]) == 1
 

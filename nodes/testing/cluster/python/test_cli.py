@@ -184,12 +184,12 @@ def test_a_report_to_standard_output(run, district):
 
 def test_push_of_a_folder_and_of_a_file(run, district, zoo, fixtures, tmp_path):
     package = tmp_path / "package"
-    shutil.copytree(zoo / "fall_risk", package, ignore=shutil.ignore_patterns("train.py", "card.in"))
+    shutil.copytree(zoo / "fall_risk_4", package, ignore=shutil.ignore_patterns("train.py", "card.in"))
     manifest = package / "manifest.toml"
     text = manifest.read_text(encoding="utf-8")
-    manifest.write_text(text.replace('version = "3"', 'version = "4"', 1), encoding="utf-8")
+    manifest.write_text(text.replace('version = "4"', 'version = "5"', 1), encoding="utf-8")
     pushed = json.loads(done(run("model", "push", package, "--format", "json")))
-    assert (pushed[0]["model"], pushed[0]["version"], pushed[0]["state"]) == ("fall_risk", "4", "validated")
+    assert (pushed[0]["model"], pushed[0]["version"], pushed[0]["state"]) == ("fall_risk", "5", "validated")
     done(run("model", "push", fixtures / "regressor.onnx", "--name", "bare_file", "--version", "1"))
     done(run("model", "approve", "bare_file", "1"))
     done(run("model", "activate", "bare_file", "1"))

@@ -61,8 +61,8 @@ def test_what_is_there(http):
 
 
 def test_the_configuration_is_that_of_grpc(client, http: str) -> None:
-    want = client.get_model_config("fall_risk", "3", as_json=True)["config"]
-    for path in ("/v2/models/fall_risk/config", "/v2/models/fall_risk/versions/3/config"):
+    want = client.get_model_config("fall_risk", "4", as_json=True)["config"]
+    for path in ("/v2/models/fall_risk/config", "/v2/models/fall_risk/versions/4/config"):
         status, config = shown(http, path)
         assert status == 200 and config["max_batch_size"] == want["max_batch_size"] > 0
         assert config["input"] == [{"name": "features", "data_type": "TYPE_FP32", "dims": [16]}]
@@ -133,7 +133,7 @@ def test_features_give_the_bits_that_grpc_gives(client, http, zoo):
     body = {"id": "seven", "inputs": [
         {"name": "features", "datatype": "FP32", "shape": list(rows.shape), "data": rows.astype(float).tolist()}]}
     status, answer = infer(http, "fall_risk", body)
-    assert status == 200 and answer["id"] == "seven" and answer["model_version"] == "3", answer
+    assert status == 200 and answer["id"] == "seven" and answer["model_version"] == "4", answer
     score = outputs(answer)["score"]
     assert score["shape"] == [len(rows), 1] and score["datatype"] == "FP32"
     assert np.array(score["data"], np.float32).tobytes() == want.tobytes()

@@ -33,7 +33,7 @@ def test_kserve(cluster, zoo, residents):
     said = ask("kserve_client.py", cluster.grpc[0], rows[:9], residents[0])
     assert said["live"] and said["ready"] and said["model_ready"] == [True, False]
     for form in ("raw", "typed"):
-        assert said[form]["id"] == form and said[form]["version"] == "3" and said[form]["shape"] == [9, 1]
+        assert said[form]["id"] == form and said[form]["version"] == "4" and said[form]["shape"] == [9, 1]
         np.testing.assert_allclose(said[form]["score"], expected[:9], rtol=0, atol=1e-6)
     assert 0 < said["entity"]["score"][0] < 1 and "log_index" in said["entity"]["parameters"]
     assert said["unknown"] == "NOT_FOUND" and said["narrow"] == "INVALID_ARGUMENT"
@@ -46,7 +46,7 @@ def test_mlserver_stubs(cluster, client, fixtures, zoo, residents):
     said = ask("mlserver_stubs.py", cluster.grpc[0], rows[:9], residents[0], own_model="mlservers_own")
     assert said["live"] and said["ready"] and said["model_ready"] and said["server"] == "hearth"
     assert said["inputs"] == [["features", "FP32", [-1, 16]]]
-    assert said["typed"]["id"] == "typed" and said["typed"]["version"] == "3"
+    assert said["typed"]["id"] == "typed" and said["typed"]["version"] == "4"
     np.testing.assert_allclose(said["typed"]["score"], expected[:9], rtol=0, atol=1e-6)
     assert said["entity"]["outputs"][:2] == ["score", "band"] and "log_index" in said["entity"]["parameters"]
     assert {"fall_risk", "subsidy_triage"} <= set(said["ready_models"])

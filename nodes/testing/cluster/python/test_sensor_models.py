@@ -69,7 +69,7 @@ def wait_scored(site, model, key, condition="true"):
 
 
 def test_a_loaded_district_shows_no_drift_and_no_case_of_a_model(site):
-    query = "SELECT feature, psi FROM model_drift WHERE model = 'fall_risk' AND version = '3' AND scores > 300"
+    query = "SELECT feature, psi FROM model_drift WHERE model = 'fall_risk' AND version = '4' AND scores > 300"
     until(lambda: site.sql(query), "enough people are counted", WITHIN_S)
     # A slow load is sampled once before its events have come. The pass that follows its end corrects that.
     until(lambda: max(row["psi"] for row in site.sql(query)) < 0.25, "no drift", WITHIN_S, lambda: site.sql(query))
@@ -94,8 +94,32 @@ def test_fall_risk_rises_with_each_new_fact_and_version_2_stays(site):
     assert np.diff(scores).min() > 0.02, scores
 
 
+def test_fall_risk_counts_a_fall_once_for_its_wearer_until_it_is_dismissed(site):
+    def stored(key):
+        rows = site.sql(f"FROM score WHERE model = 'fall_risk' AND entity = '{key}' ORDER BY log_index DESC LIMIT 1")
+        return rows and rows[0]["band"]
+
+    add_homes(site, ["wife"], kind="wear")
+    load(site, "resident", [{"resident_key": key, "household_id": "wife", "birth_ym": "1945-03", "sex": sex,
+                             "living": "couple", "status": "living"} for key, sex in [("wife", "F"), ("husband", "M")]])
+    load(site, "device", [{"device_id": "wife", "dwelling_id": "wife", "kind": "wear", "resident_key": "wife"}])
+    before = {key: score(site, "fall_risk", key) for key in ("wife", "husband")}
+    send(site, [event("wife", kind, now_us() - 10 * n * SECOND) for n in range(10)
+                for kind in ("fall", "motion", "door")])
+    until(lambda: stored("wife") in ("medium", "high"), "her fall is scored", WITHIN_S)
+    falls = "SELECT falls_12m FROM features_at('fall_risk', (SELECT unnest(['wife', 'husband']), now()))"
+    assert site.sql(falls, site.sam) == [{"falls_12m": 1}, {"falls_12m": -1}]
+    assert score(site, "fall_risk", "wife") > before["wife"] + 0.05
+    (case,) = site.sql("SELECT alert_id FROM alert WHERE resident_key = 'wife' AND kind = 'fall'")
+    site.done("alert", "ack", case["alert_id"])
+    for step in ("feedback", "close"):
+        site.done("alert", step, case["alert_id"], "--outcome", "false_alarm")
+    until(lambda: stored("wife") == stored("husband") == "unknown", "the fall no longer counts", WITHIN_S)
+    assert {key: score(site, "fall_risk", key) for key in before} == before
+
+
 def test_fall_risk_is_monotone_and_walking_speed_outweighs_age_and_sex(zoo):
-    session = onnxruntime.InferenceSession(zoo / "fall_risk/model.onnx")
+    session = onnxruntime.InferenceSession(zoo / "fall_risk_4/model.onnx")
     unknown = {it["name"]: it.get("default", 0) for it in tomllib.loads(sensor_rows.view("fall_risk"))["feature"]}
 
     def risk(**known):

@@ -42,6 +42,6 @@ def test_a_newer_version_takes_over_unless_somebody_has_decided(start):
     for action in ("approve", "activate"):
         model(address, action, "fall_risk", "1", "--actor", "hearth")
     address = start()
-    assert states(address) == {"1": "approved", "2": "approved", "3": "active"}
+    assert states(address) == {"1": "approved", "2": "approved", "3": "approved", "4": "active"}
     model(address, "activate", "fall_risk", "1", "--actor", "wang")
-    assert states(start()) == {"1": "active", "2": "approved", "3": "approved"}
+    assert states(start()) == {"1": "active", "2": "approved", "3": "approved", "4": "approved"}

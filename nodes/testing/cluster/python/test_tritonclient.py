@@ -58,8 +58,8 @@ def test_statistics_rise(client, zoo):
     rows, _ = golden(zoo, "fall_risk")
 
     def counted():
-        told = client.get_inference_statistics("fall_risk", "3", client_timeout=CALL_WITHIN_S).model_stats
-        assert [(each.name, each.version) for each in told] == [("fall_risk", "3")]
+        told = client.get_inference_statistics("fall_risk", "4", client_timeout=CALL_WITHIN_S).model_stats
+        assert [(each.name, each.version) for each in told] == [("fall_risk", "4")]
         return told[0]
 
     before = counted()
@@ -175,7 +175,7 @@ def test_id_version_and_parameters(client, zoo):
         sequence_start=True, sequence_end=True,
         parameters={"a": "text", "b": 3, "c": 0.5})
     told = answer.get_response()
-    assert (told.id, told.model_name, told.model_version) == ("request-17", "fall_risk", "3")
+    assert (told.id, told.model_name, told.model_version) == ("request-17", "fall_risk", "4")
     assert client.infer("fall_risk", [features(rows[:1])], model_version="2").get_response().model_version == "2"
 
 
