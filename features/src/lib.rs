@@ -25,7 +25,10 @@ pub use aggregates::aggregate::Aggregate;
 pub use aggregates::part::{DEVICES_MAX, DeviceId, DeviceReading, EPISODE_GAP_US, Part};
 pub use aggregates::summary::{Reading, Summary, Tile};
 pub use expressions::{CLOCK_HOUR, Expression, ExpressionError, Operation, Step};
-pub use sequences::{RecordedSample, SampleBuffer, Sequence};
+pub use sequences::{
+    Cancel, Delivery, HistoryMark, RecordedSample, SampleBuffer, SampleMarks, SampleStream,
+    Sequence,
+};
 pub use store::codec::{CodecError, FrozenStore};
 pub use store::reading::{Asked, Override};
 pub use store::{Store, backfill};

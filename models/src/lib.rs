@@ -12,6 +12,7 @@
 mod applies;
 mod background;
 mod batch;
+mod confirm;
 mod coverage;
 mod demands;
 mod digest;
@@ -47,6 +48,7 @@ mod wire;
 pub use applies::{Applies, Span};
 pub use background::Background;
 pub use batch::Batch;
+pub use confirm::Confirm;
 pub use coverage::{CoverageRule, Grade, UNKNOWN_BAND};
 pub use demands::{FeatureDemand, Priority, UnknownPriority};
 pub use digest::sha256_hex;

@@ -8,7 +8,7 @@ use crate::oversight::check_bands;
 use registry::{Gates, check_name};
 
 use crate::{
-    Applies, CoverageRule, Effect, Error, FeatureDemand, Layout, Priority, ScoringPolicy,
+    Applies, Confirm, CoverageRule, Effect, Error, FeatureDemand, Layout, Priority, ScoringPolicy,
     WatchRules,
 };
 
@@ -68,6 +68,8 @@ pub struct Manifest {
     pub golden: GoldenRule,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alert: Option<Alert>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub confirm: Option<Confirm>,
     #[serde(default, skip_serializing_if = "ScoringPolicy::is_empty")]
     pub scoring: ScoringPolicy,
     /// What it has to show before it is promoted.
@@ -226,6 +228,7 @@ impl Manifest {
             output: Output::default(),
             golden: GoldenRule::default(),
             alert: None,
+            confirm: None,
             scoring: ScoringPolicy::default(),
             gates: Gates::default(),
             bands: Vec::new(),
@@ -304,6 +307,9 @@ impl Manifest {
                     alert.severity
                 )));
             }
+        }
+        if let Some(confirm) = &self.confirm {
+            confirm.check(self).map_err(|said| refuse(&said))?;
         }
         if !(self.golden.tolerance.is_finite() && self.golden.tolerance >= 0.0) {
             return Err(refuse("golden.tolerance must be a number of at least 0"));

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
+use super::marks::SampleMarks;
 use super::packet::{End, Packet, Sample, merge};
 use crate::aggregates::summary::Reading;
 use crate::views::view::FeatureView;
@@ -32,7 +33,7 @@ pub(super) type Owner = (Signal, u32);
 /// The owner, the time of the first sample and the packet's number.
 type PacketKey = (Owner, i64, u64);
 
-const ACCELERATION: Signal = signal(EntityKind::Device, Kind::Acceleration);
+pub(super) const ACCELERATION: Signal = signal(EntityKind::Device, Kind::Acceleration);
 
 pub(super) const fn signal(entity: EntityKind, kind: Kind) -> Signal {
     (entity as u8, kind.code())
@@ -77,6 +78,9 @@ pub struct SampleBuffer {
     retention_s: Option<u32>,
     expired_before_us: i64,
     last_acceleration_us: Option<i64>,
+    /// Stored in a snapshot section of its own.
+    #[serde(skip)]
+    pub marks: SampleMarks,
 }
 
 impl SampleBuffer {
@@ -290,6 +294,7 @@ impl SampleBuffer {
                 total -= bytes;
                 *evicted = (*evicted).max(Some(*end));
                 self.packets.remove(key);
+                self.marks.history.remove(&key.2);
             }
             stays
         });
@@ -308,6 +313,9 @@ impl SampleBuffer {
     }
 
     fn remove_packets(&mut self, signal: Signal, (first, last): (u32, u32), before_us: i64) {
+        if signal == ACCELERATION {
+            self.marks.expire_cancels((first, last), before_us);
+        }
         let all =
             self.packets.range(((signal, first), i64::MIN, 0)..=((signal, last), i64::MAX, 0));
         let gone = all.filter(|(_, packet)| packet.received_us < before_us);
@@ -316,6 +324,7 @@ impl SampleBuffer {
         for (key, packet) in gone {
             self.leave_backlog(key, &packet);
             self.packets.remove(&key);
+            self.marks.history.remove(&key.2);
             owners.push(key.0);
         }
         owners.dedup();
@@ -343,11 +352,23 @@ impl SampleBuffer {
 
     /// The samples in `from_us..=to_us`, in order of time.
     pub(super) fn samples(&self, owner: Owner, from_us: i64, to_us: i64) -> Vec<Sample> {
-        let Some(track) = self.tracks.get(&owner) else { return Vec::new() };
-        let near =
-            self.packets.range((owner, from_us - track.longest_us, 0)..=(owner, to_us, u64::MAX));
-        let near = near.map(|(_, packet)| &**packet).filter(|packet| packet.last_us() >= from_us);
-        merge(near.collect(), from_us, to_us)
+        merge(
+            self.packets_in(owner, from_us, to_us).map(|(_, packet)| packet).collect(),
+            from_us,
+            to_us,
+        )
+    }
+
+    /// The packets that overlap `from_us..=to_us` with their numbers, in order of their first samples.
+    pub(super) fn packets_in(
+        &self,
+        owner: Owner,
+        from_us: i64,
+        to_us: i64,
+    ) -> impl Iterator<Item = (u64, &Packet)> {
+        let longest_us = self.tracks.get(&owner).map_or(0, |track| track.longest_us);
+        let near = self.packets.range((owner, from_us - longest_us, 0)..=(owner, to_us, u64::MAX));
+        near.map(|(key, packet)| (key.2, &**packet)).filter(move |(_, it)| it.last_us() >= from_us)
     }
 
     /// The time spans of the backlog's packets that came with a later log entry.

@@ -4,12 +4,16 @@
 
 mod backfill;
 mod buffer;
+mod marks;
 mod packet;
 mod read;
+mod stream;
 
 pub use backfill::RecordedSample;
 pub(crate) use backfill::SequenceHistory;
 pub use buffer::SampleBuffer;
+pub use marks::{Cancel, HistoryMark, SampleMarks};
+pub use stream::{Delivery, SampleStream};
 
 use crate::views::view::{FeatureDef, FeatureError, FeatureView, Source};
 use crate::views::view_text::FeatureText;
@@ -165,7 +169,7 @@ impl Sequence {
     }
 
     /// From the first step of a window to its last.
-    fn span_us(&self) -> i64 {
+    pub fn span_us(&self) -> i64 {
         (self.steps as i64 - 1) * self.step_ns() / 1_000
     }
 

@@ -51,7 +51,7 @@ impl Packet {
         OVERHEAD_BYTES + size_of_val(&*self.values)
     }
 
-    fn samples(&self, from_us: i64, to_us: i64) -> impl Iterator<Item = Sample> {
+    pub(super) fn samples(&self, from_us: i64, to_us: i64) -> impl Iterator<Item = Sample> {
         let skipped = ((from_us - self.first_us) / self.interval_us).max(0) as usize;
         let all = self.values.iter().enumerate().skip(skipped).map(|(at, values)| Sample {
             at_us: self.first_us + at as i64 * self.interval_us,

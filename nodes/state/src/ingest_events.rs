@@ -197,6 +197,8 @@ impl State {
         }
         if let Some(samples) = &event.samples {
             super::samples::record(self, at, event, samples);
+        } else if kind == Kind::Fall && event.value == 0.0 {
+            super::samples::note_cancel(self, at, event);
         }
         let quality = match quality {
             _ if signal != Signal::Measured => NO_SIGNAL,

@@ -1,9 +1,10 @@
 //! Raw samples and declared kinds: what they change in the store and in the warehouse.
 
 use super::{Level, State};
+use features::{Cancel, HistoryMark};
 use schema::samples::{AXES, Samples};
 use schema::table::Cell;
-use schema::{At, DeclaredKind, EntityKind, EventRef, Refusal, fixed};
+use schema::{At, DeclaredKind, EntityKind, EventRef, Refusal, fixed, marks};
 
 /// Lets samples age; called before each entry's commands.
 pub(crate) fn advance(state: &mut State, at: At) {
@@ -23,6 +24,13 @@ pub(crate) fn record(state: &mut State, at: At, event: &EventRef<'_>, samples: &
     let micros: Vec<_> = values.iter().map(|sample| sample.map(to_micros)).collect();
     let buffer = state.features.samples_mut();
     let number = buffer.add_acceleration(slot, event.event_time_us, samples.interval_us, &micros);
+    if state.level >= Level::ATTRIBUTION {
+        if rules::is_replay(event) {
+            buffer.marks.mark_packet(number, HistoryMark::Replay);
+        } else if event.has(marks::BACKLOG) {
+            buffer.marks.mark_packet(number, HistoryMark::Backlog);
+        }
+    }
     let axis = |axis: usize| Cell::Ints(micros.iter().map(|sample| sample[axis]).collect());
     let row = [
         Cell::Int(number as i64),
@@ -40,6 +48,18 @@ pub(crate) fn record(state: &mut State, at: At, event: &EventRef<'_>, samples: &
         Cell::Int(at.index as i64),
     ];
     state.changes.append("sample_packet", row);
+}
+
+/// Remembers a `fall` event of value 0, by which a wearer cancels an impact.
+#[cold]
+pub(crate) fn note_cancel(state: &mut State, at: At, event: &EventRef<'_>) {
+    if state.level >= Level::ATTRIBUTION
+        && !rules::is_replay(event)
+        && let Some(slot) = state.features.find(EntityKind::Device, event.device_id)
+    {
+        let cancel = Cancel { at_us: event.event_time_us, received_us: at.time_us };
+        state.features.samples_mut().marks.add_cancel(slot, cancel);
+    }
 }
 
 pub(crate) fn declare_kind(state: &mut State, kind: DeclaredKind) -> Result<(), Refusal> {

@@ -1,5 +1,6 @@
 //! Some entities through one version of a model: read under the state's lock, scored outside it.
 
+use super::confirm::{Confirmation, Window};
 use super::outbox::Outbox;
 use super::policy::{Causes, Transition};
 use super::schedule::{Due, Schedule};
@@ -31,6 +32,7 @@ pub(super) struct Version {
     time_inputs: TimeInputs,
     /// It has a sequence, and no aggregate of readings or rows.
     reads_only_sequences: bool,
+    confirmation: Option<Confirmation>,
     failure_logged: Mutex<Option<Instant>>,
 }
 
@@ -44,6 +46,7 @@ impl Version {
             view.has_sequence() && !view.definitions().iter().any(is_aggregate);
         Some(Self {
             model: Arc::clone(model),
+            confirmation: Confirmation::of(&view, model.manifest()),
             view,
             time_inputs,
             reads_only_sequences,
@@ -95,6 +98,8 @@ struct Changed {
 pub(super) struct Evaluation {
     version: Arc<Version>,
     rows: Rows,
+    /// One for each row, if the version has `[confirm]`.
+    windows: Vec<Window>,
     entities: Vec<Entity>,
     now_us: i64,
     interval_us: i64,
@@ -107,6 +112,7 @@ impl Evaluation {
         Some(Self {
             version: Arc::clone(version),
             rows: Rows::open(state, &version.model, capacity).ok()?,
+            windows: Vec::new(),
             entities: Vec::with_capacity(capacity),
             now_us: state.clock_us(),
             interval_us: own.unwrap_or_else(|| state.monitor().rules.score_interval_us()),
@@ -161,8 +167,23 @@ impl Evaluation {
         if view.has_sequence() {
             let after =
                 stored(&due.key).map_or(0, |it| it.read_index()).max(due.tracked.read_index);
-            for end_us in state.features().window_ends(view, &due.key, after) {
-                self.add_row(state, &due.key, Some(end_us));
+            let ends = state.features().window_ends(view, &due.key, after);
+            if let Some(confirmation) = &version.confirmation {
+                for window in confirmation.windows(state, &ends, previous, &mut due, schedule) {
+                    let row = self.row_count();
+                    self.add_row(state, &due.key, Some(window.end_us));
+                    if self.row_count() > row {
+                        confirmation.hide_cancelled(window, &mut self.rows.features, row * width);
+                        self.windows.push(window);
+                    }
+                }
+                if self.row_count() == first {
+                    return;
+                }
+            } else {
+                for end_us in ends {
+                    self.add_row(state, &due.key, Some(end_us));
+                }
             }
         }
         let has_new_windows = self.row_count() > first;
@@ -257,7 +278,11 @@ impl Evaluation {
         for Entity { mut due, rows, mut previous, mut basis, groups } in entities {
             let (causes, is_muted) = (due.causes, due.tracked.is_muted);
             for at in rows.filter(|at| scores[*at].is_finite()) {
-                let (row, to) = (batch.row(at), f64::from(scores[at]));
+                let (row, mut to) = (batch.row(at), f64::from(scores[at]));
+                if let Some(confirmation) = &self.version.confirmation {
+                    to =
+                        confirmation.judge((self.windows[at], to), self.now_us, &mut due, schedule);
+                }
                 let statuses = &self.rows.features.statuses[at * width..][..width];
                 if let Some(groups) = groups {
                     model.watch().observe(row.values(), statuses, to, groups);
@@ -336,12 +361,23 @@ impl Evaluation {
     ) -> Option<Finding> {
         let Version { model, view, reads_only_sequences, .. } = self.version.as_ref();
         let manifest = model.manifest();
+        let raising = reasons
+            .iter()
+            .filter(|(name, _, part)| *part > 0.0 && !name.starts_with(crate::NOT_MEASURED));
+        let words = raising.take(REASONS_IN_A_CASE).map(|(name, value, _)| {
+            let phrase = model.phrase(name, *value);
+            let has_label = manifest.reasons.contains_key(name);
+            if has_label { phrase.bilingual() } else { phrase.with_number(*value).bilingual() }
+        });
+        let state = serving.replica.machine().read();
+        if let Some(window) = self.windows.get(row) {
+            return window.finding(&state, words.collect());
+        }
         let times_us =
             view.features().iter().zip(&self.rows.features.event_times_us[row * self.rows.width..]);
         let ends_us =
             times_us.filter(|(it, _)| *reads_only_sequences && it.sequence_shape().is_some());
         let event_us = ends_us.map(|(_, at_us)| *at_us).max().unwrap_or(0);
-        let state = serving.replica.machine().read();
         // A watch that reconnects sends old windows together with live ones.
         let is_past = event_us != 0 && state.monitor().conditions.is_past(event_us, self.now_us);
         // Silence means nothing in a home whose residents have died or moved away.
@@ -351,14 +387,6 @@ impl Evaluation {
         {
             return None;
         }
-        let raising = reasons
-            .iter()
-            .filter(|(name, _, part)| *part > 0.0 && !name.starts_with(crate::NOT_MEASURED));
-        let words = raising.take(REASONS_IN_A_CASE).map(|(name, value, _)| {
-            let phrase = model.phrase(name, *value);
-            let has_label = manifest.reasons.contains_key(name);
-            if has_label { phrase.bilingual() } else { phrase.with_number(*value).bilingual() }
-        });
         Some(Finding { event_us: event_us.min(self.now_us), reasons: words.collect() })
     }
 }

@@ -3,6 +3,7 @@
 //! Nothing here is replicated. A new leader starts with a sweep over all entities, and stores whatever differs
 //! from the replicated scores.
 
+mod confirm;
 mod evaluate;
 mod job;
 mod outbox;

@@ -3,11 +3,12 @@
 //! An entity waits at most once in each queue, so a burst is coalesced and the queues are bounded by the number
 //! of entities.
 
+use super::confirm::Suspicion;
 use super::policy::Causes;
 use metrics::Origin;
 use schema::Keyed;
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, HashSet, VecDeque};
+use std::collections::{BinaryHeap, HashMap, HashSet, VecDeque};
 
 /// What is remembered of an entity that has had an event or a timer.
 #[derive(Clone, Copy, Debug, Default)]
@@ -19,6 +20,8 @@ pub(super) struct Tracked {
     pub is_muted: bool,
     /// Its score is at the alert threshold, but the alert has not applied to its row yet.
     pub is_alert_pending: bool,
+    /// Its last window was below `confirm.min_peak`.
+    pub is_at_rest: bool,
     /// When its timer fires; 0 for no timer.
     due_us: i64,
     /// The time of its entry in the heap, which is never later than `due_us`; 0 for none.
@@ -53,6 +56,8 @@ pub(super) struct Schedule {
     rows: VecDeque<String>,
     row_keys: HashSet<String>,
     timers: BinaryHeap<Reverse<(i64, u32)>>,
+    /// By device: the suspected windows that no sample has followed yet.
+    pub suspicions: HashMap<String, Vec<Suspicion>>,
 }
 
 impl Schedule {

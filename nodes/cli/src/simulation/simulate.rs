@@ -254,9 +254,11 @@ async fn load_events(
     Ok(())
 }
 
-/// Keeps an old alarm from being taken for a live one with a wrong clock.
+/// Keeps an old alarm, or a fall in old samples, from being taken for a live one with a wrong clock.
 fn as_history(mut event: schema::Event, plan: &rules::Plan) -> Event {
-    if plan.kinds.find(&event.kind).is_some_and(|kind| plan.is_alarm(kind, event.value)) {
+    if !event.values.is_empty()
+        || plan.kinds.find(&event.kind).is_some_and(|kind| plan.is_alarm(kind, event.value))
+    {
         formats::envelope::mark(&mut event.attributes, schema::marks::BACKLOG, "");
     }
     event.into()

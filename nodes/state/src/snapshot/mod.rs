@@ -196,6 +196,9 @@ impl FrozenState {
             put("event_kinds", &|to| encode(&self.kinds, to))?;
             put("samples", &|to| encode(&self.samples, to))?;
         }
+        if *level >= Level::ATTRIBUTION {
+            put("sample_marks", &|to| encode(&self.samples.marks, to))?;
+        }
         if *level >= Level::LAKE {
             put("lake", &|to| encode(&self.seals, to))?;
         }
@@ -291,6 +294,7 @@ impl Content {
             ("features", 1) => self.features = Store::from_bytes(bytes).map_err(damaged)?,
             ("event_kinds", 1) => *self.features.kinds_mut() = decode(bytes, name)?,
             ("samples", 1) => *self.features.samples_mut() = decode(bytes, name)?,
+            ("sample_marks", 1) => self.features.samples_mut().marks = decode(bytes, name)?,
             ("backfill", 1) => {
                 let (job, side) = decode(bytes, name)?;
                 self.features.restore_backfill(job, side).map_err(damaged)?;

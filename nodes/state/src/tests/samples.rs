@@ -1,7 +1,7 @@
 //! Samples through the log: windows, memory limits, snapshots and levels.
 
 use crate::{Command, Level, Reply, State};
-use features::{Asked, FeatureRows, FeatureView, Payload, Status};
+use features::{Asked, FeatureRows, FeatureView, HistoryMark, Payload, Status};
 use proptest::prelude::*;
 use schema::{At, DeclaredKind, Event, Kinds};
 
@@ -120,6 +120,33 @@ fn a_wrong_timestamp_hides_newer_samples_for_five_minutes_only() {
     node.apply(0, &packet(9_000_000, [1]));
     node.apply(301, &packet(39_010, [2]));
     assert_eq!(node.newest(), Some(vec![2.0; 5]));
+}
+
+#[test]
+fn replays_and_cancels_are_kept_from_their_level_on_and_expire_with_the_samples() {
+    for (level, is_kept) in [(Level::CITY, false), (Level::ATTRIBUTION, true)] {
+        let mut node = Node { state: State::new(), ..Node::new() };
+        node.apply(0, &Command::AgreeOn(level));
+        node.apply(0, &Command::SetSampleRetention { seconds: 60 });
+        let Command::IngestEvents { mut events } = packet(0, [1, 30]) else { unreachable!() };
+        let cancel = Event {
+            event_id: "well".into(),
+            device_id: "watch".into(),
+            kind: "fall".into(),
+            event_time_us: NOW_US,
+            ..Event::default()
+        };
+        events[0].attributes.insert("replay".into(), "1".into());
+        events.push(cancel);
+        node.apply(0, &Command::IngestEvents { events });
+        node.state = State::from_reader(&mut &node.state.to_bytes().unwrap()[..]).unwrap();
+        let stream = node.state.features().sample_stream("watch").unwrap();
+        assert_eq!(stream.delivery(START_US).unwrap().mark, is_kept.then_some(HistoryMark::Replay));
+        assert_eq!(stream.cancels().len(), usize::from(is_kept));
+        assert!(stream.reaches(30.0, START_US, NOW_US) && !stream.reaches(2.0, 0, START_US));
+        node.apply(90, &Command::Tick);
+        assert!(node.state.features().sample_stream("watch").unwrap().cancels().is_empty());
+    }
 }
 
 #[test]

@@ -208,6 +208,7 @@ fn required_level(package: &Package) -> Option<Level> {
     let manifest = package.manifest();
     let keys = [
         (!package.is_plain_tabular(), Level::STREAM_SCORING),
+        (manifest.confirm.is_some(), Level::ATTRIBUTION),
         (manifest.no_skill.is_some(), Level::STREAM_SCORING),
         (manifest.trained_on.is_some() || manifest.baseline.is_some(), Level::BENEFITS),
         (!manifest.applies.is_empty(), Level::APPLIES),

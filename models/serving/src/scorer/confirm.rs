@@ -1,0 +1,238 @@
+//! Models with `[confirm]`: which windows of a watch are scored, and what silence, a cancel and a wrong clock do.
+//!
+//! Only the deadlines are local to the leader. A new one finds a suspicion by the stored score, and waits again.
+
+use super::policy::Causes;
+use super::schedule::{Due, Schedule};
+use features::{
+    Cancel, Delivery, FeatureRows, FeatureView, HistoryMark, Payload, SampleStream, Sequence,
+};
+use models::{Confirm, Manifest};
+use schema::calendar::MINUTE_US;
+use schema::event::CLOCK_AHEAD_US;
+use scores::Finding;
+use state::State;
+
+/// An old window is history, and not from a wrong clock, if samples that are so much later came with it.
+const HISTORY_APART_US: i64 = 10 * MINUTE_US;
+/// A device that breaks off more recordings at once gets its case from the first ones.
+const SUSPICIONS_MAX: usize = 8;
+
+/// A recording that ends in a suspected window.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Suspicion {
+    end_us: i64,
+    deadline_us: i64,
+}
+
+/// What came after a window.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Sequel {
+    Samples,
+    NothingYet,
+    Silence,
+    Cancel,
+}
+
+/// Whether a window may open a case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Timing {
+    Live,
+    WrongClock { received_us: i64 },
+    History,
+}
+
+/// A window that is to be scored.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Window {
+    pub end_us: i64,
+    sequel: Sequel,
+    timing: Timing,
+    /// The time of the last cancel before its end.
+    cancelled_us: Option<i64>,
+}
+
+#[derive(Debug)]
+pub(super) struct Confirmation {
+    rule: Confirm,
+    alert_score: f64,
+    feature: usize,
+    sequence: Sequence,
+}
+
+impl Confirmation {
+    pub(super) fn of(view: &FeatureView, manifest: &Manifest) -> Option<Self> {
+        let (rule, alert_score) = (manifest.confirm?, manifest.alert.as_ref()?.min_score);
+        let (feature, sequence) = Confirm::sequence_of(view)?;
+        Some(Self { rule, alert_score, feature, sequence })
+    }
+
+    fn is_suspected(&self, score: f64) -> bool {
+        (self.rule.suspected_score..self.alert_score).contains(&score)
+    }
+
+    /// The windows to score: those whose silence has lasted, then the new `ends` unless the watch is at rest.
+    pub(super) fn windows(
+        &self,
+        state: &State,
+        ends: &[i64],
+        previous: Option<f64>,
+        due: &mut Due,
+        schedule: &mut Schedule,
+    ) -> Vec<Window> {
+        let waiting = schedule.suspicions.remove(&due.key).unwrap_or_default();
+        let Some(stream) = state.features().sample_stream(&due.key) else { return Vec::new() };
+        let window = |end_us| self.window(state, stream, end_us);
+        let mut windows = Vec::new();
+        for suspicion in &waiting {
+            let last = window(suspicion.end_us).filter(|it| it.sequel == Sequel::NothingYet);
+            // A late packet has the window scored again, and the new score counts.
+            let Some(last) = last.filter(|it| !ends.contains(&it.end_us)) else { continue };
+            if state.clock_us() < suspicion.deadline_us {
+                wait(*suspicion, due, schedule);
+            } else {
+                windows.push(Window { sequel: Sequel::Silence, ..last });
+            }
+        }
+        let mut is_at_rest = due.tracked.is_at_rest && previous.is_some() && windows.is_empty();
+        for &end_us in ends {
+            let from_us = end_us - self.sequence.span_us();
+            let is_quiet = self
+                .rule
+                .min_peak
+                .is_some_and(|peak| !stream.reaches(peak as f32, from_us, end_us));
+            if !(is_quiet && is_at_rest) {
+                windows.extend(window(end_us));
+            }
+            is_at_rest = is_quiet;
+        }
+        if ends.is_empty() && waiting.is_empty() {
+            let newest = || stream.newest_us().and_then(window);
+            match previous {
+                None => windows.extend(newest().map(|it| Window { timing: Timing::History, ..it })),
+                Some(score) if self.is_suspected(score) && due.causes.any(Causes::RECOVERY) => {
+                    windows.extend(newest());
+                }
+                Some(_) => {}
+            }
+        } else if previous.is_some()
+            && let Some(tracked) = schedule.track(due)
+        {
+            // Until its first score the device may be unregistered, and its windows are read again once it is.
+            (tracked.is_at_rest, tracked.read_index) = (is_at_rest, state.applied());
+        }
+        windows
+    }
+
+    fn window(&self, state: &State, stream: SampleStream<'_>, end_us: i64) -> Option<Window> {
+        let delivery = stream.delivery(end_us)?;
+        // A cancel whose time is far ahead must not hold for the samples that come after it.
+        let follows = |cancel: &Cancel| {
+            cancel.at_us >= end_us
+                && (cancel.at_us <= end_us + self.sequence.span_us()
+                    || cancel.received_us > delivery.received_us)
+        };
+        let sequel = if stream.cancels().iter().any(follows) {
+            Sequel::Cancel
+        } else if stream.continues(end_us, self.sequence.max_gap_us) {
+            Sequel::Samples
+        } else {
+            Sequel::NothingYet
+        };
+        let cancels_us = stream.cancels().iter().map(|cancel| cancel.at_us);
+        let cancelled_us = cancels_us.filter(|at_us| *at_us < end_us).max();
+        Some(Window {
+            end_us,
+            sequel,
+            timing: timing(state, stream, delivery, end_us),
+            cancelled_us,
+        })
+    }
+
+    /// Hides the samples before a cancel in the row that starts at `from`, as if the recording began there. A second
+    /// fall is then judged by itself.
+    pub(super) fn hide_cancelled(&self, window: Window, rows: &mut FeatureRows, from: usize) {
+        let Some(ago_us) = window.cancelled_us.map(|at_us| window.end_us - at_us) else { return };
+        if ago_us < self.sequence.span_us()
+            && let Some(Payload::Sequence(values)) = rows.payloads.get_mut(&(from + self.feature))
+        {
+            let (steps, _) = values.as_chunks_mut::<{ schema::samples::AXES }>();
+            let first = steps.len() - 1 - (ago_us * 1_000 / self.sequence.step_ns()) as usize;
+            let sample = steps[first];
+            steps[..first].fill(sample);
+        }
+    }
+
+    /// The score that counts for a window. Starts the wait if the samples end in a suspicion.
+    pub(super) fn judge(
+        &self,
+        (window, score): (Window, f64),
+        now_us: i64,
+        due: &mut Due,
+        schedule: &mut Schedule,
+    ) -> f64 {
+        match window.sequel {
+            Sequel::Cancel if score >= self.alert_score => stored(self.rule.suspected_score),
+            Sequel::Silence if self.is_suspected(score) => stored(self.alert_score),
+            Sequel::NothingYet if self.is_suspected(score) && window.timing != Timing::History => {
+                let deadline_us = now_us + i64::from(self.rule.silent_s) * 1_000_000;
+                wait(Suspicion { end_us: window.end_us, deadline_us }, due, schedule);
+                score
+            }
+            _ => score,
+        }
+    }
+}
+
+/// The least score that still reaches a threshold when it is stored in single precision.
+fn stored(threshold: f64) -> f64 {
+    let near = threshold as f32;
+    f64::from(if f64::from(near) < threshold { near.next_up() } else { near })
+}
+
+fn wait(suspicion: Suspicion, due: &mut Due, schedule: &mut Schedule) {
+    let waiting = schedule.suspicions.entry(due.key.clone()).or_default();
+    if waiting.len() < SUSPICIONS_MAX {
+        waiting.push(suspicion);
+        schedule.wake_at(due, suspicion.deadline_us);
+    }
+}
+
+fn timing(state: &State, stream: SampleStream<'_>, delivery: Delivery, end_us: i64) -> Timing {
+    let Delivery { received_us, mark, .. } = delivery;
+    let conditions = &state.monitor().conditions;
+    let is_behind = conditions.is_past(end_us, received_us);
+    let has_later = || stream.has_later(delivery, end_us + HISTORY_APART_US);
+    if mark == Some(HistoryMark::Replay)
+        || conditions.is_past(received_us, state.clock_us())
+        || (is_behind && (mark.is_some() || has_later()))
+    {
+        Timing::History
+    } else if is_behind || end_us > received_us + CLOCK_AHEAD_US {
+        Timing::WrongClock { received_us }
+    } else {
+        Timing::Live
+    }
+}
+
+impl Window {
+    /// What the case says of a window that has reached the alert threshold; `None` if it opens none.
+    pub(super) fn finding(self, state: &State, mut reasons: Vec<String>) -> Option<Finding> {
+        if self.sequel == Sequel::Silence {
+            reasons.push(
+                "撞击后设备不再发送数据 / the device fell silent after the impact".to_owned(),
+            );
+        }
+        let event_us = match self.timing {
+            Timing::History => return None,
+            Timing::Live => self.end_us.min(state.clock_us()),
+            Timing::WrongClock { received_us } => {
+                let time = state.monitor().conditions.plan().hours.timestamp(self.end_us);
+                // A case joins the reasons with "; ", which completes the mark that `cases::doubt_in` reads.
+                reasons.push(format!("doubtful: the device's clock says {time}"));
+                received_us
+            }
+        };
+        Some(Finding { event_us, reasons })
+    }
+}

@@ -1,0 +1,79 @@
+//! `[confirm]` of a manifest: a model of acceleration suspects an impact first, and confirms it by what follows.
+
+use features::{FeatureView, Sequence, Source};
+use serde::{Deserialize, Serialize};
+
+use crate::Manifest;
+
+const SILENT_MAX_S: u32 = 120;
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Confirm {
+    /// A score from here up to `alert.min_score` is a suspicion.
+    pub suspected_score: f64,
+    /// A suspicion opens the case if no sample follows it for so long.
+    pub silent_s: u32,
+    /// Of consecutive windows without a sample of this magnitude, in m/s², only the first is scored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub min_peak: Option<f64>,
+}
+
+impl Confirm {
+    pub(crate) fn check(&self, manifest: &Manifest) -> Result<(), String> {
+        let Some(alert) = &manifest.alert else { return Err("confirm needs [alert]".into()) };
+        if !self.suspected_score.is_finite() || self.suspected_score >= alert.min_score {
+            return Err("confirm.suspected_score must be a number below alert.min_score".into());
+        }
+        // A change of band is always stored, and a new leader finds a suspicion by the stored score.
+        if !manifest.bands.iter().any(|it| it.min_score.total_cmp(&self.suspected_score).is_eq()) {
+            return Err("confirm.suspected_score must be the min_score of a band".into());
+        }
+        if !(1..=SILENT_MAX_S).contains(&self.silent_s) {
+            return Err(format!("confirm.silent_s must be 1 to {SILENT_MAX_S}"));
+        }
+        if self.min_peak.is_some_and(|peak| !peak.is_finite() || peak <= 0.0) {
+            return Err("confirm.min_peak must be a number above 0".into());
+        }
+        if manifest.scoring.min_interval_s != Some(0) {
+            return Err("confirm needs scoring.min_interval_s = 0".into());
+        }
+        Ok(())
+    }
+
+    /// The view's sequence and its position, if it is one of acceleration and the view aggregates nothing else.
+    pub fn sequence_of(view: &FeatureView) -> Option<(usize, Sequence)> {
+        let &[(at, sequence)] = view.sequences() else { return None };
+        let mut sources = view.definitions().iter().map(|feature| &feature.source);
+        let aggregates =
+            sources.any(|it| matches!(it, Source::Window { .. } | Source::Rows { .. }));
+        (sequence.is_acceleration() && at < view.features().len() && !aggregates)
+            .then_some((at, sequence))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_confirmation_that_could_not_work_is_refused() {
+        let text = "name = 'm'\nversion = '1'\nformat = 'onnx'\nentity = 'device'\nview = 'v'\nfeatures = ['a']\n\
+            bands = [{ name = 'suspected', min_score = 0.4 }]\nscoring = { min_interval_s = 0 }\n\
+            confirm = { suspected_score = 0.4, silent_s = 12, min_peak = 17 }\n\
+            alert = { min_score = 0.8, kind = 'fall', severity = 'major' }";
+        let manifest = Manifest::parse(text).unwrap();
+        assert_eq!(Manifest::parse(&manifest.to_toml().unwrap()), Ok(manifest));
+        for (from, to, cause) in [
+            ("alert =", "#", "needs [alert]"),
+            ("0.8", "0.4", "below alert.min_score"),
+            ("min_score = 0.4", "min_score = 0.3", "of a band"),
+            ("12", "0", "1 to 120"),
+            ("17", "nan", "above 0"),
+            ("_s = 0", "_s = 5", "min_interval_s = 0"),
+        ] {
+            let error = Manifest::parse(&text.replace(from, to)).unwrap_err().to_string();
+            assert!(error.contains(cause), "{error}");
+        }
+    }
+}
