@@ -3,28 +3,31 @@
 from __future__ import annotations
 
 import sys
-from dataclasses import replace
 
 import numpy as np
 import onnx
 
 from ..errors import HearthError
 from ..table import Table
-from . import gates, sensor_rows, wrist_network, wrist_recordings
+from . import gates, sensor_rows, wrist_classifier, wrist_examples, wrist_network, wrist_recordings
 from .candidate import Candidate, Feature, Options, manifest_text
 from .measured import Measured
 from .source import Rows, Source
-from .wrist_network import GRAVITY, RATE_HZ, SECONDS, STEPS, Network
+from .wrist_examples import Role
+from .wrist_network import CONFIRMED, GRAVITY, IMPACT_G, RATE_HZ, SECONDS, STEPS, SUSPECTED
 from .wrist_recordings import Recording
 
 PURPOSE = "Have somebody check on a person whose watch may have sensed a fall. No medical device: it misses some falls."
-THRESHOLD = 0.65
-FOLDS, VARIANTS, SEED = 4, 12, 1
+DAY_S = 16 * 3600
+# Below about this many false cases, the share of falls found drops steeply.
+FALSE_A_DAY, FRESH_SUSPICIONS_A_DAY, LASTING_SUSPICIONS_A_DAY = 0.8, 50, 3
+CURVE = (0.5, 0.7, CONFIRMED, 0.9, 0.95)
+FOLDS, TAIL, SEED = 4, 12, 1
 RECORDINGS_LEAST, RECORDINGS_MOST = 20, 1_000
 # Falls are the minority, because reasons are measured from the window with the median score.
 GOLDEN_FALLS, GOLDEN_OTHERS = 4, 8
 FEATURES = [
-    Feature("wrist", "", "手腕最近六秒的运动", "the wrist's movement in the last six seconds", default=None),
+    Feature("wrist", "", "手腕最近半分钟的运动", "the wrist's movement in the last half minute", default=None),
     Feature("wearable", "", "可穿戴设备", "the device is worn", range=(0, 1)),
 ]
 MANIFEST = f"""priority = "safety"
@@ -35,18 +38,23 @@ stale = "flag"
 wearable = {{ only = [1] }}
 
 [alert]
-min_score = {THRESHOLD}
+min_score = {CONFIRMED}
 kind = "fall"
 severity = "major"
 
-{manifest_text(FEATURES, {"low": 0.0, "high": THRESHOLD}, min_change=0.05)}"""
+[confirm]
+suspected_score = {SUSPECTED}
+silent_s = 12
+min_peak = {int(10 * IMPACT_G * GRAVITY) / 10}
+
+{manifest_text(FEATURES, {"low": 0.0, "suspected": SUSPECTED, "high": CONFIRMED}, min_change=0.05)}"""
 
 # A `fall` event of a watch marks the moment of a confirmed fall. Samples far from any are daily life.
 WINDOWS = f"""
 WITH falls AS (SELECT device_id, ts FROM sensor_event WHERE kind = 'fall' AND value > 0),
 sent AS (SELECT device_id, ts FROM sensor_event
     WHERE kind = 'acceleration' AND device_id IN (SELECT device_id FROM device WHERE kind = 'wear'))
-(SELECT device_id, ts + INTERVAL {SECONDS // 2} SECOND AS ends, true AS fell FROM falls SEMI JOIN sent USING (device_id)
+(SELECT device_id, ts + INTERVAL 3 SECOND AS ends, true AS fell FROM falls SEMI JOIN sent USING (device_id)
  ORDER BY ts DESC, device_id LIMIT {RECORDINGS_MOST})
 UNION ALL
 (SELECT s.device_id, s.ts + INTERVAL {SECONDS} SECOND, false FROM sent s
@@ -55,9 +63,10 @@ UNION ALL
 
 LIMITS = """## Limits
 
-- It needs acceleration with gravity, and about a second and a half of samples after the impact.
-- Sliding slowly to the floor has no impact and is missed. Dropping onto a bed looks most like a fall.
-- Specificity is per recording. How many false cases a day of wearing gives was not measured."""
+- It needs acceleration with gravity, sent at least every 10 seconds.
+- Sliding slowly to the floor has no impact and is missed. So may be a fall whose impact lies in a lost packet.
+- An arm that shakes as in walking, 12 to 17 seconds after the impact, is taken for walking on.
+- Dropping onto a bed, or putting the watch down hard, looks like a fall."""
 
 
 def fit(source: Source, options: Options, _family: str) -> Candidate:
@@ -89,65 +98,79 @@ def fit_recordings(recordings: list[Recording], options: Options) -> Candidate:
     gates.enough(int(fell.sum()), int((~fell).sum()), "recordings of falls", RECORDINGS_LEAST)
     if len(set(subjects[fell])) < FOLDS:
         raise HearthError(f"falls of at least {FOLDS} people are needed, to measure on people whom the model never saw")
-    rng = np.random.default_rng(SEED)
-    windows = [
-        np.concatenate([wrist_recordings.training_windows(it, rng) for _ in range(VARIANTS)]) for it in recordings
-    ]
-    owner = np.repeat(np.arange(len(recordings)), [len(each) for each in windows])
-    summaries = wrist_network.summarise(np.concatenate(windows))
-    trials = {
-        "as recorded": recordings,
-        "cut to four seconds, with other axes, range, rate and noise": [_degraded(each, rng) for each in recordings],
-    }
-    # Those who fell come first, so that every fold has some.
-    people = list(dict.fromkeys([*subjects[fell], *subjects]))
+    examples = wrist_examples.of(recordings, np.random.default_rng(SEED))
+    # Those who fell come first, then the longest recordings, so that every fold has some of each.
+    longest = np.argsort([-each.seconds[-1] for each in recordings], kind="stable")
+    people = list(dict.fromkeys([*subjects[fell], *subjects[longest]]))
     folds = np.array([people.index(each) % FOLDS for each in subjects])
-    scores = {name: np.zeros(len(recordings)) for name in trials}
+    logits, is_learnt = np.zeros(len(examples.owner)), examples.role != Role.TRIAL
     for fold in range(FOLDS):
         print(f"fall_detect: fold {fold + 1} of {FOLDS}", file=sys.stderr)
-        is_learnt, held = folds[owner] != fold, np.flatnonzero(folds == fold)
-        network = wrist_network.fit(summaries[is_learnt], fell[owner][is_learnt])
-        for name, trial in trials.items():
-            scores[name][held] = _highest_scores(network, [trial[at] for at in held])
+        is_held = folds[examples.owner] == fold
+        logits[is_held] = _confirming(examples, is_learnt & ~is_held).logits(examples.whole[is_held])
+    highest, is_life = np.full(len(recordings), -30.0), examples.role == Role.LIFE
+    np.maximum.at(highest, examples.owner[is_life | ~is_learnt], logits[is_life | ~is_learnt])
     rows, best = Rows(subjects, Table.of(folds[:, None]), fell.astype(float)), gates.best(options.ceiling, 1.0)
-    measured = Measured.on(rows, scores["as recorded"], options.capacity, best, "recordings")
+    measured = Measured.on(rows, 1 / (1 + np.exp(-highest)), options.capacity, best, "recordings")
     gates.refuse_too_good(measured.figures.area, best)
-    model = onnx.load_from_string(wrist_network.fit(summaries, fell[owner]).onnx)
+    days = sum(each.seconds[-1] for each in recordings if wrist_examples.is_life(each)) / DAY_S
+    # Somebody who walks on is suspected until the walk shows.
+    is_early = is_learnt & ((examples.role != Role.WALKS_ON) | (examples.age > 12 * RATE_HZ))
+    suspecting = wrist_classifier.fit(examples.early[is_early], examples.role[is_early] == Role.FALL, members=3)
+    early, is_fresh = suspecting.logits(examples.early[is_life]), examples.age[is_life] < wrist_network.FRESH
+    # Half of the examples are cut off while they are fresh.
+    cuts = (
+        _cut(logits[is_life], days, FALSE_A_DAY),
+        _cut(early[is_fresh], days / 2, FRESH_SUSPICIONS_A_DAY),
+        _cut(early[~is_fresh], days / 2, LASTING_SUSPICIONS_A_DAY),
+    )
+    model = onnx.load_from_string(wrist_network.assemble(_confirming(examples, is_learnt), suspecting, cuts).onnx)
     origin = options.recordings.name if options.recordings else "the cluster's samples"
-    card = _card(origin, len(people), fell, scores)
+    origin = f"{len(fell):,} recordings of {len(people)} people from {origin}"
+    card = _card(origin, highest[fell] - cuts[0], logits[is_life] - cuts[0], days)
     return Candidate(model, _golden(recordings, fell), "fall_detect", PURPOSE, MANIFEST, card, measured)
 
 
-def _degraded(recording: Recording, rng: np.random.Generator) -> Recording:
-    seconds = np.arange(0, 4, 0.01)
-    short = replace(recording, seconds=seconds, samples=recording.at(recording.impact_s() - 2 + seconds))
-    return wrist_recordings.another_watch(short, rng)
+def _confirming(examples: wrist_examples.Examples, rows: np.ndarray) -> wrist_classifier.Classifier:
+    return wrist_classifier.fit(examples.whole[rows], examples.role[rows] == Role.FALL, members=4, trees=300)
 
 
-def _highest_scores(network: Network, recordings: list[Recording]) -> np.ndarray:
-    windows = [each.windows() for each in recordings]
-    starts = np.cumsum([0, *map(len, windows[:-1])])
-    return np.asarray(np.maximum.reduceat(network.scores(np.concatenate(windows)), starts))
+def _cut(logits: np.ndarray, days: float, per_day: float) -> float:
+    """The logit that so many impacts of ordinary life reach a day; even odds if there is too little life to tell."""
+    ordered, allowed = np.sort(logits)[::-1], per_day * days
+    if days < 1 or len(ordered) <= max(allowed, TAIL):
+        return 0.0
+    if allowed >= TAIL:
+        return float(ordered[int(allowed)])
+    # The one or two highest are luck, so an exponential tail is fitted to more.
+    return float(ordered[TAIL] + (ordered[:TAIL].mean() - ordered[TAIL]) * np.log(TAIL / allowed))
 
 
 def _golden(recordings: list[Recording], fell: np.ndarray) -> Table:
-    """Falls, then other movements, each two seconds after its most violent moment."""
+    """Falls, then other short movements. Each rests in its last posture until it can be judged."""
     rng = np.random.default_rng(SEED)
-    parts = ((fell, GOLDEN_FALLS), (~fell, GOLDEN_OTHERS))
+    is_short = ~fell & [not wrist_examples.is_life(each) for each in recordings]
+    parts = ((fell, GOLDEN_FALLS), (is_short if is_short.any() else ~fell, GOLDEN_OTHERS))
     chosen = [recordings[at] for part, count in parts for at in rng.permutation(np.flatnonzero(part))[:count]]
-    windows = np.concatenate([each.windows(np.array([each.impact_s() + 2])) for each in chosen]).round(2)
+    windows = np.concatenate([each.windows(np.array([each.impact_s() + 20])) for each in chosen]).round(2)
     return Table([each.name for each in FEATURES], [windows, np.ones(len(windows))], windows, False)
 
 
-def _card(origin: str, people: int, fell: np.ndarray, scores: dict[str, np.ndarray]) -> str:
+def _card(origin: str, falls: np.ndarray, life: np.ndarray, days: float) -> str:
+    """`falls` and `life` are logits above the cut."""
     lines = [
-        "A small network over half-second summaries of the window, none of which depends on how the axes lie. It also "
-        "learnt from synthetic variants: softer falls, brisker activities, knocks, sudden rest, and other watches.\n",
-        "## How good it is\n",
-        f"{len(fell):,} recordings of {people} people from {origin}; {fell.sum():,} are falls. Cross-validated in "
-        f"{FOLDS} folds by person. A recording counts as a fall if any of its windows reaches {THRESHOLD}.\n",
-        "| recordings of people it never saw | sensitivity | specificity |\n|---|---|---|",
+        "Small networks and boosted trees judge each impact by the 3 seconds before it and the 17 after it. They also "
+        "learnt from synthetic variants: softer, slower and bouncing falls, brisker life, and lost packets. "
+        "**What follows a recorded fall is synthetic:** a struggle, then rest, a moving arm or a quiet stretch of "
+        "somebody's life; or a walk, which counts as no case.\n",
+        "## Cross-validation\n",
+        f"{origin}: {len(falls):,} falls, and {days:.1f} days of 16 hours of ordinary life, in {FOLDS} folds by "
+        f"person. Given a day of life or more, these folds place {CONFIRMED} at about {FALSE_A_DAY} false cases a "
+        "day.\n",
+        "| `alert.min_score` | falls found | false cases a wearer and day |\n|---|---|---|",
     ]
-    for name, each in scores.items():
-        lines.append(f"| {name} | {np.mean(each[fell] >= THRESHOLD):.3f} | {np.mean(each[~fell] < THRESHOLD):.3f} |")
+    for score in CURVE:
+        cut = np.log(score / (1 - score) * (1 - CONFIRMED) / CONFIRMED)
+        false = f"{np.sum(life >= cut) / days:.2f}" if days else "not measured"
+        lines.append(f"| {score} | {np.mean(falls >= cut):.3f} | {false} |")
     return "\n".join([*lines, "", LIMITS])

@@ -1,9 +1,9 @@
-"""A small network over a window of wrist acceleration that does not depend on how the watch's axes lie."""
+"""The fall detector as an ONNX graph: it finds the impacts in a window, summarises each, and scores the worst."""
 
 from __future__ import annotations
 
-import warnings
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Any
 
 import numpy as np
@@ -11,20 +11,24 @@ import onnx
 import onnxruntime
 from onnx import helper, numpy_helper
 
-from ..errors import load
+from .wrist_classifier import Classifier
 
 INPUT = "wrist"
 GRAVITY = 9.80665
-RATE_HZ, SECONDS = 20, 6
+RATE_HZ, SECONDS = 20, 32
 STEPS = RATE_HZ * SECONDS
-# The window is summarised in segments of half a second.
-SEGMENT = RATE_HZ // 2
-SEGMENTS = STEPS // SEGMENT
-# The segments before, around and after the impact.
-PHASES = ((0, 5), (5, 10), (10, 12))
-# Watches saturate anywhere from 2 g an axis on, so the height of a larger peak says more about the watch than the fall.
-PEAK_G = 3.0
-MEMBERS, HIDDEN, EPOCHS = 4, 20, 15
+# An excerpt has so many steps before and after its impact. The window is longer, so that a gap skips no impact.
+BEFORE, AFTER = 3 * RATE_HZ, 17 * RATE_HZ
+# Every watch is read as if it saturated here. Otherwise a peak's height would tell the data sets apart.
+RANGE_G = 2.0
+# The one exception: how far the peak lies in this span, which such a watch cannot reach.
+PEAK_G = (3.5, 6.0)
+# An impact reaches this magnitude, and is the most violent moment within a second either way.
+IMPACT_G = 1.6
+# Until its aftermath is known, an impact scores at most WAITING.
+SUSPECTED, WAITING, CONFIRMED = 0.4, 0.45, 0.8
+# For so many steps an impact is suspected more readily, as little is known of it yet.
+FRESH = 7 * RATE_HZ // 2
 
 
 class _Graph:
@@ -44,61 +48,161 @@ class _Graph:
         self.constants.append(numpy_helper.from_array(typed, f"c{len(self.constants)}"))
         return self.constants[-1].name
 
-    def model(self, output: str, width: int | None) -> bytes:
+    def model(self, output: str, width: int | None, steps: int | None = STEPS) -> bytes:
         """The file whose output is the last result."""
         self.nodes[-1].output[0] = output
-        given = helper.make_tensor_value_info(INPUT, onnx.TensorProto.FLOAT, [None, STEPS, 3])
+        given = helper.make_tensor_value_info(INPUT, onnx.TensorProto.FLOAT, [None, steps, 3])
         result = helper.make_tensor_value_info(output, onnx.TensorProto.FLOAT, [None, width])
         graph = helper.make_graph(self.nodes, "wrist", [given], [result], self.constants)
-        model = helper.make_model(graph, opset_imports=[helper.make_opsetid("", 17)], ir_version=8)
+        opsets = [helper.make_opsetid("", 17), helper.make_opsetid("ai.onnx.ml", 3)]
+        model = helper.make_model(graph, opset_imports=opsets, ir_version=8)
         return bytes(model.SerializeToString())
 
+    def samples(self) -> str:
+        """The input as [N, axis, time] in g."""
+        return self("Div", self("Transpose", INPUT, perm=[0, 2, 1]), GRAVITY)
 
-def _summary(op: _Graph) -> str:
-    """Eight lengths of vectors a segment, and their extremes by phase. No rotation of the axes changes them."""
+    def clipped(self, samples: str) -> str:
+        return self("Clip", samples, -RANGE_G, RANGE_G)
 
-    def length(vectors: str) -> str:
-        return op("ReduceL2", vectors, axes=[-1], keepdims=0)
+    def length(self, vectors: str) -> str:
+        return self("Sqrt", self("ReduceSum", self("Mul", vectors, vectors), [1]))
 
-    def pooled(operator: str, values: str) -> str:
-        return op(operator, values, axes=[2], keepdims=0)
+    def part(self, series: str, start: int, end: int) -> str:
+        return self("Slice", series, [start], [end], [2])
 
-    def distance(directions: str, others: Any) -> str:
-        return length(op("Sub", directions, op("Gather", directions, others, axis=1)))
+    def pooled(self, kind: str, series: str, width: int) -> str:
+        return self(f"{kind}Pool", series, kernel_shape=[width], strides=[width])
 
-    raw = op("Reshape", op("Div", INPUT, GRAVITY), [-1, SEGMENTS, SEGMENT, 3])
-    samples = op("Div", raw, op("Max", op("Div", op("ReduceL2", raw, axes=[-1]), PEAK_G), 1.0))
-    size, mean = length(samples), pooled("ReduceMean", samples)
-    spread = pooled("ReduceMean", length(op("Sub", samples, op("Unsqueeze", mean, [2]))))
-    direction = op("Div", mean, op("Max", op("ReduceL2", mean, axes=[-1]), 0.1))
-    parts = [
-        *(pooled(operator, size) for operator in ("ReduceMean", "ReduceMax", "ReduceMin")),
-        length(mean),
-        op("Sqrt", op("Add", spread, 0.05)),
-        distance(direction, [SEGMENTS - 1]),
-        distance(direction, [SEGMENTS // 4]),
-        distance(direction, np.maximum(np.arange(SEGMENTS) - 1, 0)),
+    def moving(self, kind: str, series: str, reach: int) -> str:
+        return self(f"{kind}Pool", series, kernel_shape=[2 * reach + 1], pads=[reach, reach])
+
+    def distance(self, one: str, other: str) -> str:
+        return self.length(self("Sub", one, other))
+
+    def unit(self, vectors: str) -> str:
+        return self("Div", vectors, self("Max", self.length(vectors), 0.1))
+
+    def delayed(self, series: str) -> str:
+        return self("Concat", self.part(series, 0, 1), self.part(series, 0, -1), axis=2)
+
+    def soft(self, values: str, floor: float) -> str:
+        """A logarithm. The floor hides a sensor's noise, so that perfect stillness is worth no more than rest."""
+        return self("Log", self("Add", self("Max", values, floor), floor))
+
+    def ranked(self, series: str, ranks: list[int]) -> str:
+        """Rank 0 is the least value."""
+        ordered = self("TopK", series, [max(ranks) + 1], largest=0)
+        self.nodes[-1].output.append(f"{ordered}_at")
+        return self("Gather", ordered, ranks, axis=2)
+
+    def number(self, values: str) -> str:
+        return self("Cast", values, to=onnx.TensorProto.FLOAT)
+
+
+def _impacts(op: _Graph, samples: str) -> str:
+    """[N, time]: 1 at an impact."""
+    size = op.length(op.clipped(samples))
+    force = op("Add", op.moving("Average", size, 2), op("Mul", size, 0.3))
+    force = op("Mul", force, op.number(op("Greater", size, IMPACT_G)))
+    # Of equal values only the first counts.
+    previous = op.delayed(force)
+    is_peak = op("And", op("Equal", force, op.moving("Max", force, RATE_HZ)), op("Greater", force, previous))
+    return op("Flatten", op.number(is_peak))
+
+
+def _blow(op: _Graph, samples: str) -> list[str]:
+    """Of the three seconds on each side of the impact: how hard and long it was, and how the arm turned."""
+
+    def near(series: str, start: int, end: int) -> str:
+        return op.part(series, BEFORE + start, BEFORE + end)
+
+    def means(series: str, *edges: int) -> str:
+        steps = np.arange(-BEFORE, BEFORE)[:, None]
+        return op("MatMul", series, ((steps >= edges[:-1]) & (steps < edges[1:])) / np.diff(edges))
+
+    size, halves, phases = op.length(samples), range(-45, 56, 10), (-20, -8, -2, 3, 10, 20)
+    jerk, load = op.distance(samples, op.delayed(samples)), op("Abs", op("Sub", size, 1.0))
+    before, after = op.unit(means(samples, -55, -25)), op.unit(means(samples, 15, 40))
+    vertical = op("ReduceSum", op("Mul", samples, after), [1])
+    horizontal = op.distance(samples, op("Mul", vertical, after))
+    postures, quarters = op.unit(means(samples, *halves)), op.unit(means(samples, *range(-25, 26, 5)))
+    turns, turn = op.distance(postures, op.delayed(postures)), op.distance(before, after)
+    path = op("ReduceSum", op.distance(quarters, op.delayed(quarters)), [2])
+    jerks, loads = (op.soft(means(each, *phases), 0.03) for each in (jerk, load))
+    others = (op("Abs", op("Sub", vertical, 1.0)), horizontal, op("Abs", op("Sub", size, op.delayed(size))))
+    return [
+        *(op.soft(means(each, *phases), 0.03) for each in others),
+        *(op.soft(op.ranked(near(each, -20, 20), [20, 26, 32, 37]), 0.04) for each in (jerk, load)),
+        *(op.pooled("Max", near(each, -45, 55), 10) for each in (size, op("Neg", size))),
+        *(op.distance(postures, each) for each in (before, after)),
+        *(turn, turns, path, op("Div", turn, op("Add", path, 0.5))),
+        op("Sub", loads, jerks),
+        means(size, *range(-22, 19, 5)),
+        means(size, -3, 12),
+        op.soft(means(load, -15, -5, 5, 15, 25, 45), 0.04),
+        op.soft(means(jerk, -60, *halves), 0.06),
+        op.soft(op.ranked(means(jerk, 15, 25, 35, 45, 55), [0]), 0.02),
+        op.soft(op.ranked(op.part(turns, 7, 10), [0]), 0.02),
     ]
-    segments = op("Concat", *parts, axis=1)
-    series = op("Reshape", segments, [-1, len(parts), SEGMENTS])
-    phases = [op("Slice", series, [start], [end], [2]) for start, end in PHASES]
-    extremes = [pooled(operator, phase) for phase in phases for operator in ("ReduceMax", "ReduceMin")]
-    return op("Concat", segments, *extremes, axis=1)
+
+
+def _aftermath(op: _Graph, samples: str) -> list[str]:
+    """Of an excerpt's last nine seconds. Ranks of the seconds let an arm move in some of them."""
+    size = op.length(samples)
+    # Steps shake the magnitude about twice a second. An arm that turns or reaches hardly does.
+    shake = op("Abs", op("Sub", op.moving("Average", size, 1), op.moving("Average", size, 6)))
+    roughness = op.distance(samples, op.moving("Average", samples, 1))
+    shake, roughness = (op.pooled("Average", each, RATE_HZ) for each in (shake, roughness))
+    postures = op.unit(op.pooled("Average", samples, RATE_HZ // 2))
+    return [
+        op.soft(op.ranked(shake, [1, 4, 7]), 0.008),
+        op.soft(op.ranked(roughness, [1, 4, 7, 8]), 0.012),
+        op.soft(op.ranked(op.distance(postures, op.delayed(postures)), [9]), 0.015),
+        op.soft(op.ranked(op.part(shake, 4, 9), [1]), 0.03),
+    ]
+
+
+def _summary(op: _Graph, samples: str) -> str:
+    """Of excerpts [N, axis, time]. It uses only lengths and angles, so the axes may lie in any way."""
+    blow, aftermath = op.part(samples, 0, 2 * BEFORE), op.part(samples, -9 * RATE_HZ, BEFORE + AFTER)
+    peak = op("Clip", op("GlobalMaxPool", op.length(op.part(blow, BEFORE - 10, BEFORE + 10))), *PEAK_G)
+    parts = [peak, *_blow(op, op.clipped(blow)), *_aftermath(op, op.clipped(aftermath))]
+    return op("Flatten", op("Concat", *parts, axis=2))
+
+
+@lru_cache(maxsize=4)
+def _session(model: bytes) -> onnxruntime.InferenceSession:
+    options = onnxruntime.SessionOptions()
+    options.intra_op_num_threads = 1
+    return onnxruntime.InferenceSession(model, options)
 
 
 def _run(model: bytes, windows: np.ndarray) -> np.ndarray:
-    options = onnxruntime.SessionOptions()
-    options.intra_op_num_threads = 1
-    session = onnxruntime.InferenceSession(model, options)
-    parts = np.array_split(np.asarray(windows, dtype=np.float32), 1 + len(windows) // 1024)
-    return np.concatenate([session.run(None, {INPUT: part})[0] for part in parts])
+    parts = np.array_split(np.asarray(windows, dtype=np.float32), 1 + len(windows) // 256)
+    return np.concatenate([_session(model).run(None, {INPUT: part})[0] for part in parts])
 
 
-def summarise(windows: np.ndarray) -> np.ndarray:
-    """What the network's dense layers read of windows [N, STEPS, 3] in m/s2."""
+@lru_cache
+def _stage(build: Any) -> bytes:
     op = _Graph()
-    _summary(op)
-    return _run(op.model("summary", None), windows)
+    build(op, op.samples())
+    return op.model("result", None, None)
+
+
+def impacts(samples: np.ndarray) -> np.ndarray:
+    """The steps at which samples [time, 3] in g have an impact."""
+    return np.flatnonzero(_run(_stage(_impacts), GRAVITY * samples[None])[0])
+
+
+def summarise(excerpts: np.ndarray) -> np.ndarray:
+    """What the classifiers read of excerpts [N, BEFORE + AFTER, 3] in g."""
+    return _run(_stage(_summary), GRAVITY * excerpts)
+
+
+def with_age(summaries: np.ndarray, ages: np.ndarray) -> np.ndarray:
+    """Adds how many steps have followed each impact."""
+    return np.column_stack([summaries, np.log(ages + 10.0)])
 
 
 @dataclass(frozen=True)
@@ -109,23 +213,27 @@ class Network:
         return _run(self.onnx, windows)[:, 0]
 
 
-def fit(summaries: np.ndarray, labels: np.ndarray) -> Network:
-    """Averages the logits of a few networks of one hidden layer, which is again such a network."""
-    library = load("sklearn.neural_network", "scikit-learn", "the fall detector")
-    summaries = summaries.astype(np.float64)
-    centre, scale = summaries.mean(axis=0), np.maximum(summaries.std(axis=0), 0.2)
-    settings = {"alpha": 0.15, "batch_size": 256, "learning_rate_init": 0.003, "max_iter": EPOCHS}
-    members = [library.MLPClassifier((HIDDEN,), random_state=seed, **settings) for seed in range(MEMBERS)]
-    with warnings.catch_warnings():
-        warnings.filterwarnings("ignore", "Stochastic Optimizer")  # The number of epochs is fixed on purpose.
-        for member in members:
-            member.fit((summaries - centre) / scale, labels)
-    first = np.hstack([each.coefs_[0] for each in members]) / scale[:, None]
-    second = np.vstack([each.coefs_[1] for each in members]) / MEMBERS
-    # Weight decay leaves subnormal numbers, which processors multiply slowly.
-    first, second = first.round(7), second.round(7)
-    op = _Graph()
-    bias = np.concatenate([each.intercepts_[0] for each in members]) - centre @ first
-    hidden = op("Relu", op("Gemm", _summary(op), first, bias))
-    op("Sigmoid", op("Gemm", hidden, second, np.mean([each.intercepts_[1] for each in members], axis=0)))
+def assemble(confirming: Classifier, suspecting: Classifier, cuts: tuple[float, float, float]) -> Network:
+    """`cuts` are the logits from which an impact is confirmed, suspected while it is fresh, and suspected later."""
+    op, steps = _Graph(), np.arange(STEPS)
+    samples = op.samples()
+    found = op("Mul", _impacts(op, samples), (steps >= BEFORE) * 1.0)
+    # The first step of the batch always takes part, and counts for nothing: no tensor is ever empty.
+    flags = op("Concat", [1.0], op("Slice", op("Reshape", found, [-1]), [1], [2**62]), axis=0)
+    places = op("Reshape", op("NonZero", flags), [-1, 1])
+    ages = op("Sub", STEPS - 1, op("Mod", places, STEPS))
+    # What has not happened yet repeats the last sample.
+    wanted = op("Add", places, op("Min", np.arange(-BEFORE, AFTER), ages))
+    rows = op("Reshape", op("Transpose", samples, perm=[0, 2, 1]), [-1, 3])
+    summary = _summary(op, op("Transpose", op("Gather", rows, wanted), perm=[0, 2, 1]))
+
+    def scaled(logits: str, cut: Any, slope: float, score: float) -> str:
+        return op("Sigmoid", op("Add", op("Mul", op("Sub", logits, cut), slope), np.log(score / (1 - score))))
+
+    aged = op("Concat", summary, op("Log", op("Add", op.number(ages), 10.0)), axis=1)
+    early = scaled(suspecting.write(op, aged), op("Where", op("Less", ages, FRESH), *cuts[1:]), 3.0, SUSPECTED)
+    final = scaled(confirming.write(op, summary), cuts[0], 1.0, CONFIRMED)
+    scores = op("Where", op("Less", ages, AFTER), op("Min", early, WAITING), final)
+    spread = op("Reshape", op("ScatterND", flags, places, op("Reshape", scores, [-1])), [-1, STEPS])
+    op("ReduceMax", op("Mul", spread, found), axes=[1])
     return Network(op.model("score", 1))

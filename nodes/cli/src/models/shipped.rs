@@ -33,7 +33,7 @@ type Files = &'static [(&'static str, &'static [u8])];
 /// The versions of each model, the oldest first.
 const MODELS: &[&[Files]] = &[
     &[package!("fall_risk_2"), package!("fall_risk"), package!("fall_risk_4")],
-    &[package!("fall_detect")],
+    &[package!("fall_detect"), package!("fall_detect_2")],
     &[package!("home_hazard", "model.linfa")],
     &[package!("subsidy_triage"), package!("subsidy_triage_3"), package!("subsidy_triage_4")],
     &[package!("subsidy_approval", "model.linfa"), package!("subsidy_approval_2", "model.linfa")],

@@ -7,11 +7,13 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
-const GOLDEN: &str = include_str!("../../../../models/zoo/fall_detect/golden.csv");
+const GOLDEN: &str = include_str!("../../../../models/zoo/fall_detect_2/golden.csv");
 /// The rate of the model's windows, and about that of UMAFall.
 const RATE_HZ: usize = 20;
 const INTERVAL_US: i64 = 1_000_000 / RATE_HZ as i64;
 const CHANNELS: usize = 3;
+/// A recording ends before the model has seen enough of what follows the fall.
+const REST_S: usize = 20;
 
 pub(crate) struct Recording {
     pub origin: String,
@@ -43,8 +45,10 @@ impl Recording {
             }
             values.extend([x.parse::<f32>()?, y.parse()?, z.parse()?]);
         }
+        let rest = values[values.len().saturating_sub(CHANNELS)..].repeat(REST_S * RATE_HZ);
+        values.extend(rest);
         let origin = format!(
-            "recording {} of UMAFall (Casilari et al., 2017), an acted fall",
+            "recording {} of UMAFall (Casilari et al., 2017), an acted fall, then synthetic rest",
             first.context("it has no fall")?
         );
         Ok(Self { origin, unit: "g", values })

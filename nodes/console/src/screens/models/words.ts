@@ -20,6 +20,7 @@ const BANDS: Record<string, [string, Tone]> = {
   unknown: [t("数据不足", "Unknown"), "secondary"],
   low: [t("低", "Low"), "success"],
   medium: [t("中", "Medium"), "warning"],
+  suspected: [t("疑似", "Suspected"), "warning"],
   high: [t("高", "High"), "danger"],
   dormant: [t("休眠", "Dormant"), "danger"],
   weak: [t("较弱", "Weak"), "warning"],
