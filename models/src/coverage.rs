@@ -42,10 +42,11 @@ impl Manifest {
         let Some((rule, share)) = self.coverage.as_ref().zip(coverage) else {
             return Grade { band, coverage };
         };
-        let has =
-            |name: &String| self.features.iter().zip(measured.clone()).any(|it| it == (name, true));
+        let has = move |name: &String| {
+            self.features.iter().zip(measured.clone()).any(|it| it == (name, true))
+        };
         let is_enough = rule.min.is_none_or(|min| share >= min)
-            && rule.all_of.iter().all(has)
+            && rule.all_of.iter().all(&has)
             && (rule.any_of.is_empty() || rule.any_of.iter().any(has));
         let is_evidence = rule.keep_bands.iter().any(|kept| kept == band)
             || self.alert.as_ref().is_some_and(|alert| score >= alert.min_score);
