@@ -27,9 +27,9 @@ def test_two_people_take_what_is_shipped_and_the_sites_own_stays(tmp_path, zoo):
         officer, before = site.person("second", "model_officer"), active(site)
         assert "better versions are shipped: subsidy_triage 4" in warning(site) and "take-shipped" in warning(site)
         assert take(site, "--dry-run")["subsidy_triage"] == "would take"
-        assert take(site, "subsidy_triage", "rules", login=officer) == {"subsidy_triage": "waiting", "rules": "waiting"}
-        for rules in ("taken", "current"):
-            assert take(site).items() >= {"subsidy_triage": "waiting", "activity": "not used", "rules": rules}.items()
+        assert take(site, "subsidy_triage", login=officer) == {"subsidy_triage": "waiting"}
+        for _ in range(2):
+            assert take(site).items() >= {"subsidy_triage": "waiting", "activity": "not used"}.items()
         assert active(site) == before
         for outcome in ("taken", "current"):
             assert take(site, login=officer)["subsidy_triage"] == outcome
@@ -50,6 +50,7 @@ def test_two_people_take_what_is_shipped_and_the_sites_own_stays(tmp_path, zoo):
         assert json.loads(site.done("rules", "show", "--format", "json")) == tuned and not warning(site)
         assert site.run("cluster", "take-shipped", "--replace").returncode == 2
         assert "not shipped" in site.run("cluster", "take-shipped", "activty").stderr
+        assert take(site, "rules", "--replace", login=officer) == {"rules": "waiting"}
         assert take(site, "activity", "rules", "--replace") == {"activity": "waiting", "rules": "taken"}
         assert take(site, "activity", "--replace", login=officer) == {"activity": "taken"}
-        assert active(site) == {**before, "activity": "2-shipped"}
+        assert active(site) == {**before, "activity": "2-shipped"} and take(site)["rules"] == "current"
