@@ -44,6 +44,10 @@ pub(crate) fn candidates(world: &World<'_>, entry: &Entry<'_>, dwelling: &str) -
         world.named(&name).iter().copied().chain(masked).filter(is_at_home).collect()
     };
     found.retain(|it| people.all[*it].status == Status::Here);
+    if field == Field::Name && holder.is_none() && entry.described.has_valid_number {
+        // Two valid numbers are two people, whatever their names.
+        found.retain(|it| !people.all[*it].described.has_valid_number);
+    }
     found.dedup();
     found
 }

@@ -28,6 +28,7 @@ const FIELDS: Record<string, string> = {
   phone2: t("本人备用电话", "Second telephone"),
   bank_account: t("银行账号", "Bank account"),
   bank: t("开户行", "Bank"),
+  wearer: t("佩戴人", "Wearer"),
   head_name: t("户主姓名", "Head of household"),
   head_number: t("户主身份证号", "Head's citizen number"),
   head_relation: t("与户主关系", "Relation to the head"),
