@@ -19,6 +19,7 @@ pub struct Entities<'a> {
     pub(crate) rows: &'a Rows,
     pub(crate) store: &'a Store,
     pub(crate) claims: &'a Claims,
+    pub(crate) today: i32,
 }
 
 /// How far [`Entities::keys_after`] has come. It stays valid while the state changes.
@@ -133,6 +134,9 @@ impl<'a> Entities<'a> {
             EntityKind::Household => homes.residents_of_household(key),
             EntityKind::Dwelling => homes.residents_of_dwelling(key),
             EntityKind::Device => {
+                if let Some(wearer) = homes.named_wearer(key, self.today) {
+                    return vec![wearer];
+                }
                 let dwelling = homes.dwelling_of_device(key);
                 dwelling.map_or_else(Vec::new, |it| homes.residents_of_dwelling(it))
             }

@@ -58,7 +58,12 @@ impl State {
     }
 
     pub fn entities(&self) -> Entities<'_> {
-        Entities { rows: self.rows(), store: &self.features, claims: &self.subsidies.claims }
+        Entities {
+            rows: self.rows(),
+            store: &self.features,
+            claims: &self.subsidies.claims,
+            today: self.register_day(self.clock_us),
+        }
     }
 
     /// Who lives where.

@@ -17,9 +17,18 @@ pub const DEVICE_STATES: [&str; 6] =
 const OFFLINE_AFTER_US: i64 = 48 * HOUR_US;
 const LOW_BATTERY_PERCENT: f64 = 20.0;
 
-pub(crate) fn of_home(state: &State, in_force: &InForce<'_>, dwelling: &str) -> Vec<Row> {
-    let devices = state.homes().devices_of_dwelling(dwelling);
+/// The devices that a resident wears, and those of their home that nobody else wears.
+pub(crate) fn of_resident(state: &State, in_force: &InForce<'_>, resident: &str) -> Vec<Row> {
+    let homes = state.homes();
+    let wearer = |id: &str| homes.named_wearer(id, in_force.today());
+    let mut devices = homes.devices_naming(resident);
+    devices.retain(|id| wearer(id).is_some());
+    if let Some(dwelling) = homes.dwelling_of_resident(resident) {
+        devices.extend(homes.devices_of_dwelling(dwelling).filter(|id| wearer(id).is_none()));
+    }
+    devices.sort_unstable();
     devices
+        .into_iter()
         .filter_map(|id| state.rows().get("device", id.as_bytes()))
         .filter(|row| in_force.is_device(row))
         .map(|row| with_last_contact(state, row))

@@ -76,7 +76,7 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
     alerts.dedup_by_key(|alert| alert.alert_id.as_str());
     let care = care::of(state, &in_force, resident_key);
     let mut portrait = Portrait {
-        devices: dwelling_id.map_or_else(Vec::new, |id| devices::of_home(state, &in_force, id)),
+        devices: devices::of_resident(state, &in_force, resident_key),
         tags: in_force.tags(keyed(state, "tag", resident_key)),
         relations: keyed(state, "relation", resident_key)
             .into_iter()

@@ -22,7 +22,8 @@ impl<'a> Homes<'a> {
         })
     }
 
-    fn named_wearer(self, device: &str, day: i32) -> Option<&'a str> {
+    /// The wearer that the register names, if they count on that day.
+    pub fn named_wearer(self, device: &str, day: i32) -> Option<&'a str> {
         let named = self.rows.text("device", device, civil::WEARER)?;
         let (table, row) = (civil::table("device")?, self.rows.get("device", device.as_bytes())?);
         let date = |column| match row.get(table.position(column)?)? {
