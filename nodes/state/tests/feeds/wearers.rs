@@ -7,10 +7,10 @@ use schema::table::{Cell, encode_row};
 use schema::{At, Class};
 use state::{Command, Level, Reply, State};
 
-use super::{NOON_US, spec};
+use super::{BEGIN_US, spec};
 
 fn apply(state: &mut State, command: &Command) {
-    let at = At { index: state.applied() + 1, term: 1, time_us: NOON_US };
+    let at = At { index: state.applied() + 1, term: 1, time_us: BEGIN_US };
     let reply = Reply::decode(&state.apply(at, &[command.encode()]).unwrap()[0]).unwrap();
     assert!(!matches!(reply, Reply::Refused(_)), "{reply:?}");
 }
@@ -28,7 +28,7 @@ fn load(row: Vec<u8>) -> Command {
 
 fn send(state: &mut State, feed: &str, seq: u64, row: Vec<u8>) {
     apply(state, &Command::DeclareFeed(Box::new(spec(feed, "vendor", "device", &[]))));
-    let rows = vec![ToldRow::whole(FeedRow { seq, time_us: NOON_US, row })];
+    let rows = vec![ToldRow::whole(FeedRow { seq, time_us: BEGIN_US, row })];
     apply(
         state,
         &Command::TellRows { feed: feed.to_owned(), rows, rejected: 0, letters: Vec::new() },
