@@ -8,7 +8,7 @@ use crate::ingestion::{dead_letters, events, feed, kind};
 use crate::models::validate::{self, ValidateArgs};
 use crate::models::{model, score, train};
 use crate::operations::{cluster, config_check, dev, found, keys, status};
-use crate::residents::{forget, person, portrait, retention, scale};
+use crate::residents::{absence, forget, person, portrait, retention, scale};
 use crate::simulation::{demo, simulate};
 use crate::subsidies::{claim, payout, policy, settings};
 use crate::terminal::harmless::on_a_line;
@@ -267,6 +267,9 @@ enum Command {
     },
     /// The 360 portrait of a resident: as data, or as a sheet to print
     Portrait(portrait::PortraitArgs),
+    /// Records who is away from home, so that their home raises no inactivity case
+    #[command(alias = "away")]
+    Absence(absence::AbsenceArgs),
     /// Reveals, corrects, exports, restricts or erases the data of one person.
     Person {
         #[command(subcommand)]
@@ -478,6 +481,7 @@ async fn dispatch(
         Command::Person { command, remote } => person::run(command, &remote).await?,
         Command::Retention { command, remote } => retention::run(command, &remote).await?,
         Command::City { command, remote } => Box::pin(crate::city::run(command, &remote)).await?,
+        Command::Absence(args) => absence::run(args).await?,
         Command::Forget(args) => forget::run(args).await?,
         Command::Portrait(args) => portrait::run(args).await?,
         Command::Sql { query, remote } => sql::run(&query, &remote).await?,

@@ -11,6 +11,7 @@ use proto::hearth::city_client::CityClient;
 use proto::hearth::cluster_client::ClusterClient;
 use proto::hearth::events_client::EventsClient;
 use proto::hearth::feeds_client::FeedsClient;
+use proto::hearth::field_work_client::FieldWorkClient;
 use proto::hearth::imports_client::ImportsClient;
 use proto::hearth::kinds_client::KindsClient;
 use proto::hearth::models_client::ModelsClient;
@@ -326,6 +327,10 @@ pub fn access_client(channel: impl IntoChannel) -> AccessClient<Channel> {
 
 pub fn alerts_client(channel: impl IntoChannel) -> AlertsClient<Channel> {
     AlertsClient::new(channel.into_channel()).max_decoding_message_size(ANSWER_BYTES_MAX)
+}
+
+pub fn field_work_client(channel: impl IntoChannel) -> FieldWorkClient<Channel> {
+    FieldWorkClient::new(channel.into_channel())
 }
 
 pub fn city_client(channel: impl IntoChannel) -> CityClient<Channel> {

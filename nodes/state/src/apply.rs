@@ -142,6 +142,7 @@ impl State {
         }
         self.settle_registers(at);
         self.settle_subsidies(at, only_events);
+        self.settle_pauses(at);
         crate::derived_rows::update(self, at);
         if std::mem::take(&mut self.views_changed) && self.level >= Level::STREAM_SCORING {
             self.features.plan_backfill(at.index, self.events_total > 0);

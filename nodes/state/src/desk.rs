@@ -60,6 +60,11 @@ pub enum DeskStep {
         page: Page,
     },
     NoteBackup(SentBackup),
+    Absence {
+        resident: String,
+        actor: String,
+        step: registers::AbsenceStep,
+    },
 }
 
 pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
@@ -79,6 +84,10 @@ pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
             add_record(state, at, (&table, &resident), row)
                 .map(|rows| Reply::Upserted { rows })
                 .into()
+        }
+        DeskStep::Absence { resident, actor, step } => {
+            let rows = state.write_registers(at, |it| it.step_absence([&resident, &actor], step));
+            rows.map(|rows| Reply::Upserted { rows }).into()
         }
         DeskStep::Evacuate { id, step } => {
             let population = state.registers.rows.population(state.register_day(at.time_us));

@@ -110,7 +110,7 @@ impl State {
         }
     }
 
-    fn take_findings(&mut self, at: At, verdicts: Vec<Verdict>) {
+    pub(crate) fn take_findings(&mut self, at: At, verdicts: Vec<Verdict>) {
         for verdict in verdicts {
             if let What::Withdrawn { health } = &verdict.what {
                 self.end_withdrawn(at, &verdict, health);
@@ -127,7 +127,9 @@ impl State {
                 open.filter(|open| !self.has_firing_body(open)).map(|open| open.alert_id.clone())
             };
             if matches!(verdict.what, What::Fire { .. }) {
-                if !verdict.alert.is_empty() {
+                if !verdict.alert.is_empty()
+                    && !self.monitor.conditions.is_excused(&verdict, self.directory())
+                {
                     self.fire(at, verdict, filing, open.as_deref());
                 }
                 continue;

@@ -53,6 +53,8 @@ const PUSH_POLICY: u32 = 36;
 const STEP_CLAIM: u32 = 39;
 const STEP_PAYOUT: u32 = 40;
 const STEP_SAVED: u32 = 46;
+const STEP_IMPORT: u32 = 62;
+const STEP_DESK: u32 = 65;
 const CHANGE_SITE: u32 = 61;
 
 impl TryFrom<u32> for Level {
@@ -129,6 +131,7 @@ impl Level {
             && self >= text_since(command)
             && (self >= Self::ATTRIBUTION || !extends_registers(command, self))
             && (self >= Self::IMPORTS || !names_import_table(command))
+            && (self >= Self::ATTRIBUTION || !needs_pauses(command))
             && (self >= Self::BENEFITS || !extends_subsidies(command))
             && (self >= Self::METRICS || !limits_site_table(command))
             && (self >= Self::DESK || !saves_preset(command))
@@ -146,6 +149,13 @@ fn saves_preset(command: &[u8]) -> bool {
         }
     }
     place_of(command) == Some(STEP_SAVED) && Command::decode(command).is_ok_and(|it| saves(&it))
+}
+
+fn needs_pauses(command: &[u8]) -> bool {
+    matches!(
+        place_of(command),
+        Some(UPSERT_ROWS | DECLARE_FEED | PUSH_VIEW | STEP_IMPORT | STEP_DESK)
+    ) && Command::decode(command).is_ok_and(|command| crate::pauses::needs_pauses(&command))
 }
 
 fn limits_site_table(command: &[u8]) -> bool {

@@ -32,6 +32,7 @@ mod level;
 mod lookahead;
 mod once;
 mod parts;
+mod pauses;
 mod privacy;
 mod reading;
 mod recent;

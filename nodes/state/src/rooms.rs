@@ -103,6 +103,7 @@ impl State {
         if self.level >= Level::ATTRIBUTION {
             self.monitor.conditions.previous_mut().dropped_totals.get_or_insert_default();
             self.monitor.conditions.separate_bodies(self.features.kinds());
+            self.monitor.conditions.allow_pauses();
         }
         if self.level >= Level::PRIVACY {
             self.access.upgrade();

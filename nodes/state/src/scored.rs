@@ -56,7 +56,7 @@ impl State {
             let about = (raise.resident.as_str(), raise.reason.as_str());
             return self.write_cases(|cases| cases.add_finding(at, &of_home, &by, about));
         }
-        self.write_cases(|cases| cases.raise(at, raise));
+        self.raise_finding(at, raise);
     }
 
     /// Raises the case of an entity that is no resident, or adds to the open one.
@@ -82,7 +82,7 @@ impl State {
         raise.devices.extend((kind == EntityKind::Device).then(|| key.to_owned()));
         let head = format!("{kind} {key}: {}", raise.reason.trim_end_matches(", band "));
         raise.reason = [&[head], finding.reasons.as_slice()].concat().join("; ");
-        self.write_cases(|cases| cases.raise(at, raise));
+        self.raise_finding(at, raise);
     }
 
     /// Whether an entity concerns residents, and all of them have died or moved away.

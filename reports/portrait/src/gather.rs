@@ -96,6 +96,7 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
         visits: care.visits,
         services: care.services,
         meals: care.meals,
+        absences: crate::absences::gather(state, resident_key),
         site: crate::site::gather(rows, &head, state.zone()),
         ..head
     };

@@ -11,6 +11,7 @@
     )
 )]
 
+mod absences;
 mod actions;
 mod by_address;
 mod care;
@@ -25,6 +26,7 @@ mod row;
 mod sheet;
 mod site;
 
+pub use absences::absence;
 pub use care::help_needed;
 pub use devices::{DEVICE_STATES, device, full_battery};
 pub use find::{FOUND_MAX, Search};

@@ -100,6 +100,7 @@ pub fn message(
     PersonPortrait {
         person: Some(person(portrait)),
         restricted: false,
+        absences: crate::absences::messages(&portrait.absences),
         born: resident.text("birth_ym"),
         marital: resident.text("marital"),
         disability: resident.text("disab_type"),

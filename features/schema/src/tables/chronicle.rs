@@ -12,7 +12,7 @@ type Owners = &'static [(EntityKind, &'static str)];
 
 /// Each table with the column that says when a row happened, and its owners. A key of several columns begins
 /// with these: the entity's, then the time.
-pub const CHRONICLES: [(&str, &str, Owners); 6] = [
+pub const CHRONICLES: [(&str, &str, Owners); 7] = [
     ("assessment", "date", &[(EntityKind::Resident, "resident_key")]),
     (
         "service_record",
@@ -31,6 +31,7 @@ pub const CHRONICLES: [(&str, &str, Owners); 6] = [
         "raised_ts",
         &[(EntityKind::Resident, "resident_key"), (EntityKind::Dwelling, "dwelling_id")],
     ),
+    ("monitoring_pause", "ts", &[(EntityKind::Dwelling, "dwelling_id")]),
 ];
 
 /// Where it stands in a table whose a row is, and when it happened.

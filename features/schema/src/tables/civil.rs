@@ -141,6 +141,8 @@ tables! {
     Current region_path [1] { code12 Text, current Text, street Text, district Text, scopes Texts }
     History payout_payee [5] { resident_key Text, policy_id Text, log_index Int, state Text, payee_key Text, actor Text, reason Text, ts Time }
     Current double_payment [3] { resident_key Text, policy_id Text, period Text, amount_fen Int, finding Text, other_district Text, person_hash Text }
+    Reference absence [1] { absence_id Text, resident_key Text, reason Text, from_ts Time, until_ts Time, actor Text, src_dept Text, as_of Time }
+    Current monitoring_pause [1] { dwelling_id Text, paused Bool, cause Text, ts Time, paused_s Int, log_index Int }
 }
 
 /// The columns that say who somebody is, by their tables. Of whoever is forgotten they are empty, in each row whose

@@ -100,6 +100,8 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("service_record", OWN, Fate::Erase),
     ("meal", OWN, Fate::Erase),
     ("visit", OWN, Fate::Erase),
+    ("absence", OWN, Fate::Erase),
+    ("monitoring_pause", Link::OwnHome("dwelling_id"), Fate::Erase),
     ("tag", OWN, Fate::Erase),
     ("death_case", OWN, Fate::Erase),
     ("household", Link::OwnHousehold, Fate::Erase),

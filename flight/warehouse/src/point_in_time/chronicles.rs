@@ -163,6 +163,9 @@ impl Group {
             }
             None => ("a.entity", String::new()),
         };
+        // A home has one such row, which holds from the moment at which it was derived.
+        let is_derived = self.table().name == "monitoring_pause";
+        let known = if is_derived { "least(a.known, make_timestamp(a.at_us))" } else { "a.known" };
         let mut until = "a.at_us";
         if self.selection.only_earlier {
             let own = time_us(self.table(), self.selection.chronicle.time);
@@ -174,7 +177,7 @@ impl Group {
         }
         let _ = write!(
             sql,
-            ",\nhearth_owner_{at} AS MATERIALIZED (SELECT a.ask, a.at_us, a.known, {owner} AS owner, \
+            ",\nhearth_owner_{at} AS MATERIALIZED (SELECT a.ask, a.at_us, {known} AS known, {owner} AS owner, \
              {until} AS until_us FROM hearth_ask AS a{joins})"
         );
     }

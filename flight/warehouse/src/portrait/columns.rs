@@ -114,6 +114,7 @@ static SCHEMA: LazyLock<SchemaRef> = LazyLock::new(|| {
         ("actions", list_of(DataType::Struct(ACTION.clone()))),
         ("left_out", list_of(DataType::Struct(LEFT_OUT.clone()))),
         ("site", list_of(DataType::Struct(SITE.clone()))),
+        ("absences", rows_of("absence")),
     ];
     fields.extend(more.into_iter().map(|(name, kind)| Arc::new(Field::new(name, kind, true))));
     Arc::new(Schema::new(fields))
@@ -210,6 +211,7 @@ fn row(portrait: &Portrait) -> Value<'_> {
         Value::many(portrait.actions.iter().map(action)),
         Value::many(left_out),
         Value::many(portrait.site_values().map(site)),
+        rows(&portrait.absences),
     ];
     Value::many(portrait.resident.iter().map(Value::from).chain(more))
 }

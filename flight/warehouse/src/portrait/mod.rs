@@ -73,6 +73,8 @@ pub struct Portrait {
     pub services: Vec<Row>,
     /// Rows of `meal`.
     pub meals: Vec<Row>,
+    /// Rows of `absence` that are not over.
+    pub absences: Vec<Row>,
     pub site: Vec<SiteValues>,
     /// What is to be done next, the most pressing first.
     pub actions: Vec<NextAction>,
@@ -157,7 +159,7 @@ fn source_of(action: &str) -> (&'static str, &'static str) {
 
 impl Portrait {
     /// Its rows, by the name of their table.
-    fn tables_mut(&mut self) -> [(&'static str, &mut [Row]); 15] {
+    fn tables_mut(&mut self) -> [(&'static str, &mut [Row]); 16] {
         [
             ("resident", std::slice::from_mut(&mut self.resident)),
             ("household", self.household.as_mut_slice()),
@@ -174,6 +176,7 @@ impl Portrait {
             ("visit", &mut self.visits),
             ("service_record", &mut self.services),
             ("meal", &mut self.meals),
+            ("absence", &mut self.absences),
         ]
     }
 

@@ -44,6 +44,7 @@ pub(crate) fn portrait(portrait: &Portrait, most: Class) -> Value {
         "grid": portrait.grid.as_ref().map(|row| object("grid", row)),
         "health": portrait.health.as_ref().map(|row| object("health_summary", row)),
         "assessments": rows("assessment", &portrait.assessments),
+        "absences": rows("absence", &portrait.absences),
         "visits": rows("visit", &portrait.visits),
         "services": rows("service_record", &portrait.services),
         "meals": rows("meal", &portrait.meals),

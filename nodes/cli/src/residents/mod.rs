@@ -1,5 +1,6 @@
 //! Portraits, care scales and erasure of one resident, and retention.
 
+pub(crate) mod absence;
 pub(crate) mod forget;
 mod identity;
 pub(crate) mod person;

@@ -13,6 +13,7 @@
     )
 )]
 
+mod absent;
 mod alert;
 mod calls;
 mod closing;

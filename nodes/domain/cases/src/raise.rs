@@ -7,8 +7,8 @@ use crate::{Alert, Transition, Work, Writer};
 use schema::{At, Condition, EntityKind, Severity};
 use std::collections::BTreeSet;
 
-/// What asks for a case.
-#[derive(Clone, Debug)]
+/// What asks for a case. Snapshots store those of models that have to wait.
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub struct Raise {
     /// The kind of alert.
     pub kind: String,
@@ -47,7 +47,7 @@ impl Raise {
     }
 
     /// That of the case which it becomes: [`Alert::subject`].
-    pub(super) fn subject(&self) -> &str {
+    pub fn subject(&self) -> &str {
         let is_of_one =
             is_about_one_person(&self.model, (&self.dwelling, &self.resident), &self.evidence);
         if is_of_one || self.dwelling.is_empty() { &self.resident } else { &self.dwelling }
@@ -149,6 +149,7 @@ impl Writer<'_> {
     fn raise_anew(&mut self, at: At, mut raise: Raise) -> String {
         let (level, reason) = (raise.level, std::mem::take(&mut raise.reason));
         let mut alert = self.new_case(at, raise);
+        let reason = reason + self.allow_for_absences(&mut alert);
         let by = if alert.model.is_empty() {
             MACHINE.name.to_owned()
         } else {

@@ -24,6 +24,22 @@ impl Registers {
         self.put_derived(at, (&CLAIM, &CLAIM), row, changes);
     }
 
+    /// Replaces or removes a dwelling's row of `monitoring_pause`.
+    pub fn put_pause(
+        &mut self,
+        at: At,
+        (dwelling, row): (&str, Option<&[Cell]>),
+        changes: &mut Changes,
+    ) {
+        let Some(table) = civil::table("monitoring_pause") else { return };
+        if let Some(row) = row {
+            self.put_derived(at, (table, table), row, changes);
+            changes.upsert(table, row);
+        } else if self.rows.remove(table, dwelling.as_bytes()).is_some() {
+            changes.delete(table, &[Cell::text(dwelling)]);
+        }
+    }
+
     fn put_derived(
         &mut self,
         at: At,

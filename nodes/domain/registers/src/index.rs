@@ -11,6 +11,7 @@ use schema::table::Table;
 const INDEXED: &[(&str, &str)] = &[
     ("population_row", "resident_key"),
     ("death_case", "resident_key"),
+    ("absence", "resident_key"),
     ("resident", "resident_key"),
     ("resident", "household_id"),
     ("health_summary", "resident_key"),

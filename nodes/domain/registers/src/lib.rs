@@ -10,6 +10,7 @@
     )
 )]
 
+mod absences;
 mod by_slot;
 mod dead_letters;
 mod derived;
@@ -43,6 +44,7 @@ mod upsert_rows;
 mod wearers;
 mod writer;
 
+pub use absences::{Absence, AbsenceStep};
 pub use by_slot::extend_to;
 pub use dead_letters::{DeadLetter, DeadLetters, KeptLetter, PAYLOAD_BYTES_KEPT};
 pub use directory::Directory;

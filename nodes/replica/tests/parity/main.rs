@@ -9,6 +9,7 @@
 
 mod alarms;
 mod later;
+mod real_outage;
 mod street;
 mod view;
 

@@ -141,6 +141,9 @@ impl FrozenState {
         if *level >= Level::INTEGRITY {
             put("previous_readings", &|to| encode(&parts.conditions.previous, to))?;
         }
+        if *level >= Level::ATTRIBUTION {
+            put("pauses", &|to| encode(&parts.conditions.pauses, to))?;
+        }
         put("alerts", &|to| encode(&(&parts.alerts, parts.alerts_total), to))?;
         put("casework", &|to| encode(&parts.casework, to))?;
         put("models", &|to| encode(&(&parts.registry, &parts.models, &parts.model_indexes), to))?;
@@ -312,6 +315,7 @@ impl Content {
                 (*bodies, previous.dropped_totals, kinds.bodies) = decode(bytes, name)?;
             }
             ("alerts", 1) => (parts.alerts, parts.alerts_total) = decode(bytes, name)?,
+            ("pauses", 1) => parts.conditions.pauses = decode(bytes, name)?,
             ("casework", 1) => parts.casework = decode(bytes, name)?,
             ("models", 1) => {
                 (parts.registry, parts.models, parts.model_indexes) = decode(bytes, name)?;

@@ -12,6 +12,7 @@ mod listed;
 mod nights;
 mod often;
 mod outings;
+mod pauses;
 mod readings;
 mod real_homes;
 mod recorded_flats;

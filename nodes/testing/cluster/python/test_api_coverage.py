@@ -99,6 +99,9 @@ def field_work(api, _):
     assert api("FieldWork/ListVisits").visits
     record = {"resident_key": "r03", "happened_us": time.time_ns() // 1000}
     api("FieldWork/RecordVisit", visit_id="v", finding="well", **record)
+    api("FieldWork/RecordAbsence", resident_key="r03", reason="family")
+    assert api("FieldWork/ListAbsences").absences
+    api("FieldWork/EndAbsence", resident_key="r03")
     frail = next(scale for scale in api("FieldWork/ListScales").scales if scale.id == "frail")
     answers = {question.id: "no" for group in frail.groups for question in group.questions}
     assert api("FieldWork/RecordAssessment", assessment_id="a", scale="frail", answers=answers, **record).band.title

@@ -45,6 +45,7 @@ impl Sheet {
         let person = portrait.person.as_ref().unwrap_or(&unknown);
         let name = if person.name.is_empty() { &person.resident_key } else { &person.name };
         let left = vec![
+            said.absences(),
             said.actions(),
             said.cases(),
             said.contacts(),

@@ -47,6 +47,14 @@ impl Said<'_> {
         }
     }
 
+    pub(super) fn absences(self) -> Part {
+        let lines = self.of.absences.iter().map(|it| {
+            let span = [it.from_us, it.until_us].map(|at_us| moment(self.zone, at_us));
+            line(self.word("absence", "reason", &it.reason), span.join(self.say(" 至 ", " to ")))
+        });
+        Part { heading: self.say("离家", "Away from home").to_owned(), lines: lines.collect() }
+    }
+
     fn is_hidden(self, field: &str) -> bool {
         self.of.hidden.iter().any(|hidden| hidden == field)
     }

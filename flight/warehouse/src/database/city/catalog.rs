@@ -22,11 +22,12 @@ const OWN: [&str; 12] = [
 ];
 /// Privacy requests, earlier versions of rows, raw samples and live values do not leave their district. The values of
 /// a site's columns are published as the columns that they make.
-const KEPT: [&str; 13] = [
+const KEPT: [&str; 14] = [
     "erasure",
     "feature_current",
     "forgotten",
     "household_value",
+    "monitoring_pause",
     "portrait",
     "register_history",
     "resident_value",

@@ -137,7 +137,8 @@ fn registers(erased: bool) -> impl Iterator<Item = (&'static str, Link)> {
         vec![derived::CLAIM.name]
     };
     let derived = derived.into_iter().map(|name| (name, Link::Person(&["resident_key"])));
-    rules.map(|(name, link, _)| (*name, *link)).chain(derived)
+    let pauses = erased.then_some(("monitoring_pause", Link::OwnHome("key")));
+    rules.map(|(name, link, _)| (*name, *link)).chain(derived).chain(pauses)
 }
 
 impl Subject {
@@ -244,6 +245,7 @@ impl Subject {
         any(registers(erased).map(|(name, link)| {
             let names = match link {
                 Link::Person(columns) => any(columns.iter().map(|it| has_cell(it, &self.key))),
+                Link::OwnHome(column) => during(&self.own.stays, column, false),
                 _ => any(self.own.households.iter().map(|it| has_cell("household_id", it))),
             };
             format!("register = '{name}' AND {names}")

@@ -167,6 +167,7 @@ impl<'a> Scope<'a> {
                 desk.handovers.get(id).map_or(Self::District, |it| Self::AllCases(&it.cases))
             }
             DeskStep::AddRecord { resident, .. }
+            | DeskStep::Absence { resident, .. }
             | DeskStep::Evacuate { step: EvacuationStep::Mark { resident, .. }, .. } => {
                 Self::Resident(resident)
             }

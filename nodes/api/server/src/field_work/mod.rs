@@ -1,5 +1,6 @@
-//! The gRPC service `FieldWork`: visits, assessments and evacuations.
+//! The gRPC service `FieldWork`: visits, assessments, absences and evacuations.
 
+mod absences;
 mod evacuations;
 mod records;
 mod scales;
@@ -10,10 +11,11 @@ use crate::doors::Doors;
 use inference::reading::reach;
 use proto::hearth::field_work_server::FieldWork;
 use proto::hearth::{
-    EndEvacuationRequest, Evacuation, EvacuationRoll, FieldReceipt, GetRollRequest,
-    ListEvacuationsRequest, ListEvacuationsResponse, ListScalesRequest, ListScalesResponse,
-    ListVisitsRequest, ListVisitsResponse, MarkPersonRequest, RecordAssessmentRequest,
-    RecordVisitRequest, StartEvacuationRequest,
+    AbsenceList, EndAbsenceRequest, EndEvacuationRequest, Evacuation, EvacuationRoll, FieldReceipt,
+    GetRollRequest, ListAbsencesRequest, ListEvacuationsRequest, ListEvacuationsResponse,
+    ListScalesRequest, ListScalesResponse, ListVisitsRequest, ListVisitsResponse,
+    MarkPersonRequest, RecordAbsenceRequest, RecordAssessmentRequest, RecordVisitRequest,
+    StartEvacuationRequest,
 };
 use raft::ReadLevel;
 use std::sync::Arc;
@@ -40,6 +42,18 @@ impl FieldWork for FieldWorkService {
 
     async fn record_visit(&self, request: Request<RecordVisitRequest>) -> Answer<FieldReceipt> {
         records::visit(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn record_absence(&self, request: Request<RecordAbsenceRequest>) -> Answer<AbsenceList> {
+        absences::record(&self.0, self.reach(request).await?).await.map(Response::new)
+    }
+
+    async fn end_absence(&self, request: Request<EndAbsenceRequest>) -> Answer<AbsenceList> {
+        absences::end(&self.0, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn list_absences(&self, request: Request<ListAbsencesRequest>) -> Answer<AbsenceList> {
+        absences::list(&self.0, &self.reach(request).await?).map(Response::new)
     }
 
     async fn list_scales(&self, _: Request<ListScalesRequest>) -> Answer<ListScalesResponse> {

@@ -17,7 +17,8 @@ const EVENTS_AT_ONCE: usize = 100_000;
 /// The engine steps through all the time up to the end of a trial.
 const FUTURE_US_MAX: i64 = 366 * schema::calendar::DAY_US;
 /// Registers that rules ask for, with the columns that they need.
-const REGISTERS: [(&str, &[&str]); 6] = [
+const REGISTERS: [(&str, &[&str]); 7] = [
+    ("absence", &["absence_id", "resident_key", "from_ts", "until_ts", "as_of"]),
     ("grid", &["grid_id", "community"]),
     ("building", &["building_id", "grid_id"]),
     ("dwelling", &["dwelling_id", "building_id"]),

@@ -9,6 +9,7 @@ import { t } from "../../i18n";
 import { dateTime, duration, HIDDEN, number } from "../../ui/format";
 import { Facts, Panel, Tag } from "../../ui/layout";
 import { Loaded, Problem, Waiting } from "../../ui/Loaded";
+import { OccupantAbsences } from "../people/Absence";
 import { floorText, joined } from "../people/describe";
 import { Span } from "../people/Span";
 import { Actions } from "./Actions";
@@ -103,6 +104,7 @@ function Head({ alert, isComplete }: { alert: Case; isComplete: boolean }): Reac
         <p className="m-0">{joined(occupantsText(alert), others, floorText(alert.home))}</p>
       </div>
       {can("work_on_cases") && <Actions alert={alert} now={now} />}
+      {isOpen(alert) && alert.occupants.map((each) => <OccupantAbsences key={each.resident_key} occupant={each} />)}
       {isComplete && <CaseFacts alert={alert} now={now} />}
     </section>
   );

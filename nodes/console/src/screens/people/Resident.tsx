@@ -8,6 +8,7 @@ import { can } from "../../api/session";
 import { t } from "../../i18n";
 import { Page, Tabs, Tag } from "../../ui/layout";
 import { Loaded, Problem } from "../../ui/Loaded";
+import { Absences, RecordAbsence } from "./Absence";
 import { BreakGlass } from "./BreakGlass";
 import { useWord } from "./codes";
 import { Correct } from "./Correct";
@@ -34,6 +35,7 @@ function Lead({ portrait }: { portrait: Portrait }): ReactNode {
           {t("以下是留存的记录，请勿再安排探访或服务。", "This is the record that is kept. Plan no visits or services.")}
         </p>
       )}
+      <Absences absences={portrait.absences} />
       {portrait.restricted && (
         <p className="alert alert-warning py-2">
           <Tag tone="warning">{t("已限制处理", "Restricted")}</Tag>{" "}
@@ -58,6 +60,9 @@ export function Resident({ residentKey, part = "" }: { residentKey: string; part
   const isPrivacy = part === "privacy" && can("person_rights");
   const actions = (
     <>
+      {can("work_on_cases") && portrait && !portrait.restricted && !isGone(portrait.status) && (
+        <RecordAbsence residentKey={residentKey} />
+      )}
       {can("break_glass") && (isOutside || Boolean(portrait?.hidden.length)) && <BreakGlass residentKey={residentKey} />}
       <Link className="btn btn-secondary btn-sm" to="/people">
         {t("查找其他居民", "Find another")}

@@ -15,6 +15,7 @@ const COLUMNS = [
   "device.health",
   "visit.tier",
   "visit.finding",
+  "absence.reason",
   "assessment.level1_5",
   "service_record.kind",
   "subsidy.state",

@@ -7,6 +7,7 @@ use super::engine::Conditions;
 use super::home::Home;
 use super::kept::Timer;
 use super::outings;
+use super::pauses::Stillness;
 use super::sight::PlaceId;
 use super::tick;
 use super::verdict::{Spot, Verdict};
@@ -21,6 +22,7 @@ impl Conditions {
     /// What an outage explained is explained no more: who stays silent is missing for themselves, or is
     /// the next outage.
     pub fn end_outage(&mut self, name: &str) {
+        self.resume_homes_of(name);
         if self.kept.silences.remove(name).is_some()
             && let Some(group) = self.groups.named(name)
         {
@@ -87,9 +89,12 @@ impl Conditions {
     fn due_anew(&self, slot: u32, rule: u8, closed: u32) -> Option<u32> {
         let plan = self.plan.idle.get(usize::from(rule))?;
         let home = self.kept.homes.get(slot as usize)?;
+        let contact = self.kept.pauses.contact(slot);
+        let closed = closed.max(contact.ended);
+        let ask_after = if contact.pause().is_some() { 0 } else { home.ask_after };
         let is_of_door = plan.only_door || home.left_by_door();
         let door = if is_of_door { closed } else { home.door };
-        self.rule_due(plan, &Home { moved: closed, door, ..*home })
+        self.rule_due(plan, &Home { moved: closed, door, ask_after, ..*home })
     }
 
     /// A device whose case was closed has had its time to speak.
@@ -131,7 +136,8 @@ impl Conditions {
         let now = tick::floor(self.kept.now_us);
         let Some(due) = self.due_anew(slot, rule, closed) else { return };
         let place = PlaceId::home(slot);
-        let is_judged = self.is_judged(place.name(registers), registers);
+        let is_judged = self.is_judged(place.name(registers), registers)
+            && (due > now || self.judge_stillness(slot, registers, out) == Stillness::Counts);
         if due > now || !is_judged {
             let due = if is_judged { due } else { due.max(now.saturating_add(AGAIN)) };
             let timer = Timer::Still(slot, rule, closed);

@@ -23,6 +23,7 @@ impl Conditions {
         registers: Directory<'_>,
         out: &mut Vec<Verdict>,
     ) -> bool {
+        self.note_contact(sight, out);
         while self.kept.devices.len() <= sight.device as usize {
             self.kept.devices.push(Device::default());
         }

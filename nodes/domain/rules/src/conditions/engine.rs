@@ -29,7 +29,7 @@ const PAUSE_US: i64 = 60_000_000;
 pub struct Conditions {
     pub(super) kept: Kept,
     pub(super) plan: Arc<Plan>,
-    zone: Zone,
+    pub(super) zone: Zone,
     /// By the class's number.
     pub(super) classes: Vec<Option<ClassPlan>>,
     pub(super) groups: Groups,
@@ -214,7 +214,7 @@ impl Conditions {
             self.wait_for_bed(sight);
         }
         if is_movement && !is_muted {
-            self.moved(sight, out);
+            self.moved(sight, registers, out);
             if is_of_now && !self.plan.outings.is_empty() {
                 self.go_or_return(sight, out);
             }
@@ -253,6 +253,7 @@ impl Conditions {
     /// The same of a home.
     #[inline]
     pub fn prefetch_home(&self, slot: usize, kind: Kind) {
+        self.kept.pauses.contacts.prefetch(slot);
         if self.plan.is_movement(kind) || kind == Kind::Respiration && self.plan.has_breath {
             self.kept.homes.prefetch(slot);
             // A home is longer than its two ends.
@@ -350,6 +351,7 @@ impl Conditions {
                     }
                 }
             }
+            "absence" => self.kept.pauses.check_at_once(key),
             "building" | "grid" | "region_successor" => self.grids_moved = true,
             "region" => self.grids_moved |= registers.rows.agreed_population().is_some(),
             _ => {}

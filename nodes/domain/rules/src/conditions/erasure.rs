@@ -12,6 +12,7 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
     if let Some(habits) = kept.homes.get_mut(home as usize) {
         *habits = Home::default();
     }
+    kept.pauses.erase(home);
     for rule in 0..=u8::MAX {
         kept.idle.remove(&(home, rule));
         kept.nights.remove(&(home, rule & !OF_DEVICE));

@@ -16,6 +16,19 @@ pub(super) enum Group {
     Gateway(u32),
 }
 
+impl Group {
+    /// The rank of its kind, and its number there. A gateway may be a vendor's platform, which serves many
+    /// communities.
+    pub(super) fn position(self) -> (usize, usize) {
+        match self {
+            Self::District => (0, 0),
+            Self::Gateway(number) => (1, number as usize),
+            Self::Community(number) => (2, number as usize),
+            Self::Building(number) => (3, number as usize),
+        }
+    }
+}
+
 #[derive(Clone, Debug)]
 struct Building {
     name: Arc<str>,
@@ -159,21 +172,17 @@ impl Groups {
     }
 
     /// The widest first.
-    pub(super) fn of(&self, device: u32, gateway: u32) -> Vec<Group> {
+    pub(super) fn of(&self, device: u32, gateway: u32) -> impl Iterator<Item = Group> + use<> {
         let building = self.building_of.get(device as usize).copied().unwrap_or(NONE);
         let community =
             self.buildings.get(building as usize).map_or(NONE, |building| building.community);
-        let mut all = vec![Group::District];
-        if community != NONE {
-            all.push(Group::Community(community));
-        }
-        if building != NONE {
-            all.push(Group::Building(building));
-        }
-        if gateway != 0 {
-            all.push(Group::Gateway(gateway));
-        }
-        all
+        let all = [
+            Some(Group::District),
+            (community != NONE).then_some(Group::Community(community)),
+            (building != NONE).then_some(Group::Building(building)),
+            (gateway != 0).then_some(Group::Gateway(gateway)),
+        ];
+        all.into_iter().flatten()
     }
 
     pub(super) fn name(&self, group: Group, gateways: &imbl::Vector<Arc<str>>) -> Arc<str> {

@@ -5,6 +5,7 @@ use super::engine::Conditions;
 use super::home::{Home, IDLE_BITS};
 use super::hours::HOUR_US;
 use super::idle_plan::IdlePlan;
+use super::pauses::Stillness;
 use super::plan::Plan;
 use super::sight::{PlaceId, Sight};
 use super::tick::{self, TICKS_PER_S};
@@ -71,13 +72,26 @@ impl Conditions {
     }
 
     /// Somebody moved.
-    pub(super) fn moved(&mut self, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
+    pub(super) fn moved(
+        &mut self,
+        sight: &Sight<'_>,
+        registers: Directory<'_>,
+        out: &mut Vec<Verdict>,
+    ) {
         let Some(slot) = sight.place.as_home().filter(|_| is_movement(sight)) else { return };
+        // A watch goes away with its wearer, and must not hide the stillness of those who stay.
+        if sight.kind == Kind::Steps && self.is_wearer_away(sight.device, registers) {
+            return;
+        }
         let at = tick::floor(sight.at_us.min(sight.now_us)).max(1);
         let plan = Arc::clone(&self.plan);
         let is_old = self.is_old(sight);
         let is_door = sight.kind == Kind::Door;
         let told_us = [false, true].map(|only_door| self.told_us(slot, only_door));
+        let spans_pause = self.kept.homes.get(slot as usize).is_some_and(|home| {
+            let from = if is_door && home.door != 0 { home.door } else { home.moved };
+            self.spans_pause(slot, (from, at), registers)
+        });
         let Some(home) = self.home_mut(slot) else { return };
         let before = *home;
         home.is_live |= !is_old;
@@ -91,7 +105,7 @@ impl Conditions {
             return;
         }
         // What nobody was there to tell of is no habit.
-        if before.is_live || is_old {
+        if (before.is_live || is_old) && !spans_pause {
             learn(&plan, home, (at, is_door), told_us);
         }
         home.door = if is_door { home.door.max(at) } else { home.door };
@@ -144,7 +158,7 @@ impl Conditions {
 
     /// The first tick at which a rule may fire. Habits change with movement, so that no rule is believed
     /// for longer than the shortest limit.
-    fn home_due(&self, home: &Home, now: u32) -> Option<u32> {
+    pub(super) fn home_due(&self, home: &Home, now: u32) -> Option<u32> {
         let rules = self.plan.idle.iter().enumerate();
         let waiting = rules.filter(|(rule, _)| home.told >> rule & 1 == 0);
         let due = waiting.filter_map(|(_, plan)| self.rule_due(plan, home)).min()?;
@@ -216,7 +230,9 @@ impl Conditions {
     }
 
     fn look_at_home(&mut self, slot: u32, registers: Directory<'_>, out: &mut Vec<Verdict>) {
-        let Some(home) = self.kept.homes.get(slot as usize).copied() else { return };
+        if self.kept.pauses.contact(slot).pause().is_some() {
+            return;
+        }
         let place = PlaceId::home(slot);
         let dwelling = place.name(registers);
         if !self.is_judged(dwelling, registers) {
@@ -230,6 +246,13 @@ impl Conditions {
             }
             return;
         }
+        // No rule is due in a paused home.
+        if let Stillness::Undecided(again) = self.judge_stillness(slot, registers, out)
+            && let Some(home) = self.home_mut(slot)
+        {
+            home.ask_after = again;
+        }
+        let Some(home) = self.kept.homes.get(slot as usize).copied() else { return };
         let now_us = self.kept.now_us;
         let plan = Arc::clone(&self.plan);
         for (rule, idle) in plan.idle.iter().enumerate() {

@@ -62,7 +62,7 @@ impl IdlePlan {
     }
 
     /// When a silence has lasted for so long; by day, unless the night counts.
-    fn ends_us(&self, hours: &Hours, since_us: i64, limit_us: i64) -> i64 {
+    pub fn ends_us(&self, hours: &Hours, since_us: i64, limit_us: i64) -> i64 {
         if self.at_night { since_us + limit_us } else { hours.after_day_time(since_us, limit_us) }
     }
 

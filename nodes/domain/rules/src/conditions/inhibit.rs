@@ -36,6 +36,13 @@ impl Conditions {
         })
     }
 
+    pub(super) fn follow_grids(&mut self, registers: Directory<'_>) {
+        if std::mem::take(&mut self.grids_moved) {
+            self.groups.place_buildings(registers);
+            self.forget_votes(true);
+        }
+    }
+
     pub(super) fn is_outage(
         &mut self,
         slot: u32,
@@ -43,10 +50,7 @@ impl Conditions {
         registers: Directory<'_>,
         out: &mut Vec<Verdict>,
     ) -> bool {
-        if std::mem::take(&mut self.grids_moved) {
-            self.groups.place_buildings(registers);
-            self.forget_votes(true);
-        }
+        self.follow_grids(registers);
         for group in self.groups.of(slot, device.gateway) {
             let fleet = Fleet {
                 devices: &self.kept.devices,

@@ -9,6 +9,7 @@ use super::idle::Idle;
 use super::judge::Seen;
 use super::nights::Nights;
 use super::packed::Packed;
+use super::pauses::Pauses;
 use super::previous::Previous;
 use super::sight::PlaceId;
 use super::timers::Timers;
@@ -75,6 +76,9 @@ pub struct Kept {
     pub worn: OrdSet<Arc<str>>,
     /// The device of the register whose age was looked at last.
     pub aged: Arc<str>,
+    /// Stored in the section `pauses`.
+    #[serde(skip)]
+    pub pauses: Pauses,
     /// Stored in a section of its own.
     #[serde(skip)]
     pub previous: Previous,

@@ -110,7 +110,8 @@ impl Conditions {
         let resumed = self.kept.resumed;
         let heard_us = if resumed == 0 { 0 } else { tick::to_us(resumed) + outing.away_us };
         let dwelling = place.name(registers);
-        if registers.rows.homes().occupants(dwelling).is_empty() {
+        let is_paused = self.kept.pauses.contact(slot).pause().is_some();
+        if is_paused || registers.rows.homes().occupants(dwelling).is_empty() {
             return;
         }
         if heard_us > now_us || !self.is_judged(dwelling, registers) {

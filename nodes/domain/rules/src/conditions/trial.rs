@@ -69,6 +69,7 @@ impl Trial {
         let (rows, store) = (Rows::default(), SlotTable::new(kinds));
         let registers = Directory { rows: &rows, store: &store };
         let mut conditions = Conditions::restore(Kept::default(), rules, zone, registers);
+        conditions.allow_pauses();
         conditions.previous_mut().since_us = Some(0);
         conditions.previous_mut().dropped_totals.get_or_insert_default();
         let (assignments, zone) = (Assignments::default(), zone.clone());
@@ -96,6 +97,9 @@ impl Trial {
     }
 
     pub fn register(&mut self, table: &'static Table, row: &[Cell]) -> Result<(), RowError> {
+        if let ("absence", Some(id)) = (table.name, row.first().and_then(Cell::as_text)) {
+            self.conditions.kept.pauses.check_at_once(id);
+        }
         self.rows.upsert(table, row).map(drop)
     }
 
@@ -164,12 +168,16 @@ impl Trial {
         let mut verdicts = Vec::new();
         let registers = Directory { rows: &self.rows, store: &self.store };
         self.conditions.advance(self.now_us, registers, &mut verdicts);
+        self.conditions.check_absences(registers, &mut verdicts);
         self.write_down(verdicts);
     }
 
     fn write_down(&mut self, verdicts: Vec<Verdict>) {
         for verdict in verdicts {
             let registers = Directory { rows: &self.rows, store: &self.store };
+            if self.conditions.is_excused(&verdict, registers) {
+                continue;
+            }
             let (dwelling, other) = verdict.spot.names(registers);
             let place = if dwelling.is_empty() { other } else { dwelling };
             let key = (verdict.alert.to_string(), place);

@@ -1,0 +1,72 @@
+//! Records, ends and lists absences.
+
+use super::sent;
+use crate::doors::Doors;
+use crate::paging::{self, Page};
+use inference::caller::{check_sees, current, sees};
+use proto::hearth::{AbsenceList, EndAbsenceRequest, ListAbsencesRequest, RecordAbsenceRequest};
+use registers::{Absence, AbsenceStep};
+use state::DeskStep;
+use tonic::Status;
+
+pub(super) async fn record(
+    doors: &Doors,
+    request: RecordAbsenceRequest,
+) -> Result<AbsenceList, Status> {
+    let RecordAbsenceRequest { resident_key, from_us, until_us, reason, actor } = request;
+    let word = if reason.is_empty() { "other" } else { &reason };
+    let code = schema::dictionary::code_of("absence", "reason", &format!("{word:.64}"));
+    let step = AbsenceStep::Record {
+        // This node's log time, so that the absence is in force when the call returns.
+        from_us: from_us.unwrap_or_else(|| doors.replica.machine().read().clock_us()),
+        until_us,
+        reason: code.map_err(Status::invalid_argument)?.unwrap_or("other").to_owned(),
+    };
+    commit(doors, "record_absence", (resident_key, &actor), step).await
+}
+
+pub(super) async fn end(doors: &Doors, request: EndAbsenceRequest) -> Result<AbsenceList, Status> {
+    let EndAbsenceRequest { resident_key, absence_id: id, actor } = request;
+    commit(doors, "end_absence", (resident_key, &actor), AbsenceStep::End { id }).await
+}
+
+async fn commit(
+    doors: &Doors,
+    action: &str,
+    (resident_key, actor): (String, &str),
+    step: AbsenceStep,
+) -> Result<AbsenceList, Status> {
+    let (resident, actor) = (resident_key.clone(), sent::actor(actor)?);
+    sent::commit(doors, DeskStep::Absence { resident, actor, step }).await?;
+    doors.inference.audit.record_people((action, "absence"), vec![resident_key.clone()]).await?;
+    list(doors, &ListAbsencesRequest { resident_key, ..ListAbsencesRequest::default() })
+}
+
+pub(super) fn list(doors: &Doors, request: &ListAbsencesRequest) -> Result<AbsenceList, Status> {
+    let (caller, state) = (current(), doors.replica.machine().read());
+    let (homes, resident) = (state.homes(), request.resident_key.as_str());
+    let mut all: Vec<Absence> = if resident.is_empty() {
+        state.monitor().conditions.open_absences().filter_map(|id| homes.absence(id)).collect()
+    } else {
+        check_sees(&state, resident)?;
+        if !state.rows().has("resident", resident.as_bytes()) {
+            return Err(Status::not_found(format!("no resident \"{resident:.64}\"")));
+        }
+        homes.absences_of(resident)
+    };
+    all.retain(|it| {
+        let person = it.text("resident_key");
+        !it.is_over(state.clock_us())
+            && sees(&state, &caller, person)
+            && !state.is_restricted(person)
+    });
+    all.sort_by_key(|it| it.until_us);
+    let size = paging::size(request.limit, 100, 500);
+    let page: Page<Absence> =
+        paging::after_key(all, &request.behind, size, |it| it.text("absence_id"))?;
+    Ok(AbsenceList {
+        behind: page.next_cursor(|it| it.text("absence_id").to_owned()),
+        left_out: page.left_out,
+        absences: page.items.iter().map(portrait::absence).collect(),
+    })
+}
