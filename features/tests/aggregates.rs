@@ -16,6 +16,29 @@ fn views() -> Vec<FeatureView> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
+    /// The readings of the other tests are too few to have a rhythm.
+    #[test]
+    fn a_rhythm_is_what_weeks_of_readings_say(
+        pauses in prop::collection::vec(
+            prop_oneof![60 => span(HOUR_US), 5 => span(12 * HOUR_US), 1 => span(2 * DAY_US)],
+            200..700,
+        ),
+        later_us in span(30 * DAY_US),
+    ) {
+        let views = [view("door", &[Window::D28])];
+        let (mut store, mut events, mut at_us) = (Store::serving(views.iter()), Vec::new(), BASE_US);
+        for pause_us in pauses {
+            at_us += pause_us;
+            let event = Event { kind: Kind::Door, at_us, value: 1.0, device: "kitchen" };
+            store.advance(at_us);
+            record(&mut store, &event);
+            events.push(event);
+        }
+        for by_us in [0, later_us % DAY_US, later_us] {
+            prop_assert_eq!(check(&store, &views, &events, at_us + by_us)?, views[0].features().len());
+        }
+    }
+
     #[test]
     fn every_aggregate_is_what_the_readings_say(
         (events, shuffled) in prop::collection::vec(event(), 1..60)

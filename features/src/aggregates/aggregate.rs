@@ -6,6 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::aggregates::part::Part;
+use crate::aggregates::rhythm::Rhythm;
 use crate::windows::window::Window;
 use schema::EntityKind;
 
@@ -66,6 +67,14 @@ aggregates! {
     Episodes "episodes" Episodes,
     /// Episodes, with those that a model found and without those that staff dismissed.
     Incidents "incidents" Episodes,
+    /// Seconds of the current silence at times of day that usually have readings.
+    MissedS "missed_s" Gaps,
+    /// The most that an earlier silence of less than a day missed.
+    MissedMaxS "missed_max_s" Gaps,
+    /// Hours with a reading in the day up to the newest reading, relative to a usual day.
+    LastDayRatio "last_day_ratio" Gaps,
+    /// Seconds since readings last came in two quarter hours close to each other.
+    SustainedSinceS "sustained_since_s" Gaps,
 }
 
 impl Aggregate {
@@ -90,6 +99,7 @@ impl Aggregate {
             Self::HourShare => window >= Window::D1,
             // Tiles of a week cannot tell one day from another.
             Self::HourMean | Self::HourZ => (Window::D7..=Window::D90).contains(&window),
+            _ if self.is_rhythm() => window == Rhythm::WINDOW,
             _ => true,
         }
     }
@@ -101,6 +111,14 @@ impl Aggregate {
             Self::Incidents => is_of_one_kind && entity != EntityKind::Device,
             _ => true,
         }
+    }
+
+    /// Whether it is computed from the daily rhythm.
+    pub const fn is_rhythm(self) -> bool {
+        matches!(
+            self,
+            Self::MissedS | Self::MissedMaxS | Self::LastDayRatio | Self::SustainedSinceS
+        )
     }
 
     /// Whether a feature has to say which hour of the day it is about.

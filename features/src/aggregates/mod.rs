@@ -4,5 +4,6 @@ pub mod aggregate;
 pub(crate) mod exact;
 pub mod incidents;
 pub mod part;
+pub(crate) mod rhythm;
 pub(crate) mod statistic;
 pub mod summary;

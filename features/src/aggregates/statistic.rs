@@ -5,6 +5,7 @@ use crate::aggregates::part::{
     Devices, Distinct, Episodes, First, Gaps, Hours, Part, Profile, Span, Squares, TilePart, Trend,
     gap_max_s, join_spans,
 };
+use crate::aggregates::rhythm::Rhythm;
 use crate::views::clock::Clock;
 use crate::views::plan::PartPlan;
 use crate::windows::series::Series;
@@ -12,12 +13,13 @@ use schema::calendar::MINUTE_US;
 use schema::fixed;
 
 /// The value of a feature, of the series that is kept for it; nothing where the window holds too little
-/// to say. A series that has no reading yet is not there.
+/// to say. A series that has no reading yet is not there. `rhythm` is shared by the features of one kind.
 pub(crate) fn statistic(
     series: Option<&Series<'_>>,
     plan: &PartPlan,
     as_of_us: i64,
     clock: Clock<'_>,
+    rhythm: &mut Option<Rhythm>,
 ) -> Option<f64> {
     let Some(series) = series else {
         return matches!(plan.part, Part::Distinct | Part::Episodes).then_some(0.0);
@@ -35,6 +37,9 @@ pub(crate) fn statistic(
             Some(sum::<Distinct>(series, from_min).map_or(0.0, |distinct| distinct.count()))
         }
         Aggregate::GapMaxS => gap_max_s(series.tiles::<Gaps>(from_min), plan.window),
+        aggregate if aggregate.is_rhythm() => rhythm
+            .get_or_insert_with(|| Rhythm::of(series.tiles::<Gaps>(from_min), as_of_us))
+            .value(aggregate),
         Aggregate::HourShare => Hours::share(series.tiles::<Hours>(from_min), plan, clock),
         Aggregate::HourMean | Aggregate::HourZ => {
             let mut profile = Profile::at(start_us, as_of_us, clock);

@@ -268,6 +268,7 @@ impl Store {
             let value = series.and_then(|series| across_devices(&series, aggregate, start_us));
             row.put_of(feature, value, last.at_us, start_us < demand.since_us);
         }
+        let mut rhythm = None;
         for part in &plan.parts {
             let Some(demand) = demand(part.part) else { continue };
             if demand.reach.deepest() < Some(part.window) {
@@ -277,7 +278,7 @@ impl Store {
             let is_partial = demand.reach.is_partial(part.window, start_us);
             let place = (topic, part.part);
             let series = self.series_at(of, place, demand, as_of_us);
-            let value = statistic(series.as_ref(), part, as_of_us, row.clock);
+            let value = statistic(series.as_ref(), part, as_of_us, row.clock, &mut rhythm);
             row.put_of(part.feature, value, last.at_us, is_partial);
         }
     }

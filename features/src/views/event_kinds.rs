@@ -42,7 +42,8 @@ impl FeatureView {
     /// Whether it has an aggregate that programs below level 17 do not know.
     pub fn has_attribution_aggregates(&self) -> bool {
         self.definitions().iter().any(|feature| {
-            matches!(feature.source, Source::Window { aggregate, .. } if !aggregate.part().is_original())
+            matches!(feature.source, Source::Window { aggregate, .. }
+                if !aggregate.part().is_original() || aggregate.is_rhythm())
         })
     }
 

@@ -54,7 +54,7 @@ pub enum FeatureError {
     #[error("aggregate {0} needs a window: 5m, 15m, 1h, 6h, 1d, 7d, 28d, 90d or 365d")]
     NoWindow(Aggregate),
     #[error(
-        "aggregate {0} is not for a window of {1}: hour_share takes 1d or more, hour_mean and hour_z take 7d, 28d or 90d"
+        "aggregate {0} is not for a window of {1}: hour_share takes 1d or more, hour_mean and hour_z take 7d, 28d or 90d, and those of a rhythm take 28d"
     )]
     WindowOf(Aggregate, Window),
     #[error("hour_share needs hour = 0 to 23, in the view's time; no other aggregate has an hour")]

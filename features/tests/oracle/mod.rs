@@ -1,5 +1,7 @@
 //! The store beside a plain recomputation from the readings, by the words of `docs/reference/feature-views.md`.
 
+mod rhythm;
+
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -104,6 +106,10 @@ pub(crate) fn recompute(
             let gap = slots.windows(2).map(|pair| pair[1] - pair[0]).max();
             gap.map(|gap| (gap * window.slot_s()) as f64)
         }
+        Aggregate::MissedS
+        | Aggregate::MissedMaxS
+        | Aggregate::LastDayRatio
+        | Aggregate::SustainedSinceS => rhythm::recompute(&inside, aggregate, as_of_us),
         Aggregate::HourShare => {
             let local = |at_us: &i64| (at_us + OFFSET_H * HOUR_US).rem_euclid(DAY_US) / HOUR_US;
             let of = inside.iter().filter(|(at_us, _)| local(at_us) == 7).count();

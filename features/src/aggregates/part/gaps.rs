@@ -20,6 +20,13 @@ pub(crate) struct Gaps {
 }
 
 impl Gaps {
+    /// The UTC day of a tile that is at most a day wide, and a bit for each of its quarter hours with a reading.
+    pub(crate) fn quarter_hours(mut self) -> (i64, u128) {
+        let day = self.start_min.div_euclid(1440);
+        self.settle(day * 1440, Window::D28);
+        (day, self.taken)
+    }
+
     /// Slots of a coarser zone.
     fn coarsen(&mut self, zone: Window) {
         if self.zone.slot_s() < zone.slot_s() {

@@ -11,6 +11,7 @@ mod episodes;
 mod expression;
 mod readings;
 mod registers;
+mod rhythm;
 mod sequences;
 mod sql;
 mod statistics;

@@ -11,6 +11,7 @@ use schema::sql::identifier;
 
 use super::{
     clock::Clock,
+    rhythm::Rhythms,
     text,
     windows::{Packed, start_of},
 };
@@ -30,6 +31,7 @@ pub(super) struct Statistics {
     /// What those are of.
     windows: BTreeSet<Window>,
     profiles: Vec<Profile>,
+    rhythms: Rhythms,
 }
 
 impl Statistics {
@@ -84,6 +86,7 @@ impl Statistics {
                     window.slot_s()
                 )
             }
+            _ if aggregate.is_rhythm() => self.rhythms.make(kind, aggregate),
             Aggregate::HourShare => {
                 let n = column("n", "count(*)");
                 let step_us = if window == Window::D365 { window.hop_us() } else { HOUR_US };
@@ -148,6 +151,7 @@ impl Statistics {
 
     /// Adds `hearth_more`, a row of the list, and a table for each profile.
     pub(super) fn write(&self, sql: &mut String) {
+        self.rhythms.write(sql);
         if !self.columns.is_empty() {
             sql.push_str(",\nhearth_more AS (SELECT ask");
             for (name, made) in &self.columns {
@@ -185,6 +189,7 @@ impl Statistics {
     }
 
     pub(super) fn join(&self, sql: &mut String) {
+        self.rhythms.join(sql);
         if !self.columns.is_empty() {
             sql.push_str(" LEFT JOIN hearth_more AS m ON m.ask = a.ask");
         }

@@ -21,7 +21,13 @@ struct Pace {
 
 impl Pace {
     fn add(&mut self, aggregate: Aggregate, window: Option<Window>) {
-        self.is_continuous |= matches!(aggregate, Aggregate::TimeSinceS | Aggregate::RatePerH);
+        self.is_continuous |= matches!(
+            aggregate,
+            Aggregate::TimeSinceS
+                | Aggregate::RatePerH
+                | Aggregate::MissedS
+                | Aggregate::SustainedSinceS
+        );
         self.shortest = self.shortest.into_iter().chain(window).min();
     }
 

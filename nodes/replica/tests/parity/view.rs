@@ -39,7 +39,10 @@ fn of(entity: &str, columns: &str) -> FeatureView {
     let mut text = format!("name = '{entity}_busy'\nentity = '{entity}'\nversion = 1\n");
     for kind in ["door", "gas", "any"] {
         for aggregate in Aggregate::ALL {
-            if !aggregate.applies(entity.parse().unwrap(), kind != "any") {
+            // A view has no room for the rhythm of every kind.
+            if !aggregate.applies(entity.parse().unwrap(), kind != "any")
+                || (aggregate.is_rhythm() && kind != "door")
+            {
                 continue;
             }
             for window in features::Window::ALL {

@@ -1,0 +1,103 @@
+//! A daily rhythm, learnt from the quarter hours that have a reading, and how a silence compares with it.
+
+use crate::aggregates::aggregate::Aggregate;
+use crate::aggregates::part::Gaps;
+use crate::windows::window::Window;
+use schema::calendar::{DAY_US, MINUTE_US};
+
+/// The window begins at midnight UTC, and so touches one day more than it is long.
+const DAYS: usize = 29;
+const SLOTS_PER_DAY: usize = 96;
+/// With fewer days, the longest silence so far says little about the next.
+const DAYS_FOR_MAX: u32 = 7;
+
+pub(crate) struct Rhythm {
+    /// Times count from the start of the window.
+    now_min: usize,
+    /// By day, a bit for each quarter hour with a reading.
+    slots: [u128; DAYS],
+    /// By day, a bit for each hour with a reading.
+    hours: [u32; DAYS],
+    /// The number of hours with a reading, on any day, before each hour of the day.
+    before: [u32; 25],
+    /// On how many days the most regular hour has a reading.
+    days: u32,
+}
+
+impl Rhythm {
+    pub(crate) const WINDOW: Window = Window::D28;
+
+    pub(crate) fn of(tiles: impl Iterator<Item = Gaps>, as_of_us: i64) -> Self {
+        let start_us = Self::WINDOW.start_us(as_of_us);
+        let mut slots = [0; DAYS];
+        for tile in tiles {
+            let (day, taken) = tile.quarter_hours();
+            let at = usize::try_from(day - start_us.div_euclid(DAY_US)).ok();
+            if let Some(of_day) = at.and_then(|at| slots.get_mut(at)) {
+                *of_day |= taken;
+            }
+        }
+        let (mut hours, mut before, mut days) = ([0; DAYS], [0; 25], 0);
+        for hour in 0..24 {
+            let mut count = 0;
+            for (of_day, taken) in hours.iter_mut().zip(&slots) {
+                let active = u32::from(taken & (0b1111_u128 << (4 * hour)) != 0);
+                *of_day |= active << hour;
+                count += active;
+            }
+            before[hour + 1] = before[hour] + count;
+            days = days.max(count);
+        }
+        Self { now_min: ((as_of_us - start_us) / MINUTE_US) as usize, slots, hours, before, days }
+    }
+
+    pub(crate) fn value(&self, aggregate: Aggregate) -> Option<f64> {
+        let last = self.active_hours().next()?;
+        let seconds = |weight: u32| f64::from(weight * 60) / f64::from(self.days);
+        match aggregate {
+            Aggregate::MissedS => Some(seconds(self.missed(last, self.now_min))),
+            Aggregate::MissedMaxS if self.days >= DAYS_FOR_MAX => {
+                let pairs = self.active_hours().skip(1).zip(self.active_hours());
+                let silences = pairs.filter(|(from, to)| (2..24).contains(&(to - from)));
+                let longest = silences.map(|(from, to)| self.missed(from, to * 60)).max();
+                Some(seconds(longest.unwrap_or(0)))
+            }
+            Aggregate::LastDayRatio => {
+                let count = self.active_hours().take_while(|hour| last - hour < 24).count();
+                Some(f64::from(count as u32 * self.days) / f64::from(self.before[24]))
+            }
+            Aggregate::SustainedSinceS => {
+                let slots = newest_first(self.slots, SLOTS_PER_DAY);
+                let (slot, _) =
+                    slots.clone().zip(slots.skip(1)).find(|(new, old)| new - old <= 2)?;
+                Some((self.now_min.saturating_sub(slot * 15) * 60) as f64)
+            }
+            _ => None,
+        }
+    }
+
+    fn active_hours(&self) -> impl Iterator<Item = usize> {
+        newest_first(self.hours.map(u128::from), 24)
+    }
+
+    /// The minutes from the end of an hour, each weighted by the days on which its own hour has a reading.
+    fn missed(&self, after_hour: usize, until_min: usize) -> u32 {
+        let weight_until = |minute: usize| {
+            let (day, hour) = ((minute / 1440) as u32, minute / 60 % 24);
+            let own = self.before[hour + 1] - self.before[hour];
+            60 * (day * self.before[24] + self.before[hour]) + own * (minute % 60) as u32
+        };
+        weight_until(until_min).saturating_sub(weight_until((after_hour + 1) * 60))
+    }
+}
+
+/// The positions of the set bits, in descending order.
+fn newest_first(days: [u128; DAYS], per_day: usize) -> impl Iterator<Item = usize> + Clone {
+    days.into_iter().enumerate().rev().flat_map(move |(day, mut bits)| {
+        std::iter::from_fn(move || {
+            let bit = bits.checked_ilog2()?;
+            bits ^= 1 << bit;
+            Some(day * per_day + bit as usize)
+        })
+    })
+}
