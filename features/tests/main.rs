@@ -3,6 +3,7 @@
 
 mod aggregates;
 mod changing_views;
+mod home_hazard;
 mod late_views;
 mod oracle;
 mod views_beside_each_other;

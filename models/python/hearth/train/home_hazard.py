@@ -16,7 +16,7 @@ from .source import Rows, Source
 PURPOSE = "Order homes by how likely they need somebody now. The rules run beside it; a low score is no all-clear."
 # By feature: the prior weight, the value at which somebody should look, what that value stands for, and the reason.
 SIGNS = {
-    "stillness": (2.5, 2.0, "4.5 waking hours", "长时间无人活动", "no sign of life for unusually long"),
+    "stillness": (2.85, 2.0, "a case is due", "长时间无人活动", "no sign of life for unusually long"),
     "gas": (1.8, 3.0, "10 %LEL", "燃气浓度偏高", "gas in the air"),
     "carbon_monoxide": (0.55, 9.5, "100 ppm", "一氧化碳浓度偏高", "carbon monoxide in the air"),
     "smoke": (4.5, 1.4, "two readings", "烟雾报警", "smoke"),
@@ -32,6 +32,8 @@ SIGNS = {
     "tamper": (2.0, 1.0, "one event", "设备被拆动", "a device was tampered with"),
 }
 UNCERTAINTY = 0.1
+# The view scales stillness so that 1 is `medium` and only a due case is `high`, which a fit must not change.
+STILLNESS_DEVIATION = 0.001
 # Call-outs are no sample of ordinary moments, so they hardly move the score of a quiet home.
 INTERCEPT, INTERCEPT_DEVIATION = -5.0, 0.05
 FOLDS, CALL_OUTS_LEAST = 4, 10
@@ -53,11 +55,16 @@ LIMITS = """## Limits
 calibrated to how rare emergencies are: most long silences turn out to be harmless.
 - It opens a case only for stillness, of kind `inactivity`, which is one case with the rule's. Other hazards raise the \
 score, and the rules open their cases.
-- Stillness is not counted after the front door, while the home's heartbeats are missing, or beyond three days. \
-Breathing in bed counts as a sign of life, and so does a motion sensor that keeps reporting 0.
-- Waking hours are 8 to 23 o'clock in the view's time zone. \
-Somebody who sleeps by day without a bed sensor gets false cases.
-- A home without sensors has the lowest score, with every feature listed as missing."""
+- In most homes a case takes almost 12 hours. The band `medium` comes earlier.
+- A silence that begins at the front door, or after a day with very little activity, may reach only `medium`. \
+Somebody who leaves by a door that reports as a `contact` gets a false case.
+- Stillness is not measured during an absence or an outage, or while the home's heartbeats are missing. Without \
+heartbeats, one home's broken connection looks like a collapse.
+- Anybody's movement is a sign of life, so a partner or a pet hides a collapse. So do breathing in bed and a motion \
+sensor that keeps reporting 0.
+- Breathing is ignored while all sensors that report `bed` say that it is empty.
+- The band is `unknown` instead of `low` if none of stillness, gas, carbon monoxide, smoke, breathing and pulse is \
+measured."""
 
 
 def fit(source: Source, options: Options, _family: str) -> Candidate:
@@ -93,7 +100,7 @@ def _fit(rows: Rows) -> Linear:
         rows.table.matrix(),
         rows.labels,
         np.append(means, INTERCEPT),
-        np.append(UNCERTAINTY * means, INTERCEPT_DEVIATION),
+        np.array([STILLNESS_DEVIATION, *UNCERTAINTY * means[1:], INTERCEPT_DEVIATION]),
     )
     return Linear(
         weights, intercept, "A logistic regression", meaning="the probability that the home needs somebody now"
@@ -113,6 +120,10 @@ min_score = {min_score}
 kind = "inactivity"
 severity = "major"
 applies.stillness = {{ from = {stillness} }}
+
+[coverage]
+any_of = ["stillness", "gas", "carbon_monoxide", "smoke", "breathing", "pulse"]
+keep_bands = ["medium", "high"]
 
 {manifest_text(features, {"low": 0.0, "medium": 0.1, "high": 0.5}, min_change=0.002)}"""
 

@@ -34,7 +34,7 @@ type Files = &'static [(&'static str, &'static [u8])];
 const MODELS: &[&[Files]] = &[
     &[package!("fall_risk_2"), package!("fall_risk"), package!("fall_risk_4")],
     &[package!("fall_detect"), package!("fall_detect_2")],
-    &[package!("home_hazard", "model.linfa")],
+    &[package!("home_hazard", "model.linfa"), package!("home_hazard_2", "model.linfa")],
     &[package!("subsidy_triage"), package!("subsidy_triage_3"), package!("subsidy_triage_4")],
     &[package!("subsidy_approval", "model.linfa"), package!("subsidy_approval_2", "model.linfa")],
     &[package!("activity", "model.linfa"), package!("activity_2", "model.linfa")],
