@@ -250,6 +250,22 @@ pub fn rows_of(
     }))
 }
 
+/// Fills the columns that a table has gained at its end since an older release wrote this batch with NULL.
+pub(crate) fn with_added_columns(table: &Table, batch: RecordBatch) -> Result<RecordBatch, Error> {
+    let mut fields = batch.schema().fields().to_vec();
+    let is_prefix =
+        fields.iter().zip(table.columns).all(|(field, column)| field.name() == column.name);
+    if !is_prefix || fields.len() >= table.columns.len() {
+        return Ok(batch);
+    }
+    let mut columns = batch.columns().to_vec();
+    for field in table_fields(table).iter().skip(fields.len()) {
+        columns.push(arrow::array::new_null_array(field.data_type(), batch.num_rows()));
+        fields.push(Arc::clone(field));
+    }
+    Ok(RecordBatch::try_new(Arc::new(Schema::new(fields)), columns)?)
+}
+
 fn unknown_column(table: &Table, name: &str) -> Error {
     let hint = nearest(name, table.columns.iter().map(|each| each.name))
         .map_or_else(String::new, |near| format!("; did you mean {near}?"));

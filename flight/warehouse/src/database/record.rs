@@ -18,7 +18,11 @@ use super::{
     open::one_line,
     parquet::read_parquet_batches,
 };
-use crate::{CATALOG, Error, SCHEMA, event_batch::event_batches, rows::encoded_to_batches};
+use crate::{
+    CATALOG, Error, SCHEMA,
+    event_batch::event_batches,
+    rows::{encoded_to_batches, with_added_columns},
+};
 
 /// Rows of one table.
 type Rows = (&'static Table, EncodedRows);
@@ -268,7 +272,7 @@ impl Writer {
                     CATALOG,
                     SCHEMA,
                     stored_name(table, self.has_lake),
-                    std::iter::once(Ok(batch)),
+                    std::iter::once(with_added_columns(table, batch)),
                 )
             })
         })?;

@@ -357,3 +357,21 @@ async fn numbers_of(warehouse: &Warehouse, sql: &str) -> Vec<i64> {
     let found = answer.collect().await.unwrap()[0].column(0).as_list::<i32>().value(0);
     found.as_primitive::<Int64Type>().values().to_vec()
 }
+
+#[tokio::test]
+async fn scores_travel_without_coverage_until_one_has_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let (warehouse, scores) = (open(folder.path()), table("score"));
+    let new = rows_to_batch(
+        scores,
+        &[[vec![Cell::Int(1); 2], vec![Cell::Null; 10], vec![Cell::Real(0.5)]].concat()],
+    )
+    .unwrap();
+    let old = new.project(&(0..12).collect::<Vec<_>>()).unwrap();
+    for batch in [old, new] {
+        let width = batch.num_columns();
+        assert_eq!(warehouse.load_batches(scores, std::iter::once(Ok(batch))).unwrap(), 1);
+        let answer = warehouse::export_history_to_peer(&warehouse, scores, 0, 0).await.unwrap();
+        assert_eq!(answer.schema.fields().len(), width);
+    }
+}
