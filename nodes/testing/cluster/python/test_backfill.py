@@ -104,7 +104,7 @@ def test_a_new_view_has_its_history_on_every_node_although_events_arrive_and_the
         # The leader has lost its sealed months, so its backfill cannot end.
         for file in leader.config.parent.rglob("*.parquet"):
             file.unlink()
-        model = package(tmp_path, view_file(tmp_path, "device").read_text(), [0] * 17)
+        model = package(tmp_path, view_file(tmp_path, "device").read_text(), [0] * 20)
         assert "until they are backfilled" in secure.run("model", "push", model, login=sam).stderr
         secure.done("model", "approve", "of_device", 1)
         assert "are not backfilled" in secure.run("model", "activate", "of_device", 1).stderr

@@ -102,7 +102,7 @@ def test_fall_risk_counts_a_fall_once_for_its_wearer_until_it_is_dismissed(site)
     add_homes(site, ["wife"], kind="wear")
     load(site, "resident", [{"resident_key": key, "household_id": "wife", "birth_ym": "1945-03", "sex": sex,
                              "living": "couple", "status": "living"} for key, sex in [("wife", "F"), ("husband", "M")]])
-    load(site, "device", [{"device_id": "wife", "dwelling_id": "wife", "kind": "wear", "resident_key": "wife"}])
+    load(site, "device", [{"device_id": "wife", "dwelling_id": "wife", "kind": "wear", "wearer_key": "wife"}])
     before = {key: score(site, "fall_risk", key) for key in ("wife", "husband")}
     send(site, [event("wife", kind, now_us() - 10 * n * SECOND) for n in range(10)
                 for kind in ("fall", "motion", "door")])
@@ -111,9 +111,9 @@ def test_fall_risk_counts_a_fall_once_for_its_wearer_until_it_is_dismissed(site)
     assert site.sql(falls, site.sam) == [{"falls_12m": 1}, {"falls_12m": -1}]
     assert score(site, "fall_risk", "wife") > before["wife"] + 0.05
     (case,) = site.sql("SELECT alert_id FROM alert WHERE resident_key = 'wife' AND kind = 'fall'")
-    site.done("alert", "ack", case["alert_id"])
+    site.done("alert", "act", case["alert_id"], "ack")
     for step in ("feedback", "close"):
-        site.done("alert", step, case["alert_id"], "--outcome", "false_alarm")
+        site.done("alert", "act", case["alert_id"], step, "--outcome", "false_alarm")
     until(lambda: stored("wife") == stored("husband") == "unknown", "the fall no longer counts", WITHIN_S)
     assert {key: score(site, "fall_risk", key) for key in before} == before
 
