@@ -15,7 +15,7 @@ const ENTRIES_FIRST: u64 = 1_000;
 const ROWS_AIM: u64 = 500_000;
 
 const EVENTS: &str =
-    "SELECT device_id, dwelling_id, ts, kind, value, recv_ts, log_index FROM sensor_event";
+    "SELECT device_id, dwelling_id, ts, kind, value, quality, recv_ts, log_index FROM sensor_event";
 const REGISTERS: &str =
     "SELECT register, key, log_index, seq, events_before, recv_ts, cells FROM register_history";
 
@@ -158,6 +158,7 @@ fn events() -> Schema {
         time("ts"),
         text("kind"),
         Field::new("value", DataType::Float64, true),
+        text("quality"),
         time("recv_ts"),
         whole("log_index"),
     ])
