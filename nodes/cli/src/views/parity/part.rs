@@ -32,18 +32,24 @@ impl Part {
         format!("{} AND hash({key}) // {} % {of} = {at}", self.has(key), self.of)
     }
 
-    /// Behind a WHERE: the events that the entities of this part have, wherever its residents lived.
+    /// Behind a WHERE: the events that the entities of this part have, wherever its residents lived
+    /// and whatever they wore. An entry in which either changes is copied whole, because positions in it count.
     pub(super) fn of_events(self) -> String {
         if self == Self::ALL {
             return String::new();
         }
+        let attribution = schema::derived::ATTRIBUTION.name;
         format!(
             " AND ({} OR {} OR dwelling_id IN (SELECT o.cells->>'dwelling_id' FROM register_history AS m \
              JOIN register_history AS o ON o.register = 'household' AND o.key = (m.cells->>'household_id') \
-             WHERE m.register = 'resident' AND {}))",
+             WHERE m.register = 'resident' AND {}) \
+             OR device_id IN (SELECT cells->>'device_id' FROM register_history WHERE register = '{attribution}' AND {}) \
+             OR log_index IN (SELECT log_index FROM register_history WHERE events_before > 0 \
+             AND register IN ('resident', 'household', '{attribution}')))",
             self.has("device_id"),
             self.has("dwelling_id"),
-            self.has("m.key")
+            self.has("m.key"),
+            self.has("cells->>'resident_key'")
         )
     }
 }
