@@ -412,10 +412,13 @@ SELECT resident_key, 'ability_level', level1_5::DOUBLE, scale, NULL, NULL, NULL 
     QUALIFY row_number() OVER (PARTITION BY resident_key ORDER BY "date" DESC) = 1)
 WHERE valid_to IS NULL OR valid_to >= hearth.civil.local_day();
 
--- The named wearers who count today. `Homes::named_wearer` is the same in the state.
+-- The named wearers who count today. `Homes::named_wearer` is the same in the state. After a downgrade, the older
+-- program drops the three columns and starts only if every view still binds, which the empty union ensures.
 CREATE OR REPLACE VIEW hearth.civil.v_wearer AS
 SELECT d.device_id, r.resident_key, h.dwelling_id
-FROM hearth.civil.device d JOIN hearth.civil.resident r ON r.resident_key = d.wearer_key
+FROM (SELECT * FROM hearth.civil.device UNION ALL BY NAME
+      SELECT NULL::VARCHAR AS wearer_key, NULL::DATE AS worn_from, NULL::DATE AS worn_to WHERE false) d
+JOIN hearth.civil.resident r ON r.resident_key = d.wearer_key
 LEFT JOIN hearth.civil.household h ON h.household_id = r.household_id
 LEFT JOIN hearth.civil.v_departure g ON g.resident_key = r.resident_key
 WHERE coalesce(hearth.civil.local_day() BETWEEN d.worn_from AND d.worn_to, true)
