@@ -107,15 +107,18 @@ def test_her_readings_are_hers_in_a_shared_home(office):
     copy = office.done("person", "export", "wife", "--format", "json")
     assert all(name in copy for name in ("zqgone-first40", "zqgone-second0", "door0")) and "his0" not in copy
 
+    counted = "FROM feature_current WHERE entity_key = 'newer' AND feature = 'any_n_ever' AND value > 0"
+
     def has_only_his():
         assert stored() & everything == {"his", "door"}
         assert column(office, "SELECT device_id FROM sample_packet") == ["older"]
         assert "wife" not in devices(office).values() and devices(office)["older"] == "husband"
-        assert office.sql("FROM feature_current WHERE entity_key = 'newer' AND value > 0") == []
+        assert office.sql(counted) == []
 
-    assert office.sql("FROM feature_current WHERE entity_key = 'newer' AND value > 0")
+    assert office.sql(counted)
     office.done("person", "restrict", "wife", "--yes")
     has_only_his()
+    office.done("verify-parity")
     assert "restricted" in office.run("score", "fall_detect", "newer").stderr
     office.done("person", "restrict", "wife", "--lift")
     assert stored() >= everything
@@ -127,3 +130,9 @@ def test_her_readings_are_hers_in_a_shared_home(office):
     assert tables_with(office.sql, "wife") == {"erasure", "access_log"}
     assert not files_with(office.folder / "node1/lake", "zqgone") and files_with(office.folder / "node1/lake", "his40")
     office.done("lake", "verify")
+
+
+def test_a_sites_own_room_keeps_its_name(office):
+    office.done("site", "column", "device.room", "--type", "text", "--class", "internal", "--title", "库房")
+    office.take("新增设备", "设备编号,设备类型,安装地址,库房,安装位置", f"gas,燃气,{HOME},东库,厨房")
+    assert (devices(office, "room")["gas"], devices(office, "built_in_room")["gas"]) == ("东库", "厨房")

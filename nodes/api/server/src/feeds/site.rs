@@ -143,7 +143,9 @@ fn check_name(doors: &Doors, change: &Change) -> Result<(), String> {
         }
         Change::Column { table, column } => {
             let Some(built_in) = civil::table(table) else { return Ok(()) };
-            if let Some(at) = column.names().find_map(|it| dictionary::column_of(built_in, it)) {
+            // Declarations that were valid before a table gained columns stay valid.
+            let mut taken = column.names().filter_map(|it| dictionary::column_of(built_in, it));
+            if let Some(at) = taken.find(|at| *at < built_in.original_width()) {
                 return Err(format!(
                     "{table}.{} already has this name or heading",
                     built_in.columns[at].name
