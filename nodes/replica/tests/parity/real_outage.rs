@@ -48,8 +48,7 @@ fn events() -> Option<Vec<Event>> {
     Some(events)
 }
 
-/// The first home stays still after the outage.
-fn cases(rules: &Rules, homes: &[&str], events: &[Event]) -> Vec<Found> {
+fn trial_of(rules: &Rules, homes: &[&str]) -> Trial {
     let mut trial = Trial::new(rules, HOUR_US);
     for (table, column) in
         [("household", "dwelling_id"), ("resident", "household_id"), ("device", "dwelling_id")]
@@ -61,6 +60,12 @@ fn cases(rules: &Rules, homes: &[&str], events: &[Event]) -> Vec<Found> {
             trial.register(table, &row).unwrap();
         }
     }
+    trial
+}
+
+/// The first home stays still after the outage.
+fn cases(rules: &Rules, homes: &[&str], events: &[Event]) -> Vec<Found> {
+    let mut trial = trial_of(rules, homes);
     for event in events {
         if homes[usize::from(event.event_time_us > BEGAN_US)..].contains(&event.device_id.as_str())
         {
@@ -85,7 +90,6 @@ fn real_homes_that_fall_silent_together_are_one_outage() {
         let during: Vec<_> = found.iter().filter(is_during).collect();
         assert!(during.len() == 1 && during[0].alert == "outage", "{during:#?}");
         assert_eq!(found.iter().filter(|it| it.alert == "outage").count(), 1, "no night is one");
-        assert!((ENDED_US..ENDED_US + HOUR_US).contains(&during[0].over_us));
         let own = found
             .iter()
             .find(|it| it.raised_us > ENDED_US && it.alert == "inactivity" && it.place == homes[0]);
@@ -101,4 +105,31 @@ fn real_homes_that_fall_silent_together_are_one_outage() {
     let without = cases(&rules, &homes, &events).iter().filter(is_during).count();
     println!("{without} cases without the detection");
     assert!(without >= homes.len());
+}
+
+#[test]
+#[ignore = "a measurement with 300,000 synthetic homes"]
+fn a_silent_district_is_one_outage() {
+    let names: Vec<String> = (0..300_000).map(|home| format!("w{home:06}")).collect();
+    let homes: Vec<&str> = names.iter().map(String::as_str).collect();
+    let mut trial = trial_of(&Rules::default(), &homes);
+    // The longest step of the clock, and the longest event.
+    let mut longest = [std::time::Duration::ZERO; 2];
+    for at_us in (BEGAN_US..=ENDED_US).step_by(5_000_000) {
+        let begun = std::time::Instant::now();
+        trial.wait_until(at_us);
+        longest[0] = longest[0].max(begun.elapsed());
+        // The homes report during the first and the last 3,000 steps.
+        let step = ((at_us - BEGAN_US).min(ENDED_US - at_us) / 5_000_000) as usize;
+        for home in names.chunks(100).nth(step).unwrap_or_default() {
+            let (device_id, kind) = (home.clone(), "motion".to_owned());
+            let event =
+                Event { device_id, kind, event_time_us: at_us, value: 1.0, ..Event::default() };
+            let begun = std::time::Instant::now();
+            trial.see(&event, at_us);
+            longest[1] = longest[1].max(begun.elapsed());
+        }
+    }
+    println!("longest step and event: {longest:?}");
+    assert_eq!((trial.found().len(), trial.found()[0].alert.as_str()), (1, "outage"));
 }

@@ -353,7 +353,7 @@ impl Conditions {
             && due.len() < AT_ONCE
         {
             let moved = self.kept.homes.get(key.1 as usize).map_or(0, |home| home.moved);
-            due.extend(held.remove(&key).filter(|(made, _)| moved <= *made).map(|it| it.1));
+            due.extend(held.remove(&key).filter(|(made, _)| moved < *made).map(|it| it.1));
         }
         due
     }

@@ -63,14 +63,14 @@ impl Conditions {
         self.plan.idle.iter().map(|plan| plan.limit_us / 6).fold(HOUR_US, i64::min)
     }
 
-    /// Whether a silence is longer than the home's longest at this hour. Without a baseline the night is left out.
+    /// Whether a silence is well beyond the home's longest at this hour. Without a baseline the night is left out.
     fn is_overdue(&self, slot: u32, (since_us, at_us): (i64, i64)) -> bool {
         let (hours, least_us) = (&self.plan.hours, 3 * self.silent_after_us());
         let home = self.kept.homes.get(slot as usize);
         let Some(home) = home.filter(|_| at_us - since_us >= least_us) else { return false };
         if since_us - tick::to_us(home.since) >= 3 * DAY_US {
             let usual_us = home.habit.usual_us(hours.hour(at_us));
-            return at_us - since_us > usual_us.min(DAY_US);
+            return at_us - since_us > usual_us.min(DAY_US) + self.silent_after_us();
         }
         let limits = self.plan.idle.iter().map(|it| it.ends_us(hours, since_us, it.limit_us));
         limits.fold(hours.after_day_time(since_us, 6 * HOUR_US), i64::min) <= at_us
