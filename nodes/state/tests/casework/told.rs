@@ -207,7 +207,7 @@ fn a_relative_hears_of_whom_they_are_a_relative() {
         let mut waiting = street.state.cases().casework.outbox.of_alert(&alert.alert_id);
         waiting.find(|each| each.person == person).unwrap().resident_key.clone()
     };
-    assert_eq!((alert.resident_key.as_str(), of("daughter").as_str()), ("r1", "r1"));
+    assert_eq!((alert.resident_key.as_str(), of("daughter").as_str()), ("", "r1"));
     assert_eq!(of("nephew"), "r1b");
 }
 

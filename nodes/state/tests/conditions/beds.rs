@@ -13,10 +13,10 @@ fn street() -> Street {
 }
 
 /// With one bed for the home, and with one for each mat.
-fn streets() -> [Street; 2] {
+fn streets() -> Vec<Street> {
     let mut upgraded = street();
     upgraded.apply(&Command::AgreeOn(Level::ATTRIBUTION));
-    [street(), upgraded]
+    vec![street(), upgraded]
 }
 
 #[test]

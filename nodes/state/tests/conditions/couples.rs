@@ -119,18 +119,18 @@ fn each_mat_has_its_own_bed_whether_or_not_its_sleeper_is_known() {
     let mut unnamed = street_at(Level::NEWEST);
     unnamed.device("his-mat", "resp", "w0");
     unnamed.device("her-mat", "resp", "w0");
-    for (mut street, name) in [(couple(), "wife"), (unnamed, "")] {
+    for (street, name) in [(&mut couple(), "wife"), (&mut unnamed, "")] {
         send(
-            &mut street,
+            street,
             &[("her-mat", "bed", 0.0), ("his-mat", "bed", 1.0), ("her-mat", "respiration", 0.0)],
         );
-        assert_eq!((street.count(), last(&street, "wife", Kind::Respiration)), (0, None));
-        send(&mut street, &[("her-mat", "bed", 1.0), ("his-mat", "bed", 0.0)]);
+        assert_eq!((street.count(), last(street, "wife", Kind::Respiration)), (0, None));
+        send(street, &[("her-mat", "bed", 1.0), ("his-mat", "bed", 0.0)]);
         street.restart();
-        send(&mut street, &[("her-mat", "respiration", 0.0)]);
-        assert_eq!(named(&street, "no_breath"), [name]);
+        send(street, &[("her-mat", "respiration", 0.0)]);
+        assert_eq!(named(street, "no_breath"), [name]);
         send(
-            &mut street,
+            street,
             &[("his-mat", "bed", 1.0), ("his-mat", "respiration", 15.0), ("his-mat", "bed", 0.0)],
         );
         assert_eq!(street.condition("no_breath"), Some(Condition::Firing));
