@@ -31,8 +31,7 @@ def test_staff_record_list_and_end_absences_in_their_regions(api):
     east, west = api.account("li", f"caseworker@{EAST}"), api.account("wang", f"duty_officer@{WEST}")
 
     def absence(who, *words):
-        lines = api.secure.done("absence", *words, "--format", "json", login=who.login).splitlines()
-        return [json.loads(line) for line in lines]
+        return json.loads(api.secure.done("absence", *words, "--format", "json", login=who.login))
 
     last_day = datetime.now(UTC).date() + timedelta(days=21)
     absence(east, "record", "r00")

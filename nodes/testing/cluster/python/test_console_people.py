@@ -180,3 +180,22 @@ def test_a_privacy_officer_exports_restricts_and_erases(api, office, browser):
     browser.gone("佘**")
     assert key in [it.resident_key for it in api("Privacy/ListErasures").people]
     browser.check("people-erased", expected=["People/GetPortrait"])
+
+
+def test_an_officer_records_an_absence_that_a_case_shows(api, office, browser):
+    browser.sign_in(office, "absence-officer", f"duty_officer@{api.community}", at="/people/portrait-1")
+    browser.click("登记离家")
+    browser.fill("从现在起的天数", "21")
+    browser.check("people-absence-form")
+    browser.click("确认")
+    browser.see("离家中", "住院")
+    browser.check("people-absence")
+    api("Events/Append", events=[sos("portrait-door")])
+    case = api("People/GetPortrait", resident_key="portrait-1").cases[0].alert_id
+    browser.go(f"/desk/{case}")
+    browser.see("离家中", "已登记离家")
+    browser.check("desk-absence")
+    browser.click("已返家")
+    browser.gone("离家中")
+    for action in ("ack", "feedback", "close"):
+        api("Alerts/Act", alert_id=case, action=action, outcome="test" if action == "feedback" else "")
