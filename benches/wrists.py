@@ -124,7 +124,8 @@ def rate(count: int, days: float) -> str:
 
 
 def table(head: list[str], rows: Iterable[list[object]]) -> None:
-    for row in [head, ["---"] + ["--:"] * (len(head) - 1), *rows]:
+    print("|", " | ".join(head), "|\n|---|" + "--:|" * (len(head) - 1))
+    for row in rows:
         print("|", " | ".join(map(str, row)), "|")
     print()
 

@@ -31,7 +31,9 @@ def build(model: str, version: str, simulate: str, address: str, scratch: Path, 
     (trained,) = train(model, address=address, author="hearth zoo", families=[family], out=scratch,
                        recordings=recordings)
     print(trained)
-    target = ZOO / model
+    target = ZOO / f"{model}_{version}"
+    if not target.exists():
+        target = ZOO / model
     target.mkdir(exist_ok=True)
     for file in (scratch / f"{model}_{family}").iterdir():
         (target / file.name).write_bytes(file.read_bytes())

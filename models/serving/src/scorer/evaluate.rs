@@ -168,32 +168,13 @@ impl Evaluation {
             let after =
                 stored(&due.key).map_or(0, |it| it.read_index()).max(due.tracked.read_index);
             let ends = state.features().window_ends(view, &due.key, after);
-            if let Some(confirmation) = &version.confirmation {
-                for window in confirmation.windows(state, &ends, previous, &mut due, schedule) {
-                    let row = self.row_count();
-                    self.add_row(state, &due.key, Some(window.end_us));
-                    if self.row_count() > row {
-                        confirmation.hide_cancelled(window, &mut self.rows.features, row * width);
-                        self.windows.push(window);
-                    }
-                }
-                if self.row_count() == first {
-                    return;
-                }
-            } else {
-                for end_us in ends {
-                    self.add_row(state, &due.key, Some(end_us));
-                }
-            }
+            self.add_windows(state, &ends, previous, &mut due, schedule);
         }
         let has_new_windows = self.row_count() > first;
         if !has_new_windows {
             // Each window is scored once. Scoring the newest again after late ones could repeat its alert.
-            if version.reads_only_sequences
-                && previous.is_some()
-                && !due.causes.any(Causes::ROW)
-                && !due.was_held
-            {
+            let is_scored = previous.is_some() && !due.causes.any(Causes::ROW) && !due.was_held;
+            if version.confirmation.is_some() || (version.reads_only_sequences && is_scored) {
                 return;
             }
             self.add_row(state, &due.key, None);
@@ -236,6 +217,32 @@ impl Evaluation {
         {
             // Its last score stays and may be high, so a later episode would cross no threshold.
             tracked.is_alert_pending = true;
+        }
+    }
+
+    /// Adds a row for each new window, or for those that `[confirm]` selects.
+    fn add_windows(
+        &mut self,
+        state: &State,
+        ends: &[i64],
+        previous: Option<f64>,
+        due: &mut Due,
+        schedule: &mut Schedule,
+    ) {
+        let version = Arc::clone(&self.version);
+        let Some(confirmation) = &version.confirmation else {
+            for end_us in ends {
+                self.add_row(state, &due.key, Some(*end_us));
+            }
+            return;
+        };
+        for window in confirmation.windows(state, ends, previous, due, schedule) {
+            let from = self.rows.features.values.len();
+            self.add_row(state, &due.key, Some(window.end_us));
+            if self.rows.features.values.len() > from {
+                confirmation.hide_cancelled(window, &mut self.rows.features, from);
+                self.windows.push(window);
+            }
         }
     }
 

@@ -256,4 +256,4 @@ def test_a_data_scientist_trains_it_on_the_simulated_past(site, zoo, model, monk
     monkeypatch.delenv("HEARTH_ADDR", raising=False)
     trained = train(model)[0]
     assert trained.pushed.state == "validated" and trained.measured.figures.area.has_skill, trained
-    assert (zoo / model / "view.toml").read_text("utf-8") == sensor_rows.view(model)
+    assert sensor_rows.view(model) in [each.read_text("utf-8") for each in zoo.glob(f"{model}*/view.toml")]
