@@ -5,13 +5,14 @@ import "./shell/shell.css";
 import { QueryClientProvider } from "@tanstack/react-query";
 import { createRoot } from "react-dom/client";
 import { Router } from "wouter";
-import { restoreLocation } from "./api/client";
-import { startLive } from "./api/live";
+import { hasSessionEnded, restoreLocation } from "./api/client";
+import { cases, startLive } from "./api/live";
 import { queries } from "./api/queries";
 import { loadSession } from "./api/session";
-import { locale } from "./i18n";
+import { locale, t } from "./i18n";
 import { useHashPath, useHashSearch } from "./shell/location";
 import { screens } from "./shell/screens";
+import { SessionEnded } from "./shell/SessionEnded";
 import { Shell } from "./shell/Shell";
 import { titlePrefix } from "./shell/title";
 import { ignoreStraySecondClicks } from "./ui/actions";
@@ -27,6 +28,13 @@ for (const part of [titlePrefix, pageTitle]) {
 }
 ignoreStraySecondClicks();
 const root = createRoot(document.getElementById("console") as HTMLElement);
+hasSessionEnded.subscribe(() => {
+  root.render(<SessionEnded />);
+  // A portrait's title has a name in it.
+  pageTitle.set(t("请重新登录", "Sign in again"));
+  cases.set(undefined);
+  queries.clear();
+});
 
 /** A wall display that starts before the cluster does keeps trying. */
 async function start(): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { t } from "../i18n";
 import { navigate } from "../shell/location";
+import { Store } from "../store";
 import type { components, paths } from "./schema";
 
 /** The messages of the API, such as `Api["Alert"]`. */
@@ -60,7 +61,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
     throw unreachable();
   });
   if (response.ok) return response;
-  if (response.status === 401 && !endpoint.origin) goToSignIn("/sign-in?ended");
+  if (response.status === 401 && !endpoint.origin) endSession();
   const text = await response.text().catch(() => "");
   throw new ApiError(response.status, errorText(text) || `HTTP ${response.status}`);
 }
@@ -77,7 +78,17 @@ const RETURN_TO = "hearth.return-to";
 
 export function goToSignIn(page = "/sign-in"): void {
   sessionStorage.setItem(RETURN_TO, location.hash);
-  location.assign(page);
+  location.assign(endpoint.origin + page);
+}
+
+export const hasSessionEnded = new Store(false);
+
+/** The sign-in page has no sound, so a page that rings stays until somebody comes. */
+export const atSessionEnd = { shouldStay: (): boolean => false };
+
+export function endSession(): void {
+  if (atSessionEnd.shouldStay()) hasSessionEnded.set(true);
+  else goToSignIn("/sign-in?ended");
 }
 
 /** Goes back to the screen that was open when the session ended. */

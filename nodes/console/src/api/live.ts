@@ -1,7 +1,7 @@
 /** The one stream of server-sent events. It resumes by log index, at another member if its own node fails. */
 
 import { Store } from "../store";
-import { ApiError, endpoint, lines, request, type Api } from "./client";
+import { ApiError, endpoint, endSession, hasSessionEnded, lines, request, type Api } from "./client";
 import { refresh } from "./queries";
 import { loadStandby } from "./session";
 
@@ -136,17 +136,17 @@ async function moveIfBetter(): Promise<boolean> {
   return better !== undefined;
 }
 
-export async function startLive(): Promise<never> {
+export async function startLive(): Promise<void> {
   let abort = new AbortController();
   setInterval(() => void moveIfBetter().then((moved) => moved && abort.abort()), LOOK_AROUND_MS);
-  for (;;) {
+  while (!hasSessionEnded.get()) {
     const origin = endpoint.origin;
     abort = new AbortController();
     let waitMs = RETRY_MS;
     try {
       await follow(abort);
     } catch (error) {
-      if (error instanceof ApiError && error.status === 401 && origin) location.assign(`${origin}/sign-in?ended`);
+      if (error instanceof ApiError && error.status === 401 && origin) endSession();
       if (error instanceof ApiError && error.status === 403) {
         cases.set(undefined);
         lastEventId = "";

@@ -1,7 +1,7 @@
 /** Who is signed in. It is read before the first screen is drawn. */
 
 import { Store } from "../store";
-import { endpoint, goToSignIn, json, post, purposes, request, rpc, type Api } from "./client";
+import { atSessionEnd, endpoint, goToSignIn, json, post, purposes, request, rpc, type Api } from "./client";
 import { queries } from "./queries";
 
 const PURPOSE = "hearth.purpose";
@@ -96,7 +96,12 @@ function clearDesk(): void {
 /** Clears again as the page goes: until then a late answer may be stored, or a 401 may leave the page before this does. */
 async function leave(ending: Promise<unknown>, to: string): Promise<void> {
   addEventListener("pagehide", clearDesk);
-  await ending;
+  const { shouldStay } = atSessionEnd;
+  atSessionEnd.shouldStay = () => false;
+  await ending.catch((error: unknown) => {
+    atSessionEnd.shouldStay = shouldStay;
+    throw error;
+  });
   clearDesk();
   location.assign(endpoint.origin + to);
   if (!endpoint.origin) location.reload();

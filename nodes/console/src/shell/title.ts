@@ -1,4 +1,4 @@
 import { Store } from "../store";
 
-/** Stands before the page's title in the browser's tab, such as the number of critical cases. */
+/** Stands before the page's title in the browser's tab, such as the number of cases that ring. */
 export const titlePrefix = new Store("");

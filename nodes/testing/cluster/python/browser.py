@@ -43,6 +43,13 @@ for (const part of parts) {
   if (found.length) return found.sort((a, b) => name(a).length - name(b).length)[0];
 }
 """
+COUNT_TONES = """
+window.tones = 0;
+const start = OscillatorNode.prototype.start;
+OscillatorNode.prototype.start = function (...at) { window.tones += 1; return start.apply(this, at); };
+window.notified = [];
+window.Notification = class { static permission = "granted"; constructor(title) { notified.push(title); } close() {} };
+"""
 RUN_AXE = """
 const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
 axe.run({ runOnly: tags, iframes: false, preload: false, resultTypes: ["violations"] }).then((result) => arguments[0](
@@ -86,6 +93,15 @@ class Browser:
         self.one("[name=password]").send_keys(PASSWORD + Keys.ENTER)
         self.one("main h1")
         return self
+
+    def listen(self):
+        """From the next page on, `tones` counts the tones that it plays and `notified` lists its notifications."""
+        self.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": COUNT_TONES})
+
+    def rings(self, title):
+        """Waits until the tab's title has these words and the four tones have sounded twice."""
+        tones = self.script("tones")
+        self.until(lambda: title in self.driver.title and self.script("tones") >= tones + 8, f"it rings for {title}")
 
     def go(self, path):
         self.script("location.hash = arguments[0]", path)

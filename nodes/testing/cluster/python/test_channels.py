@@ -149,6 +149,7 @@ def site(tmp_path_factory):
         api.load(address=[{"dwelling_id": "w00", "text": ADDRESS}],
                  resident=[{"resident_key": "r00b", "household_id": "h00", "name_mask": "李**"}],
                  relation=[{"resident_key": "r00", "other_key": "next", "kind": "neighbour", "consent": False}])
+        api.load(device=[{"device_id": "mat", "dwelling_id": "w00", "wearer_key": "r00b", "room": "阁楼"}])
         secure.done("settings", "time-zone", "+06:00")
         for key, name in (("r00", "王金秀"), ("next", "马丽")):
             api("People/SetIdentity", key=key, name=name, phones=[PHONES[key]])
@@ -233,6 +234,13 @@ def test_robots_keep_to_their_region_and_rate(site):
     until(lambda: (count("sms"), count("feishu")) == (24, 23), "the faster channels", WITHIN_S)
     assert count("dingtalk") == 20
     assert len(site.secure.sql("SELECT DISTINCT alert_id FROM notice WHERE notice_id LIKE '%/feishu'")) == 1 + 23
+
+
+def test_a_notice_names_the_wearer_first_and_the_room(site):
+    site.alarm("mat")
+    texts = until(lambda: [it["text"] for it in site.taken["webhook"] if "阁楼" in it["text"]], "a notice", WITHIN_S)
+    person, _, room, others = texts[0].splitlines()[1:5]
+    assert (person, room) == ("当事人：李**", "房间：阁楼") and others.startswith("同住：王**")
 
 
 @pytest.mark.parametrize(("right", "wrong", "refusal"), [

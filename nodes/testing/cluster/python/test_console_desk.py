@@ -3,7 +3,9 @@
 The tests need to know the whole queue, so they have a node of their own, and each begins with no open case."""
 
 import json
+import os
 import re
+import signal
 import time
 
 import pytest
@@ -13,15 +15,8 @@ from conftest import REPOSITORY
 from secure_cluster import secure_cluster
 from selenium.webdriver import ActionChains, Keys
 
-HOMES, FLOOD = 130, 105
+HOMES, FLOOD = 135, 105
 ADDRESS, NAME, SON, SONS_PHONE = "桂语苑7幢3单元101室", "徐金秀", "徐建国", "19900001234"
-COUNT_TONES = """
-window.tones = 0;
-const start = OscillatorNode.prototype.start;
-OscillatorNode.prototype.start = function (...at) { window.tones += 1; return start.apply(this, at); };
-window.notified = [];
-window.Notification = class { static permission = "granted"; constructor(title) { notified.push(title); } close() {} };
-"""
 
 
 class Cases:
@@ -33,7 +28,8 @@ class Cases:
     def raised(self, kind, count=1, devices=()):
         """New cases, by default each in a home that has had none."""
         devices = devices or [next(self.unused) for _ in range(count)]
-        self.api("Events/Append", events=[{**sos(device), "kind": kind} for device in devices])
+        value = 2 if kind == "water" else 1
+        self.api("Events/Append", events=[{**sos(device), "kind": kind, "value": value} for device in devices])
         by_device = {device: each.alert_id for each in self.open() for device in each.devices}
         return [by_device[device] for device in devices]
 
@@ -64,7 +60,7 @@ def cases(tmp_path_factory, browser):
         api("Alerts/SetRoster",
             toml=f'level = 2\nregion = "{EAST}"\nversion = 1\n[[shifts]]\nname = "all"\npeople = ["ma"]')
         api.account("wang", f"duty_officer@{EAST}")
-        browser.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": COUNT_TONES})
+        browser.listen()
         yield Cases(api)
         browser.driver.get("about:blank")
 
@@ -178,16 +174,17 @@ def test_a_shared_home_is_revealed_at_once_and_a_missed_deadline_is_overdue_and_
     row(desk, alert).click()
     desk.click("显示姓名电话")
     desk.see("住户", *names.values())
+    assert desk.text(".alarm-text").count("李**") == 2, "nobody is known to wear it"
     cases.act(alert, "ack")
     desk.see("仍未派人", "邻居", css=".desk-history")
-    desk.see("1\n已超时", "已超时，再限")
+    desk.see("1\n已超时", "已超时，已等")
     api("Alerts/SetLinkage", toml=json.dumps({**linkage, "version": 2}))
     assert not re.search(r"\dT\d|no dispatch|c-ya2", desk.text(".desk-case"))
     desk.check("desk-overdue")
 
 
 def test_no_row_moves_under_the_pointer_when_a_critical_case_arrives(desk, cases):
-    (minor,) = cases.raised("tamper")
+    (minor,) = cases.raised("water")
     aimed_at = row(desk, minor)
     ActionChains(desk.driver, duration=0).move_to_element(aimed_at).perform()
     before = aimed_at.rect
@@ -225,7 +222,7 @@ def test_a_button_that_has_just_come_under_the_pointer_takes_no_click(desk, case
 
 
 def test_text_from_outside_stays_text(desk, cases):
-    (alert,) = cases.raised("tamper", devices=["<b id=markup>bold</b>"])
+    (alert,) = cases.raised("water", devices=["<b id=markup>bold</b>"])
     desk.sign_in(cases.secure, "centre-1", "duty_officer", at=f"/desk/{alert}", language="en")
     desk.see("<b id=markup>", "The registers know nobody here", css=".desk-case")
     assert desk.script("document.querySelector('#markup')") is None
@@ -239,10 +236,9 @@ def test_a_critical_case_is_heard_and_in_sight_on_every_screen_until_it_is_taken
     desk.see("通知发不出去", css=".alarm-warning")
     desk.click("居民画像")
     desk.see("静音 5 分钟")
-    tones, notified = desk.script("[tones, notified.length]")
+    notified = desk.script("notified.length")
     (alert,) = cases.raised("sos")
-    desk.until(lambda: "1 危急" in desk.driver.title, "the tab's title names it")
-    desk.until(lambda: desk.script("tones") >= tones + 8, "it rings, and rings again")
+    desk.rings("1 险情")
     assert desk.script("notified")[notified:] == ["危急 · 紧急呼叫"]
 
     desk.script("document.querySelector('main').classList.add('wall')")
@@ -261,12 +257,89 @@ def test_a_critical_case_is_heard_and_in_sight_on_every_screen_until_it_is_taken
     desk.one(f'.alarm-bar [data-alert="{alert}"]').click()
     desk.see("待确认", css=".desk-head")
     desk.click("确认受理")
-    desk.see("没有待确认的危急预警 · 未办结 2 条")
+    desk.see("没有待确认的险情 · 未办结 2 条")
     desk.until(lambda: desk.driver.title.startswith("(2) "), "the title is calm")
 
 
+def test_a_fall_rings_leads_every_list_and_is_settled_by_telephone_while_upkeep_stands_apart(desk, cases):
+    api, home = cases.api, next(cases.unused)[1:]
+    api.load(device=[{"device_id": kind, "dwelling_id": f"w{home}", "kind": kind, "room": "阁楼"}
+                     for kind in ("smoke", "water")])
+    desk.click("未办结")
+    tones = desk.script("tones")
+    (battery,), (leak,) = cases.raised("battery", devices=["smoke"]), cases.raised("water", devices=["water"])
+    desk.see("1\n设备维护", "没有待确认的险情 · 未办结 1 条")
+    assert desk.script("tones") == tones and cases.get(battery).severity == "major"
+    (fall,), (later,) = cases.raised("fall", devices=[f"d{home}"]), cases.raised("fall")
+    cases.act(fall, "escalate")
+    desk.rings("2 险情")
+    order = [fall, later, leak, battery]
+    assert listed(desk) == order[:3]
+    desk.check("desk-danger")
+
+    def ids(found):
+        return [each["alert_id"] if isinstance(each, dict) else each.alert_id for each in found]
+
+    def by_http(query):
+        return cases.secure.get(f"/v1/alerts?{query}", api.token)
+
+    asked = {"states": ["l1_notified"], "by_urgency": True, "limit": 3}
+    first = api("Alerts/List", **asked)
+    assert ids([*first.alerts, *api("Alerts/List", **asked, page=first.next_page).alerts]) == order
+    assert ids(json.loads(by_http(f"after={fall}&category=danger,upkeep")[1])) == [later, battery]
+    assert by_http("category=urgent")[0] == 400
+    for flags, expected in (((), order), (("--category", "upkeep"), [battery])):
+        assert ids(json.loads(cases.secure.done("alert", "list", *flags, "--format", "json"))) == expected
+    assert ids(api("People/GetPortrait", resident_key=f"r{home}").cases) == [fall, leak, battery]
+
+    row(desk, fall).click()
+    desk.click("确认受理")
+    desk.click("反馈结果")
+    desk.fill("结果", "已电话处置", within="处置结果")
+    desk.fill("谁做了什么", "儿子已扶起")
+    desk.check("desk-by-telephone")
+    desk.click("提交")
+    desk.see("儿子已扶起", "属实，已电话处置", css=".desk-history")
+    cases.act(fall, "close")
+    real = f"SELECT closed_as, outcome FROM v_alert_steps JOIN v_hazard USING (alert_id) WHERE alert_id = '{fall}'"
+    assert cases.secure.sql(real) == [{"closed_as": "handled", "outcome": "settled_by_telephone"}]
+    desk.click("设备维护")
+    assert "阁楼" in row(desk, battery).text and listed(desk) == [battery]
+    desk.check("desk-upkeep")
+
+
+def test_the_desk_rings_while_its_node_is_frozen(desk, cases):
+    desk.click("未办结")
+    pid = cases.secure.cluster.nodes[0]["pid"]
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        desk.rings("收不到预警")
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    desk.until(lambda: desk.driver.title.startswith("值班台"), "the title is calm")
+
+
+def test_the_desk_warns_before_its_session_ends_and_rings_afterwards(desk, cases):
+    desk.sign_in(cases.secure, "late", "duty_officer", at="/desk")
+    desk.click("未办结")
+    desk.see("静音 5 分钟")
+    assert "即将到期" not in desk.text() and desk.script("tones") == 0
+    # The shortest session lasts an hour, so the node's clock is put forward as the page reads it.
+    desk.script("""JSON.parse = ((parse) => (text) => parse(text,
+        (key, value) => key === "time_us" ? value + (24 * 60 - 10) * 60e6 : value))(JSON.parse)""")
+    desk.see("登录即将到期", "重新登录", css=".alarm-warning")
+    desk.until(lambda: "即将到期" in desk.driver.title and desk.script("tones") == 4, "the warning is heard once")
+    desk.check("desk-expiring")
+    desk.go("/people/r00")
+    desk.see(ADDRESS)
+    cases.secure.done("account", "lock", "late")
+    desk.rings("登录已结束")
+    assert not re.search(f"{ADDRESS}|徐", desk.text() + desk.driver.title)
+    desk.check("desk-ended", expected=["401"])
+
+
 def test_half_a_note_survives_a_change_of_its_case_and_a_reload(desk, cases):
-    (alert,) = cases.raised("tamper")
+    (alert,) = cases.raised("water")
     row(desk, alert).click()
     desk.fill("处置说明", "the daughter is")
     cases.act(alert, "ack")
@@ -276,12 +349,12 @@ def test_half_a_note_survives_a_change_of_its_case_and_a_reload(desk, cases):
     assert desk.one(".desk-note input").get_attribute("value") == "the daughter is on her way"
     desk.click("上报")
     desk.see("上报 · the daughter is on her way", css=".desk-history")
-    assert cases.get(alert).turn == 3 and desk.one(".desk-note input").get_attribute("value") == ""
+    assert cases.get(alert).turn == 2 and desk.one(".desk-note input").get_attribute("value") == ""
 
 
 def test_a_case_is_silenced_with_a_time_and_a_reason_and_merged(desk, cases):
     (alert,) = cases.raised("sos")
-    cases.raised("tamper", devices=cases.get(alert).devices[:])
+    cases.raised("water", devices=cases.get(alert).devices[:])
     (twin,) = {each.alert_id for each in cases.open()} - {alert}
     row(desk, alert).click()
     desk.click("静默", within="处置说明")
@@ -294,14 +367,14 @@ def test_a_case_is_silenced_with_a_time_and_a_reason_and_merged(desk, cases):
     desk.check("desk-refused", expected=["Alerts/Act"])
     desk.fill("时长", "30 分钟")
     desk.click("提交")
-    desk.see("没有待确认的危急预警", "静默至")
+    desk.see("没有待确认的险情", "静默至")
     silent = cases.get(alert)
     assert 1_700 < silent.silent_until_us / 1e6 - time.time() <= 1_800 and "师傅在测试按钮" in silent.history[-1].reason
     desk.click("结束静默")
     desk.one(f'.alarm-bar [data-alert="{alert}"]')
 
     row(desk, twin).click()
-    desk.see("设备被拆", css=".desk-head")
+    desk.see("漏水", css=".desk-head")
     desk.click("并案")
     desk.click("同户")
     desk.click("提交")
@@ -318,7 +391,7 @@ def test_a_home_is_silenced_for_a_test(desk, cases):
     desk.see("住房 w00", "年度检测", css="tbody")
     (alert,) = cases.raised("sos", devices=["d00"])
     assert cases.get(alert).suppressed_by
-    desk.see("没有待确认的危急预警 · 未办结 1 条")
+    desk.see("没有待确认的险情 · 未办结 1 条")
     desk.check("desk-silences")
     desk.click("提前结束")
     desk.see("没有生效中的静默")
@@ -326,7 +399,7 @@ def test_a_home_is_silenced_for_a_test(desk, cases):
 
 
 def test_a_shift_is_handed_over(desk, cases):
-    mine, others = cases.raised("tamper", 2)
+    mine, others = cases.raised("water", 2)
     row(desk, mine).click()
     desk.click("确认受理")
     desk.see("1\n我的")
@@ -391,7 +464,7 @@ def test_a_flood_is_folded_can_be_reached_case_by_case_and_is_taken_with_one_not
     assert sum(each.work == "l1_notified" for each in cases.open()) == FLOOD - 100, "nothing unseen is taken"
     desk.click("另有 5 条")
     desk.click("全部受理（5 条）")
-    desk.see("成功 5 条，失败 0 条", "没有待确认的危急预警")
+    desk.see("成功 5 条，失败 0 条", "没有待确认的险情")
     assert "小区停电后误报" in cases.get(flood[1]).history[-1].reason
 
     desk.fill("筛选", cases.get(flood[100]).dwelling_id)

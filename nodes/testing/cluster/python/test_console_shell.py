@@ -18,6 +18,7 @@ def test_a_session_that_ends_says_so_and_keeps_the_form(office, browser):
     browser.sign_in(office, "interrupted", "duty_officer", language="en", at="/desk/handover")
     browser.fill("Handover note", "half a no")
     office.done("account", "lock", "interrupted")
+    browser.click("Sign in again")
     browser.see("no alarms show until you sign in again")
     office.done("account", "unlock", "interrupted")
     browser.one("[name=name]").send_keys("interrupted")

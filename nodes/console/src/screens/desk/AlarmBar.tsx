@@ -3,14 +3,18 @@
 import "./desk.css";
 
 import { useEffect, type ReactNode } from "react";
+import { Button } from "react-bootstrap";
 import { Link } from "wouter";
+import { goToSignIn } from "../../api/client";
 import { cases, connection } from "../../api/live";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
 import { duration, number } from "../../ui/format";
-import { casePath, isOpen, placeText, urgent, useNow } from "./facts";
+import { joined } from "../people/describe";
+import { casePath, isAlarm, peopleText, placeText, urgent, useNow } from "./facts";
 import { enableSound, isAudible, mutedUntilMs, notificationPermission, setMuted, startSiren } from "./siren";
-import { kindLabel } from "./words";
+import { expiresInUs } from "./watch";
+import { gradeLabel, kindLabel } from "./words";
 
 const NOTICES: Record<string, string> = {
   nowhere: t(
@@ -45,6 +49,20 @@ function SoundButton(): ReactNode {
   );
 }
 
+function ExpiryWarning(): ReactNode {
+  const leftUs = expiresInUs();
+  if (leftUs === undefined) return null;
+  return (
+    <div className="alarm-warning bg-warning-subtle text-warning-emphasis">
+      <strong role="alert">{t("登录即将到期，之后收不到预警。", "Your session ends soon, and alarms with it.")}</strong>{" "}
+      {t(`还剩 ${duration(leftUs)}`, `${duration(leftUs)} left`)}
+      <Button size="sm" onClick={() => goToSignIn()}>
+        {t("重新登录", "Sign in again")}
+      </Button>
+    </div>
+  );
+}
+
 export default function AlarmBar(): ReactNode {
   const all = useStore(cases);
   const { state, status } = useStore(connection);
@@ -52,11 +70,14 @@ export default function AlarmBar(): ReactNode {
   useEffect(startSiren, []);
   const waiting = urgent(all?.values() ?? [], now);
   const [newest] = waiting;
-  const open = number([...(all?.values() ?? [])].filter(isOpen).length);
-  const warnings = [NOTICES[status?.notices_go ?? ""], status?.writes === "hazards" && DISK_FULL].filter(Boolean);
-  let calm = t(`没有待确认的危急预警 · 未办结 ${open} 条`, `No critical case is waiting · ${open} open`);
+  const alarms = [...(all?.values() ?? [])].filter(isAlarm);
+  const open = number(alarms.length);
+  const outages = alarms.filter((alert) => alert.kind === "outage" && alert.condition !== "cleared" && !alert.suppressed_by).length;
+  const blind = t(`${outages} 处停电断网：那里的住户无法报警。`, `Outages: ${outages}. The homes there cannot raise alarms.`);
+  const warnings = [outages > 0 && blind, NOTICES[status?.notices_go ?? ""], status?.writes === "hazards" && DISK_FULL].filter(Boolean);
+  let calm = t(`没有待确认的险情 · 未办结 ${open} 条`, `No danger is waiting · ${open} open`);
   if (state !== "live")
-    calm = t("预警不是实时的，可能有未显示的危急预警", "Cases are not live: there may be critical ones that are not shown");
+    calm = t("预警不是实时的，可能有未显示的险情", "Cases are not live: there may be danger that is not shown");
   if (!all) calm = t("预警尚未加载", "Cases are not loaded yet");
   return (
     <>
@@ -64,9 +85,9 @@ export default function AlarmBar(): ReactNode {
         {newest ? (
           <Link className="alarm-text" to={casePath(newest.alert_id)} data-alert={newest.alert_id}>
             <strong>
-              {t("危急", "Critical")} · {kindLabel(newest.kind)}
+              {gradeLabel(newest)} · {kindLabel(newest.kind)}
             </strong>
-            <span className="alarm-place alarm-private">{placeText(newest)}</span>
+            <span className="alarm-place alarm-private">{joined(peopleText(newest), placeText(newest))}</span>
             <span className="alarm-wide">
               {t("已等待", "waiting for")} {duration(now - newest.unanswered_since_us)}
             </span>
@@ -86,9 +107,10 @@ export default function AlarmBar(): ReactNode {
         )}
         <SoundButton />
         <span role="alert" className="visually-hidden alarm-private">
-          {newest && `${t("危急", "Critical")} ${kindLabel(newest.kind)} ${placeText(newest)}`}
+          {newest && joined(gradeLabel(newest), kindLabel(newest.kind), peopleText(newest), placeText(newest))}
         </span>
       </div>
+      <ExpiryWarning />
       {warnings.length > 0 && (
         <div role="status" className="alarm-warning bg-warning-subtle text-warning-emphasis">
           {warnings.join(" ")}

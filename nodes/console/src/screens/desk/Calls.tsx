@@ -96,8 +96,8 @@ export function Calls({ alert }: { alert: Case }): ReactNode {
   const portrait = useRpc("People/GetPortrait", { resident_key: resident }, { enabled: resident !== "", staleTime: 60_000 });
   const identities = useReveal();
   const people = portrait.data ? callees(portrait.data) : [];
-  // The sensors of a shared home do not say whom it is about.
-  if (people[0] && alert.occupants.length > 1) people[0].relation = t("住户", "occupant");
+  // Without a known wearer, it may be about anybody in a shared home.
+  if (people[0] && !alert.is_personal && alert.occupants.length > 1) people[0].relation = t("住户", "occupant");
   const inHome = [...new Set([resident, ...alert.occupants.map((each) => each.resident_key)])];
   for (const { person, role, level, is_barred } of alert.told) {
     const isListed = person === role || role === "fallback" || people.some((each) => each.key === person);

@@ -17,8 +17,8 @@ import { Calls } from "./Calls";
 import { casePath, isOpen, isUntaken, occupantsText, placeText, useNow, type Case } from "./facts";
 import { History, nameWithRole, recipients } from "./History";
 import { actionLabel, conditionLabel, outcomeLabel, reasonText } from "./phrases";
-import { Deadline, SeverityTag } from "./QueueRow";
-import { kindLabel, workLabel } from "./words";
+import { Deadline, GradeTag } from "./QueueRow";
+import { gradeTone, kindLabel, workLabel } from "./words";
 
 const Readings = lazy(() => import("../people/Readings"));
 /** Deliveries of notices are not in the stream. */
@@ -91,17 +91,18 @@ function Head({ alert, isComplete }: { alert: Case; isComplete: boolean }): Reac
   const now = useNow();
   const others = alert.occupants_left_out > 0 && t(`另有 ${alert.occupants_left_out} 人`, `${alert.occupants_left_out} more`);
   return (
-    <section className="panel stack desk-head" data-severity={isOpen(alert) ? alert.severity : "closed"}>
+    <section className="panel stack desk-head" data-tone={isOpen(alert) ? gradeTone(alert) : "closed"}>
       <div>
         <div className="desk-line">
-          <SeverityTag severity={alert.severity} />
+          <GradeTag alert={alert} />
           <h2>{kindLabel(alert.kind)}</h2>
           <Tag tone={isUntaken(alert, now) ? "danger" : "info"}>{workLabel(alert.work)}</Tag>
           <span className="desk-rest" />
           <Deadline alert={alert} now={now} />
         </div>
+        {alert.is_personal && <p className="desk-address">{occupantsText(alert)}</p>}
         <p className="desk-address">{placeText(alert)}</p>
-        <p className="m-0">{joined(occupantsText(alert), others, floorText(alert.home))}</p>
+        <p className="m-0">{joined(!alert.is_personal && occupantsText(alert), others, floorText(alert.home))}</p>
       </div>
       {can("work_on_cases") && <Actions alert={alert} now={now} />}
       {isOpen(alert) && alert.occupants.map((each) => <OccupantAbsences key={each.resident_key} occupant={each} />)}

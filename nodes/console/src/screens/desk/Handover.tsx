@@ -3,6 +3,7 @@
 import { useState, type ReactNode } from "react";
 import { Link } from "wouter";
 import { rpc, type Api } from "../../api/client";
+import { nowUs } from "../../api/live";
 import { usePages } from "../../api/queries";
 import { actor, can } from "../../api/session";
 import { t } from "../../i18n";
@@ -14,8 +15,8 @@ import { Empty, Panel, Tag } from "../../ui/layout";
 import { Loaded, More } from "../../ui/Loaded";
 import { joined } from "../people/describe";
 import { useActOnMany } from "./act";
-import { casePath, isOpen, placeText, type Case } from "./facts";
-import { isAssignedToMe } from "./order";
+import { casePath, isOpen, peopleText, placeText, type Case } from "./facts";
+import { byUrgency, isAssignedToMe } from "./order";
 import { ResultTable } from "./ResultTable";
 import { kindLabel, workLabel } from "./words";
 
@@ -29,7 +30,7 @@ export function awaitsMe({ accepted_us, from, to }: Api["Handover"]): boolean {
 
 function HandOverForm({ cases }: { cases: Cases }): ReactNode {
   const draft = useDraft("handover", { to: "", which: "mine", note: "" });
-  const open = [...cases.values()].filter(isOpen);
+  const open = [...cases.values()].filter(isOpen).sort(byUrgency(nowUs()));
   const mine = open.filter(isAssignedToMe);
   const list = useId();
   const earlier = useHandovers().data?.flatMap((page) => page.handovers) ?? [];
@@ -75,7 +76,7 @@ function ReassignMine({ cases }: { cases: Cases }): ReactNode {
   const draft = useDraft("reassign-mine", { assignee: "" });
   const [results, run] = useActOnMany();
   const [sent, setSent] = useState<Case[]>([]);
-  const mine = [...cases.values()].filter(isAssignedToMe);
+  const mine = [...cases.values()].filter(isAssignedToMe).sort(byUrgency(nowUs()));
   async function reassign({ assignee }: typeof draft.values): Promise<void> {
     if (mine.length === 0) throw new Error(t("没有由您承办的预警。", "No case is assigned to you."));
     setSent([...sent.filter((alert) => !mine.some((each) => each.alert_id === alert.alert_id)), ...mine]);
@@ -106,7 +107,7 @@ function ReassignMine({ cases }: { cases: Cases }): ReactNode {
 function Entry({ handover, cases }: { handover: Api["Handover"]; cases: Cases }): ReactNode {
   const { handover_id, from, to, accepted_by, accepted_us, alert_ids } = handover;
   const [isUnfolded, setUnfolded] = useState(false);
-  const open = alert_ids.flatMap((id) => cases.get(id) ?? []).filter(isOpen);
+  const open = alert_ids.flatMap((id) => cases.get(id) ?? []).filter(isOpen).sort(byUrgency(nowUs()));
   const [all, still] = [number(alert_ids.length), number(handover.still_open)];
   return (
     <li className="list-group-item px-0">
@@ -145,7 +146,7 @@ function Entry({ handover, cases }: { handover: Api["Handover"]; cases: Cases })
         {isUnfolded &&
           open.map((alert) => (
             <Link key={alert.alert_id} className="d-block py-1" to={casePath(alert.alert_id)}>
-              {joined(kindLabel(alert.kind), placeText(alert), workLabel(alert.work))}
+              {joined(kindLabel(alert.kind), peopleText(alert), placeText(alert), workLabel(alert.work))}
             </Link>
           ))}
       </details>

@@ -5,10 +5,11 @@ import { Link, useLocation, useSearchParams } from "wouter";
 import { t } from "../../i18n";
 import { number } from "../../ui/format";
 import { Empty, Tag } from "../../ui/layout";
-import { casePath, isOpen, useNow, type Case } from "./facts";
-import { FILTERS, findFloods, floodPath, select } from "./order";
+import { casePath, isAlarm, isOpen, useNow, type Case } from "./facts";
+import { countOf, FILTERS, findFloods, floodPath, listOf, select, toggled } from "./order";
 import { CaseLines, FloodLines } from "./QueueRow";
 import { RowWindow, type RowProps } from "./RowWindow";
+import { gradeTone } from "./words";
 
 /** The queue at one moment. Cases and floods are by their address. */
 interface Layout {
@@ -58,17 +59,13 @@ export function Queue({ cases }: { cases: ReadonlyMap<string, Case> }): ReactNod
   function filter(names: string[], q = search): void {
     setParameters({ ...(names.length && { only: names.join() }), ...(q && { q }) }, { replace: q !== search });
   }
-  function toggle(name: string): void {
-    const others = name === "closed" ? [] : only.filter((each) => each !== name && each !== "closed");
-    filter(only.includes(name) ? others : [...others, name]);
-  }
   const current = (alert: Case): Case => cases.get(alert.alert_id) ?? alert;
   function row(key: string, props: RowProps): ReactNode {
     const flood = layout.floods.get(key)?.map(current);
     const first = flood?.[0] ?? layout.cases.get(key);
     if (!first) return null;
     const alert = current(first);
-    const shared = { ...props, to: key + query, "data-severity": isOpen(alert) ? alert.severity : "closed" };
+    const shared = { ...props, to: key + query, "data-tone": isOpen(alert) ? gradeTone(alert) : "closed" };
     if (!flood) {
       const className = layout.floods.has(floodPath(first)) ? "desk-row desk-folded" : "desk-row";
       return (
@@ -86,10 +83,11 @@ export function Queue({ cases }: { cases: ReadonlyMap<string, Case> }): ReactNod
     );
   }
 
-  const open = all.filter(isOpen).length;
-  const [shown, hidden] = [number(wanted.length), number((showsClosed ? all.length - open : open) - wanted.length)];
+  const open = all.filter(isAlarm).length;
+  const [shown, hidden] = [number(wanted.length), number(listOf(all, only).length - wanted.length)];
   const fresh = wanted.filter((alert) => !layout.cases.has(casePath(alert.alert_id))).length;
   let summary = query ? t(`显示 ${shown} 条，筛选隐藏 ${hidden} 条`, `${shown} shown, ${hidden} hidden by the filter`) : "";
+  if (query === "?only=upkeep") summary = t("设备维护不响铃，夜间不通知", "Upkeep never rings, and notifies nobody at night");
   if (showsClosed) summary = t(`最近办结的 ${shown} 条，更早的见居民画像`, `The ${shown} closed last; portraits have older ones`);
   return (
     <section className="panel desk-queue" aria-label={t("预警队列", "Queue")}>
@@ -97,9 +95,9 @@ export function Queue({ cases }: { cases: ReadonlyMap<string, Case> }): ReactNod
         <button aria-pressed={only.length === 0} onClick={() => filter([])}>
           <b>{number(open)}</b> {t("未办结", "Open")}
         </button>
-        {Object.entries(FILTERS).map(([name, [title, test]]) => (
-          <button key={name} aria-pressed={only.includes(name)} onClick={() => toggle(name)}>
-            <b>{number(all.filter((alert) => test(alert, now)).length)}</b> {title}
+        {Object.entries(FILTERS).map(([name, [title]]) => (
+          <button key={name} aria-pressed={only.includes(name)} onClick={() => filter(toggled(only, name))}>
+            <b>{number(countOf(all, only, name, now))}</b> {title}
           </button>
         ))}
       </div>
@@ -119,7 +117,7 @@ export function Queue({ cases }: { cases: ReadonlyMap<string, Case> }): ReactNod
         />
       </div>
       <div className="desk-summary">
-        <span className="desk-rest">{summary || t("危急和待确认的排在前面", "Critical and untaken cases come first")}</span>
+        <span className="desk-rest">{summary || t("险情在前，同级中待确认、等得久的在前", "Danger first, then the untaken and the oldest")}</span>
         <span role="status">
           {fresh > 0 && (
             <Tag tone="danger">

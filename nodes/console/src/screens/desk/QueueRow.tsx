@@ -8,10 +8,10 @@ import { inLanguage } from "../../ui/places";
 import { joined } from "../people/describe";
 import { isOpen, isOverdue, isSilent, isUntaken, occupantsText, shortPlaceText, type Case } from "./facts";
 import { shortName } from "./History";
-import { kindLabel, severityLabel, severityTone, workLabel } from "./words";
+import { gradeLabel, gradeTone, kindLabel, workLabel } from "./words";
 
-export function SeverityTag({ severity }: { severity: string }): ReactNode {
-  return <Tag tone={severityTone(severity)}>{severityLabel(severity)}</Tag>;
+export function GradeTag({ alert }: { alert: Case }): ReactNode {
+  return <Tag tone={gradeTone(alert)}>{gradeLabel(alert)}</Tag>;
 }
 
 /** The time left for the next step. */
@@ -27,6 +27,10 @@ export function Deadline({ alert, now }: { alert: Case; now: number }): ReactNod
   if (!alert.due_us) return null;
   const span = duration(alert.due_us - now);
   if (!isOverdue(alert, now)) return <span>{t(`剩 ${span}`, `${span} left`)}</span>;
+  const waited = duration(now - alert.opened_us);
+  // The next reminder is no time left for somebody in danger.
+  if (alert.rings && isUntaken(alert, now))
+    return <strong className="text-danger-emphasis">{t(`已超时，已等 ${waited}`, `overdue; waited ${waited}`)}</strong>;
   const text = alert.due_us < now ? t(`超时 ${span}`, `${span} overdue`) : t(`已超时，再限 ${span}`, `overdue; ${span} more`);
   return <strong className="text-danger-emphasis">{text}</strong>;
 }
@@ -35,7 +39,7 @@ export function CaseLines({ alert, now }: { alert: Case; now: number }): ReactNo
   return (
     <>
       <span className="desk-line">
-        <SeverityTag severity={alert.severity} />
+        <GradeTag alert={alert} />
         <strong>{kindLabel(alert.kind)}</strong>
         <span className="desk-rest">{occupantsText(alert)}</span>
         <Deadline alert={alert} now={now} />
@@ -70,7 +74,7 @@ export function FloodLines({
   return (
     <>
       <span className="desk-line">
-        <SeverityTag severity={first.severity} />
+        <GradeTag alert={first} />
         <strong>
           {kindLabel(first.kind)} × {number(all.length)}
         </strong>

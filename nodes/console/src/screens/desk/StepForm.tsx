@@ -16,8 +16,9 @@ import { nameWithRole } from "./History";
 import { actionLabel, levelLabel, OUTCOMES, roleLabel } from "./phrases";
 import { kindLabel } from "./words";
 
+const SETTLED = "settled_by_telephone";
 /** What is known by telephone, so that nobody has to be sent. */
-const BY_TELEPHONE = ["false_alarm", "test", "duplicate"];
+const BY_TELEPHONE = [SETTLED, "false_alarm", "test", "duplicate"];
 const OWN_WORDS = "own_words";
 
 export const DURATIONS = [10, 30, 60, 120, 480, 1440, 4320, 10_080].map(
@@ -102,7 +103,7 @@ export function StepForm({ alert, action, send, onCancel }: Props): ReactNode {
       reference,
       into: into.trim(),
     };
-    return send({ ...step, action, silence_s: Number(seconds), note: why }, id);
+    return send({ ...step, action, silence_s: Number(seconds), note: action === "silence" || outcome === SETTLED ? why : "" }, id);
   }
   return (
     <div ref={box} className="desk-step">
@@ -136,6 +137,7 @@ export function StepForm({ alert, action, send, onCancel }: Props): ReactNode {
         {draft.values.outcome === OWN_WORDS && (
           <Field name="words" label={t("具体结果", "What was found or done")} required maxLength={40} />
         )}
+        {draft.values.outcome === SETTLED && <Field name="why" label={t("谁做了什么", "Who did what")} maxLength={150} />}
         {action === "feedback" && (
           <Field name="reference" label={t("照片或报告编号", "Reference of a photo or report")} maxLength={128} />
         )}

@@ -2,8 +2,9 @@
 
 import type { Api } from "../../api/client";
 import { connection, nowUs } from "../../api/live";
+import { t } from "../../i18n";
 import { useStore } from "../../store";
-import { addressText, ageText, nameText } from "../people/describe";
+import { addressText, ageText, joined, nameText } from "../people/describe";
 
 export type Case = Api["Alert"];
 
@@ -17,6 +18,11 @@ export const casePath = (id: string): string => `/desk/${id}`;
 
 export const isOpen = (alert: Case): boolean => alert.work !== "closed";
 
+export const isUpkeep = (alert: Case): boolean => isOpen(alert) && alert.category === "upkeep";
+
+/** Whether it is in the main queue. */
+export const isAlarm = (alert: Case): boolean => isOpen(alert) && !isUpkeep(alert);
+
 export const isSilent = (alert: Case, now: number): boolean => isOpen(alert) && alert.silent_until_us > now;
 
 /** Whether it waits for somebody to take it. */
@@ -28,15 +34,16 @@ export function isOverdue(alert: Case, now: number): boolean {
   return alert.due_us < now || alert.missed.includes(alert.awaited) || (isUntaken(alert, now) && alert.missed.length > 0);
 }
 
-/** The critical cases that wait for somebody, the newest first. */
+/** The cases that ring, by rank and then the newest first. A node of an earlier release gives only the severity. */
 export function urgent(all: Iterable<Case>, now: number): Case[] {
-  const waiting = [...all].filter((alert) => alert.severity === "critical" && isUntaken(alert, now));
-  return waiting.sort((a, b) => b.unanswered_since_us - a.unanswered_since_us || (a.alert_id < b.alert_id ? 1 : -1));
+  const waiting = [...all].filter((alert) => (alert.rings || alert.severity === "critical") && isUntaken(alert, now));
+  return waiting.sort((a, b) => a.rank - b.rank || b.unanswered_since_us - a.unanswered_since_us || (a.alert_id < b.alert_id ? 1 : -1));
 }
 
 /** What the registers do not know stays the key that the case came with. */
 export function placeText(alert: Case): string {
-  return addressText(alert.home, alert.address) || alert.dwelling_id || alert.resident_key || alert.region;
+  const home = addressText(alert.home, alert.address) || alert.dwelling_id || alert.resident_key || alert.region;
+  return joined(home, ...(alert.rooms ?? []));
 }
 
 /** Without the street, so that the door is in sight where there is little room. */
@@ -46,8 +53,13 @@ export function shortPlaceText(alert: Case): string {
 
 export const oldestFirst = (alert: Case): Api["Occupant"][] => [...alert.occupants].sort((a, b) => (b.age ?? 0) - (a.age ?? 0));
 
+const listed = (people: Api["Occupant"][]): string => people.map((each) => `${nameText(each)} ${ageText(each.age)}`.trim()).join(", ");
+
+/** Whom a case is about: the wearer, or else everybody in the home. */
+export const peopleText = (alert: Case): string => listed(alert.is_personal ? alert.occupants.slice(0, 1) : oldestFirst(alert));
+
+/** The same, followed by those who live with the wearer. */
 export function occupantsText(alert: Case): string {
-  return oldestFirst(alert)
-    .map((each) => `${nameText(each)} ${ageText(each.age)}`.trim())
-    .join(", ");
+  const others = alert.is_personal ? listed(alert.occupants.slice(1)) : "";
+  return peopleText(alert) + (others && t(`（同住：${others}）`, ` (lives with ${others})`));
 }

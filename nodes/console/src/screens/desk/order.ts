@@ -2,22 +2,22 @@
 
 import { actor } from "../../api/session";
 import { t } from "../../i18n";
-import { isOpen, isOverdue, isUntaken, occupantsText, placeText, type Case } from "./facts";
+import { isAlarm, isOpen, isOverdue, isUntaken, isUpkeep, occupantsText, placeText, type Case } from "./facts";
 import { kindLabel } from "./words";
 
 /** So many cases of one kind in one community within this time are a flood. */
 const FLOOD_CASES = 5;
 const FLOOD_US = 600e6;
-const SEVERITIES = ["minor", "major", "critical"];
 
 export const isAssignedToMe = (alert: Case): boolean => isOpen(alert) && alert.assignee === actor();
 
-/** They combine, except for `closed`. */
+/** They combine, except for `closed`. It and `upkeep` are lists of their own. */
 export const FILTERS: Record<string, [string, (alert: Case, now: number) => boolean]> = {
   untaken: [t("待确认", "Untaken"), isUntaken],
-  critical: [t("危急", "Critical"), (alert) => isOpen(alert) && alert.severity === "critical"],
+  danger: [t("险情", "Danger"), (alert) => isOpen(alert) && alert.category === "danger"],
   overdue: [t("已超时", "Overdue"), isOverdue],
   mine: [t("我的", "Mine"), (alert) => isAssignedToMe(alert) || alert.to_act.includes(actor())],
+  upkeep: [t("设备维护", "Upkeep"), isUpkeep],
   closed: [t("最近办结", "Closed"), (alert) => !isOpen(alert)],
 };
 
@@ -46,24 +46,40 @@ function searchText(alert: Case): string {
   return text;
 }
 
-/** The gravest first, then those that nobody has taken, then by deadline. Closed cases come by the time of closing. */
+/** The node's order, except that taking a case puts it behind the untaken of its rank. Closed cases come by their end. */
 export function byUrgency(now: number): (a: Case, b: Case) => number {
-  const due = (alert: Case): number => alert.due_us || Number.MAX_SAFE_INTEGER;
   return (a, b) =>
     b.closed_us - a.closed_us ||
-    SEVERITIES.indexOf(b.severity) - SEVERITIES.indexOf(a.severity) ||
+    a.rank - b.rank ||
     Number(isUntaken(b, now)) - Number(isUntaken(a, now)) ||
-    due(a) - due(b) ||
+    a.raised_us - b.raised_us ||
     (a.alert_id < b.alert_id ? -1 : 1);
+}
+
+/** The list that the other filters narrow down. */
+export function listOf(all: Case[], only: string[]): Case[] {
+  if (only.includes("closed")) return all.filter((alert) => !isOpen(alert));
+  return all.filter(only.includes("upkeep") ? isUpkeep : isAlarm);
+}
+
+/** The filters after a press on one of them. */
+export function toggled(only: string[], name: string): string[] {
+  if (only.includes(name)) return only.filter((each) => each !== name);
+  if (name === "closed" || name === "upkeep") return [name];
+  return [...only.filter((each) => each !== "closed" && !(each === "upkeep" && name === "danger")), name];
+}
+
+/** The number on a filter's button: its cases in the list that it applies to. */
+export function countOf(all: Case[], only: string[], name: string, now: number): number {
+  const list = listOf(all, only.includes(name) ? only : toggled(only, name));
+  return list.filter((alert) => FILTERS[name]?.[1](alert, now)).length;
 }
 
 export function select(all: Case[], only: string[], search: string, now: number): Case[] {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   const isWanted = (alert: Case): boolean =>
-    isOpen(alert) !== only.includes("closed") &&
-    only.every((name) => FILTERS[name]?.[1](alert, now)) &&
-    words.every((word) => searchText(alert).includes(word));
-  return all.filter(isWanted).sort(byUrgency(now));
+    only.every((name) => FILTERS[name]?.[1](alert, now)) && words.every((word) => searchText(alert).includes(word));
+  return listOf(all, only).filter(isWanted).sort(byUrgency(now));
 }
 
 export const floodPath = (alert: Case): string => `/desk/flood/${alert.kind}/${alert.region || "-"}`;

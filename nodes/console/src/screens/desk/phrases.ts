@@ -51,6 +51,7 @@ export const TAKING_LAPSES = t(
 
 export const OUTCOMES = {
   handled: t("已处置", "Handled"),
+  settled_by_telephone: t("属实，已电话处置", "Real, settled by telephone"),
   helped_at_home: t("居家处置", "Helped at home"),
   taken_to_hospital: t("已送医", "Taken to hospital"),
   pipe_replaced: t("已更换管道", "Pipe replaced"),

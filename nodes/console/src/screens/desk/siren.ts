@@ -1,15 +1,19 @@
 /**
- * A critical case is heard, and shown in the tab's title and on the desktop, until somebody takes it. This runs on the
- * stream's messages and outside the components, because browsers slow the timers and the drawing of a hidden page.
+ * Danger is heard, and shown in the tab's title and on the desktop, until somebody takes the case. So is a desk that
+ * cannot receive alarms. This runs on the stream's messages and outside the components, because browsers slow the timers
+ * and the drawing of a hidden page.
  */
 
+import { atSessionEnd, hasSessionEnded } from "../../api/client";
 import { cases, connection, nowUs } from "../../api/live";
 import { t } from "../../i18n";
 import { navigate } from "../../shell/location";
 import { titlePrefix } from "../../shell/title";
 import { Store } from "../../store";
-import { casePath, isOpen, placeText, urgent, type Case } from "./facts";
-import { kindLabel, severityLabel } from "./words";
+import { joined } from "../people/describe";
+import { casePath, isAlarm, peopleText, placeText, urgent, type Case } from "./facts";
+import { currentTrouble, isOnWatch, TROUBLES, type Trouble } from "./watch";
+import { gradeLabel, kindLabel } from "./words";
 
 const RING_EVERY_MS = 3000;
 const MUTE_MS = 300_000;
@@ -30,6 +34,8 @@ export const mutedUntilMs = new Store(Number(sessionStorage.getItem(STORED)));
 let speaker: AudioContext | undefined;
 let rungMs = 0;
 let hasNews = false;
+let isStarted = false;
+let announced: Trouble | undefined;
 let known: Set<string> | undefined;
 const notifications = new Map<string, Notification>();
 
@@ -49,10 +55,12 @@ export function enableSound(): void {
   }
 }
 
-function ring(): void {
+/** Trouble with the desk itself sounds an octave lower than a case. */
+function ring(isCase: boolean): void {
   if (speaker?.state !== "running") return;
   [rungMs, hasNews] = [Date.now(), false];
-  for (const [after, frequency] of TONES) {
+  for (const [after, pitch] of TONES) {
+    const frequency = isCase ? pitch : pitch / 2;
     const [tone, volume] = [new OscillatorNode(speaker, { type: "square", frequency }), speaker.createGain()];
     const start = speaker.currentTime + after;
     volume.gain.setValueAtTime(0.0001, start).exponentialRampToValueAtTime(0.25, start + 0.02);
@@ -71,8 +79,9 @@ export function notificationPermission(): NotificationPermission | undefined {
 function notify(alert: Case): void {
   if (notificationPermission() !== "granted" || notifications.size >= NOTIFICATIONS_MAX || document.querySelector(".wall")) return;
   try {
-    const title = `${severityLabel(alert.severity)} · ${kindLabel(alert.kind)}`;
-    const shown = new Notification(title, { body: placeText(alert), tag: alert.alert_id, requireInteraction: true });
+    const title = `${gradeLabel(alert)} · ${kindLabel(alert.kind)}`;
+    const body = joined(peopleText(alert), placeText(alert));
+    const shown = new Notification(title, { body, tag: alert.alert_id, requireInteraction: true });
     shown.onclick = () => {
       focus();
       navigate(casePath(alert.alert_id));
@@ -96,22 +105,28 @@ function update(): void {
   }
   arrived.forEach(notify);
   // A mute covers the cases that are known, so a new one is heard once. A burst of new ones rings once a second.
-  hasNews = waiting.length > 0 && (hasNews || arrived.length > 0);
+  const trouble = currentTrouble();
+  const isNew = arrived.length > 0 || (trouble !== undefined && trouble !== announced);
+  announced = trouble;
+  hasNews = (waiting.length > 0 || trouble !== undefined) && (hasNews || isNew);
   const sinceMs = Date.now() - rungMs;
-  const isDue = waiting.length > 0 && Date.now() >= mutedUntilMs.get() && sinceMs >= RING_EVERY_MS;
-  if (isDue || (hasNews && sinceMs >= 1000)) ring();
-  const mark = Math.floor(Date.now() / 1000) % 2 ? "🔴" : "⚠";
-  const open = all.filter(isOpen).length;
-  titlePrefix.set(waiting.length ? `${mark} ${waiting.length} ${t("危急", "critical")} · ` : open ? `(${open}) ` : "");
+  const isRinging = waiting.length > 0 || trouble === "ended" || trouble === "offline";
+  const isDue = isRinging && Date.now() >= mutedUntilMs.get() && sinceMs >= RING_EVERY_MS;
+  if (isDue || (hasNews && sinceMs >= 1000)) ring(waiting.length > 0);
+  const mark = isRinging && Math.floor(Date.now() / 1000) % 2 ? "🔴" : "⚠";
+  const news = joined(trouble && TROUBLES[trouble], waiting.length > 0 && `${waiting.length} ${t("险情", "urgent")}`);
+  const open = all.filter(isAlarm).length;
+  titlePrefix.set(news ? `${mark} ${news} · ` : open ? `(${open}) ` : "");
 }
 
-/** Returns the function that stops it. */
-export function startSiren(): () => void {
-  const gestures = new AbortController();
-  for (const gesture of ["click", "keyup"]) addEventListener(gesture, enableSound, { signal: gestures.signal });
+/** It runs as long as the page does, also after the session has ended. */
+export function startSiren(): void {
+  if (isStarted) return;
+  isStarted = true;
+  atSessionEnd.shouldStay = isOnWatch;
+  for (const gesture of ["click", "keyup"]) addEventListener(gesture, enableSound);
   enableSound();
   update();
-  const timer = setInterval(update, 1000);
-  const stops = [cases.subscribe(update), connection.subscribe(update), () => clearInterval(timer), () => gestures.abort()];
-  return () => stops.forEach((stop) => stop());
+  setInterval(update, 1000);
+  for (const store of [cases, connection, hasSessionEnded]) store.subscribe(update);
 }

@@ -26,6 +26,18 @@ export function severityTone(code: string): Tone {
   return code === "critical" ? "danger" : code === "major" ? "warning" : "secondary";
 }
 
+type Graded = { category: string; severity: string };
+
+/** What a case is marked as: by severity alone a fall would look like a flat battery. */
+export function gradeLabel({ category, severity }: Graded): string {
+  if (category === "upkeep") return t("维护", "Upkeep");
+  return category === "danger" && severity !== "critical" ? t("险情", "Danger") : severityLabel(severity);
+}
+
+export function gradeTone({ category, severity }: Graded): Tone {
+  return category === "danger" ? "danger" : category === "upkeep" ? "secondary" : severityTone(severity);
+}
+
 export const workLabel = labels({
   new: t("新", "New"), l1_notified: t("待确认", "To be acknowledged"), l1_ack: t("已确认", "Acknowledged"),
   dispatched: t("已派人", "Somebody sent"), en_route: t("途中", "On the way"), on_site: t("已到场", "On site"),

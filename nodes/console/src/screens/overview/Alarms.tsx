@@ -8,13 +8,13 @@ import { duration, number } from "../../ui/format";
 import { Empty, Panel, Tag } from "../../ui/layout";
 import { Waiting } from "../../ui/Loaded";
 import { contains, hasSeveralRegions, inLanguage, isRegion, placeName } from "../../ui/places";
-import { casePath, isOpen, placeText } from "../desk/facts";
-import { kindLabel, severityLabel, severityTone, workLabel } from "../desk/words";
+import { casePath, isAlarm, isOpen, placeText } from "../desk/facts";
+import { byUrgency } from "../desk/order";
+import { gradeLabel, gradeTone, kindLabel, workLabel } from "../desk/words";
 import { addressText } from "../people/describe";
 import type { View } from "./view";
 
 const SHOWN_MAX = 20;
-const SEVERITIES = ["critical", "major", "minor"];
 
 /** Without the street, for which there is no room. */
 function addressOf(alert: Api["Alert"]): string {
@@ -22,7 +22,7 @@ function addressOf(alert: Api["Alert"]): string {
   return addressText(home, alert.address) || placeText(alert);
 }
 
-/** The open cases of the place, the most severe and then the newest first. The wall shows no addresses. */
+/** The open cases of the place in the desk's order. Upkeep is only counted. The wall shows no addresses. */
 export function Alarms({ view, isWall }: { view: View; isWall: boolean }): ReactNode {
   const all = useStore(cases);
   const { state } = useStore(connection);
@@ -32,7 +32,7 @@ export function Alarms({ view, isWall }: { view: View; isWall: boolean }): React
     const open = [...(all?.values() ?? [])].filter(isOpen);
     const isAll = !view.region && !hasSeveralRegions();
     const here = open.filter((alert) => isAll || regions.some((place) => contains(place, alert.region)));
-    here.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || b.raised_us - a.raised_us);
+    here.sort(byUrgency(nowUs()));
     return { open, here, regions };
   }, [all, view]);
   function row(alert: Api["Alert"]): ReactNode {
@@ -42,7 +42,7 @@ export function Alarms({ view, isWall }: { view: View; isWall: boolean }): React
     const content = (
       <>
         <span className="overview-name">
-          <Tag tone={severityTone(alert.severity)}>{severityLabel(alert.severity)}</Tag> {kindLabel(alert.kind)}
+          <Tag tone={gradeTone(alert)}>{gradeLabel(alert)}</Tag> {kindLabel(alert.kind)}
         </span>
         <small>{t(`${ago}前`, `${ago} ago`)}</small>
         <small className="overview-name" title={where}>
@@ -53,17 +53,13 @@ export function Alarms({ view, isWall }: { view: View; isWall: boolean }): React
     );
     return <li key={alert.alert_id}>{isWall ? <div>{content}</div> : <Link to={casePath(alert.alert_id)}>{content}</Link>}</li>;
   }
-  const counts = SEVERITIES.map((severity) => {
-    const count = here.filter((alert) => alert.severity === severity).length;
-    return (
-      count > 0 && (
-        <Tag key={severity} tone={severityTone(severity)}>
-          {severityLabel(severity)} {number(count)}
-        </Tag>
-      )
-    );
-  });
-  const [unlisted, elsewhere] = [here.length - SHOWN_MAX, open.length - here.length];
+  const counts = [...new Map(here.map((alert) => [gradeLabel(alert), gradeTone(alert)]))].map(([label, tone]) => (
+    <Tag key={label} tone={tone}>
+      {label} {number(here.filter((alert) => gradeLabel(alert) === label).length)}
+    </Tag>
+  ));
+  const alarms = here.filter(isAlarm);
+  const [unlisted, elsewhere] = [alarms.length - SHOWN_MAX, open.filter(isAlarm).length - alarms.length];
   const isCurrent = all !== undefined && state === "live";
   return (
     <Panel
@@ -71,9 +67,9 @@ export function Alarms({ view, isWall }: { view: View; isWall: boolean }): React
       className="overview-alarms"
       actions={counts}
     >
-      {here.length > 0 ? (
+      {alarms.length > 0 ? (
         <ul className="overview-scroll" tabIndex={isWall ? 0 : undefined}>
-          {here.slice(0, SHOWN_MAX).map(row)}
+          {alarms.slice(0, SHOWN_MAX).map(row)}
         </ul>
       ) : isCurrent ? (
         <Empty title={t("没有未结预警", "No open alarms")} />
