@@ -152,6 +152,10 @@ def measure(site: Site) -> None:
 
     if list(rises(scores, THRESHOLD) > 0) != [name in opened for name in scores]:
         sys.exit("the cases are not those of the stored scores")
+    # Silence stores the threshold itself. In ordinary life that happens only where a recording was cut off.
+    cut_off = {name for name in worn["both"] if abs(scores[name][-1] - THRESHOLD) < 1e-6}
+    for name in cut_off:
+        scores[name].pop()
     clips = np.array([row["device"] == "band" for row in rows])
     groups = {"all": clips | True, "clipped at 2 g": clips, "wider range": ~clips}
     groups["people unseen in development"] = np.array([row["subject"] % 2 == 1 for row in rows])
@@ -175,6 +179,7 @@ def measure(site: Site) -> None:
             for suspected in [rises(worn[it], 0.4).sum()]
         ),
     )
+    print(f"The ends of the {len(worn['both'])} recordings are silences, and opened {len(cut_off)} more cases.\n")
     curve = [(it, np.mean(rises(fallen[ARM], it) > 0), rises(worn["both"], it).sum()) for it in CURVE]
     span = days["both"]
     table(

@@ -55,9 +55,9 @@ impl Recording {
     }
 
     fn golden() -> Option<Self> {
-        let scored = GOLDEN
-            .lines()
-            .filter_map(|line| Some((line.rsplit(',').next()?.parse::<f64>().ok()?, line)));
+        let scored = GOLDEN.lines().filter_map(|line| {
+            Some((line.rsplit(',').next()?.trim_matches('"').parse::<f64>().ok()?, line))
+        });
         let (_, row) = scored.max_by(|a, b| a.0.total_cmp(&b.0))?;
         let window = row.split(',').max_by_key(|cell| cell.len())?.trim_matches('"');
         let values = window.split(' ').map(|value| value.parse().ok()).collect::<Option<_>>()?;
@@ -83,5 +83,15 @@ impl Recording {
             ..Event::default()
         };
         (0..).zip(self.values.chunks(RATE_HZ * CHANNELS)).map(event).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn without_recordings_a_whole_golden_window_is_streamed() {
+        assert_eq!(Recording::golden().unwrap().events("watch", 0).len(), 32);
     }
 }

@@ -50,7 +50,7 @@ def send(site, watches):
 
 def cases(site, node=0):
     listed = site.done("alert", "list", "--format", "json", "--addr", site.cluster.grpc[node])
-    return {each["dwelling_id"]: each for each in json.loads(listed) if each["kind"] == "fall"}
+    return {each["dwelling"]: each for each in json.loads(listed) if each["kind"] == "fall"}
 
 
 def suspected(site):
@@ -89,7 +89,7 @@ def test_walking_on_a_cancel_and_history_open_no_case_and_faults_hide_no_fall(si
     until(lambda: cases(site).keys() >= fallen.keys(), "the falls are cases", 30, lambda: list(cases(site)))
     assert suspected(site) >= harmless.keys()
     assert cases(site).keys() == fallen.keys()
-    assert {name for name, case in cases(site).items() if "clock says" in case["doubt"]} == {"behind", "ahead"}
+    assert {name for name, case in cases(site).items() if "doubtful: " in str(case)} == {"behind", "ahead"}
 
 
 def test_silence_opens_a_case_after_a_wait_that_outlives_the_leader(site, fall):

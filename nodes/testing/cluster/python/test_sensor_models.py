@@ -183,7 +183,8 @@ def test_a_detected_fall_is_one_case_of_its_home_and_has_its_own_time(site, zoo)
     wait_scored(site, "home_hazard", "fell-late", "score > 0.2")
     assert cases(site, "fell-") == [("fell-late", "fall", "fall_detect")]
     [case] = site.sql("SELECT resident_key, epoch_us(event_ts) AS us FROM alert WHERE dwelling_id = 'fell-late'")
-    assert case["resident_key"] == "fell-late" and 0 < case["us"] - at_us <= 32 * SECOND
+    # Nobody is named as the watch's wearer, and two live there.
+    assert not case.get("resident_key") and 0 < case["us"] - at_us <= 32 * SECOND
 
 
 def test_stillness_opens_a_case_unless_somebody_went_out_or_the_home_is_offline(site):
@@ -207,7 +208,7 @@ def test_stillness_opens_a_case_unless_somebody_went_out_or_the_home_is_offline(
 def test_the_detector_does_not_depend_on_the_axes(zoo):
     rng = np.random.default_rng(1)
     lines = (zoo / "fall_detect_2/golden.csv").read_text("utf-8").splitlines()[1:]
-    windows = np.float32([line.split(",")[0].split() for line in lines]).reshape(len(lines), -1, 3)
+    windows = np.float32([row[0].split() for row in csv.reader(lines)]).reshape(len(lines), -1, 3)
     network = wrist_network.Network((zoo / "fall_detect_2/model.onnx").read_bytes())
     scores = network.scores(windows)
     assert scores.min() < 0.1 and scores.max() > 0.9
