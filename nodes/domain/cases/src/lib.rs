@@ -33,7 +33,6 @@ mod kinds;
 mod linkage;
 mod merge;
 mod moment;
-mod night;
 mod notices;
 mod outbox;
 mod raise;
