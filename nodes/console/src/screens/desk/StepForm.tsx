@@ -11,7 +11,7 @@ import { duration, time } from "../../ui/format";
 import { Field, Form, useDraft } from "../../ui/forms";
 import { Loaded } from "../../ui/Loaded";
 import type { Step } from "./act";
-import { isOpen, placeText, type Case } from "./facts";
+import { isAlarm, isOpen, placeText, type Case } from "./facts";
 import { nameWithRole } from "./History";
 import { actionLabel, levelLabel, OUTCOMES, roleLabel } from "./phrases";
 import { kindLabel } from "./words";
@@ -91,7 +91,8 @@ export function StepForm({ alert, action, send, onCancel }: Props): ReactNode {
   const sameHome = [...(cases.get()?.values() ?? [])].filter(
     (other) =>
       action === "merge" &&
-      isOpen(other) &&
+      // In the list of upkeep, an alarm would be out of sight.
+      (isAlarm(alert) ? isAlarm(other) : isOpen(other)) &&
       other.alert_id !== alert.alert_id &&
       other.dwelling_id &&
       other.dwelling_id === alert.dwelling_id,
