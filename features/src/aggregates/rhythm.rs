@@ -17,7 +17,7 @@ pub(crate) struct Rhythm {
     /// By day, a bit for each quarter hour with a reading.
     slots: [u128; DAYS],
     /// By day, a bit for each hour with a reading.
-    hours: [u32; DAYS],
+    hours: [u128; DAYS],
     /// The number of hours with a reading, on any day, before each hour of the day.
     before: [u32; 25],
     /// On how many days the most regular hour has a reading.
@@ -42,7 +42,7 @@ impl Rhythm {
             let mut count = 0;
             for (of_day, taken) in hours.iter_mut().zip(&slots) {
                 let active = u32::from(taken & (0b1111_u128 << (4 * hour)) != 0);
-                *of_day |= active << hour;
+                *of_day |= u128::from(active) << hour;
                 count += active;
             }
             before[hour + 1] = before[hour] + count;
@@ -67,7 +67,7 @@ impl Rhythm {
                 Some(f64::from(count as u32 * self.days) / f64::from(self.before[24]))
             }
             Aggregate::SustainedSinceS => {
-                let slots = newest_first(self.slots, SLOTS_PER_DAY);
+                let slots = newest_first(&self.slots, SLOTS_PER_DAY);
                 let (slot, _) =
                     slots.clone().zip(slots.skip(1)).find(|(new, old)| new - old <= 2)?;
                 Some((self.now_min.saturating_sub(slot * 15) * 60) as f64)
@@ -77,7 +77,7 @@ impl Rhythm {
     }
 
     fn active_hours(&self) -> impl Iterator<Item = usize> {
-        newest_first(self.hours.map(u128::from), 24)
+        newest_first(&self.hours, 24)
     }
 
     /// The minutes from the end of an hour, each weighted by the days on which its own hour has a reading.
@@ -92,8 +92,8 @@ impl Rhythm {
 }
 
 /// The positions of the set bits, in descending order.
-fn newest_first(days: [u128; DAYS], per_day: usize) -> impl Iterator<Item = usize> + Clone {
-    days.into_iter().enumerate().rev().flat_map(move |(day, mut bits)| {
+fn newest_first(days: &[u128; DAYS], per_day: usize) -> impl Iterator<Item = usize> + Clone {
+    days.iter().copied().enumerate().rev().flat_map(move |(day, mut bits)| {
         std::iter::from_fn(move || {
             let bit = bits.checked_ilog2()?;
             bits ^= 1 << bit;

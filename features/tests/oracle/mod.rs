@@ -116,18 +116,21 @@ pub(crate) fn recompute(
             Some(of as f64 / count as f64)
         }
         Aggregate::HourMean | Aggregate::HourZ => hour(&inside, aggregate, start_us, as_of_us),
-        Aggregate::TrendPerDay => {
-            let times = || inside.iter().map(|(at_us, _)| i128::from(at_us.div_euclid(1_000_000)));
-            let base = times().next()?;
-            let times = || times().map(|time| time - base);
-            let total: i128 = times().sum();
-            let over = count
-                * times().zip(values()).map(|(time, value)| time * value).sum::<i128>()
-                - total * sum;
-            let under = count * times().map(|time| time * time).sum::<i128>() - total * total;
-            (under > 0).then(|| over as f64 / under as f64 * 86_400.0 / 1e6)
-        }
+        Aggregate::TrendPerDay => trend(&inside),
     }
+}
+
+fn trend(inside: &[(i64, i64)]) -> Option<f64> {
+    let values = || inside.iter().map(|(_, value)| i128::from(*value));
+    let (count, sum) = (inside.len() as i128, values().sum::<i128>());
+    let times = || inside.iter().map(|(at_us, _)| i128::from(at_us.div_euclid(1_000_000)));
+    let base = times().next()?;
+    let times = || times().map(|time| time - base);
+    let total: i128 = times().sum();
+    let over =
+        count * times().zip(values()).map(|(time, value)| time * value).sum::<i128>() - total * sum;
+    let under = count * times().map(|time| time * time).sum::<i128>() - total * total;
+    (under > 0).then(|| over as f64 / under as f64 * 86_400.0 / 1e6)
 }
 
 /// The last whole hour beside the same hour on the days before.
