@@ -198,9 +198,10 @@ def main(program: str) -> None:
         (folder / "waits.toml").write_text(view_with_waits(), "utf-8")
         with node_with(program, folder) as node:
             address = node["grpc"]
-            for package in PACKAGES.values():
+            for version, package in PACKAGES.items():
                 run(program, address, "view", "push", package / "view.toml")
                 run(program, address, "model", "push", package)
+                run(program, address, "model", "approve", "home_hazard", version)
             run(program, address, "view", "push", folder / "waits.toml")
             for home in homes:
                 stream(node["http"], home)

@@ -197,6 +197,8 @@ def test_stillness_opens_a_case_unless_somebody_went_out_or_the_home_is_offline(
     for key in keys:
         events += [event(key, "motion", last - step * HOUR // 5) for step in range(100)]
         events += [event(key, "door", last - hours * HOUR) for hours in (5, 6, 9, 10)]
+    # One home has a rhythm, so that the parity check covers it.
+    events += [event("still-in", "motion", last - ago * HOUR) for ago in range(24, 300) if ago % 24 < 20 and ago % 7]
     send(site, events + [event(key, "gas", now_us(), value=0.1) for key in keys])
     until(lambda: len(cases(site, "still-")) >= 2, "the cases are open", WITHIN_S)
     assert cases(site, "still-") == [(key, "inactivity", "home_hazard") for key in keys[:2]]
