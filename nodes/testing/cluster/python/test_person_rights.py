@@ -149,7 +149,7 @@ def test_an_erased_person_is_left_only_where_the_receipt_says(office, tmp_path):
 
 
 def test_readings_of_a_shared_home_go_with_its_last_resident(office):
-    office.api("Events/Append", events=[sos("d04") | {"kind": "smoke"}])
+    office.api("Events/Append", events=[sos("d04") | {"kind": "tamper"}])
     case = office.sql("FROM alert WHERE dwelling_id = 'w04'")[0]["alert_id"]
     readings = "SELECT count(*) AS n FROM sensor_event WHERE dwelling_id = 'w04'"
     lines = office.request("erase", "r04", "--yes")["lines"]
