@@ -46,12 +46,12 @@ pub(super) async fn copy(
     client.wait_for(log_index);
     let wanted = (EVENTS, part.of_events());
     let events =
-        copy_rows(client, scratch, ("sensor_event", &wanted, &events()), log_index).await?;
+        copy_personal(client, scratch, ("sensor_event", &wanted, &events()), log_index).await?;
     if let Some(table) = schema::civil::table("sample_packet")
         && views.iter().any(FeatureView::has_sequence)
     {
         let wanted = ("FROM sample_packet", format!(" AND {}", part.has("device_id")));
-        copy_rows(
+        copy_personal(
             client,
             scratch,
             (table.name, &wanted, &warehouse::table_schema(table)),
@@ -67,7 +67,10 @@ pub(super) async fn copy(
             Err(error) => return Err(error),
         }
     }
-    let registers = copy_registers(client, scratch, log_index).await?;
+    let wanted = (REGISTERS, String::new());
+    let registers =
+        copy_personal(client, scratch, ("register_history", &wanted, &registers()), log_index)
+            .await?;
     Ok(Copied { log_index, clock_us, views, events, registers })
 }
 
@@ -85,26 +88,24 @@ fn told(schema: &Schema) -> Result<(u64, i64, Vec<FeatureView>), Error> {
 }
 
 /// SQL leaves out restricted people, whose rows still count in the online features of others, such as a provider's
-/// mean rating. While there are any, the rows come as they do for a backup.
-async fn copy_registers(
+/// mean rating or a home's readings. While there are any, all rows come as they do for a backup.
+async fn copy_personal(
     client: &mut Client,
     scratch: &Scratch,
+    (table, wanted, schema): (&str, &(&str, String), &Schema),
     through: u64,
 ) -> Result<u64, Error> {
-    const TABLE: &str = "register_history";
     let is_filtered = match client.query("SELECT 1 FROM restriction LIMIT 1").await {
         Ok(answer) => answer.batches.iter().any(|batch| batch.num_rows() > 0),
         // An older node has no such table.
         Err(Error::Invalid(_) | Error::Query(_)) => false,
         Err(error) => return Err(error),
     };
-    let schema = registers();
     if !is_filtered {
-        return copy_rows(client, scratch, (TABLE, &(REGISTERS, String::new()), &schema), through)
-            .await;
+        return copy_rows(client, scratch, (table, wanted, schema), through).await;
     }
-    scratch.create(TABLE, &schema)?;
-    let rows = client.history(TABLE, 0, through).await.map_err(|error| match error {
+    scratch.create(table, schema)?;
+    let rows = client.history(table, 0, through).await.map_err(|error| match error {
         Error::Denied(why) => {
             Error::Denied(format!("the check needs the rows of restricted people: {why}"))
         }
@@ -113,7 +114,7 @@ async fn copy_registers(
     let (mut rows, mut copied) = (pin!(rows), 0);
     while let Some(batch) = rows.try_next().await? {
         let columns = schema.fields().iter().map(|field| batch.schema_ref().index_of(field.name()));
-        scratch.append(TABLE, &plain(&batch.project(&columns.collect::<Result<Vec<_>, _>>()?)?))?;
+        scratch.append(table, &plain(&batch.project(&columns.collect::<Result<Vec<_>, _>>()?)?))?;
         copied += batch.num_rows() as u64;
     }
     Ok(copied)
