@@ -59,7 +59,9 @@ pub use portrait::{
 };
 pub use predict::{Prediction, Predictor, expand as expand_predict};
 pub use restricted::restricted_entities;
-pub use rows::{batch_to_rows, data_type, nearest, rows_of, rows_to_batch, table_schema};
+pub use rows::{
+    batch_to_rows, data_type, nearest, rows_of, rows_to_batch, table_schema, with_added_columns,
+};
 pub use sight::{Seen, Sight, Visitor};
 
 /// The key of every result's schema metadata that says which log index was read.

@@ -251,7 +251,7 @@ pub fn rows_of(
 }
 
 /// Fills the columns that a table has gained at its end since an older release wrote this batch with NULL.
-pub(crate) fn with_added_columns(table: &Table, batch: RecordBatch) -> Result<RecordBatch, Error> {
+pub fn with_added_columns(table: &Table, batch: RecordBatch) -> Result<RecordBatch, Error> {
     let mut fields = batch.schema().fields().to_vec();
     let is_prefix =
         fields.iter().zip(table.columns).all(|(field, column)| field.name() == column.name);

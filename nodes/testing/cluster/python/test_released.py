@@ -145,6 +145,14 @@ def test_scores_are_as_they_were(opened):
             assert {name: found[name] for name in was} == was, said
 
 
+def test_a_backup_is_taken_before_the_upgrade_is_finished(opened, tmp_path):
+    nodes, _ = opened
+    if not nodes[0].config.name.startswith("new-"):
+        pytest.skip("stored nodes announce their old Flight addresses")
+    taken = hearth("cluster", "backup", "--out", tmp_path / "backup", "--open", address=nodes[0].grpc)
+    assert taken.returncode == 0, taken.stderr
+
+
 def test_the_log_goes_on(opened):
     nodes, _ = opened
     event = {"event_id": "1", "device_id": "later-1", "kind": "motion", "value": 1, "source": "later",

@@ -8,7 +8,7 @@ use replica::backup::{
 use replica::is_history_of_the_log;
 use schema::civil;
 use schema::table::Table;
-use warehouse::{Warehouse, export_history};
+use warehouse::{Warehouse, export_history, with_added_columns};
 
 /// Rows in one file.
 const ROWS_PER_FILE: u64 = 2_000_000;
@@ -108,7 +108,9 @@ impl Nodes {
             }
         };
         let rows = client.history(table.name, after, through).await?;
-        collect_range(rows, through - after).await
+        let Some(batches) = collect_range(rows, through - after).await? else { return Ok(None) };
+        let whole = batches.into_iter().map(|batch| with_added_columns(table, batch));
+        whole.collect::<Result<Vec<_>, _>>().map(Some)
     }
 }
 
