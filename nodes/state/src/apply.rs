@@ -4,6 +4,7 @@ use super::chain::Link;
 use super::command::UnknownCommand;
 use super::ingest_bytes::{Batch, with_samples};
 use super::lookahead::{AHEAD, Lookahead};
+use super::pauses;
 use super::subsidies::{Subsidies, reply};
 use super::{Checks, Command, Dedup, Level, Once, Recent, Reply};
 use super::{privacy, samples};
@@ -142,7 +143,7 @@ impl State {
         }
         self.settle_registers(at);
         self.settle_subsidies(at, only_events);
-        self.settle_pauses(at);
+        pauses::settle_pauses(self, at);
         crate::derived_rows::update(self, at);
         if std::mem::take(&mut self.views_changed) && self.level >= Level::STREAM_SCORING {
             self.features.plan_backfill(at.index, self.events_total > 0);

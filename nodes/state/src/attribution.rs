@@ -46,65 +46,61 @@ impl Filing {
     }
 }
 
-impl State {
-    /// Who wears a device today, or sleeps on it.
-    pub fn wearer(&self, device: &str) -> Option<&str> {
-        self.homes().wearer(device, self.register_day(self.clock_us))
-    }
+#[inline]
+pub(crate) fn is_body(state: &State, kind: Kind) -> bool {
+    state.level >= Level::ATTRIBUTION && state.features.kinds().subject(kind) == Subject::Body
+}
 
-    #[inline]
-    pub(crate) fn is_body(&self, kind: Kind) -> bool {
-        self.level >= Level::ATTRIBUTION && self.features.kinds().subject(kind) == Subject::Body
-    }
+/// Whether a device has sent body readings, which makes a model's finding about it one about its wearer.
+pub(crate) fn measures_body(state: &State, device: &str) -> bool {
+    let slot = state.features.find(EntityKind::Device, device);
+    slot.is_some_and(|slot| state.monitor.conditions.kept().bodies.contains(slot as u32))
+}
 
-    /// Whether a device has sent body readings, which makes a model's finding about it one about its wearer.
-    pub(crate) fn measures_body(&self, device: &str) -> bool {
-        let slot = self.features.find(EntityKind::Device, device);
-        slot.is_some_and(|slot| self.monitor.conditions.kept().bodies.contains(slot as u32))
+/// Finds the owner of a reading. A change is recorded, so that SQL follows this decision and makes none itself.
+pub(crate) fn attribute(
+    state: &mut State,
+    at: At,
+    (event, kind, at_us): (&EventRef<'_>, Kind, i64),
+    from: Option<SeenFrom>,
+) -> (Owner, Signal) {
+    if !is_body(state, kind) {
+        return (Owner::Home, Signal::Measured);
     }
-
-    /// Finds the owner of a reading. A change is recorded, so that SQL follows this decision and makes none itself.
-    pub(crate) fn attribute(
-        &mut self,
-        at: At,
-        (event, kind, at_us): (&EventRef<'_>, Kind, i64),
-        from: Option<SeenFrom>,
-    ) -> (Owner, Signal) {
-        if !self.is_body(kind) {
-            return (Owner::Home, Signal::Measured);
-        }
-        let Some(sight) = from.and_then(|from| self.sight_of((event, kind, at_us), from)) else {
-            return (Owner::Wearer(None), Signal::Measured);
-        };
-        let day = self.register_day(at_us);
-        let Self { assignments, registers, features, monitor, changes, .. } = self;
-        let assignment = assignments.of_device(sight.device, day, registers.homes(), features);
-        let change = monitor.conditions.assign(&sight, assignment);
-        if change != WearerChange::Same {
-            let wearer =
-                assignment.wearer.map(|it| features.key(EntityKind::Resident, it as usize));
-            let row = [Some(event.device_id), Some(event.kind), wearer];
-            let row = row.map(|text| text.map_or(Cell::Null, Cell::text));
-            registers::keep_attribution(changes, at, &row, change == WearerChange::First);
-        }
-        (Owner::Wearer(assignment.wearer), monitor.conditions.signal(&sight, assignment))
+    let Some(sight) = from.and_then(|from| state.sight_of((event, kind, at_us), from)) else {
+        return (Owner::Wearer(None), Signal::Measured);
+    };
+    let day = state.register_day(at_us);
+    let State { assignments, registers, features, monitor, changes, .. } = state;
+    let assignment = assignments.of_device(sight.device, day, registers.homes(), features);
+    let change = rules::body_sensors::assign(&mut monitor.conditions, &sight, assignment);
+    if change != WearerChange::Same {
+        let wearer = assignment.wearer.map(|it| features.key(EntityKind::Resident, it as usize));
+        let row = [Some(event.device_id), Some(event.kind), wearer];
+        let row = row.map(|text| text.map_or(Cell::Null, Cell::text));
+        registers::keep_attribution(changes, at, &row, change == WearerChange::First);
     }
+    (
+        Owner::Wearer(assignment.wearer),
+        rules::body_sensors::signal(&monitor.conditions, &sight, assignment),
+    )
+}
 
-    /// Where a case of this kind is filed that rests on a device's body readings.
-    pub(crate) fn filing_of_body(&self, device: &str, kind: &str) -> Filing {
-        let (homes, wearer) = (self.homes(), self.wearer(device));
-        let wearers_home = wearer.and_then(|it| homes.dwelling_of_resident(it));
-        let Some(dwelling) = wearers_home.or_else(|| homes.dwelling_of_device(device)) else {
-            return Filing::at((String::new(), wearer.unwrap_or(device).to_owned()));
-        };
-        let is_shared = homes.occupants(dwelling).len() > 1;
-        // A case that was opened before the wearer was known goes on.
-        let of_home = self.cases.alerts.open_for(kind, dwelling);
-        let goes_on = of_home.is_some_and(|open| open.devices.iter().any(|it| it == device));
-        Filing {
-            dwelling: dwelling.to_owned(),
-            resident: wearer.unwrap_or(if is_shared { EVERYBODY } else { "" }).to_owned(),
-            is_personal: is_shared && wearer.is_some() && !goes_on,
-        }
+/// Where a case of this kind is filed that rests on a device's body readings.
+pub(crate) fn filing_of_body(state: &State, device: &str, kind: &str) -> Filing {
+    let homes = state.homes();
+    let wearer = homes.wearer(device, state.register_day(state.clock_us));
+    let wearers_home = wearer.and_then(|it| homes.dwelling_of_resident(it));
+    let Some(dwelling) = wearers_home.or_else(|| homes.dwelling_of_device(device)) else {
+        return Filing::at((String::new(), wearer.unwrap_or(device).to_owned()));
+    };
+    let is_shared = homes.occupants(dwelling).len() > 1;
+    // A case that was opened before the wearer was known goes on.
+    let of_home = state.cases.alerts.open_for(kind, dwelling);
+    let goes_on = of_home.is_some_and(|open| open.devices.iter().any(|it| it == device));
+    Filing {
+        dwelling: dwelling.to_owned(),
+        resident: wearer.unwrap_or(if is_shared { EVERYBODY } else { "" }).to_owned(),
+        is_personal: is_shared && wearer.is_some() && !goes_on,
     }
 }

@@ -2,7 +2,7 @@
 //! those that are open. The one file that knows both the rules and the cases.
 
 use super::State;
-use super::attribution::Filing;
+use super::attribution::{self, Filing};
 use cases::{Hazard, RULES, Raise};
 use registers::Directory;
 use rules::{PlaceId, Sight, Spot, Verdict, What, is_replay};
@@ -46,7 +46,7 @@ impl State {
             id: event.event_id,
             source: event.source,
             is_replay: is_replay(event),
-            is_body: self.is_body(kind),
+            is_body: attribution::is_body(self, kind),
         })
     }
 
@@ -128,7 +128,11 @@ impl State {
             };
             if matches!(verdict.what, What::Fire { .. }) {
                 if !verdict.alert.is_empty()
-                    && !self.monitor.conditions.is_excused(&verdict, self.directory())
+                    && !rules::pauses::is_excused(
+                        &self.monitor.conditions,
+                        &verdict,
+                        self.directory(),
+                    )
                 {
                     self.fire(at, verdict, filing, open.as_deref());
                 }
@@ -184,7 +188,7 @@ impl State {
     fn filing_of(&self, verdict: &Verdict) -> Filing {
         match verdict.spot {
             Spot::Place(place) if place.as_body().is_some() => {
-                self.filing_of_body(place.name(self.directory()), &verdict.alert)
+                attribution::filing_of_body(self, place.name(self.directory()), &verdict.alert)
             }
             _ => Filing::at(verdict.spot.names(self.directory())),
         }

@@ -2,7 +2,7 @@
 //! against the alert rules. The safety rules fire here, in the event's own log entry, without a model.
 
 use super::admission::{Admission, admit};
-use super::attribution::Owner;
+use super::attribution::{self, Owner};
 use super::doubts::{self, Compared, Doubt};
 use super::findings::SeenFrom;
 use super::lookahead::{AHEAD, Coming};
@@ -174,7 +174,7 @@ impl State {
         let is_live = !is_past && !is_replay(event);
         let received = Received { event, kind, device, at_us, is_live };
         let (hangs, from) = self.locate(&received);
-        let (owner, signal) = self.attribute(at, (event, kind, at_us), from);
+        let (owner, signal) = attribution::attribute(self, at, (event, kind, at_us), from);
         if signal == Signal::Measured {
             self.fold(at, &received, (&hangs, from), owner);
         }

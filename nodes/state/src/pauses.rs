@@ -12,53 +12,54 @@ use schema::{At, EntityKind};
 /// The rows of a large outage are spread over many entries.
 const ROWS_AT_ONCE: usize = 512;
 
-impl State {
-    /// Opens the case of a model's finding, unless an absence or an outage explains it.
-    pub(crate) fn raise_finding(&mut self, at: At, raise: Raise) {
-        if self.level < Level::ATTRIBUTION || self.finding_counts(at, &raise) {
-            self.write_cases(|cases| cases.raise(at, raise));
-        }
+/// Opens the case of a model's finding, unless an absence or an outage explains it.
+pub(crate) fn raise_finding(state: &mut State, at: At, raise: Raise) {
+    if state.level < Level::ATTRIBUTION || finding_counts(state, at, &raise) {
+        state.write_cases(|cases| cases.raise(at, raise));
     }
+}
 
-    fn finding_counts(&mut self, at: At, raise: &Raise) -> bool {
-        let Self { monitor, registers, features, .. } = self;
-        let (conditions, homes) = (&mut monitor.conditions, registers.homes());
-        if conditions.assumes_presence(&raise.kind)
-            && (homes.is_away(raise.subject(), at.time_us)
-                || homes.last_empty_us(&raise.dwelling, at.time_us) == Some(at.time_us))
+fn finding_counts(state: &mut State, at: At, raise: &Raise) -> bool {
+    let State { monitor, registers, features, .. } = state;
+    let (conditions, homes) = (&mut monitor.conditions, registers.homes());
+    if rules::pauses::assumes_presence(conditions, &raise.kind)
+        && (homes.is_away(raise.subject(), at.time_us)
+            || homes.last_empty_us(&raise.dwelling, at.time_us) == Some(at.time_us))
+    {
+        return false;
+    }
+    let home = features.find(EntityKind::Dwelling, &raise.dwelling);
+    let home = home.filter(|_| rules::pauses::is_stillness(conditions, &raise.kind));
+    let finding = home.and_then(|it| Some((it as u32, postcard::to_stdvec(raise).ok()?)));
+    let Some(finding) = finding else { return true };
+    let (directory, mut verdicts) =
+        (Directory { rows: &registers.rows, store: features }, Vec::new());
+    let counts = rules::pauses::judge_finding(conditions, finding, directory, &mut verdicts);
+    state.take_findings(at, verdicts);
+    counts
+}
+
+/// Called at the end of each entry.
+pub(crate) fn settle_pauses(state: &mut State, at: At) {
+    let directory = Directory { rows: &state.registers.rows, store: &state.features };
+    let mut verdicts = Vec::new();
+    rules::pauses::check_absences(&mut state.monitor.conditions, directory, &mut verdicts);
+    state.take_findings(at, verdicts);
+    for bytes in rules::pauses::take_due_findings(&mut state.monitor.conditions) {
+        if let Ok(raise) = postcard::from_bytes::<Raise>(&bytes)
+            && state.erasures().get(&raise.resident).is_none()
         {
-            return false;
+            raise_finding(state, at, raise);
         }
-        let home = features.find(EntityKind::Dwelling, &raise.dwelling);
-        let home = home.filter(|_| conditions.is_stillness(&raise.kind));
-        let finding = home.and_then(|it| Some((it as u32, postcard::to_stdvec(raise).ok()?)));
-        let Some(finding) = finding else { return true };
-        let (directory, mut verdicts) =
-            (Directory { rows: &registers.rows, store: features }, Vec::new());
-        let counts = conditions.judge_finding(finding, directory, &mut verdicts);
-        self.take_findings(at, verdicts);
-        counts
     }
-
-    /// Called at the end of each entry.
-    pub(crate) fn settle_pauses(&mut self, at: At) {
-        let directory = Directory { rows: &self.registers.rows, store: &self.features };
-        let mut verdicts = Vec::new();
-        self.monitor.conditions.check_absences(directory, &mut verdicts);
-        self.take_findings(at, verdicts);
-        for bytes in self.monitor.conditions.take_due_findings() {
-            if let Ok(raise) = postcard::from_bytes::<Raise>(&bytes)
-                && self.erasures().get(&raise.resident).is_none()
-            {
-                self.raise_finding(at, raise);
-            }
-        }
-        for _ in 0..ROWS_AT_ONCE {
-            let Some((home, pause)) = self.monitor.conditions.take_changed_pause() else { break };
-            let dwelling = self.features.key(EntityKind::Dwelling, home as usize);
-            let row = pause.map(|pause| pause_row(at, dwelling, pause));
-            self.registers.put_pause(at, (dwelling, row.as_deref()), &mut self.changes);
-        }
+    for _ in 0..ROWS_AT_ONCE {
+        let Some((home, pause)) = rules::pauses::take_changed_pause(&mut state.monitor.conditions)
+        else {
+            break;
+        };
+        let dwelling = state.features.key(EntityKind::Dwelling, home as usize);
+        let row = pause.map(|pause| pause_row(at, dwelling, pause));
+        state.registers.put_pause(at, (dwelling, row.as_deref()), &mut state.changes);
     }
 }
 

@@ -98,7 +98,7 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     }
     state.recent.erase(&measuring);
     if let Some(resident) = slot(EntityKind::Resident, &erasure.key) {
-        state.monitor.conditions.erase_wearer(resident);
+        rules::body_sensors::erase_wearer(&mut state.monitor.conditions, resident);
     }
     for key in state.registers.imports.duplicates_of(key) {
         let (actor, reason) = (erasure.actor.clone(), erasure.reason.clone());

@@ -102,8 +102,11 @@ impl State {
         }
         if self.level >= Level::ATTRIBUTION {
             self.monitor.conditions.previous_mut().dropped_totals.get_or_insert_default();
-            self.monitor.conditions.separate_bodies(self.features.kinds());
-            self.monitor.conditions.allow_pauses();
+            rules::body_sensors::separate_bodies(
+                &mut self.monitor.conditions,
+                self.features.kinds(),
+            );
+            rules::pauses::allow_pauses(&mut self.monitor.conditions);
         }
         if self.level >= Level::PRIVACY {
             self.access.upgrade();

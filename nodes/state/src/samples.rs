@@ -73,6 +73,6 @@ pub(crate) fn declare_body_kind(state: &mut State, kind: DeclaredKind) -> Result
     let name = kind.name.clone();
     declare_kind(state, kind)?;
     state.features.kinds_mut().mark_body(&name);
-    state.monitor.conditions.separate_bodies(state.features.kinds());
+    rules::body_sensors::separate_bodies(&mut state.monitor.conditions, state.features.kinds());
     Ok(())
 }

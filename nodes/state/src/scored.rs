@@ -1,5 +1,7 @@
 //! What a model found of somebody becomes a case.
 
+use super::attribution;
+use super::pauses;
 use super::{Level, State};
 use cases::Raise;
 use schema::{At, EntityKind};
@@ -56,7 +58,7 @@ impl State {
             let about = (raise.resident.as_str(), raise.reason.as_str());
             return self.write_cases(|cases| cases.add_finding(at, &of_home, &by, about));
         }
-        self.raise_finding(at, raise);
+        pauses::raise_finding(self, at, raise);
     }
 
     /// Raises the case of an entity that is no resident, or adds to the open one.
@@ -65,8 +67,8 @@ impl State {
         let place = self.entities().place(kind, key);
         let site = place.case_site().unwrap_or_default();
         let Some(mut raise) = case_of(score, site, finding.event_us) else { return };
-        if kind == EntityKind::Device && self.measures_body(key) {
-            self.filing_of_body(key, &raise.kind).file(&mut raise);
+        if kind == EntityKind::Device && attribution::measures_body(self, key) {
+            attribution::filing_of_body(self, key, &raise.kind).file(&mut raise);
         } else if let Some(resident) = place.resident {
             resident.clone_into(&mut raise.resident);
         } else if let Some(dwelling) = place.dwelling {
@@ -82,7 +84,7 @@ impl State {
         raise.devices.extend((kind == EntityKind::Device).then(|| key.to_owned()));
         let head = format!("{kind} {key}: {}", raise.reason.trim_end_matches(", band "));
         raise.reason = [&[head], finding.reasons.as_slice()].concat().join("; ");
-        self.raise_finding(at, raise);
+        pauses::raise_finding(self, at, raise);
     }
 
     /// Whether an entity concerns residents, and all of them have died or moved away.

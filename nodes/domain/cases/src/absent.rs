@@ -2,29 +2,22 @@
 
 use crate::{Alert, Writer};
 
-impl Writer<'_> {
-    /// Files a home's case under somebody who is there. Returns what responders must know, to end its reason.
-    pub(super) fn allow_for_absences(&self, alert: &mut Alert) -> &'static str {
-        let is_away = |resident: &str| self.homes().is_away(resident, self.clock_us);
-        if alert.is_of_one() {
-            return if is_away(&alert.resident_key) {
-                "; this person is recorded as away"
-            } else {
-                ""
-            };
-        }
-        let occupants = self.homes().occupants(&alert.dwelling_id);
-        let (away, present): (Vec<&str>, Vec<&str>) =
-            occupants.into_iter().partition(|it| is_away(it));
-        match present.first() {
-            _ if away.is_empty() => "",
-            None => "; everybody who lives here is recorded as away",
-            Some(first) => {
-                if away.contains(&alert.resident_key.as_str()) {
-                    (*first).clone_into(&mut alert.resident_key);
-                }
-                "; somebody who lives here is recorded as away"
+/// Files a home's case under somebody who is there. Returns what responders must know, to end its reason.
+pub(super) fn allow_for_absences(cases: &Writer<'_>, alert: &mut Alert) -> &'static str {
+    let is_away = |resident: &str| cases.homes().is_away(resident, cases.clock_us);
+    if alert.is_of_one() {
+        return if is_away(&alert.resident_key) { "; this person is recorded as away" } else { "" };
+    }
+    let occupants = cases.homes().occupants(&alert.dwelling_id);
+    let (away, present): (Vec<&str>, Vec<&str>) = occupants.into_iter().partition(|it| is_away(it));
+    match present.first() {
+        _ if away.is_empty() => "",
+        None => "; everybody who lives here is recorded as away",
+        Some(first) => {
+            if away.contains(&alert.resident_key.as_str()) {
+                (*first).clone_into(&mut alert.resident_key);
             }
+            "; somebody who lives here is recorded as away"
         }
     }
 }

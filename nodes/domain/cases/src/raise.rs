@@ -1,6 +1,7 @@
 //! Cases: a hazard becomes one case that somebody must close. Raised, seen again, cleared, corrected,
 //! suppressed; what raises them decides elsewhere.
 
+use super::absent;
 use super::alert::StepTimes;
 use crate::notices::Telling;
 use crate::{Alert, Transition, Work, Writer};
@@ -149,7 +150,7 @@ impl Writer<'_> {
     fn raise_anew(&mut self, at: At, mut raise: Raise) -> String {
         let (level, reason) = (raise.level, std::mem::take(&mut raise.reason));
         let mut alert = self.new_case(at, raise);
-        let reason = reason + self.allow_for_absences(&mut alert);
+        let reason = reason + absent::allow_for_absences(self, &mut alert);
         let by = if alert.model.is_empty() {
             MACHINE.name.to_owned()
         } else {

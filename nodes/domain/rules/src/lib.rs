@@ -15,8 +15,9 @@ mod conditions;
 mod set;
 
 pub use conditions::{
-    BodySensors, Comparison, Conditions, Found, Kept, Novelty, Pause, PlaceId, Plan, Previous,
-    Sight, Signal, Spot, Trial, Verdict, WearerChange, What, erase_home, is_replay, is_undated,
+    Comparison, Conditions, Found, Kept, Novelty, Pause, PlaceId, Plan, Previous, Sight, Signal,
+    Spot, Trial, Verdict, WearerChange, What, body_sensors, erase_home, is_replay, is_undated,
+    pauses,
 };
 pub use set::{
     AlertRule, BedExit, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay, InactivityRule,

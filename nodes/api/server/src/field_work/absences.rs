@@ -46,7 +46,9 @@ pub(super) fn list(doors: &Doors, request: &ListAbsencesRequest) -> Result<Absen
     let (caller, state) = (current(), doors.replica.machine().read());
     let (homes, resident) = (state.homes(), request.resident_key.as_str());
     let mut all: Vec<Absence> = if resident.is_empty() {
-        state.monitor().conditions.open_absences().filter_map(|id| homes.absence(id)).collect()
+        rules::pauses::open_absences(&state.monitor().conditions)
+            .filter_map(|id| homes.absence(id))
+            .collect()
     } else {
         check_sees(&state, resident)?;
         if !state.rows().has("resident", resident.as_bytes()) {

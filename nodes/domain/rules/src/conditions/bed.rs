@@ -1,5 +1,6 @@
 //! The bed: who leaves it at night and does not come back.
 
+use super::body_sensors;
 use super::engine::Conditions;
 use super::home::{Bed, BedState, Home};
 use super::kept::Timer;
@@ -34,7 +35,7 @@ impl Conditions {
         if !sight.is_body {
             return self.bed_of(sight.place, sight.at_us);
         }
-        let paired = self.paired_bed(sight.device, sight.at_us).map(|(_, bed)| bed);
+        let paired = body_sensors::paired_bed(self, sight.device, sight.at_us).map(|(_, bed)| bed);
         let of_home =
             || Some(self.home(sight.place)?.bed_state().at(sight.at_us, self.plan.bed_word));
         paired.or_else(of_home).unwrap_or_default()
@@ -57,7 +58,8 @@ impl Conditions {
         };
         let sensors = self.kept.bodies.of_home(home).map(|(device, _)| device);
         let paired = sensors.filter(|device| {
-            self.paired_bed(*device, sight.at_us).is_some_and(|(mat, _)| mat == sight.device)
+            body_sensors::paired_bed(self, *device, sight.at_us)
+                .is_some_and(|(mat, _)| mat == sight.device)
         });
         let decides =
             (self.bed_of(sight.place, sight.at_us) == Bed::Taken) == (sight.value >= TAKEN);

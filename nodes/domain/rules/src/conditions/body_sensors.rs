@@ -67,123 +67,121 @@ pub enum Signal {
     Missing,
 }
 
-impl Conditions {
-    /// Records whose a body reading is. Call it before [`Self::see`].
-    pub fn assign(&mut self, sight: &Sight<'_>, to: &Assignment) -> WearerChange {
-        let (home, bit) = (sight.place.as_home(), 1_u128 << sight.kind.code());
-        if self.kept.bodies.by_device.get(&sight.device).is_some_and(|known| {
-            (known.home, known.wearer, &known.room) == (home, to.wearer, &to.room)
-                && known.wearers_kinds & bit != 0
-        }) {
-            return WearerChange::Same;
-        }
-        let mut sensor = self.kept.bodies.remove(sight.device).unwrap_or_default();
-        let has_moved = sensor.home.is_some() && sensor.home != home;
-        let is_handed_on = sensor.wearer.is_some() && sensor.wearer != to.wearer;
-        if has_moved || (is_handed_on && !self.is_old(sight)) {
-            self.forget_body(sight.device);
-        }
-        if has_moved {
-            sensor.bed = BedState::default();
-        }
-        if sensor.wearer != to.wearer {
-            sensor.wearers_kinds = 0;
-        }
-        let change = match (sensor.kinds & bit, sensor.wearers_kinds & bit) {
-            (0, _) => WearerChange::First,
-            (_, 0) => WearerChange::Changed,
-            _ => WearerChange::Same,
-        };
-        let sensor = BodySensor {
-            home,
-            wearer: to.wearer,
-            room: to.room.clone(),
-            bed: sensor.bed,
-            kinds: sensor.kinds | bit,
-            wearers_kinds: sensor.wearers_kinds | bit,
-        };
-        self.kept.bodies.by_device.insert(sight.device, sensor);
-        self.kept.bodies.by_home.extend(home.map(|home| (home, sight.device)));
-        change
+/// Records whose a body reading is. Call it before [`Conditions::see`].
+pub fn assign(conditions: &mut Conditions, sight: &Sight<'_>, to: &Assignment) -> WearerChange {
+    let (home, bit) = (sight.place.as_home(), 1_u128 << sight.kind.code());
+    if conditions.kept.bodies.by_device.get(&sight.device).is_some_and(|known| {
+        (known.home, known.wearer, &known.room) == (home, to.wearer, &to.room)
+            && known.wearers_kinds & bit != 0
+    }) {
+        return WearerChange::Same;
     }
-
-    /// Devices report 0 when they find no pulse, no breath or no walk.
-    pub fn signal(&self, sight: &Sight<'_>, assignment: &Assignment) -> Signal {
-        let is_rate = matches!(sight.kind, Kind::HeartRate | Kind::Respiration | Kind::GaitSpeed);
-        if sight.value != 0 || !is_rate {
-            return Signal::Measured;
-        }
-        match (sight.kind, self.bed_under(sight)) {
-            _ if assignment.is_wearable => Signal::Missing,
-            (Kind::HeartRate, Bed::Taken) | (Kind::Respiration, Bed::Empty) => Signal::RulesOnly,
-            (Kind::Respiration, _) => Signal::Measured,
-            _ => Signal::Missing,
-        }
+    let mut sensor = conditions.kept.bodies.remove(sight.device).unwrap_or_default();
+    let has_moved = sensor.home.is_some() && sensor.home != home;
+    let is_handed_on = sensor.wearer.is_some() && sensor.wearer != to.wearer;
+    if has_moved || (is_handed_on && !conditions.is_old(sight)) {
+        forget_body(conditions, sight.device);
     }
-
-    /// The device that reports a sensor's bed, and that bed's state. It is the sensor itself, or else the best
-    /// match in its home: the same sleeper, the same room, an occupied bed. It is never another person's.
-    pub(super) fn paired_bed(&self, device: u32, at_us: i64) -> Option<(u32, Bed)> {
-        let sensor = self.kept.bodies.by_device.get(&device)?;
-        let state = |it: &BodySensor| it.bed.at(at_us, self.plan.bed_word);
-        if sensor.bed.is_known() {
-            return Some((device, state(sensor)));
-        }
-        let beds = self.kept.bodies.of_home(sensor.home?).filter(|(_, it)| {
-            state(it) != Bed::Unknown && it.wearer.zip(sensor.wearer).is_none_or(|(a, b)| a == b)
-        });
-        let best = beds.max_by_key(|(_, it)| {
-            let same_sleeper = it.wearer.is_some() && it.wearer == sensor.wearer;
-            let same_room = it.room.is_some() && it.room == sensor.room;
-            (same_sleeper, same_room, state(it) == Bed::Taken, it.bed.since)
-        });
-        best.map(|(device, it)| (device, state(it)))
+    if has_moved {
+        sensor.bed = BedState::default();
     }
+    if sensor.wearer != to.wearer {
+        sensor.wearers_kinds = 0;
+    }
+    let change = match (sensor.kinds & bit, sensor.wearers_kinds & bit) {
+        (0, _) => WearerChange::First,
+        (_, 0) => WearerChange::Changed,
+        _ => WearerChange::Same,
+    };
+    let sensor = BodySensor {
+        home,
+        wearer: to.wearer,
+        room: to.room.clone(),
+        bed: sensor.bed,
+        kinds: sensor.kinds | bit,
+        wearers_kinds: sensor.wearers_kinds | bit,
+    };
+    conditions.kept.bodies.by_device.insert(sight.device, sensor);
+    conditions.kept.bodies.by_home.extend(home.map(|home| (home, sight.device)));
+    change
+}
 
-    /// Moves the body readings that rules keep for a whole home to their devices.
-    pub fn separate_bodies(&mut self, kinds: &Kinds) {
-        let plan = Arc::clone(&self.plan);
-        for ((place, rule), watch) in self.kept.watches.clone() {
-            let judge = plan.judge(rule).filter(|it| !matches!(it.test, Test::Together { .. }));
-            let subject = judge.and_then(|it| it.parts.first()?.kind).map(|it| kinds.subject(it));
-            if subject != Some(Subject::Body) || place.as_body().is_some() {
-                continue;
-            }
-            self.drop_watch(place, rule);
-            for reading in watch.readings.iter().filter(|it| it.counts) {
-                let mut own = watch.as_ref().clone();
-                own.readings.retain(|it| it.device == reading.device);
-                self.keep_watch((PlaceId::body(reading.device), rule), own, 0);
-            }
+/// Devices report 0 when they find no pulse, no breath or no walk.
+pub fn signal(conditions: &Conditions, sight: &Sight<'_>, assignment: &Assignment) -> Signal {
+    let is_rate = matches!(sight.kind, Kind::HeartRate | Kind::Respiration | Kind::GaitSpeed);
+    if sight.value != 0 || !is_rate {
+        return Signal::Measured;
+    }
+    match (sight.kind, conditions.bed_under(sight)) {
+        _ if assignment.is_wearable => Signal::Missing,
+        (Kind::HeartRate, Bed::Taken) | (Kind::Respiration, Bed::Empty) => Signal::RulesOnly,
+        (Kind::Respiration, _) => Signal::Measured,
+        _ => Signal::Missing,
+    }
+}
+
+/// The device that reports a sensor's bed, and that bed's state. It is the sensor itself, or else the best
+/// match in its home: the same sleeper, the same room, an occupied bed. It is never another person's.
+pub(super) fn paired_bed(conditions: &Conditions, device: u32, at_us: i64) -> Option<(u32, Bed)> {
+    let sensor = conditions.kept.bodies.by_device.get(&device)?;
+    let state = |it: &BodySensor| it.bed.at(at_us, conditions.plan.bed_word);
+    if sensor.bed.is_known() {
+        return Some((device, state(sensor)));
+    }
+    let beds = conditions.kept.bodies.of_home(sensor.home?).filter(|(_, it)| {
+        state(it) != Bed::Unknown && it.wearer.zip(sensor.wearer).is_none_or(|(a, b)| a == b)
+    });
+    let best = beds.max_by_key(|(_, it)| {
+        let same_sleeper = it.wearer.is_some() && it.wearer == sensor.wearer;
+        let same_room = it.room.is_some() && it.room == sensor.room;
+        (same_sleeper, same_room, state(it) == Bed::Taken, it.bed.since)
+    });
+    best.map(|(device, it)| (device, state(it)))
+}
+
+/// Moves the body readings that rules keep for a whole home to their devices.
+pub fn separate_bodies(conditions: &mut Conditions, kinds: &Kinds) {
+    let plan = Arc::clone(&conditions.plan);
+    for ((place, rule), watch) in conditions.kept.watches.clone() {
+        let judge = plan.judge(rule).filter(|it| !matches!(it.test, Test::Together { .. }));
+        let subject = judge.and_then(|it| it.parts.first()?.kind).map(|it| kinds.subject(it));
+        if subject != Some(Subject::Body) || place.as_body().is_some() {
+            continue;
+        }
+        conditions.drop_watch(place, rule);
+        for reading in watch.readings.iter().filter(|it| it.counts) {
+            let mut own = watch.as_ref().clone();
+            own.readings.retain(|it| it.device == reading.device);
+            conditions.keep_watch((PlaceId::body(reading.device), rule), own, 0);
         }
     }
+}
 
-    /// Drops what the rules have learned from the devices of an erased resident.
-    pub fn erase_wearer(&mut self, resident: u32) {
-        for (device, sensor) in &self.kept.bodies.by_device.clone() {
-            if sensor.wearer == Some(resident) {
-                self.erase_body_sensor(*device);
-                self.kept.previous.erase(*device);
-            }
+/// Drops what the rules have learned from the devices of an erased resident.
+pub fn erase_wearer(conditions: &mut Conditions, resident: u32) {
+    for (device, sensor) in &conditions.kept.bodies.by_device.clone() {
+        if sensor.wearer == Some(resident) {
+            erase_body_sensor(conditions, *device);
+            conditions.kept.previous.erase(*device);
         }
     }
+}
 
-    pub(super) fn erase_body_sensor(&mut self, device: u32) {
-        if self.kept.bodies.remove(device).is_some() {
-            self.forget_body(device);
-        }
+pub(super) fn erase_body_sensor(conditions: &mut Conditions, device: u32) {
+    if conditions.kept.bodies.remove(device).is_some() {
+        forget_body(conditions, device);
     }
+}
 
-    fn forget_body(&mut self, device: u32) {
-        let place = PlaceId::body(device);
-        for rule in 0..self.plan.judges.len() as u16 {
-            self.drop_watch(place, rule);
-        }
-        for code in 0..Kind::CODES as u8 {
-            self.kept.beside_bed.remove(&(place, code));
-        }
-        for rule in 0..self.plan.nights.len() as u8 {
-            self.kept.nights.remove(&(device, rule | OF_DEVICE));
-        }
+fn forget_body(conditions: &mut Conditions, device: u32) {
+    let place = PlaceId::body(device);
+    for rule in 0..conditions.plan.judges.len() as u16 {
+        conditions.drop_watch(place, rule);
+    }
+    for code in 0..Kind::CODES as u8 {
+        conditions.kept.beside_bed.remove(&(place, code));
+    }
+    for rule in 0..conditions.plan.nights.len() as u8 {
+        conditions.kept.nights.remove(&(device, rule | OF_DEVICE));
     }
 }

@@ -7,8 +7,9 @@ use super::engine::Conditions;
 use super::home::Home;
 use super::kept::Timer;
 use super::outings;
-use super::pauses::Stillness;
+use super::pauses::{self, Stillness};
 use super::sight::PlaceId;
+use super::silent_homes;
 use super::tick;
 use super::verdict::{Spot, Verdict};
 use registers::Directory;
@@ -22,7 +23,7 @@ impl Conditions {
     /// What an outage explained is explained no more: who stays silent is missing for themselves, or is
     /// the next outage.
     pub fn end_outage(&mut self, name: &str) {
-        self.resume_homes_of(name);
+        silent_homes::resume_homes_of(self, name);
         if self.kept.silences.remove(name).is_some()
             && let Some(group) = self.groups.named(name)
         {
@@ -137,7 +138,8 @@ impl Conditions {
         let Some(due) = self.due_anew(slot, rule, closed) else { return };
         let place = PlaceId::home(slot);
         let is_judged = self.is_judged(place.name(registers), registers)
-            && (due > now || self.judge_stillness(slot, registers, out) == Stillness::Counts);
+            && (due > now
+                || pauses::judge_stillness(self, slot, registers, out) == Stillness::Counts);
         if due > now || !is_judged {
             let due = if is_judged { due } else { due.max(now.saturating_add(AGAIN)) };
             let timer = Timer::Still(slot, rule, closed);

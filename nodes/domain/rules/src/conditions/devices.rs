@@ -3,6 +3,7 @@
 use super::device::{Device, Life, hash_of};
 use super::engine::Conditions;
 use super::groups::Group;
+use super::pauses;
 use super::plan::ClassPlan;
 use super::sight::Sight;
 use super::tick;
@@ -23,7 +24,7 @@ impl Conditions {
         registers: Directory<'_>,
         out: &mut Vec<Verdict>,
     ) -> bool {
-        self.note_contact(sight, out);
+        pauses::note_contact(self, sight, out);
         while self.kept.devices.len() <= sight.device as usize {
             self.kept.devices.push(Device::default());
         }

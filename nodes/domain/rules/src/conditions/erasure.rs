@@ -1,5 +1,6 @@
 //! Drops what the rules have learned of a home whose readings are erased.
 
+use super::body_sensors;
 use super::engine::Conditions;
 use super::home::Home;
 use super::kept::Timer;
@@ -35,7 +36,7 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
         }
         conditions.set_busy(place, false);
         for device in devices {
-            conditions.erase_body_sensor(*device);
+            body_sensors::erase_body_sensor(conditions, *device);
         }
     }
     conditions.arm_all();

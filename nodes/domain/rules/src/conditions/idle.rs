@@ -5,7 +5,7 @@ use super::engine::Conditions;
 use super::home::{Home, IDLE_BITS};
 use super::hours::HOUR_US;
 use super::idle_plan::IdlePlan;
-use super::pauses::Stillness;
+use super::pauses::{self, Stillness};
 use super::plan::Plan;
 use super::sight::{PlaceId, Sight};
 use super::tick::{self, TICKS_PER_S};
@@ -80,7 +80,7 @@ impl Conditions {
     ) {
         let Some(slot) = sight.place.as_home().filter(|_| is_movement(sight)) else { return };
         // A watch goes away with its wearer, and must not hide the stillness of those who stay.
-        if sight.kind == Kind::Steps && self.is_wearer_away(sight.device, registers) {
+        if sight.kind == Kind::Steps && pauses::is_wearer_away(self, sight.device, registers) {
             return;
         }
         let at = tick::floor(sight.at_us.min(sight.now_us)).max(1);
@@ -90,7 +90,7 @@ impl Conditions {
         let told_us = [false, true].map(|only_door| self.told_us(slot, only_door));
         let spans_pause = self.kept.homes.get(slot as usize).is_some_and(|home| {
             let from = if is_door && home.door != 0 { home.door } else { home.moved };
-            self.spans_pause(slot, (from, at), registers)
+            pauses::spans_pause(self, slot, (from, at), registers)
         });
         let Some(home) = self.home_mut(slot) else { return };
         let before = *home;
@@ -247,7 +247,7 @@ impl Conditions {
             return;
         }
         // No rule is due in a paused home.
-        if let Stillness::Undecided(again) = self.judge_stillness(slot, registers, out)
+        if let Stillness::Undecided(again) = pauses::judge_stillness(self, slot, registers, out)
             && let Some(home) = self.home_mut(slot)
         {
             home.ask_after = again;

@@ -6,7 +6,7 @@
 mod battery;
 mod bed;
 mod bits;
-mod body_sensors;
+pub mod body_sensors;
 mod clock;
 mod closed;
 mod device;
@@ -30,7 +30,7 @@ mod nights;
 mod outage;
 mod outings;
 mod packed;
-mod pauses;
+pub mod pauses;
 mod plan;
 mod previous;
 mod room;
@@ -45,7 +45,7 @@ mod watches;
 mod wheel;
 mod withdrawn;
 
-pub use body_sensors::{BodySensors, Signal, WearerChange};
+pub use body_sensors::{Signal, WearerChange};
 pub use clock::is_replay;
 pub use engine::Conditions;
 pub use erasure::erase_home;

@@ -1,12 +1,12 @@
 //! Stillness means nothing while all occupants are away or the home is in an outage. Monitoring then pauses, and
-//! counts anew from the end of the pause. Rules and models both ask [`Conditions::judge_stillness`].
+//! counts anew from the end of the pause. Rules and models both ask [`judge_stillness`].
 
 use super::engine::Conditions;
 use super::home::IDLE_BITS;
 use super::hours::HOUR_US;
 use super::outings;
 use super::sight::{PlaceId, Sight};
-use super::silent_homes::Census;
+use super::silent_homes::{self, Census};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
 use imbl::{OrdMap, OrdSet, Vector};
@@ -116,257 +116,268 @@ impl Pauses {
     }
 }
 
-impl Conditions {
-    pub fn allow_pauses(&mut self) {
-        self.kept.pauses.is_on = true;
-    }
+pub fn allow_pauses(conditions: &mut Conditions) {
+    conditions.kept.pauses.is_on = true;
+}
 
-    /// The ids of the absences that were not over when they were last checked.
-    pub fn open_absences(&self) -> impl Iterator<Item = &str> {
-        self.kept.pauses.absences.keys().map(AsRef::as_ref)
-    }
+/// The ids of the absences that were not over when they were last checked.
+pub fn open_absences(conditions: &Conditions) -> impl Iterator<Item = &str> {
+    conditions.kept.pauses.absences.keys().map(AsRef::as_ref)
+}
 
-    /// Any event shows that its home can be reached.
-    #[inline]
-    pub(super) fn note_contact(&mut self, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
-        let Some(home) = sight.place.as_home().filter(|_| self.kept.pauses.is_on) else { return };
-        let at = tick::floor(sight.at_us.min(sight.now_us));
-        let before = self.kept.pauses.contact(home);
-        if at <= before.heard {
+/// Any event shows that its home can be reached.
+#[inline]
+pub(super) fn note_contact(conditions: &mut Conditions, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
+    let Some(home) = sight.place.as_home().filter(|_| conditions.kept.pauses.is_on) else { return };
+    let at = tick::floor(sight.at_us.min(sight.now_us));
+    let before = conditions.kept.pauses.contact(home);
+    if at <= before.heard {
+        return;
+    }
+    conditions.kept.pauses.change(home, |it| (it.heard, it.device) = (at, sight.device));
+    if let Some(Cause::Outage(number)) = before.pause()
+        && !conditions.is_old(sight)
+    {
+        resume(conditions, home, tick::floor(sight.now_us));
+        silent_homes::leave_outage(conditions, number, out);
+    }
+}
+
+pub(super) fn pause(conditions: &mut Conditions, slot: u32, cause: Cause, began: u32) {
+    conditions.kept.pauses.change(slot, |it| (it.cause, it.began, it.ended) = (cause, began, 0));
+    conditions.kept.pauses.changed.push_back(slot);
+    if let Some(home) = conditions.home_mut(slot) {
+        home.ask_after = u32::MAX;
+    }
+}
+
+/// Counts stillness as if somebody had come in at this tick.
+pub(super) fn resume(conditions: &mut Conditions, slot: u32, at: u32) {
+    // An armed timer cannot be moved forward, so nothing may become due before it.
+    let now = tick::floor(conditions.kept.now_us);
+    let armed =
+        conditions.kept.homes.get(slot as usize).and_then(|home| conditions.home_due(home, now));
+    conditions.kept.pauses.change(slot, |contact| contact.ended = at);
+    conditions.kept.pauses.changed.push_back(slot);
+    if let Some(home) = conditions.home_mut(slot) {
+        home.ask_after = armed.unwrap_or(0);
+        for (last, at) in [(&mut home.moved, at), (&mut home.door, at.saturating_sub(1))] {
+            *last = if *last == 0 { 0 } else { at.max(*last) };
+        }
+    }
+    conditions.ask_home(slot);
+}
+
+/// Follows the register. An absence in force is checked every minute, because others may move in or out.
+pub fn check_absences(
+    conditions: &mut Conditions,
+    registers: Directory<'_>,
+    out: &mut Vec<Verdict>,
+) {
+    let (now_us, homes) = (conditions.kept.now_us, registers.rows.homes());
+    for _ in 0..AT_ONCE {
+        let pauses = &mut conditions.kept.pauses;
+        if pauses.checks.get_min().is_none_or(|(due_us, _)| *due_us > now_us) {
             return;
         }
-        self.kept.pauses.change(home, |it| (it.heard, it.device) = (at, sight.device));
-        if let Some(Cause::Outage(number)) = before.pause()
-            && !self.is_old(sight)
-        {
-            self.resume(home, tick::floor(sight.now_us));
-            self.leave_outage(number, out);
+        let Some((_, id)) = pauses.checks.remove_min() else { return };
+        let before = pauses.absences.remove(&id).and_then(|(_, home)| home);
+        let absence = homes.absence(&id);
+        let home = absence.as_ref().and_then(|absence| {
+            let dwelling = homes.dwelling_of_resident(absence.text("resident_key"))?;
+            Some(registers.store.find(EntityKind::Dwelling, dwelling)? as u32)
+        });
+        if let Some(absence) = absence.filter(|it| !it.is_over(now_us)) {
+            let next_us = absence.until_us.min(now_us + MINUTE_US);
+            let due_us = if absence.covers(now_us) { next_us } else { absence.from_us };
+            pauses.absences.insert(Arc::clone(&id), (due_us, home));
+            pauses.checks.insert((due_us, id));
+        }
+        for slot in before.filter(|_| before != home).into_iter().chain(home) {
+            check_empty(conditions, slot, registers, out);
         }
     }
+}
 
-    pub(super) fn pause(&mut self, slot: u32, cause: Cause, began: u32) {
-        self.kept.pauses.change(slot, |it| (it.cause, it.began, it.ended) = (cause, began, 0));
-        self.kept.pauses.changed.push_back(slot);
-        if let Some(home) = self.home_mut(slot) {
-            home.ask_after = u32::MAX;
-        }
-    }
-
-    /// Counts stillness as if somebody had come in at this tick.
-    pub(super) fn resume(&mut self, slot: u32, at: u32) {
-        // An armed timer cannot be moved forward, so nothing may become due before it.
-        let now = tick::floor(self.kept.now_us);
-        let armed = self.kept.homes.get(slot as usize).and_then(|home| self.home_due(home, now));
-        self.kept.pauses.change(slot, |contact| contact.ended = at);
-        self.kept.pauses.changed.push_back(slot);
-        if let Some(home) = self.home_mut(slot) {
-            home.ask_after = armed.unwrap_or(0);
-            for (last, at) in [(&mut home.moved, at), (&mut home.door, at.saturating_sub(1))] {
-                *last = if *last == 0 { 0 } else { at.max(*last) };
+fn check_empty(
+    conditions: &mut Conditions,
+    slot: u32,
+    registers: Directory<'_>,
+    out: &mut Vec<Verdict>,
+) {
+    let (now_us, now) = (conditions.kept.now_us, tick::floor(conditions.kept.now_us));
+    let dwelling = PlaceId::home(slot).name(registers);
+    let empty_us = registers.rows.homes().last_empty_us(dwelling, now_us);
+    let moved = conditions.kept.homes.get(slot as usize).map_or(0, |home| home.moved);
+    match (conditions.kept.pauses.contact(slot).pause(), empty_us == Some(now_us)) {
+        (Some(Cause::Away), true) | (Some(Cause::Outage(_)), false) => {}
+        (Some(Cause::Away), false) => resume(conditions, slot, now),
+        (before, true) => {
+            pause(conditions, slot, Cause::Away, now);
+            clear_stillness(conditions, slot, out);
+            if let Some(Cause::Outage(number)) = before {
+                silent_homes::leave_outage(conditions, number, out);
             }
         }
-        self.ask_home(slot);
-    }
-
-    /// Follows the register. An absence in force is checked every minute, because others may move in or out.
-    pub fn check_absences(&mut self, registers: Directory<'_>, out: &mut Vec<Verdict>) {
-        let (now_us, homes) = (self.kept.now_us, registers.rows.homes());
-        for _ in 0..AT_ONCE {
-            let pauses = &mut self.kept.pauses;
-            if pauses.checks.get_min().is_none_or(|(due_us, _)| *due_us > now_us) {
-                return;
-            }
-            let Some((_, id)) = pauses.checks.remove_min() else { return };
-            let before = pauses.absences.remove(&id).and_then(|(_, home)| home);
-            let absence = homes.absence(&id);
-            let home = absence.as_ref().and_then(|absence| {
-                let dwelling = homes.dwelling_of_resident(absence.text("resident_key"))?;
-                Some(registers.store.find(EntityKind::Dwelling, dwelling)? as u32)
-            });
-            if let Some(absence) = absence.filter(|it| !it.is_over(now_us)) {
-                let next_us = absence.until_us.min(now_us + MINUTE_US);
-                let due_us = if absence.covers(now_us) { next_us } else { absence.from_us };
-                pauses.absences.insert(Arc::clone(&id), (due_us, home));
-                pauses.checks.insert((due_us, id));
-            }
-            for slot in before.filter(|_| before != home).into_iter().chain(home) {
-                self.check_empty(slot, registers, out);
+        // The absence was over when it was reported, and nobody has moved since.
+        (None, false) => {
+            if let Some(end) = empty_us.map(tick::floor).filter(|it| moved != 0 && *it > moved) {
+                conditions
+                    .kept
+                    .pauses
+                    .change(slot, |it| (it.cause, it.began) = (Cause::Away, moved));
+                resume(conditions, slot, end);
             }
         }
     }
+}
 
-    fn check_empty(&mut self, slot: u32, registers: Directory<'_>, out: &mut Vec<Verdict>) {
-        let (now_us, now) = (self.kept.now_us, tick::floor(self.kept.now_us));
+/// An absence explains the cases that are open. Staff still close them.
+fn clear_stillness(conditions: &mut Conditions, slot: u32, out: &mut Vec<Verdict>) {
+    let mut alerts: Vec<Arc<str>> = STILLNESS.map(Arc::from).into();
+    let idle = (0..).zip(conditions.plan.idle.iter().map(|it| &it.alert));
+    let outings = (outings::FIRST..).zip(conditions.plan.outings.iter().map(|it| &it.alert));
+    for (rule, alert) in idle.chain(outings) {
+        if conditions.kept.idle.remove(&(slot, rule)).is_some() && !alerts.contains(alert) {
+            alerts.push(Arc::clone(alert));
+        }
+    }
+    if let Some(home) = conditions.home_mut(slot) {
+        home.told &= !IDLE_BITS;
+    }
+    let reason = "everybody who lives here is recorded as away".to_owned();
+    let what = What::Wrong { event_us: conditions.kept.now_us, reason };
+    let spot = || Spot::Place(PlaceId::home(slot));
+    out.extend(alerts.into_iter().map(|alert| Verdict { alert, spot: spot(), what: what.clone() }));
+}
+
+/// Decides on a case that is due because a home is still. This may find an outage.
+pub(super) fn judge_stillness(
+    conditions: &mut Conditions,
+    slot: u32,
+    registers: Directory<'_>,
+    out: &mut Vec<Verdict>,
+) -> Stillness {
+    if !conditions.kept.pauses.is_on {
+        return Stillness::Counts;
+    }
+    check_empty(conditions, slot, registers, out);
+    let wait = silent_homes::look_for_outage(conditions, slot, registers, out);
+    if conditions.kept.pauses.contact(slot).pause().is_some() {
+        return Stillness::Paused;
+    }
+    wait.map_or(Stillness::Counts, Stillness::Undecided)
+}
+
+/// Whether a gap between two ticks overlaps a pause, so that it is no habit.
+pub(super) fn spans_pause(
+    conditions: &Conditions,
+    slot: u32,
+    (from, to): (u32, u32),
+    registers: Directory<'_>,
+) -> bool {
+    let Contact { began, ended, .. } = conditions.kept.pauses.contact(slot);
+    let was_empty = || {
         let dwelling = PlaceId::home(slot).name(registers);
-        let empty_us = registers.rows.homes().last_empty_us(dwelling, now_us);
-        let moved = self.kept.homes.get(slot as usize).map_or(0, |home| home.moved);
-        match (self.kept.pauses.contact(slot).pause(), empty_us == Some(now_us)) {
-            (Some(Cause::Away), true) | (Some(Cause::Outage(_)), false) => {}
-            (Some(Cause::Away), false) => self.resume(slot, now),
-            (before, true) => {
-                self.pause(slot, Cause::Away, now);
-                self.clear_stillness(slot, out);
-                if let Some(Cause::Outage(number)) = before {
-                    self.leave_outage(number, out);
-                }
-            }
-            // The absence was over when it was reported, and nobody has moved since.
-            (None, false) => {
-                if let Some(end) = empty_us.map(tick::floor).filter(|it| moved != 0 && *it > moved)
-                {
-                    self.kept.pauses.change(slot, |it| (it.cause, it.began) = (Cause::Away, moved));
-                    self.resume(slot, end);
-                }
-            }
+        let empty_us = registers.rows.homes().last_empty_us(dwelling, tick::to_us(to));
+        empty_us >= Some(tick::to_us(from))
+    };
+    (began != 0 && to > began && (ended == 0 || from <= ended))
+        || (to.saturating_sub(from) > LONG_GAP && was_empty())
+}
+
+pub(super) fn is_wearer_away(
+    conditions: &Conditions,
+    device: u32,
+    registers: Directory<'_>,
+) -> bool {
+    let (homes, now_us) = (registers.rows.homes(), conditions.kept.now_us);
+    let wearer = || homes.wearer(registers.device(device), conditions.zone.day(now_us) as i32);
+    !conditions.kept.pauses.absences.is_empty()
+        && wearer().is_some_and(|it| homes.is_away(it, now_us))
+}
+
+/// Whether a kind of alert says that a home is still.
+pub fn is_stillness(conditions: &Conditions, alert: &str) -> bool {
+    STILLNESS.contains(&alert) || conditions.plan.idle.iter().any(|it| *it.alert == *alert)
+}
+
+/// Whether a kind of alert assumes that its person is at home.
+pub fn assumes_presence(conditions: &Conditions, alert: &str) -> bool {
+    let plan = &conditions.plan;
+    let beds = plan.nights.iter().filter(|it| it.kind == Kind::Bed).map(|it| &it.alert);
+    let mut own = beds
+        .chain(plan.outings.iter().map(|it| &it.alert))
+        .chain(plan.bed_exit.iter().map(|it| &it.0));
+    is_stillness(conditions, alert) || WHEREABOUTS.contains(&alert) || own.any(|it| **it == *alert)
+}
+
+/// Whether a rule has fired only because somebody is away.
+pub fn is_excused(conditions: &Conditions, verdict: &Verdict, registers: Directory<'_>) -> bool {
+    let (Spot::Place(place), What::Fire { .. }) = (&verdict.spot, &verdict.what) else {
+        return false;
+    };
+    let (homes, now_us) = (registers.rows.homes(), conditions.kept.now_us);
+    assumes_presence(conditions, &verdict.alert)
+        && (place.as_body().is_some_and(|device| is_wearer_away(conditions, device, registers))
+            || homes.last_empty_us(&verdict.spot.names(registers).0, now_us) == Some(now_us))
+}
+
+/// Takes a model's finding that a home is still, and says whether it opens a case now. Otherwise it is
+/// dropped, or comes back from [`take_due_findings`] unless somebody moves.
+pub fn judge_finding(
+    conditions: &mut Conditions,
+    (slot, finding): (u32, Vec<u8>),
+    registers: Directory<'_>,
+    out: &mut Vec<Verdict>,
+) -> bool {
+    let now = tick::floor(conditions.kept.now_us);
+    let due = match judge_stillness(conditions, slot, registers, out) {
+        Stillness::Paused => return false,
+        Stillness::Undecided(due) => due,
+        Stillness::Counts if conditions.kept.pauses.contact(slot).ended == 0 => now,
+        Stillness::Counts => {
+            let ended_us = tick::to_us(conditions.kept.pauses.contact(slot).ended);
+            let by_rule = conditions
+                .plan
+                .idle
+                .iter()
+                .map(|it| it.ends_us(&conditions.plan.hours, ended_us, it.limit_us));
+            tick::floor(
+                by_rule
+                    .fold(conditions.plan.hours.after_day_time(ended_us, MODEL_WAIT_US), i64::min),
+            )
         }
+    };
+    if due <= now {
+        return true;
     }
+    let held = &mut conditions.kept.pauses.held;
+    let free = (due..u32::MAX).find(|due| !held.contains_key(&(*due, slot)));
+    held.insert((free.unwrap_or(due), slot), (now, finding));
+    false
+}
 
-    /// An absence explains the cases that are open. Staff still close them.
-    fn clear_stillness(&mut self, slot: u32, out: &mut Vec<Verdict>) {
-        let mut alerts: Vec<Arc<str>> = STILLNESS.map(Arc::from).into();
-        let idle = (0..).zip(self.plan.idle.iter().map(|it| &it.alert));
-        let outings = (outings::FIRST..).zip(self.plan.outings.iter().map(|it| &it.alert));
-        for (rule, alert) in idle.chain(outings) {
-            if self.kept.idle.remove(&(slot, rule)).is_some() && !alerts.contains(alert) {
-                alerts.push(Arc::clone(alert));
-            }
-        }
-        if let Some(home) = self.home_mut(slot) {
-            home.told &= !IDLE_BITS;
-        }
-        let reason = "everybody who lives here is recorded as away".to_owned();
-        let what = What::Wrong { event_us: self.kept.now_us, reason };
-        let spot = || Spot::Place(PlaceId::home(slot));
-        out.extend(alerts.into_iter().map(|alert| Verdict {
-            alert,
-            spot: spot(),
-            what: what.clone(),
-        }));
+pub fn take_due_findings(conditions: &mut Conditions) -> Vec<Vec<u8>> {
+    let (now, held) = (tick::floor(conditions.kept.now_us), &mut conditions.kept.pauses.held);
+    let mut due = Vec::new();
+    while let Some(key) = held.get_min().map(|it| it.0).filter(|key| key.0 <= now)
+        && due.len() < AT_ONCE
+    {
+        let moved = conditions.kept.homes.get(key.1 as usize).map_or(0, |home| home.moved);
+        due.extend(held.remove(&key).filter(|(made, _)| moved < *made).map(|it| it.1));
     }
+    due
+}
 
-    /// Decides on a case that is due because a home is still. This may find an outage.
-    pub(super) fn judge_stillness(
-        &mut self,
-        slot: u32,
-        registers: Directory<'_>,
-        out: &mut Vec<Verdict>,
-    ) -> Stillness {
-        if !self.kept.pauses.is_on {
-            return Stillness::Counts;
-        }
-        self.check_empty(slot, registers, out);
-        let wait = self.look_for_outage(slot, registers, out);
-        if self.kept.pauses.contact(slot).pause().is_some() {
-            return Stillness::Paused;
-        }
-        wait.map_or(Stillness::Counts, Stillness::Undecided)
-    }
-
-    /// Whether a gap between two ticks overlaps a pause, so that it is no habit.
-    pub(super) fn spans_pause(
-        &self,
-        slot: u32,
-        (from, to): (u32, u32),
-        registers: Directory<'_>,
-    ) -> bool {
-        let Contact { began, ended, .. } = self.kept.pauses.contact(slot);
-        let was_empty = || {
-            let dwelling = PlaceId::home(slot).name(registers);
-            let empty_us = registers.rows.homes().last_empty_us(dwelling, tick::to_us(to));
-            empty_us >= Some(tick::to_us(from))
-        };
-        (began != 0 && to > began && (ended == 0 || from <= ended))
-            || (to.saturating_sub(from) > LONG_GAP && was_empty())
-    }
-
-    pub(super) fn is_wearer_away(&self, device: u32, registers: Directory<'_>) -> bool {
-        let (homes, now_us) = (registers.rows.homes(), self.kept.now_us);
-        let wearer = || homes.wearer(registers.device(device), self.zone.day(now_us) as i32);
-        !self.kept.pauses.absences.is_empty()
-            && wearer().is_some_and(|it| homes.is_away(it, now_us))
-    }
-
-    /// Whether a kind of alert says that a home is still.
-    pub fn is_stillness(&self, alert: &str) -> bool {
-        STILLNESS.contains(&alert) || self.plan.idle.iter().any(|it| *it.alert == *alert)
-    }
-
-    /// Whether a kind of alert assumes that its person is at home.
-    pub fn assumes_presence(&self, alert: &str) -> bool {
-        let plan = &self.plan;
-        let beds = plan.nights.iter().filter(|it| it.kind == Kind::Bed).map(|it| &it.alert);
-        let mut own = beds
-            .chain(plan.outings.iter().map(|it| &it.alert))
-            .chain(plan.bed_exit.iter().map(|it| &it.0));
-        self.is_stillness(alert) || WHEREABOUTS.contains(&alert) || own.any(|it| **it == *alert)
-    }
-
-    /// Whether a rule has fired only because somebody is away.
-    pub fn is_excused(&self, verdict: &Verdict, registers: Directory<'_>) -> bool {
-        let (Spot::Place(place), What::Fire { .. }) = (&verdict.spot, &verdict.what) else {
-            return false;
-        };
-        let (homes, now_us) = (registers.rows.homes(), self.kept.now_us);
-        self.assumes_presence(&verdict.alert)
-            && (place.as_body().is_some_and(|device| self.is_wearer_away(device, registers))
-                || homes.last_empty_us(&verdict.spot.names(registers).0, now_us) == Some(now_us))
-    }
-
-    /// Takes a model's finding that a home is still, and says whether it opens a case now. Otherwise it is
-    /// dropped, or comes back from [`Self::take_due_findings`] unless somebody moves.
-    pub fn judge_finding(
-        &mut self,
-        (slot, finding): (u32, Vec<u8>),
-        registers: Directory<'_>,
-        out: &mut Vec<Verdict>,
-    ) -> bool {
-        let now = tick::floor(self.kept.now_us);
-        let due = match self.judge_stillness(slot, registers, out) {
-            Stillness::Paused => return false,
-            Stillness::Undecided(due) => due,
-            Stillness::Counts if self.kept.pauses.contact(slot).ended == 0 => now,
-            Stillness::Counts => {
-                let ended_us = tick::to_us(self.kept.pauses.contact(slot).ended);
-                let by_rule = self
-                    .plan
-                    .idle
-                    .iter()
-                    .map(|it| it.ends_us(&self.plan.hours, ended_us, it.limit_us));
-                tick::floor(
-                    by_rule.fold(self.plan.hours.after_day_time(ended_us, MODEL_WAIT_US), i64::min),
-                )
-            }
-        };
-        if due <= now {
-            return true;
-        }
-        let held = &mut self.kept.pauses.held;
-        let free = (due..u32::MAX).find(|due| !held.contains_key(&(*due, slot)));
-        held.insert((free.unwrap_or(due), slot), (now, finding));
-        false
-    }
-
-    pub fn take_due_findings(&mut self) -> Vec<Vec<u8>> {
-        let (now, held) = (tick::floor(self.kept.now_us), &mut self.kept.pauses.held);
-        let mut due = Vec::new();
-        while let Some(key) = held.get_min().map(|it| it.0).filter(|key| key.0 <= now)
-            && due.len() < AT_ONCE
-        {
-            let moved = self.kept.homes.get(key.1 as usize).map_or(0, |home| home.moved);
-            due.extend(held.remove(&key).filter(|(made, _)| moved < *made).map(|it| it.1));
-        }
-        due
-    }
-
-    /// The next home whose pause has changed. An erased home has none.
-    pub fn take_changed_pause(&mut self) -> Option<(u32, Option<Pause>)> {
-        let slot = self.kept.pauses.changed.pop_front()?;
-        let Contact { cause, began, ended, .. } = self.kept.pauses.contact(slot);
-        let pause = Pause {
-            cause: if cause == Cause::Away { "away" } else { "outage" },
-            began_us: tick::to_us(began),
-            ended_us: (ended != 0).then(|| tick::to_us(ended)),
-        };
-        Some((slot, (began != 0).then_some(pause)))
-    }
+/// The next home whose pause has changed. An erased home has none.
+pub fn take_changed_pause(conditions: &mut Conditions) -> Option<(u32, Option<Pause>)> {
+    let slot = conditions.kept.pauses.changed.pop_front()?;
+    let Contact { cause, began, ended, .. } = conditions.kept.pauses.contact(slot);
+    let pause = Pause {
+        cause: if cause == Cause::Away { "away" } else { "outage" },
+        began_us: tick::to_us(began),
+        ended_us: (ended != 0).then(|| tick::to_us(ended)),
+    };
+    Some((slot, (began != 0).then_some(pause)))
 }

@@ -1,9 +1,10 @@
 //! A rule set tried on events of the past: the very same engine, with a book of cases of its own.
 //! Nothing in here touches a state.
 
-use super::body_sensors::Signal;
+use super::body_sensors::{self, Signal};
 use super::engine::Conditions;
 use super::kept::Kept;
+use super::pauses;
 use super::previous::Novelty;
 use super::sight::{PlaceId, Sight};
 use super::verdict::{Spot, Verdict, What};
@@ -69,7 +70,7 @@ impl Trial {
         let (rows, store) = (Rows::default(), SlotTable::new(kinds));
         let registers = Directory { rows: &rows, store: &store };
         let mut conditions = Conditions::restore(Kept::default(), rules, zone, registers);
-        conditions.allow_pauses();
+        pauses::allow_pauses(&mut conditions);
         conditions.previous_mut().since_us = Some(0);
         conditions.previous_mut().dropped_totals.get_or_insert_default();
         let (assignments, zone) = (Assignments::default(), zone.clone());
@@ -141,8 +142,8 @@ impl Trial {
         if sight.is_body {
             let (day, homes) = (self.zone.day(at_us) as i32, self.rows.homes());
             let assignment = self.assignments.of_device(sight.device, day, homes, &mut self.store);
-            self.conditions.assign(&sight, assignment);
-            if self.conditions.signal(&sight, assignment) == Signal::Missing {
+            body_sensors::assign(&mut self.conditions, &sight, assignment);
+            if body_sensors::signal(&self.conditions, &sight, assignment) == Signal::Missing {
                 (sight.kind, sight.is_body) = (Kind::Heartbeat, false);
             }
         }
@@ -168,14 +169,14 @@ impl Trial {
         let mut verdicts = Vec::new();
         let registers = Directory { rows: &self.rows, store: &self.store };
         self.conditions.advance(self.now_us, registers, &mut verdicts);
-        self.conditions.check_absences(registers, &mut verdicts);
+        pauses::check_absences(&mut self.conditions, registers, &mut verdicts);
         self.write_down(verdicts);
     }
 
     fn write_down(&mut self, verdicts: Vec<Verdict>) {
         for verdict in verdicts {
             let registers = Directory { rows: &self.rows, store: &self.store };
-            if self.conditions.is_excused(&verdict, registers) {
+            if pauses::is_excused(&self.conditions, &verdict, registers) {
                 continue;
             }
             let (dwelling, other) = verdict.spot.names(registers);
