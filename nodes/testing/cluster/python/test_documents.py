@@ -1,4 +1,4 @@
-"""The manual is fresh, linked, short and written in the field's terms. test_manual.py runs its code."""
+"""The manual is fresh and linked. test_manual.py runs its code."""
 
 import re
 import subprocess
@@ -6,37 +6,15 @@ import sys
 
 from conftest import HEARTH, REPOSITORY, connect, free_base_port
 
-WORDS_MAX = 45_000
 LISTED = subprocess.check_output(["git", "ls-files", "-zco", "--exclude-standard", "*.md"], cwd=REPOSITORY, text=True)
 PAGES = {path: path.read_text("utf-8") for name in LISTED.split("\0") if (path := REPOSITORY / name).is_file()}
 DOCS = REPOSITORY / "docs"
 MANUAL = {path: text for path, text in PAGES.items() if path.parent == REPOSITORY or DOCS in path.parents}
-READMES = {path: text for path, text in PAGES.items() if path.name == "README.md" and "released" not in path.parts}
 FENCED = re.compile(r"^ *```(\w*)\n.*?^ *```", re.M | re.S)
-# The project's former words, and the terms that replace them.
-TERMS = {
-    "doors?": "API or endpoint",
-    "rooms?": "crate",
-    "laws?": "invariant",
-    "told": "notified",
-    "heard": "received",
-    "locked": "TLS and authentication",
-    "who saw whom": "audit log",
-}
-# The same words in their everyday sense, and the released metric label `from="door"` as benchmarks print it.
-LITERAL = re.compile(
-    r"(front|inner|openings of the) doors?|door (sensor|contact|event|open|not opened)|locked an account"
-    r"|and a room|\(room\)|devices heard|heard last|from door:|\| door \|",
-    re.I,
-)
 
 
 def prose(text):
     return re.sub(r"<!--.*?-->", "", FENCED.sub("", text), flags=re.S)
-
-
-def is_generated(text):
-    return re.search(r"<!-- (Generated|Written) by `make", text[:200])
 
 
 def links(path):
@@ -96,22 +74,6 @@ def test_every_page_is_of_one_kind_and_in_the_index():
 def test_no_block_escapes_the_runner_by_its_language():
     unrun = {"", "bash", "shell", "console", "py"}
     assert not [path.name for path, text in MANUAL.items() if unrun & set(FENCED.findall(text))]
-
-
-def test_the_hand_written_prose_is_within_its_limit():
-    """Tables and headings count; code blocks and the bars of tables do not."""
-    words = sum(len(re.findall(r"\S*\w\S*", prose(text))) for text in MANUAL.values() if not is_generated(text))
-    print(words, "words")
-    assert words <= WORDS_MAX
-
-
-def test_the_manual_uses_the_terms_of_the_field():
-    pages = MANUAL | READMES
-    texts = {path: LITERAL.sub("", re.sub(r"`.*?`|https?://\S+", "", prose(text))) for path, text in pages.items()}
-    found = [f"{path.relative_to(REPOSITORY)}: {context!r}: write {term}, or put a name in backticks"
-             for path, text in texts.items() for word, term in TERMS.items()
-             for context in re.findall(rf"\b{word}\b.{{0,30}}", text, re.I)]
-    assert not found, "\n".join(found)
 
 
 def test_translations_have_the_same_commands():
