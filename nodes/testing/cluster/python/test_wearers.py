@@ -136,3 +136,16 @@ def test_a_sites_own_room_keeps_its_name(office):
     office.done("site", "column", "device.room", "--type", "text", "--class", "internal", "--title", "库房")
     office.take("新增设备", "设备编号,设备类型,安装地址,库房,安装位置", f"gas,燃气,{HOME},东库,厨房")
     assert (devices(office, "room")["gas"], devices(office, "built_in_room")["gas"]) == ("东库", "厨房")
+
+
+def test_a_fall_of_an_unknown_wearer_is_in_the_timeline_of_those_who_lived_there(office):
+    api = office.api
+    api.load(dwelling=[{"dwelling_id": "attic"}], household=[{"household_id": "sisters", "dwelling_id": "attic"}],
+             resident=[{"resident_key": key, "household_id": "sisters"} for key in ("elder", "younger")],
+             device=[{"device_id": "ceiling", "dwelling_id": "attic", "kind": "motion"}])
+    api("Events/Append", events=[sos("ceiling") | {"kind": "fall"}])
+    api.load(resident=[{"resident_key": "lodger", "household_id": "sisters"}])
+    assert column(office, "SELECT resident_key FROM alert WHERE dwelling_id = 'attic' AND kind = 'fall'") == [None]
+    listed = [[it.what for it in api("People/ListHappenings", resident_key=key).happenings]
+              for key in ("elder", "younger", "lodger")]
+    assert listed == [["fall"], ["fall"], []]

@@ -13,6 +13,7 @@ const LISTED: usize = 50;
 const LISTED_MAX: usize = 200;
 const KINDS: [&str; 7] = ["assessment", "alert", "subsidy", "service", "visit", "death", "meal"];
 /// Meals are listed only on request: at two a day they would bury the rest. `$2` to `$4` are the cursor.
+/// A case of the home that is filed under nobody is listed for every occupant, from when they moved in.
 const SQL: &str = "
     SELECT epoch_us(t.ts) AS at_us, t.kind, t.id, t.what, coalesce(o.name, t.provider), count(*) OVER ()
     FROM (
@@ -21,6 +22,16 @@ const SQL: &str = "
         LEFT JOIN service_record s ON t.kind = 'service' AND s.rec_id = t.id AND s.resident_key = $1
         LEFT JOIN visit v ON t.kind = 'visit' AND v.visit_id = t.id AND v.resident_key = $1
         WHERE t.resident_key = $1 AND $6::VARCHAR IN ('', t.kind) AND (t.kind <> 'subsidy' OR $7::BOOLEAN)
+        UNION ALL
+        SELECT a.raised_ts, 'alert', a.alert_id, a.kind, NULL
+        FROM alert a JOIN household h USING (dwelling_id) JOIN resident r ON r.household_id = h.household_id
+        WHERE a.resident_key IS NULL AND r.resident_key = $1 AND $6::VARCHAR IN ('', 'alert')
+          AND a.raised_ts >= (
+            SELECT max(since) FROM (
+                SELECT min(recv_ts) AS since FROM register_history
+                WHERE register IN ('resident', 'household')
+                  AND key IN (SELECT unnest([resident_key, household_id]) FROM resident WHERE resident_key = $1)
+                GROUP BY register, cells ->> 'household_id', cells ->> 'dwelling_id'))
         UNION ALL
         SELECT ts, 'meal', meal_id, NULL, canteen_id FROM meal WHERE resident_key = $1 AND $6::VARCHAR = 'meal'
     ) t
