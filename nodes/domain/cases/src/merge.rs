@@ -4,7 +4,7 @@ use super::graver::Audience;
 use super::notices::Telling;
 use crate::alert::EVIDENCE_MAX;
 use crate::raise::{Actor, Hazard, MACHINE, RULES, Raise};
-use crate::{Alert, Told, Transition, Work, Writer};
+use crate::{Alert, Category, Told, Transition, Work, Writer};
 use schema::{At, Condition, Refusal};
 
 /// What comes to an open case from elsewhere.
@@ -163,6 +163,13 @@ impl Writer<'_> {
         if !target.is_open() {
             let said = format!("alert {into} is closed: merge into an open one");
             return Err(Refusal::Precondition(said));
+        }
+        if self.watchers.triage().is_some_and(|triage| {
+            (triage.category(merged), triage.category(&target))
+                == (Category::Danger, Category::Upkeep)
+        }) {
+            let why = format!("alert {into} is upkeep and wakes nobody: merge it into this one");
+            return Err(Refusal::Precondition(why));
         }
         let reason = format!("merge: {} is a duplicate of this; {note}", merged.alert_id);
         let addition = Addition {

@@ -141,3 +141,15 @@ fn nothing_that_is_stored_differs_until_all_nodes_agree() {
     street.steps(&id, &[Action::Ack]);
     assert!(feedback(&mut street, &id, "settled_by_telephone").is_err());
 }
+
+#[test]
+fn a_fall_cannot_be_merged_into_a_flat_battery() {
+    let mut street = site(Level::NEWEST);
+    let (battery, fall) = (flat_battery(&mut street), street.fall(1, "f").alert_id);
+    let merge = |case: &str, into: &str| CaseStep {
+        into: into.to_owned(),
+        ..CaseStep::new(case, Action::Merge, "wang")
+    };
+    assert!(street.try_step(merge(&fall, &battery)).is_err());
+    assert!(street.try_step(merge(&battery, &fall)).is_ok());
+}
