@@ -32,6 +32,7 @@ LISTS = {
     "People/ListPlaces": ({"kind": "grid", "code": f"g{EAST}"}, "places", "code"),
     "People/ListResidents": ({"kind": "community", "code": EAST}, "people", "resident_key"),
     "FieldWork/ListVisits": ({}, "visits", "person.resident_key"),
+    "FieldWork/ListAbsences": ({}, "absences", "absence_id"),
     "FieldWork/GetRoll": ({"evacuation_id": "flood"}, "entries", "resident_key"),
 }
 
@@ -50,6 +51,7 @@ def owner(tmp_path_factory):
             api.load(resident=[{"resident_key": f"gone{at}"}])
             api("Privacy/Erase", resident_key=f"gone{at}", reason="request")
             api.load(building=[{"building_id": f"empty{at}", "grid_id": f"g{EAST}"}])
+            api("FieldWork/RecordAbsence", resident_key=f"r1{at}")
             api("Alerts/HandOver", handover_id=f"shift{at}", note="quiet")
         api("FieldWork/StartEvacuation", evacuation_id="flood", title="flood", building_ids=[f"b{EAST}"])
         for count in (1, 3):

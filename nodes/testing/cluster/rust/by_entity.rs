@@ -107,6 +107,7 @@ fn told(answer: &ModelInferResponse) -> BTreeMap<&str, String> {
     let text = |parameter: &InferParameter| match parameter.parameter_choice.as_ref().unwrap() {
         ParameterChoice::StringParam(text) => text.clone(),
         ParameterChoice::Int64Param(number) => number.to_string(),
+        ParameterChoice::DoubleParam(number) => number.to_string(),
         other => panic!("{other:?}"),
     };
     answer.parameters.iter().map(|(name, each)| (name.as_str(), text(each))).collect()
