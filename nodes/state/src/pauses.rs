@@ -43,7 +43,7 @@ fn finding_counts(state: &mut State, at: At, raise: &Raise) -> bool {
 pub(crate) fn settle_pauses(state: &mut State, at: At) {
     let directory = Directory { rows: &state.registers.rows, store: &state.features };
     let mut verdicts = Vec::new();
-    rules::pauses::check_absences(&mut state.monitor.conditions, directory, &mut verdicts);
+    rules::pauses::advance(&mut state.monitor.conditions, directory, &mut verdicts);
     state.take_findings(at, verdicts);
     for bytes in rules::pauses::take_due_findings(&mut state.monitor.conditions) {
         if let Ok(raise) = postcard::from_bytes::<Raise>(&bytes)

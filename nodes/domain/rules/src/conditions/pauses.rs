@@ -168,12 +168,14 @@ pub(super) fn resume(conditions: &mut Conditions, slot: u32, at: u32) {
     conditions.ask_home(slot);
 }
 
+/// The work of one log entry on absences and on outages that are over.
+pub fn advance(conditions: &mut Conditions, registers: Directory<'_>, out: &mut Vec<Verdict>) {
+    silent_homes::resume_next_homes(conditions);
+    check_absences(conditions, registers, out);
+}
+
 /// Follows the register. An absence in force is checked every minute, because others may move in or out.
-pub fn check_absences(
-    conditions: &mut Conditions,
-    registers: Directory<'_>,
-    out: &mut Vec<Verdict>,
-) {
+fn check_absences(conditions: &mut Conditions, registers: Directory<'_>, out: &mut Vec<Verdict>) {
     let (now_us, homes) = (conditions.kept.now_us, registers.rows.homes());
     for _ in 0..AT_ONCE {
         let pauses = &mut conditions.kept.pauses;

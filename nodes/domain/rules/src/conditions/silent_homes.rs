@@ -22,6 +22,8 @@ const TOGETHER_US: i64 = 18 * HOUR_US;
 const HOMES_PER_TICK: usize = 250;
 /// A group is suspect if at most one home in so many still sends.
 const SUSPECT_ONE_IN: usize = 20;
+/// How many homes one step looks at after an outage, so that a district's return does not hold up alarms.
+const RESUMED_AT_ONCE: u32 = 4_096;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Outage {
@@ -37,6 +39,8 @@ pub(super) struct Census {
     /// Groups that are silent, but not yet for unusually long, with the time of their last event.
     suspects: OrdMap<Arc<str>, i64>,
     pub outages: OrdMap<u32, Outage>,
+    /// Outages that are over, with the first home that may still have to be resumed.
+    ending: OrdMap<u32, u32>,
 }
 
 /// The homes of one group.
@@ -193,8 +197,9 @@ fn begin_outage(
     };
     let group = conditions.kept.silences.keys().find(is_same).cloned().unwrap_or(group);
     let known = outage_of(conditions, &group);
-    let outages = &mut conditions.kept.pauses.census.outages;
-    let number = known.unwrap_or_else(|| outages.get_max().map_or(0, |last| last.0 + 1));
+    let Census { outages, ending, .. } = &mut conditions.kept.pauses.census;
+    let last = outages.keys().chain(ending.keys()).max();
+    let number = known.unwrap_or(last.map_or(0, |last| last + 1));
     let new = Outage { group: Arc::clone(&group), homes: 0, returned: 0 };
     outages.entry(number).or_insert(new).homes += silent.len() as u32;
     for home in silent {
@@ -235,7 +240,21 @@ pub(super) fn leave_outage(conditions: &mut Conditions, number: u32, out: &mut V
 pub(super) fn resume_homes_of(conditions: &mut Conditions, group: &str) {
     let Some(number) = outage_of(conditions, group) else { return };
     conditions.kept.pauses.census.outages.remove(&number);
-    for slot in 0..conditions.kept.pauses.contacts.len() as u32 {
+    conditions.kept.pauses.census.ending.insert(number, 0);
+    resume_next_homes(conditions);
+}
+
+/// One step of resuming the homes of outages that are over.
+pub(super) fn resume_next_homes(conditions: &mut Conditions) {
+    let kept = &mut conditions.kept.pauses;
+    let Some(&(number, from)) = kept.census.ending.get_min() else { return };
+    let (to, homes) = (from + RESUMED_AT_ONCE, kept.contacts.len() as u32);
+    if to < homes {
+        kept.census.ending.insert(number, to);
+    } else {
+        kept.census.ending.remove(&number);
+    }
+    for slot in from..to.min(homes) {
         if conditions.kept.pauses.contact(slot).pause() == Some(Cause::Outage(number)) {
             pauses::resume(conditions, slot, tick::floor(conditions.kept.now_us));
         }

@@ -169,7 +169,7 @@ impl Trial {
         let mut verdicts = Vec::new();
         let registers = Directory { rows: &self.rows, store: &self.store };
         self.conditions.advance(self.now_us, registers, &mut verdicts);
-        pauses::check_absences(&mut self.conditions, registers, &mut verdicts);
+        pauses::advance(&mut self.conditions, registers, &mut verdicts);
         self.write_down(verdicts);
     }
 
