@@ -63,8 +63,7 @@ heartbeats, one home's broken connection looks like a collapse.
 - Anybody's movement is a sign of life, so a partner or a pet hides a collapse. So do breathing in bed and a motion \
 sensor that keeps reporting 0.
 - Breathing is ignored while all sensors that report `bed` say that it is empty.
-- The band is `unknown` instead of `low` if none of stillness, gas, carbon monoxide, smoke, breathing and pulse is \
-measured."""
+- The band is `unknown` instead of `low` while stillness is not measured."""
 
 
 def fit(source: Source, options: Options, _family: str) -> Candidate:
@@ -122,7 +121,7 @@ severity = "major"
 applies.stillness = {{ from = {stillness} }}
 
 [coverage]
-any_of = ["stillness", "gas", "carbon_monoxide", "smoke", "breathing", "pulse"]
+all_of = ["stillness"]
 keep_bands = ["medium", "high"]
 
 {manifest_text(features, {"low": 0.0, "medium": 0.1, "high": 0.5}, min_change=0.002)}"""

@@ -172,15 +172,15 @@ def test_a_detected_fall_is_one_case_of_its_home_and_has_its_own_time(site, zoo)
     fall = np.float32(max(rows, key=lambda row: float(row["score"]))["wrist"].split()).reshape(-1, 3)
     add_homes(site, ["fell-late", "fell-long-ago"], kind="wear")
     load(site, "resident", [{"resident_key": "a-child", "household_id": "fell-late", "birth_ym": "2015-01"}])
-    at_us = now_us() - HOUR
+    at_us = now_us() - HOUR // 2
     reconnected = [
         packet("fell-long-ago", at_us - 20 * HOUR, fall, 50_000),
         packet("fell-long-ago", now_us() - 3 * SECOND, [[0, 0, 9.8]] * 50),
     ]
     send(site, [*reconnected, packet("fell-late", at_us, fall, 50_000)])
     until(lambda: cases(site, "fell-late"), "the fall is a case", WITHIN_S)
-    send(site, [event("fell-late", "fall", now_us(), value=1)])
     wait_scored(site, "home_hazard", "fell-late", "score > 0.2")
+    send(site, [event("fell-late", "fall", now_us(), value=1)])
     assert cases(site, "fell-") == [("fell-late", "fall", "fall_detect")]
     [case] = site.sql("SELECT resident_key, epoch_us(event_ts) AS us FROM alert WHERE dwelling_id = 'fell-late'")
     # Nobody is named as the watch's wearer, and two live there.
@@ -203,6 +203,7 @@ def test_stillness_opens_a_case_unless_somebody_went_out_or_the_home_is_offline(
     until(lambda: len(cases(site, "still-")) >= 2, "the cases are open", WITHIN_S)
     assert cases(site, "still-") == [(key, "inactivity", "home_hazard") for key in keys[:2]]
     assert max(score(site, "home_hazard", key) for key in keys[2:]) < 0.02
+    wait_scored(site, "home_hazard", "still-offline", "band = 'unknown'")
     for view in ("home_hazard", "fall_risk"):
         site.done("verify-parity", "--view", view)
 
