@@ -2,7 +2,7 @@
 
 use crate::aggregates::aggregate::Aggregate;
 use crate::aggregates::part::{
-    Devices, Distinct, Episodes, First, Gaps, Hours, Part, Profile, Span, Squares, TilePart, Trend,
+    Distinct, Episodes, First, Gaps, Hours, Part, Profile, Span, Squares, TilePart, Trend,
     gap_max_s, join_spans,
 };
 use crate::aggregates::rhythm::Rhythm;
@@ -63,8 +63,7 @@ pub(crate) fn across_devices(
     aggregate: Aggregate,
     start_us: i64,
 ) -> Option<f64> {
-    let Devices(newest) = series.tiles::<Devices>(i64::MIN).next()?;
-    let values = newest.iter().filter(|it| it.reading.at_us >= start_us).map(|it| it.reading.value);
+    let values = series.newest_of_devices(start_us).map(|it| it.value);
     let value = if aggregate == Aggregate::LastMax { values.max() } else { values.min() };
     value.map(fixed::from_micros)
 }

@@ -150,6 +150,12 @@ impl Series<'_> {
         (self.head.lifetime > 0).then_some(self.head.last)
     }
 
+    /// Of [`Part::Devices`]: the newest reading of each device that has reported since then.
+    pub fn newest_of_devices(&self, start_us: i64) -> impl Iterator<Item = Reading> + use<> {
+        let newest = self.tiles::<Devices>(i64::MIN).next().map(|it| it.0).unwrap_or_default();
+        newest.into_iter().map(|it| it.reading).filter(move |it| it.at_us >= start_us)
+    }
+
     /// How many readings there ever were; stops at 4.29e9.
     pub fn lifetime(&self) -> u32 {
         self.head.lifetime

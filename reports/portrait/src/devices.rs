@@ -73,8 +73,9 @@ pub fn device(state: &State, id: &str, full: f64) -> Option<DeviceEntry> {
     let word = |column| text("device", &row, column).unwrap_or_default().to_owned();
     let (seen_us, health, dwelling_id) =
         (time("device", &row, "last_seen"), word("health"), word("dwelling_id"));
+    let in_force = InForce::of(state);
     let applies = [
-        !InForce::of(state).is_device(&row),
+        !in_force.is_device(&row),
         seen_us.is_none(),
         seen_us.is_some_and(|at_us| state.clock_us() - at_us >= OFFLINE_AFTER_US),
         battery.is_some_and(|level| level < LOW_BATTERY_PERCENT),
@@ -86,6 +87,8 @@ pub fn device(state: &State, id: &str, full: f64) -> Option<DeviceEntry> {
         device_id: id.to_owned(),
         kind: word("kind"),
         model: word("model"),
+        room: word("room"),
+        has_wearer: state.homes().named_wearer(id, in_force.today()).is_some(),
         state: found.to_owned(),
         region: state.homes().region_of(&dwelling_id).unwrap_or_default().to_owned(),
         health,

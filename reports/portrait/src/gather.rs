@@ -4,10 +4,11 @@ use crate::in_force::InForce;
 use crate::row::{Row, text};
 use crate::{actions, care, devices};
 use cases::Alert;
-use features::{Part, Status};
+use features::{Part, Reading, Status};
 use replica::occupants::{age, housemates};
+use schema::calendar::HOUR_US;
 use schema::table::Table;
-use schema::{EntityKind, civil, fixed};
+use schema::{EntityKind, Kind, civil, fixed};
 use scores::NewestScore;
 use state::State;
 use std::collections::BTreeMap;
@@ -217,12 +218,23 @@ fn of_score(state: &State, score: &NewestScore<'_>) -> Indicator {
     }
 }
 
+/// The highest of the newest readings of a home's detectors, so that one room's 0 hides no other's alarm. They are
+/// kept while a view has `last_max` of the kind, as that of `home_hazard` does.
+fn worst_detector(state: &State, resident_key: &str, kind: Kind, last: Reading) -> Option<Reading> {
+    let is_hazard = matches!(kind, Kind::Gas | Kind::Co | Kind::Smoke | Kind::Water);
+    let dwelling = state.homes().dwelling_of_resident(resident_key).filter(|_| is_hazard)?;
+    let mut all = state.features().series(EntityKind::Dwelling, dwelling);
+    let series = all.find(|it| it.part() == Part::Devices && it.kind() == Some(kind))?;
+    series.newest_of_devices(last.at_us - HOUR_US).max_by_key(|it| (it.value, it.at_us))
+}
+
 fn last_events(state: &State, resident_key: &str) -> Vec<LastEvent> {
     let mut events: Vec<LastEvent> = state
         .features()
         .series(EntityKind::Resident, resident_key)
         .filter(|series| series.part() == Part::Values)
         .filter_map(|series| Some((series.kind()?, series.last()?)))
+        .map(|(kind, last)| (kind, worst_detector(state, resident_key, kind, last).unwrap_or(last)))
         .map(|(kind, last)| LastEvent {
             kind: kind.as_str().to_owned(),
             ts_us: last.at_us,

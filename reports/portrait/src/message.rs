@@ -298,6 +298,7 @@ fn device(row: &Row) -> PersonDevice {
         health: of.text("health"),
         seen_us: of.time("last_seen"),
         battery: of.real("battery"),
+        room: of.text("room"),
     }
 }
 

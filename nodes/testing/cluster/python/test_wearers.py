@@ -149,3 +149,17 @@ def test_a_fall_of_an_unknown_wearer_is_in_the_timeline_of_those_who_lived_there
     listed = [[it.what for it in api("People/ListHappenings", resident_key=key).happenings]
               for key in ("elder", "younger", "lodger")]
     assert listed == [["fall"], ["fall"], []]
+
+
+def test_a_portrait_gives_the_worst_detector_and_says_where_devices_are(office):
+    api = office.api
+    api.load(dwelling=[{"dwelling_id": "loft"}], household=[{"household_id": "cook", "dwelling_id": "loft"}],
+             resident=[{"resident_key": "cook", "household_id": "cook"}],
+             device=[{"device_id": name, "dwelling_id": "loft", "kind": kind, "wearer_key": key}
+                     for name, kind, key in [("b", "wear", "cook"), ("stove", "gas", None), ("boiler", "gas", None)]])
+    for device, value in (("stove", 25), ("boiler", 0)):
+        api("Events/Append", events=[sos(device) | {"kind": "gas", "value": value}])
+    assert column(office, "SELECT unnest(events).value FROM portrait('cook')") == [25]
+    assert [it.device_id for it in api("Feeds/ListDevices", words="b").devices if it.has_wearer] == ["b"]
+    (smoke,) = api("Feeds/ListDevices", words="smoke").devices
+    assert (smoke.room, smoke.has_wearer) == ("厨房", False)

@@ -109,6 +109,8 @@ export function Devices(): ReactNode {
                     cell: ({ battery }) => (battery === undefined ? UNKNOWN : percent(battery / 100)),
                   },
                   { title: t("安装地址", "Address"), cell: (device) => <div className="data-text">{addressOf(device)}</div> },
+                  { title: t("房间", "Room"), cell: (device) => device.room || NONE },
+                  { title: t("佩戴人", "Wearer"), cell: (device) => (device.has_wearer ? t("已登记", "Named") : NONE) },
                 ]}
                 empty={empty}
               />

@@ -156,13 +156,14 @@ export function Devices({ portrait }: { portrait: Portrait }): ReactNode {
       title={t("设备", "Devices")}
       empty={t("家中没有登记设备。", "No device is registered in the home.")}
     >
-      {portrait.devices.map(({ device_id, kind, health, battery, seen_us }) => (
+      {portrait.devices.map(({ device_id, kind, health, battery, seen_us, room }) => (
         <li key={device_id}>
           <span>
             {word("device.kind", kind)} <span className="small text-body-secondary">{device_id}</span>
           </span>
           <span className="small text-body-secondary">
             {joined(
+              room,
               battery !== undefined && `${t("电量", "battery")} ${number(battery)}%`,
               seen_us !== undefined && dateTime(seen_us),
             )}

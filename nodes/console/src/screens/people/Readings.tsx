@@ -20,6 +20,7 @@ const COUNTED = ["motion", "door", "contact", "meal"];
 const FIRST = ["gas", "smoke", "co", "sos", "fall", "respiration", "heart_rate", "motion", "door", "bed"];
 /** These are about the devices, and get no chart. */
 const TECHNICAL = ["heartbeat", "battery", "offline"];
+const LOW_IS_DANGER = ["respiration", "heart_rate", "temperature"];
 const JOINED_US = 3600e6;
 const DAY_US = 86_400e6;
 const UNITS: Record<string, string> = { 1: "", Cel: "°C", "/min": t("次/分", "/min") };
@@ -80,8 +81,10 @@ function Reading({ curves, curve }: { curves: Api["Curves"]; curve: Api["Curve"]
   const kinds = useRpc("Kinds/List", {}, { staleTime: Infinity }).data?.kinds;
   const unit = kinds?.find((kind) => kind.name === curve.kind)?.unit ?? curve.unit;
   const highest = `${number(Math.max(...curve.points.map((point) => point.max ?? -Infinity)))} ${UNITS[unit] ?? unit}`.trim();
+  const lowest = number(Math.min(...curve.points.map((point) => point.min ?? Infinity)));
   const lastUs = curve.points.at(-1)?.at_us ?? 0;
   const summary = joined(
+    LOW_IS_DANGER.includes(curve.kind) && t(`最低 ${lowest}`, `lowest ${lowest}`),
     isCounted ? t(`${count} 次`, `${count} readings`) : t(`最高 ${highest}`, `highest ${highest}`),
     `${t("最近", "last")} ${dateTime(lastUs).slice(5)}–${time(Math.max(lastUs, Math.min(lastUs + curves.bucket_s * 1e6, nowUs())))}`,
   );
