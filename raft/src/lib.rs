@@ -18,6 +18,7 @@ mod committed;
 mod compaction;
 mod config;
 mod durable;
+mod election_pace;
 mod error;
 mod forward;
 mod founding;
@@ -41,6 +42,7 @@ mod restores;
 mod roll;
 mod roll_call;
 mod running;
+mod runtime;
 #[cfg(feature = "sim")]
 pub mod sim;
 mod snapshot;

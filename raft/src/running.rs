@@ -87,7 +87,8 @@ pub(crate) async fn start(config: Config, machine: Arc<dyn StateMachine>) -> Res
     let adapter =
         Adapter::new(machine, stored.folder, stored.snapshot, progress.clone(), stop.subscribe());
     let append_timeout = Duration::from_millis(config.heartbeat_ms * APPEND_HEARTBEATS);
-    let links = Links::new(peers.clone(), append_timeout, config.snapshot_bytes_per_s);
+    let pace = hold.pending().election_pace().clone();
+    let links = Links::new(peers.clone(), pace, append_timeout, config.snapshot_bytes_per_s);
     // Replays what was committed. Nobody is heard before that, and nothing is said.
     let core = Core::build(config.node_id, consensus, links, stored.log, adapter)
         .await

@@ -9,10 +9,10 @@ use crate::batch::{Batch, Replies};
 use crate::member::Member;
 use crate::snapshot::SnapshotFile;
 
+#[cfg(not(feature = "sim"))]
+use crate::runtime::Runtime;
 #[cfg(feature = "sim")]
 use crate::sim::Runtime;
-#[cfg(not(feature = "sim"))]
-use openraft::impls::TokioRuntime as Runtime;
 
 openraft::declare_raft_types!(
     pub(crate) Types:

@@ -17,10 +17,18 @@ pub(crate) async fn follow(
     stop: watch::Receiver<bool>,
 ) {
     let mut metrics = core.metrics();
+    let mut standing_in = None;
     let why = loop {
         let (leads, state) = {
             let now = metrics.borrow_watched();
             roll.look(&now);
+            if let Some(term) = standing_in.filter(|term| *term < now.current_term) {
+                tracing::warn!(
+                    term,
+                    "an election failed; if this repeats, check network and disks"
+                );
+            }
+            standing_in = now.state.is_candidate().then_some(now.current_term);
             (now.current_leader, now.running_state.clone())
         };
         leader.send_if_modified(|known| {

@@ -64,7 +64,7 @@ impl Member {
 pub struct Raft {
     /// The interval of the leader's heartbeats.
     pub heartbeat_ms: u64,
-    /// The shortest election timeout, at least three heartbeats. Raise it for a slow network or disk.
+    /// The shortest election timeout, at least three heartbeats. Raise it for a slow network.
     pub election_min_ms: u64,
     /// The longest election timeout.
     pub election_max_ms: u64,

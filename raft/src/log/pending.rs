@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
+use crate::election_pace::ElectionPace;
+
 pub(crate) const FLUSH_BOUNDS_US: [u64; 12] = [
     500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000,
     5_000_000,
@@ -14,7 +16,7 @@ pub(crate) const FLUSH_BOUNDS_US: [u64; 12] = [
 pub(crate) type FlushCounts = [u64; FLUSH_BOUNDS_US.len() + 1];
 
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Pending(Arc<Mutex<State>>);
+pub(crate) struct Pending(Arc<Mutex<State>>, ElectionPace);
 
 #[derive(Debug, Default)]
 struct State {
@@ -33,6 +35,10 @@ pub(crate) struct Ticket {
 }
 
 impl Pending {
+    pub(crate) fn election_pace(&self) -> &ElectionPace {
+        &self.1
+    }
+
     pub(crate) fn begin(&self, index: u64) -> Ticket {
         let mut state = self.0.lock();
         let number = state.next;

@@ -116,13 +116,15 @@ fn stopped() -> io::Error {
 /// Returns when the vote is on the disk.
 async fn write_vote(log: &Shared, pending: &Pending, vote: Vote) -> io::Result<()> {
     let (sender, flushed) = oneshot::channel();
-    let ticket = pending.begin(0);
+    let (ticket, begun) = (pending.begin(0), tokio::time::Instant::now());
     {
         let mut log = log.write();
         log.save_vote(Ballot(vote))?;
         log.flush(true, Some(Flushed::Waiter(sender, ticket)))?;
     }
-    flushed.await.map_err(|_| stopped())?
+    flushed.await.map_err(|_| stopped())??;
+    pending.election_pace().vote_flushed(begun);
+    Ok(())
 }
 
 fn figures(log: &Held) -> LogFigures {

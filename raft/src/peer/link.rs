@@ -24,6 +24,7 @@ use super::proto::Frame;
 use super::receipts::Receipts;
 use super::send::send_snapshot;
 use super::stream::append_stream;
+use crate::election_pace::ElectionPace;
 use crate::member::Member;
 use crate::snapshot::SnapshotFile;
 use crate::types::{Snapshot, Types, Vote};
@@ -50,6 +51,7 @@ pub(super) enum BallotReply {
 #[derive(Debug)]
 pub(crate) struct Links {
     peers: Arc<Peers>,
+    pace: ElectionPace,
     receipts: Arc<Receipts>,
     /// How long an append may stay without an answer.
     append_timeout: Duration,
@@ -59,15 +61,17 @@ pub(crate) struct Links {
 impl Links {
     pub(crate) fn new(
         peers: Arc<Peers>,
+        pace: ElectionPace,
         append_timeout: Duration,
         snapshot_bytes_per_s: u64,
     ) -> Self {
-        Self { peers, receipts: Arc::default(), append_timeout, snapshot_bytes_per_s }
+        Self { peers, pace, receipts: Arc::default(), append_timeout, snapshot_bytes_per_s }
     }
 
     fn link(&self, target: u64, node: &Member, lane: Lane) -> Link {
         Link {
             peers: self.peers.clone(),
+            pace: self.pace.clone(),
             receipts: self.receipts.clone(),
             target,
             address: node.raft.clone(),
@@ -98,6 +102,7 @@ impl RaftNetworkFactory<Types> for Links {
 #[derive(Debug)]
 pub(crate) struct Link {
     peers: Arc<Peers>,
+    pace: ElectionPace,
     pub(super) receipts: Arc<Receipts>,
     pub(super) target: u64,
     address: String,
@@ -224,8 +229,10 @@ impl RaftNetworkV2<Types> for Link {
         rpc: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        let request = BallotRequest::Vote(rpc);
-        match self.ballot(RPCTypes::Vote, request, option.hard_ttl()).await? {
+        let _in_flight = self.pace.vote_requested(self.target);
+        // The voter may have to flush an append first, and then its vote.
+        let ttl = option.hard_ttl() + 2 * self.append_timeout;
+        match self.ballot(RPCTypes::Vote, BallotRequest::Vote(rpc), ttl).await? {
             BallotReply::Vote(reply) => Ok(reply),
             BallotReply::Transfer(_) => Err(unexpected()),
         }
@@ -236,6 +243,9 @@ impl RaftNetworkV2<Types> for Link {
         rpc: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        if !self.pace.may_pre_vote(self.target) {
+            return Err(NetworkError::from_string("the last election is still under way").into());
+        }
         let request = BallotRequest::PreVote(rpc);
         match self.ballot(RPCTypes::Vote, request, option.hard_ttl()).await? {
             BallotReply::Vote(reply) => Ok(reply),

@@ -8,7 +8,7 @@ use openraft::rt::deterministic_rng::DeterministicRng;
 use super::disk::Disk;
 
 /// openraft draws its election timeouts from the seed of the simulation.
-pub(crate) type Runtime = DeterministicRng<openraft::impls::TokioRuntime>;
+pub(crate) type Runtime = DeterministicRng<crate::runtime::Runtime>;
 
 /// Runs everything below a future on one seed. A simulation polls it once, around all its hosts.
 pub async fn seeded<F: Future>(seed: u64, future: F) -> F::Output {

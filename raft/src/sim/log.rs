@@ -35,6 +35,7 @@ pub(crate) struct LogStore {
     life: u64,
     flushes: mpsc::UnboundedSender<Flush>,
     held: Arc<()>,
+    pending: Pending,
 }
 
 #[derive(Debug, Clone)]
@@ -44,7 +45,7 @@ pub(crate) struct LogReader {
 }
 
 #[derive(Debug, Clone)]
-pub(crate) struct LogHold(Weak<()>);
+pub(crate) struct LogHold(Weak<()>, Pending);
 
 impl LogHold {
     pub(crate) fn is_held(&self) -> bool {
@@ -64,12 +65,9 @@ impl LogHold {
         LogFigures::default()
     }
 
-    #[expect(
-        clippy::unused_self,
-        reason = "as the real log has it; a simulated disk never hangs for long"
-    )]
+    /// It lists no writes: a simulated disk never hangs for long.
     pub(crate) fn pending(&self) -> Pending {
-        Pending::default()
+        self.1.clone()
     }
 }
 
@@ -80,11 +78,11 @@ impl LogStore {
         let life = disk.open();
         let (flushes, waiting) = mpsc::unbounded_channel();
         tokio::spawn(flush(disk.clone(), life, waiting));
-        Ok(Self { disk, life, flushes, held: Arc::new(()) })
+        Ok(Self { disk, life, flushes, held: Arc::new(()), pending: Pending::default() })
     }
 
     pub(crate) fn hold(&self) -> LogHold {
-        LogHold(Arc::downgrade(&self.held))
+        LogHold(Arc::downgrade(&self.held), self.pending.clone())
     }
 
     pub(crate) fn purged_index(&self) -> Option<u64> {
@@ -154,12 +152,14 @@ impl RaftLogStorage<Types> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
+        let begun = tokio::time::Instant::now();
         let writes = self.write([Write::Vote(*vote)])?;
         if !breaks(Mutation::ForgetVote) {
             let (sender, flushed) = oneshot::channel();
             self.flush(writes, Flushed::Waiter(sender))?;
             flushed.await.map_err(|_| io::Error::other("the log writer has stopped"))??;
         }
+        self.pending.election_pace().vote_flushed(begun);
         self.disk.voted(*vote);
         Ok(())
     }

@@ -20,7 +20,7 @@
 
 enum {
   HANG, FAIL_SYNCS, FULL, CLOCK_US, SCOPE, HUNG, FAILED, REFUSED, SYNCED_FILE, SYNCED,
-  LOST_FILE, LOST_FROM, LOST_TO, WORDS
+  LOST_FILE, LOST_FROM, LOST_TO, SLOW_MS, WORDS
 };
 enum { EVERYTHING, RAFT_ONLY, OTHERS_ONLY, LOG_ONLY };
 
@@ -71,6 +71,7 @@ static void lose(int fd) {
 }
 
 static int sync_by(long number, int fd) {
+  if (control[SLOW_MS] && meant(fd)) usleep(1000 * control[SLOW_MS]);
   if (control[HANG] && meant(fd)) {
     control[HUNG]++;
     while (control[HANG]) usleep(5000);

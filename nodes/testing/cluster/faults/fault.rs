@@ -21,6 +21,7 @@ pub(crate) enum Fault {
     KillLeader,
     KillFollower,
     KillAll,
+    KillOnSlowDisks,
     PauseLeader,
     PauseFollower,
     IsolateLeader,
@@ -49,10 +50,11 @@ pub(crate) enum Fault {
 }
 
 /// In the order of the table.
-pub(crate) const ALL: [Fault; 28] = [
+pub(crate) const ALL: [Fault; 29] = [
     Fault::KillLeader,
     Fault::KillFollower,
     Fault::KillAll,
+    Fault::KillOnSlowDisks,
     Fault::PauseLeader,
     Fault::PauseFollower,
     Fault::IsolateLeader,
@@ -86,6 +88,7 @@ impl Fault {
             Self::KillLeader => "leader killed",
             Self::KillFollower => "follower killed",
             Self::KillAll => "all killed at once",
+            Self::KillOnSlowDisks => "leader killed while every fsync takes 450 ms",
             Self::PauseLeader => "leader paused",
             Self::PauseFollower => "follower paused",
             Self::IsolateLeader => "leader cut off",
@@ -119,6 +122,7 @@ impl Fault {
         let needs_shim = matches!(
             self,
             Self::HungSyncLeader
+                | Self::KillOnSlowDisks
                 | Self::HungSyncFollower
                 | Self::SyncFailsLeader
                 | Self::SyncFailsWarehouse
@@ -201,6 +205,12 @@ pub(crate) async fn inject(
     let flipped_before = cluster.net.flipped();
     match fault {
         Fault::KillLeader | Fault::KillFollower => cluster.node(node).kill(),
+        Fault::KillOnSlowDisks => {
+            for process in &cluster.nodes {
+                process.control.as_ref().unwrap().slow_down(450);
+            }
+            cluster.node(node).kill();
+        }
         Fault::KillAll => cluster.nodes.iter().for_each(Process::kill),
         Fault::PauseLeader | Fault::PauseFollower => cluster.node(node).pause(true),
         Fault::IsolateLeader => between(cluster, leader, &others, Wire::Stall),

@@ -99,6 +99,10 @@ impl Run {
         if fault != Fault::Flapping {
             tokio::time::sleep(hold).await;
         }
+        // The election has to succeed while the disks are still slow.
+        while fault == Fault::KillOnSlowDisks && !first.is_finished() {
+            tokio::time::sleep(PAUSE).await;
+        }
         let has_shown = done.has_shown(fault, &cluster);
         cluster.heal();
         let first = first.await.unwrap().map(|at| at.duration_since(done.begun));

@@ -7,7 +7,7 @@ use std::process::Command;
 
 const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/faults/disk_shim.c");
 /// Number of words in the control file, as in the shim.
-const WORDS: u64 = 13;
+const WORDS: u64 = 14;
 
 /// What a fault of the disk hits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +37,7 @@ enum Word {
     LostFile = 10,
     LostFrom = 11,
     LostTo = 12,
+    SlowMs = 13,
 }
 
 /// Compiles the shim; none where there is no C compiler or no LD_PRELOAD.
@@ -83,6 +84,12 @@ impl Control {
         self.set(Word::Hang, 1);
     }
 
+    /// Every sync of the log takes this much longer until [`Self::heal`].
+    pub(crate) fn slow_down(&self, ms: i64) {
+        self.set(Word::Scope, Scope::Log as i64);
+        self.set(Word::SlowMs, ms);
+    }
+
     /// The next sync fails with EIO.
     pub(crate) fn fail_one_sync(&self, scope: Scope) {
         self.set(Word::Scope, scope as i64);
@@ -100,7 +107,7 @@ impl Control {
     }
 
     pub(crate) fn heal(&self) {
-        for word in [Word::Hang, Word::FailSyncs, Word::Full, Word::ClockUs] {
+        for word in [Word::Hang, Word::FailSyncs, Word::Full, Word::ClockUs, Word::SlowMs] {
             self.set(word, 0);
         }
     }

@@ -23,9 +23,9 @@ const NEAR_US: i64 = 1_000_000;
 const START_MS: u64 = 3_000;
 const PROPOSE_EVERY_MS: u64 = 20;
 
-struct Three {
-    sim: Sim<'static>,
-    cluster: Cluster,
+pub(crate) struct Three {
+    pub(crate) sim: Sim<'static>,
+    pub(crate) cluster: Cluster,
 }
 
 impl Three {
@@ -39,21 +39,21 @@ impl Three {
     }
 
     /// The leader, and the two others.
-    fn roles(&self) -> [u64; 3] {
+    pub(crate) fn roles(&self) -> [u64; 3] {
         let leader = self.cluster.leader().unwrap();
         let mut nodes = NODES;
         nodes.sort_by_key(|node| *node != leader);
         nodes
     }
 
-    fn idle(&mut self, ms: u64) {
+    pub(crate) fn idle(&mut self, ms: u64) {
         for _ in 0..ms {
             self.sim.step().unwrap();
         }
     }
 
     /// Proposes all the while. Gives how far each entry that was applied is ahead of the true time.
-    fn work(&mut self, ms: u64) -> Vec<i64> {
+    pub(crate) fn work(&mut self, ms: u64) -> Vec<i64> {
         let tick = Bytes::from(Command::Tick.encode());
         let mut ahead_us = Vec::new();
         for at_ms in 0..ms {
@@ -82,7 +82,7 @@ impl Three {
     }
 }
 
-fn simulate(seed: u64, adjust: fn(&mut Config), story: impl FnOnce(&mut Three)) {
+pub(crate) fn simulate(seed: u64, adjust: fn(&mut Config), story: impl FnOnce(&mut Three)) {
     if replays() {
         return;
     }

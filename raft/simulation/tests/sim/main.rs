@@ -23,6 +23,7 @@ mod process;
 mod run;
 mod second_group;
 mod seen;
+mod slow_disks;
 
 use std::time::Instant;
 
