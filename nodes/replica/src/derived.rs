@@ -82,6 +82,21 @@ fn open_warehouse(settings: &Settings) -> Result<Warehouse, Error> {
     Ok(warehouse)
 }
 
+/// A new warehouse is complete once it has all that the cluster had acknowledged when this node reached it.
+pub(crate) fn hold_sql_until_filled(replica: &Arc<crate::Replica>) -> tokio::task::JoinHandle<()> {
+    replica.warehouse().complete_from().store(u64::MAX, Ordering::Release);
+    let replica = Arc::clone(replica);
+    tokio::spawn(async move {
+        loop {
+            if let Ok(index) = replica.raft().linearize().await {
+                replica.warehouse().complete_from().store(index, Ordering::Release);
+                return replica.machine().want_recorded(index);
+            }
+            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+        }
+    })
+}
+
 /// Keeps the peers' Flight addresses in step with the membership.
 pub(crate) async fn follow_members(raft: Raft, peers: Arc<Mutex<Vec<String>>>) {
     // A rebuilt node knows its leader before it knows the members, so a change of leaders is no signal.

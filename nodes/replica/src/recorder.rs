@@ -157,6 +157,7 @@ impl Recorder {
     /// The state was replaced by a snapshot taken at `index`: copies the history up to there, a
     /// bounded range of the log at a time, then what is kept current.
     fn catch_up(&self, machine: &Weak<Machine>, index: u64) {
+        self.warehouse.complete_from().fetch_max(index, Ordering::AcqRel);
         loop {
             let already = self.recorded.load(Ordering::Acquire);
             if index <= already {

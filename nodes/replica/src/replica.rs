@@ -40,6 +40,8 @@ pub struct Replica {
     check_us: AtomicU64,
     /// Random, so that no two starts of any node give out the same ids, whatever their clocks say.
     salt: u64,
+    /// The warehouse had nothing when this node started.
+    began_empty: bool,
     ids: AtomicU64,
     quarantine: Quarantine,
     recorder: std::thread::JoinHandle<()>,
@@ -60,6 +62,7 @@ impl Replica {
         let quarantine = Quarantine::open(&settings.node.dir).map_err(Error::Quarantined)?;
         let Derived { warehouse, machine, recorder, recorded, points, peers } =
             Derived::open(&settings, end)?;
+        let began_empty = warehouse.recorded_index() == 0;
         let shared = Arc::clone(&machine) as Arc<dyn raft::StateMachine>;
         let raft = match Raft::start(settings.raft(id), shared).await {
             Ok(raft) => raft,
@@ -76,6 +79,7 @@ impl Replica {
             metrics: Metrics::default(),
             recorded,
             peers,
+            began_empty,
             points: Mutex::new(Some(points)),
             check_us: AtomicU64::new(0),
             salt: RandomState::new().build_hasher().finish(),
@@ -99,7 +103,8 @@ impl Replica {
             tokio::spawn(checker::ask(Arc::clone(self))),
             tokio::spawn(follow_members(self.raft.clone(), Arc::clone(&self.peers))),
         ];
-        report.into_iter().chain(others).collect()
+        let filling = self.began_empty.then(|| crate::derived::hold_sql_until_filled(self));
+        report.into_iter().chain(filling).chain(others).collect()
     }
 
     /// Proposes a command on whichever node leads and waits for its answer.

@@ -188,6 +188,12 @@ impl Warehouse {
         self.recorded.load(Ordering::Acquire)
     }
 
+    /// New statements are refused until this index is recorded, because tables would seem empty or short. Peers
+    /// still get the history that is there.
+    pub fn complete_from(&self) -> &AtomicU64 {
+        &self.reader.pool().complete_from
+    }
+
     /// Records a batch and its index in one transaction. A batch that was recorded before is skipped
     /// whole. Blocks: call it from the recorder's own thread.
     pub fn record(&self, recording: &Recording) -> Result<(), Error> {

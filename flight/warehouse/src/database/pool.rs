@@ -6,6 +6,7 @@ use std::{
         Arc, OnceLock,
         atomic::{AtomicU64, AtomicUsize, Ordering},
     },
+    time::Duration,
 };
 
 use duckdb::Connection;
@@ -28,6 +29,8 @@ use crate::Error;
 /// Rows of `query_log` that wait for the next recording; the oldest are dropped beyond it.
 const NOTES_MAX: usize = 4096;
 const WAITING_PER_PLACE: usize = 4;
+const FILL_WAIT_MAX: Duration = Duration::from_secs(5);
+const FILL_POLL: Duration = Duration::from_millis(20);
 
 pub(super) struct Pool {
     root: Mutex<Connection>,
@@ -39,6 +42,8 @@ pub(super) struct Pool {
     pub(super) verdicts: Verdicts,
     /// As [`super::Warehouse::recorded_index`].
     pub(super) recorded: Arc<AtomicU64>,
+    /// See [`super::Warehouse::complete_from`].
+    pub(super) complete_from: AtomicU64,
     world: Mutex<Arc<World>>,
     /// Who and what is in a region.
     pub(super) homes: Places,
@@ -79,6 +84,7 @@ impl Pool {
             settings,
             verdicts: Verdicts::default(),
             recorded,
+            complete_from: AtomicU64::new(0),
             world: Mutex::new(Arc::new(world)),
             homes: Places::default(),
             results: Results::default(),
@@ -114,6 +120,19 @@ impl Pool {
 
     pub(super) fn set_cutoffs(&self, cutoffs: Cutoffs) {
         *self.cutoffs.lock() = cutoffs;
+    }
+
+    /// Gives a warehouse that is being filled a moment to finish.
+    pub(super) async fn wait_filled(&self) -> Result<(), Error> {
+        let begun = tokio::time::Instant::now();
+        while self.recorded.load(Ordering::Acquire) < self.complete_from.load(Ordering::Acquire) {
+            if begun.elapsed() > FILL_WAIT_MAX {
+                let why = "this node is still filling its warehouse: ask another node, or later";
+                return Err(Error::Unavailable(why.to_owned()));
+            }
+            tokio::time::sleep(FILL_POLL).await;
+        }
+        Ok(())
     }
 
     /// Waits for a place, as long as the settings say.

@@ -91,6 +91,7 @@ impl Reader {
             let checked = self.check(sql).await?;
             return self.run(&checked, vec![params]).await;
         }
+        self.pool.wait_filled().await?;
         let task = match self.pool.verdicts.find(sql, None).filter(Checked::is_plain) {
             Some(known) => Task::Run(known, vec![params]),
             None => Task::Check(sql.to_owned(), params),
@@ -199,6 +200,7 @@ impl Reader {
 
     async fn check_in_pool(&self, sql: &str, apart: Vec<Apart>) -> Result<Checked, Error> {
         let pool = self.pool_for(sql);
+        pool.wait_filled().await?;
         let known = pool.verdicts.find(sql, self.sight.as_ref());
         if let Some(known) = known.filter(|known| apart.is_empty() && self.is_for(known)) {
             return Ok(known);

@@ -375,3 +375,18 @@ async fn scores_travel_without_coverage_until_one_has_it() {
         assert_eq!(answer.schema.fields().len(), width);
     }
 }
+
+#[tokio::test]
+async fn a_warehouse_that_is_being_filled_counts_nobody() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join(WAREHOUSE_FILE);
+    let filling = Warehouse::open(&file, warehouse::Settings::default()).unwrap();
+    filling.complete_from().store(7, std::sync::atomic::Ordering::Release);
+    let (reader, sql) = (filling.reader(), "SELECT count(*) FROM resident");
+    let (direct, prepared) = tokio::join!(reader.query(sql, Vec::new()), reader.check(sql));
+    for error in [direct.unwrap_err(), prepared.unwrap_err()] {
+        assert!(error.is_retryable() && error.to_string().contains("still filling"), "{error}");
+    }
+    filling.pass_over(7);
+    assert_eq!(reader.query(sql, Vec::new()).await.unwrap().log_index, 7);
+}
