@@ -48,7 +48,7 @@ pub struct Oidc {
     pub cockpit_url: Option<String>,
     /// The scopes to request; some providers need `groups`. Default: `"openid profile"`.
     pub scopes: Option<String>,
-    /// The claim with the account name. Default: `"preferred_username"`.
+    /// The claim with the account name; a dot selects a member. Default: `"preferred_username"`.
     pub name_claim: Option<String>,
     /// The claim with the groups; a dot selects a member, as in `realm_access.roles`. Default: `"groups"`.
     pub groups_claim: Option<String>,

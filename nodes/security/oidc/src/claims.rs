@@ -127,7 +127,7 @@ impl Claims {
     }
 
     fn text(&self, claim: &str) -> Result<&str, Refused> {
-        let text = self.0.get(claim).and_then(Value::as_str).filter(|text| !text.is_empty());
+        let text = self.find(claim).and_then(Value::as_str).filter(|text| !text.is_empty());
         text.ok_or_else(|| Refused::Missing { claim: claim.to_owned(), help: ASK_FOR_IT })
     }
 
@@ -140,14 +140,17 @@ impl Claims {
         Err(Refused::Differs { claim, got, wanted, help })
     }
 
-    /// One text, or a list of them.
-    fn texts(&self, claim: &str) -> Vec<String> {
-        let itself = self.0.get(claim);
-        let found = itself.or_else(|| {
+    /// A dot leads into an object, unless a claim has the whole name.
+    fn find(&self, claim: &str) -> Option<&Value> {
+        self.0.get(claim).or_else(|| {
             let (first, rest) = claim.split_once('.')?;
             rest.split('.').try_fold(self.0.get(first)?, |object, name| object.get(name))
-        });
-        let texts = match found {
+        })
+    }
+
+    /// One text, or a list of them.
+    fn texts(&self, claim: &str) -> Vec<String> {
+        let texts = match self.find(claim) {
             Some(Value::Array(all)) => all.as_slice(),
             Some(one) => std::slice::from_ref(one),
             None => &[],

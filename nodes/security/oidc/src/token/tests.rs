@@ -88,11 +88,14 @@ fn a_token_says_who_somebody_is() {
     provider.groups_claim = "realm_access.roles".to_owned();
     provider.strong_acr = vec!["gold".to_owned()];
     let mut claims = claims();
+    provider.name_claim = "user.login".to_owned();
+    claims["user"] = json!({ "login": "li.na" });
     claims["realm_access"] = json!({ "roles": ["doctor", "x"] });
     (claims["acr"], claims["amr"]) = (json!("gold"), json!(["pwd"]));
     let token = issuer.sign(&json!({ "alg": "ES256" }), &claims);
     let identity = verify(&token, &issuer.keys(), &provider, "", NOW_S, None).unwrap();
     assert_eq!((identity.groups.len(), identity.second_factor), (2, true));
+    assert_eq!(identity.name, "li.na");
 }
 
 #[test]
