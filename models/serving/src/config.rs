@@ -10,7 +10,7 @@ use std::path::PathBuf;
 #[serde(deny_unknown_fields)]
 pub struct Native {
     /// The path of ONNX Runtime's library; `ORT_DYLIB_PATH` overrides it. Without either, hearth searches `lib/` beside
-    /// the program's `bin/`, then the folder of DuckDB's library.
+    /// the program's `bin/`, then the folder of DuckDB's library. It may also name the library's folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub onnxruntime: Option<PathBuf>,
     /// Runs trees and linear models on ONNX Runtime too, instead of hearth's bit-identical evaluator.

@@ -33,7 +33,7 @@ pub fn onnxruntime(configured: Option<&Path>) -> PathBuf {
         return path.into();
     }
     if let Some(path) = configured {
-        return path.to_owned();
+        return configured_library(path);
     }
     let beside = std::env::current_exe().unwrap_or_default();
     let beside = beside.parent().unwrap_or(Path::new("."));
@@ -44,6 +44,13 @@ pub fn onnxruntime(configured: Option<&Path>) -> PathBuf {
         .chain([PathBuf::from(".native/lib")])
         .find_map(|folder| library_in(&folder))
         .unwrap_or_else(|| ".native/lib/libonnxruntime.so".into())
+}
+
+/// The setting names a file or its folder. If an upgrade has replaced the file, the new version is taken.
+pub fn configured_library(path: &Path) -> PathBuf {
+    let is_versioned = path.to_string_lossy().contains("libonnxruntime.");
+    let folder = if path.exists() { Some(path) } else { path.parent().filter(|_| is_versioned) };
+    folder.and_then(library_in).unwrap_or_else(|| path.to_owned())
 }
 
 /// `deploy/native/fetch` puts both libraries into one folder, and the loader has found DuckDB's there.
@@ -63,4 +70,21 @@ fn library_in(folder: &Path) -> Option<PathBuf> {
         .collect();
     found.sort();
     found.pop()?.canonicalize().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_configuration_outlives_the_version_that_it_names() {
+        let folder = tempfile::tempdir().unwrap();
+        let folder = folder.path().canonicalize().unwrap();
+        let (new, other) = (folder.join(format!("{PREFIX}.2")), folder.join("mistyped.so"));
+        std::fs::write(&new, "").unwrap();
+        for path in [&folder, &new, &folder.join(format!("{PREFIX}.1"))] {
+            assert_eq!(configured_library(path), new);
+        }
+        assert_eq!(configured_library(&other), other);
+    }
 }

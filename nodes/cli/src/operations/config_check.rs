@@ -70,7 +70,7 @@ fn warnings(config: &Config) -> Vec<String> {
     if security.tls == tls::Mode::Off && (security.sign_in || security.site.is_some()) {
         found.push("security.tls is off: passwords travel in plain text, and nodes with TLS refuse this one".to_owned());
     }
-    let runtime = config.native.onnxruntime.as_ref();
+    let runtime = config.native.onnxruntime.as_deref().map(serving::native::configured_library);
     if let Some(file) = runtime.filter(|file| file.is_absolute() && !file.exists()) {
         found.push(format!("native.onnxruntime = {} does not exist", file.display()));
     }

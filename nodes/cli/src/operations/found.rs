@@ -162,7 +162,7 @@ impl Place {
             listen: self.listen(),
             cluster: Cluster { members, bootstrap: false },
             native: Native {
-                onnxruntime: Some(serving::native::onnxruntime(None)),
+                onnxruntime: serving::native::onnxruntime(None).parent().map(Into::into),
                 ..Native::default()
             },
             limits: Limits::default(),
