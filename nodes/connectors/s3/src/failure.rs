@@ -12,6 +12,8 @@ pub(super) enum Failure {
     Credential(String),
     #[error("does not answer: {0}")]
     Transport(String),
+    #[error("truncates its listing, and pages neither by token nor by marker")]
+    TruncatedListing,
     #[error("answered {status} {code}{}{message}", separator(.message))]
     Response { status: u16, code: String, message: String },
 }
@@ -41,7 +43,9 @@ impl Failure {
                 FileFault::Unreachable
             }
             // A wrong region and an expired token come as 301 or 400.
-            Self::Response { .. } | Self::Credential(_) => FileFault::Forbidden,
+            Self::Response { .. } | Self::Credential(_) | Self::TruncatedListing => {
+                FileFault::Forbidden
+            }
             Self::Transport(_) => FileFault::Unreachable,
         }
     }

@@ -2,6 +2,7 @@
 
 mod crypto;
 mod failure;
+mod marker;
 mod store;
 mod transport;
 
@@ -85,7 +86,10 @@ impl S3 {
         let config = &self.config;
         let credential =
             read_credential(&self.setting, &config.key_file).map_err(Failure::Credential)?;
-        let transport = Transport::new(self.agent.clone(), body_max);
+        let AwsCredential { key_id, secret_key, token } = &credential;
+        let (key_id, secret_key, token) = (key_id.clone(), secret_key.clone(), token.clone());
+        let signer = (AwsCredential { key_id, secret_key, token }, config.region.clone());
+        let transport = Transport::new(self.agent.clone(), signer, body_max);
         let builder = AmazonS3Builder::new()
             .with_endpoint(self.endpoint.as_str())
             .with_bucket_name(config.name.as_str())
@@ -122,7 +126,9 @@ impl S3 {
         let objects = self.request(folder, LISTING_PAGE_BYTES_MAX, list);
         let objects = objects.map_err(|failure| self.error(folder, &failure))?;
         let names = objects.iter().filter_map(|object| object.location.filename());
-        let mut names: Vec<String> = names.map(str::to_owned).collect();
+        // Version 1 of the listing ignores the offset.
+        let mut names: Vec<String> =
+            names.filter(|name| *name > after).map(str::to_owned).collect();
         names.sort();
         Ok(names)
     }
@@ -206,6 +212,57 @@ mod tests {
         for wrong in ["", "id", "a b c d", "[default]\nid=a\nsecret=b", "a\u{1} b", "a b 令牌"] {
             assert_eq!(token(wrong), None, "{wrong:?}");
         }
+    }
+
+    /// Five objects, two on a page. An upload needs the MD5 of `abc`, as under Object Lock.
+    fn answer(head: &str, knows_markers: bool) -> String {
+        if head.starts_with("PUT") {
+            let status = if head.contains("kAFQmDzST7DWlj99KOF/cg==") { 200 } else { 400 };
+            return format!("HTTP/1.1 {status} X\r\nconnection: close\r\n\r\n");
+        }
+        let marker = head.split_once("?marker=log%2F").filter(|_| knows_markers);
+        let after: u8 = marker.map_or(0, |(_, rest)| rest[..1].parse().unwrap());
+        let facts = "<LastModified>2026-01-01T00:00:00Z</LastModified><Size>1</Size>";
+        let object = |at| format!("<Contents><Key>log/{at}</Key>{facts}</Contents>");
+        format!(
+            "HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n\
+             <ListBucketResult><IsTruncated>{}</IsTruncated>{}</ListBucketResult>",
+            after < 3,
+            (after + 1..=5).take(2).map(object).collect::<String>()
+        )
+    }
+
+    fn older_bucket(folder: &Path, knows_markers: bool) -> S3 {
+        use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let (address, key) = (listener.local_addr().unwrap(), folder.join("key"));
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let (mut reader, mut head) = (BufReader::new(&stream), String::new());
+                while reader.read_line(&mut head).unwrap() > 2 {}
+                if head.starts_with("PUT") {
+                    reader.read_exact(&mut [0; 3]).unwrap();
+                }
+                stream.write_all(answer(&head, knows_markers).as_bytes()).unwrap();
+            }
+        });
+        std::fs::write(&key, "dummy\ndummy").unwrap();
+        let text = format!(
+            "endpoint = 'http://{address}'\nname = 'b'\nregion = 'r'\nkey_file = '{}'",
+            key.display()
+        );
+        S3::open("bucket", &toml::from_str(&text).unwrap(), false).unwrap()
+    }
+
+    #[test]
+    fn a_listing_is_whole_or_an_error_and_an_upload_has_its_checksum() {
+        let folder = tempfile::tempdir().unwrap();
+        let bucket = older_bucket(folder.path(), true);
+        assert_eq!(bucket.list("log", "").unwrap(), ["1", "2", "3", "4", "5"]);
+        assert_eq!(bucket.list("log", "3").unwrap(), ["4", "5"]);
+        warehouse::Bucket::put(&bucket, "log/6", b"abc".to_vec()).unwrap();
+        let error = older_bucket(folder.path(), false).list("log", "").unwrap_err();
+        assert!(error.to_string().contains("truncates its listing"), "{error}");
     }
 
     #[test]
