@@ -1,13 +1,17 @@
 //! The leader's task that writes the log archive, and looks for requests.
 
 use crate::Result;
-use crate::archive::{Entry, FILES, SEGMENT_BYTES, Segment, SegmentName};
+use crate::archive::{Entry, FILES, SEGMENT_BYTES, Segment, SegmentName, contiguous};
 use crate::leader::Node;
 use crate::request::Request;
+use replica::backup::BackupError;
 use state::Digest;
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
+
+/// The whole archive since the newest backup is listed in every tenth round.
+const ROUNDS_PER_CHECK: u64 = 10;
 
 /// How far the archive is.
 pub(crate) struct Archived {
@@ -19,14 +23,35 @@ pub(crate) struct Archived {
 
 impl Node {
     pub(crate) fn keep_archiving(&self, mut archived: Archived) {
-        loop {
+        let mut gap_after = None;
+        for round in 1..u64::MAX {
             let begun = Instant::now();
-            self.report(self.archive(&mut archived), |status| &mut status.archive_error);
+            let mut outcome = self.archive(&mut archived);
+            if outcome.is_ok() && (gap_after.is_some() || round.is_multiple_of(ROUNDS_PER_CHECK)) {
+                outcome = self.check_continuity(&mut gap_after);
+            }
+            self.report(outcome, |status| &mut status.archive_error);
             let every = Duration::from_secs(self.schedule.log_seconds);
             if !self.sleep(every.saturating_sub(begun.elapsed())) {
                 return;
             }
         }
+    }
+
+    /// A gap is an error until a backup covers it. `gap_after` is the backup after which one is known.
+    fn check_continuity(&self, gap_after: &mut Option<u64>) -> Result<()> {
+        let repository = self.repository();
+        let Some(newest) = repository.backups()?.pop() else { return Ok(()) };
+        let segments = repository.segments_after(newest.index)?;
+        let Some(next) = segments.get(contiguous(newest.index, &segments).len()) else {
+            *gap_after = None;
+            return Ok(());
+        };
+        if gap_after.replace(newest.index) != Some(newest.index) {
+            self.needs_backup.store(true, Ordering::Relaxed);
+        }
+        let why = format!("the archive has a gap before entry {}; a backup follows", next.first);
+        Err(BackupError::Refused(why))
     }
 
     fn archive(&self, archived: &mut Archived) -> Result<()> {

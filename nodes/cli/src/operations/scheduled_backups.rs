@@ -279,7 +279,10 @@ fn restore(
     let claimed = target.claim(from.manifest(name)?.source())?;
     let replayed = load(&from, name, &target).and_then(|mut restore| {
         if restore.replay(&from, at_us.unwrap_or(i64::MAX))? == Reached::Gap && at_us.is_none() {
-            eprintln!("warning: the archive has a gap, and the entries after it cannot be used");
+            return Err(BackupError::Refused(format!(
+                "the archive has a gap: bring the missing files back, or give up what follows with --at {}",
+                utc::text(reachable_until_us(&from, &[name])?[0])
+            )));
         }
         Ok(restore)
     });

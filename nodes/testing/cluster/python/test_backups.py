@@ -249,12 +249,26 @@ def test_an_unmounted_share_an_erasure_and_a_new_key_are_followed(tmp_path):
         (tmp_path / "share").rename(folder)
         archived(config)
 
+        def inner_segment():
+            archived(config)
+            segment = max(folder.glob("*/log/[0-9]*[0-9]"))
+            archived(config)
+            return segment
+
+        before = listed(config)[-1]["time"]
+        inner_segment().unlink()
+        until(lambda: listed(config)[-1]["time"] != before)
+
         cli.done("keys", "rotate", "--config", config, "--only", "data-key")
         until(lambda: listed(config)[-1]["key"] == 2)
+        segment = inner_segment()
         site.kill(1)
         assert "needs key 2" in backup("verify", "--keys", key, config=config).stderr
         empty_machine(site, 1, {name: (site.dir(1) / name).read_bytes() for name in ("node.toml", "cluster.pem")})
-        done(backup("restore", "--new-cluster-id", "again", config=config))
+        segment.unlink()
+        refused = backup("restore", "--new-cluster-id", "again", config=config)
+        assert refused.returncode and "has a gap" in refused.stderr
+        done(backup("restore", "--new-cluster-id", "again", "--at", refused.stderr.split()[-1], config=config))
         site.start(1)
         assert "meanwhile" in events(sign_in_anew(site, 1))
         rows = cli.sql("SELECT DISTINCT key FROM register_history WHERE register = 'resident'")
