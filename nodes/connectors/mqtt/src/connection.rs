@@ -430,6 +430,7 @@ mod tests {
             id: Some(1),
             over: None,
             is_retained: false,
+            stored_us: None,
             attributes: Vec::new(),
         }
     }

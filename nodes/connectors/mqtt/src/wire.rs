@@ -59,6 +59,8 @@ pub struct Message {
     pub over: Option<u64>,
     /// The broker had kept it for whoever comes: it may be old, and comes again.
     pub is_retained: bool,
+    /// The time of a Kafka record. MQTT has none.
+    pub stored_us: Option<i64>,
     /// What a CloudEvent in binary mode says of itself, in the user properties of version 5.
     pub attributes: Vec<(String, String)>,
 }
@@ -155,6 +157,7 @@ impl Wire {
             over: Some((payload_bytes - (beginning - payload.len())) as u64),
             payload: payload.freeze(),
             is_retained: first & 1 == 1,
+            stored_us: None,
             attributes: Vec::new(),
         };
         self.passed_over = Some((message, payload_bytes - beginning));
@@ -194,6 +197,7 @@ impl Wire {
                 id: (publish.qos == basic::QoS::AtLeastOnce).then_some(publish.pkid),
                 over: None,
                 is_retained: publish.retain,
+                stored_us: None,
                 attributes: Vec::new(),
             }),
             _ => Packet::Other,
@@ -222,6 +226,7 @@ impl Wire {
                 id: (publish.qos == extended::QoS::AtLeastOnce).then_some(publish.pkid),
                 over: None,
                 is_retained: publish.retain,
+                stored_us: None,
                 attributes: attributes(publish.properties),
             }),
             _ => Packet::Other,

@@ -19,8 +19,22 @@ const FILES_PER_IMPORT: usize = 64;
 const NAME_BYTES_MAX: usize = 235;
 const RECEIPT: &str = ".receipt.txt";
 pub(crate) const REJECTED: &str = ".rejected.xlsx";
-const IGNORED_ENDINGS: [&str; 7] =
-    [RECEIPT, REJECTED, ".tmp", ".part", ".partial", ".filepart", ".crdownload"];
+const IGNORED_ENDINGS: [&str; 12] = [
+    RECEIPT,
+    REJECTED,
+    ".tmp",
+    ".part",
+    ".partial",
+    ".filepart",
+    ".crdownload",
+    ".md5",
+    ".sha1",
+    ".sha256",
+    "desktop.ini",
+    "thumbs.db",
+];
+/// Tells a folder that somebody has tidied from the empty mount point of a share.
+const MARKER: &str = ".hearth-source";
 const REFUSED: &str = "refused: nothing was imported from this file\n";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,6 +83,7 @@ impl Watcher {
         self.write_outputs().await?;
         let settled =
             self.scan().await.map_err(|error| format!("{}: {error}", self.source.dir.display()))?;
+        self.check_mounted(context).await?;
         let bytes_max = context.destination.file_bytes_max();
         let (mut files, mut bytes, mut problems) = (Vec::new(), 0, Vec::new());
         for (name, version) in settled {
@@ -107,6 +122,23 @@ impl Watcher {
             self.write_outputs().await?;
         }
         if problems.is_empty() { Ok(()) } else { Err(problems.join("; ").into()) }
+    }
+
+    /// The position says which folder got the marker.
+    async fn check_mounted(&self, context: &Context) -> Result<(), Error> {
+        let (dir, known) = (&self.source.dir, context.state());
+        let hash = Sha256::digest(dir.as_os_str().as_encoded_bytes());
+        let query = hash.iter().take(8).fold(0, |sum, byte| (sum << 8) | u64::from(*byte));
+        let marker = dir.join(MARKER);
+        if !fs::try_exists(&marker).await? {
+            if known.position.query == query && self.last_scan.is_empty() {
+                let advice = "mount the share, or create that file";
+                return Err(format!("{} is gone: {advice}", marker.display()).into());
+            }
+            let written = replace(&marker, b"hearth watches this folder\n", 0o644).await;
+            written.map_err(|error| format!("{}: {error}", marker.display()))?;
+        }
+        context.record(registers::SourcePosition { query, ..known.position }, known.error).await
     }
 
     /// The files that have not changed since the last scan.

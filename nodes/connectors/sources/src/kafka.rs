@@ -10,7 +10,8 @@ use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext
 use rdkafka::error::{KafkaError, RDKafkaErrorCode as Code};
 use rdkafka::message::{BorrowedMessage, Headers as _};
 use rdkafka::{ClientConfig, ClientContext, Message as _, Offset, TopicPartitionList};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::hash_map::Entry;
+use std::collections::{BTreeMap, HashMap};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -23,11 +24,16 @@ const POLL: Duration = Duration::from_millis(200);
 /// How often the brokers are asked for new partitions, and how long they may take to answer.
 const METADATA: Duration = Duration::from_secs(5);
 
+/// The offset that should come next in each assigned partition; unknown until the group has read something.
+type Expected = HashMap<(String, i32), Option<i64>>;
+
 /// From the consumer's thread to the source's task.
 enum Update {
     /// The sender confirms that the log has the messages.
     Messages(Vec<Message>, oneshot::Sender<()>),
     Health(Result<(), Error>),
+    /// So many offsets, and where.
+    Lost(u64, String),
     Ended(Error),
 }
 
@@ -56,6 +62,9 @@ impl Source for KafkaSource {
                         let _ = committed.send(());
                     }
                     Update::Health(health) => context.report(health).await,
+                    Update::Lost(count, what) => {
+                        context.record_loss(context.state().position, count, &what).await?;
+                    }
                     Update::Ended(error) => return Err(error),
                 }
             }
@@ -103,7 +112,7 @@ fn connect(source: &KafkaSource) -> Result<BaseConsumer<Quiet>, Error> {
 
 fn consume(source: &KafkaSource, updates: &mpsc::Sender<Update>) -> Result<(), Error> {
     let consumer = connect(source)?;
-    let mut assigned = BTreeSet::new();
+    let mut assigned = Expected::new();
     let mut next_check = Instant::now();
     while !updates.is_closed() {
         let mut health = None;
@@ -111,7 +120,7 @@ fn consume(source: &KafkaSource, updates: &mpsc::Sender<Update>) -> Result<(), E
             health = Some(assign(&consumer, source, &mut assigned));
             next_check = Instant::now() + METADATA;
         }
-        let (batch, offsets) = poll(&consumer, source.message_bytes)?;
+        let (batch, offsets) = poll(&consumer, source.message_bytes, &mut assigned, updates)?;
         if !batch.is_empty() {
             let (committed, confirmation) = oneshot::channel();
             drop(updates.blocking_send(Update::Messages(batch, committed)));
@@ -131,7 +140,7 @@ fn consume(source: &KafkaSource, updates: &mpsc::Sender<Update>) -> Result<(), E
 fn assign(
     consumer: &BaseConsumer<Quiet>,
     source: &KafkaSource,
-    assigned: &mut BTreeSet<(String, i32)>,
+    assigned: &mut Expected,
 ) -> Result<(), Error> {
     let mut health = Ok(());
     for name in &source.topics {
@@ -141,11 +150,13 @@ fn assign(
             }
             for partition in topic.partitions() {
                 let key = (name.clone(), partition.id());
-                if !assigned.contains(&key) {
+                if let Entry::Vacant(entry) = assigned.entry(key) {
                     let mut new = TopicPartitionList::new();
                     new.add_partition_offset(name, partition.id(), Offset::Stored)?;
+                    let stored = consumer.committed_offsets(new.clone(), METADATA)?;
+                    let next = stored.elements().first().and_then(|it| it.offset().to_raw());
                     consumer.incremental_assign(&new)?;
-                    assigned.insert(key);
+                    entry.insert(next.filter(|offset| *offset >= 0));
                 }
             }
         }
@@ -157,8 +168,11 @@ fn assign(
 fn poll(
     consumer: &BaseConsumer<Quiet>,
     message_bytes: usize,
+    expected: &mut Expected,
+    updates: &mpsc::Sender<Update>,
 ) -> Result<(Vec<Message>, TopicPartitionList), Error> {
     let (mut batch, mut bytes, mut offsets) = (Vec::new(), 0, HashMap::new());
+    let mut gaps: BTreeMap<_, Vec<_>> = BTreeMap::new();
     while batch.len() < BATCH_MESSAGES_MAX && bytes < BATCH_BYTES_MAX {
         let record = match consumer.poll(if batch.is_empty() { POLL } else { Duration::ZERO }) {
             // The client recovers from these by itself, and `assign` reports them if they last.
@@ -173,11 +187,24 @@ fn poll(
             Some(record) => record?,
         };
         bytes += record.payload_len();
-        offsets.insert(
-            (record.topic().to_owned(), record.partition()),
-            Offset::Offset(record.offset() + 1),
-        );
+        let (key, offset) = ((record.topic().to_owned(), record.partition()), record.offset());
+        if let Some(Some(next)) = expected.insert(key.clone(), Some(offset + 1))
+            && next < offset
+        {
+            gaps.entry(key.clone()).or_default().push(next..offset);
+        }
+        offsets.insert(key, Offset::Offset(offset + 1));
         batch.push(message(&record, message_bytes));
+    }
+    for ((topic, partition), gaps) in gaps {
+        // Transactions and compaction leave gaps too, but not before the start of the partition.
+        let (start, _) = consumer.fetch_watermarks(&topic, partition, METADATA)?;
+        let count: u64 =
+            gaps.iter().map(|gap| (gap.end.min(start) - gap.start).max(0) as u64).sum();
+        if count > 0 {
+            let what = format!("Kafka deleted {count} unread offsets of {topic}/{partition}");
+            drop(updates.blocking_send(Update::Lost(count, what)));
+        }
     }
     Ok((batch, TopicPartitionList::from_topic_map(&offsets)?))
 }
@@ -191,6 +218,11 @@ fn message(record: &BorrowedMessage<'_>, bytes_max: usize) -> Message {
         id: None,
         over: (payload.len() > bytes_max).then_some(payload.len() as u64),
         is_retained: false,
+        stored_us: record
+            .timestamp()
+            .to_millis()
+            .filter(|ms| *ms > 0)
+            .map(|ms| ms.saturating_mul(1_000)),
         // The library panics on a header name that is not UTF-8, which would block the partition for ever.
         attributes: catch_unwind(AssertUnwindSafe(|| attributes(record))).unwrap_or_default(),
     }

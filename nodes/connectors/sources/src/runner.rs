@@ -16,17 +16,24 @@ use tokio::task::JoinHandle;
 
 const RETRY_MAX_S: u32 = 60;
 const ERROR_CHARACTERS_MAX: usize = 500;
+/// An error that begins so stays in the state for a day, although the source works again.
+const LOST: &str = "lost: ";
 
 /// One source's counters since the node started.
 #[derive(Debug)]
 pub struct Counters {
     pub(crate) intake: Arc<Figure>,
     failures: AtomicU64,
+    lost: AtomicU64,
 }
 
 impl Counters {
     pub fn new(name: &str) -> Self {
-        Self { intake: Arc::new(Figure::new(name)), failures: AtomicU64::new(0) }
+        Self {
+            intake: Arc::new(Figure::new(name)),
+            failures: AtomicU64::new(0),
+            lost: AtomicU64::new(0),
+        }
     }
 
     pub fn expose(&self, replica: &Replica, scrape: &mut Scrape) {
@@ -37,6 +44,7 @@ impl Counters {
             ("hearth_source_accepted_total", &self.intake.events),
             ("hearth_source_rejected_total", &self.intake.letters),
             ("hearth_source_failures_total", &self.failures),
+            ("hearth_source_lost_total", &self.lost),
         ] {
             scrape.integer(metric, &[name], counter.load(Ordering::Relaxed));
         }
@@ -50,7 +58,7 @@ pub trait Source: Send {
 
 #[expect(missing_debug_implementations, reason = "a destination has none")]
 pub struct Context {
-    replica: Arc<Replica>,
+    pub(crate) replica: Arc<Replica>,
     pub(crate) destination: Arc<dyn Destination>,
     pub(crate) counters: Arc<Counters>,
 }
@@ -65,10 +73,29 @@ impl Context {
         add(&self.counters.intake.letters, outcome.rejected);
     }
 
+    /// Goes on from a position although something before it is gone for good.
+    pub async fn record_loss(
+        &self,
+        position: SourcePosition,
+        count: u64,
+        what: &str,
+    ) -> Result<(), Error> {
+        add(&self.counters.lost, count);
+        tracing::warn!(source = self.counters.intake.name, count, "a source has lost data");
+        let error = format!("{LOST}{what}").chars().take(ERROR_CHARACTERS_MAX).collect();
+        self.record(position, error).await
+    }
+
     /// Writes to the log only what has changed.
     pub async fn record(&self, position: SourcePosition, error: String) -> Result<(), Error> {
         let known = self.state();
-        if known.changed_us == 0 || known.position != position || known.error != error {
+        let keeps_loss = error.is_empty()
+            && known.error.starts_with(LOST)
+            && self.replica.raft().now_us() - known.changed_us < schema::calendar::DAY_US;
+        if known.changed_us == 0
+            || known.position != position
+            || (known.error != error && !keeps_loss)
+        {
             let state =
                 Box::new(SourceState { position, error, changed_us: self.replica.raft().now_us() });
             self.replica

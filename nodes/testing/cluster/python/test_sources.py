@@ -1,6 +1,7 @@
 """An operator connects PostgreSQL, MariaDB, a folder and Kafka (librdkafka's mock cluster) to three nodes."""
 
 import json
+import os
 import signal
 import time
 from types import SimpleNamespace
@@ -15,6 +16,7 @@ from secure_cluster import secure_cluster
 
 ENGINES = ("postgresql", "mysql")
 NOON = "'2026-01-05 12:00:00.000001'"
+BACKLOG_MS = 1_767_225_600_000
 HOMES = "SELECT id AS org_id, name, beds AS capacity, gone AS deleted, changed, changed AS time FROM homes;"
 
 
@@ -40,7 +42,23 @@ def database_sources(folder, servers, engine, port):
     people = "SELECT id, name AS 姓名, sfz AS 身份证号, home AS 家庭住址, tel AS 联系电话 FROM people -- all"
     return (source(engine, servers.ca, query=HOMES, watermark="changed", feed="homes", batch_rows=2)
             + source(f"{engine}-people", servers.ca, query=people, watermark="id", rejected_dir=folder)
+            + source(f"{engine}-dated", servers.ca, query="SELECT org_id, made, made AS time FROM dated",
+                     watermark="made", feed="homes")
             + source(f"{engine}-untrusted", certificate(folder, engine)[0], query=HOMES, feed="homes"))
+
+
+def backlog_source(folder, kafka, brokers):
+    """Movements of long ago. The mock cluster keeps 5 MiB of a partition, so the first are deleted unread."""
+    for at in range(9):
+        kafka.produce("backlog", f'{{"id": "hall{at}", "on": 1}}', os.urandom(900_000), 0, timestamp=BACKLOG_MS)
+        assert kafka.flush(WITHIN_S) == 0
+    consumer = Consumer({"bootstrap.servers": brokers[0], "group.id": "hearth-backlog"})
+    consumer.commit(offsets=[TopicPartition("backlog", 0, 1)], asynchronous=False)
+    consumer.close()
+    (folder / "hall.toml").write_text("""format = "message"\nsource = "platform"\n[[event]]\nkind = "motion"
+        device_id.pointer = "/id"\nvalue.pointer = "/on"\nevent_time = "received" """)
+    return table("kafka", name="backlog", brokers=brokers, topics=["backlog"], payload="mapping",
+                 mapping=folder / "hall.toml")
 
 
 @pytest.fixture(scope="module")
@@ -57,6 +75,7 @@ def site(tmp_path_factory):
         brokers = [f"{each.host}:{each.port}" for each in kafka.list_topics(topic, WITHIN_S).brokers.values()]
     text = (table("folder", name="inbox", dir=inbox, every_s=1)
             + table("kafka", name="events", brokers=brokers, topics=["events"], message_bytes=1024)
+            + backlog_source(folder, kafka, brokers)
             + table("kafka", name="rows", brokers=brokers, topics=["rows"], payload="feed", feed="homes"))
     with Databases() as servers:
         execute = {}
@@ -131,11 +150,42 @@ def test_a_query_with_citizen_numbers_goes_through_the_importer(site, engine, se
     assert not [secret for secret in (name, number(serial), DATABASE_PASSWORD) if secret in logs(site.nodes)]
 
 
+@pytest.mark.parametrize(("engine", "prepare"), [
+    ("postgresql", "SET TIME ZONE 8; CREATE TABLE dated (org_id text, made timestamptz)"),
+    ("mysql", "SET time_zone = '+08:00'; CREATE TABLE dated (org_id text, made timestamp NULL)")])
+def test_instants_are_kept_and_a_wrong_date_loses_no_row(site, engine, prepare):
+    execute, key = site.execute[engine], f"dated-{engine}"
+    execute(f"{prepare}; INSERT INTO dated VALUES ('{key}1', '2026-03-01 06:30:00'), ('{key}2', '2037-06-15')")
+    wait_source(site, f"{engine}-dated", "error", "2037-06")
+    wait_count(site, f"organisation WHERE org_id = '{key}1' AND epoch(as_of) = 1772317800", 1)
+    execute(f"INSERT INTO dated VALUES ('{key}3', '2026-03-05');"
+            f"UPDATE dated SET made = '2026-03-09' WHERE org_id = '{key}2'")
+    wait_count(site, f"organisation WHERE org_id = '{key}3'", 1)
+    wait_source(site, f"{engine}-dated", "state", "ok")
+
+
+def test_a_backlog_keeps_its_time_and_deleted_records_are_reported(site):
+    wait_count(site, f"sensor_event WHERE device_id = 'hall8' AND epoch_ms(ts) = {BACKLOG_MS}", 1)
+    lost = 8 - len(site.secure.sql("FROM sensor_event WHERE device_id LIKE 'hall%'"))
+    wait_source(site, "backlog", "error", f"deleted {lost} unread")
+    assert "backlog" in site.secure.run("doctor").stdout
+
+
+def test_an_unmounted_share_is_an_error(site):
+    wait_source(site, "inbox", "state", "ok")
+    share = site.inbox.rename(site.inbox.with_name("unmounted"))
+    site.inbox.mkdir()
+    wait_source(site, "inbox", "error", "mount the share")
+    share.rename(site.inbox)
+    wait_source(site, "inbox", "state", "ok")
+
+
 def test_a_folder_imports_whole_files_and_answers_beside_them(site):
     headings = ("姓名", "身份证号", "家庭住址", "联系电话")
     rows = [headings, person(3, "孙秀英"), ("", "12", "看不清", ""), person(4, "孙建国")]
     content = "".join(",".join(row) + "\r\n" for row in rows).encode("gbk")
-    (site.inbox / "upload.csv.part").write_bytes(content)
+    for ignored in ("upload.csv.part", "desktop.ini", "花名册.csv.md5"):
+        (site.inbox / ignored).write_bytes(content)
     receipt = site.inbox / "花名册.csv.receipt.txt"
     with (site.inbox / "花名册.csv").open("wb", buffering=0) as slow_upload:
         for byte in content:

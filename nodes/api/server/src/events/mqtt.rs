@@ -76,10 +76,11 @@ impl Intake {
                 "the message has {bytes} bytes: raise message_bytes, or send less"
             ));
         }
+        let received_us = message.stored_us.map_or(alarms.now_us, |us| us.min(alarms.now_us));
         let Message { topic, payload, is_retained, attributes, .. } = message;
         let message = payload::Message { topic, payload, is_retained: *is_retained, attributes };
-        let mut read = self.reader.read(message, alarms.now_us, kinds)?;
-        let salvaged = self.reader.salvage(message, alarms.now_us, &read);
+        let mut read = self.reader.read(message, received_us, kinds)?;
+        let salvaged = self.reader.salvage(message, received_us, &read);
         for (outcome, event) in read.iter_mut().zip(salvaged) {
             if outcome.is_err()
                 && let Some(event) = event

@@ -50,7 +50,20 @@ impl Batch {
 
     /// Leaves the row out and sets `is_full` if it belongs to the next batch.
     pub(super) fn push(&mut self, row: Row) -> Result<(), Error> {
-        let watermark = self.watermark_column.and_then(|at| row.get(at)?.clone());
+        self.push_at(self.watermark_of(&row), row)
+    }
+
+    pub(super) fn watermark_of(&self, row: &Row) -> Option<String> {
+        self.watermark_column.and_then(|at| row.get(at)?.clone())
+    }
+
+    /// Whether any row so far had a watermark.
+    pub(super) fn has_watermark(&self) -> bool {
+        self.group_watermark.is_some()
+    }
+
+    /// [`Self::push`] for a row whose cells are no longer as the database printed them.
+    pub(super) fn push_at(&mut self, watermark: Option<String>, row: Row) -> Result<(), Error> {
         if watermark != self.group_watermark {
             self.end_group();
             self.group_watermark = watermark;

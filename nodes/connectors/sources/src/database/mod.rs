@@ -13,6 +13,9 @@ use futures::future::BoxFuture;
 use registers::SourcePosition;
 use std::time::Duration;
 
+/// Allows for a database whose clock or time zone is a little ahead.
+const AHEAD_MAX_US: i64 = 3 * schema::calendar::HOUR_US;
+
 impl Source for DatabaseSource {
     fn read<'a>(&'a mut self, context: &'a Context) -> BoxFuture<'a, Result<(), Error>> {
         Box::pin(async move {
@@ -30,14 +33,25 @@ async fn pull(source: &DatabaseSource, context: &Context) -> Result<bool, Error>
     if start.query != query {
         start = SourcePosition { query, ..SourcePosition::default() };
     }
+    let zone = context.replica.machine().read().zone().clone();
+    let future = |position: &SourcePosition| {
+        let latest_us = context.replica.raft().now_us() + AHEAD_MAX_US;
+        let time = position.watermark.clone().filter(|text| text.find('-') == Some(4));
+        time.filter(|text| formats::cell::parse_time(text, &zone) > Some(latest_us))
+    };
     let mut batch = Batch::new(start, source.batch_rows);
     let reading = match source.engine {
         Engine::PostgreSql => postgres::read(source, &mut batch).boxed(),
-        Engine::MySql => mysql::read(source, &mut batch).boxed(),
+        Engine::MySql => mysql::read(source, &mut batch, &zone).boxed(),
     };
     let columns = tokio::time::timeout(Duration::from_secs(timeout_s.into()), reading).await;
     let mut columns =
         columns.map_err(|_| format!("no result within timeout_s = {timeout_s}"))??;
+    if future(&batch.position).is_some() && !batch.has_watermark() {
+        // The wrong date is corrected. Nobody knows which rows it has hidden, so all are read again.
+        context.record(SourcePosition::default(), String::new()).await?;
+        return Ok(true);
+    }
     let (is_full, watermark_column) = (batch.is_full, batch.watermark_column);
     let (mut rows, position) = batch.finish()?;
     let is_for_feed =
@@ -51,8 +65,11 @@ async fn pull(source: &DatabaseSource, context: &Context) -> Result<bool, Error>
     if !rows.is_empty() {
         commit(source, context, QueryRows { columns, rows }).await?;
     }
-    context.record(position, String::new()).await?;
-    Ok(is_full)
+    let error = future(&position).map(|time| {
+        format!("the watermark {time} is in the future and hides new rows: correct that row")
+    });
+    context.record(position, error.clone().unwrap_or_default()).await?;
+    error.map_or(Ok(is_full), |error| Err(error.into()))
 }
 
 async fn commit(source: &DatabaseSource, context: &Context, rows: QueryRows) -> Result<(), Error> {

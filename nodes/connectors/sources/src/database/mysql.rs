@@ -5,6 +5,7 @@ use crate::{DatabaseSource, Error};
 use mysql_async::consts::ColumnType;
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{ClientIdentity, Conn, OptsBuilder, SslOpts, Value};
+use schema::Zone;
 
 impl From<mysql_async::Error> for Error {
     fn from(error: mysql_async::Error) -> Self {
@@ -42,16 +43,29 @@ fn options(source: &DatabaseSource) -> Result<OptsBuilder, Error> {
 }
 
 /// Returns the names of the columns.
-pub(super) async fn read(source: &DatabaseSource, batch: &mut Batch) -> Result<Vec<String>, Error> {
+pub(super) async fn read(
+    source: &DatabaseSource,
+    batch: &mut Batch,
+    zone: &Zone,
+) -> Result<Vec<String>, Error> {
     let mut connection = Conn::new(options(source)?).await?;
-    let mut sql = format!("SELECT * FROM {}", subquery(source));
-    let empty = connection.query_iter(format!("{sql} LIMIT 0")).await?;
+    let table = subquery(source);
+    let empty = connection.query_iter(format!("SELECT * FROM {table} LIMIT 0")).await?;
     let (columns, types): (Vec<String>, Vec<ColumnType>) = empty
         .columns_ref()
         .iter()
         .map(|column| (column.name_str().into_owned(), column.column_type()))
         .unzip();
     empty.drop_result().await?;
+    let quoted = |at: usize| format!("q.`{}`", columns[at].replace('`', "``"));
+    // A TIMESTAMP is printed in the session's zone, without an offset. Another zone would change the meaning of
+    // the query and of the stored watermark, so its instant is selected as well.
+    let instants: Vec<usize> =
+        (0..types.len()).filter(|at| types[*at] == ColumnType::MYSQL_TYPE_TIMESTAMP).collect();
+    let micros =
+        |at: &usize| format!(", CAST(UNIX_TIMESTAMP({}) * 1000000 AS SIGNED)", quoted(*at));
+    let more: String = instants.iter().map(micros).collect();
+    let mut sql = format!("SELECT q.*{more} FROM {table}");
     if let Some(at) = batch.find_watermark(&columns, source.watermark.as_ref())? {
         // A quoted number would be compared as a float, which is too coarse for 64 bits.
         let literal = batch.position.watermark.clone().map(|value| {
@@ -61,16 +75,20 @@ pub(super) async fn read(source: &DatabaseSource, batch: &mut Batch) -> Result<V
                 format!("'{value}'")
             }
         });
-        let column = format!("q.`{}`", columns[at].replace('`', "``"));
-        sql = format!("{sql} {}", from_watermark(&column, literal));
+        sql = format!("{sql} {}", from_watermark(&quoted(at), literal));
     }
     let mut rows = connection.query_iter(sql).await?;
     while !batch.is_full
         && let Some(row) = rows.next().await?
     {
-        batch.push(
-            types.iter().enumerate().map(|(at, kind)| text(row.as_ref(at)?, *kind)).collect(),
-        )?;
+        let mut cells: Vec<_> =
+            types.iter().enumerate().map(|(at, kind)| text(row.as_ref(at)?, *kind)).collect();
+        let watermark = batch.watermark_of(&cells);
+        for (at, extra) in instants.iter().zip(types.len()..) {
+            let instant_us = row.get_opt::<i64, _>(extra).and_then(Result::ok);
+            cells[*at] = instant_us.filter(|us| *us != 0).map(|us| zone.text(us));
+        }
+        batch.push_at(watermark, cells)?;
     }
     Ok(columns)
 }
