@@ -4,6 +4,7 @@
 //! A notice is sent only once it is committed, and is forgotten only once its delivery is. So after a
 //! change of leaders exactly what is not known to be delivered is sent again, under the same key.
 
+mod aliyun;
 mod channel;
 mod edition;
 mod email;
@@ -36,8 +37,8 @@ pub use overview::{list_channels, test_channel};
 pub use peers::{counted, learn, release, word};
 pub use report_delivery::ReportDelivery;
 pub use settings::{
-    ChannelSettings, ChatService, EmailSettings, OutboxSettings, RobotSettings, SmsSettings,
-    SmtpSecurity,
+    AliyunSms, ChannelSettings, ChatService, EmailSettings, OutboxSettings, RobotSettings,
+    SmsSettings, SmtpSecurity,
 };
 pub use webhook::{Signed, sign};
 

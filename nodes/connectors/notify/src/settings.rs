@@ -118,6 +118,20 @@ pub struct SmsSettings {
     /// `${text}` is cut to this many characters.
     #[serde(default = "sms_characters")]
     pub characters: usize,
+    /// Sends by Aliyun's `SendSms`. Then `url` is its endpoint, `secret_file` has the access key's secret, and `body`
+    /// has the variables of the template.
+    pub aliyun: Option<AliyunSms>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AliyunSms {
+    /// The id of the access key.
+    pub access_key_id: String,
+    /// The approved name of the sender.
+    pub sign_name: String,
+    /// The approved template, such as `SMS_123`.
+    pub template_code: String,
 }
 
 const fn sms_characters() -> usize {

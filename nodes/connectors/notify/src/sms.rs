@@ -30,7 +30,17 @@ impl Sms {
     ) -> Result<Self, String> {
         let mut templates =
             settings.body.iter().chain([&settings.url]).chain(settings.headers.values());
-        if !templates.any(|template| template.contains("${phone}")) {
+        if settings.aliyun.is_some() {
+            let is_json = settings.body.as_ref().is_some_and(|it| it.trim_start().starts_with('{'));
+            // Aliyun reports most refusals with the status 200.
+            if !is_json
+                || settings.code.is_none()
+                || settings.sign.is_some()
+                || !settings.headers.is_empty()
+            {
+                return Err("aliyun needs a JSON body and code, and no sign or headers".to_owned());
+            }
+        } else if !templates.any(|template| template.contains("${phone}")) {
             return Err("no template contains ${phone}".to_owned());
         }
         if settings
@@ -93,6 +103,10 @@ impl Sms {
                 (Some("application/x-www-form-urlencoded"), fill(body, &values, url_encode)?)
             }
         };
+        if let Some(aliyun) = &self.settings.aliyun {
+            let secret = self.secret.as_deref().ok_or("aliyun needs secret_file")?;
+            return aliyun.request((url, secret), (mobile, &body), id, now_us);
+        }
         if let Some(content_type) = content_type {
             request = request.method("POST");
             if !headers.keys().any(|name| name.eq_ignore_ascii_case("content-type")) {
