@@ -17,8 +17,8 @@ pub struct Edition {
 }
 
 impl Notifier {
-    /// One blocking attempt.
-    pub fn send_edition(&self, channel: &str, edition: &Edition) -> Result<(), String> {
+    /// One blocking attempt. Returns the recipients who did not get it, where others did.
+    pub fn send_edition(&self, channel: &str, edition: &Edition) -> Result<Vec<String>, String> {
         if edition.bytes.len() > ATTACHMENT_BYTES_MAX {
             return Err(format!(
                 "a channel takes files of up to {ATTACHMENT_BYTES_MAX} bytes: use a folder or a bucket"
@@ -27,6 +27,6 @@ impl Notifier {
         let found = self.channels.iter().find(|each| each.name == channel);
         let found = found.ok_or_else(|| format!("there is no channel {channel:?}"))?;
         let sent = found.transport.send_edition(edition, self.replica.raft().now_us());
-        sent.map(drop).map_err(|failure| failure.said)
+        sent.map_err(|failure| failure.said)
     }
 }

@@ -5,6 +5,7 @@ use crate::message::webhook_id;
 use crate::settings::{EmailSettings, SmtpSecurity};
 use crate::transport::{Failure, Outgoing, Transport, read_secret};
 use cases::{Notice, hears_the_minimum};
+use lettre::address::Envelope;
 use lettre::message::{Attachment, Mailbox, MessageBuilder, MultiPart, SinglePart};
 use lettre::transport::smtp::client::{Certificate, CertificateStore, Tls, TlsParameters};
 use lettre::{Message, SmtpTransport, Transport as _};
@@ -83,10 +84,10 @@ impl Transport for Email {
             .subject(content.text.lines().next().unwrap_or_default())
             .singlepart(SinglePart::plain(content.text.clone()))
             .map_err(malformed)?;
-        self.submit(&message, id)
+        self.submit(message.envelope(), &message.formatted()).map(|()| id)
     }
 
-    fn send_edition(&self, edition: &Edition, _: i64) -> Result<String, Failure> {
+    fn send_edition(&self, edition: &Edition, _: i64) -> Result<Vec<String>, Failure> {
         let id = webhook_id(&edition.file_name);
         let mut builder = self.builder(&id).subject(&edition.title);
         for mailbox in &edition.to {
@@ -95,8 +96,30 @@ impl Transport for Email {
         let file = Attachment::new(edition.file_name.clone())
             .body(edition.bytes.clone(), edition.content_type.parse().map_err(malformed)?);
         let parts = MultiPart::mixed().singlepart(SinglePart::plain(edition.title.clone()));
-        self.submit(&builder.multipart(parts.singlepart(file)).map_err(malformed)?, id)
+        let message = builder.multipart(parts.singlepart(file)).map_err(malformed)?;
+        let (content, recipients) = (message.formatted(), message.envelope().to());
+        // One by one, because the library does not say whom the server refused.
+        let mut refused = Vec::new();
+        for to in recipients {
+            let envelope = Envelope::new(Some(self.from.email.clone()), vec![to.clone()]);
+            match self.submit(&envelope.map_err(malformed)?, &content) {
+                Ok(()) => {}
+                Err(failure) if refused.len() + 1 == recipients.len() => return Err(failure),
+                Err(failure) => refused.push(format!("{to} ({})", failure.said)),
+            }
+        }
+        Ok(refused)
     }
+}
+
+/// Whether a 5xx reply is about the recipient or the message, by its status (RFC 3463) or its words. Providers
+/// also use 550 for limits on the sender, which pass.
+fn is_final(reply: &str) -> bool {
+    let reply = reply.to_lowercase();
+    let has = |signs: &[&str]| signs.iter().any(|sign| reply.contains(sign));
+    has(&[" 5.1.1", " 5.1.2", " 5.1.3", " 5.1.6", " 5.2.3", " 5.3.4", " 5.6."])
+        || (has(&["unknown", "not found", "no such", "not exist", "too large"])
+            && !has(&["sender"]))
 }
 
 fn malformed(error: impl std::fmt::Display) -> Failure {
@@ -109,13 +132,14 @@ impl Email {
         Message::builder().from(self.from.clone()).message_id(Some(id))
     }
 
-    fn submit(&self, message: &Message, id: String) -> Result<String, Failure> {
-        self.smtp.send(message).map(|_| id).map_err(|error| match error.status().map(u16::from) {
+    fn submit(&self, envelope: &Envelope, content: &[u8]) -> Result<(), Failure> {
+        let sent = self.smtp.send_raw(envelope, content).map(drop);
+        sent.map_err(|error| match error.status().map(u16::from) {
             Some(code @ 530..=538) => {
                 Failure::new(format!("the mail server answered {code}: check credentials"))
             }
             Some(code) => Failure {
-                is_permanent: error.is_permanent(),
+                is_permanent: error.is_permanent() && is_final(&error.to_string()),
                 ..Failure::new(format!("the mail server answered {code}"))
             },
             None if error.is_response() => {

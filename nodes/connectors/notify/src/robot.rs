@@ -102,8 +102,10 @@ impl Transport for Robot {
     }
 
     /// The content stays off the chat provider's servers.
-    fn send_edition(&self, edition: &Edition, now_us: i64) -> Result<String, Failure> {
-        self.post(&crate::text::inert(&format!("新一期报表：{}", edition.title)), None, now_us)
+    fn send_edition(&self, edition: &Edition, now_us: i64) -> Result<Vec<String>, Failure> {
+        // A robot that is secured by the keyword 预警 refuses every text without it.
+        let text = crate::text::inert(&format!("【预警平台】新一期报表：{}", edition.title));
+        self.post(&text, None, now_us).map(|_| Vec::new())
     }
 }
 
@@ -145,6 +147,7 @@ fn outcome(service: ChatService, response: &HttpResponse) -> Result<(), Failure>
         }
         (WeCom, 45_009) => Failure::throttled(text("too many messages"), 60),
         (DingTalk, 130_101 | 410_100) => Failure::throttled(text("too many messages"), 600),
+        (DingTalk, 90_030) => Failure::new(text("the monthly quota of calls is used up")),
         (WeCom, 45_033) | (Feishu, 11_232) => Failure::throttled(text("too many messages"), 5),
         (WeCom, 40_008 | 40_058 | 44_004 | 45_002) | (DingTalk, 400_105 | 430_101..=430_104) => {
             Failure::permanent(text("the message was refused"))

@@ -32,8 +32,8 @@ pub(crate) trait Transport: Send + Sync {
     /// One blocking attempt. Returns the provider's id of the message, which may be empty.
     fn send(&self, outgoing: &Outgoing<'_>) -> Result<String, Failure>;
 
-    /// The same for a report.
-    fn send_edition(&self, _: &Edition, _now_us: i64) -> Result<String, Failure> {
+    /// The same for a report. Returns the recipients who did not get it, where others did.
+    fn send_edition(&self, _: &Edition, _now_us: i64) -> Result<Vec<String>, Failure> {
         Err(Failure::permanent("this channel takes no reports".to_owned()))
     }
 }

@@ -90,7 +90,7 @@ impl Transport for Webhook {
         self.post(notice.route().0, &body(notice, content), now_us)
     }
 
-    fn send_edition(&self, edition: &Edition, now_us: i64) -> Result<String, Failure> {
+    fn send_edition(&self, edition: &Edition, now_us: i64) -> Result<Vec<String>, Failure> {
         let body = serde_json::json!({
             "id": webhook_id(&edition.file_name),
             "what": "report",
@@ -99,7 +99,7 @@ impl Transport for Webhook {
             "content_type": edition.content_type,
             "content_base64": STANDARD.encode(&edition.bytes),
         });
-        self.post(&edition.file_name, &body.to_string(), now_us)
+        self.post(&edition.file_name, &body.to_string(), now_us).map(|_| Vec::new())
     }
 }
 

@@ -11,8 +11,9 @@ import time
 from collections import Counter, defaultdict
 from contextlib import ExitStack
 from datetime import UTC, datetime, timedelta
+from hashlib import sha256
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from urllib.parse import parse_qsl, urlsplit
+from urllib.parse import parse_qsl, quote, urlencode, urlsplit
 
 import pytest
 from aiosmtpd.controller import Controller
@@ -46,7 +47,7 @@ class Providers(BaseHTTPRequestHandler):
 
     def do_POST(self):
         url = urlsplit(self.path)
-        name, query = url.path[1:], dict(parse_qsl(url.query))
+        name, query = url.path[1:] or "aliyun", dict(parse_qsl(url.query))
         self.raw = self.rfile.read(int(self.headers.get("content-length", 0)))
         assert self.tunnel == (name != "webhook")
         answer, text = getattr(self, name)(query, json.loads(self.raw or "{}"))
@@ -79,6 +80,15 @@ class Providers(BaseHTTPRequestHandler):
         assert self.headers["x-sign"] == mac(SECRET, f"{body['at']}{body['to']}{body['text']}").hex()
         return {"result": {"code": "OK"}}, f"{body['to']} {body['text']}"
 
+    def aliyun(self, query, _):
+        proof = dict(part.split("=") for part in self.headers["authorization"].split()[1].split(","))
+        lines = "".join(f"{name}:{self.headers[name]}\n" for name in proof["SignedHeaders"].split(";"))
+        request = [self.command, "/", urlencode(sorted(query.items()), quote_via=quote), lines, proof["SignedHeaders"],
+                   sha256(self.raw).hexdigest()]
+        signed = "ACS3-HMAC-SHA256\n" + sha256("\n".join(request).encode()).hexdigest()
+        assert proof["Signature"] == mac(SECRET, signed).hex()
+        return {"Code": "OK"}, f"{query['PhoneNumbers']} {json.loads(query['TemplateParam'])['name']}"
+
     def blocked(self, query, _):
         assert (self.command, query["key"]) == ("GET", SECRET)
         return -4, query["to"]
@@ -99,7 +109,7 @@ class Mailbox:
         if envelope.rcpt_tos == ["gone@example.test"]:
             return "550 gone@example.test is unknown"
         if self.attempts[message["message-id"]] == 1:
-            return "451 try again"
+            return "550 Sender frequency limited"
         self.taken.append(f"{message['to']} {message['subject']} {message.get_content()}")
         return "250 OK"
 
@@ -124,6 +134,16 @@ def channels(folder, url, smtp_port):
         sign = "${timestamp}${phone}${text}"
         secret_file = "FOLDER/secret"
         code = "/result/code"
+        success = ["OK"]
+        [[outbox.channels]]
+        name = "aliyun"
+        roles = ["child"]
+        [outbox.channels.sms]
+        url = "URL"
+        aliyun = { access_key_id = "dummy", sign_name = "区民政", template_code = "SMS_1" }
+        secret_file = "FOLDER/secret"
+        body = '{"name": "${residents}"}'
+        code = "/Code"
         success = ["OK"]
         [[outbox.channels]]
         name = "blocked"
@@ -194,7 +214,8 @@ def test_each_channel_delivers_once_though_one_fails_and_the_node_restarts(site)
     site.alarm("d00")
     others = dict.fromkeys(("webhook", "dingtalk", "feishu", "sms", "mail"), "delivered")
     wait_states(site, CENTRE, wecom="failed", **others)
-    wait_states(site, "son00", webhook="delivered", sms="delivered", blocked="dead", mail="dead")
+    wait_states(site, "son00", webhook="delivered", sms="delivered", aliyun="delivered", blocked="dead", mail="dead")
+    assert site.taken["aliyun"][0].startswith(f"{PHONES['son00']} 王**")
     site.node.stop(signal.SIGKILL)
     site.broken = False
     site.node.start()

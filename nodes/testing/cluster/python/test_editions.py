@@ -35,6 +35,8 @@ class Receiver(BaseHTTPRequestHandler):
 
 class Mailbox(list):
     async def handle_DATA(self, _server, _session, envelope):
+        if "gone@example.test" in envelope.rcpt_tos:
+            return "550 5.1.1 no such user"
         self.append(email.message_from_bytes(envelope.content, policy=email.policy.default))
         return "250 OK"
 
@@ -48,7 +50,7 @@ def configuration(folder, url, smtp_port):
         (folder / name).write_text(text)
     targets = {
         "share": f'folder = "{folder}/share"',
-        "mail": 'channel = "mail"\nto = ["director@example.test"]',
+        "mail": 'channel = "mail"\nto = ["gone@example.test", "director@example.test"]',
         "hook": 'channel = "webhook"',
         "chat": 'channel = "chat"',
         "store": f'bucket = {{ endpoint = "{url}", name = "bucket", region = "r", key_file = "{folder}/key" }}',
@@ -116,6 +118,7 @@ def test_an_edition_is_delivered_once_though_a_share_is_missing_and_the_leader_d
         wait(lambda: sum(each["watermark"] == due.isoformat() for each in deliveries().values()) == 4, "four are sent")
         wait(lambda: "No such file" in deliveries()["share"]["error"], "the missing share is named")
         assert deliveries()["generated"]["error"] == ""
+        assert "gone@example.test" in deliveries()["mail"]["error"] and "预警" in taken["robot"][0].decode()
         # The edition that is delivered late must not know of this death.
         Api(secure).load(resident=[{"resident_key": "r03", "household_id": "h03", "status": "deceased"}])
         leader = wait(lambda: status()["leader_id"], "a leader") - 1

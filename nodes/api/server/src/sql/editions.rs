@@ -99,8 +99,12 @@ impl Delivery {
         if !self.doors.notifier.may_send() {
             return Err(Error::Failed(notify::HELD.to_owned()));
         }
-        self.send(self.render_as_recipient(due_us).await?).await?;
-        context.record(position(due_us), String::new()).await
+        let refused = self.send(self.render_as_recipient(due_us).await?).await?;
+        if refused.is_empty() {
+            return context.record(position(due_us), String::new()).await;
+        }
+        let what = format!("the edition for {}", refused.join(", "));
+        context.record_loss(position(due_us), refused.len() as u64, &what).await
     }
 
     /// The schedule, and the time from which it applies.
@@ -158,18 +162,22 @@ impl Delivery {
         })
     }
 
-    async fn send(&self, edition: Edition) -> Result<(), String> {
+    /// Returns the recipients who did not get it.
+    async fn send(&self, edition: Edition) -> Result<Vec<String>, String> {
         if let Some(folder) = &self.settings.folder {
             let path = folder.join(&edition.file_name);
             let written = sources::replace_file(&path, &edition.bytes, FILE_MODE).await;
-            return written.map_err(|error| format!("{}: {error}", path.display()));
+            return written
+                .map(|()| Vec::new())
+                .map_err(|error| format!("{}: {error}", path.display()));
         }
         let (bucket, notifier) = (self.bucket.clone(), Arc::clone(&self.doors.notifier));
         let channel = self.settings.channel.clone().unwrap_or_default();
         let sent = tokio::task::spawn_blocking(move || match bucket {
-            Some(bucket) => {
-                bucket.put(&edition.file_name, edition.bytes).map_err(|error| error.to_string())
-            }
+            Some(bucket) => bucket
+                .put(&edition.file_name, edition.bytes)
+                .map(|()| Vec::new())
+                .map_err(|error| error.to_string()),
             None => notifier.send_edition(&channel, &edition),
         });
         sent.await.map_err(|error| error.to_string())?
