@@ -1,3 +1,9 @@
+// The last Chrome for Windows 7, version 109, lacks these.
+import "core-js/es/array/to-reversed";
+import "core-js/es/array/to-sorted";
+import "core-js/es/array/to-spliced";
+import "core-js/es/array/with";
+
 import "bootstrap/dist/css/bootstrap.css";
 import "./ui/theme.css";
 import "./shell/shell.css";
