@@ -1,7 +1,7 @@
 //! The set that this program suggests: the built-in one, with what came later. The built-in one never
 //! changes, because logs rest on it; a site looks at this one, changes it and pushes it.
 
-use super::{AlertRule, OutingRule, Rules, When};
+use super::{AlertRule, DeviceClass, OutingRule, Rules, When};
 use schema::Severity::{Critical, Major, Minor};
 
 const CO: &str = "carbon_monoxide";
@@ -17,7 +17,22 @@ impl Rules {
             when: When::Night,
             ..AlertRule::counting(("door", "wandering"), 1.0, (4, 3_600), (Minor, 1))
         });
+        rules.devices.extend(["wear", "bed"].map(offline_after_two_days));
         rules
+    }
+}
+
+/// A flat watch detects no fall. Its battery is not followed, because that runs low before every charge.
+fn offline_after_two_days(class: &str) -> DeviceClass {
+    DeviceClass {
+        class: class.to_owned(),
+        heartbeat_s: 86_400,
+        missed: 2,
+        battery_low: 0.0,
+        battery_critical: 0.0,
+        low_days: 0,
+        life_years: 0.0,
+        offline: None,
     }
 }
 
@@ -60,7 +75,10 @@ mod tests {
         };
         assert_eq!(others(&suggested), others(&built_in));
         let alerts = built_in.alerts.clone();
-        let same = Rules { version: 1, outings: Vec::new(), alerts, ..suggested };
+        let mut devices = suggested.devices.clone();
+        let added = devices.split_off(built_in.devices.len());
+        assert!(added.iter().map(|it| it.class.as_str()).eq(["wear", "bed"]));
+        let same = Rules { version: 1, outings: Vec::new(), alerts, devices, ..suggested };
         assert_eq!(same, built_in);
     }
 
