@@ -42,7 +42,7 @@ def database_sources(folder, servers, engine, port):
     people = "SELECT id, name AS 姓名, sfz AS 身份证号, home AS 家庭住址, tel AS 联系电话 FROM people -- all"
     return (source(engine, servers.ca, query=HOMES, watermark="changed", feed="homes", batch_rows=2)
             + source(f"{engine}-people", servers.ca, query=people, watermark="id", rejected_dir=folder)
-            + source(f"{engine}-dated", servers.ca, query="SELECT org_id, made, made AS time FROM dated",
+            + source(f"{engine}-dated", servers.ca, query="SELECT *, 1 AS capacity, made AS time FROM dated",
                      watermark="made", feed="homes")
             + source(f"{engine}-untrusted", certificate(folder, engine)[0], query=HOMES, feed="homes"))
 

@@ -65,11 +65,13 @@ async fn pull(source: &DatabaseSource, context: &Context) -> Result<bool, Error>
     if !rows.is_empty() {
         commit(source, context, QueryRows { columns, rows }).await?;
     }
-    let error = future(&position).map(|time| {
-        format!("the watermark {time} is in the future and hides new rows: correct that row")
-    });
-    context.record(position, error.clone().unwrap_or_default()).await?;
-    error.map_or(Ok(is_full), |error| Err(error.into()))
+    if let Some(time) = future(&position) {
+        context.record(position, context.state().error).await?;
+        let why = "is in the future and hides new rows: correct that row";
+        return Err(format!("the watermark {time} {why}").into());
+    }
+    context.record(position, String::new()).await?;
+    Ok(is_full)
 }
 
 async fn commit(source: &DatabaseSource, context: &Context, rows: QueryRows) -> Result<(), Error> {
