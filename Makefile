@@ -100,7 +100,7 @@ TARGETS := $(ALL)
 WORKERS := 2
 BASE := HEAD
 PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(VENV)/bin/python -m pytest -q -rsfE \
-	--tb=short --timeout 900 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
+	--tb=short --timeout 900 --durations 20 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
 SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --test boxed --test sim
 export PATH := $(PATH):$(CURDIR)/.native/tools/cargo-nextest/bin:$(CURDIR)/.native/tools/cargo-deny/bin
 

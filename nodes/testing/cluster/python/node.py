@@ -66,8 +66,10 @@ class Node:
 
 def until(true, what, within_s, why=lambda: ""):
     """Waits for something that comes by itself; gives what it gave."""
-    deadline = time.monotonic() + within_s
+    begun = time.monotonic()
+    deadline = begun + within_s
     while not (found := true()):
         assert time.monotonic() < deadline, f"not within {within_s} s: {what} {why()}"
-        time.sleep(PAUSE_S)
+        # Many conditions start a process, which competes with what is waited for.
+        time.sleep(min(PAUSE_S + (time.monotonic() - begun) / 10, 0.4))
     return found

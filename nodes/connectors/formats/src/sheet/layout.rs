@@ -43,6 +43,10 @@ pub(super) type Flaws = BTreeMap<(u64, usize), Flaw>;
 
 /// A heading on one line, without the star of a cell that must be filled.
 pub(super) fn heading(text: &str) -> String {
+    // Every cell of the first rows comes here for each separator, and a cell may hold thousands of samples.
+    if !text.contains('\n') && !text.contains('\r') {
+        return clean(text).trim_matches(['*', '＊', ' ']).to_owned();
+    }
     let parts = text.split(['\n', '\r']).map(clean).filter(|part| !part.is_empty());
     let joined = parts.fold(String::new(), |mut all, part| {
         // Chinese words need no space where the line was broken.
