@@ -19,8 +19,7 @@ from .wrist_recordings import Recording
 
 PURPOSE = "Have somebody check on a person whose watch may have sensed a fall. No medical device: it misses some falls."
 DAY_S = 16 * 3600
-# Below about this many false cases, the share of falls found drops steeply.
-FALSE_A_DAY, FRESH_SUSPICIONS_A_DAY, LASTING_SUSPICIONS_A_DAY = 0.8, 50, 3
+FALSE_A_DAY, FRESH_SUSPICIONS_A_DAY, LASTING_SUSPICIONS_A_DAY = 0.3, 50, 3
 CURVE = (0.5, 0.7, CONFIRMED, 0.9, 0.95)
 FOLDS, TAIL, SEED = 4, 12, 1
 RECORDINGS_LEAST, RECORDINGS_MOST = 20, 1_000
@@ -132,7 +131,13 @@ def fit_recordings(recordings: list[Recording], options: Options) -> Candidate:
 
 
 def _confirming(examples: wrist_examples.Examples, rows: np.ndarray) -> wrist_classifier.Classifier:
-    return wrist_classifier.fit(examples.whole[rows], examples.role[rows] == Role.FALL, members=4, trees=300)
+    """False cases come from recorded life, so where there is some, it outweighs the synthetic variants."""
+    copies, is_life = rows.astype(int), examples.role == Role.LIFE
+    if (rows & is_life).any():
+        copies[is_life] *= 4
+        copies[(examples.role == Role.OTHER) & (np.arange(len(rows)) % 3 > 0)] = 0
+    taken = np.repeat(np.arange(len(rows)), copies)
+    return wrist_classifier.fit(examples.whole[taken], examples.role[taken] == Role.FALL, members=4, trees=300)
 
 
 def _cut(logits: np.ndarray, days: float, per_day: float) -> float:

@@ -102,7 +102,7 @@ def _of_movement(recording: Recording, aftermaths: Aftermaths) -> Iterator[tuple
         role = Role.OTHER if not recording.is_fall else Role.FALL if number % 6 else Role.WALKS_ON
         steps = np.arange(-lead, rng.integers(35, 90)) + rng.random()
         is_plain = rng.random() < 0.2
-        pace = rng.uniform(0.9, 1.1) if is_plain else rng.uniform(0.55, 1.05)
+        pace = rng.uniform(0.9, 1.1) if is_plain else rng.uniform(0.7, 1.15)
         samples = recording.at(moment + steps * pace / RATE_HZ)
         # Volunteers throw themselves down. A fall from a chair or onto a carpet is softer.
         force = 0.33 * 3.3 ** rng.random() if recording.is_fall and not is_plain else rng.uniform(0.7, 1.3)
@@ -118,6 +118,6 @@ def _of_movement(recording: Recording, aftermaths: Aftermaths) -> Iterator[tuple
         impact = min(impacts(samples), key=lambda at: abs(at - lead), default=0)
         excerpt = _excerpt(samples, impact)
         # A fall that was softened to a flick of the wrist is none any more.
-        is_flick = recording.is_fall and force < 0.8 and np.sort(_jerk(excerpt, -20, 20))[-14] < 0.23
+        is_flick = recording.is_fall and force < 0.8 and np.sort(_jerk(excerpt, -20, 20))[-14] < 0.27
         if abs(impact - lead) <= RATE_HZ and not is_flick:
             yield role, excerpt

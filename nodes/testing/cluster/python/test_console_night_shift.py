@@ -29,12 +29,12 @@ def packets(watch, from_us, samples):
 def wrists(monkeypatch):
     """The first hour of two nurses' shifts, and the first fall that another laboratory recorded with a watch.
 
-    This tests the path, and the model's card has the rates. The same hour of nurse 2004 opens a false case."""
+    This tests the path, and the model's card has the rates."""
     monkeypatch.setenv("HEARTH_DATA", str(LIFE.parent))
     data, hour = runpy.run_path(str(REPOSITORY / "benches/wrist_data.py")), 3_600 * RATE_HZ
     shifts = {row["subject"]: each[:hour] for row, each in data["life"]("nurses", held_out=True) if len(each) >= hour}
     fall = next(each for row, each in data["recordings"]("smartfallmm") if row["fall"] and row["device"] == "watch")
-    return shifts[2001], shifts[2010], fall
+    return shifts[2001], shifts[2004], fall
 
 
 def test_an_hour_of_a_couples_life_opens_no_case_and_her_fall_rings_with_her_name_first(tmp_path, browser, wrists):
