@@ -5,9 +5,9 @@ use std::path::Path;
 use schema::civil;
 use schema::dictionary::{Owner, belonging, class};
 use schema::table::{Cell, Column, ColumnType, Table};
-use warehouse::{Recording, Sight, Warehouse};
+use warehouse::{Recording, Settings, Sight, WAREHOUSE_FILE, Warehouse};
 
-use crate::folder::open;
+use crate::folder::settings;
 
 pub(crate) const STREETS: usize = 3;
 /// Rows of a street in each table that is seen.
@@ -56,7 +56,9 @@ impl Place {
 /// A warehouse for a sight. What `hidden` gives is different in each: the number of hidden rows, their cells, and
 /// the cells of hidden columns.
 pub(crate) fn district(folder: &Path, sight: &Sight, hidden: u64) -> Warehouse {
-    let warehouse = open(folder);
+    // With two threads, a statement that has two mistakes fails with either one.
+    let settings = Settings { threads: 1, ..settings() };
+    let warehouse = Warehouse::open(&folder.join(WAREHOUSE_FILE), settings).unwrap();
     let rows = |table: &'static Table| {
         let mut rows = Vec::new();
         for street in 0..STREETS {
