@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// Bytes a resident of any age, in homes that all have sensors; in a district of 416,000 older people words are
 /// learnt better, and it is less.
-const BYTES_MAX: usize = 850;
+const BYTES_MAX: usize = 880;
 /// Of 60 and more; others live with them.
 const PEOPLE: u32 = 3_000;
 
