@@ -206,7 +206,7 @@ pub(crate) async fn inject(
     match fault {
         Fault::KillLeader | Fault::KillFollower => cluster.node(node).kill(),
         Fault::KillOnSlowDisks => {
-            for process in &cluster.nodes {
+            for process in cluster.nodes.iter() {
                 process.control.as_ref().unwrap().slow_down(450);
             }
             cluster.node(node).kill();
