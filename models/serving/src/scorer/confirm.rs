@@ -23,6 +23,8 @@ const SUSPICIONS_MAX: usize = 8;
 pub(super) struct Suspicion {
     end_us: i64,
     deadline_us: i64,
+    /// A clock that is corrected during the wait does not turn the impact into history.
+    timing: Timing,
 }
 
 /// What came after a window.
@@ -91,7 +93,7 @@ impl Confirmation {
             if state.clock_us() < suspicion.deadline_us {
                 wait(*suspicion, due, schedule);
             } else {
-                windows.push(Window { sequel: Sequel::Silence, ..last });
+                windows.push(Window { sequel: Sequel::Silence, timing: suspicion.timing, ..last });
             }
         }
         let mut is_at_rest = due.tracked.is_at_rest && previous.is_some() && windows.is_empty();
@@ -126,20 +128,28 @@ impl Confirmation {
 
     fn window(&self, state: &State, stream: SampleStream<'_>, end_us: i64) -> Option<Window> {
         let delivery = stream.delivery(end_us)?;
+        // A gateway may give a cancel the right time while the watch's own clock is wrong.
+        let off_us = end_us - delivery.received_us;
+        let cancels = stream.cancels().iter().map(|&cancel| {
+            let is_right = (cancel.received_us - MINUTE_US..cancel.received_us + MINUTE_US)
+                .contains(&cancel.at_us);
+            let shift_us = if is_right && off_us.abs() > CLOCK_AHEAD_US { off_us } else { 0 };
+            Cancel { at_us: cancel.at_us + shift_us, ..cancel }
+        });
         // A cancel whose time is far ahead must not hold for the samples that come after it.
-        let follows = |cancel: &Cancel| {
+        let follows = |cancel: Cancel| {
             cancel.at_us >= end_us
                 && (cancel.at_us <= end_us + self.sequence.span_us()
                     || cancel.received_us > delivery.received_us)
         };
-        let sequel = if stream.cancels().iter().any(follows) {
+        let sequel = if cancels.clone().any(follows) {
             Sequel::Cancel
         } else if stream.continues(end_us, self.sequence.max_gap_us) {
             Sequel::Samples
         } else {
             Sequel::NothingYet
         };
-        let cancels_us = stream.cancels().iter().map(|cancel| cancel.at_us);
+        let cancels_us = cancels.map(|cancel| cancel.at_us);
         let cancelled_us = cancels_us.filter(|at_us| *at_us < end_us).max();
         Some(Window {
             end_us,
@@ -176,7 +186,11 @@ impl Confirmation {
             Sequel::Silence if self.is_suspected(score) => stored(self.alert_score),
             Sequel::NothingYet if self.is_suspected(score) && window.timing != Timing::History => {
                 let deadline_us = now_us + i64::from(self.rule.silent_s) * 1_000_000;
-                wait(Suspicion { end_us: window.end_us, deadline_us }, due, schedule);
+                wait(
+                    Suspicion { end_us: window.end_us, deadline_us, timing: window.timing },
+                    due,
+                    schedule,
+                );
                 score
             }
             _ => score,

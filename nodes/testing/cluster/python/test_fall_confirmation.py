@@ -92,6 +92,16 @@ def test_walking_on_a_cancel_and_history_open_no_case_and_faults_hide_no_fall(si
     assert {name for name, case in cases(site).items() if "doubtful: " in str(case)} == {"behind", "ahead"}
 
 
+def test_a_wrong_clock_may_be_corrected_and_a_cancel_may_have_the_right_one(site, fall):
+    watches = dict.fromkeys(["c-cancels", "c-corrects"], packets(fall[: IMPACT + 20], now_us() - 8 * HOUR))
+    register(site, watches)
+    send(site, watches)
+    until(lambda: suspected(site) >= watches.keys(), "the impacts are scores", 10)
+    send(site, {"c-cancels": [cancel(now_us())], "c-corrects": packets(fall[-20:], now_us() - SECOND)})
+    until(lambda: "c-corrects" in cases(site), "the impact is a case", 40)
+    assert "c-cancels" not in cases(site)
+
+
 def test_silence_opens_a_case_after_a_wait_that_outlives_the_leader(site, fall):
     start = now_us() - 14 * SECOND
     cut_off = packets(fall[: IMPACT + 20], start)
