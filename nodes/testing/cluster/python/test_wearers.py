@@ -146,9 +146,12 @@ def test_a_fall_of_an_unknown_wearer_is_in_the_timeline_of_those_who_lived_there
     api("Events/Append", events=[sos("ceiling") | {"kind": "fall"}])
     api.load(resident=[{"resident_key": "lodger", "household_id": "sisters"}])
     assert column(office, "SELECT resident_key FROM alert WHERE dwelling_id = 'attic' AND kind = 'fall'") == [None]
-    listed = [[it.what for it in api("People/ListHappenings", resident_key=key).happenings]
+    api.load(device=[{"device_id": "ring", "dwelling_id": "attic", "kind": "wear", "wearer_key": "elder"}])
+    api("Events/Append", events=[sos("ring"), sos("ceiling") | {"event_id": "leak", "kind": "gas", "value": 30}])
+    office.wait_recorded()
+    listed = [sorted(it.what for it in api("People/ListHappenings", resident_key=key).happenings)
               for key in ("elder", "younger", "lodger")]
-    assert listed == [["fall"], ["fall"], []]
+    assert listed == [["fall", "gas_leak", "sos"], ["fall", "gas_leak"], ["gas_leak"]]
 
 
 def test_a_portrait_gives_the_worst_detector_and_says_where_devices_are(office):

@@ -13,7 +13,7 @@ const LISTED: usize = 50;
 const LISTED_MAX: usize = 200;
 const KINDS: [&str; 7] = ["assessment", "alert", "subsidy", "service", "visit", "death", "meal"];
 /// Meals are listed only on request: at two a day they would bury the rest. `$2` to `$4` are the cursor.
-/// A case of the home that is filed under nobody is listed for every occupant, from when they moved in.
+/// A case of the home that is about no one person is listed for every occupant, from when they moved in.
 const SQL: &str = "
     SELECT epoch_us(t.ts) AS at_us, t.kind, t.id, t.what, coalesce(o.name, t.provider), count(*) OVER ()
     FROM (
@@ -25,7 +25,9 @@ const SQL: &str = "
         UNION ALL
         SELECT a.raised_ts, 'alert', a.alert_id, a.kind, NULL
         FROM alert a JOIN household h USING (dwelling_id) JOIN resident r ON r.household_id = h.household_id
-        WHERE a.resident_key IS NULL AND r.resident_key = $1 AND $6::VARCHAR IN ('', 'alert')
+        WHERE r.resident_key = $1 AND a.resident_key IS DISTINCT FROM $1 AND $6::VARCHAR IN ('', 'alert')
+          AND (a.resident_key IS NULL OR a.evidence[1] = a.dwelling_id
+            OR (a.model = 'rules' AND NOT list_contains(a.evidence, a.resident_key)))
           AND a.raised_ts >= (
             SELECT max(since) FROM (
                 SELECT min(recv_ts) AS since FROM register_history
