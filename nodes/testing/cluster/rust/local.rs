@@ -9,7 +9,8 @@ use config::{
 use proto::hearth::{StatusRequest, StatusResponse};
 use rules::Rules;
 use std::fs::{File, OpenOptions};
-use std::net::TcpListener;
+use std::net::{TcpListener, UdpSocket};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
@@ -20,7 +21,6 @@ use tonic::transport::{Channel, Endpoint};
 /// What every start and catching-up may take on a busy machine.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(40);
 const PAUSE: Duration = Duration::from_millis(25);
-const STARTS_MAX: usize = 5;
 
 /// Asks again until there is an answer; fails with what was waited for.
 pub(crate) async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
@@ -222,17 +222,13 @@ impl Cluster {
 
     pub(crate) async fn shaped(shape: Shape) -> Self {
         let turn = tokio::task::spawn_blocking(Turn::take).await.unwrap();
-        for _ in 0..STARTS_MAX {
-            let dir = tempfile::tempdir().unwrap();
-            let mut nodes = lay_out(dir.path(), &shape);
-            for node in &mut nodes {
-                node.start();
-            }
-            if all_up(&mut nodes).await {
-                return Self { nodes, _dir: dir, _turn: turn };
-            }
+        let dir = tempfile::tempdir().unwrap();
+        let mut nodes = lay_out(dir.path(), &shape);
+        for node in &mut nodes {
+            node.start();
         }
-        panic!("no free ports in {STARTS_MAX} attempts");
+        all_up(&mut nodes).await;
+        Self { nodes, _dir: dir, _turn: turn }
     }
 
     pub(crate) fn addresses(&self) -> String {
@@ -296,31 +292,40 @@ pub(crate) async fn hearth(arguments: &[&str], addresses: &str) -> Output {
     output.await.unwrap_or_else(|_| panic!("{arguments:?} did not end")).unwrap()
 }
 
-async fn all_up(nodes: &mut [Process]) -> bool {
+async fn all_up(nodes: &mut [Process]) {
     let begun = Instant::now();
-    for node in nodes {
-        while node.status().await.is_none_or(|status| status.leader_id == 0) {
-            match node.ended() {
-                Some(4) => return false,
-                Some(code) => panic!("node {} ended with {code}: {}", node.id, node.log()),
-                None => {}
+    for at in 0..nodes.len() {
+        while nodes[at].status().await.is_none_or(|status| status.leader_id == 0) {
+            for node in &mut *nodes {
+                assert_eq!(node.ended(), None, "node {}: {}", node.id, node.log());
             }
-            assert!(begun.elapsed() < PATIENCE, "node {} is not up: {}", node.id, node.log());
+            assert!(begun.elapsed() < PATIENCE, "node {} is not up: {}", at + 1, nodes[at].log());
             tokio::time::sleep(PAUSE).await;
         }
     }
-    true
 }
 
-/// Free ports, folders and configuration files; the ports are let go when this returns.
-pub(crate) fn lay_out(dir: &Path, shape: &Shape) -> Vec<Process> {
-    let mut held = Vec::new();
-    let mut free = || {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = listener.local_addr().unwrap().to_string();
-        held.push(listener);
-        address
+/// Free ports that stay this process's, also while nothing listens on them. They are below the ephemeral ports, so
+/// no connection takes one, and a UDP socket on the first keeps other tests away.
+pub(crate) fn reserve_ports() -> Range<u16> {
+    const BLOCK: u16 = 32;
+    const BLOCKS: u32 = 300;
+    let reserve = |number: u32| {
+        let first = 10_000 + BLOCK * ((std::process::id() + number) % BLOCKS) as u16;
+        let lock = UdpSocket::bind(("127.0.0.1", first)).ok()?;
+        let is_free =
+            (first..first + BLOCK).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
+        is_free.then_some((first, lock))
     };
+    let (first, lock) = (0..BLOCKS).find_map(reserve).unwrap();
+    Box::leak(Box::new(lock));
+    first..first + BLOCK
+}
+
+/// Ports, folders and configuration files.
+pub(crate) fn lay_out(dir: &Path, shape: &Shape) -> Vec<Process> {
+    let mut ports = reserve_ports();
+    let mut free = || format!("127.0.0.1:{}", ports.next().unwrap());
     let members: Vec<Member> = (1..=shape.nodes)
         .map(|id| Member { id, grpc: free(), flight: free(), raft: free(), http: free() })
         .collect();
@@ -334,8 +339,8 @@ fn node(dir: &Path, member: &Member, members: &[Member], shape: &Shape) -> Proce
         node: Node {
             id: member.id,
             group: "main".to_owned(),
-            // A port may be that of a cluster that has gone; two of them are not.
-            cluster_id: format!("test-{}-{}", members[0].raft, members[0].grpc),
+            // The ports may be those of a cluster that has gone.
+            cluster_id: format!("test-{}-{}", members[0].raft, std::process::id()),
             dir: home.join("data"),
             insecure: false,
         },
