@@ -90,8 +90,10 @@ class Cluster:
         requests = ({"author": author, "chunk": part} for part in parts)
         return self.call("hearth.v1.Models/Push", requests, PUSHED_WITHIN_S)
 
-    def change(self, name: str, version: str, action: str, actor: str) -> Any:
-        step = {"name": name, "version": version, "action": action, "actor": actor}
+    def change(self, name: str, version: str, action: str, actor: str, accept_not_compared: bool = False) -> Any:
+        step: dict[str, Any] = {"name": name, "version": version, "action": action, "actor": actor}
+        if accept_not_compared:  # Older nodes have no such field.
+            step["accept_not_compared"] = True
         if action == "activate":
             self.wait_for_backfill(name, version)
         return self.call("hearth.v1.Models/Change", [step])

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Optional
 
 import numpy as np
 import onnxruntime
@@ -12,6 +13,7 @@ import onnxruntime
 from .errors import HearthError
 from .export import Exported
 from .score import Score
+from .signature import Column
 from .table import Table
 from .texts import with_portable_locale
 
@@ -19,6 +21,8 @@ TYPES = {"float": np.float32, "double": np.float64, "int64": np.int64, "int32": 
 
 # A scaler in FP32 moves a few values across a threshold. More rows than this are no rounding.
 STRAY_SHARE = 0.01
+# So many rows with one value, all of them wrong, are no rounding either.
+GROUP_ROWS_MIN = 3
 # A text becomes a row as wide as the vocabulary.
 ROWS_PER_RUN = 500
 
@@ -34,27 +38,54 @@ class Compared:
     notes: list[str] = field(default_factory=list)
 
 
-def inputs_of(onnx: bytes, table: Table) -> dict[str, np.ndarray]:
+class Runner:
+    """A file in ONNX Runtime, fed as the cluster feeds it. `columns` names the inputs of renamed columns."""
+
+    def __init__(self, onnx: bytes, columns: Optional[dict[str, Column]] = None) -> None:
+        self._session = _session(onnx)
+        self._renamed = {column.input: name for name, column in (columns or {}).items()}
+
+    def columns(self, table: Table) -> list[str]:
+        """Those that the file reads, in its order."""
+        return [name for _, names in self._sources(table) for name in names]
+
+    def feed(self, table: Table) -> dict[str, np.ndarray]:
+        columns, feed = dict(zip(table.names, table.columns)), {}
+        for each, names in self._sources(table):
+            first = columns[names[0]]
+            values = first if first.ndim > 1 else np.stack([columns[name] for name in names], axis=1)
+            feed[each.name] = _typed(each.type, _shaped(values, each.shape))
+        return feed
+
+    def run(self, table: Table) -> Any:
+        return _run(self._session, self.feed(table), len(table))
+
+    def _sources(self, table: Table) -> Iterator[tuple[Any, list[str]]]:
+        inputs = self._session.get_inputs()
+        wanted = [self._renamed.get(each.name, each.name) for each in inputs]
+        named = set(wanted) & set(table.names)
+        if len(inputs) == 1 and len(table.scalars) == len(table.names) > 1:
+            named = set()
+        texts, sequences, scalars = ([name for name in names if name not in named]
+                                     for names in (table.texts, table.sequences, table.scalars))
+        for each, name in zip(inputs, wanted):
+            takes_sequence = sequences and (len(each.shape) > 2 or len(inputs) == 1)
+            left = texts if "string" in each.type else sequences if takes_sequence else scalars
+            names = [name] if name in named else left
+            if not names:
+                raise HearthError(f"the file's input {each.name} is no column of X, which has {', '.join(table.names)}")
+            yield each, names.copy()
+            names.clear()
+
+
+def inputs_of(onnx: bytes, table: Table, columns: Optional[dict[str, Column]] = None) -> dict[str, np.ndarray]:
     """What the file's own inputs take of the rows: the column of their name, else all others of their kind."""
-    inputs = _session(onnx).get_inputs()
-    columns = dict(zip(table.names, table.columns))
-    named = {each.name for each in inputs} & set(columns)
-    if len(inputs) == 1 and len(table.scalars) == len(columns) > 1:
-        named = set()
-    texts, sequences, scalars = ([name for name in names if name not in named]
-                                 for names in (table.texts, table.sequences, table.scalars))
-    feed = {}
-    for each in inputs:
-        takes_sequence = sequences and (len(each.shape) > 2 or len(inputs) == 1)
-        left = texts if "string" in each.type else sequences if takes_sequence else scalars
-        names = [each.name] if each.name in named else left
-        if not names:
-            raise HearthError(f"the file's input {each.name} is no column of X, which has {', '.join(columns)}")
-        first = columns[names[0]]
-        values = first if first.ndim > 1 else np.stack([columns[name] for name in names], axis=1)
-        feed[each.name] = _typed(each.type, _shaped(values, each.shape))
-        names.clear()
-    return feed
+    return Runner(onnx, columns).feed(table)
+
+
+def distance(file: np.ndarray, scores: np.ndarray) -> np.ndarray:
+    """Infinite where only one side is NaN."""
+    return np.where(np.isnan(file) & np.isnan(scores), 0.0, np.nan_to_num(np.abs(file - scores), nan=np.inf))
 
 
 def _shaped(values: np.ndarray, shape: list[Any]) -> np.ndarray:
@@ -74,12 +105,11 @@ def compare(exported: Exported, table: Table, score: Score, answers: Any, tolera
     """Refuses a file that answers otherwise than the library."""
     if answers is None and exported.answers is not None:
         answers = exported.answers(table.source)  # First, since a library says best what it misses in X.
-    file = score.of(_run(exported.onnx, table))
+    file = score.of(Runner(exported.onnx, exported.columns).run(table))
     if answers is None:
         return Compared(file, np.zeros(len(file)), np.ones(len(file), dtype=bool))
     scores = score.of(answers)
-    away = np.abs(file - scores)
-    away = np.where(np.isnan(file) & np.isnan(scores), 0.0, np.nan_to_num(away, nan=np.inf))
+    away = distance(file, scores)
     limit = tolerance * max(1.0, float(np.nanmax(np.abs(scores))))
     wrong = away > limit
     compared = Compared(scores, away, ~wrong)
@@ -92,18 +122,29 @@ def compare(exported: Exported, table: Table, score: Score, answers: Any, tolera
     gaps = table.gaps()
     strays = [not group.any() or wrong[group].mean() <= STRAY_SHARE for group in (~gaps, gaps)]
     if all(strays):
+        _check_values(table, wrong, said)
         compared.notes.append(f"{said}: it reckons in FP32, and a value beside a threshold may fall to the other side")
         return compared
     if strays[0]:
         raise HearthError(
             f"{said}; nothing was pushed. {int(wrong[gaps].sum()):,} of these have gaps, which the export sends "
             "another way: fill them before the trees with SimpleImputer(strategy='median'), and fit again")
-    raise HearthError(f"{said}; nothing was pushed. tolerance= says how far it may be")
+    raise HearthError(f"{said}{exported.suspects}; nothing was pushed. tolerance= says how far it may be")
+
+
+def _check_values(table: Table, wrong: np.ndarray, said: str) -> None:
+    """Refuses a value that is always scored wrongly, however rare it is."""
+    for name, column in zip(table.names, table.columns):
+        for value in np.unique(column[wrong]).tolist() if column.ndim == 1 else []:
+            rows = column == value if value == value else table.missing(name)
+            if rows.sum() >= GROUP_ROWS_MIN and wrong[rows].all():
+                raise HearthError(f"{said}, and in every row with {value!r:.60} in column {name}; nothing was pushed")
 
 
 def _session(onnx: bytes) -> Any:
     options = onnxruntime.SessionOptions()
-    options.log_severity_level = 3
+    options.log_severity_level = 4
+    options.intra_op_num_threads = 1  # As on a node: the order of a sum depends on the threads.
     if sys.platform == "linux" and b"StringNormalizer" in onnx:
         onnx = with_portable_locale(onnx)
     try:
@@ -121,17 +162,15 @@ def _typed(kind: str, values: np.ndarray) -> np.ndarray:
     return values.astype(TYPES[name])
 
 
-def _run(onnx: bytes, table: Table) -> Any:
+def _run(session: Any, feed: dict[str, np.ndarray], rows: int) -> Any:
     """What the cluster takes the score from: the output named for probabilities, else the only one of real numbers."""
-    session = _session(onnx)
     real = [each.name for each in session.get_outputs() if "float" in each.type or "double" in each.type]
     named = [name for name in real if "probab" in name.lower()] or real
     if len(named) != 1:
         raise HearthError(f"the file has {len(named)} outputs that could be the score; export one")
-    feed = inputs_of(onnx, table)
     # Many files are exported for a batch of one.
     size = 1 if session.get_inputs()[0].shape[0] == 1 else ROWS_PER_RUN
-    parts = [{name: values[at:at + size] for name, values in feed.items()} for at in range(0, len(table), size)]
+    parts = [{name: values[at:at + size] for name, values in feed.items()} for at in range(0, rows, size)]
     try:
         answers = [session.run(named, part)[0] for part in parts]
     except Exception as error:  # Its errors have no common class.

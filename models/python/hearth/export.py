@@ -5,23 +5,31 @@ from __future__ import annotations
 import inspect
 import io
 import warnings
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Optional
 
 import numpy as np
 import onnx
 
-from .errors import HearthError, load
-from .form import FEATURES, OPSET
+from .errors import HearthError, converting, load
+from .estimators import classes_of, write_outputs
+from .fitted import consumers, is_fitted, kind, libraries, parts, reader
+from .form import FEATURES
+from .form import OPSET as OPSET
 from .formula import Formula
+from .frames import precisions, text_gap
+from .from_skl2onnx import SKL2ONNX as SKL2ONNX
+from .graph import Feature, Graph
 from .scorecard import Scorecard
+from .signature import Column
 from .table import Table
-from .texts import fix_sublinear_tf, vectorizer_options
+from .texts import fix_sublinear_tf
 
-# skl2onnx 1.20 imports what scikit-learn 1.10 does not have.
-SKL2ONNX = "skl2onnx 'scikit-learn<1.10'"
+# These rows go through a pipeline to show what each step receives.
+SAMPLE_ROWS = 50
 
 
 @dataclass(frozen=True)
@@ -38,6 +46,8 @@ class Exported:
     meaning: str = ""
     linfa: bytes = b""  # If set, the package holds this file instead of the ONNX one.
     is_unsupervised: bool = False  # It labels rows as outliers or clusters, so its numbers have no fixed direction.
+    columns: dict[str, Column] = field(default_factory=dict)
+    suspects: str = ""  # Appended to the message if the comparison fails.
 
 
 def export(model: Any, table: Table) -> Exported:
@@ -51,17 +61,15 @@ def export(model: Any, table: Table) -> Exported:
     if isinstance(model, Formula):
         return Exported(model.to_onnx(), model.title, model.predict_proba, model.classes_,
                         meaning=model.meaning)
-    family = {each.__module__.partition(".")[0] for each in type(model).__mro__}
+    family = libraries(model)
     title = type(model).__name__
     if "torch" in family:
         return _torch(model, table, title)
-    if "sklearn" in family:
-        return _sklearn(model, table, title)
-    if title == "Booster" and family & {"lightgbm", "xgboost"}:
-        return _booster(model, table, "lightgbm" in family)
+    if "sklearn" in family or reader(model):
+        return _tabular(model, table)
     raise HearthError(
         f"{title} of {type(model).__module__.partition('.')[0]} is no model that is exported here: give a fitted model "
-        "with scikit-learn's interface (XGBClassifier, LGBMClassifier), a PyTorch module, or the path of an .onnx file"
+        "of scikit-learn, LightGBM, XGBoost or CatBoost, a PyTorch module, or the path of an .onnx file"
     )
 
 
@@ -92,17 +100,16 @@ def _class_labels(graph: onnx.GraphProto) -> list[Any]:
     return []
 
 
-def _sklearn(model: Any, table: Table, title: str) -> Exported:
+def _tabular(model: Any, table: Table) -> Exported:
+    """A model of scikit-learn, LightGBM, XGBoost or CatBoost."""
     last = model.steps[-1][1] if hasattr(model, "steps") else model
     title = type(last).__name__
-    try:
-        load("sklearn.utils.validation", "scikit-learn", title).check_is_fitted(model)
-    except load("sklearn.exceptions", "scikit-learn", title).NotFittedError as error:
-        raise HearthError(f"{title} has learnt nothing yet: call its fit(X, y) first") from error
-    skl2onnx = load("skl2onnx", SKL2ONNX, title)
-    types = load("skl2onnx.common.data_types", "skl2onnx", title)
-    classes = getattr(model, "classes_", None)
-    if classes is not None and not hasattr(model, "predict_proba"):
+    if title == "Booster":
+        title = "LightGBM" if "lightgbm" in libraries(last) else "XGBoost"
+    if not is_fitted(model):
+        raise HearthError(f"{title} has learnt nothing yet: call its fit(X, y) first")
+    classes = classes_of(model)
+    if classes is not None and not hasattr(model, "predict_proba") and not reader(model):
         raise HearthError(
             f"{title} gives no probabilities: fit sklearn.calibration.CalibratedClassifierCV({title}()) and push that"
         )
@@ -110,125 +117,61 @@ def _sklearn(model: Any, table: Table, title: str) -> Exported:
         raise no_direction(title)
     if table.sequences:
         raise HearthError(f"{title} takes rows and columns, X has sequences: give a PyTorch module or an .onnx file")
-    parts = [model, *model.get_params(deep=True).values()]
-    for part in parts:
-        _register(skl2onnx, part)
-    if table.texts or (table.is_frame and any(type(part).__name__ == "ColumnTransformer" for part in parts)):
-        kinds = [types.StringTensorType if name in table.texts else types.FloatTensorType for name in table.names]
-        inputs = [(name, kind([None, 1])) for name, kind in zip(table.names, kinds)]
+    # CatBoost's categories are known only from the rows.
+    needs_all = any("catboost" in libraries(part) for part in parts(model))
+    sample = table if needs_all else table.take(np.arange(min(len(table), SAMPLE_ROWS)))
+    graph = Graph()
+    with warnings.catch_warnings(), converting(last):
+        warnings.simplefilter("ignore")
+        features, columns = _inputs(graph, model, table)
+        write_outputs(graph, model, features, sample.source)
+    fix_sublinear_tf(graph.proto, model)
+    columns = {name: replace(column, categories=sorted(set(graph.categories[name]) - {""}),
+                             marks=sorted(set(filter(np.isfinite, graph.marks[name]))))
+               for name, column in columns.items()}
+    steps = ", ".join(dict.fromkeys(graph.delegated))
+    return Exported(graph.to_bytes(), title, partial(_predict, model, classes is not None), classes, columns=columns,
+                    suspects=steps and f" (the likely cause is skl2onnx's FP32 conversion of {steps})")
+
+
+def _inputs(graph: Graph, model: Any, table: Table) -> tuple[list[Feature], dict[str, Column]]:
+    """One matrix, or an input for each column if there are texts or the model picks columns of a frame."""
+    texts = set(table.texts)
+    inner = [*parts(model), *(model.get_params(deep=True).values() if kind(model) else [])]
+    is_split = bool(texts) or (table.is_frame and any(kind(part) == "ColumnTransformer" for part in inner))
+    features = [] if is_split else graph.input(FEATURES, len(table.names))
+    used = {at: (step, known) for at, step, known in consumers(model, list(range(len(table.names))), table.source)}
+    columns = {}
+    for at, (name, dtype) in enumerate(zip(table.names, precisions(table.source))):
+        features += graph.input(name, 1, name in texts) if is_split else []
+        step, known = used.get(at, (None, []))
+        words = known if hasattr(step, "analyzer") else []
+        gap = "" if words else text_gap(table, name, known) if name in texts else np.nan
+        features[at] = replace(features[at], column=name, dtype=dtype, gap=gap)
+        columns[name] = Column(features[at].tensor if is_split else None, words=words, gap=gap)
+    return features, columns
+
+
+def _predict(model: Any, is_classifier: bool, rows: Any) -> np.ndarray:
+    """Calls the model as its user does."""
+    rows = rows.source if isinstance(rows, Table) else rows
+    rows = rows.copy() if hasattr(rows, "copy") else rows  # A step with copy=False overwrites its input.
+    if is_classifier and hasattr(model, "predict_proba"):
+        return np.asarray(model.predict_proba(rows))
+    if is_classifier and "catboost" in libraries(model):
+        return np.asarray(model.predict(rows, prediction_type="Probability"))
+    if "xgboost" in libraries(model) and not hasattr(model, "fit"):
+        matrix = load("xgboost", "xgboost", "XGBoost").DMatrix(rows, enable_categorical=True)
+        given = np.asarray(model.predict(matrix, validate_features=False))
     else:
-        inputs = [(FEATURES, types.FloatTensorType([None, len(table.names)]))]
-    options = vectorizer_options(model)
-    if classes is not None:
-        options[id(model)] = {"zipmap": False}
-    names = _forget_names(last)
-    try:
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            made = skl2onnx.convert_sklearn(model, title, inputs, target_opset=OPSET, options=options or None)
-    except Exception as error:  # Each converter has its own errors.
-        raise _not_exportable(title, error) from error
-    finally:
-        if names is not None:
-            last.get_booster().feature_names = names
-    _keep_gaps(made.graph, model)
-    fix_sublinear_tf(made.graph, model)
-    answers = model.predict if classes is None else model.predict_proba
-    return Exported(made.SerializeToString(), title, answers, None if classes is None else list(classes))
-
-
-def _booster(model: Any, table: Table, is_lightgbm: bool) -> Exported:
-    """What `lightgbm.train` or `xgboost.train` gives."""
-    title = "LightGBM" if is_lightgbm else "XGBoost"
-    if table.scalars != table.names:
-        raise HearthError(f"{title} is exported for columns of numbers only: encode the others, and train again")
-    tools = load("onnxmltools", "onnxmltools", title)
-    types = load("onnxmltools.convert.common.data_types", "onnxmltools", title)
-    inputs = [(FEATURES, types.FloatTensorType([None, len(table.names)]))]
-    try:
-        if is_lightgbm:
-            made = tools.convert_lightgbm(model, initial_types=inputs, zipmap=False)
-        else:
-            model = model.copy()
-            model.feature_names = None
-            made = tools.convert_xgboost(model, initial_types=inputs)
-    except Exception as error:  # Each converter has its own errors.
-        raise _not_exportable(title, error) from error
-    is_classifier = len(made.graph.output) > 1
-
-    def answers(rows: Any) -> np.ndarray:
-        given = np.asarray((model.predict if is_lightgbm else model.inplace_predict)(Table.of(rows).matrix()))
-        return np.stack([1 - given, given], axis=1) if is_classifier and given.ndim == 1 else given
-
-    classes = list(range(answers(table).shape[1])) if is_classifier else None
-    return Exported(made.SerializeToString(), title, answers, classes)
+        given = np.asarray(model.predict(rows))
+    return np.stack([1 - given, given], axis=1) if is_classifier and given.ndim == 1 else given
 
 
 def no_direction(title: str) -> HearthError:
     return HearthError(
         f"{title} is neither a classifier nor a regressor, so nothing says which of its numbers rises with the risk: "
         "export it as ONNX, and name the output in [output] score of the manifest")
-
-
-def _not_exportable(title: str, error: Exception) -> HearthError:
-    return HearthError(f"{title} cannot be written as ONNX: {' '.join(str(error).split())[:300]}")
-
-
-def _register(skl2onnx: Any, part: Any) -> None:
-    """Tells skl2onnx how models of other libraries are written."""
-    library, name = type(part).__module__.partition(".")[0], type(part).__name__
-    known = {
-        "xgboost": ("xgboost.operator_converters.XGBoost", "convert_xgboost", "XGBoost"),
-        "lightgbm": ("lightgbm.operator_converters.LightGbm", "convert_lightgbm", "LightGbm"),
-    }
-    if library not in known or not hasattr(part, "get_params"):
-        return
-    module, function, prefix = known[library]
-    convert = getattr(load(f"onnxmltools.convert.{module}", "onnxmltools", name), function)
-    shapes = load("skl2onnx.common.shape_calculator", "skl2onnx", name)
-    is_classifier = hasattr(part, "predict_proba")
-    shape = shapes.calculate_linear_classifier_output_shapes if is_classifier else (
-        shapes.calculate_linear_regressor_output_shapes)
-    options = {"zipmap": [True, False, "columns"], "nocl": [True, False]} if is_classifier else {"split": None}
-    skl2onnx.update_registered_converter(type(part), prefix + name, shape, convert, options=options)
-
-
-def _forget_names(model: Any) -> Any:
-    """XGBoost's converter wants features without names; gives them back to whoever puts them back."""
-    if type(model).__module__.partition(".")[0] != "xgboost":
-        return None
-    booster = model.get_booster()
-    names, booster.feature_names = booster.feature_names, None
-    return names
-
-
-def _keep_gaps(graph: onnx.GraphProto, model: Any) -> None:
-    """A tree learns which way a missing value goes at each branch; skl2onnx leaves it out."""
-    ways = {}
-    for trees in _forests(model):
-        features = np.concatenate([np.maximum(tree.feature, 0) for tree in trees])
-        ways[tuple(features.tolist())] = np.concatenate([tree.missing_go_to_left for tree in trees])
-    for node in graph.node:
-        lists = {each.name: each.ints for each in node.attribute}
-        known = ways.get(tuple(lists.get("nodes_featureids", [])))
-        if known is not None and "nodes_missing_value_tracks_true" in lists:
-            lists["nodes_missing_value_tracks_true"][:] = known.astype(int).tolist()
-
-
-def _forests(model: Any) -> Iterator[list[Any]]:
-    """The trees of each forest within a model; only those of scikit-learn from 1.3 on know their ways."""
-    # A forest is a sequence itself, so that numpy would take a list of forests apart.
-    parts = getattr(model, "estimators_", [])
-    inner = [*(parts.ravel() if isinstance(parts, np.ndarray) else parts)]
-    inner += getattr(model, "calibrated_classifiers_", [])
-    trees = [each.tree_ for each in [model, *inner] if hasattr(getattr(each, "tree_", None), "missing_go_to_left")]
-    if trees:
-        yield trees
-        return
-    inner += [step for _, step in getattr(model, "steps", [])]
-    for each in [*inner, getattr(model, "estimator", None)]:
-        if each is not None:
-            yield from _forests(each)
 
 
 def _torch(model: Any, table: Table, title: str) -> Exported:

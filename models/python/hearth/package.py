@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from csv import QUOTE_ALL, QUOTE_MINIMAL, writer
 from dataclasses import dataclass
 from hashlib import sha256
@@ -16,6 +15,7 @@ from .compare import Compared
 from .errors import HearthError
 from .export import Exported
 from .score import EXACT, Score
+from .signature import text as text
 from .table import Table
 
 GOLDEN_MOST = 200
@@ -108,11 +108,6 @@ def spread(table: Table, most: int) -> np.ndarray:
     gaps, whole = order[has_gaps], order[~has_gaps]
     taken = min(len(gaps), max(most // 2, most - len(whole)))
     return np.sort(np.concatenate([gaps[:taken], whole[: most - taken]]))
-
-
-def text(value: object) -> str:
-    """As a string of TOML."""
-    return json.dumps(str(value), ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
 def csv(names: list[str], rows: np.ndarray, scores: Optional[np.ndarray] = None) -> bytes:

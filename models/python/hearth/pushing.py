@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import os
 import re
-import re
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Optional, Union
 
 import numpy as np
 
+from . import signature
 from .asking import ask
 from .cluster import Cluster, Refused
 from .compare import compare, inputs_of
 from .errors import HearthError
 from .export import export, no_direction
+from .fitted import as_fitted
 from .form import FEATURES
 from .linfa import Linear
 from .login import ADDRESS as ADDRESS
@@ -25,6 +26,7 @@ from .package import Version, spread, to_bytes, write, write_without_rows
 from .score import Score
 from .skill import lack_of_skill
 from .table import Table
+from .verify import Verified, unverified_file, verify
 from .view import as_view_gives, in_order
 
 COMPARED_MOST = 4_000
@@ -43,6 +45,7 @@ class Pushed:
 
     def __repr__(self) -> str:
         difference = f"largest difference {self.difference:.2g}, {self.compared}"
+        difference = self.compared if np.isnan(self.difference) else difference
         return "\n  ".join([f"{self.name} {self.version}: {self.state}", difference, *self.notes])
 
 
@@ -66,6 +69,7 @@ def push(
     card: str = "",
     out: Optional[Union[str, Path]] = None,
     held_out: Optional[Area] = None,
+    accept_not_compared: bool = False,
 ) -> Pushed:
     """Compares a fitted model, written as ONNX, with itself on the rows of X, and pushes it as a package.
 
@@ -85,6 +89,7 @@ def push(
     card       more of what the card says, in Markdown
     out        a folder for the same package
     held_out   `measures.area` on rows that it did not learn from; skill is then judged by this instead of X and y
+    accept_not_compared  approve a conversion even if it could not be compared with its library
     """
     author = author or os.environ.get("USER") or "operator"
     steps = ["approve"] * (approve or activate) + ["activate"] * activate
@@ -92,20 +97,21 @@ def push(
         folder = MlflowFolder(Path(model))
         model, name = folder.model, name or folder.path.resolve().name
         if X is None and view is None and y is None and answers is None and held_out is None:
-            exported, difference, how = folder.convert(tolerance)
+            made = folder.conversion(tolerance)
             with Cluster(address) as cluster:
                 about = Version(name, version or _next(cluster.versions(name)), author, intended_use, manifest)
-                told = _send(cluster, write_without_rows(about, replace(exported, about=card), positive), author, out)
-                pushed = Pushed(name, about.version, told.state, difference, how, list(told.notes))
-                _take(cluster, pushed, steps, author)
+                files = write_without_rows(about, replace(made.exported, about=card), positive)
+                told = _send(cluster, {**files, **made.files}, author, out)
+                pushed = Pushed(name, about.version, told.state, made.difference, made.how, [*made.notes, *told.notes])
+                _take(cluster, pushed, steps, author, accept_not_compared)
             return pushed
         X = folder.example() if X is None else X
     if X is None or not name:
         raise HearthError("give the rows that the model learnt from, and a name: push(model, X, y, name=...)")
-    rows = Table.of(X)
+    rows = as_fitted(model, Table.of(X))
     chosen = spread(rows, COMPARED_MOST)
     table = rows.take(chosen)
-    exported = export(model, table)
+    exported = export(model, rows)
     exported = replace(exported, about="\n\n".join(filter(None, [exported.about, card])))
     score = Score.among(exported.classes, positive)
     if exported.is_unsupervised and answers is None and positive is None and not _has_key(manifest, "output"):
@@ -122,6 +128,7 @@ def push(
     answers = None if answers is None else np.asarray(answers)[chosen]
     with Cluster(address) as cluster:
         known = cluster.call("hearth.v1.Views/Get", [{"name": view}]) if view else None
+        converted, as_trained = exported, table
         if known is not None:
             table = as_view_gives(table, known)
             features = [feature.name for feature in known.features]
@@ -129,6 +136,11 @@ def push(
             table = table.ordered(features)
         compared = compare(exported, table, score, answers, tolerance)
         score.check(compared.scores, truth, exported.title)
+        if exported.answers is not None:
+            verified = verify(converted, as_trained, score, compared, tolerance)
+        else:
+            takes_gaps = re.search(r"\bgaps\s*=\s*true", manifest)
+            verified = Verified() if takes_gaps else unverified_file(exported.onnx, table)
         version = version or _next(cluster.versions(name))
         no_skill = lack_of_skill(compared.scores, truth, held_out)
         about = Version(name, version, author, intended_use, manifest, no_skill)
@@ -136,15 +148,17 @@ def push(
             ordered = replace(model, weights=model.weights[[rows.names.index(each) for each in table.names]])
             exported = replace(exported, linfa=ordered.to_linfa(table.names, table.matrix()))
         files = write(about, known, exported, score, table, compared, truth)
+        files[signature.FILE] = verified.signature(exported, table, known is not None).to_bytes()
         told = _send(cluster, files, author, out)
         whose = exported.title if answers is not None or exported.answers else "ONNX Runtime here"
         pushed = Pushed(name, version, told.state, float(compared.away.max()),
-                        f"ONNX Runtime beside {whose} on {len(table):,} rows", [*compared.notes, *told.notes])
+                        f"ONNX Runtime beside {whose} on {len(table):,} rows",
+                        [*compared.notes, *verified.notes, *told.notes])
         if no_skill:
             pushed.notes.insert(0, f"no skill: {no_skill}; the cluster will not activate it without --force")
         if _take(cluster, pushed, steps, author):
             is_matrix = known is not None and table.scalars == table.names
-            feed = {FEATURES: table.matrix()} if is_matrix else inputs_of(exported.onnx, table)
+            feed = {FEATURES: table.matrix()} if is_matrix else inputs_of(exported.onnx, table, exported.columns)
             try:
                 away = np.abs(ask(cluster, name, version, feed) - compared.scores)
                 pushed.difference = float(np.nanmax(away))
@@ -170,13 +184,14 @@ def _send(cluster: Cluster, files: dict[str, bytes], author: str, out: Optional[
     return cluster.push(to_bytes(files), author)
 
 
-def _take(cluster: Cluster, pushed: Pushed, steps: list[str], author: str) -> bool:
+def _take(cluster: Cluster, pushed: Pushed, steps: list[str], author: str, accept_not_compared: bool = False) -> bool:
     """Goes as far as the cluster allows. Gives whether the version answers."""
     for step in steps:
         if (step, pushed.state) in (("approve", "approved"), ("approve", "active"), ("activate", "active")):
             continue
         try:
-            pushed.state = cluster.change(pushed.name, pushed.version, step, author).state
+            accepts = accept_not_compared and step == "approve"
+            pushed.state = cluster.change(pushed.name, pushed.version, step, author, accepts).state
         except Refused as refused:
             pushed.notes.append(f"no {step}: {refused}")
             break

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
@@ -28,12 +28,14 @@ class Table:
         than two dimensions, is one feature."""
         if isinstance(rows, Table):
             return rows
+        if hasattr(rows, "tocsr"):  # It stays sparse, because XGBoost scores a dense copy differently.
+            return replace(cls.of(rows.toarray()), source=rows.tocsr())
         is_frame = hasattr(rows, "columns") and hasattr(rows, "to_numpy")
         if is_frame:
             names = [str(name) for name in rows.columns]
             columns = [_column(str(name), rows[name].to_numpy()) for name in rows.columns]
         else:
-            rows = np.asarray(rows.toarray() if hasattr(rows, "toarray") else rows)
+            rows = np.asarray(rows)
             if rows.ndim == 2:
                 names = [f"x{at}" for at in range(rows.shape[1])]
                 columns = [_column(name, rows[:, at]) for at, name in enumerate(names)]
@@ -81,6 +83,11 @@ class Table:
             return self.columns[self.names.index(self.sequences[0])].astype(np.float32)
         return np.stack(self.columns, axis=1).astype(np.float32)
 
+    def missing(self, name: str) -> np.ndarray:
+        """By row: whether this number or text is missing."""
+        column = self.columns[self.names.index(name)]
+        return np.asarray(column == "" if column.dtype == object else np.isnan(column))
+
     def gaps(self) -> np.ndarray:
         """By row: whether a number is missing."""
         numbers = [np.isnan(column).any(axis=tuple(range(1, column.ndim)))
@@ -108,6 +115,13 @@ def numbers(X: Any) -> np.ndarray:
 def is_missing(value: Any) -> bool:
     """None, pandas' own word for it, which cannot be compared, or what is not even itself."""
     return value is None or type(value).__name__ == "NAType" or bool(value != value)
+
+
+def unseen_value(categories: list[Any], is_text: bool) -> Any:
+    """A value that is none of the categories."""
+    if is_text:
+        return max(map(str, categories), default="") + " unseen"
+    return float(2 * int(max(map(abs, categories), default=0)) + 1)
 
 
 def as_text(value: Any) -> str:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
 import onnx
 
 from .errors import HearthError
+from .fitted import parts
 
 # scikit-learn's default, and the same for RE2, where \w is ASCII only. skl2onnx would drop all other letters.
 DEFAULT_TOKENS = r"(?u)\b\w\w+\b"
@@ -20,7 +20,7 @@ KEPT_LOCALES = (b"C", b"POSIX", b"tr", b"az")
 def vectorizer_options(model: Any) -> dict[int, dict[str, Any]]:
     """Options for skl2onnx, by the id of each fitted vectorizer."""
     options = {}
-    for part in _fitted_parts(model):
+    for part in parts(model):
         if getattr(part, "analyzer", None) == "word" and part.stop_words and part.ngram_range[1] > 1:
             raise HearthError("the ONNX export cannot skip stop words in n-grams: leave out stop_words or ngram_range")
         if getattr(part, "analyzer", None) == "word" and part.token_pattern in UNICODE_TOKENS:
@@ -31,12 +31,12 @@ def vectorizer_options(model: Any) -> dict[int, dict[str, Any]]:
 
 
 def begins_with_vectorizer(model: Any) -> bool:
-    return not hasattr(model, "n_features_in_") and any(hasattr(part, "analyzer") for part in _fitted_parts(model))
+    return not hasattr(model, "n_features_in_") and any(hasattr(part, "analyzer") for part in parts(model))
 
 
 def fix_sublinear_tf(graph: onnx.GraphProto, model: Any) -> None:
     """skl2onnx writes log(1 + count), where scikit-learn takes 1 + log(count) of every count above 0."""
-    if not any(getattr(part, "sublinear_tf", False) for part in _fitted_parts(model)):
+    if not any(getattr(part, "sublinear_tf", False) for part in parts(model)):
         return
     makers = {node.output[0]: node for node in graph.node}
     for log in [node for node in graph.node if node.op_type == "Log"]:
@@ -69,13 +69,3 @@ def _is_counts(name: str, makers: dict[str, onnx.NodeProto]) -> bool:
     while name in makers and makers[name].op_type in ("Identity", "Cast"):
         name = makers[name].input[0]
     return name in makers and makers[name].op_type == "TfIdfVectorizer"
-
-
-def _fitted_parts(model: Any) -> Iterator[Any]:
-    """A ColumnTransformer and a search fit copies of their parts, which `get_params` does not give."""
-    yield model
-    for attribute in ("steps", "transformers_", "transformer_list"):
-        for entry in getattr(model, attribute, []):
-            yield from _fitted_parts(entry[1])
-    if hasattr(model, "best_estimator_"):
-        yield from _fitted_parts(model.best_estimator_)
