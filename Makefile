@@ -163,6 +163,11 @@ test-python-package: $(VENV)/.ready ## The tests of the Python package
 	$(call step,pytest models/python/tests)
 	@$(PYTEST) models/python/tests
 
+.PHONY: test-conversions
+test-conversions: program venv ## Every kind of fitted model against its library; writes the manual's table of them
+	@$(VENV)/bin/python $(END_TO_END)/conversion_cases.py
+	@HEARTH_CONVERSIONS=all $(PYTEST) $(END_TO_END)/test_conversions.py
+
 .PHONY: test-install
 PROFILE := release
 test-install: HEARTH := $(if $(filter dev,$(PROFILE)),$(HEARTH),$(HEARTH_RELEASE))
