@@ -44,6 +44,12 @@ def address(cluster):
     return cluster.grpc[0]
 
 
+@pytest.fixture(scope="module")
+def cursor(cluster):
+    with connect(cluster.flight[0]) as connection, connection.cursor() as opened:
+        yield opened
+
+
 def fit(case):
     frame, risk = people(SEED, 600)
     X, y = case.prepare(frame[case.columns]), TARGETS[case.target](risk)
@@ -110,11 +116,10 @@ def columns_of(frame):
     return {str(name): [None if pd.isna(value) else value for value in frame[name].tolist()] for name in frame}
 
 
-def by_sql(cluster, name, columns, count):
-    with connect(cluster.flight[0]) as connection, connection.cursor() as cursor:
-        cursor.adbc_ingest("asked", pa.table({"id": range(count), **columns}), temporary=True)
-        cursor.execute(f"SELECT score FROM predict('{name}', asked) ORDER BY id")
-        return np.array([row[0] for row in cursor.fetchall()], float)
+def by_sql(cursor, name, columns, count):
+    cursor.adbc_ingest("asked", pa.table({"id": range(count), **columns}), mode="replace", temporary=True)
+    cursor.execute(f"SELECT score FROM predict('{name}', asked) ORDER BY id")
+    return np.array([row[0] for row in cursor.fetchall()], float)
 
 
 def inputs_of(columns, is_named, rows):
@@ -126,7 +131,7 @@ def inputs_of(columns, is_named, rows):
 
 
 @pytest.mark.parametrize(("case", "form"), CHOSEN)
-def test_equal_or_refused(cluster, address, tmp_path, case, form):
+def test_equal_or_refused(cursor, address, tmp_path, case, form):
     model, X = fit(case)
     name, is_named = f"case_{CASES.index(case)}_{form}", isinstance(X, pd.DataFrame)
     given = [model, X.iloc[:, ::-1] if is_named else X] if form == "object" else [
@@ -140,7 +145,10 @@ def test_equal_or_refused(cluster, address, tmp_path, case, form):
     assert pushed.state == "active", pushed
     frame, own = fresh_rows(case, model)
     columns = columns_of(frame.sample(frac=1, axis=1, random_state=SEED) if is_named else frame)
-    np.testing.assert_allclose(by_sql(cluster, name, columns, len(own)), own, **CLOSE)
+    np.testing.assert_allclose(by_sql(cursor, name, columns, len(own)), own, **CLOSE)
+    if case.library == "LightGBM" and form == "bare" and not hasattr(model, "steps"):
+        # LightGBM stores spaces as underscores, and the protocol takes exact names.
+        columns = {key.replace(" ", "_"): values for key, values in columns.items()}
     scored = np.isfinite(own)
     with triton.InferenceServerClient(address) as client:
         answer = client.infer(name, inputs_of(columns, is_named, scored), client_timeout=CALL_WITHIN_S)
@@ -149,7 +157,7 @@ def test_equal_or_refused(cluster, address, tmp_path, case, form):
             refused("INVALID_ARGUMENT", client.infer, name, inputs_of(columns, is_named, [row]))
 
 
-def test_the_command_line_keeps_names_and_categories(cluster, run, tmp_path):
+def test_the_command_line_keeps_names_and_categories(cursor, run, tmp_path):
     case = next(each for each in CASES if each.title == "Booster with categories of numbers")
     model, X = fit(case)
     folder = save_folder(tmp_path / "by_command", model, X, "example")
@@ -157,7 +165,7 @@ def test_the_command_line_keeps_names_and_categories(cluster, run, tmp_path):
         done = run("model", *words)
         assert done.returncode == 0, done.stderr
     frame, own = fresh_rows(case, model)
-    np.testing.assert_allclose(by_sql(cluster, "by_command@1", columns_of(frame.iloc[:, ::-1]), len(own)), own, **CLOSE)
+    np.testing.assert_allclose(by_sql(cursor, "by_command@1", columns_of(frame.iloc[:, ::-1]), len(own)), own, **CLOSE)
 
 
 def test_a_model_that_was_not_compared_needs_an_acknowledgement(address, tmp_path):
