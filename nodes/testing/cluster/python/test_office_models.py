@@ -24,6 +24,7 @@ from hearth.train import train
 
 WITHIN_S = 90
 NOW = datetime.now(UTC).replace(tzinfo=None)
+TODAY = (NOW + timedelta(hours=8)).date()
 COMMENTS = Path(os.environ.get("HEARTH_DATA", REPOSITORY / "../shared/data")) / "comments/meal_delivery.csv.gz"
 
 
@@ -63,7 +64,7 @@ def report(office, name, login=None):
 
 
 def month(ago):
-    return str(pandas.Period(NOW, "M") - ago)
+    return str(pandas.Period(TODAY, "M") - ago)
 
 
 @pytest.mark.parametrize("model", ["subsidy_approval", "activity", "satisfaction", "subsidy_triage"])
@@ -169,7 +170,7 @@ def test_model_table_and_report_have_one_index_of_activity(office):
     rows = office.sql(newest)
     found, listed = scores(office, "activity", "o", len(rows)), report(office, "organisation-activity")
     formula = (REPOSITORY / "reports/catalogue/shared/activity.sql").read_text("utf-8")
-    by_sql = office.sql(f"""WITH activity_window AS (SELECT org_id, DATE '{NOW:%F}' AS until,
+    by_sql = office.sql(f"""WITH activity_window AS (SELECT org_id, DATE '{TODAY}' AS until,
         time_bucket(INTERVAL 7 DAY, until - 365, DATE '1970-01-01') AS since FROM organisation), {formula}
         FROM activity_index""")
     assert len(by_sql) >= len(rows) >= 8
