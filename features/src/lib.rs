@@ -37,6 +37,8 @@ pub use views::chronicle::{RowSelection, RowsColumn, reads_numbers};
 pub use views::clock::follows_cluster_zone;
 pub use views::column::{ColumnPath, Transform};
 pub use views::dependency::Dependency;
+pub use views::event_filter::EventFilter;
+pub use views::model_score::ModelScore;
 pub use views::row_filter::{ColumnCondition, RowFilter};
 pub use views::value_type::{TEXT_CHARS_MAX, ValueType, text_checksum};
 pub use views::vector::{FeatureRows, FeatureVector, Payload, Status, shown};

@@ -10,7 +10,9 @@ use schema::Kind;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 
 fn views() -> Vec<FeatureView> {
-    ["respiration", "door", "any"].map(|kind| view(kind, &Window::ALL)).into()
+    let between = ["2m", "20m", "36h", "30d", "180d"].map(|it| it.parse().unwrap());
+    let windows = [&Window::ALL[..], &between].concat();
+    ["respiration", "door", "any"].map(|kind| view(kind, &windows)).into()
 }
 
 proptest! {

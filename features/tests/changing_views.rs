@@ -58,20 +58,19 @@ fn some(kind: &str, aggregates: &[Aggregate], windows: &[Window]) -> FeatureView
 
 fn pool() -> Vec<FeatureView> {
     use Aggregate::{Count, Last, Max, Mean, Min, RatePerH, Sum};
-    use Window::{D1, D7, D28, D90, D365, H1, M5, M15};
     let counts = [Count, RatePerH];
     let values = [Sum, Mean, Min, Max];
     vec![
-        some("door", &counts, &[M5, H1]),
-        some("door", &counts, &[H1, D7]),
-        some("door", &counts, &[D1, D28, D365]),
-        some("door", &values, &[M5, D1]),
-        some("door", &values, &[M15, D90]),
-        some("door", &[Last], &[D7]),
-        some("any", &counts, &[D7]),
-        some("any", &values, &[H1, D28]),
-        view("respiration", &[M5, D7]),
-        view("respiration", &[D28]),
+        some("door", &counts, &[Window::M5, Window::H1]),
+        some("door", &counts, &[Window::H1, Window::D7]),
+        some("door", &counts, &[Window::D1, Window::D28, Window::D365]),
+        some("door", &values, &[Window::M5, Window::D1]),
+        some("door", &values, &[Window::M15, Window::D90]),
+        some("door", &[Last], &[Window::D7]),
+        some("any", &counts, &[Window::D7]),
+        some("any", &values, &[Window::H1, Window::D28]),
+        view("respiration", &[Window::M5, Window::D7]),
+        view("respiration", &[Window::D28]),
     ]
 }
 

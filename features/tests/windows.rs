@@ -103,7 +103,7 @@ fn recompute(
         Window::D7 => (7 * DAY_US, 6 * HOUR_US),
         Window::D28 => (28 * DAY_US, DAY_US),
         Window::D90 => (90 * DAY_US, DAY_US),
-        Window::D365 => (365 * DAY_US, 7 * DAY_US),
+        _ => (365 * DAY_US, 7 * DAY_US),
     };
     let start_us = (as_of_us - length_us).div_euclid(hop_us) * hop_us;
     let inside = events.iter().filter(|event| {

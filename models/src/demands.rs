@@ -80,7 +80,7 @@ pub struct FeatureDemand {
 
 impl FeatureDemand {
     pub(crate) fn is_sound(&self) -> bool {
-        self.default.is_none_or(f64::is_finite)
+        self.default.is_none_or(|default| !default.is_infinite())
             && self.range.is_none_or(|[least, largest]| least <= largest)
     }
 }

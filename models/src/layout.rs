@@ -19,6 +19,10 @@ pub struct Layout {
     pub optional: Vec<String>,
     /// Whether sequences enter as `[batch, channel, time]`; `None` leaves it to the input's shape.
     pub channels_first: Option<bool>,
+    /// The features in the order in which the file takes them, if its signature has another order than the view.
+    pub file_order: Vec<String>,
+    /// The content of the package's `tokenizer.json`.
+    pub tokenizer: Option<std::sync::Arc<[u8]>>,
 }
 
 impl Layout {
@@ -38,7 +42,13 @@ impl Layout {
         self.types.iter().any(|kind| *kind != ValueType::Number)
     }
 
+    /// In the order in which the file takes them.
     pub(crate) fn positions(&self, is_wanted: impl Fn(ValueType) -> bool) -> Vec<usize> {
-        (0..self.features.len()).filter(|at| is_wanted(self.type_of(*at))).collect()
+        let mut all: Vec<_> =
+            (0..self.features.len()).filter(|at| is_wanted(self.type_of(*at))).collect();
+        all.sort_by_cached_key(|at| {
+            self.file_order.iter().position(|it| *it == self.features[*at])
+        });
+        all
     }
 }

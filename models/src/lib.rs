@@ -12,6 +12,7 @@
 mod applies;
 mod background;
 mod batch;
+mod cast;
 mod confirm;
 mod coverage;
 mod demands;
@@ -28,6 +29,7 @@ mod integers;
 mod layout;
 mod library;
 mod linfa;
+mod loading;
 mod manifest;
 mod mlflow;
 mod model;
@@ -39,6 +41,7 @@ mod package;
 mod repository;
 mod score;
 mod scoring_policy;
+mod signature;
 mod tensor;
 mod tree;
 mod validation;
@@ -61,15 +64,17 @@ pub use linfa::{
     Family, LinfaModel, Measure, Scorecard, Settings, Table, Target, Trees, fit, fit_logistic,
     lack_of_skill, measure,
 };
+pub use loading::{Loaded, load_package};
 pub use manifest::{Alert, Band, Format, GoldenRule, Input, Manifest, Missing, Output, Reason};
 pub use mlflow::{is_mlflow_folder, read_mlflow_onnx};
 pub use model::{Model, TensorSpec};
 pub use onnx::{OnnxModel, Runtime, check_score_meaning};
 pub use oversight::{Effect, WatchRules};
 pub use package::{CARD, PACKAGE_BYTES_MAX, PACKAGE_FILES_MAX, Package, VIEW};
-pub use repository::{Loaded, Repository, load_package};
+pub use repository::Repository;
 pub use score::unordered_classes;
 pub use scoring_policy::ScoringPolicy;
+pub use signature::{Acceptance, Binding, Category, Column, ColumnType, SIGNATURE, Signature};
 pub use tensor::{Data, Datatype, TENSOR_BYTES_MAX, TENSOR_ELEMENTS_MAX, Tensor};
 pub use tree::{Forest, Tree, TreeNode, round_down};
 pub use validation::{Validation, asks_for_memory, validate};

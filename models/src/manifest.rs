@@ -259,9 +259,9 @@ impl Manifest {
             score: self.output.score.clone(),
             class: self.output.class.clone(),
             features: self.features.clone(),
-            types: Vec::new(),
             optional: self.applies.spans().map(|(name, _)| name.to_owned()).collect(),
             channels_first: self.input.channels_first,
+            ..Layout::default()
         }
     }
 
@@ -368,7 +368,7 @@ fn refuse(reason: &str) -> Error {
 }
 
 /// toml draws the place over several lines; a message has one.
-fn locate(text: &str, error: &toml::de::Error) -> String {
+pub(crate) fn locate(text: &str, error: &toml::de::Error) -> String {
     let message = error.message();
     match error.span().and_then(|span| text.get(..span.start)) {
         Some(before) => format!("line {}: {message}", before.matches('\n').count() + 1),

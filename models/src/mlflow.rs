@@ -4,9 +4,10 @@ use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
-use crate::Error;
 use crate::graph::{ONNX_BYTES_MAX, inline_weights};
 use crate::package::MANIFEST;
+use crate::{Column, ColumnType, Error, Signature};
+use yaml_rust2::YamlLoader;
 
 const DESCRIPTION: &str = "MLmodel";
 
@@ -15,22 +16,34 @@ pub fn is_mlflow_folder(folder: &Path) -> bool {
     folder.join(DESCRIPTION).is_file() && !folder.join(MANIFEST).exists()
 }
 
-/// The model with its weights in one file; `None` if the folder has no flavour `onnx`.
-pub fn read_mlflow_onnx(folder: &Path) -> Result<Option<Vec<u8>>, Error> {
+/// The model with its weights in one file, and its columns; `None` if the folder has no flavour `onnx`.
+pub fn read_mlflow_onnx(folder: &Path) -> Result<Option<(Vec<u8>, Signature)>, Error> {
     let read = |name: &str, offset, length| read_part(folder, name, offset, length);
     let description = read(DESCRIPTION, 0, u64::MAX)?;
-    let description = String::from_utf8_lossy(&description);
-    onnx_file(&description).map(|name| inline_weights(&read(name, 0, u64::MAX)?, &read)).transpose()
+    let described = onnx_file(&String::from_utf8_lossy(&description));
+    described
+        .map(|(name, columns)| Ok((inline_weights(&read(&name, 0, u64::MAX)?, &read)?, columns)))
+        .transpose()
 }
 
-/// `flavors.onnx.data`, in the block style of YAML that MLflow writes.
-pub(crate) fn onnx_file(description: &str) -> Option<&str> {
-    let indent = |line: &str| line.len() - line.trim_start().len();
-    let mut lines = description.lines().filter(|line| !line.trim().is_empty());
-    let flavour = lines.find(|line| line.trim() == "onnx:")?;
-    let mut inside = lines.take_while(|line| indent(line) > indent(flavour));
-    let name = inside.find_map(|line| line.trim().strip_prefix("data:"))?;
-    Some(name.trim().trim_matches(['"', '\'']))
+/// `flavors.onnx.data`, and the signature's inputs if these are named columns.
+pub(crate) fn onnx_file(description: &str) -> Option<(String, Signature)> {
+    let yaml = YamlLoader::load_from_str(description.trim_start_matches('\u{feff}')).ok()?.pop()?;
+    let inputs = yaml["signature"]["inputs"].as_str().unwrap_or_default();
+    let inputs: Vec<serde_json::Value> = serde_json::from_str(inputs).unwrap_or_default();
+    let column = |input: &serde_json::Value| {
+        let kind = match input["type"].as_str()? {
+            "string" => ColumnType::Text,
+            "boolean" | "integer" | "long" | "float" | "double" => ColumnType::Number,
+            _ => return None,
+        };
+        Some(Column { name: input["name"].as_str()?.to_owned(), kind, ..Column::default() })
+    };
+    let columns = inputs.iter().map(column).collect::<Option<_>>().unwrap_or_default();
+    Some((
+        yaml["flavors"]["onnx"]["data"].as_str()?.to_owned(),
+        Signature { columns, ..Signature::default() },
+    ))
 }
 
 /// Names come from the folder's own files, and must not make the push send anything outside it.

@@ -17,6 +17,14 @@ impl TensorSpec {
         Self { name: name.into(), datatype, shape: shape.into() }
     }
 
+    /// This input with so many rows of data. A free dimension takes what the fixed ones leave.
+    pub fn filled(&self, rows: usize, data: crate::Data) -> Result<Tensor, Error> {
+        let fixed: i64 = self.shape.iter().skip(1).filter(|size| **size > 0).product();
+        let free = (data.len() / rows.max(1)) as i64 / fixed;
+        let rest = self.shape.iter().skip(1).map(|size| if *size > 0 { *size } else { free });
+        Tensor::new(&self.name, std::iter::once(rows as i64).chain(rest).collect::<Vec<_>>(), data)
+    }
+
     /// Refuses a tensor of another type or shape, naming all three.
     pub fn check(&self, tensor: &Tensor) -> Result<(), Error> {
         let fits = self.datatype == tensor.datatype
@@ -94,6 +102,11 @@ pub trait Model: Send + Sync + Debug {
     /// What can be said of the model's inside, for exact explanations.
     fn structure(&self) -> Structure<'_> {
         Structure::Opaque
+    }
+
+    /// The feature of a row that each column of the structure is; empty if both have the same order.
+    fn structure_order(&self) -> &[usize] {
+        &[]
     }
 
     /// Brings a row into the space that [`structure`](Self::structure) speaks of: what the model does

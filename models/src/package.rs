@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 
 use crate::digest::{DIGEST_BYTES, sha256, sha256_hex};
 use crate::manifest::{Format, Manifest};
-use crate::{Background, Error, Golden, Layout, TensorSpec, feed, graph};
+use crate::{Background, Error, Golden, Layout, SIGNATURE, Signature, TensorSpec, feed, graph};
 use features::{FeatureDef, FeatureView, ValueType};
 use registry::{Digests, check_name};
 
@@ -24,6 +24,7 @@ const GOLDEN: &str = "golden.csv";
 pub const CARD: &str = "card.md";
 /// The view that the model reads, where it comes with the package.
 pub const VIEW: &str = "view.toml";
+pub(crate) const TOKENIZER: &str = "tokenizer.json";
 const BACKGROUND: &str = "background.csv";
 /// Written beside the files of a stored package; never a file of the package itself.
 pub(crate) const SUMS: &str = "SHA256SUMS";
@@ -223,12 +224,27 @@ impl Package {
         let view = text.and_then(|text| FeatureView::parse(text).ok());
         let features =
             view.iter().filter(|view| view.has_payloads()).flat_map(FeatureView::features);
-        Layout { types: features.map(FeatureDef::value_type).collect(), ..self.manifest.layout() }
+        let names = self.signature().unwrap_or_default().names();
+        let in_view = self.manifest.features.iter().filter(|it| names.contains(it));
+        let is_reordered = !self.manifest.is_bare() && !in_view.eq(&names);
+        Layout {
+            types: features.map(FeatureDef::value_type).collect(),
+            file_order: if is_reordered { names } else { Vec::new() },
+            tokenizer: self.files.get(TOKENIZER).map(|bytes| bytes.as_slice().into()),
+            ..self.manifest.layout()
+        }
     }
 
-    /// The package with this text as its own view.
-    pub fn with_view(mut self, text: String) -> Result<Self, Error> {
-        self.files.insert(VIEW.to_owned(), text.into_bytes());
+    /// Without columns if the package has none.
+    pub fn signature(&self) -> Result<Signature, Error> {
+        self.files
+            .get(SIGNATURE)
+            .map_or_else(|| Ok(Signature::default()), |it| Signature::parse(it))
+    }
+
+    /// The package with one more file.
+    pub fn with_file(mut self, name: &str, text: String) -> Result<Self, Error> {
+        self.files.insert(name.to_owned(), text.into_bytes());
         Self::from_files(self.files)
     }
 
@@ -292,13 +308,14 @@ impl Package {
     pub fn unread(&self) -> Vec<&str> {
         let tables = [GOLDEN, BACKGROUND].map(|wanted| named(&self.files, wanted));
         let is_read = |name: &str| {
-            [MANIFEST, CARD, VIEW, self.manifest.format.file()].contains(&name)
+            [MANIFEST, CARD, VIEW, SIGNATURE, TOKENIZER, self.manifest.format.file()]
+                .contains(&name)
                 || tables.iter().flatten().any(|(read, _)| *read == name)
         };
         let is_meant = |name: &str| {
             let plain = plain_name(name);
             plain.rsplit('.').next() == Some("csv")
-                || [MANIFEST, CARD, VIEW].contains(&plain.as_str())
+                || [MANIFEST, CARD, VIEW, SIGNATURE, TOKENIZER].contains(&plain.as_str())
         };
         let names = self.files.keys().map(String::as_str);
         names.filter(|name| !is_read(name) && is_meant(name)).collect()
@@ -371,89 +388,4 @@ pub(crate) fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), Error> {
 }
 
 #[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    fn package() -> Package {
-        let mut files = Package::from_bare_onnx("m", "1", vec![1, 2, 3]).unwrap().files;
-        files.insert("card.md".into(), b"# m".to_vec());
-        Package::from_files(files).unwrap()
-    }
-
-    #[test]
-    fn bytes_and_folder_round_trip() {
-        let package = package();
-        assert_eq!(Package::from_bytes(&package.to_bytes()), Ok(package.clone()));
-        let directory = tempfile::tempdir().unwrap();
-        package.write_dir(directory.path()).unwrap();
-        fs::create_dir(directory.path().join("__pycache__")).unwrap();
-        fs::write(directory.path().join(".hidden"), "x").unwrap();
-        let read = Package::read_dir(directory.path()).unwrap();
-        assert_eq!(read.to_bytes(), package.to_bytes());
-        assert_eq!(read.digests(), package.digests());
-    }
-
-    #[test]
-    fn every_flipped_or_missing_byte_is_noticed() {
-        let bytes = package().to_bytes();
-        for at in 0..bytes.len() {
-            let mut flipped = bytes.clone();
-            flipped[at] ^= 1;
-            assert!(Package::from_bytes(&flipped).is_err(), "byte {at} flipped");
-            assert!(Package::from_bytes(&bytes[..at]).is_err(), "cut at {at}");
-        }
-        let longer = [bytes.as_slice(), b"x"].concat();
-        assert!(Package::from_bytes(&longer).is_err());
-    }
-
-    #[test]
-    fn names_that_leave_the_folder_are_refused() {
-        for name in ["../x", "a/b", "..", ".x", "", "a\\b", "a\nb", SUMS] {
-            let mut files = package().files;
-            files.insert(name.into(), Vec::new());
-            assert!(matches!(Package::from_files(files), Err(Error::Package(_))), "{name}");
-        }
-    }
-
-    #[test]
-    fn tables_are_read_under_the_names_that_windows_gives_them() {
-        for name in ["golden.csv", "Golden.csv", "GOLDEN.CSV", "golden.csv.txt"] {
-            let mut files = package().files;
-            files.insert(name.into(), b"a,score\n1,0.5\n".to_vec());
-            files.insert("rows.csv".into(), b"a\n1\n".to_vec());
-            files.insert("train.py".into(), Vec::new());
-            let package = Package::from_files(files).unwrap();
-            assert_eq!(package.golden().unwrap().as_ref().map(Golden::len), Some(1), "{name}");
-            assert_eq!(package.unread(), ["rows.csv"], "{name}");
-        }
-        let mut files = package().files;
-        files.insert("Background.csv".into(), b"a\nx\n".to_vec());
-        let package = Package::from_files(files).unwrap();
-        assert_eq!(package.background(), Ok(None), "its model still runs");
-        assert!(package.checked_background().is_err(), "nobody can push it");
-    }
-
-    #[test]
-    fn limits_and_missing_files_are_named() {
-        let mut files = package().files;
-        for at in 0..PACKAGE_FILES_MAX {
-            files.insert(format!("f{at}"), Vec::new());
-        }
-        assert!(matches!(Package::from_files(files), Err(Error::Limit(_))));
-        let mut files = package().files;
-        files.remove("model.onnx");
-        assert!(
-            Package::from_files(files).unwrap_err().to_string().contains("model.onnx is missing")
-        );
-    }
-
-    proptest! {
-        #[test]
-        fn any_bytes_are_survived(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
-            let framed = [MAGIC.as_slice(), &[BYTES_VERSION], &bytes].concat();
-            prop_assert!(Package::from_bytes(&framed).is_err());
-        }
-    }
-}
+mod tests;

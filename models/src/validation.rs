@@ -41,7 +41,8 @@ pub fn validate(runtime: &Runtime, package: &Package) -> Result<Validation, Erro
         crate::graph::prepare(package.model_bytes())?;
         operators::check(package.model_bytes())?;
     }
-    let Loaded { manifest, model, digests, layout, .. } = crate::load_package(runtime, package)?;
+    let Loaded { manifest, unchecked: model, digests, layout, .. } =
+        crate::loading::load_strictly(runtime, package)?;
     let (mut golden_rows, mut golden_distance) = (0, 0.0);
     if let Some(golden) = package.golden_for(model.inputs())? {
         golden_rows = golden.len();
@@ -72,6 +73,16 @@ fn probe(model: &dyn Model, layout: &Layout) -> Result<(), Error> {
         if let Some(inputs) = made_up(model.inputs(), 1, value) {
             bear(model.infer(&inputs, &[]).map(drop))?;
         }
+    }
+    if layout.tokenizer.is_some() {
+        // It runs one row at a time, so its largest run is that of a long text.
+        let mut inputs = made_up(model.inputs(), 1, 1.0).unwrap_or_default();
+        for input in inputs.iter_mut().filter(|it| it.datatype == Datatype::Bytes) {
+            input.data = Data::Bytes(vec!["a ".repeat(features::TEXT_CHARS_MAX).into_bytes()]);
+        }
+        return model.infer(&inputs, &[]).map(drop).map_err(|error| {
+            Error::Model(format!("a long text fails; set the truncation of tokenizer.json to the model's length: {error}"))
+        });
     }
     let width = model.features();
     if model.has_score() && width > 0 {

@@ -4,7 +4,7 @@
 //! missing value, and what it gives for real people, is held against them: another unit, another scale or
 //! another word for "not measured" gives wrong scores that no golden row shows.
 
-use crate::{Error, Missing, Package};
+use crate::{Acceptance, Error, Missing, Package};
 
 /// Fewer rows say too little of a feature's range.
 const ROWS_MIN: usize = 16;
@@ -46,7 +46,7 @@ impl Package {
             golden.as_ref().map(crate::Golden::rows),
             background.as_ref().map(crate::Background::rows),
         ];
-        let layout = self.layout();
+        let (layout, signature) = (self.layout(), self.signature()?);
         for (at, column) in columns.iter().enumerate() {
             let all = rows.iter().flatten().flat_map(|rows| rows.chunks_exact(width.max(1)));
             let known = Known::of(all.filter_map(|row| row.get(at)).copied().collect());
@@ -57,7 +57,9 @@ impl Package {
             if only_selects || layout.type_of(at) != features::ValueType::Number {
                 continue;
             }
-            self.check_column(column, &known).map_err(|said| {
+            let stated = signature.columns.iter().find(|it| it.name == column.name);
+            let refuses_missing = stated.is_some_and(|it| it.missing == Some(Acceptance::Refuse));
+            self.check_column(column, &known, refuses_missing).map_err(|said| {
                 Error::Manifest(format!(
                     "feature {} of view {}: {said}; mend the view or the training, or state it in [demands.{}]",
                     column.name,
@@ -69,13 +71,24 @@ impl Package {
         Ok(())
     }
 
-    fn check_column(&self, column: &ViewColumn, known: &Known) -> Result<(), String> {
+    fn check_column(
+        &self,
+        column: &ViewColumn,
+        known: &Known,
+        refuses_missing: bool,
+    ) -> Result<(), String> {
         let manifest = self.manifest();
         let demand = manifest.demands.get(&column.name).copied().unwrap_or_default();
         let given = column.default as f32;
         match demand.default {
             // A row without the value is not scored.
             _ if demand.missing.unwrap_or(manifest.missing) == Missing::Refuse => {}
+            _ if given.is_nan() && refuses_missing => {
+                return Err(
+                    "the view gives NaN for a missing value, which the model does not take"
+                        .to_owned(),
+                );
+            }
             Some(stated) if (stated as f32).to_bits() != given.to_bits() => {
                 return Err(format!(
                     "the view gives {given} for a missing value, the manifest says default = {stated}"
@@ -131,10 +144,10 @@ impl Known {
     fn check_default(&self, given: f32) -> Result<(), String> {
         let [least, largest] = self.reach();
         let gives = format!("the view gives {given} for a missing value, the package's rows");
-        if self.count < ROWS_MIN {
+        if self.count < ROWS_MIN || (given.is_nan() && (self.has_gaps || self.stand_in.is_none())) {
             Ok(())
         } else if self.has_gaps {
-            Err(format!("{gives} leave it empty"))
+            Err(format!("{gives} leave it empty, as default = nan does"))
         } else if let Some(other) = self.stand_in.filter(|other| other.to_bits() != given.to_bits())
         {
             Err(format!("{gives} have {other} there"))

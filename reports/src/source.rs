@@ -35,6 +35,7 @@ const SHARED: &[(&str, &str)] = &[
     ("{able}", include_str!("../catalogue/shared/able.sql")),
     ("{hazard}", include_str!("../catalogue/shared/hazard.sql")),
     ("{policy_names}", include_str!("../catalogue/shared/policy_names.sql")),
+    ("{assigned}", include_str!("../catalogue/shared/assigned.sql")),
     ("{person}", include_str!("../catalogue/shared/person.sql")),
     ("{place}", include_str!("../catalogue/shared/place.sql")),
 ];

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::table::{Mode, Table};
-use crate::{civil, dictionary};
+use crate::{civil, dictionary, site};
 
 macro_rules! entities {
     ($($(#[$doc:meta])* $variant:ident $name:literal,)*) => {
@@ -85,6 +85,14 @@ impl EntityKind {
         dictionary::belonging(self.table_name()).is_none()
     }
 
+    /// SQL for the type that the name in a column parses as.
+    pub fn parse_sql(column: &str) -> String {
+        format!(
+            "(CASE WHEN starts_with({column}, '{}') THEN 'device' ELSE {column} END)",
+            site::PREFIX
+        )
+    }
+
     /// The name of [`EntityKind::table`].
     pub const fn table_name(self) -> &'static str {
         match self {
@@ -113,7 +121,7 @@ impl fmt::Display for EntityKind {
 /// Text that names no entity kind.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnknownEntity {
-    #[error("entity {0:?} is unknown: it is one of {all}", all = EntityKind::ALL.map(EntityKind::as_str).join(", "))]
+    #[error("entity {0:?} is unknown: it is one of {all}, or site:TABLE for a declared table", all = EntityKind::ALL.map(EntityKind::as_str).join(", "))]
     Name(String),
     #[error("register {table} cannot be an entity: its key has several columns ({key})")]
     CompositeKey { table: &'static str, key: String },
@@ -123,6 +131,10 @@ impl FromStr for EntityKind {
     type Err = UnknownEntity;
 
     fn from_str(text: &str) -> Result<Self, UnknownEntity> {
+        // Events name the rows of a declared table as they name devices.
+        if text.strip_prefix(site::PREFIX).is_some_and(site::is_name) {
+            return Ok(Self::Device);
+        }
         let found = Self::ALL.into_iter().find(|each| each.as_str() == text);
         found.ok_or_else(|| match civil::table(text) {
             Some(table) if table.mode == Mode::Reference && table.key > 1 => {

@@ -3,8 +3,6 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
-
 use crate::aggregates::part::Part;
 use crate::aggregates::rhythm::Rhythm;
 use crate::windows::window::Window;
@@ -13,19 +11,30 @@ use schema::EntityKind;
 macro_rules! aggregates {
     ($($(#[$doc:meta])* $name:ident $text:literal $part:ident),* $(,)?) => {
         /// What a feature makes of a window. Every formula is in `docs/reference/feature-views.md`.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-        pub enum Aggregate { $($(#[$doc])* #[serde(rename = $text)] $name),* }
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum Aggregate {
+            $($(#[$doc])* $name,)*
+            /// From 1 to 99.
+            Percentile(u8),
+        }
+
+        impl fmt::Display for Aggregate {
+            fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+                match self {
+                    $(Self::$name => out.write_str($text),)*
+                    Self::Percentile(50) => out.write_str("median"),
+                    Self::Percentile(percent) => write!(out, "p{percent}"),
+                }
+            }
+        }
 
         impl Aggregate {
-            pub const ALL: &[Self] = &[$(Self::$name),*];
-
-            pub const fn as_str(self) -> &'static str {
-                match self { $(Self::$name => $text),* }
-            }
+            /// With the median for all percentiles.
+            pub const ALL: &[Self] = &[$(Self::$name,)* Self::Percentile(50)];
 
             /// What has to be kept of the readings for it.
             pub const fn part(self) -> Part {
-                match self { $(Self::$name => Part::$part),* }
+                match self { $(Self::$name => Part::$part,)* Self::Percentile(_) => Part::Histogram }
             }
         }
 
@@ -127,22 +136,22 @@ impl Aggregate {
     }
 }
 
-impl fmt::Display for Aggregate {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(self.as_str())
-    }
-}
-
 /// Text that names no aggregate.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("aggregate {0:?} is unknown: it is one of {NAMES}sequence")]
+#[error("aggregate {0:?} is unknown: it is one of {NAMES}median p1 to p99 sequence")]
 pub struct UnknownAggregate(pub String);
 
 impl FromStr for Aggregate {
     type Err = UnknownAggregate;
 
     fn from_str(text: &str) -> Result<Self, UnknownAggregate> {
-        let found = Self::ALL.iter().copied().find(|each| each.as_str() == text);
+        let percent = text
+            .strip_prefix('p')
+            .and_then(|it| it.parse().ok())
+            .filter(|it| (1..100).contains(it));
+        let found = percent
+            .map(Self::Percentile)
+            .or_else(|| Self::ALL.iter().copied().find(|each| each.to_string() == text));
         found.ok_or_else(|| UnknownAggregate(text.chars().take(64).collect()))
     }
 }
@@ -154,7 +163,7 @@ mod tests {
     #[test]
     fn names_lead_back() {
         for aggregate in Aggregate::ALL {
-            assert_eq!(aggregate.as_str().parse(), Ok(*aggregate));
+            assert_eq!(aggregate.to_string().parse(), Ok(*aggregate));
         }
         assert!("avg".parse::<Aggregate>().unwrap_err().to_string().contains(" gap_max_s "));
     }

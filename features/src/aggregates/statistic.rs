@@ -2,8 +2,8 @@
 
 use crate::aggregates::aggregate::Aggregate;
 use crate::aggregates::part::{
-    Distinct, Episodes, First, Gaps, Hours, Part, Profile, Span, Squares, TilePart, Trend,
-    gap_max_s, join_spans,
+    Distinct, Episodes, First, Gaps, Histogram, Hours, Part, Profile, Span, Squares, TilePart,
+    Trend, gap_max_s, join_spans, percentile,
 };
 use crate::aggregates::rhythm::Rhythm;
 use crate::views::clock::Clock;
@@ -46,6 +46,10 @@ pub(crate) fn statistic(
             series.tiles::<Hours>(from_min).for_each(|tile| profile.add(&tile, clock));
             if plan.aggregate == Aggregate::HourZ { profile.z() } else { profile.mean() }
         }
+        Aggregate::Percentile(percent) => percentile(
+            series.tiles::<Histogram>(from_min).flat_map(Histogram::values).collect(),
+            percent,
+        ),
         Aggregate::TrendPerDay => sum::<Trend>(series, from_min)?.slope_per_day(),
         Aggregate::Episodes | Aggregate::Incidents => Some(episodes(series, start_us).len() as f64),
         _ => None,

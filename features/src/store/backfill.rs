@@ -96,7 +96,7 @@ impl Store {
     pub fn has_history(&self, view: &FeatureView) -> bool {
         self.samples.has_history(view, &self.kinds)
             && Demands::of(std::iter::once(view), &self.kinds).iter().all(|(place, wanted)| {
-                self.demands.get(*place).is_some_and(|kept| kept.covers(wanted))
+                self.demands.matching(*place, wanted).is_some_and(|kept| kept.covers(wanted))
             })
     }
 
@@ -152,7 +152,7 @@ impl Store {
         let (live, recent) = (&mut self.rosters[entity as usize], &side.rosters[entity as usize]);
         for key in chunk.entities(entity) {
             let Some(slot) = live.intern(key) else { continue };
-            for recorded in chunk.series(entity, key) {
+            for recorded in chunk.all_series(entity, key) {
                 let place = recorded.place();
                 let Some(demand) = self.demands.get((entity, place.0, place.1)) else { continue };
                 let mut series = recorded.pruned(&self.zones, &demand.reach);
@@ -232,12 +232,19 @@ impl History {
         let needs = |entity| {
             let own = || demands.iter().filter(move |((of, ..), _)| *of == entity);
             let deepest = own().map(|(_, demand)| demand.reach.deepest()).max()?;
-            let kinds = own()
-                .map(|((_, topic, _), _)| Some(self.store.kinds.name(topic.kind()?).to_owned()));
+            let kinds = own().map(|((_, topic, _), it)| {
+                Some(self.store.kinds.name(it.kind(*topic)?).to_owned())
+            });
+            // A filter has to see every reading, and not only their number.
+            let has_filter = own().any(|(_, demand)| demand.selection.is_some());
             Some(Needs {
                 entity,
                 kinds: kinds.collect(),
-                windows_from_us: deepest.map_or(*now_us, |window| window.start_us(*now_us)),
+                windows_from_us: if has_filter {
+                    0
+                } else {
+                    deepest.map_or(*now_us, |window| window.start_us(*now_us))
+                },
                 until_us: *now_us,
                 sequence_reach_us: None,
             })

@@ -10,10 +10,11 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 
+use crate::EventFilter;
 use crate::aggregates::part::{DeviceId, DeviceReading, Part, of_version_4};
 use crate::aggregates::summary::Reading;
 use crate::store::ahead::{AHEAD_MAX, Ahead, Owner};
-use crate::store::demands::{Demand, Demands};
+use crate::store::demands::{Demand, Demands, TOPICS};
 use crate::store::roster::{FrozenRoster, Roster};
 use crate::store::{Store, demand_of};
 use crate::windows::bundle::{Bundle, TILE_BYTES_MAX, VALUE_MAX_MICROS};
@@ -31,7 +32,7 @@ const STORE_VERSION_LONG: u8 = 4;
 /// In the entity byte of a waiting reading: its device follows it. Not written below level 17.
 const HAS_DEVICE: u8 = 0x80;
 /// How many demands there may be: every place of every entity kind.
-const DEMANDS_MAX: usize = EntityKind::ALL.len() * (Kind::CODES + 1) * Part::ALL.len();
+const DEMANDS_MAX: usize = EntityKind::ALL.len() * TOPICS * Part::ALL.len();
 
 /// Why a stored store cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -151,6 +152,12 @@ fn put_demands(out: &mut Vec<u8>, demands: &Demands) {
         for minute in minutes {
             varint::put_signed(out, minute);
         }
+        if let Some((kind, EventFilter { min, max, except })) = demand.selection {
+            out.push(kind.code());
+            for micros in [min, max, except] {
+                varint::put_signed(out, micros);
+            }
+        }
     }
 }
 
@@ -238,7 +245,12 @@ impl<'a> Input<'a> {
             let minutes: Vec<i64> =
                 (0..Reach::minutes_of(kept)).map(|_| self.signed()).collect::<Result<_, _>>()?;
             let reach = Reach::from_parts(kept, &minutes).ok_or(Stop::Damaged)?;
-            all.insert((entity, topic, part), Demand::new(reach, since_us, generation));
+            let mut demand = Demand::new(reach, since_us, generation);
+            if topic.is_filtered() {
+                let (kind, min, max) = (self.kind()?, self.signed()?, self.signed()?);
+                demand.selection = Some((kind, EventFilter { min, max, except: self.signed()? }));
+            }
+            all.insert((entity, topic, part), demand);
         }
         Ok(Demands::with(all, generation))
     }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::EventFilter;
 use crate::aggregates::part::Part;
 use crate::views::view::{FeatureView, Source};
 use crate::windows::topic::Topic;
@@ -14,10 +15,18 @@ use schema::{EntityKind, Kind, Kinds};
 /// Which series of an entity.
 pub(crate) type Place = (EntityKind, Topic, Part);
 
+/// The readings of one kind that pass a filter.
+pub(crate) type Selection = (Kind, EventFilter);
+type FilterTopics = BTreeMap<(EntityKind, Selection), Topic>;
+/// How many codes topics have.
+pub(crate) const TOPICS: usize = 256;
+
 /// One series that every entity of a kind keeps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Demand {
     pub(crate) reach: Reach,
+    /// What the topic stands for, if it is a filter's.
+    pub(crate) selection: Option<Selection>,
     /// From when on `last` and the lifetime count know every reading.
     pub(crate) since_us: i64,
     /// Which asking this is; a series that answers another one was given up, or is in `former`.
@@ -39,7 +48,22 @@ pub(crate) struct Heritage {
 
 impl Demand {
     pub(crate) fn new(reach: Reach, since_us: i64, generation: u8) -> Self {
-        Self { reach, since_us, generation, former: Vec::new() }
+        Self { reach, selection: None, since_us, generation, former: Vec::new() }
+    }
+
+    pub(crate) fn selecting(self, selection: Option<Selection>) -> Self {
+        Self { selection, ..self }
+    }
+
+    /// The kind of its readings, under this topic; `None` is every kind.
+    pub(crate) fn kind(&self, topic: Topic) -> Option<Kind> {
+        self.selection.map_or(topic.kind(), |(kind, _)| Some(kind))
+    }
+
+    /// Whether a reading of its kind with this value counts.
+    #[inline]
+    pub(crate) fn takes(&self, micros: i64) -> bool {
+        self.selection.as_ref().is_none_or(|(_, filter)| filter.matches(micros))
     }
 
     /// What a series keeps that is of an earlier generation; nothing where that was given up.
@@ -68,7 +92,7 @@ impl Demand {
     /// The same demand as if it had been there from the first reading on.
     pub(crate) fn with_history(&self) -> Self {
         let reach = Reach::new(self.reach.deepest(), ALWAYS_MIN).counting(self.reach.counts_only());
-        Self::new(reach, i64::MIN, self.generation)
+        Self::new(reach, i64::MIN, self.generation).selecting(self.selection)
     }
 
     /// As it is from now on. Nothing that it held is lost where more is asked for.
@@ -127,6 +151,7 @@ pub(crate) struct Demands {
     /// By place, as [`dense`] numbers them: the demand's place in `list`, one higher; 0 for none.
     index: Vec<u16>,
     list: Vec<Demand>,
+    filters: FilterTopics,
     /// How often something was asked for that was not kept; it tells series that were given up.
     generation: u8,
     /// By entity kind and kind of reading: what a reading goes into, in the order of the series.
@@ -140,24 +165,28 @@ impl Demands {
     pub(crate) fn of<'a>(views: impl Iterator<Item = &'a FeatureView>, kinds: &Kinds) -> Self {
         let demand = |wish: Wish| {
             let reach = Reach::new(wish.deepest, ALWAYS_MIN).counting(!wish.values);
-            Demand::new(reach, i64::MIN, 0)
+            Demand::new(reach, i64::MIN, 0).selecting(wish.selection)
         };
-        let all =
-            wanted(views, kinds).into_iter().map(|(place, wish)| (place, demand(wish))).collect();
+        let all = wanted(views, kinds, FilterTopics::new())
+            .into_iter()
+            .map(|(place, wish)| (place, demand(wish)))
+            .collect();
         Self::with(all, 0)
     }
 
     pub(crate) fn with(all: BTreeMap<Place, Demand>, generation: u8) -> Self {
         let mut of_kind = vec![Vec::new(); EntityKind::ALL.len() * Kind::CODES];
-        let mut index = vec![0; EntityKind::ALL.len() * (Kind::CODES + 1) * Part::ALL.len()];
+        let mut index = vec![0; EntityKind::ALL.len() * TOPICS * Part::ALL.len()];
+        let mut filters = FilterTopics::new();
         let mut list = Vec::with_capacity(all.len());
         let mut wanted = [false; EntityKind::ALL.len()];
         for ((entity, topic, part), demand) in &all {
             list.push(demand.clone());
+            filters.extend(demand.selection.map(|it| ((*entity, it), *topic)));
             wanted[*entity as usize] = true;
             index[dense((*entity, *topic, *part))] = list.len() as u16;
             let kinds = (0..=u8::MAX).filter_map(Kind::from_code);
-            for kind in kinds.filter(|kind| topic.kind().is_none_or(|of| of == *kind)) {
+            for kind in kinds.filter(|kind| demand.kind(*topic).is_none_or(|of| of == *kind)) {
                 of_kind[by_kind(*entity, kind)].push(Kept {
                     topic: *topic,
                     part: *part,
@@ -165,7 +194,7 @@ impl Demands {
                 });
             }
         }
-        Self { all, index, list, generation, of_kind, wanted }
+        Self { all, index, list, filters, generation, of_kind, wanted }
     }
 
     /// What these views ask for from now on. What was kept goes on as it was; what is new begins now.
@@ -186,12 +215,13 @@ impl Demands {
             let begun = || {
                 let reach = Reach::new(wish.deepest, now.next_min).counting(!wish.values);
                 // At this very time there may have been readings already.
-                Demand::new(reach, now_us.saturating_add(1), generation)
+                Demand::new(reach, now_us.saturating_add(1), generation).selecting(wish.selection)
             };
             let demand = self.all.get(&place).map(|demand| demand.changed(wish, &now));
             (place, demand.unwrap_or_else(begun))
         };
-        let all: BTreeMap<_, _> = wanted(views, kinds).into_iter().map(demand).collect();
+        let all: BTreeMap<_, _> =
+            wanted(views, kinds, self.filters.clone()).into_iter().map(demand).collect();
         let is_new = all.values().any(|demand| demand.generation == generation);
         *self = Self::with(all, if is_new { generation } else { self.generation });
     }
@@ -209,6 +239,24 @@ impl Demands {
     pub(crate) fn get(&self, place: Place) -> Option<&Demand> {
         let at = usize::from(*self.index.get(dense(place))?);
         self.list.get(at.checked_sub(1)?)
+    }
+
+    /// The topic under which a kind's readings are kept, or those of them that pass a filter.
+    #[inline]
+    pub(crate) fn topic(
+        &self,
+        entity: EntityKind,
+        all: Topic,
+        filter: Option<EventFilter>,
+    ) -> Option<Topic> {
+        filter
+            .map_or(Some(all), |filter| self.filters.get(&(entity, (all.kind()?, filter))).copied())
+    }
+
+    /// The demand for the same readings as one of another store, whose filters may have other topics.
+    pub(crate) fn matching(&self, (entity, topic, part): Place, other: &Demand) -> Option<&Demand> {
+        let topic = self.topic(entity, other.kind(topic).into(), other.selection.map(|it| it.1))?;
+        self.get((entity, topic, part))
     }
 
     /// What a reading of an entity goes into.
@@ -231,9 +279,7 @@ impl Demands {
 }
 
 fn dense((entity, topic, part): Place) -> usize {
-    // Every kind together comes behind the last of them.
-    let topic = topic.kind().map_or(Kind::CODES, Kind::index);
-    (entity as usize * (Kind::CODES + 1) + topic) * Part::ALL.len() + part as usize
+    (entity as usize * TOPICS + usize::from(topic.code())) * Part::ALL.len() + part as usize
 }
 
 fn by_kind(entity: EntityKind, kind: Kind) -> usize {
@@ -247,12 +293,14 @@ struct Wish {
     deepest: Option<Window>,
     /// Some feature asks what the readings were, and not only how many.
     values: bool,
+    selection: Option<Selection>,
 }
 
 /// What is asked for, by place.
 fn wanted<'a>(
     views: impl Iterator<Item = &'a FeatureView>,
     kinds: &Kinds,
+    mut filters: FilterTopics,
 ) -> BTreeMap<Place, Wish> {
     let mut all: BTreeMap<Place, Wish> = BTreeMap::new();
     // The newest reading of each kind is what a portrait shows of a resident; a device's own state is
@@ -265,11 +313,23 @@ fn wanted<'a>(
     }
     for view in views {
         for feature in view.definitions() {
-            let Source::Window { kind, aggregate, window, .. } = &feature.source else { continue };
-            let Some(topic) = Topic::named(kind.as_ref(), kinds) else { continue };
-            let deepest = window.filter(|_| aggregate.needs_tiles());
+            let Source::Window { kind, aggregate, window, filter, .. } = &feature.source else {
+                continue;
+            };
+            let Some(mut topic) = Topic::named(kind.as_ref(), kinds) else { continue };
+            let (entity, selection) = (view.entity(), topic.kind().zip(*filter));
+            if let Some(selection) = selection {
+                // The unfiltered series says whether the sensor has reported at all.
+                all.entry((entity, topic, Part::Values)).or_default();
+                let is_free =
+                    |it: &Topic| filters.iter().all(|(of, used)| of.0 != entity || used != it);
+                let Some(free) = Topic::for_filters().find(is_free) else { continue };
+                topic = *filters.entry((entity, selection)).or_insert(free);
+            }
+            let deepest = window.filter(|_| aggregate.needs_tiles()).map(Window::tier);
             let mut want = |part, deepest: Option<Window>| {
-                let held = all.entry((view.entity(), topic, part)).or_default();
+                let held = all.entry((entity, topic, part)).or_default();
+                held.selection = selection;
                 held.deepest = held.deepest.max(deepest);
                 // Every other part is made of the values themselves.
                 held.values |=

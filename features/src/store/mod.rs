@@ -352,9 +352,9 @@ impl Store {
     ) -> Option<Series<'_>> {
         let mut series = self.rosters[entity as usize].find_series(slot, place, demand);
         if as_of_us > self.now_us && self.ahead.len() > 0 {
-            let waiting = self.ahead.reached((entity, slot), place.0.kind(), as_of_us);
+            let waiting = self.ahead.reached((entity, slot), demand.kind(place.0), as_of_us);
             let (mut alone, mut scratch) = (Bundle::default(), Vec::new());
-            for reading in waiting {
+            for reading in waiting.filter(|it| demand.takes(it.reading.value)) {
                 if alone.len() == 0 {
                     let fresh = || Series::new(Head::new(place, demand.generation));
                     alone.push(&series.take().unwrap_or_else(fresh));
@@ -387,6 +387,11 @@ impl Store {
 
     /// The series of an entity that are kept, in the order of their kinds.
     pub fn series(&self, entity: EntityKind, key: &str) -> impl Iterator<Item = Series<'_>> {
+        self.all_series(entity, key).filter(|series| !series.place().0.is_filtered())
+    }
+
+    /// With those of filters.
+    fn all_series(&self, entity: EntityKind, key: &str) -> impl Iterator<Item = Series<'_>> {
         let roster = &self.rosters[entity as usize];
         let all = roster.find(key).and_then(|slot| roster.series(slot)).into_iter();
         all.flat_map(Bundle::iter).filter_map(move |series| {

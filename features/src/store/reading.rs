@@ -3,6 +3,7 @@
 mod batch;
 mod derived;
 mod incidents;
+mod windows;
 
 pub use batch::RowBatch;
 use derived::Derivation;
@@ -10,21 +11,16 @@ use derived::Derivation;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::aggregates::part::Part;
-use crate::aggregates::statistic::{across_devices, statistic};
-use crate::aggregates::summary::Summary;
 use crate::store::Store;
 use crate::store::lookahead::{OWN_ROWS, own_rows};
 use crate::views::clock::Clock;
 use crate::views::column::Transform;
-use crate::views::plan::{Plan, SeriesPlan};
+use crate::views::plan::Plan;
 use crate::views::vector::{FeatureRows, FeatureVector, Payload, Status};
-use crate::views::view::{FeatureView, Source};
+use crate::views::view::FeatureView;
 use crate::windows::bundle::Bundle;
-use crate::windows::topic::Topic;
 use crate::windows::zones::Zones;
-use schema::calendar::MINUTE_US;
-use schema::{CellRef, Cells, EntityKind, Key, RowSource};
+use schema::{CellRef, Cells, Key, RowSource, site};
 
 /// Who is asked about, and with what.
 #[derive(Clone, Copy)]
@@ -174,7 +170,14 @@ impl Store {
         let (entity, plan, key) = (view.entity(), view.plan(), Key::of(asked.key));
         let own = own_rows(plan, key, asked.rows);
         let mut row = Row::open(plan, &self.time_zone, (as_of_us, self.zones_at(as_of_us)), into);
-        let mut is_known = row.read_registers(key, asked.rows, own) | slot.is_some();
+        let is_listed =
+            view.site_table().map(|table| site::has_entity(asked.rows, table, asked.key));
+        if is_listed == Some(false) {
+            row.statuses.fill(Status::NotFound);
+            return false;
+        }
+        let mut is_known =
+            row.read_registers(key, asked.rows, own) | slot.is_some() | is_listed.is_some();
         if let Some(slot) = slot {
             // Most entities lack most kinds. A later time may also see readings that are not in a series yet.
             let bundle =
@@ -203,6 +206,11 @@ impl Store {
                 let mut put = |feature, value, at_us| row.put(feature, value, at_us);
                 chronicle.read((key, asked.rows), at, &mut put);
             }
+            for (feature, kind, score) in &plan.scores {
+                if let Some((value, at_us)) = score.read(*kind, asked.key, asked.rows) {
+                    row.put(*feature, value, at_us);
+                }
+            }
             for each in &plan.incidents {
                 incidents::correct(self, (entity, slot), each, asked, &mut row);
             }
@@ -210,128 +218,6 @@ impl Store {
             row.statuses.fill(Status::NotFound);
         }
         is_known
-    }
-
-    /// By definition of a view: from when on every reading is in it; 0 where all ever were, or where it is not
-    /// of readings. Before that, its windows say [`Status::Partial`].
-    pub fn since_us(&self, view: &FeatureView) -> Vec<i64> {
-        let since_us = |source: &Source| {
-            let Source::Window { kind, aggregate, window, .. } = source else { return 0 };
-            let Some(topic) = Topic::named(kind.as_ref(), &self.kinds) else { return 0 };
-            let place = (view.entity(), topic, aggregate.part());
-            let Some(demand) = self.demands.get(place) else { return 0 };
-            let window = window.filter(|_| aggregate.needs_tiles());
-            window.map_or(demand.since_us, |window| {
-                let reach = &demand.reach;
-                let since_min = if aggregate.needs_values() {
-                    reach.seen_since_min(window)
-                } else {
-                    reach.since_min(window)
-                };
-                since_min.saturating_mul(MINUTE_US)
-            })
-        };
-        view.definitions().iter().map(|feature| since_us(&feature.source).max(0)).collect()
-    }
-
-    fn read_series(
-        &self,
-        of: (EntityKind, usize),
-        plan: &SeriesPlan,
-        topics: &[bool; 256],
-        row: &mut Row<'_>,
-    ) {
-        let as_of_us = row.as_of_us;
-        let Some(topic) = Topic::named(plan.kind.as_ref(), &self.kinds) else { return };
-        let demand = |part| self.demands.get((of.0, topic, part));
-        let Some(values) = demand(Part::Values) else { return };
-        if !topics[usize::from(topic.code())] {
-            return Self::read_nothing(plan, values.since_us, row);
-        }
-        let series = self.series_at(of, (topic, Part::Values), values, as_of_us);
-        // A silent sensor counts 0; a sensor that never spoke is not there, and says nothing.
-        let Some((series, last)) =
-            series.and_then(|series| series.last().map(|last| (series, last)))
-        else {
-            Self::read_nothing(plan, values.since_us, row);
-            return;
-        };
-        // Windows stand in the order of their lengths, so one walk over the tiles serves all.
-        let mut walk = series.walk();
-        for (window, features) in &plan.windows {
-            let Some(window) = *window else {
-                for (feature, aggregate) in features {
-                    let value = series.life().value(*aggregate, last.at_us, as_of_us);
-                    let is_partial = if aggregate.needs_tiles() {
-                        values.since_us != i64::MIN
-                    } else {
-                        last.at_us < values.since_us
-                    };
-                    row.put_of(*feature, value, last.at_us, is_partial);
-                }
-                continue;
-            };
-            let start_us = row.zones.start_us(window);
-            let is_partial = values.reach.is_partial(window, start_us);
-            let is_kept = values.reach.deepest() >= Some(window);
-            let summary = if is_kept {
-                walk.down_to(start_us)
-            } else {
-                // Only the newest reading is asked for.
-                let last = Some(last).filter(|last| last.at_us >= start_us);
-                Summary { last, ..Summary::default() }
-            };
-            for (feature, aggregate) in features {
-                let needs_tiles = aggregate.needs_tiles();
-                let value = summary.value(*aggregate, start_us, as_of_us);
-                let is_known = !values.reach.counts_only() || !aggregate.needs_values();
-                let value = value.filter(|_| is_known && is_kept || !needs_tiles);
-                let is_partial = if needs_tiles {
-                    is_partial || (summary.unseen > 0 && aggregate.needs_values())
-                } else {
-                    // What came before this was kept may be newer than what came late since.
-                    last.at_us.max(start_us) < values.since_us
-                };
-                row.put_of(*feature, value, last.at_us, is_partial);
-            }
-        }
-        for &(feature, aggregate, window) in &plan.devices {
-            let Some(demand) = demand(Part::Devices) else { continue };
-            let start_us = window.map_or(i64::MIN, |window| row.zones.start_us(window));
-            let series = self.series_at(of, (topic, Part::Devices), demand, as_of_us);
-            let value = series.and_then(|series| across_devices(&series, aggregate, start_us));
-            row.put_of(feature, value, last.at_us, start_us < demand.since_us);
-        }
-        let mut rhythm = None;
-        for part in &plan.parts {
-            let Some(demand) = demand(part.part) else { continue };
-            if demand.reach.deepest() < Some(part.window) {
-                continue;
-            }
-            let start_us = row.zones.start_us(part.window);
-            let is_partial = demand.reach.is_partial(part.window, start_us);
-            let place = (topic, part.part);
-            let series = self.series_at(of, place, demand, as_of_us);
-            let value = statistic(series.as_ref(), part, as_of_us, row.clock, &mut rhythm);
-            row.put_of(part.feature, value, last.at_us, is_partial);
-        }
-    }
-
-    /// Nothing was read since the newest reading is kept: where a window began before, there may have been
-    /// some. That its tiles are kept for less long is no matter.
-    fn read_nothing(plan: &SeriesPlan, since_us: i64, row: &mut Row<'_>) {
-        if since_us == i64::MIN {
-            return;
-        }
-        let parts = plan.parts.iter().map(|part| (part.feature, Some(part.window)));
-        let windows = plan.windows.iter().flat_map(|(window, features)| {
-            features.iter().map(move |(feature, _)| (*feature, *window))
-        });
-        let devices = plan.devices.iter().map(|(feature, _, window)| (*feature, *window));
-        for (feature, window) in windows.chain(parts).chain(devices) {
-            let start_us = window.map_or(i64::MIN, |window| row.zones.start_us(window));
-            row.put_of(feature, None, 0, start_us < since_us);
-        }
     }
 }
 
@@ -420,15 +306,18 @@ impl<'a> Row<'a> {
                 Some(_) => continue,
             };
             let found = match (&row.site, own.get_mut(at)) {
+                (Some(own), _) if own.about == site::NOTHING => {
+                    site::entity_value(source, &own.field, &String::from_utf8_lossy(key.bytes()))
+                }
                 (Some(site), _) => {
                     let subject = String::from_utf8_lossy(key.bytes());
-                    let key = schema::site::value_key(&subject, site.about, &site.field);
+                    let key = site::value_key(&subject, site.about, &site.field);
                     source.row(row.table, Key::of(key.as_slice()))
                 }
                 (None, Some(own)) if row.key.is_none() => own.take(),
                 _ => source.row(row.table, key),
             };
-            let Some(mut stored) = found else { continue };
+            let Some(mut stored) = found.clone() else { continue };
             is_known = true;
             let mut passed = 0;
             for (cell, column) in cells[row.first..].iter_mut().zip(&row.columns) {
@@ -447,9 +336,15 @@ impl<'a> Row<'a> {
             };
             for feature in &row.features {
                 let cell = cells[feature.cell];
-                if let Some(value) =
-                    feature.transform.apply_in(self.clock.cluster.or_utc(), cell, self.as_of_us)
-                {
+                let value = match (&feature.transform, cell, &found) {
+                    (Transform::AnyOf(codes), CellRef::List(_), Some(stored)) => {
+                        codes.in_list(stored.clone(), row.columns[feature.cell - row.first])
+                    }
+                    (transform, ..) => {
+                        transform.apply_in(self.clock.cluster.or_utc(), cell, self.as_of_us)
+                    }
+                };
+                if let Some(value) = value {
                     self.put(feature.feature, value, held_us);
                     if let (Transform::Text, CellRef::Text(text)) = (&feature.transform, cell) {
                         self.payloads.insert(self.from + feature.feature, Payload::text(text));

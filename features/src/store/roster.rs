@@ -116,7 +116,9 @@ impl Roster {
         let Some(all) = self.series.get_mut(slot) else { return Landing::Refused };
         let before = all.heap_bytes();
         let (mut at, mut landing) = (0, Landing::Unwatched);
-        for Kept { topic, part, demand } in kept {
+        for Kept { topic, part, demand } in
+            kept.iter().filter(|it| it.demand.takes(reading.reading.value))
+        {
             let place = (*topic, *part);
             // Both lists stand in the same order.
             at = all.seek(at, place);

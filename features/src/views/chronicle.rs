@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::aggregates::aggregate::Aggregate;
+use crate::aggregates::part::percentile;
 use crate::aggregates::summary::{Reading, Summary};
 use crate::views::column::{ColumnPath, PathError, Step, find_column};
 use crate::views::row_filter::{RowFilter, VALUES_MAX};
@@ -39,6 +40,10 @@ pub struct RowsColumn {
     column: usize,
     pub(crate) via: Option<ColumnPath>,
     pub(crate) filter: RowFilter,
+    /// Only so many of the newest rows count.
+    pub newest: Option<std::num::NonZeroU32>,
+    /// Whether all rows count otherwise.
+    pub is_exact: bool,
 }
 
 /// Which rows are read for an entity. Features with equal selections share one lookup, online and in SQL.
@@ -64,7 +69,7 @@ pub enum RowsError {
     )]
     Single { table: &'static str, entity: EntityKind, known: String },
     #[error(
-        "aggregate {0} is not for rows: they have last, count, sum, mean, min, max and time_since_s"
+        "aggregate {0} is not for rows: they have last, count, sum, mean, min, max, median, p1 to p99 and time_since_s"
     )]
     Aggregate(Aggregate),
     #[error("aggregate {aggregate} needs numbers, and column {table}.{column} holds {kind:?}")]
@@ -77,7 +82,7 @@ pub enum RowsError {
         "where: {table}.{column} holds {kind:?}; a Text, Int or Bool column takes a value of its type, or a list of 1 to {VALUES_MAX}"
     )]
     Filter { table: &'static str, column: &'static str, kind: ColumnType },
-    #[error("where names no column: name one, or leave it out")]
+    #[error("where names no column: name one, as in {{ kind = \"meal\" }}, or leave it out")]
     EmptyFilter,
     #[error("column alert.{0} is not kept for features")]
     Omitted(String),
@@ -104,7 +109,7 @@ impl fmt::Display for RowsColumn {
         if self.filter.written().is_some() {
             write!(out, " where {}", self.filter)?;
         }
-        Ok(())
+        self.newest.map_or(Ok(()), |count| write!(out, " newest {count}"))
     }
 }
 
@@ -117,6 +122,8 @@ impl RowsColumn {
     ) -> Result<Self, RowsError> {
         Ok(Self {
             column: readable_column(table, column)?.1,
+            newest: None,
+            is_exact: false,
             table: civil::position(table).unwrap_or_default(),
             via: via.map(str::parse).transpose()?,
             filter: filter
@@ -165,7 +172,12 @@ impl RowsColumn {
             via: self.via.clone(),
             filter: self.filter.clone(),
             only_earlier: self.table().name == entity.table_name(),
-            limit: if is_counted { ROWS_COUNTED_MAX } else { ROWS_READ_MAX },
+            limit: match self.newest {
+                Some(count) => count.get() as usize,
+                None if self.is_exact => RowSelection::NO_LIMIT,
+                None if is_counted => ROWS_COUNTED_MAX,
+                None => ROWS_READ_MAX,
+            },
         })
     }
 
@@ -194,7 +206,7 @@ impl RowsColumn {
             let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
             return Err(RowsError::Single { table, entity, known });
         }
-        if !AGGREGATES.contains(&aggregate) {
+        if !AGGREGATES.contains(&aggregate) && !matches!(aggregate, Aggregate::Percentile(_)) {
             return Err(RowsError::Aggregate(aggregate));
         }
         let is_number =
@@ -207,6 +219,8 @@ impl RowsColumn {
 }
 
 impl RowSelection {
+    pub const NO_LIMIT: usize = u32::MAX as usize;
+
     /// The query for one entity; nothing where `via` leads to no key.
     pub(crate) fn query<'a>(
         &'a self,
@@ -301,13 +315,20 @@ impl ChroniclePlan {
                 }));
             }
             let start_us = plan.start_us(&zones);
-            let mut all = Summary::default();
+            let (mut all, mut values) = (Summary::default(), Vec::new());
             for &(at_us, cell) in column.iter().filter(|(at_us, _)| **at_us >= start_us) {
                 if let Some(value) = plan.value(cell) {
                     all.add(Reading { at_us: *at_us, value });
+                    if let Aggregate::Percentile(_) = plan.aggregate {
+                        values.push((value, 1));
+                    }
                 }
             }
-            if let Some(value) = all.value(plan.aggregate, start_us, as_of_us) {
+            let value = match plan.aggregate {
+                Aggregate::Percentile(percent) => percentile(values, percent),
+                aggregate => all.value(aggregate, start_us, as_of_us),
+            };
+            if let Some(value) = value {
                 put(plan.feature, value, all.last.map_or(0, |last| last.at_us));
             }
         }

@@ -1,15 +1,12 @@
-//! A register column as a feature: where it is, and how its cell becomes a number.
+//! A register column as a feature: where it is.
 
-use std::fmt;
 use std::str::FromStr;
 
-use crate::views::value_type::text_length;
-use schema::Zone;
-use schema::calendar::Day;
-use schema::dictionary::spellings;
+use super::transform::CODES_MAX;
+pub use super::transform::{Codes, Transform};
 use schema::site::{self, Site, ValueType};
 use schema::table::{Column, ColumnType, Table};
-use schema::{CellRef, EntityKind, civil, nearest};
+use schema::{EntityKind, civil, nearest};
 
 /// How many tables a path may pass through.
 pub const STEPS_MAX: usize = 4;
@@ -29,6 +26,7 @@ pub struct SiteField {
     /// `TABLE.COLUMN`, or a table for "has a row in it".
     pub field: String,
     /// The table whose key the path leads to; empty until the path is part of a view.
+    /// [`site::NOTHING`] for a column of the declared table whose rows are the view's entities.
     pub about: &'static str,
 }
 
@@ -80,7 +78,7 @@ pub enum PathError {
     #[error("transform {transform} cannot read column {column}, which holds {kind:?}")]
     Transform { transform: Transform, column: String, kind: ColumnType },
     #[error(
-        "transform {0:?} is unknown: it is number, length, years_since, is_true, text or equals:TEXT"
+        "transform {0:?} is unknown: it is number, length, years_since, is_true, text, equals:TEXT or any_of:CODE|CODE* (up to {CODES_MAX})"
     )]
     UnknownTransform(String),
     #[error("column {0} identifies a person and must stay erasable: it cannot be a text feature")]
@@ -117,15 +115,26 @@ impl ColumnPath {
 
     /// Adds the step into the value register. Views are parsed without the declarations, so the transform says
     /// which type is read.
-    pub(crate) fn bind(&mut self, entity: EntityKind, transform: &Transform) -> Option<()> {
+    pub(crate) fn bind(
+        &mut self,
+        entity: EntityKind,
+        site_table: Option<&str>,
+        transform: &Transform,
+    ) -> Option<()> {
         let own = self.site.as_mut().filter(|own| own.about.is_empty())?;
         let key = self.steps.last().map_or(entity.table()?.columns[0].name, |it| it.column().name);
         let mut subjects = site::SUBJECTS.into_iter().filter_map(civil::table);
-        own.about = subjects.find(|table| table.columns[0].name == key)?.name;
+        own.about = if self.steps.is_empty() && own.field.split('.').next() == site_table {
+            site::NOTHING
+        } else {
+            subjects.find(|table| table.columns[0].name == key)?.name
+        };
         let column = match transform {
             Transform::Number | Transform::IsTrue | Transform::Length => site::NUMBER,
             Transform::YearsSince => site::DAY,
-            Transform::Equals(_) | Transform::OneOf(_) | Transform::Text => site::TEXT,
+            Transform::Equals(_) | Transform::OneOf(_) | Transform::AnyOf(_) | Transform::Text => {
+                site::TEXT
+            }
         };
         self.steps.push(Step { table: civil::table(site::register_of(own.about))?, column });
         Some(())
@@ -136,10 +145,10 @@ impl ColumnPath {
         let Some((own, step)) = self.site.as_ref().zip(self.steps.last()) else { return Ok(()) };
         let why = match site.field(&own.field) {
             None => "is not declared: see `hearth site list`",
-            Some((table, ..)) if table.has_own_key => {
+            Some((table, ..)) if table.has_own_key && own.about != site::NOTHING => {
                 "is of a table with its own key: a feature needs one row a subject"
             }
-            Some((table, ..)) if table.about != own.about => {
+            Some((table, ..)) if table.about != own.about && !table.has_own_key => {
                 "is about another table: lead to its key first, with >"
             }
             Some((_, ValueType::Timestamp, _)) => "holds timestamps: a feature needs a date",
@@ -150,7 +159,7 @@ impl ColumnPath {
             }
             Some((_, ValueType::Text, _)) => "holds text: its transform is text or equals:TEXT",
             Some((_, ValueType::Date, _)) => "holds dates: its transform is years_since",
-            Some(_) => "is read by the transform number",
+            Some(_) => "holds no text: leave the transform out, and compare it in an expression",
         };
         Err(PathError::Site(own.field.clone(), why))
     }
@@ -240,117 +249,10 @@ pub(crate) fn find_column(table: &str, column: &str) -> Result<(&'static Table, 
     Ok((known, place))
 }
 
-/// How a cell becomes a number.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Transform {
-    /// A truth counts 0 or 1, a date its day, a time its microseconds.
-    Number,
-    /// How many values a list has.
-    Length,
-    /// Whole years, as an age is counted, in UTC; the text `YYYY-MM` is the first of its month.
-    YearsSince,
-    /// 1 for this text, 0 for every other.
-    Equals(String),
-    /// 1 for each of these texts in whatever case: what [`Transform::meant`] makes of a word for a code.
-    OneOf(Vec<String>),
-    /// 1 or 0.
-    IsTrue,
-    /// The text itself, as a payload. The number is its length in characters.
-    Text,
-}
-
-impl Transform {
-    fn reads(&self, kind: ColumnType) -> bool {
-        use ColumnType as Type;
-        match self {
-            Self::Number => {
-                matches!(kind, Type::Bool | Type::Int | Type::Real | Type::Time | Type::Date)
-            }
-            Self::Length => matches!(kind, Type::Texts | Type::Ints),
-            Self::YearsSince => matches!(kind, Type::Text | Type::Date | Type::Time),
-            Self::Equals(_) | Self::OneOf(_) | Self::Text => kind == Type::Text,
-            Self::IsTrue => kind == Type::Bool,
-        }
-    }
-
-    /// The transform for a column of codes: registers may hold a code as a department once wrote it, and a view may
-    /// ask for it by another of its words.
-    #[must_use]
-    pub fn meant(&self, step: &Step) -> Self {
-        if let Self::Equals(want) = self {
-            let words = spellings(step.table.name, step.column().name, want);
-            if !words.is_empty() {
-                return Self::OneOf(words);
-            }
-        }
-        self.clone()
-    }
-
-    /// The cell as a number; nothing for an empty or unreadable one.
-    pub fn apply(&self, cell: CellRef<'_>, as_of_us: i64) -> Option<f64> {
-        self.apply_in(&Zone::UTC, cell, as_of_us)
-    }
-
-    /// The same where years are counted by the days of a zone.
-    pub fn apply_in(&self, zone: &Zone, cell: CellRef<'_>, as_of_us: i64) -> Option<f64> {
-        match (self, cell) {
-            (Self::Number | Self::IsTrue, _) => cell.as_number(),
-            (Self::Equals(want), CellRef::Text(text)) => Some(f64::from(u8::from(text == want))),
-            (Self::OneOf(words), CellRef::Text(text)) => {
-                let is_one = words.iter().any(|word| word.eq_ignore_ascii_case(text));
-                Some(f64::from(u8::from(is_one)))
-            }
-            (Self::Length, CellRef::List(length)) => Some(length as f64),
-            (Self::Text, CellRef::Text(text)) => text_length(text).map(|length| length as f64),
-            (Self::YearsSince, _) => {
-                let from = match cell {
-                    CellRef::Text(text) => Day::of_text(text)?,
-                    CellRef::Date(days) => Day::of_days(i64::from(days)),
-                    CellRef::Time(at_us) => Day::of_days(zone.day(at_us)),
-                    _ => return None,
-                };
-                Some(from.years_until(Day::of_days(zone.day(as_of_us))) as f64)
-            }
-            _ => None,
-        }
-    }
-}
-
-impl fmt::Display for Transform {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Number => out.write_str("number"),
-            Self::Length => out.write_str("length"),
-            Self::YearsSince => out.write_str("years_since"),
-            Self::Text => out.write_str("text"),
-            Self::IsTrue => out.write_str("is_true"),
-            Self::Equals(text) => write!(out, "equals:{text}"),
-            Self::OneOf(words) => write!(out, "equals:{}", words.join("|")),
-        }
-    }
-}
-
-impl FromStr for Transform {
-    type Err = PathError;
-
-    fn from_str(text: &str) -> Result<Self, PathError> {
-        match text {
-            "number" => Ok(Self::Number),
-            "length" => Ok(Self::Length),
-            "years_since" => Ok(Self::YearsSince),
-            "text" => Ok(Self::Text),
-            "is_true" => Ok(Self::IsTrue),
-            _ => match text.strip_prefix("equals:") {
-                Some(want) if !want.is_empty() => Ok(Self::Equals(want.to_owned())),
-                _ => Err(PathError::UnknownTransform(text.chars().take(64).collect())),
-            },
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use schema::CellRef;
     use schema::table::Cell;
 
     fn refusal(path: &str, transform: &Transform) -> String {

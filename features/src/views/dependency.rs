@@ -2,7 +2,7 @@
 
 use crate::views::column::{Step, Transform};
 use crate::views::view::{FeatureView, Source};
-use schema::{EntityKind, civil};
+use schema::{EntityKind, civil, site};
 use std::collections::BTreeSet;
 
 /// A view reads the rows of `table` whose `column` holds the key that `path` leads to.
@@ -30,6 +30,7 @@ impl FeatureView {
         if entity.includes_claims() {
             all.push(by_key("benefit_claim", &[]));
         }
+        all.extend(self.site_table().map(|_| by_key(site::ENTITY_REGISTER, &[])));
         let mut add = |dependency| {
             if !all.contains(&dependency) {
                 all.push(dependency);
@@ -39,6 +40,13 @@ impl FeatureView {
             let cases = feature.source.cases();
             let steps = match (&feature.source, &cases) {
                 (Source::Column { path, .. }, _) => path.steps(),
+                (Source::Score(score), _) => {
+                    add(Dependency {
+                        column: civil::SCORE_ENTITY,
+                        ..by_key("score", score.via_steps())
+                    });
+                    score.via_steps()
+                }
                 (Source::Rows { of, .. }, _) | (_, Some(of)) => {
                     let Some(rows) = of.selection(entity) else { continue };
                     add(Dependency {
@@ -75,7 +83,8 @@ impl FeatureView {
     }
 
     /// Refuses a view that reads columns of the site's own which are not declared so.
-    pub fn check_declared(&self, site: &schema::site::Site) -> Result<(), String> {
+    pub fn check_declared(&self, site: &site::Site) -> Result<(), String> {
+        self.site_table().map_or(Ok(()), |table| site.check_entities(table))?;
         self.definitions().iter().try_for_each(|feature| match &feature.source {
             Source::Column { path, transform } => path
                 .check_declared(site, transform)
@@ -109,6 +118,9 @@ impl FeatureView {
                         of.filter.conditions().iter().map(|it| &table.columns[it.column]);
                     columns.extend(filtered.chain([of.column()]).map(|it| (table.name, it.name)));
                     columns.extend(of.via_steps().iter().map(named));
+                }
+                Source::Score(score) => {
+                    columns.extend(score.via_steps().iter().map(named).chain([("score", "score")]));
                 }
                 Source::Expression(expression) => {
                     let inputs = expression.names().iter();

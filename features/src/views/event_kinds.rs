@@ -10,6 +10,8 @@ use schema::{Kind, KindName, Kinds};
 /// The store counts the series of an entity in one byte, and built-in kinds may take their full share of
 /// the original parts. Their other series count against this limit.
 const DECLARED_SERIES_MAX: usize = u8::MAX as usize - (Kind::ALL.len() + 1) * Part::ORIGINAL;
+// Each filter also needs a topic, whose codes follow those of the kinds.
+const _: () = assert!(DECLARED_SERIES_MAX <= u8::MAX as usize - Kind::CODES);
 
 impl Source {
     /// The kind of events that it names.
@@ -39,14 +41,6 @@ impl Source {
 }
 
 impl FeatureView {
-    /// Whether it has an aggregate that programs below level 17 do not know.
-    pub fn has_attribution_aggregates(&self) -> bool {
-        self.definitions().iter().any(|feature| {
-            matches!(feature.source, Source::Window { aggregate, .. }
-                if !aggregate.part().is_original() || aggregate.is_rhythm())
-        })
-    }
-
     /// Refuses a view that names an unknown kind, or that needs more series than `earlier` views have left.
     pub fn check_kinds<'a>(
         &'a self,
@@ -61,11 +55,15 @@ impl FeatureView {
         let views = earlier.filter(|other| other.entity() == self.entity()).chain([self]);
         let mut series = BTreeSet::new();
         for feature in views.flat_map(FeatureView::definitions) {
-            if let Source::Window { kind: Some(kind), aggregate, .. } = feature.source
-                && (kind.builtin().is_none() || !aggregate.part().is_original())
+            if let Source::Window { kind, aggregate, filter, .. } = feature.source
+                && let is_added =
+                    (filter.is_some() || kind.is_some_and(|it| it.builtin().is_none()))
+                && (is_added || !aggregate.part().is_original())
             {
-                series.insert((kind, aggregate.part()));
-                series.extend(kind.builtin().is_none().then_some((kind, Part::Values)));
+                series.insert((kind, filter, aggregate.part()));
+                if is_added {
+                    series.extend([filter, None].map(|filter| (kind, filter, Part::Values)));
+                }
             }
         }
         if series.len() > DECLARED_SERIES_MAX {

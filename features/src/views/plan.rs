@@ -25,6 +25,8 @@ pub(crate) struct Plan {
     pub(crate) chronicles: Vec<ChroniclePlan>,
     pub(crate) series: Vec<SeriesPlan>,
     pub(crate) incidents: Vec<IncidentPlan>,
+    /// With the position of each among the features, and the type of the scored entity.
+    pub(crate) scores: Vec<(usize, EntityKind, crate::ModelScore)>,
     /// With the position of each among the features.
     pub(crate) sequences: Vec<(usize, Sequence)>,
     /// Those of the helpers, then those of the features: each reads only what stands before it.
@@ -63,9 +65,10 @@ pub(crate) struct CellPlan {
 type WindowPlan = (Option<Window>, Vec<(usize, Aggregate)>);
 
 /// What is read of the readings of one kind, or of all kinds together.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct SeriesPlan {
     pub(crate) kind: Option<KindName>,
+    pub(crate) filter: Option<crate::EventFilter>,
     /// The shortest first.
     pub(crate) windows: Vec<WindowPlan>,
     pub(crate) parts: Vec<PartPlan>,
@@ -124,21 +127,16 @@ impl Plan {
         width: usize,
         request: &[RequestValue],
     ) -> Self {
-        let mut draft = Draft::default();
+        let (mut draft, mut scores) = (Draft::default(), Vec::new());
         let mut series: Vec<SeriesPlan> = Vec::new();
         let (mut expressions, mut sequences, mut incidents) = (Vec::new(), Vec::new(), Vec::new());
         for (feature, def) in features.iter().enumerate() {
             match &def.source {
-                Source::Window { kind, aggregate, window, hour } => {
+                Source::Window { kind, aggregate, window, hour, filter } => {
                     let of = place(
                         &mut series,
-                        |each| each.kind == *kind,
-                        || SeriesPlan {
-                            kind: *kind,
-                            windows: Vec::new(),
-                            parts: Vec::new(),
-                            devices: Vec::new(),
-                        },
+                        |each| (each.kind, each.filter) == (*kind, *filter),
+                        || SeriesPlan { kind: *kind, filter: *filter, ..SeriesPlan::default() },
                     );
                     let part = aggregate.part();
                     if part == Part::Devices {
@@ -161,6 +159,11 @@ impl Plan {
                 }
                 // Looked for by who has them, not by a key.
                 Source::Rows { .. } => {}
+                Source::Score(score) => scores.push((
+                    feature,
+                    score.scored_kind(entity).unwrap_or(entity),
+                    score.clone(),
+                )),
                 Source::Column { path, transform } => {
                     draft.add(feature, path, transform);
                 }
@@ -184,6 +187,7 @@ impl Plan {
             chronicles: ChroniclePlan::all_of(entity, features),
             series,
             incidents,
+            scores,
             sequences,
             expressions,
             blank: FeatureRows {

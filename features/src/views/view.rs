@@ -16,6 +16,7 @@ use crate::views::plan::Plan;
 pub use crate::views::view_error::{FeatureError, ViewError};
 use crate::views::view_text::{FeatureText, ViewText};
 use crate::windows::window::Window;
+use crate::{EventFilter, ModelScore};
 use schema::{EntityKind, KindName};
 
 /// How many features a view may have.
@@ -33,6 +34,8 @@ pub const VIEW_TEXT_BYTES_MAX: usize = 256 * 1024;
 pub struct FeatureView {
     name: Arc<str>,
     entity: EntityKind,
+    entity_name: Arc<str>,
+    exact_rows: Option<bool>,
     version: u32,
     utc_offset_h: i8,
     request: Vec<RequestValue>,
@@ -57,7 +60,10 @@ pub struct RequestValue {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Head<'a> {
     pub name: &'a str,
-    pub entity: EntityKind,
+    /// A type of entity, or `site:TABLE`.
+    pub entity: &'a str,
+    /// Without it, row aggregates read as many rows as the releases up to 4d47a23b did.
+    pub exact_rows: Option<bool>,
     pub version: u32,
     /// What has to be added to UTC for the view's time of day, in hours.
     pub utc_offset_h: i8,
@@ -88,20 +94,32 @@ pub enum Source {
         aggregate: Aggregate,
         window: Option<Window>,
         hour: Option<u8>,
+        filter: Option<EventFilter>,
     },
     /// The newest rows that the entity has in a table, over a window (however old where it is `None`).
-    Rows { of: RowsColumn, aggregate: Aggregate, window: Option<Window> },
+    Rows {
+        of: RowsColumn,
+        aggregate: Aggregate,
+        window: Option<Window>,
+    },
     /// A cell of a register row.
-    Column { path: ColumnPath, transform: Transform },
+    Column {
+        path: ColumnPath,
+        transform: Transform,
+    },
     /// Arithmetic over features that stand before it, and over values of the request.
     Expression(Expression),
     /// The last seconds of one kind, resampled.
     Sequence(Sequence),
+    Score(ModelScore),
 }
 
 impl FeatureView {
     pub fn new(head: Head<'_>, mut features: Vec<FeatureDef>) -> Result<Self, ViewError> {
-        let Head { name, entity, version, utc_offset_h, request, helpers } = head;
+        let Head { name, entity: entity_name, exact_rows, version, utc_offset_h, request, helpers } =
+            head;
+        let (entity, site_table) =
+            (entity_name.parse()?, entity_name.strip_prefix(schema::site::PREFIX));
         check_name(name)?;
         if version == 0 {
             return Err(ViewError::Version);
@@ -117,8 +135,12 @@ impl FeatureView {
         let width = features.len();
         features.extend(helpers);
         for feature in &mut features {
-            if let Source::Column { path, transform } = &mut feature.source {
-                path.bind(entity, transform);
+            match &mut feature.source {
+                Source::Column { path, transform } => {
+                    path.bind(entity, site_table, transform);
+                }
+                Source::Rows { of, .. } => of.is_exact = exact_rows == Some(true),
+                _ => {}
             }
         }
         if width == 0 || features.len() > FEATURES_MAX {
@@ -136,11 +158,13 @@ impl FeatureView {
             seen.insert(feature.name.as_str());
         }
         let names = features[..width].iter().map(|feature| feature.name.clone()).collect();
-        let fingerprint = fingerprint(entity, utc_offset_h, &request, &features, width).into();
+        let fingerprint = fingerprint(entity_name, utc_offset_h, &request, &features, width).into();
         let plan = Plan::of((entity, utc_offset_h), &features, width, &request);
         Ok(Self {
             name: name.into(),
             entity,
+            entity_name: entity_name.into(),
+            exact_rows,
             version,
             utc_offset_h,
             request,
@@ -182,6 +206,20 @@ impl FeatureView {
 
     pub fn entity(&self) -> EntityKind {
         self.entity
+    }
+
+    /// The type of entity as the view names it.
+    pub fn entity_name(&self) -> &str {
+        &self.entity_name
+    }
+
+    /// The declared table whose rows are its entities. Their readings are kept as those of devices.
+    pub fn site_table(&self) -> Option<&str> {
+        self.entity_name.strip_prefix(schema::site::PREFIX)
+    }
+
+    pub fn exact_rows(&self) -> Option<bool> {
+        self.exact_rows
     }
 
     pub fn version(&self) -> u32 {
@@ -233,7 +271,7 @@ impl FeatureView {
 impl FeatureDef {
     fn check(&self, entity: EntityKind) -> Result<(), FeatureError> {
         // The values of a vector are f32: a default must have one too.
-        if !(self.default as f32).is_finite() {
+        if (self.default as f32).is_infinite() {
             return Err(FeatureError::Default);
         }
         if self.default != 0.0 && self.value_type() != crate::ValueType::Number {
@@ -243,14 +281,19 @@ impl FeatureDef {
             return Err(FeatureError::Ttl(ttl_us));
         }
         match &self.source {
-            Source::Window { kind, aggregate, window, hour } => {
+            Source::Score(score) => score.scored_kind(entity).map(drop),
+            Source::Window { kind: None, filter: Some(_), .. }
+            | Source::Window { aggregate: Aggregate::Incidents, filter: Some(_), .. } => {
+                Err(FeatureError::EventFilter)
+            }
+            Source::Window { kind, aggregate, window, hour, .. } => {
                 check_window(entity, *aggregate, *window, *hour)?;
                 let applies = aggregate.applies(entity, kind.is_some());
                 applies.then_some(()).ok_or(FeatureError::NotApplicable(*aggregate))
             }
             Source::Rows { of, aggregate, window } => {
                 of.check(entity, *aggregate)?;
-                let is_bounded = window.is_some() || aggregate.is_lifelong();
+                let is_bounded = window.is_some() || of.newest.is_some() || aggregate.is_lifelong();
                 is_bounded.then_some(()).ok_or(FeatureError::NoWindow(*aggregate))
             }
             Source::Column { path, transform } => Ok(path.check(entity, transform)?),
@@ -329,7 +372,7 @@ fn check_name(name: &str) -> Result<(), ViewError> {
 }
 
 fn fingerprint(
-    entity: EntityKind,
+    entity: &str,
     utc_offset_h: i8,
     request: &[RequestValue],
     features: &[FeatureDef],
@@ -342,7 +385,7 @@ fn fingerprint(
         hash.update(text.as_bytes());
     };
     part("feature view 1");
-    part(entity.as_str());
+    part(entity);
     for feature in features {
         let text = FeatureText::from(feature.clone());
         part(&text.name);
@@ -356,11 +399,15 @@ fn fingerprint(
             part("expression");
             part(expression);
         }
-        if let Source::Rows { of, .. } = &feature.source {
-            ["rows", of.table().name, &of.to_string()].into_iter().for_each(&mut part);
-        }
-        if let Source::Sequence(sequence) = &feature.source {
-            part(&sequence.to_string());
+        match &feature.source {
+            Source::Rows { of, .. } => {
+                let parts = ["rows", of.table().name, &of.to_string()];
+                parts.into_iter().chain(of.is_exact.then_some("exact")).for_each(&mut part);
+            }
+            Source::Sequence(sequence) => part(&sequence.to_string()),
+            Source::Score(score) => part(&score.to_string()),
+            Source::Window { filter: Some(filter), .. } => part(&filter.to_string()),
+            _ => {}
         }
         if let Some(hour) = text.hour {
             part("hour");
@@ -389,108 +436,4 @@ fn one_line(error: &toml::de::Error) -> String {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const HEAD: &str = "name = \"v\"\nentity = \"resident\"\nversion = 1\n";
-
-    fn view(feature: &str) -> Result<FeatureView, ViewError> {
-        FeatureView::parse(&format!("{HEAD}[[feature]]\n{feature}"))
-    }
-
-    fn refusal(feature: &str) -> String {
-        let said = view(feature).unwrap_err().to_string();
-        assert!(!said.contains('\n'), "{said}");
-        said
-    }
-
-    #[test]
-    fn a_view_leads_back_from_text_and_bytes() {
-        let text = "name = 'doors'\nkind = 'door'\naggregate = 'count'\nwindow = '1d'\nttl_us = 5\n[[feature]]\n\
-                    name = 'age'\ncolumn = 'resident.birth_ym'\ntransform = 'years_since'\ndefault = 75\n[[feature]]\n\
-                    name = 'seen'\nkind = 'any'\naggregate = 'time_since_s'";
-        let view = view(text).unwrap();
-        assert_eq!(view.names().as_ref(), ["doors", "age", "seen"]);
-        assert_eq!(FeatureView::parse(&view.to_toml().unwrap()).unwrap(), view);
-        let bytes = postcard::to_stdvec(&view).unwrap();
-        assert_eq!(postcard::from_bytes::<FeatureView>(&bytes).unwrap(), view);
-        assert_eq!(view.fingerprint().len(), 64);
-    }
-
-    #[test]
-    fn the_fingerprint_follows_the_numbers_only() {
-        let base = "name = 'a'\nkind = 'door'\naggregate = 'count'\nwindow = '1d'\n";
-        let print = |text: &str| FeatureView::parse(text).unwrap().fingerprint().to_string();
-        let same = print(&format!("{HEAD}[[feature]]\n{base}"));
-        // Decisions name it: what a view from before computes keeps the fingerprint that it had.
-        assert_eq!(same, "129e3f44e3f51973d87f0aa3ebbfefefb610f3ac07905d635bf7e22488682482");
-        let renamed = HEAD.replace("\"v\"", "\"w\"").replace('1', "2");
-        assert_eq!(print(&format!("{renamed}[[feature]]\n{base}")), same);
-        let asked = format!("request = [{{ name = 'x' }}]\n[[feature]]\n{base}");
-        assert_ne!(print(&format!("{HEAD}{asked}")), same);
-        for changed in
-            [base.replace("1d", "7d"), format!("{base}default = 1"), format!("{base}ttl_us = 1")]
-        {
-            assert_ne!(print(&format!("{HEAD}[[feature]]\n{changed}")), same, "{changed}");
-        }
-    }
-
-    #[test]
-    fn every_refusal_says_which_feature_and_why() {
-        assert!(
-            refusal("name = 'a'\nkind = 'Door'\naggregate = 'count'\nwindow = '1d'")
-                .contains("feature a: kind")
-        );
-        assert!(
-            refusal("name = 'a'\nkind = 'door'\naggregate = 'mean'").contains("needs a window")
-        );
-        assert!(
-            refusal("name = 'a'\nkind = 'door'\naggregate = 'avg'\nwindow = '1d'").contains("mean")
-        );
-        assert!(
-            refusal("name = 'a'\nkind = 'door'\naggregate = 'sum'\nwindow = '2d'")
-                .contains("5m, 15m, 1h")
-        );
-        assert!(refusal("name = 'a'\ncolumn = 'resident.birth'").contains("birth_ym"));
-        assert!(
-            refusal("name = 'a'\ncolumn = 'resident.birth_ym'\nkind = 'door'").contains("either")
-        );
-        for (feature, want) in [
-            ("expression = 'b + 1'", "\"b\" is no feature before this one"),
-            ("expression = 'a + 1'", "\"a\" is no feature before this one"),
-            ("expression = 'request.b'", "add it to `request`"),
-            ("expression = '1 +'", "character 4"),
-            ("kind = 'door'\naggregate = 'hour_share'\nwindow = '1d'", "hour = 0 to 23"),
-            ("kind = 'door'\naggregate = 'count'\nwindow = '1d'\nhour = 3", "hour = 0 to 23"),
-            ("kind = 'door'\naggregate = 'hour_z'\nwindow = '365d'", "7d, 28d or 90d"),
-        ] {
-            let said = refusal(&format!("name = 'a'\n{feature}"));
-            assert!(said.contains(want), "{feature}: {said}");
-        }
-        let household = "name = 'v'\nentity = 'household'\nversion = 1\n[[feature]]\nname = 'a'\n\
-                         kind = 'door'\naggregate = 'count'\nwindow = '1d'";
-        let said = FeatureView::parse(household).unwrap_err().to_string();
-        assert!(said.contains("has no readings"), "{said}");
-        assert!(refusal("name = 'A'\ncolumn = 'resident.disab_level'").contains("no name"));
-        assert!(
-            refusal("name = 'a'\ncolumn = 'resident.disab_level'\ndefault = nan")
-                .contains("default")
-        );
-        assert!(
-            refusal("name = 'a'\ncolumn = 'resident.disab_level'\nttl_us = 0")
-                .contains("ttl_us is 0")
-        );
-        assert!(refusal("name = 'a'\ncolum = 'resident.disab_level'").contains("unknown field"));
-        let twice = "name = 'a'\ncolumn = 'resident.disab_level'\n[[feature]]\n".repeat(2);
-        assert!(
-            refusal(twice.trim_end_matches("[[feature]]\n"))
-                .contains("feature a: the name is taken")
-        );
-        assert!(
-            FeatureView::parse(&format!("{HEAD}feature = []"))
-                .unwrap_err()
-                .to_string()
-                .contains("0 features")
-        );
-    }
-}
+mod tests;

@@ -33,7 +33,7 @@ pub enum ViewError {
     #[error("{0} request values: a view may have {REQUEST_VALUES_MAX}")]
     Requests(usize),
     #[error(
-        "the views of this entity would keep {got} series of declared kinds, devices and episodes: at most {max}"
+        "the views of this entity would keep {got} series of declared kinds, devices, episodes, percentiles and filters: at most {max}"
     )]
     Series { got: usize, max: usize },
     #[error(transparent)]
@@ -48,13 +48,13 @@ pub enum FeatureError {
     #[error("the name is taken by an earlier feature of the view: choose another")]
     Twice,
     #[error(
-        "it needs either kind and aggregate, or rows, of and aggregate, or column and transform, or expression"
+        "it needs either kind and aggregate, or rows, of and aggregate, or column and transform, or score, or expression"
     )]
     Source,
-    #[error("aggregate {0} needs a window: 5m, 15m, 1h, 6h, 1d, 7d, 28d, 90d or 365d")]
+    #[error("aggregate {0} needs a window, such as 10m, 24h or 30d")]
     NoWindow(Aggregate),
     #[error(
-        "aggregate {0} is not for a window of {1}: hour_share takes 1d or more, hour_mean and hour_z take 7d, 28d or 90d, and those of a rhythm take 28d"
+        "aggregate {0} is not for a window of {1}: hour_share takes 1d or more, hour_mean and hour_z take 7d to 90d, and those of a rhythm take 28d"
     )]
     WindowOf(Aggregate, Window),
     #[error("hour_share needs hour = 0 to 23, in the view's time; no other aggregate has an hour")]
@@ -65,8 +65,14 @@ pub enum FeatureError {
         "aggregate {0} does not apply: last_max, last_min, episodes and incidents need one kind, not any; incidents needs a resident or a dwelling, which have cases"
     )]
     NotApplicable(Aggregate),
-    #[error("default is not a finite number: give one")]
+    #[error("default is not a finite number: give one, or nan")]
     Default,
+    #[error(
+        "where takes conditions that can all hold, such as \"value > 100 and value <= 180\", with at most one !=; it needs one kind, not any, and is not for incidents"
+    )]
+    EventFilter,
+    #[error("via must begin in table {0} and end at the key of an entity")]
+    ScoreVia(&'static str),
     #[error("a text or a sequence has no default: a missing one is empty")]
     PayloadDefault,
     #[error("ttl_us is {0}: give a positive number of microseconds, or leave it out")]

@@ -4,11 +4,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::expressions::Expression;
 use crate::sequences::Sequence;
-use crate::views::chronicle::RowsColumn;
+use crate::views::chronicle::{RowsColumn, RowsError};
 use crate::views::column::Transform;
 use crate::views::view::{
     FeatureDef, FeatureError, FeatureView, Head, RequestValue, Source, ViewError,
 };
+use crate::{ModelScore, Window};
 
 /// What a feature's `kind` says when it means every kind.
 const ANY_KIND: &str = "any";
@@ -20,6 +21,8 @@ pub(crate) struct ViewText {
     pub(crate) name: String,
     pub(crate) entity: String,
     pub(crate) version: u32,
+    #[serde(default)]
+    pub(crate) exact_rows: Option<bool>,
     #[serde(default)]
     pub(crate) utc_offset_h: i8,
     #[serde(default)]
@@ -43,7 +46,11 @@ pub(crate) struct FeatureText {
     #[serde(default)]
     pub(crate) via: Option<String>,
     #[serde(default, rename = "where")]
-    pub(crate) filter: Option<toml::Table>,
+    pub(crate) filter: Option<toml::Value>,
+    #[serde(default)]
+    pub(crate) newest: Option<std::num::NonZeroU32>,
+    #[serde(default)]
+    pub(crate) score: Option<String>,
     #[serde(default)]
     pub(crate) aggregate: Option<String>,
     #[serde(default)]
@@ -80,7 +87,8 @@ impl TryFrom<ViewText> for FeatureView {
             text.feature.into_iter().map(FeatureDef::try_from).collect::<Result<_, _>>()?;
         let head = Head {
             name: &text.name,
-            entity: text.entity.parse()?,
+            entity: &text.entity,
+            exact_rows: text.exact_rows,
             version: text.version,
             utc_offset_h: text.utc_offset_h,
             request: text.request,
@@ -90,12 +98,39 @@ impl TryFrom<ViewText> for FeatureView {
     }
 }
 
+impl FeatureView {
+    /// Whether the text of a valid view has anything that programs below level 17 cannot read.
+    pub fn needs_level_17(text: &str) -> bool {
+        let (Ok(written), Ok(view)) = (toml::from_str::<ViewText>(text), Self::parse(text)) else {
+            return false;
+        };
+        let mut windows =
+            written.helper.iter().chain(&written.feature).filter_map(|it| it.window.as_ref());
+        let is_new = |source: &Source| match source {
+            Source::Window { aggregate, filter, .. } => {
+                filter.is_some() || !aggregate.part().is_original() || aggregate.is_rhythm()
+            }
+            Source::Rows { of, aggregate, .. } => {
+                of.newest.is_some() || !aggregate.part().is_original()
+            }
+            Source::Column { transform, .. } => matches!(transform, Transform::AnyOf(_)),
+            Source::Score(_) => true,
+            Source::Expression(_) | Source::Sequence(_) => false,
+        };
+        view.exact_rows().is_some()
+            || view.site_table().is_some()
+            || view.definitions().iter().any(|it| it.default.is_nan() || is_new(&it.source))
+            || windows.any(|text| Window::ALL.iter().all(|tier| tier.to_string() != *text))
+    }
+}
+
 impl From<FeatureView> for ViewText {
     fn from(view: FeatureView) -> Self {
         let feature = view.features().iter().cloned().map(FeatureText::from).collect();
         Self {
             name: view.name().to_owned(),
-            entity: view.entity().to_string(),
+            entity: view.entity_name().to_owned(),
+            exact_rows: view.exact_rows(),
             version: view.version(),
             utc_offset_h: view.utc_offset_h(),
             request: view.request().to_vec(),
@@ -111,23 +146,57 @@ impl TryFrom<FeatureText> for FeatureDef {
     fn try_from(text: FeatureText) -> Result<Self, ViewError> {
         let source =
             text.source().map_err(|why| ViewError::Feature { feature: text.name.clone(), why })?;
-        Ok(Self { name: text.name, source, default: text.default, ttl_us: text.ttl_us })
+        let default = if text.default.is_nan() { f64::NAN } else { text.default };
+        Ok(Self { name: text.name, source, default, ttl_us: text.ttl_us })
     }
 }
 
 impl FeatureText {
     fn source(&self) -> Result<Source, FeatureError> {
+        if let Some(model) = &self.score {
+            let rest = Self {
+                name: String::new(),
+                score: None,
+                via: None,
+                default: 0.0,
+                ttl_us: None,
+                ..self.clone()
+            };
+            let score = ModelScore {
+                model: model.clone(),
+                via: self.via.as_deref().map(str::parse).transpose()?,
+            };
+            return (rest == Self::default())
+                .then_some(Source::Score(score))
+                .ok_or(FeatureError::Source);
+        }
         if let Some(sequence) = Sequence::parse(self)? {
             return Ok(Source::Sequence(sequence));
         }
-        if self.rows.is_some() || self.of.is_some() || self.via.is_some() || self.filter.is_some() {
+        if self.rows.is_some()
+            || self.of.is_some()
+            || self.via.is_some()
+            || self.newest.is_some()
+            || (self.filter.is_some() && self.kind.is_none())
+        {
             return self.rows();
         }
         match (&self.kind, &self.aggregate, &self.column, &self.expression) {
             (Some(kind), Some(aggregate), None, None) if self.transform.is_none() => {
                 let kind = if kind == ANY_KIND { None } else { Some(kind.parse()?) };
                 let window = self.window.as_deref().map(str::parse).transpose()?;
-                Ok(Source::Window { kind, aggregate: aggregate.parse()?, window, hour: self.hour })
+                let filter = self
+                    .filter
+                    .as_ref()
+                    .map(|it| it.as_str().unwrap_or_default().parse())
+                    .transpose()?;
+                Ok(Source::Window {
+                    kind,
+                    aggregate: aggregate.parse()?,
+                    window,
+                    hour: self.hour,
+                    filter,
+                })
             }
             (None, None, Some(column), None) if self.window.is_none() && self.hour.is_none() => {
                 let transform =
@@ -149,7 +218,13 @@ impl FeatureText {
             (Some(rows), Some(of), Some(aggregate))
                 if others.iter().all(|other| other.is_none()) && self.hour.is_none() =>
             {
-                let of = RowsColumn::parse(rows, of, self.via.as_deref(), self.filter.as_ref())?;
+                let filter = self
+                    .filter
+                    .as_ref()
+                    .map(|it| it.as_table().ok_or(RowsError::EmptyFilter))
+                    .transpose()?;
+                let mut of = RowsColumn::parse(rows, of, self.via.as_deref(), filter)?;
+                of.newest = self.newest;
                 let window = self.window.as_deref().map(str::parse).transpose()?;
                 Ok(Source::Rows { of, aggregate: aggregate.parse()?, window })
             }
@@ -163,7 +238,11 @@ impl From<FeatureDef> for FeatureText {
         let FeatureDef { name, source, default, ttl_us } = def;
         let mut text = Self { name, default, ttl_us, ..Self::default() };
         match source {
-            Source::Window { kind, aggregate, window, hour } => {
+            Source::Score(ModelScore { model, via }) => {
+                (text.score, text.via) = (Some(model), via.map(|path| path.as_str().to_owned()));
+            }
+            Source::Window { kind, aggregate, window, hour, filter } => {
+                text.filter = filter.map(|it| it.to_string().into());
                 text.kind = Some(kind.as_ref().map_or(ANY_KIND, |kind| kind.as_str()).to_owned());
                 text.aggregate = Some(aggregate.to_string());
                 text.window = window.map(|over| over.to_string());
@@ -173,7 +252,8 @@ impl From<FeatureDef> for FeatureText {
                 text.rows = Some(of.table().name.to_owned());
                 text.of = Some(of.column().name.to_owned());
                 text.via = of.via.map(|path| path.as_str().to_owned());
-                text.filter = of.filter.written().cloned();
+                text.filter = of.filter.written().cloned().map(Into::into);
+                text.newest = of.newest;
                 text.aggregate = Some(aggregate.to_string());
                 text.window = window.map(|over| over.to_string());
             }

@@ -10,7 +10,8 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use crate::aggregates::part::{
-    DeviceReading, Devices, Distinct, Episodes, First, Gaps, Hours, Part, Squares, TilePart, Trend,
+    DeviceReading, Devices, Distinct, Episodes, First, Gaps, Histogram, Hours, Part, Squares,
+    TilePart, Trend,
 };
 use crate::aggregates::summary::{Reading, Summary, Tile};
 use crate::store::demands::{Demand, Heritage};
@@ -56,6 +57,10 @@ macro_rules! by_part {
             }
             Part::Episodes => {
                 type $tile = Episodes;
+                $does
+            }
+            Part::Histogram => {
+                type $tile = Histogram;
                 $does
             }
             Part::Trend => {

@@ -2,7 +2,7 @@
 
 use schema::{Kind, KindName, Kinds};
 
-/// Stored as a kind's code, [`Topic::ANY`] as the largest.
+/// Stored as a kind's code, [`Topic::ANY`] as the largest. The codes between them are given to filters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Topic(u8);
 
@@ -20,7 +20,16 @@ impl Topic {
         kind.map_or(Some(Self::ANY), |name| kinds.resolve(name).map(Self::of))
     }
 
-    /// Nothing where it is every kind.
+    /// The topics that a store can give to the filtered readings of a kind.
+    pub(crate) fn for_filters() -> impl Iterator<Item = Self> {
+        (Kind::CODES as u8..u8::MAX).map(Self)
+    }
+
+    pub(crate) fn is_filtered(self) -> bool {
+        self != Self::ANY && usize::from(self.0) >= Kind::CODES
+    }
+
+    /// Nothing where it is every kind, or a filter's.
     pub fn kind(self) -> Option<Kind> {
         Kind::from_code(self.0)
     }
@@ -31,7 +40,7 @@ impl Topic {
 
     pub(crate) fn from_code(code: u8) -> Option<Self> {
         let topic = Self(code);
-        (topic == Self::ANY || topic.kind().is_some()).then_some(topic)
+        (usize::from(code) >= Kind::CODES || topic.kind().is_some()).then_some(topic)
     }
 }
 

@@ -9,34 +9,41 @@ use std::fmt;
 use std::str::FromStr;
 
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
-use serde::{Deserialize, Serialize};
 
-/// How far back a feature looks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[repr(u8)]
-pub enum Window {
-    #[serde(rename = "5m")]
-    M5,
-    #[serde(rename = "15m")]
-    M15,
-    #[serde(rename = "1h")]
-    H1,
-    #[serde(rename = "6h")]
-    H6,
-    #[serde(rename = "1d")]
-    D1,
-    #[serde(rename = "7d")]
-    D7,
-    #[serde(rename = "28d")]
-    D28,
-    #[serde(rename = "90d")]
-    D90,
-    #[serde(rename = "365d")]
-    D365,
+/// How far back a feature looks: whole minutes, up to 365 days.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Window {
+    minutes: u32,
+    /// The position of [`Self::tier`] in [`Self::ALL`].
+    tier: u8,
 }
 
+/// Length, hop and slot in seconds of each tier. Each hop and each slot divides the next.
+const TIERS: [(i64, i64, i64); 9] = [
+    (5 * MINUTE_US, MINUTE_US, 10),
+    (15 * MINUTE_US, 5 * MINUTE_US, 10),
+    (HOUR_US, 5 * MINUTE_US, 10),
+    (6 * HOUR_US, HOUR_US, 60),
+    (DAY_US, HOUR_US, 60),
+    (7 * DAY_US, 6 * HOUR_US, 300),
+    (28 * DAY_US, DAY_US, 900),
+    (90 * DAY_US, DAY_US, 900),
+    (365 * DAY_US, 7 * DAY_US, 7_200),
+];
+const UNITS: [(char, i64); 5] =
+    [('d', DAY_US), ('h', HOUR_US), ('m', MINUTE_US), ('w', 7 * DAY_US), ('s', 1_000_000)];
+
 impl Window {
-    /// Every window, the shortest first; each holds those before it.
+    pub const M5: Self = Self::of_tier(0);
+    pub const M15: Self = Self::of_tier(1);
+    pub const H1: Self = Self::of_tier(2);
+    pub const H6: Self = Self::of_tier(3);
+    pub const D1: Self = Self::of_tier(4);
+    pub const D7: Self = Self::of_tier(5);
+    pub const D28: Self = Self::of_tier(6);
+    pub const D90: Self = Self::of_tier(7);
+    pub const D365: Self = Self::of_tier(8);
+    /// The tiers in which readings are kept, the shortest first; each holds those before it.
     pub const ALL: [Self; 9] = [
         Self::M5,
         Self::M15,
@@ -49,41 +56,33 @@ impl Window {
         Self::D365,
     ];
 
+    const fn of_tier(tier: u8) -> Self {
+        Self { minutes: (TIERS[tier as usize].0 / MINUTE_US) as u32, tier }
+    }
+
+    /// The shortest of [`Self::ALL`] that holds it, and whose hop and slot it has.
+    #[must_use]
+    pub const fn tier(self) -> Self {
+        Self::ALL[self.index()]
+    }
+
+    /// The position of its tier.
+    pub(crate) const fn index(self) -> usize {
+        self.tier as usize
+    }
+
     pub const fn length_us(self) -> i64 {
-        match self {
-            Self::M5 => 5 * MINUTE_US,
-            Self::M15 => 15 * MINUTE_US,
-            Self::H1 => HOUR_US,
-            Self::H6 => 6 * HOUR_US,
-            Self::D1 => DAY_US,
-            Self::D7 => 7 * DAY_US,
-            Self::D28 => 28 * DAY_US,
-            Self::D90 => 90 * DAY_US,
-            Self::D365 => 365 * DAY_US,
-        }
+        self.minutes as i64 * MINUTE_US
     }
 
-    /// The step in which the tail moves. Each divides the next, and days begin at midnight UTC.
+    /// The step in which the tail moves. Days begin at midnight UTC.
     pub const fn hop_us(self) -> i64 {
-        match self {
-            Self::M5 => MINUTE_US,
-            Self::M15 | Self::H1 => 5 * MINUTE_US,
-            Self::H6 | Self::D1 => HOUR_US,
-            Self::D7 => 6 * HOUR_US,
-            Self::D28 | Self::D90 => DAY_US,
-            Self::D365 => 7 * DAY_US,
-        }
+        TIERS[self.index()].1
     }
 
-    /// How finely the gaps between readings are told, in seconds. Each divides the next and the hop.
+    /// How finely the gaps between readings are told, in seconds. It divides the hop.
     pub const fn slot_s(self) -> i64 {
-        match self {
-            Self::M5 | Self::M15 | Self::H1 => 10,
-            Self::H6 | Self::D1 => 60,
-            Self::D7 => 300,
-            Self::D28 | Self::D90 => 900,
-            Self::D365 => 7_200,
-        }
+        TIERS[self.index()].2
     }
 
     /// The first moment of the window read at `as_of_us`: the edge rule's `floor_hop(t - W)`.
@@ -91,38 +90,31 @@ impl Window {
         let exact = as_of_us.saturating_sub(self.length_us());
         exact.saturating_sub(exact.rem_euclid(self.hop_us()))
     }
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::M5 => "5m",
-            Self::M15 => "15m",
-            Self::H1 => "1h",
-            Self::H6 => "6h",
-            Self::D1 => "1d",
-            Self::D7 => "7d",
-            Self::D28 => "28d",
-            Self::D90 => "90d",
-            Self::D365 => "365d",
-        }
-    }
 }
 
 impl fmt::Display for Window {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(self.as_str())
+        let fitting = UNITS.iter().find(|(_, unit_us)| self.length_us() % unit_us == 0);
+        let (unit, unit_us) = fitting.ok_or(fmt::Error)?;
+        write!(out, "{}{unit}", self.length_us() / unit_us)
     }
 }
 
 /// Text that names no window.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("window {0:?} is unknown: it is 5m, 15m, 1h, 6h, 1d, 7d, 28d, 90d or 365d")]
+#[error("window {0:?} is unknown: write whole minutes up to 365d, such as 10m, 24h, 30d or 2w")]
 pub struct UnknownWindow(pub String);
 
 impl FromStr for Window {
     type Err = UnknownWindow;
 
     fn from_str(text: &str) -> Result<Self, UnknownWindow> {
-        let found = Self::ALL.into_iter().find(|each| each.as_str() == text);
+        let found = UNITS.iter().find_map(|(unit, unit_us)| {
+            let length_us = text.strip_suffix(*unit)?.parse::<i64>().ok()?.checked_mul(*unit_us)?;
+            let tier = TIERS.iter().position(|tier| (1..=tier.0).contains(&length_us))? as u8;
+            (length_us % MINUTE_US == 0)
+                .then_some(Self { minutes: (length_us / MINUTE_US) as u32, tier })
+        });
         found.ok_or_else(|| UnknownWindow(text.chars().take(64).collect()))
     }
 }
@@ -148,6 +140,22 @@ mod tests {
                     reach >= window.length_us() && reach < window.length_us() + window.hop_us()
                 );
             }
+        }
+    }
+
+    #[test]
+    fn any_length_has_one_spelling_and_the_hop_of_its_tier() {
+        for (text, shown, tier) in [
+            ("24h", "1d", Window::D1),
+            ("30d", "30d", Window::D90),
+            ("2w", "14d", Window::D28),
+            ("120s", "2m", Window::M5),
+        ] {
+            let window: Window = text.parse().unwrap();
+            assert_eq!((window.to_string().as_str(), window.tier()), (shown, tier));
+        }
+        for wrong in ["0d", "-1h", "366d", "90s", "1.5h", "d", "7", "9999999999999999w"] {
+            assert!(wrong.parse::<Window>().is_err(), "{wrong}");
         }
     }
 

@@ -19,7 +19,12 @@ impl Zones {
     }
 
     pub(crate) fn start_min(&self, window: Window) -> i64 {
-        self.0[window as usize]
+        if window == window.tier() {
+            return self.0[window.index()];
+        }
+        // The shortest tier moves by the minute, so its start gives the time.
+        let now_us = self.0[0].saturating_mul(MINUTE_US).saturating_add(Window::M5.length_us());
+        window.start_us(now_us).div_euclid(MINUTE_US)
     }
 
     pub(crate) fn start_us(&self, window: Window) -> i64 {
@@ -105,7 +110,7 @@ impl Reach {
             None => now_min,
         };
         if deepest < self.deepest() {
-            self.windows = deepest.map_or(0, |window| window as u8 + 1);
+            self.windows = deepest.map_or(0, |window| window.index() as u8 + 1);
         } else {
             self.holds_older |= deepest > self.deepest();
             self.deepen(deepest, since_min);
@@ -113,16 +118,16 @@ impl Reach {
     }
 
     fn deepen(&mut self, deepest: Option<Window>, since_min: i64) {
-        let wanted = deepest.map_or(0, |window| window as u8 + 1);
+        let wanted = deepest.map_or(0, |window| window.index() as u8 + 1);
         for window in Window::ALL.iter().take(usize::from(wanted)).skip(usize::from(self.windows)) {
-            self.since_min[*window as usize] = next_hop(*window, since_min);
+            self.since_min[window.index()] = next_hop(*window, since_min);
         }
         self.windows = self.windows.max(wanted);
     }
 
     /// From which minute on the window knows every reading.
     pub(crate) fn since_min(&self, window: Window) -> i64 {
-        self.since_min[window as usize]
+        self.since_min[window.index()]
     }
 
     /// From which minute on it knows what each of them was, too.
@@ -145,7 +150,7 @@ impl Reach {
     /// that no window will see.
     pub(crate) fn place(&self, zones: &Zones, minute: i64) -> Option<(i64, Window)> {
         for window in Window::ALL.iter().take(usize::from(self.windows)) {
-            let at = *window as usize;
+            let at = window.index();
             if minute >= zones.0[at] {
                 let start_min = minute - minute.rem_euclid(window.hop_us() / MINUTE_US);
                 let is_held = self.holds_older || minute >= self.since_min[at];
@@ -262,7 +267,7 @@ mod tests {
     fn a_demand_of_version_6_drops_what_is_older_until_it_changes() {
         let zones = Zones::at(NOW_US);
         let since_min = zones.start_min(Window::D1);
-        let mut reach = Reach::from_parts(Window::D7 as u8 + 1, &[since_min; 6]).unwrap();
+        let mut reach = Reach::from_parts(Window::D7.index() as u8 + 1, &[since_min; 6]).unwrap();
         assert!(reach.cuts(&zones) && !reach.cuts(&Zones::at(NOW_US + 8 * DAY_US)));
         assert_eq!(reach.place(&zones, since_min - 1), None);
         assert_eq!(reach.kept_from_min(&zones), since_min);

@@ -85,6 +85,7 @@ pub(crate) fn recompute(
         _ if inside.is_empty() && !matches!(aggregate, Aggregate::HourMean | Aggregate::HourZ) => {
             None
         }
+        Aggregate::Percentile(percent) => Some(percentile(values(), percent)),
         Aggregate::Mean => Some(sum as f64 / 1e6 / count as f64),
         Aggregate::Min => values().min().map(|value| one(value as i64)),
         Aggregate::Max => values().max().map(|value| one(value as i64)),
@@ -118,6 +119,19 @@ pub(crate) fn recompute(
         Aggregate::HourMean | Aggregate::HourZ => hour(&inside, aggregate, start_us, as_of_us),
         Aggregate::TrendPerDay => trend(&inside),
     }
+}
+
+fn percentile(values: impl Iterator<Item = i128>, percent: u8) -> f64 {
+    let rounded = |value: i128| {
+        let unit =
+            (0..20).map(|digits| 10_i128.pow(digits)).find(|it| value.abs() < it * 1000).unwrap();
+        (value as f64 / unit as f64).round() as i128 * unit
+    };
+    let mut all: Vec<_> = values.map(rounded).collect();
+    all.sort_unstable();
+    let place = (all.len() - 1) * usize::from(percent);
+    let (low, high) = (all[place / 100], all[place.div_ceil(100)]);
+    (100 * low + (high - low) * (place % 100) as i128) as f64 / 1e6 / 100.0
 }
 
 fn trend(inside: &[(i64, i64)]) -> Option<f64> {

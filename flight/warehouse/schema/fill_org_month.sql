@@ -2,7 +2,9 @@
 WITH org_month AS (FROM hearth.civil.org_month),
 scored AS (
   SELECT entity AS org_id, arg_max(score, log_index) AS score, hearth.civil.local_day(max(ts)) AS scored_on
-  FROM hearth.civil.score WHERE model = 'activity' AND entity_kind = 'organisation' GROUP BY entity
+  FROM hearth.civil.score
+  WHERE model = (SELECT coalesce(arg_max(model, seq), 'activity') FROM hearth.civil.model_assignment WHERE purpose = 'activity')
+    AND entity_kind = 'organisation' GROUP BY entity
 ),
 -- On its 28th a month's windows hold exactly twelve and three months.
 activity_window AS (

@@ -390,6 +390,16 @@ UNION ALL SELECT resident_key, coalesce(done_ts, due::TIMESTAMP), 'visit', visit
 UNION ALL SELECT NULL, ts, 'case', case_id, stage FROM hearth.civil.case_event
 UNION ALL SELECT resident_key, died::TIMESTAMP, 'death', case_id, disposal_form FROM hearth.civil.death_case;
 
+CREATE OR REPLACE VIEW hearth.civil.v_model_assignment AS
+SELECT purpose, model, from_ts, lead(from_ts) OVER (PARTITION BY purpose ORDER BY seq) AS until_ts, '' AS key_prefix
+FROM hearth.civil.model_assignment
+UNION ALL
+-- Until an upgrade is finished: what `Scoring::seed_assignments` will write.
+(SELECT 'fall_risk', model, TIMESTAMP '1970-01-01', NULL, '' FROM hearth.civil.model_version
+ WHERE state = 'active' AND NOT killed AND entity = 'resident' AND starts_with(model, 'fall')
+   AND NOT EXISTS (SELECT seq FROM hearth.civil.model_assignment)
+ ORDER BY changed_ts DESC, model DESC LIMIT 1);
+
 CREATE OR REPLACE VIEW hearth.civil.v_indicators AS
 SELECT resident_key, model AS name, p AS "value", band, model, ver AS version, coverage FROM (
     SELECT * FROM hearth.civil.risk_score

@@ -4,9 +4,9 @@
 //! Homes are not people, and stay.
 
 use crate::database::readings_of_any;
-use schema::civil;
 use schema::dictionary::{Belongs, Owner, belonging};
 use schema::sql::{identifier, literal};
+use schema::{EntityKind, civil};
 
 const RESIDENTS: &str = "SELECT resident_key FROM hearth.civil.restriction";
 const HISTORY: &str = "hearth.civil.register_history";
@@ -48,10 +48,9 @@ fn entity_kinds() -> impl Iterator<Item = (&'static str, String)> {
 pub(crate) fn restricted_rows(table: &str) -> Option<String> {
     let lines = belonging(table).filter(|_| !EXEMPT.contains(&table))?;
     let tests = lines.iter().filter_map(|line| {
-        let only = line
-            .only
-            .as_ref()
-            .map(|(column, value)| format!("{} = {} AND ", identifier(column), literal(value)));
+        let only = line.only.as_ref().map(|(column, value)| {
+            format!("{} = {} AND ", EntityKind::parse_sql(&identifier(column)), literal(value))
+        });
         Some(format!(
             "{}{} IN ({})",
             only.unwrap_or_default(),
@@ -69,7 +68,7 @@ pub(crate) fn restricted_rows(table: &str) -> Option<String> {
         "sensor_event" => tests.push(readings_of_any(RESIDENTS, "\"kind\"")),
         "sample_packet" => tests.push(readings_of_any(RESIDENTS, "'acceleration'")),
         "score" => tests.extend(entity_kinds().map(|(kind, keys)| {
-            format!("\"entity_kind\" = {} AND \"entity\" IN ({keys})", literal(kind))
+            format!("{} = {} AND \"entity\" IN ({keys})", EntityKind::parse_sql("\"entity_kind\""), literal(kind))
         })),
         "register_history" => tests.extend([
             format!("\"register\" <> 'attribution_row' AND {}", in_history("register", "key")),

@@ -2,8 +2,9 @@
 
 use metrics::Origin;
 use parking_lot::{Condvar, Mutex};
+use schema::civil::SCORE_MODEL;
 use schema::table::{Mode, Table};
-use schema::{Change, EncodedRows, EntityKind};
+use schema::{Cells, Change, EncodedRows, EntityKind};
 use scores::Touch;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,6 +25,8 @@ pub struct Interest {
     /// version that has just been activated may read them.
     pub kinds: u128,
     pub tables: BTreeSet<&'static str>,
+    /// The names of the models whose rows of the table `score` are read.
+    pub models: BTreeSet<Vec<u8>>,
 }
 
 impl Interest {
@@ -119,8 +122,16 @@ impl InputFeed {
             if !interest.tables.contains(table.name) {
                 continue;
             }
+            let is_read = |row| {
+                Cells::of(row).text_at(SCORE_MODEL).is_some_and(|it| interest.models.contains(it))
+            };
+            let scores =
+                rows.filter(|_| table.name == "score").map(|all| all.only(all.iter().map(is_read)));
+            if scores.as_ref().is_some_and(EncodedRows::is_empty) {
+                continue;
+            }
             *is_woken = true;
-            if let Some(rows) = rows.filter(|_| changed.row_count < ROWS_MAX) {
+            if let Some(rows) = scores.as_ref().or(rows).filter(|_| changed.row_count < ROWS_MAX) {
                 changed.row_count += rows.len();
                 changed.rows.push((table, rows.clone()));
             } else if changed.tables.iter().all(|known| known.name != table.name) {

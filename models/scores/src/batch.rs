@@ -11,6 +11,9 @@ pub struct ScoreBatch {
     pub version: String,
     pub model_sha256: String,
     pub entity_kind: EntityKind,
+    /// `site:TABLE` if the entities are the rows of a declared table. The log does not have it, since the model does.
+    #[serde(skip)]
+    pub site_entity: Option<String>,
     /// The case that a score with a `finding` opens.
     pub alert: Option<ScoreAlert>,
     /// The names of bands and reasons. Scores refer to them by position.
@@ -81,6 +84,10 @@ impl ScoreBatch {
         }) as u32
     }
 
+    pub fn entity_name(&self) -> &str {
+        self.site_entity.as_deref().unwrap_or(self.entity_kind.as_str())
+    }
+
     pub fn name(&self, id: u32) -> &str {
         self.names.get(id as usize).map_or("", String::as_str)
     }
@@ -110,6 +117,7 @@ impl ScoreBatch {
             version: record.version,
             model_sha256: record.model_sha256,
             entity_kind: EntityKind::Resident,
+            site_entity: None,
             alert: record.alert,
             names: Vec::new(),
             scores: Vec::new(),
@@ -154,7 +162,7 @@ impl ScoreBatch {
 
     fn score_row(&self, score: &EntityScore, row: [Cell; 12], seq: u32) -> [Cell; 13] {
         let [entity, model, version, ts, value, band, reasons, .., log_index, coverage] = row;
-        let kind = Cell::text(self.entity_kind.as_str());
+        let kind = Cell::text(self.entity_name());
         let region = if score.region.is_empty() { Cell::Null } else { Cell::text(&score.region) };
         let (seq, read_index) = (Cell::Int(seq.into()), Cell::Int(score.read_index as i64));
         [

@@ -71,6 +71,30 @@ impl LatestScores {
         Some(self.models.get(model)?.get(entity)?.1)
     }
 
+    pub(crate) fn of_kind(
+        &self,
+        kind: EntityKind,
+        entity: &str,
+        model: &str,
+    ) -> Option<NewestScore<'_>> {
+        self.models.get(model)?.get(entity).filter(|(of, _)| *of == kind).map(|(_, score)| score)
+    }
+
+    /// Sets a score for the views of a backtest.
+    pub fn replay(
+        &mut self,
+        name: &str,
+        (kind, entity): (EntityKind, &str),
+        score: f32,
+        scored_us: i64,
+    ) {
+        let model = self.models.entry(name.to_owned()).or_default();
+        let label = model.label(kind, [name, kind.as_str(), "", ""]);
+        if let Some(stored) = model.entry(entity) {
+            *stored = Stored { score, label, scored_us, ..Stored::default() };
+        }
+    }
+
     pub(crate) fn prefetch<'a>(
         &self,
         model: &str,

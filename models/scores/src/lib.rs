@@ -12,6 +12,7 @@
     )
 )]
 
+mod assignments;
 mod batch;
 #[cfg(test)]
 mod garbage;
@@ -19,6 +20,7 @@ mod latest;
 mod model_rows;
 mod models;
 mod newest_scores;
+mod score_features;
 mod scoring_state;
 mod served;
 mod touches;
@@ -26,10 +28,12 @@ mod turns;
 pub mod views;
 pub mod watched;
 
+pub use assignments::{Assignments, Purpose};
 pub use batch::{Basis, EntityScore, Finding, ScoreBatch};
 pub use latest::LatestScores;
 pub use models::{ModelAction, ModelPush, ModelRecord, ModelReport, ModelStep};
 pub use newest_scores::NewestScore;
+pub use score_features::FeatureInputs;
 pub use scoring_state::{Affected, Cursor, ScoreFormat, ScoringState};
 pub use served::ServedScore;
 pub use touches::Touch;
@@ -52,4 +56,5 @@ pub struct Scoring {
     pub scores: Scores,
     pub views: Views,
     pub watched: Watched,
+    pub assignments: Assignments,
 }

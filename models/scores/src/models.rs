@@ -75,6 +75,7 @@ impl Scoring {
         push: ModelPush,
         changes: &mut Changes,
     ) -> Result<(), Refusal> {
+        self.check_cycle(&push.record)?;
         self.take_in(at, push, changes).map(drop).map_err(|error| refuse(&error))
     }
 
@@ -181,6 +182,7 @@ impl Scoring {
             ModelAction::Revive => registry.revive(name, &by),
         };
         self.write_changes(at, name, before, changes);
+        self.release_purposes(at, name, actor, changes);
         outcome.map_err(|error| refuse(&error))
     }
 

@@ -1,6 +1,6 @@
 //! The part of the replicated state that model serving reads.
 
-use crate::Scoring;
+use crate::{FeatureInputs, Scoring};
 use features::{FeatureView, Store};
 use registers::Rows;
 use schema::table::{Cell, Table};
@@ -19,6 +19,21 @@ pub trait ScoringState: Sync {
     fn features(&self) -> &Store;
     fn rows(&self) -> &Rows;
     fn scoring(&self) -> &Scoring;
+    fn inputs(&self) -> FeatureInputs<'_, Rows> {
+        FeatureInputs { rows: self.rows(), scores: &self.scoring().scores }
+    }
+    /// The next page of all entities of a view; empty at the end.
+    fn view_keys_after(
+        &self,
+        view: &FeatureView,
+        cursor: &mut Cursor,
+        limit: usize,
+    ) -> Vec<String> {
+        match view.site_table() {
+            Some(table) => self.rows().site_keys_after(table, &mut cursor.site_value, limit),
+            None => self.keys_after(view.entity(), cursor, limit),
+        }
+    }
     fn has_events(&self) -> bool;
     /// The next page of all entities of a kind; empty at the end.
     fn keys_after(&self, kind: EntityKind, cursor: &mut Cursor, limit: usize) -> Vec<String>;
@@ -58,6 +73,8 @@ pub struct Cursor {
     /// The last key of the register, and the last claim.
     pub row: String,
     pub claim: String,
+    /// The last stored key of a declared table.
+    pub site_value: Vec<u8>,
 }
 
 /// The entities whose features may have changed.

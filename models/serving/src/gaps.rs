@@ -7,7 +7,10 @@ impl Loaded {
     /// Refuses a missing value where the trees of the file do not say where one goes: the runtime would go
     /// on all the same, and to another class than the training library.
     pub fn check_gaps(&self, inputs: &[Tensor]) -> Result<(), ServingError> {
-        if self.model().says_gaps() || self.manifest().input.gaps {
+        if self.model().says_gaps()
+            || self.manifest().input.gaps
+            || self.signature().covers_missing()
+        {
             return Ok(());
         }
         let Some((input, at)) = inputs.iter().find_map(|input| Some((input, gap(&input.data)?)))

@@ -55,7 +55,7 @@ pub use rows::{Gaps, Rows};
 pub use runs::{Counted, Moments, Runs, Tally};
 pub use scored::UNMEASURED;
 pub use scored::{Row, Scored, feature_hash};
-pub use scorer::Scorers;
+pub use scorer::{Backtest, Scorers};
 pub use sent::Column as SentColumn;
 pub use sent::Sent;
 pub use serving::{Serving, Settings};

@@ -4,7 +4,11 @@ use crate::watch::Counter;
 use crate::wording::{Phrase, Wording};
 use crate::{NOT_MEASURED, RowRules, Runs};
 use features::{FeatureRows, FeatureView};
-use models::{Batch, Digests, Explainer, Explanation, Loaded as Package, Manifest, Method, Model};
+use models::{
+    Batch, Binding, Digests, Explainer, Explanation, Loaded as Package, Manifest, Method, Model,
+    Tensor,
+};
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// One version of one model, ready to answer.
@@ -34,13 +38,42 @@ impl Loaded {
     }
 
     /// Rows of features as the inputs of the model's own file.
-    pub fn inputs_of(&self, batch: Batch<'_>) -> Result<Vec<models::Tensor>, models::Error> {
+    pub fn inputs_of(&self, batch: Batch<'_>) -> Result<Vec<Tensor>, models::Error> {
         self.package.inputs_of(batch)
     }
 
     /// The rows of features that inputs of the model's own file hold.
-    pub fn rows_of(&self, inputs: &[models::Tensor]) -> Option<FeatureRows> {
+    pub fn rows_of(&self, inputs: &[Tensor]) -> Option<FeatureRows> {
         self.package.rows_of(inputs)
+    }
+
+    pub fn signature(&self) -> &models::Signature {
+        &self.package.signature
+    }
+
+    /// Which columns of the signature fill each input of the model's own file.
+    pub fn binding(&self) -> &Binding {
+        &self.package.binding
+    }
+
+    /// Whether the input `features` means the model's features, and not an input that its file happens to name so.
+    pub fn takes_features(&self) -> bool {
+        (self.view.is_some() && !self.has_payloads())
+            || (self.manifest().format == models::Format::Linfa && self.model().has_score())
+    }
+
+    /// Turns one tensor for each named column into the inputs of the protocol. Other requests stay as they are.
+    pub fn bind<'a>(&self, given: &'a [Tensor]) -> Result<Cow<'a, [Tensor]>, models::Error> {
+        if self.view.is_some() && given.iter().any(|it| it.name == "entity") {
+            return Ok(Cow::Borrowed(given));
+        }
+        let bound = self.binding().assemble(self.signature(), given)?;
+        let is_renamed = matches!(bound, Cow::Owned(_)) && self.takes_features();
+        let Some(rows) = is_renamed.then(|| self.rows_of(&bound)).flatten() else {
+            return Ok(bound);
+        };
+        let shape = [given[0].rows() as i64, self.model().features() as i64];
+        Ok(vec![Tensor::new("features", shape, models::Data::Fp32(rows.values))?].into())
     }
 
     /// Whether it reads texts or sequences of a view.

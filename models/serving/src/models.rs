@@ -134,11 +134,11 @@ impl Models {
     ) -> Result<Row, ServingError> {
         let view = loaded.view().ok_or_else(|| no_view(loaded))?;
         crate::rows::check_unrestricted(state, loaded, entity)?;
-        let rows = state.rows();
+        let rows = &state.inputs();
         let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request };
         let mut vector = state.features().read_asked(view, &asked);
         if !vector.is_found() {
-            let (kind, entity) = (view.entity().as_str().to_owned(), entity.to_owned());
+            let (kind, entity) = (view.entity_name().to_owned(), entity.to_owned());
             return Err(ServingError::UnknownEntity { kind, entity });
         }
         let FeatureVector { values, statuses, event_times_us, as_of_us, .. } = &mut vector;
@@ -323,12 +323,13 @@ fn watch_of(files: &models::Package, loaded: &models::Loaded) -> Counter {
 fn check_view(manifest: &Manifest, view: &FeatureView) -> Result<(), ServingError> {
     let names: Vec<&str> = view.features().iter().map(|feature| feature.name.as_str()).collect();
     if view.entity() != manifest.entity.parse().unwrap_or(EntityKind::Resident)
+        || view.site_table() != manifest.entity.strip_prefix(schema::site::PREFIX)
         || names != manifest.features
     {
         let said = format!(
             "manifest.toml: view {} is of entity {} with features {}: name the same ones in the same order",
             manifest.view,
-            view.entity().as_str(),
+            view.entity_name(),
             names.join(", ")
         );
         return Err(ServingError::Invalid(said));

@@ -25,7 +25,7 @@ pub fn with_typed_view(serving: &Serving, package: Package) -> Result<Package, S
     let view =
         Models::view_for(package.manifest(), None, views)?.filter(|view| view.has_payloads());
     match view.and_then(|view| views.get(view.name(), view.version())) {
-        Some(known) => Ok(package.with_view(known.record.text.clone())?),
+        Some(known) => Ok(package.with_file(VIEW, known.record.text.clone())?),
         None => Ok(package),
     }
 }
@@ -92,11 +92,30 @@ pub fn of_ignored(package: &Package) -> Vec<String> {
     unread.into_iter().chain(transform).collect()
 }
 
+fn of_nan_defaults(loaded: &Loaded, view: &FeatureView) -> Option<String> {
+    let name = &view.features().iter().find(|it| it.default.is_nan())?.name;
+    let (model, row) =
+        (loaded.model(), view.features().iter().map(|it| it.default as f32).collect::<Vec<_>>());
+    let problem = match model.score(&row, 1) {
+        Ok(scores) if scores.iter().all(|it| it.is_finite()) => {
+            let is_known = model.says_gaps()
+                || loaded.manifest().input.gaps
+                || loaded.signature().covers_missing();
+            (!is_known).then_some("the file's trees do not say where NaN goes: push the fitted model with hearth.push")?
+        }
+        _ => {
+            "the model gives no score for the view's defaults, so entities that lack a value may get none: add an imputer, or choose a number"
+        }
+    };
+    Some(format!("the default of {name} is NaN, and {problem}"))
+}
+
 /// Where the model will read a default although a value was measured.
 pub fn of_defaults(serving: &Serving, loaded: &Loaded) -> Vec<String> {
     let Some(view) = loaded.view() else { return Vec::new() };
     let mut notes = Vec::new();
     let expiring = loaded.rules().replaced_when_old(view);
+    notes.extend(of_nan_defaults(loaded, view));
     if !expiring.is_empty() {
         notes.push(format!(
             "the default replaces a measured value of {} once it is stale (ttl_us, max_age_s); to keep \

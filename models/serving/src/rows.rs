@@ -116,7 +116,7 @@ impl Rows {
         end_us: Option<i64>,
     ) -> Result<bool, ServingError> {
         let view = loaded.view().ok_or_else(|| no_view(loaded))?;
-        let rows = state.rows();
+        let rows = &state.inputs();
         let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request };
         self.add_with(state, loaded, entity, |read| match end_us {
             Some(end_us) => state.features().read_window_into(view, &asked, end_us, read),

@@ -240,7 +240,9 @@ fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError>
     let (values, entities, sent) = match asked {
         Asked::Inputs(inputs) => {
             let wanted = ["score".to_owned()];
-            let tensors = shadow.model().infer(inputs, &wanted)?;
+            let tensors = shadow
+                .model()
+                .infer(&shadow.binding().assemble(shadow.signature(), inputs)?, &wanted)?;
             let score = tensors.into_iter().next().map(|tensor| tensor.data);
             return match score {
                 Some(models::Data::Fp32(scores)) => Ok(scores),

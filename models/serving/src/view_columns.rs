@@ -16,11 +16,11 @@ pub(crate) fn view_columns(state: &dyn ScoringState, view: &FeatureView) -> Vec<
         served: Vec::new(),
     };
     let mut columns: Vec<ViewColumn> = view.features().iter().map(column).collect();
+    let own = state.view_keys_after(view, &mut scores::Cursor::default(), ENTITIES);
     let told = state.rows().entity_keys(view.entity()).take(ENTITIES);
-    let heard = state.features().entities(view.entity()).take(ENTITIES);
-    let entities: BTreeSet<&str> = told.chain(heard).collect();
+    let entities: BTreeSet<&str> = told.chain(own.iter().map(String::as_str)).collect();
     for entity in entities {
-        let vector = state.features().read(view, entity, state.clock_us(), state.rows());
+        let vector = state.features().read(view, entity, state.clock_us(), &state.inputs());
         let found = columns.iter_mut().zip(&vector.values).zip(&vector.statuses);
         for ((column, value), status) in found {
             if matches!(status, Status::Present | Status::Stale) {

@@ -125,7 +125,7 @@ impl Wording {
                 aggregate: Last | LastMax | LastMin | Min | Max,
                 ..
             } if kind.builtin().is_some_and(|kind| kind.measure().is_truth()) => Scale::Flag,
-            Source::Window { .. } | Source::Rows { .. } => Scale::Measurement,
+            Source::Window { .. } | Source::Rows { .. } | Source::Score(_) => Scale::Measurement,
         }
     }
 

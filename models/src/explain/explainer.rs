@@ -96,12 +96,14 @@ impl Explainer {
         match (&self.way, model.structure()) {
             (Way::Linear { means }, Structure::Linear { weights, intercept, link, .. }) => {
                 let base = linear::base(weights, means, intercept);
-                let contributions = linear::contributions(weights, means, &prepared)?;
+                let contributions =
+                    in_row_order(model, linear::contributions(weights, means, &prepared)?);
                 Ok(Explanation { base, contributions, link, method: Method::Linear })
             }
             (Way::Trees(shap), Structure::Trees { link, .. }) => {
                 let mut contributions = vec![0.0; self.width];
                 shap.explain(&prepared, &mut contributions);
+                let contributions = in_row_order(model, contributions);
                 let (base, method) = (shap.base, Method::TreeShap);
                 Ok(Explanation { base, contributions, link, method })
             }
@@ -114,6 +116,14 @@ impl Explainer {
             _ => Err(Error::NoScore("the explanation belongs to another model".into())),
         }
     }
+}
+
+fn in_row_order(model: &dyn Model, mut contributions: Vec<f64>) -> Vec<f64> {
+    let moves: Vec<_> = model.structure_order().iter().zip(contributions.iter().copied()).collect();
+    for (at, value) in moves {
+        contributions[*at] = value;
+    }
+    contributions
 }
 
 fn choose(model: &dyn Model, batch: Batch<'_>, width: usize) -> Result<Way, Error> {

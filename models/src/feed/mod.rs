@@ -5,7 +5,7 @@ mod plan;
 mod tests;
 
 use features::{FeatureRows, Payload, ValueType};
-pub(crate) use plan::types_of_inputs;
+pub(crate) use plan::{columns, types_of_inputs};
 
 use crate::{Batch, Data, Datatype, Error, Tensor, TensorSpec, score};
 
@@ -43,6 +43,15 @@ impl Feed {
             Self::Matrix { width, .. } => *width,
             Self::Blocks { width, .. } => Some(*width),
         }
+    }
+
+    /// Which of so many features fill each input.
+    pub(crate) fn binding(&self, inputs: &[TensorSpec], width: usize) -> crate::Binding {
+        let features = |input: usize| match self {
+            Self::Matrix { .. } => (0..width).collect(),
+            Self::Blocks { blocks, .. } => blocks[input].features().to_vec(),
+        };
+        crate::Binding(inputs.iter().cloned().zip((0..).map(features)).collect())
     }
 
     /// The rows as tensors, in the order of the inputs.

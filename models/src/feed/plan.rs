@@ -27,6 +27,7 @@ impl Feed {
         if let [one] = inputs
             && one.shape.len() == 2
             && scalars.len() == width
+            && scalars.is_sorted()
         {
             return Ok(Some(Self::Matrix { datatype: one.datatype, width: takes }));
         }
@@ -61,7 +62,7 @@ fn takes_scalars(spec: &TensorSpec, inputs: usize) -> bool {
 }
 
 /// How many values a row of an input has, where the file says.
-fn columns(spec: &TensorSpec) -> Option<usize> {
+pub(crate) fn columns(spec: &TensorSpec) -> Option<usize> {
     let most = if spec.shape.len() > 2 { FLATTENED_MAX } else { crate::TENSOR_ELEMENTS_MAX };
     let mut sizes = spec.shape.get(1..)?.iter();
     let all = sizes.try_fold(1_usize, |all, size| all.checked_mul(usize::try_from(*size).ok()?))?;

@@ -10,6 +10,7 @@ use ort::session::{HasSelectedOutputs, OutputSelector, RunOptions, Session};
 use super::Runtime;
 use super::own::Own;
 use super::shapes::served;
+use super::tokenizer::TextEncoder;
 use super::value::{from_value, one_line, specs_of, to_value};
 use crate::feed::Feed;
 use crate::graph::{self, Prepared};
@@ -42,6 +43,7 @@ pub struct OnnxModel {
     pub(super) pairs: bool,
     /// Whether the file says what becomes of a missing value.
     says_gaps: bool,
+    encoder: Option<TextEncoder>,
     /// Names the model while the runtime has it.
     pub(crate) runs: Frequent,
 }
@@ -88,8 +90,11 @@ impl OnnxModel {
         let Prepared { bytes, classes, shapeless, unsaid_gaps } = graph::prepare(bytes)?;
         let session = runtime.open(&bytes)?;
         let inputs = specs_of(session.inputs(), "input")?;
-        let outputs = specs_of(session.outputs(), "output")?;
-        let (inputs, fixed_rows) = served(inputs, &outputs, &shapeless);
+        let mut outputs = specs_of(session.outputs(), "output")?;
+        let (mut inputs, fixed_rows) = served(inputs, &outputs, &shapeless);
+        let encoder =
+            layout.tokenizer.as_ref().map(|json| TextEncoder::new(json, &mut inputs, &mut outputs));
+        let encoder = encoder.transpose()?;
         let feed = Feed::plan(&inputs, layout)?;
         let listed = Some(layout.features.len()).filter(|len| *len > 0);
         let width = feed.as_ref().and_then(|feed| feed.width().or(listed));
@@ -109,11 +114,17 @@ impl OnnxModel {
             fixed_rows,
             pairs: false,
             says_gaps: !unsaid_gaps,
+            encoder,
             runs: Frequent::default(),
         };
         model.learn_output_shapes()?;
+        for at in model.encoder.iter().flat_map(|it| &it.token_outputs) {
+            if let Some(tokens) = model.outputs[*at].shape.get_mut(1) {
+                *tokens = -1;
+            }
+        }
         model.choose_score(layout)?;
-        if runtime.own_evaluator {
+        if runtime.own_evaluator && model.encoder.is_none() {
             model.own = model.find_own(&bytes, golden.values());
         }
         // A session that only answers what few ask for needs no others beside it.
@@ -124,7 +135,9 @@ impl OnnxModel {
                 .push(Mutex::new(Worker { session: runtime.open(&bytes)?, score_only: None }));
         }
         model.warm_up()?;
-        model.pairs = if layout.has_payloads() {
+        model.pairs = if model.encoder.is_some() {
+            false
+        } else if layout.has_payloads() {
             model.any_differs_alone(golden)
         } else {
             model.own.is_none() && model.differs_alone(golden.values())
@@ -171,39 +184,27 @@ impl OnnxModel {
     /// Inputs in the file's order, already checked; the file's own outputs.
     pub(super) fn run(&self, inputs: &[&Tensor]) -> Result<Vec<Tensor>, Error> {
         let rows = inputs.first().map_or(1, |tensor| tensor.rows());
+        if let Some(encoder) = &self.encoder {
+            // A text is run alone, so that its score does not depend on the padding for its neighbours.
+            if rows > 1 && encoder.token_outputs.is_empty() {
+                return by_rows(1, inputs, &|row| self.run(row));
+            }
+            return self.run_tokens(encoder, &encoder.encode(inputs)?.iter().collect::<Vec<_>>());
+        }
         if rows == 1 && self.pairs && self.fixed_rows.is_none() {
             return self.run_pair(inputs);
         }
         match self.fixed_rows {
-            Some(size) if size != rows => self.run_by(size, inputs, rows),
+            Some(size) if size != rows => by_rows(size, inputs, &|part| self.run_once(part)),
             _ => self.run_once(inputs),
         }
     }
 
-    /// As many rows at once as the file takes; the last row fills up what is missing.
-    fn run_by(&self, size: usize, inputs: &[&Tensor], rows: usize) -> Result<Vec<Tensor>, Error> {
-        let mut all: Vec<Tensor> = Vec::new();
-        for from in (0..rows).step_by(size) {
-            let own = || (from..from + size).map(|at| at.min(rows - 1));
-            let part = inputs.iter().map(|tensor| tensor.rows_at(own()));
-            let part = part.collect::<Result<Vec<_>, _>>()?;
-            let answers = self.run_once(&part.iter().collect::<Vec<_>>())?;
-            for (at, answer) in answers.into_iter().enumerate() {
-                if answer.rows() != size {
-                    return Err(Error::Model(format!(
-                        "its batch is fixed to {size} rows, and output `{}` has {:?}: export with a free batch (torch: \
-                         dynamic_shapes, or dynamic_axes)",
-                        answer.name, answer.shape
-                    )));
-                }
-                let answer = answer.rows_at(0..size.min(rows - from))?;
-                match all.get_mut(at) {
-                    Some(whole) => whole.append(answer)?,
-                    None => all.push(answer),
-                }
-            }
-        }
-        Ok(all)
+    fn run_tokens(&self, encoder: &TextEncoder, inputs: &[&Tensor]) -> Result<Vec<Tensor>, Error> {
+        let mut answers =
+            by_rows(self.fixed_rows.unwrap_or(1), inputs, &|part| self.run_once(part))?;
+        answers.extend(encoder.probabilities(&answers));
+        Ok(answers)
     }
 
     /// A lone row as one of two, for the bits that it has in any batch.
@@ -226,42 +227,6 @@ impl OnnxModel {
             worker.session.run(values.as_slice()).map_err(|error| Error::Run(one_line(&error)))?;
         answers.iter().map(|(name, value)| from_value(name, &value)).collect()
     }
-
-    fn order_inputs<'a>(&self, inputs: &'a [Tensor]) -> Result<Vec<&'a Tensor>, Error> {
-        if let Some(stranger) =
-            inputs.iter().find(|tensor| self.inputs.iter().all(|spec| spec.name != tensor.name))
-        {
-            let name = &stranger.name;
-            return Err(Error::Tensor(format!(
-                "the model has no input `{name}`; it takes {}",
-                list(&self.inputs)
-            )));
-        }
-        let mut rows = None;
-        let mut ordered = Vec::with_capacity(self.inputs.len());
-        for spec in &self.inputs {
-            let mut found = inputs.iter().filter(|tensor| tensor.name == spec.name);
-            let (Some(tensor), None) = (found.next(), found.next()) else {
-                return Err(Error::Tensor(format!("input {spec} must be given exactly once")));
-            };
-            spec.check(tensor)?;
-            if tensor.data.is_empty() {
-                return Err(Error::Tensor(format!("input `{}` has no elements", spec.name)));
-            }
-            if spec.shape.first() == Some(&-1) {
-                let first = *rows.get_or_insert(tensor.rows());
-                if first != tensor.rows() {
-                    let got = tensor.rows();
-                    return Err(Error::Tensor(format!(
-                        "input `{}` has {got} rows, others {first}",
-                        spec.name
-                    )));
-                }
-            }
-            ordered.push(tensor);
-        }
-        Ok(ordered)
-    }
 }
 
 impl Model for OnnxModel {
@@ -282,13 +247,15 @@ impl Model for OnnxModel {
                 list(&self.outputs)
             )));
         }
-        let ordered = self.order_inputs(inputs)?;
+        let bypassed = self.encoder.as_ref().filter(|_| TextEncoder::is_bypassed(inputs));
+        let ordered = order_inputs(bypassed.map_or(&self.inputs, |it| &it.inputs), inputs)?;
         if let (Some(_), [input]) = (&self.own, &ordered[..])
             && let Some(answers) = self.infer_own(input, wanted)?
         {
             return Ok(answers);
         }
-        let mut answers = self.run(&ordered)?;
+        let mut answers =
+            bypassed.map_or_else(|| self.run(&ordered), |it| self.run_tokens(it, &ordered))?;
         if self.outputs.len() > self.own_outputs {
             answers.extend(self.score_of(&answers));
         }
@@ -314,15 +281,16 @@ impl Model for OnnxModel {
         }
         if let Some(own) = &self.own {
             let mut scores = Vec::new();
-            own.evaluator().score_into(rows, &mut scores);
+            own.score_into(rows, &mut scores);
             return Ok(scores);
         }
         if let Feed::Matrix { datatype: Datatype::Fp32, .. } = feed {
             return self.score_matrix(rows, n, width);
         }
         let mut scores = Vec::with_capacity(n);
-        for from in (0..n).step_by(RUN_ROWS) {
-            let inputs = feed.tensors(&self.inputs, batch.slice(from..from + RUN_ROWS))?;
+        let step = if self.encoder.is_some() { 1 } else { RUN_ROWS };
+        for from in (0..n).step_by(step) {
+            let inputs = feed.tensors(&self.inputs, batch.slice(from..from + step))?;
             let answers = self.run(&inputs.iter().collect::<Vec<_>>())?;
             scores.extend(self.pick(&answers[scored.output])?);
         }
@@ -352,7 +320,7 @@ impl Model for OnnxModel {
         match &self.own {
             // No tensor is made, so that no limit of tensors holds.
             Some(own) if Some(rows.len()) == self.width.and_then(|width| width.checked_mul(n)) => {
-                own.evaluator().score_into(rows, scores);
+                own.score_into(rows, scores);
             }
             _ => *scores = self.score(rows, n)?,
         }
@@ -371,11 +339,82 @@ impl Model for OnnxModel {
         self.own.as_ref().map_or(Structure::Opaque, |own| own.evaluator().structure())
     }
 
+    fn structure_order(&self) -> &[usize] {
+        self.own.as_ref().map_or(&[], |own| &own.order)
+    }
+
     fn prepare(&self, row: &mut [f32]) {
         if let Some(own) = &self.own {
-            own.evaluator().prepare(row);
+            own.prepare(row);
         }
     }
+}
+
+/// As many rows at once as the file takes; the last row fills up what is missing.
+fn by_rows(
+    size: usize,
+    inputs: &[&Tensor],
+    run: &impl Fn(&[&Tensor]) -> Result<Vec<Tensor>, Error>,
+) -> Result<Vec<Tensor>, Error> {
+    let rows = inputs.first().map_or(1, |tensor| tensor.rows());
+    let mut all: Vec<Tensor> = Vec::new();
+    for from in (0..rows).step_by(size) {
+        let own = || (from..from + size).map(|at| at.min(rows - 1));
+        let part = inputs.iter().map(|tensor| tensor.rows_at(own()));
+        let part = part.collect::<Result<Vec<_>, _>>()?;
+        let answers = run(&part.iter().collect::<Vec<_>>())?;
+        for (at, answer) in answers.into_iter().enumerate() {
+            if answer.rows() != size {
+                return Err(Error::Model(format!(
+                    "its batch is fixed to {size} rows, and output `{}` has {:?}: export with a free batch (torch: \
+                         dynamic_shapes, or dynamic_axes)",
+                    answer.name, answer.shape
+                )));
+            }
+            let answer = answer.rows_at(0..size.min(rows - from))?;
+            match all.get_mut(at) {
+                Some(whole) => whole.append(answer)?,
+                None => all.push(answer),
+            }
+        }
+    }
+    Ok(all)
+}
+
+fn order_inputs<'a>(specs: &[TensorSpec], inputs: &'a [Tensor]) -> Result<Vec<&'a Tensor>, Error> {
+    if let Some(stranger) =
+        inputs.iter().find(|tensor| specs.iter().all(|spec| spec.name != tensor.name))
+    {
+        let name = &stranger.name;
+        return Err(Error::Tensor(format!(
+            "the model has no input `{name}`; it takes {}",
+            list(specs)
+        )));
+    }
+    let mut rows = None;
+    let mut ordered = Vec::with_capacity(specs.len());
+    for spec in specs {
+        let mut found = inputs.iter().filter(|tensor| tensor.name == spec.name);
+        let (Some(tensor), None) = (found.next(), found.next()) else {
+            return Err(Error::Tensor(format!("input {spec} must be given exactly once")));
+        };
+        spec.check(tensor)?;
+        if tensor.data.is_empty() {
+            return Err(Error::Tensor(format!("input `{}` has no elements", spec.name)));
+        }
+        if spec.shape.first() == Some(&-1) {
+            let first = *rows.get_or_insert(tensor.rows());
+            if first != tensor.rows() {
+                let got = tensor.rows();
+                return Err(Error::Tensor(format!(
+                    "input `{}` has {got} rows, others {first}",
+                    spec.name
+                )));
+            }
+        }
+        ordered.push(tensor);
+    }
+    Ok(ordered)
 }
 
 fn check_input_name(inputs: &[TensorSpec], layout: &Layout) -> Result<(), Error> {

@@ -11,6 +11,7 @@ mod refusal;
 mod runtime;
 mod scoring;
 mod shapes;
+mod tokenizer;
 mod value;
 
 pub use file::OnnxModel;

@@ -1,10 +1,11 @@
 //! Which evaluator a model gets, and what that one answers.
 
+use std::borrow::Cow;
 use std::cell::LazyCell;
 
 use super::OnnxModel;
 use crate::evaluator::{Answer, Evaluator, differs, rows_that_try};
-use crate::feed::Feed;
+use crate::feed::{Block, Feed};
 use crate::score::SCORE;
 use crate::{Batch, Data, Datatype, Error, Model as _, Tensor};
 
@@ -19,30 +20,53 @@ pub(super) struct Own {
     evaluator: Evaluator,
     /// By the file's outputs: whether it answers them.
     answers: Vec<bool>,
+    /// See [`crate::Model::structure_order`].
+    pub(super) order: Vec<usize>,
 }
 
 impl Own {
     pub(super) fn evaluator(&self) -> &Evaluator {
         &self.evaluator
     }
+
+    pub(super) fn score_into(&self, rows: &[f32], scores: &mut Vec<f32>) {
+        self.evaluator.score_into(&reordered(rows, &self.order), scores);
+    }
+
+    pub(super) fn prepare(&self, row: &mut [f32]) {
+        if let Cow::Owned(moved) = reordered(row, &self.order) {
+            row.copy_from_slice(&moved);
+        }
+        self.evaluator.prepare(row);
+    }
+}
+
+fn reordered<'a>(rows: &'a [f32], order: &[usize]) -> Cow<'a, [f32]> {
+    if order.is_empty() {
+        return Cow::Borrowed(rows);
+    }
+    rows.chunks_exact(order.len()).flat_map(|row| order.iter().map(|at| row[*at])).collect()
 }
 
 impl OnnxModel {
     /// Our own evaluator where every bit of the score is ONNX Runtime's.
     pub(super) fn find_own(&self, bytes: &[u8], golden: &[f32]) -> Option<Own> {
-        let (Some(Feed::Matrix { datatype: Datatype::Fp32, .. }), Some(scored), Some(width)) =
-            (&self.feed, self.scored, self.width)
-        else {
-            return None;
+        let (scored, width, input) = (self.scored?, self.width?, self.inputs.first()?);
+        let order = match self.feed.as_ref()? {
+            Feed::Matrix { .. } => Vec::new(),
+            Feed::Blocks { blocks, .. } => match &blocks[..] {
+                [Block::Numbers(order)] if order.len() == width => order.clone(),
+                _ => return None,
+            },
         };
-        if scored.class.is_some() {
+        if scored.class.is_some() || input.datatype != Datatype::Fp32 || input.shape.len() != 2 {
             return None;
         }
         let names: Vec<&str> =
             self.outputs[..self.own_outputs].iter().map(|spec| spec.name.as_str()).collect();
         let evaluator = Evaluator::read(bytes, width, names[scored.output], scored.classifier)?;
         let mut answers: Vec<bool> = names.iter().map(|name| evaluator.knows(name)).collect();
-        let rows = rows_that_try(&evaluator, golden);
+        let rows = rows_that_try(&evaluator, &reordered(golden, &order));
         let alone = if evaluator.same_alone() { ALONE } else { 0 };
         let blocks = rows.chunks(BLOCK * width).chain(rows.chunks_exact(width).rev().take(alone));
         for block in blocks {
@@ -58,7 +82,7 @@ impl OnnxModel {
                 return None;
             }
         }
-        Some(Own { evaluator, answers })
+        Some(Own { evaluator, answers, order })
     }
 
     /// Whether ONNX Runtime gives a row alone other bits than in a batch, as it does where it

@@ -1,5 +1,6 @@
 //! The live features of every entity as rows: read from memory, no query.
 
+use scores::ScoringState as _;
 use state::State;
 use std::sync::Arc;
 use warehouse::FeatureRow;
@@ -13,23 +14,28 @@ pub fn feature_page(state: &State, page: usize) -> Option<Vec<FeatureRow>> {
     let mut rows = Vec::new();
     let mut any = false;
     for view in state.scoring().views.all_current() {
-        let (kind, name): (Arc<str>, Arc<str>) =
-            (view.entity().as_str().into(), view.name().into());
+        let (kind, name): (Arc<str>, Arc<str>) = (view.entity_name().into(), view.name().into());
         let names: Vec<Arc<str>> =
             view.features().iter().map(|feature| feature.name.as_str().into()).collect();
         let from = page * ENTITIES_PER_PAGE;
         let heard = state.features().entities(view.entity()).skip(from).take(ENTITIES_PER_PAGE);
         let told = state.rows().entity_keys(view.entity()).skip(from).take(ENTITIES_PER_PAGE);
-        for (key, has_readings) in heard.map(|key| (key, true)).chain(told.map(|key| (key, false)))
-        {
+        let own = view
+            .site_table()
+            .map(|it| state.rows().site_keys_after(it, &mut Vec::new(), from + ENTITIES_PER_PAGE));
+        let keys: Vec<_> = match &own {
+            Some(own) => own.iter().skip(from).map(|key| (key.as_str(), true)).collect(),
+            None => heard.map(|key| (key, true)).chain(told.map(|key| (key, false))).collect(),
+        };
+        for (key, is_new) in keys {
             any = true;
-            if !has_readings && state.features().find(view.entity(), key).is_some() {
+            if !is_new && state.features().find(view.entity(), key).is_some() {
                 continue;
             }
             if state.erasures().has_entity(view.entity(), key) {
                 continue;
             }
-            let vector = state.features().read(view, key, state.clock_us(), state.rows());
+            let vector = state.features().read(view, key, state.clock_us(), &state.inputs());
             let key: Arc<str> = key.into();
             for (at, feature) in names.iter().enumerate() {
                 rows.push(FeatureRow {
@@ -105,7 +111,7 @@ mod tests {
                 EntityKind::Organisation | EntityKind::Device => 1,
                 _ => 0,
             };
-            let of = (view.name().to_owned(), view.entity().as_str().to_owned());
+            let of = (view.name().to_owned(), view.entity_name().to_owned());
             assert_eq!(counts.get(&of).copied().unwrap_or(0), want, "{of:?}");
         }
     }

@@ -3,7 +3,7 @@
 
 use features::{FeatureView, Payload, Store};
 use registers::{Erasures, FrozenRows};
-use schema::EntityKind;
+use schema::site;
 use state::State;
 use std::sync::Arc;
 use warehouse::{Online, OnlineRow, status_code};
@@ -12,6 +12,7 @@ use warehouse::{Online, OnlineRow, status_code};
 struct Copy {
     features: Store,
     rows: FrozenRows,
+    scores: scores::Scores,
     erasures: Erasures,
     clock_us: i64,
 }
@@ -24,11 +25,12 @@ pub fn read(state: &State, views: Vec<Arc<FeatureView>>) -> Result<Online, wareh
     let copy = Arc::new(Copy {
         features: state.features().clone(),
         rows: state.rows().freeze(),
+        scores: state.scoring().scores.clone(),
         erasures: state.erasures().clone(),
         clock_us: state.clock_us(),
     });
     let rows = views.into_iter().enumerate().flat_map(move |(at, view)| {
-        let (copy, keys) = (Arc::clone(&copy), keys(&copy, view.entity()));
+        let (copy, keys) = (Arc::clone(&copy), keys(&copy, &view));
         keys.into_iter().map(move |key| copy.row(at, &view, key))
     });
     Ok(Online {
@@ -39,7 +41,15 @@ pub fn read(state: &State, views: Vec<Arc<FeatureView>>) -> Result<Online, wareh
     })
 }
 
-fn keys(copy: &Copy, entity: EntityKind) -> Vec<String> {
+fn keys(copy: &Copy, view: &FeatureView) -> Vec<String> {
+    if let Some(table) = view.site_table() {
+        return copy
+            .rows
+            .scan(site::ENTITY_REGISTER)
+            .filter_map(|row| site::listed_key(table, &row))
+            .collect();
+    }
+    let entity = view.entity();
     let known = copy
         .features
         .entities(entity)
@@ -52,7 +62,8 @@ fn keys(copy: &Copy, entity: EntityKind) -> Vec<String> {
 
 impl Copy {
     fn row(&self, view_at: usize, view: &FeatureView, key: String) -> OnlineRow {
-        let mut read = self.features.read(view, &key, self.clock_us, &self.rows);
+        let inputs = scores::FeatureInputs { rows: &self.rows, scores: &self.scores };
+        let mut read = self.features.read(view, &key, self.clock_us, &inputs);
         for (at, payload) in &read.payloads {
             match payload {
                 Payload::Sequence(samples) => read.values.extend(samples),

@@ -222,17 +222,20 @@ impl State {
                 Reply::Done
             }
             Command::StoreScores(batch) => {
-                self.store_scores(at, &batch);
+                self.store_scores(at, *batch);
                 Reply::Done
             }
             Command::StoreScoresWithBases(mut batch, bases) => {
                 batch.set_bases(&bases);
-                self.store_scores(at, &batch);
+                self.store_scores(at, *batch);
                 Reply::Done
             }
             Command::PushModel(push) => self.scoring.push_model(at, *push, changes).into(),
             Command::ReportModel(report) => self.scoring.report_model(at, *report, changes).into(),
             Command::StepModel(step) => self.scoring.step_model(at, &step, changes).into(),
+            Command::AssignModel { purpose, model, actor, reason } => {
+                self.scoring.assign(at, purpose, [&model, &actor, &reason], changes).into()
+            }
             Command::CompareModel { name, version, compared } => {
                 self.scoring.compare_model((&name, &version), &compared, changes).into()
             }
@@ -339,7 +342,12 @@ impl State {
                 self.write_registers(at, |it| it.restrict(&key, lift, [&actor, &reason])).into()
             }
             Command::ChangeSite { change, actor } => {
-                self.write_registers(at, |it| registers::change_site(it, &change, &actor)).into()
+                let allowed = self.scoring.views.allow(&change);
+                allowed
+                    .and_then(|()| {
+                        self.write_registers(at, |it| registers::change_site(it, &change, &actor))
+                    })
+                    .into()
             }
             Command::Erase(erasure) => privacy::erase(self, at, *erasure).into(),
             Command::RewriteLake { due, file } => privacy::rewrite_lake(self, at, due, file).into(),

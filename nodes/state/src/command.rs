@@ -173,6 +173,7 @@ commands! {
     ATTRIBUTION REPEATABLE StoreScoresWithBases(Box<scores::ScoreBatch>, Vec<scores::Basis>),
     /// [`Command::DeclareKind`] of a kind whose readings belong to the wearer.
     ATTRIBUTION ONCE DeclareBodyKind(Box<schema::DeclaredKind>),
+    ATTRIBUTION ONCE AssignModel { purpose: scores::Purpose, model: String, actor: String, reason: String },
 }
 
 /// What a command answers.

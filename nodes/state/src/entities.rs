@@ -7,7 +7,7 @@ use features::{Dependency, FeatureView, Store};
 use registers::Rows;
 use schema::derived::CLAIM;
 use schema::table::{Cell, Table};
-use schema::{Chronicle, EntityKind};
+use schema::{Chronicle, EntityKind, site};
 use scores::{Affected, Cursor};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,6 +79,11 @@ impl<'a> Entities<'a> {
 
     /// The one definition of where an entity is, for rights, cases and subscriptions.
     pub fn place(self, kind: EntityKind, key: &'a str) -> Place<'a> {
+        if kind == EntityKind::Device
+            && let Some(place) = self.site_place(key)
+        {
+            return place;
+        }
         let text = |table, key: Option<&str>, column| {
             self.rows.text(table, key?, column).filter(|text| !text.is_empty())
         };
@@ -101,6 +106,30 @@ impl<'a> Entities<'a> {
             }
         };
         Place { resident, dwelling, building, grid, region }
+    }
+
+    /// The place of a declared table's row. A key that also names something elsewhere has none, so that no region
+    /// sees another's values. A registered device keeps its own.
+    fn site_place(self, key: &'a str) -> Option<Place<'a>> {
+        let tables = self.rows.site().tables.iter().filter(|it| it.why_no_entities().is_none());
+        let text = |field: &str, at| {
+            std::str::from_utf8(site::entity_value(self.rows, field, key)?.text_at(at)?).ok()
+        };
+        let mut places = tables.filter_map(|table| {
+            let subject = text(&table.name, 0)?;
+            let region = table
+                .region
+                .as_ref()
+                .and_then(|it| text(&format!("{}.{it}", table.name), site::TEXT));
+            Some(
+                table
+                    .about
+                    .parse()
+                    .map_or(Place { region, ..Place::default() }, |kind| self.place(kind, subject)),
+            )
+        });
+        let first = places.next().filter(|_| !self.rows.has("device", key.as_bytes()))?;
+        places.all(|other| other == first).then_some(first)
     }
 
     fn resident(self, kind: EntityKind, key: &str) -> Option<&'a str> {
@@ -147,6 +176,12 @@ impl<'a> Entities<'a> {
         for dependency in &dependencies {
             let Some(readers) = self.readers(dependency, &rows) else { return Affected::All };
             keys.extend(readers.into_iter().filter(|key| seen.insert(*key)).map(str::to_owned));
+        }
+        if let Some(own) = view.site_table().filter(|_| table.name == site::ENTITY_REGISTER) {
+            let named = rows
+                .iter()
+                .filter_map(|row| site::entity_key(own, |at| row.as_ref().get(at)?.as_text()));
+            keys.extend(named.filter(|key| !seen.contains(key.as_str())).collect::<BTreeSet<_>>());
         }
         if view.entity().includes_claims() {
             for row in &rows {

@@ -28,7 +28,8 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
             visit(Label, &mut step.reference);
         }
         C::BeginSilence(silence) => visit(Prose, &mut silence.reason),
-        C::EndSilence { reason, .. }
+        C::AssignModel { reason, .. }
+        | C::EndSilence { reason, .. }
         | C::Forget { reason, .. }
         | C::Restrict { reason, .. }
         | C::WithdrawPolicy { reason, .. } => visit(Prose, reason),

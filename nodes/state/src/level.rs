@@ -233,11 +233,7 @@ fn text_since(command: &[u8]) -> Level {
         |rules: Rules| rules.event_kinds().any(|(_, kind)| !Kind::is_original(kind));
     // What is no view and no rule set is refused by whoever takes it in.
     match pushed {
-        Command::PushView { text, .. }
-            if FeatureView::parse(&text).is_ok_and(|view| view.has_attribution_aggregates()) =>
-        {
-            Level::ATTRIBUTION
-        }
+        Command::PushView { text, .. } if FeatureView::needs_level_17(&text) => Level::ATTRIBUTION,
         Command::PushView { text, .. }
             if FeatureView::parse(&text).is_ok_and(|view| {
                 reads_new_events(&view)
@@ -283,6 +279,27 @@ mod tests {
             );
             let push = Command::PushView { text, author: "li".to_owned() }.encode();
             assert_eq!(Level::CITY.allows(&push), aggregate == "last");
+            assert!(Level::ATTRIBUTION.allows(&push));
+        }
+    }
+
+    #[test]
+    fn new_keys_of_views_wait_until_every_node_knows_them() {
+        let old = "name = 'v'\nentity = 'device'\nversion = 1\n[[feature]]\nname = 'a'\nkind = 'gas'\naggregate = 'max'\nwindow = '1d'\n";
+        let added = |keys| format!("{old}[[feature]]\nname = 'b'\n{keys}");
+        for text in [
+            old.to_owned(),
+            old.replace("1d", "24h"),
+            old.replace("max", "p95"),
+            old.replace("device", "site:lift"),
+            format!("exact_rows = true\n{old}"),
+            format!("{old}default = nan"),
+            format!("{old}where = 'value > 1'"),
+            added("score = 'm'"),
+            added("column = 'device.room'\ntransform = 'any_of:a|b'"),
+        ] {
+            let push = Command::PushView { text: text.clone(), author: "li".to_owned() }.encode();
+            assert_eq!(Level::CITY.allows(&push), text == old, "{text}");
             assert!(Level::ATTRIBUTION.allows(&push));
         }
     }

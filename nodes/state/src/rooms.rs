@@ -107,6 +107,7 @@ impl State {
                 self.features.kinds(),
             );
             rules::pauses::allow_pauses(&mut self.monitor.conditions);
+            self.scoring.seed_assignments(at, &mut self.changes);
         }
         if self.level >= Level::PRIVACY {
             self.access.upgrade();

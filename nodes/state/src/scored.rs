@@ -21,7 +21,7 @@ impl State {
                 let region =
                     self.entities().place(EntityKind::Resident, &score.resident_key).region;
                 let region = region.unwrap_or_default().to_owned();
-                self.store_scores(at, &ScoreBatch::of_record(score, region));
+                self.store_scores(at, ScoreBatch::of_record(score, region));
             }
             return;
         }
@@ -33,14 +33,16 @@ impl State {
         }
     }
 
-    pub(crate) fn store_scores(&mut self, at: At, batch: &ScoreBatch) {
-        for score in self.scoring.scores.store(at, batch, &mut self.changes) {
+    pub(crate) fn store_scores(&mut self, at: At, mut batch: ScoreBatch) {
+        let entity = self.scoring.model(&batch.model, &batch.version).map(|it| &it.entity);
+        batch.site_entity = entity.filter(|it| it.starts_with(schema::site::PREFIX)).cloned();
+        for score in self.scoring.scores.store(at, &batch, &mut self.changes) {
             let Some(finding) = &score.finding else { continue };
             match batch.entity_kind {
                 EntityKind::Resident => {
                     self.raise_from_score(at, &batch.record(score), finding.event_us);
                 }
-                kind => self.raise_at_place(at, kind, &batch.record(score), finding),
+                _ => self.raise_at_place(at, &batch, &batch.record(score), finding),
             }
         }
     }
@@ -62,8 +64,14 @@ impl State {
     }
 
     /// Raises the case of an entity that is no resident, or adds to the open one.
-    fn raise_at_place(&mut self, at: At, kind: EntityKind, score: &ScoreRecord, finding: &Finding) {
-        let key = score.resident_key.as_str();
+    fn raise_at_place(
+        &mut self,
+        at: At,
+        batch: &ScoreBatch,
+        score: &ScoreRecord,
+        finding: &Finding,
+    ) {
+        let (kind, key) = (batch.entity_kind, score.resident_key.as_str());
         let place = self.entities().place(kind, key);
         let site = place.case_site().unwrap_or_default();
         let Some(mut raise) = case_of(score, site, finding.event_us) else { return };
@@ -82,7 +90,8 @@ impl State {
             raise.resident = format!("{kind}:{key}");
         }
         raise.devices.extend((kind == EntityKind::Device).then(|| key.to_owned()));
-        let head = format!("{kind} {key}: {}", raise.reason.trim_end_matches(", band "));
+        let head =
+            format!("{} {key}: {}", batch.entity_name(), raise.reason.trim_end_matches(", band "));
         raise.reason = [&[head], finding.reasons.as_slice()].concat().join("; ");
         pauses::raise_finding(self, at, raise);
     }

@@ -5,7 +5,7 @@ use features::backfill::{History, Step};
 use schema::event::Event;
 use schema::table::{Cell, encode_row};
 use schema::{At, Change, EntityKind, Refusal, civil};
-use scores::{ModelPush, ModelRecord};
+use scores::{ModelAction, ModelPush, ModelRecord};
 use state::{Command, Level, Reply, State};
 
 const NOW_US: i64 = 1_800_000_000_000_000;
@@ -171,12 +171,9 @@ fn a_version_never_changes_and_a_refusal_says_what_to_do() {
     assert_eq!(known, [false, true]);
 }
 
-#[test]
-fn a_version_that_a_model_reads_stays() {
-    let mut state = home();
-    apply(&mut state, 10, NOW_US, &push(NIGHT));
+fn push_model(name: &str) -> Command {
     let record = ModelRecord {
-        name: "unrest".to_owned(),
+        name: name.to_owned(),
         version: "1".to_owned(),
         digests: registry::Digests { model: "00".repeat(32), package: "11".repeat(32) },
         blob: [1; 32],
@@ -188,8 +185,66 @@ fn a_version_that_a_model_reads_stays() {
         author: "ann".to_owned(),
     };
     let gates = registry::Gates::default();
-    let pushed = Command::PushModel(Box::new(ModelPush { record, gates }));
-    assert_eq!(apply(&mut state, 11, NOW_US, &pushed), Reply::Done);
+    Command::PushModel(Box::new(ModelPush { record, gates }))
+}
+
+fn activate(state: &mut State, name: &str) {
+    let verdict = registry::Verdict {
+        outcome: registry::Outcome::Ready,
+        said: String::new(),
+        checked_by: String::new(),
+        golden_rows: 0,
+        took_ms: 0,
+        row_ns: 0,
+        at_us: 0,
+    };
+    let report = scores::ModelReport {
+        name: name.into(),
+        version: "1".into(),
+        blob: [1; 32],
+        node: 1,
+        verdict,
+        voters: [1].into(),
+    };
+    let steps = [ModelAction::Approve, ModelAction::Activate].map(|action| {
+        Command::StepModel(Box::new(scores::ModelStep {
+            name: name.into(),
+            version: "1".into(),
+            action,
+            actor: "li".into(),
+            reason: String::new(),
+            share: 0,
+            forced: false,
+            four_eyes: false,
+            gates: registry::Gates::default(),
+        }))
+    });
+    for command in [push_model(name), Command::ReportModel(Box::new(report))].iter().chain(&steps) {
+        let (index, now_us) = (state.applied() + 1, state.clock_us() + 1);
+        assert_eq!(apply(state, index, now_us, command), Reply::Done);
+    }
+}
+
+#[test]
+fn an_upgrade_keeps_the_model_that_fed_the_fall_risk_and_no_later_one_takes_over() {
+    let mut state = State::new();
+    apply(&mut state, 1, NOW_US, &Command::AgreeOn(Level::CITY));
+    apply(&mut state, 2, NOW_US, &push(NIGHT));
+    for name in ["fall_risk", "fall_own", "sleep"] {
+        activate(&mut state, name);
+    }
+    apply(&mut state, 20, NOW_US, &Command::AgreeOn(Level::ATTRIBUTION));
+    activate(&mut state, "falls");
+    let mut state = restored(&state);
+    apply(&mut state, 30, NOW_US, &Command::AgreeOn(Level::NEWEST));
+    assert_eq!(state.scoring().assigned(scores::Purpose::FallRisk), "fall_own");
+}
+
+#[test]
+fn a_version_that_a_model_reads_stays() {
+    let mut state = home();
+    apply(&mut state, 10, NOW_US, &push(NIGHT));
+    assert_eq!(apply(&mut state, 11, NOW_US, &push_model("unrest")), Reply::Done);
     // The same names, other numbers: the model stays with what it was made for.
     let second = NIGHT.replace("1d", "7d").replace("version = 1", "version = 2");
     apply(&mut state, 12, NOW_US, &push(&second));

@@ -4,7 +4,9 @@ forecast AS (
   FROM service_record s
   JOIN (
     SELECT entity, arg_max_null(band, log_index) = 'poor' AS is_poor FROM score
-    WHERE model = 'satisfaction' AND entity_kind = 'service_record' GROUP BY entity
+    LEFT JOIN (SELECT key_prefix, model AS assigned FROM v_model_assignment WHERE purpose = 'satisfaction' AND until_ts IS NULL) a
+      ON starts_with(entity, key_prefix)
+    WHERE model = coalesce(assigned, 'satisfaction') AND entity_kind = 'service_record' GROUP BY entity
   ) f ON f.entity = s.rec_id
   WHERE s.score1_5 IS NULL
 )

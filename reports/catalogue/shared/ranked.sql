@@ -4,7 +4,8 @@ alarmed AS (SELECT DISTINCT dwelling_id FROM hazard WHERE is_open),
 fall AS (
   SELECT resident_key, arg_max(band, log_index) AS band
   FROM risk_score
-  WHERE starts_with(model, 'fall') AND ts < utc_time($on_day::DATE + 1)
+  LEFT JOIN {assigned} a ON purpose = 'fall_risk' AND starts_with(resident_key, key_prefix)
+  WHERE model = coalesce(assigned, 'fall_risk') AND ts < utc_time($on_day::DATE + 1)
   GROUP BY resident_key
 ),
 waiting AS (

@@ -10,6 +10,7 @@ use schema::calendar::HOUR_US;
 use schema::table::Table;
 use schema::{EntityKind, Kind, civil, fixed};
 use scores::NewestScore;
+use scores::ScoringState as _;
 use state::State;
 use std::collections::BTreeMap;
 use warehouse::{Indicator, LastEvent, Portrait, Reason};
@@ -163,7 +164,7 @@ fn unmeasured(state: &State, resident_key: &str, score: &NewestScore<'_>) -> Vec
     let view = state.scoring().model(model, version).map(|record| record.view.as_str());
     let view = view.and_then(|view| state.scoring().views.of_model(view, model, version));
     let Some(view) = view else { return Vec::new() };
-    let vector = state.features().read(view, resident_key, state.clock_us(), state.rows());
+    let vector = state.features().read(view, resident_key, state.clock_us(), &state.inputs());
     let unmeasured = vector.missing().map(|name| Indicator {
         name: name.to_owned(),
         model: Some(model.to_owned()),
@@ -178,14 +179,15 @@ fn unmeasured(state: &State, resident_key: &str, score: &NewestScore<'_>) -> Vec
 
 /// The newest score of every model with what it lacked, then the live features of the resident's view.
 fn indicators(state: &State, resident_key: &str, explain: Explain<'_>) -> Vec<Indicator> {
-    let scores = state.scoring().scores.of(resident_key).flat_map(|score| {
+    let scores = state.scoring().shown_scores(resident_key).into_iter().flat_map(|score| {
         let lacks = unmeasured(state, resident_key, &score);
         let reasons = explain(state, resident_key, &score);
         std::iter::once(Indicator { reasons, ..of_score(state, &score) }).chain(lacks)
     });
     let features =
         state.scoring().views.current("resident_activity").into_iter().flat_map(|view| {
-            let vector = state.features().read(view, resident_key, state.clock_us(), state.rows());
+            let vector =
+                state.features().read(view, resident_key, state.clock_us(), &state.inputs());
             let places = (0..vector.names.len()).filter(|at| vector.statuses[*at].is_found());
             places
                 .map(|at| Indicator {

@@ -4,6 +4,7 @@
 //! restriction and backups treat it like any other register row.
 
 mod change;
+mod entity;
 #[cfg(test)]
 mod tests;
 mod value;
@@ -15,6 +16,7 @@ use crate::table::{ColumnType, Table};
 use crate::{Class, civil};
 
 pub use change::{Change, is_name, parse_word, word_of};
+pub use entity::{ENTITY_REGISTER, PREFIX, entity_key, entity_value, has_entity, listed_key};
 pub use value::{DAY, FIELD, ITEM, NUMBER, TEXT, ValueType, value_key};
 
 /// The table of declarations, and the position of their text in it.

@@ -97,9 +97,13 @@ impl ValueType {
 
 /// The register key of a subject's value, in a table without a key of its own.
 pub fn value_key(subject: &str, about: &str, field: &str) -> Vec<u8> {
+    item_key([subject, about, field, ""])
+}
+
+pub(super) fn item_key(texts: [&str; 4]) -> Vec<u8> {
     let mut key = Vec::with_capacity(96);
     varint::put_u64(&mut key, NUMBER as u64);
-    for text in [subject, about, field, ""] {
+    for text in texts {
         CellRef::Text(text).put(&mut key);
     }
     key

@@ -143,7 +143,12 @@ tables! {
     Current double_payment [3] { resident_key Text, policy_id Text, period Text, amount_fen Int, finding Text, other_district Text, person_hash Text }
     Reference absence [1] { absence_id Text, resident_key Text, reason Text, from_ts Time, until_ts Time, actor Text, src_dept Text, as_of Time }
     Current monitoring_pause [1] { dwelling_id Text, paused Bool, cause Text, ts Time, paused_s Int, log_index Int }
+    History model_assignment [1] { seq Int, purpose Text, model Text, from_ts Time, actor Text, reason Text, log_index Int }
 }
+
+/// Positions in the table `score`.
+pub const SCORE_MODEL: usize = 2;
+pub const SCORE_ENTITY: usize = 4;
 
 /// The columns that say who somebody is, by their tables. Of whoever is forgotten they are empty, in each row whose
 /// first two cells of the key have the person. No policy and no rule reads one of them.

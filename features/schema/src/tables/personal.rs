@@ -288,7 +288,7 @@ mod tests {
     const ABOUT_NO_RESIDENT: &str = "region building policy policy_text case_event supervision_event organisation \
         organisation_place region_outline region_path region_successor \
         org_month cemetery model_registry report_catalog metric_def linkage_policy time_zone
-        model_version model_history \
+        model_version model_history model_assignment \
         model_validation model_shadow feature_view report_edition lake_file site_table event_kind erased_entry";
 
     #[test]

@@ -227,7 +227,8 @@ mod tests {
     use crate::table::{ColumnType, Mode};
 
     /// Settings and proofs: small, and needed to understand or verify the rest.
-    const KEPT_FOR_EVER: &str = "roster linkage_policy model_history policy_text saved_query report_edition \
+    const KEPT_FOR_EVER: &str = "roster linkage_policy model_history model_assignment \
+        policy_text saved_query report_edition \
         time_zone lake_file forgotten erased_entry";
 
     #[test]

@@ -36,6 +36,11 @@ pub trait RowSource {
         None
     }
 
+    /// The newest stored score of an entity, and its time.
+    fn score(&self, _model: &str, _kind: crate::EntityKind, _key: &str) -> Option<(f64, i64)> {
+        None
+    }
+
     /// The rows with their times, the newest first, and of one moment those with the greater keys.
     fn select(&self, query: &RowQuery<'_>) -> Vec<(i64, Cells<'_>)>;
 

@@ -94,7 +94,7 @@ impl TilePart for Gaps {
 
     fn put(&self, out: &mut Vec<u8>, newer: Option<i64>) {
         put_start(out, newer, self.start_min);
-        out.push(self.zone as u8);
+        out.push(self.zone.index() as u8);
         varint::put(out, self.taken);
     }
 

@@ -27,7 +27,8 @@ impl Hours {
         clock: Clock<'_>,
     ) -> Option<f64> {
         // Old tiles of the longest window hold a week, which has the offset of its start.
-        let step_us = if plan.window == Window::D365 { plan.window.hop_us() } else { HOUR_US };
+        let step_us =
+            if plan.window.tier() == Window::D365 { plan.window.hop_us() } else { HOUR_US };
         let (mut of, mut total) = (0_u64, 0_u64);
         for tile in tiles {
             let day_us = tile.day() * DAY_US;

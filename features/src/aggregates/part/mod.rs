@@ -6,6 +6,7 @@ mod distinct;
 mod episodes;
 mod first;
 mod gaps;
+mod histogram;
 mod hours;
 mod squares;
 mod trend;
@@ -18,6 +19,7 @@ pub use episodes::EPISODE_GAP_US;
 pub(crate) use episodes::{Episodes, Span, join_spans};
 pub(crate) use first::First;
 pub(crate) use gaps::{Gaps, gap_max_s};
+pub(crate) use histogram::{Histogram, percentile};
 pub(crate) use hours::{Hours, Profile};
 pub(crate) use squares::Squares;
 pub(crate) use trend::Trend;
@@ -41,10 +43,11 @@ pub enum Part {
     Trend,
     Devices,
     Episodes,
+    Histogram,
 }
 
 impl Part {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Values,
         Self::Squares,
         Self::First,
@@ -54,6 +57,7 @@ impl Part {
         Self::Trend,
         Self::Devices,
         Self::Episodes,
+        Self::Histogram,
     ];
     /// How many of them programs below level 17 know.
     pub(crate) const ORIGINAL: usize = 7;
@@ -73,6 +77,7 @@ impl Part {
             Self::Trend => "trend",
             Self::Devices => "devices",
             Self::Episodes => "episodes",
+            Self::Histogram => "histogram",
         }
     }
 

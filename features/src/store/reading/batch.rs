@@ -1,6 +1,7 @@
 //! Reads several entities together, so that their cache misses overlap and expressions run over columns.
 
 use super::{Asked, Derivation};
+use crate::windows::bundle::Bundle;
 use crate::{FeatureRows, FeatureView, Store};
 use schema::RowSource;
 
@@ -33,6 +34,27 @@ impl RowBatch {
 }
 
 impl Store {
+    /// Entities whose rows are looked at together: enough to overlap their waits, few enough to stay in
+    /// the cache.
+    pub const ROWS_AHEAD: usize = 32;
+
+    /// Asks for what [`Store::read_into`] will read for some entities, so that it need not wait for
+    /// memory. Returns their slots.
+    pub fn prefetch_rows(
+        &self,
+        view: &FeatureView,
+        keys: &[&str],
+        rows: &dyn RowSource,
+    ) -> Vec<Option<usize>> {
+        let roster = &self.rosters[view.entity() as usize];
+        let (mut hashes, mut found) = (Vec::new(), Vec::new());
+        roster.find_each(keys.iter().copied(), &mut hashes, &mut found);
+        found.iter().flatten().filter_map(|slot| roster.series(*slot)).for_each(Bundle::prefetch);
+        let own = view.plan().rows.iter().filter(|row| row.key.is_none() && row.site.is_none());
+        own.for_each(|row| rows.prefetch(row.table, keys));
+        found
+    }
+
     /// Replaces the batch by one row for each key. About [`Store::ROWS_AHEAD`] keys are read fastest.
     pub fn read_batch(
         &self,

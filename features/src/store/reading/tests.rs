@@ -1,6 +1,7 @@
 //! Values and statuses of the rows that views give.
 
 use super::*;
+use schema::EntityKind;
 use schema::calendar::{DAY_US, HOUR_US};
 use schema::table::{Cell, encode_row};
 use schema::{Kind, RowQuery, civil};

@@ -1,4 +1,4 @@
-//! Derives `org_month.activity_idx`, `rank` and `dormant_p` from the scores of the model `activity`.
+//! Derives `org_month.activity_idx`, `rank` and `dormant_p` from the scores of the model assigned to `activity`.
 //!
 //! The values exist in the warehouse only. The register keeps what departments sent, so a score never changes a
 //! model's input.
@@ -8,7 +8,6 @@ use schema::{Cells, EncodedRows};
 
 use super::record::Recording;
 
-const MODEL: &[u8] = b"activity";
 const REGISTERS: [&str; 2] = ["org_month", "organisation"];
 
 /// Whether a recording changes anything that the three columns depend on.
@@ -19,10 +18,10 @@ pub(super) fn is_due(recording: &Recording) -> bool {
 }
 
 fn has_activity_score(table: &Table, rows: &EncodedRows) -> bool {
-    let Some(column) = table.position("model").filter(|_| table.name == "score") else {
-        return false;
+    let Some(column) = table.position("entity_kind").filter(|_| table.name == "score") else {
+        return table.name == "model_assignment";
     };
-    rows.iter().any(|row| Cells::of(row).text_at(column) == Some(MODEL))
+    rows.iter().any(|row| Cells::of(row).text_at(column) == Some(b"organisation"))
 }
 
 pub(super) fn statement() -> String {

@@ -79,16 +79,11 @@ fn sql(needs: &Needs, Range { start, end }: &Range<u64>) -> String {
         let kinds: Vec<String> = kinds.iter().map(|kind| text(kind)).collect();
         let _ = write!(wanted, " AND kind IN ({})", kinds.join(", "));
     }
-    let keys = match entity {
-        EntityKind::Device => "device_id AS entity FROM hearth_range",
-        EntityKind::Dwelling => "dwelling_id AS entity FROM hearth_range",
-        _ => "key AS entity FROM hearth.civil.register_history WHERE register = 'resident'",
-    };
-    let mut sql = format!(
-        "WITH hearth_range AS (SELECT device_id, dwelling_id, kind, ts, recv_ts, value, quality, log_index \
-         FROM {EVENTS_OF}({start}, {end}) WHERE {wanted}),\nhearth_ask AS (SELECT {keys})"
+    let mut sql = readings::of_everybody(
+        *entity,
+        Some(*end),
+        &format!("{EVENTS_OF}({start}, {end}) WHERE {wanted}"),
     );
-    readings::attribute(&mut sql, *entity, Some(*end), "hearth_range");
     let _ = write!(
         sql,
         ",\nhearth_wanted AS (SELECT entity, kind, us, micros, device_id FROM hearth_own WHERE {wanted} AND us <= {until_us})\n\

@@ -73,6 +73,9 @@ impl Chronicles {
             Aggregate::Min => ("min", units(&made)),
             Aggregate::Max => ("max", units(&made)),
             Aggregate::Last => ("last", Packed::value_of(&made)),
+            Aggregate::Percentile(percent) => {
+                ("list", super::statistics::percentile(&made, percent, "x"))
+            }
             // The only one that is left: a view with another one is refused.
             _ => ("count", format!("CAST(a.at_us - {newest} AS DOUBLE) / 1e6")),
         };

@@ -8,6 +8,7 @@ use schema::EntityKind;
 use schema::derived::ATTRIBUTION;
 use schema::event::{CLOCK_AHEAD_US, NO_SIGNAL};
 
+use super::filters::Filters;
 use super::windows::{Packed, Windows};
 use crate::database::lake::{IN_ORDER, MIXED};
 
@@ -23,7 +24,7 @@ const NEVER_US: i64 = 1 << 60;
 /// One from a clock that runs ahead is in none yet, but its entity is known by it; what both happened and
 /// came later is not there.
 pub(super) fn write(sql: &mut String, entity: EntityKind, through: Option<u64>, windows: &Windows) {
-    attribute(sql, entity, through, "hearth.civil.sensor_event");
+    attribute(sql, entity, through, "hearth.civil.sensor_event", &windows.filters);
     match windows.tile_us() {
         Some(tile_us) => together(sql, tile_us),
         None => sql.push_str(
@@ -35,8 +36,29 @@ pub(super) fn write(sql: &mut String, entity: EntityKind, through: Option<u64>, 
     let _ = write!(sql, ",\nhearth_seen AS (SELECT *, {} FROM hearth_heard)", windows.flags());
 }
 
+/// Begins a query with `hearth_own` for all entities: of these events, which are a table with a condition.
+pub(super) fn of_everybody(entity: EntityKind, through: Option<u64>, events: &str) -> String {
+    let keys = match entity {
+        EntityKind::Device => "device_id AS entity FROM hearth_range",
+        EntityKind::Dwelling => "dwelling_id AS entity FROM hearth_range",
+        _ => "key AS entity FROM hearth.civil.register_history WHERE register = 'resident'",
+    };
+    let mut sql = format!(
+        "WITH hearth_range AS (SELECT device_id, dwelling_id, kind, ts, recv_ts, value, quality, log_index \
+         FROM {events}),\nhearth_ask AS (SELECT {keys})"
+    );
+    attribute(&mut sql, entity, through, "hearth_range", &Filters::default());
+    sql
+}
+
 /// Adds `hearth_own`: the rows of `events`, once for each entity of `hearth_ask` that they count for.
-pub(super) fn attribute(sql: &mut String, entity: EntityKind, through: Option<u64>, events: &str) {
+fn attribute(
+    sql: &mut String,
+    entity: EntityKind,
+    through: Option<u64>,
+    events: &str,
+    filters: &Filters,
+) {
     let from = if entity == EntityKind::Resident {
         homes(sql, through, events);
         wearers(sql, through);
@@ -56,14 +78,14 @@ pub(super) fn attribute(sql: &mut String, entity: EntityKind, through: Option<u6
         )
     };
     // Past five minutes ahead a clock is not believed: the event counts at its receipt.
-    let _ = write!(
-        sql,
-        ",\nhearth_own AS (SELECT e.entity, e.device_id, if(counts, e.kind, '') AS kind, e.log_index, \
+    let own = format!(
+        "SELECT e.entity, e.device_id, if(counts, e.kind, '') AS kind, e.log_index, \
          epoch_us(e.recv_ts) AS got_us, \
          if(counts, epoch_us(CASE WHEN epoch_us(e.ts) > epoch_us(e.recv_ts) + {CLOCK_AHEAD_US} \
          THEN e.recv_ts ELSE e.ts END), {NEVER_US}) AS us, CAST(e.value * 1e6 AS BIGINT) AS micros \
-         FROM (SELECT *, is_own AND quality IS DISTINCT FROM '{NO_SIGNAL}' AS counts FROM ({from})) AS e)"
+         FROM (SELECT *, is_own AND quality IS DISTINCT FROM '{NO_SIGNAL}' AS counts FROM ({from})) AS e"
     );
+    let _ = write!(sql, ",\nhearth_own AS ({})", filters.apply(own));
 }
 
 /// Adds `hearth_body`, from where in the log a device's readings of a kind no longer belong to the home, and

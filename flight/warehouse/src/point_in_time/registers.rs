@@ -3,10 +3,10 @@
 
 use std::fmt::Write as _;
 
-use features::{ColumnPath, Transform};
-use schema::EntityKind;
+use features::{ColumnPath, FeatureView, Transform};
 use schema::derived::{CLAIM, CORRECTION};
 use schema::table::{Column, ColumnType, Table};
+use schema::{civil, site};
 
 use super::{sql::Made, text};
 
@@ -22,6 +22,8 @@ struct Row {
     from: Option<(usize, &'static str)>,
     /// SQL that appends the rest of the key, in a value register.
     key_suffix: String,
+    /// The field, if it is of the declared table whose rows are the entities.
+    own_field: Option<String>,
 }
 
 /// The rows that a view reads, the entity's own first.
@@ -32,8 +34,15 @@ pub(super) struct Registers {
 }
 
 impl Registers {
-    pub(super) fn of(entity: EntityKind) -> Self {
-        let own = entity.table().map(|table| Row { table, from: None, key_suffix: String::new() });
+    pub(super) fn of(view: &FeatureView) -> Self {
+        let own_field = view.site_table().map(str::to_owned);
+        let table = if own_field.is_some() {
+            civil::table(site::ENTITY_REGISTER)
+        } else {
+            view.entity().table()
+        };
+        let own =
+            table.map(|table| Row { table, from: None, key_suffix: String::new(), own_field });
         Self { rows: own.into_iter().collect(), texts: Vec::new() }
     }
 
@@ -42,16 +51,18 @@ impl Registers {
         let (mut from, mut at, mut last) = (None, 0, None);
         for step in path.steps() {
             let site = path.site().filter(|_| step.table.key > 1);
-            let key_suffix =
-                site.map(|it| format!(" || {}", text(&format!("|{}|{}|", it.about, it.field))));
+            let own_field = site.filter(|it| it.about == site::NOTHING).map(|it| it.field.clone());
+            let key_suffix = site
+                .filter(|_| own_field.is_none())
+                .map(|it| format!(" || {}", text(&format!("|{}|{}|", it.about, it.field))));
             let key_suffix = key_suffix.unwrap_or_default();
             let found = self.rows.iter().position(|row| {
                 row.table.name == step.table.name
                     && row.from == from
-                    && row.key_suffix == key_suffix
+                    && (&row.key_suffix, &row.own_field) == (&key_suffix, &own_field)
             });
             at = found.unwrap_or_else(|| {
-                self.rows.push(Row { table: step.table, from, key_suffix });
+                self.rows.push(Row { table: step.table, from, key_suffix, own_field });
                 self.rows.len() - 1
             });
             let column = &step.table.columns[step.column];
@@ -98,12 +109,13 @@ impl Registers {
             } else {
                 String::new()
             };
+            let stored = row.own_field.as_deref().map_or_else(|| "h.key".to_owned(), entity_key);
             let newest = |register: &str, held: &str| {
                 format!(
                     "SELECT a.ask, arg_max_null(h.cells, {PLACE}) AS cells, \
                      arg_max(h.log_index, {PLACE}) AS log_index \
                      FROM hearth_ask AS a{join} JOIN hearth.civil.register_history AS h \
-                     ON h.register = {} AND h.key = {key} WHERE h.recv_ts <= a.known{held}{cut} GROUP BY a.ask",
+                     ON h.register = {} AND {stored} = {key} WHERE h.recv_ts <= a.known{held}{cut} GROUP BY a.ask",
                     text(register)
                 )
             };
@@ -149,6 +161,15 @@ impl Registers {
     }
 }
 
+/// [`site::entity_key`] of the history's key `SUBJECT|ABOUT|FIELD|ITEM`; null for other fields.
+fn entity_key(field: &str) -> String {
+    let alone = text(&format!("|{}|{field}|", site::NOTHING));
+    format!(
+        "CASE WHEN contains(h.key, {alone}) THEN split_part(h.key, {alone}, 2) \
+         WHEN contains(h.key, '|{field}|') THEN regexp_replace(h.key, '[|][a-z]+[|]{field}[|]', '/') END"
+    )
+}
+
 pub(super) fn cell(row: usize, column: &str) -> String {
     format!("(r{row}.cells->>{})", text(column))
 }
@@ -175,6 +196,23 @@ pub(super) fn number(cell: &str, kind: ColumnType, transform: &Transform) -> Str
             format!(
                 "CASE WHEN {cell} IS NULL THEN NULL WHEN lower({cell}) IN ({}) THEN 1.0::DOUBLE ELSE 0.0::DOUBLE END",
                 words.join(", ")
+            )
+        }
+        Transform::AnyOf(codes) => {
+            let test = |code: &String| match code.strip_suffix('*') {
+                Some(start) => format!("starts_with(code, {})", text(&start.to_ascii_lowercase())),
+                None => format!("code = {}", text(&code.to_ascii_lowercase())),
+            };
+            let list = if kind == ColumnType::Texts {
+                format!("json_extract_string({cell}, '$[*]')")
+            } else {
+                format!("[{cell}]")
+            };
+            let [upper, lower] = ['A'..='Z', 'a'..='z'].map(String::from_iter);
+            format!(
+                "CASE WHEN {cell} IS NOT NULL THEN CAST(len(list_filter(list_transform({list}, \
+                 lambda it: translate(it, '{upper}', '{lower}')), lambda code: {})) > 0 AS DOUBLE) END",
+                codes.0.iter().map(test).collect::<Vec<_>>().join(" OR ")
             )
         }
         Transform::Text => format!("CAST(nullif(length({}), 0) AS DOUBLE)", cut_text(cell)),

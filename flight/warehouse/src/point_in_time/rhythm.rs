@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use features::{Aggregate, Window};
 use schema::KindName;
 
-use super::{text, windows::start_of};
+use super::{filters::is_of, windows::start_of};
 
 /// The kinds whose rhythm a view reads; `None` is every kind.
 #[derive(Default)]
@@ -29,10 +29,7 @@ impl Rhythms {
                 sql,
                 include_str!("rhythm.sql"),
                 at = at,
-                only = kind.map_or_else(
-                    || "true".to_owned(),
-                    |it| format!("kind = {}", text(it.as_str()))
-                ),
+                only = is_of(*kind),
                 start = start_of(Window::D28, "a.at_us"),
                 counts = counts.join(", "),
                 until_now = weight_until("(now_min // 60)"),

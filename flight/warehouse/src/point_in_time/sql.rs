@@ -4,12 +4,11 @@
 use std::fmt::Write as _;
 
 use features::{Aggregate, FeatureDef, FeatureView, Part, Source, ValueType};
-use schema::EntityKind;
 use schema::sql::identifier;
 
 use super::{
-    chronicles::Chronicles, episodes::Episodes, readings, registers::Registers, sequences, text,
-    windows::Windows, worked::Worked,
+    chronicles::Chronicles, episodes::Episodes, readings, registers::Registers, scores, sequences,
+    text, windows::Windows, worked::Worked,
 };
 
 /// What is asked for.
@@ -55,7 +54,7 @@ pub fn features_sql(question: &Question<'_>) -> String {
 pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
     let view = question.view;
     let mut windows = Windows::in_view(view);
-    let mut registers = Registers::of(view.entity());
+    let mut registers = Registers::of(view);
     let mut chronicles = Chronicles::of(view.entity());
     let mut episodes = Episodes::default();
     let made: Vec<Option<Made>> = view
@@ -63,21 +62,23 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
         .iter()
         .enumerate()
         .map(|(at, feature)| match &feature.source {
-            Source::Window { kind: Some(kind), aggregate, window: Some(window), .. }
-                if aggregate.part() == Part::Episodes =>
-            {
-                let newest_us = windows.make((Some(*kind), None), Aggregate::Last, None).event_us;
-                let cases = feature.source.cases();
-                Some(episodes.make((*kind, *window), &newest_us, cases.as_ref(), &mut chronicles))
+            Source::Window {
+                kind: Some(kind), aggregate, window: Some(window), filter, ..
+            } if aggregate.part() == Part::Episodes => {
+                let newest_us =
+                    windows.make((Some(*kind), None), Aggregate::Last, None, None).event_us;
+                let (cases, kind) = (feature.source.cases(), windows.filters.kind(*kind, *filter));
+                Some(episodes.make((kind, *window), &newest_us, cases.as_ref(), &mut chronicles))
             }
-            Source::Window { kind, aggregate, window, hour } => {
-                Some(windows.make((*kind, *window), *aggregate, *hour))
+            Source::Window { kind, aggregate, window, hour, filter } => {
+                Some(windows.make((*kind, *window), *aggregate, *hour, *filter))
             }
             Source::Rows { of, aggregate, window } => {
                 Some(chronicles.make(of, *aggregate, *window, &mut registers))
             }
             Source::Column { path, transform } => Some(registers.make(path, transform)),
             Source::Sequence(sequence) => Some(sequences::make(at, sequence)),
+            Source::Score(score) => Some(scores::make(at, score, &mut registers)),
             // Worked out when all else is there.
             Source::Expression(_) => None,
         })
@@ -100,9 +101,7 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
         question.list
     );
     // Of all else no readings are kept; a window of it is empty.
-    let has_readings =
-        matches!(view.entity(), EntityKind::Device | EntityKind::Dwelling | EntityKind::Resident);
-    if has_readings {
+    if view.entity().has_readings() {
         readings::write(&mut sql, view.entity(), question.through, &windows);
         windows.write(&mut sql);
         sequences::write(&mut sql, view, question.through);
@@ -110,7 +109,8 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
     registers.write(&mut sql, question.through);
     chronicles.write(&mut sql, question.through);
     episodes.write(&mut sql);
-    write_made(&mut sql, view, &made, (&windows, &registers, &chronicles, &episodes), has_readings);
+    let joins = scores::write(&mut sql, view, &mut registers, question.through);
+    write_made(&mut sql, view, &made, (&windows, &registers, &chronicles, &episodes), &joins);
     sql.push_str("\nSELECT l.* EXCLUDE (hearth_row)");
     give(&mut sql, question);
     sql.push_str("\nFROM hearth_list AS l JOIN hearth_made AS v ON v.ask = l.hearth_row");
@@ -141,10 +141,14 @@ fn write_made(
     view: &FeatureView,
     made: &[Option<Made>],
     (windows, registers, chronicles, episodes): (&Windows, &Registers, &Chronicles, &Episodes),
-    has_readings: bool,
+    score_joins: &str,
 ) {
+    let has_readings = view.entity().has_readings();
     let heard = |words: &'static str| if has_readings { words } else { "" };
-    let is_known = format!("({}{})", heard("w.ask IS NOT NULL OR "), registers.any_found());
+    let is_known = match view.site_table() {
+        Some(_) => "((r0.cells->>'number') IS NOT NULL)".to_owned(),
+        None => format!("({}{})", heard("w.ask IS NOT NULL OR "), registers.any_found()),
+    };
     // Writing into a string cannot fail.
     let _ = write!(
         sql,
@@ -160,7 +164,9 @@ fn write_made(
         let is_kept = has_readings || !matches!(feature.source, Source::Window { .. });
         let (value, event_us) = match feature.source {
             // Of nobody that is known there is no number of rows either.
-            Source::Rows { .. } | Source::Window { aggregate: Aggregate::Incidents, .. } => {
+            Source::Rows { .. }
+            | Source::Score(_)
+            | Source::Window { aggregate: Aggregate::Incidents, .. } => {
                 (format!("CASE WHEN {is_known} THEN {} END", made.value), made.event_us.as_str())
             }
             _ if is_kept => (made.value.clone(), made.event_us.as_str()),
@@ -179,6 +185,7 @@ fn write_made(
     registers.join(sql);
     chronicles.join(sql);
     episodes.join(sql);
+    sql.push_str(score_joins);
     sequences::join(sql, view, "a.ask");
     sql.push_str("),\nhearth_read AS (SELECT ask, at_us, known, is_known, log_index");
     for (at, feature, _) in read() {

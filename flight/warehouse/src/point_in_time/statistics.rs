@@ -11,9 +11,9 @@ use schema::sql::identifier;
 
 use super::{
     clock::Clock,
+    filters::is_of,
     rhythm::Rhythms,
-    text,
-    windows::{Packed, start_of},
+    windows::{Packed, start_of, units},
 };
 
 /// The last whole hour of the clock, of one kind (or of all) in one window.
@@ -89,7 +89,7 @@ impl Statistics {
             _ if aggregate.is_rhythm() => self.rhythms.make(kind, aggregate),
             Aggregate::HourShare => {
                 let n = column("n", "count(*)");
-                let step_us = if window == Window::D365 { window.hop_us() } else { HOUR_US };
+                let step_us = if window.tier() == Window::D365 { window.hop_us() } else { HOUR_US };
                 let offset_h = self.clock.offset_h(&format!("us - us % {step_us}"));
                 let of = self.filtered(
                     (kind, window),
@@ -100,6 +100,9 @@ impl Statistics {
                 format!("CAST({of} AS DOUBLE) / CAST(nullif({n}, 0) AS DOUBLE)")
             }
             Aggregate::HourMean | Aggregate::HourZ => self.profile((kind, window), aggregate),
+            Aggregate::Percentile(percent) => {
+                percentile(&column("all", "list(micros)"), percent, ROUNDED)
+            }
             Aggregate::TrendPerDay => trend(&mut column),
             _ => "CAST(NULL AS DOUBLE)".to_owned(),
         }
@@ -117,10 +120,7 @@ impl Statistics {
         more: &str,
     ) -> String {
         let name = format!("{} {window} {what}", kind.as_ref().map_or("any", KindName::as_str));
-        let mut only = format!("in_{window}");
-        if let Some(kind) = kind {
-            let _ = write!(only, " AND kind = {}", text(kind.as_str()));
-        }
+        let mut only = format!("in_{window} AND {}", is_of(kind));
         if !more.is_empty() {
             let _ = write!(only, " AND {more}");
         }
@@ -160,8 +160,7 @@ impl Statistics {
             sql.push_str(" FROM hearth_seen GROUP BY ask)");
         }
         for (at, (kind, window)) in self.profiles.iter().enumerate() {
-            let only = kind
-                .map_or_else(String::new, |kind| format!(" AND kind = {}", text(kind.as_str())));
+            let only = format!(" AND {}", is_of(*kind));
             let start = start_of(*window, "at_us");
             // Where an hour would lie had the clocks always been as they are now.
             let now_h = self.clock.offset_h("at_us - at_us % 3600000000 - 3600000000");
@@ -197,6 +196,21 @@ impl Statistics {
             let _ = write!(sql, " LEFT JOIN hearth_profile_{at} AS p{at} ON p{at}.ask = a.ask");
         }
     }
+}
+
+/// `x` to three significant digits, with halves away from zero.
+const ROUNDED: &str = "round(x, least(3 - length(CAST(abs(x) AS VARCHAR)), 0)::INTEGER)";
+
+/// Interpolates between the two nearest ranks of a list of millionths. `value` is what each of them, `x`, counts as.
+pub(super) fn percentile(list: &str, percent: u8, value: &str) -> String {
+    let position = format!("(greatest(list_count({list}) - 1, 0) * {percent})");
+    let nearest = format!(
+        "list_select(list_sort({list}), [{position} // 100 + 1, ({position} + 99) // 100 + 1])"
+    );
+    let weighted = format!(
+        "list_transform({nearest}, lambda x, nth: ({value})::HUGEINT * if(nth = 1, 100 - {position} % 100, {position} % 100))"
+    );
+    format!("{} / 100", units(&format!("list_sum({weighted})")))
 }
 
 /// Slope of the least-squares line a day, over whole seconds.

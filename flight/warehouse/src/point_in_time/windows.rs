@@ -9,7 +9,12 @@ use schema::KindName;
 use schema::calendar::DAY_US;
 use schema::sql::identifier;
 
-use super::{devices::Devices, sql::Made, statistics::Statistics, text};
+use super::{
+    devices::Devices,
+    filters::{Filters, is_of},
+    sql::Made,
+    statistics::Statistics,
+};
 
 /// 2^64: the time stands before it and the value, made positive, behind.
 const WIDE: &str = "18446744073709551616::HUGEINT";
@@ -89,6 +94,10 @@ impl Base {
 /// A window, or the whole life.
 type Reach = Option<Window>;
 
+fn name_of(reach: Option<&Window>) -> String {
+    reach.map_or_else(|| "life".to_owned(), Window::to_string)
+}
+
 /// The windows that a view reads.
 #[derive(Default)]
 pub(super) struct Windows {
@@ -98,6 +107,7 @@ pub(super) struct Windows {
     read: BTreeMap<(Option<KindName>, Reach, Base), String>,
     statistics: Statistics,
     devices: Devices,
+    pub(super) filters: Filters,
 }
 
 impl Windows {
@@ -107,7 +117,7 @@ impl Windows {
         let name = format!(
             "{} {} {}",
             kind.as_ref().map_or("any", KindName::as_str),
-            reach.map_or("life", Window::as_str),
+            name_of(reach.as_ref()),
             base.as_str()
         );
         self.read.insert((kind, reach, base), name.clone());
@@ -126,10 +136,12 @@ impl Windows {
         (kind, reach): (Option<KindName>, Reach),
         aggregate: Aggregate,
         hour: Option<u8>,
+        filter: Option<features::EventFilter>,
     ) -> Made {
         // A sensor that never spoke says nothing, whatever is asked; a silent one counts 0.
         let newest = self.column(kind, None, Base::Last);
         let event_us = Packed::time_of(&newest);
+        let kind = kind.map(|kind| self.filters.kind(kind, filter));
         let value = match aggregate {
             Aggregate::Count => {
                 let count = self.column(kind, reach, Base::Count);
@@ -200,7 +212,7 @@ impl Windows {
         let are_together = self.tile_us().is_some();
         sql.push_str(",\nhearth_kind AS (SELECT ask, kind, max(log_index) AS log_index");
         for (reach, base) in &self.counted {
-            let reach = reach.map_or("life", Window::as_str);
+            let reach = name_of(reach.as_ref());
             let name = format!("{reach} {}", base.as_str());
             let made = base.of_readings(&format!("in_{reach}"), are_together);
             let _ = write!(sql, ", {made} AS {}", identifier(&name));
@@ -208,10 +220,8 @@ impl Windows {
         sql.push_str(" FROM hearth_seen GROUP BY ask, kind)");
         sql.push_str(",\nhearth_wide AS (SELECT ask, max(log_index) AS log_index");
         for ((kind, reach, base), name) in &self.read {
-            let from = format!("{} {}", reach.map_or("life", Window::as_str), base.as_str());
-            let only = kind.map_or_else(String::new, |kind| {
-                format!(" FILTER (kind = {})", text(kind.as_str()))
-            });
+            let from = format!("{} {}", name_of(reach.as_ref()), base.as_str());
+            let only = format!(" FILTER ({})", is_of(*kind));
             let _ = write!(
                 sql,
                 ",\n {}({}){only} AS {}",

@@ -22,6 +22,7 @@ impl Scoring {
         let earlier = self.views.iter().map(|earlier| &*earlier.view);
         let checked = known.view.check_kinds(store.kinds(), earlier);
         checked.map_err(|error| Refusal::Invalid(error.to_string()))?;
+        self.check_scores(&known.view)?;
         self.take_view_in(known, store, changes)
     }
 
@@ -44,11 +45,11 @@ impl Scoring {
                     newest.view.version()
                 )));
             }
-            let entity = newest.view.entity();
-            if entity != known.view.entity() {
+            let entity = newest.view.entity_name();
+            if entity != known.view.entity_name() {
                 return Err(Refusal::Precondition(format!(
                     "view {name} is about {entity}: give a view about {} another name",
-                    known.view.entity()
+                    known.view.entity_name()
                 )));
             }
         }

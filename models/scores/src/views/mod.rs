@@ -8,6 +8,8 @@ mod rows;
 
 use features::{FeatureView, builtin};
 use imbl::OrdMap;
+use schema::Refusal;
+use schema::site::Change;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -124,6 +126,22 @@ impl Views {
         self.all.values().filter(|known| !known.record.retired).map(|known| &known.view)
     }
 
+    /// Refuses to drop a declared table, or to limit it to a role, while its rows are the entities of a view.
+    pub fn allow(&self, change: &Change) -> Result<(), Refusal> {
+        let closes = matches!(
+            change,
+            Change::Drop { column: None, .. } | Change::Limit { role: Some(_), .. }
+        );
+        match self.in_force().find(|view| closes && view.site_table() == Some(change.table())) {
+            Some(view) => Err(Refusal::Precondition(format!(
+                "view {} reads {}: retire it first",
+                view.name(),
+                change.table()
+            ))),
+            None => Ok(()),
+        }
+    }
+
     /// The newest version in force with just these features in this order.
     pub fn fitting(
         &self,
@@ -133,7 +151,7 @@ impl Views {
     ) -> Option<&Arc<FeatureView>> {
         let in_force = self.versions(name).rev().filter(|known| !known.record.retired);
         let mut views = in_force.map(|known| &known.view);
-        views.find(|view| view.entity().as_str() == entity && view.names().as_ref() == features)
+        views.find(|view| view.entity_name() == entity && view.names().as_ref() == features)
     }
 
     /// The version that a model's version was bound to.

@@ -29,7 +29,7 @@ impl Scoring {
         vec![
             Cell::text(view.name()),
             Cell::Int(i64::from(view.version())),
-            Cell::text(view.entity().as_str()),
+            Cell::text(view.entity_name()),
             Cell::text(view.fingerprint().to_string()),
             Cell::Texts(view.names().to_vec()),
             Cell::text(self.view_state(record.retired, view.name(), view.version())),

@@ -242,11 +242,7 @@ impl Evaluation {
         let event_us = ends_us.map(|(_, at_us)| *at_us).max().unwrap_or(0);
         // A watch that reconnects sends old windows together with live ones.
         let is_past = event_us != 0 && state.is_past(event_us, self.now_us);
-        // Silence means nothing in a home whose residents have died or moved away.
-        let is_vacated = !change.causes.any(Causes::LIVE_EVENT | Causes::ROW)
-            && state.is_vacated(change.kind, key);
-        if is_past || is_vacated || !change.may_alert(manifest.alert.as_ref()?.severity == "minor")
-        {
+        if is_past || !change.opens_case(&*state, key, manifest) {
             return None;
         }
         Some(Finding { event_us: event_us.min(self.now_us), reasons: words.collect() })

@@ -123,6 +123,11 @@ impl Job {
         self.interest = Arc::new(Interest {
             entity: Some(self.kind),
             kinds: kinds.fold(0, |bits, kind| bits | 1 << kind.code()),
+            models: self
+                .views()
+                .flat_map(FeatureView::scores)
+                .map(|it| it.model.clone().into_bytes())
+                .collect(),
             tables: tables
                 .filter(|it| self.views().any(|view| state.depends_on(view, it)))
                 .collect(),
@@ -207,7 +212,7 @@ impl Job {
             match state.affected(&version.view, table, &rows) {
                 Affected::Keys(keys) => {
                     for key in keys {
-                        self.schedule.row_changed(key);
+                        self.schedule.row_changed(key, Causes::of_table(table.name));
                     }
                 }
                 Affected::All => self.sweeps.request(Purpose::Load),

@@ -3,6 +3,7 @@
 //! Nothing here is replicated. A new leader starts with a sweep over all entities, and stores whatever differs
 //! from the replicated scores.
 
+mod backtest;
 mod confirm;
 mod evaluate;
 mod job;
@@ -17,6 +18,7 @@ mod time_inputs;
 mod version;
 mod worker;
 
+pub use backtest::Backtest;
 pub use progress::Scorers;
 
 use crate::Serving;

@@ -222,6 +222,9 @@ fn empty_batch(model: &Loaded, entity_kind: EntityKind) -> ScoreBatch {
         version: model.version().to_owned(),
         model_sha256: model.sha256_hex().to_owned(),
         entity_kind,
+        site_entity: Some(&model.manifest().entity)
+            .filter(|it| it.starts_with(schema::site::PREFIX))
+            .cloned(),
         alert,
         names: Vec::new(),
         scores: Vec::new(),

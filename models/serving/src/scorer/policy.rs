@@ -25,6 +25,12 @@ impl Causes {
     pub(super) const TIME: Self = Self(16);
     /// Changes may have been missed: the leader or the version is new, or windows were backfilled.
     pub(super) const RECOVERY: Self = Self(32);
+    /// The changed row is another model's score.
+    pub(super) const SCORE: Self = Self(64);
+
+    pub(super) fn of_table(table: &str) -> Self {
+        if table == "score" { Self::ROW | Self::SCORE } else { Self::ROW }
+    }
 
     pub(super) fn any(self, of: Self) -> bool {
         self.0 & of.0 != 0
@@ -72,8 +78,23 @@ impl Transition {
                 || self.crosses_alert(manifest))
     }
 
+    /// Whether this rise of an entity's score to the alert threshold opens a case.
+    pub(super) fn opens_case(
+        self,
+        state: &dyn scores::ScoringState,
+        key: &str,
+        manifest: &Manifest,
+    ) -> bool {
+        // Silence means nothing in a home whose residents have died or moved away.
+        let is_vacated = || {
+            !self.causes.any(Causes::LIVE_EVENT | Causes::ROW) && state.is_vacated(self.kind, key)
+        };
+        self.may_alert(manifest.alert.as_ref().is_some_and(|it| it.severity == "minor"))
+            && !is_vacated()
+    }
+
     /// Whether the cause of a rise to the alert threshold is one that opens a case.
-    pub(super) fn may_alert(self, is_minor: bool) -> bool {
+    fn may_alert(self, is_minor: bool) -> bool {
         let Self { kind, causes, from, .. } = self;
         let is_live = causes.any(Causes::LIVE_EVENT);
         if self.is_muted && !is_live {
@@ -86,8 +107,12 @@ impl Transition {
             // Loading a year's examinations must wake nobody. During a load of rows or past events the cause
             // is uncertain, and only grave cases are raised.
             let is_uncertain = causes.any(Causes::LOAD | Causes::PAST_EVENT);
-            let is_by_load = causes.any(Causes::ROW) || (is_uncertain && is_minor);
-            return from.is_some() && !is_by_load && (is_live || causes.any(Causes::TIME));
+            let is_by_score = causes.any(Causes::SCORE) && !is_uncertain;
+            let is_by_load =
+                (causes.any(Causes::ROW) && !is_by_score) || (is_uncertain && is_minor);
+            return from.is_some()
+                && !is_by_load
+                && (is_live || is_by_score || causes.any(Causes::TIME));
         }
         is_live || from.is_some() || (causes.any(Causes::ROW) && !kind.has_readings())
     }

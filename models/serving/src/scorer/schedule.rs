@@ -8,7 +8,7 @@ use super::policy::Causes;
 use metrics::Origin;
 use schema::{Interner, Key, prefetch};
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, HashMap, HashSet, VecDeque};
+use std::collections::{BinaryHeap, HashMap, VecDeque};
 use std::num::NonZeroI64;
 
 /// What is remembered of an entity that has had an event or a timer.
@@ -60,7 +60,7 @@ pub(super) struct Schedule {
     /// Events from clocks that run ahead, by the time from which they count, and whether they are live.
     ahead: BinaryHeap<Reverse<(i64, u32, bool)>>,
     rows: VecDeque<String>,
-    row_keys: HashSet<String>,
+    row_keys: HashMap<String, Causes>,
     timers: BinaryHeap<Reverse<(i64, u32)>>,
     /// By device: the suspected windows that no sample has followed yet.
     pub suspicions: HashMap<String, Vec<Suspicion>>,
@@ -122,10 +122,12 @@ impl Schedule {
         }
     }
 
-    pub(super) fn row_changed(&mut self, key: String) {
-        if self.row_keys.insert(key.clone()) {
+    pub(super) fn row_changed(&mut self, key: String, causes: Causes) {
+        let waiting = self.row_keys.entry(key.clone()).or_default();
+        if *waiting == Causes::NONE {
             self.rows.push_back(key);
         }
+        *waiting = *waiting | causes;
     }
 
     pub(super) fn oldest_event_us(&self) -> Option<i64> {
@@ -155,7 +157,7 @@ impl Schedule {
     pub(super) fn next_by_row(&mut self) -> Option<Due> {
         loop {
             let key = self.rows.pop_front()?;
-            if self.row_keys.contains(&key) {
+            if self.row_keys.contains_key(&key) {
                 return Some(self.take(key, Causes::ROW));
             }
         }
@@ -187,8 +189,10 @@ impl Schedule {
     }
 
     fn collect(&mut self, key: String, id: Option<usize>, mut causes: Causes) -> Due {
-        if !self.row_keys.is_empty() && self.row_keys.remove(&key) {
-            causes = causes | Causes::ROW;
+        if !self.row_keys.is_empty()
+            && let Some(waiting) = self.row_keys.remove(&key)
+        {
+            causes = causes | waiting;
         }
         let mut untracked = Tracked::default();
         let tracked = id.and_then(|id| self.entities.get_mut(id)).unwrap_or(&mut untracked);
@@ -257,7 +261,7 @@ mod tests {
     fn a_sweep_takes_over_the_causes_of_an_entity_that_waits() {
         let mut schedule = Schedule::default();
         schedule.touch(0, || "a", true, None, ORIGIN);
-        schedule.row_changed("a".to_owned());
+        schedule.row_changed("a".to_owned(), Causes::ROW);
         let due = schedule.take("a".to_owned(), Causes::RECOVERY);
         assert_eq!(due.causes, Causes::RECOVERY | Causes::LIVE_EVENT | Causes::ROW);
         assert!(schedule.next_by_event().is_none() && schedule.next_by_row().is_none());

@@ -188,7 +188,7 @@ impl Sweeps {
             return None;
         }
         if pass.keys.is_empty() {
-            pass.keys = state.keys_after(kind, &mut pass.cursor, limit).into();
+            pass.keys = state.view_keys_after(view, &mut pass.cursor, limit).into();
         }
         self.running.take_if(|pass| pass.keys.is_empty());
         Some(purpose)

@@ -23,7 +23,7 @@ pub use expose::expose;
 pub(crate) use flush::run;
 pub use groups::{Codes, Groups};
 pub use measure::{Calibration, calibration, ks, mean, psi, rate};
-pub use promotion::{check_skill, may_be_promoted};
+pub use promotion::{check_skill, may_be_promoted, not_compared};
 pub(crate) use reference::of_package;
 pub use reference::of_rows;
 

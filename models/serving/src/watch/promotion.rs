@@ -44,12 +44,32 @@ async fn manifest_of(
     if let Some(loaded) = serving.models.in_memory(model, version) {
         return Ok(Some(loaded.manifest().clone()));
     }
+    Ok(package_of(serving, model, version).await?.map(|package| package.manifest().clone()))
+}
+
+/// Why a version's conversion was not compared with its library, if it was not.
+#[macros::boxed]
+pub async fn not_compared(
+    serving: &Serving,
+    model: &str,
+    version: &str,
+) -> Result<Option<String>, String> {
+    if let Some(loaded) = serving.models.in_memory(model, version) {
+        return Ok(loaded.signature().not_compared.clone());
+    }
+    Ok(package_of(serving, model, version).await?.and_then(|it| it.signature().ok()?.not_compared))
+}
+
+async fn package_of(
+    serving: &Serving,
+    model: &str,
+    version: &str,
+) -> Result<Option<Package>, String> {
     let blob = serving.host.state().scoring().model(model, version).map(|record| record.blob);
     let Some(blob) = blob else { return Ok(None) };
     let bytes = serving.host.package(blob).await.map_err(|error| error.to_string())?;
     let read = tokio::task::spawn_blocking(move || {
-        let package = Package::from_bytes(&bytes).map_err(|error| error.to_string())?;
-        Ok(Some(package.manifest().clone()))
+        Package::from_bytes(&bytes).map(Some).map_err(|error| error.to_string())
     });
     read.await.unwrap_or_else(|error| Err(error.to_string()))
 }

@@ -3,6 +3,7 @@
 use authorization::Api;
 use authorization::caller::acting;
 use authorization::reading::reach;
+use handlers::backtest::{HANDLED_S, WARM_UP_US};
 use handlers::paging;
 use handlers::paging::Page;
 use proto::hearth::rules_server::Rules;
@@ -21,9 +22,6 @@ use tonic::{Request, Response, Status};
 const TEXT_BYTES_MAX: usize = 2_048;
 const TRIAL_HOURS_MAX: u32 = 744;
 const TRIAL_CHANGES_MAX: usize = 500;
-/// The defaults of `hearth rules try`.
-const WARM_UP_US: i64 = 48 * HOUR_US;
-const HANDLED_S: u32 = 3_600;
 
 #[derive(Clone, Debug)]
 pub struct RulesService(pub Arc<Api>);

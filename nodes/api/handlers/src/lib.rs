@@ -9,6 +9,7 @@
     )
 )]
 
+pub mod backtest;
 pub mod error_codes;
 pub mod expiry;
 pub mod forward;

@@ -70,9 +70,11 @@ actions! {
         "replace" => [replaces],
         "add_learner" "promote" "demote" "remove" => [],
     }
-    ChangeModelRequest [name actor reason force] [version share] {
+    ChangeModelRequest [name actor reason force] [version share accept_not_compared purpose] {
         "shadow" "canary" => [version share],
-        "approve" "activate" "retire" => [version],
+        "approve" => [version accept_not_compared],
+        "activate" "retire" => [version] refuses [purpose],
+        "assign" => [purpose] refuses [version share],
         "rollback" "kill" "revive" => [],
     }
     ChangePolicyRequest [policy_id digest actor] [reason] {

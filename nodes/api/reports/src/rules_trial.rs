@@ -4,17 +4,19 @@ use crate::rendering::sight_of;
 use access::Right;
 use authorization::Api;
 use authorization::caller::current;
+use handlers::backtest::{self, Candidates};
 use handlers::query::ask_of;
 use reports::Value;
 use rules::{Rules, Trial};
 use schema::table::Cell;
 use schema::{Class, Event, civil};
 use serde::Deserialize;
-use tokio::sync::{Semaphore, SemaphorePermit};
+use std::ops::Range;
+use tokio::sync::Semaphore;
 use warehouse::{Error, Reader, Sight};
 
 /// Events of one query.
-const EVENTS_AT_ONCE: usize = 100_000;
+const EVENTS_AT_ONCE: i64 = 100_000;
 /// The engine steps through all the time up to the end of a trial.
 const FUTURE_US_MAX: i64 = 366 * schema::calendar::DAY_US;
 /// Registers that rules ask for, with the columns that they need.
@@ -41,10 +43,7 @@ struct Request {
     handled_s: u32,
 }
 
-struct Trials {
-    sets: Vec<Trial>,
-    _turn: SemaphorePermit<'static>,
-}
+struct Trials(Candidates<Trial>);
 
 pub async fn run(api: &Api, request: &str) -> Result<Vec<(u32, String)>, Error> {
     let request: Request = serde_json::from_str(request).map_err(invalid)?;
@@ -62,7 +61,7 @@ pub async fn run(api: &Api, request: &str) -> Result<Vec<(u32, String)>, Error> 
     let trials = Trials::new(api, &request).await?.register(&reader, request.from_us).await?;
     let trials = trials.replay(&reader, request.from_us, request.to_us).await?;
     let mut alerts = Vec::new();
-    for (set, trial) in (0..).zip(&trials.sets) {
+    for (set, trial) in (0..).zip(&trials.0.all) {
         for mut found in trial.found().iter().cloned() {
             if !sees_readings {
                 "not shown".clone_into(&mut found.reason);
@@ -92,16 +91,7 @@ impl Trials {
             .linked(state.cases().casework.linkage.same_hazard.clone())
         };
         let sets = std::iter::once(trial(&state.monitor().rules)).chain(new.as_ref().map(trial));
-        Ok(Self { sets: sets.collect(), _turn: turn })
-    }
-
-    /// Advances every set on a thread that may block.
-    async fn each(
-        mut self,
-        step: impl Fn(&mut Trial) -> Result<(), Error> + Send + 'static,
-    ) -> Result<Self, Error> {
-        let work = move || self.sets.iter_mut().try_for_each(step).map(|()| self);
-        tokio::task::spawn_blocking(work).await.map_err(internal)?
+        Ok(Self(Candidates { all: sets.collect(), turn }))
     }
 
     /// Loads the registers as they are now, without those who were gone before the trial begins.
@@ -129,50 +119,49 @@ impl Trials {
                     {
                         row[at] = reports::query::to_cell(value);
                     }
-                    trial.register(table, &row)?;
+                    trial.register(table, &row).map_err(Error::from)?;
                 }
                 Ok(())
             };
-            self = self.each(load).await?;
+            self.0 = self.0.each(load).await?;
         }
         Ok(self)
     }
 
     /// Feeds the events of a period in the order of the log.
-    async fn replay(mut self, reader: &Reader, from_us: i64, to_us: i64) -> Result<Self, Error> {
-        let mut next = Some(0);
-        while let Some(first) = next {
-            let sql = format!(
-                "SELECT log_index, epoch_us(recv_ts), epoch_us(ts), value, boot_id, source, event_id, device_id, kind
-                 FROM sensor_event
-                 WHERE log_index >= {first} AND recv_ts >= make_timestamp({from_us})
-                     AND recv_ts < make_timestamp({to_us})
-                 ORDER BY log_index, seq, ts, event_id LIMIT {EVENTS_AT_ONCE}"
-            );
-            let rows = rows(reader, &sql).await?;
-            // An entry that the limit cut in two is read again as a whole.
-            next = rows.get(EVENTS_AT_ONCE - 1).map(|row| whole(&row[0]));
-            if next == Some(first) {
-                return Err(invalid(format!(
-                    "an entry of more than {EVENTS_AT_ONCE} events cannot be tried"
-                )));
+    async fn replay(self, reader: &Reader, from_us: i64, to_us: i64) -> Result<Self, Error> {
+        let within = |Range { start, end }: &Range<i64>| {
+            format!(
+                "FROM sensor_event WHERE recv_ts >= make_timestamp({start}) AND recv_ts < make_timestamp({end})"
+            )
+        };
+        let times = |part: &Range<i64>| {
+            format!("SELECT epoch_us(recv_ts) AS us, 1 AS weight {}", within(part))
+        };
+        let slices =
+            backtest::slices(reader, from_us.max(0)..to_us.max(0), EVENTS_AT_ONCE, times).await?;
+        let load = |slice| async move {
+            let columns = "log_index, epoch_us(recv_ts), epoch_us(ts), value, boot_id, source, event_id, device_id, kind";
+            rows(
+                reader,
+                &format!(
+                    "SELECT {columns} {} ORDER BY log_index, seq, ts, event_id",
+                    within(&slice)
+                ),
+            )
+            .await
+        };
+        let feed = |trial: &mut Trial, rows: &Vec<Vec<Value>>, end_us| {
+            for row in rows {
+                trial.see(&event(row), whole(&row[1]));
             }
-            let feed = move |trial: &mut Trial| {
-                for row in rows.iter().filter(|row| Some(whole(&row[0])) != next) {
-                    trial.see(&event(row), whole(&row[1]));
-                }
-                if next.is_none() {
-                    trial.wait_until(to_us);
-                }
-                Ok(())
-            };
-            self = self.each(feed).await?;
-        }
-        Ok(self)
+            trial.wait_until(end_us);
+        };
+        Ok(Self(self.0.replay(slices, load, feed, drop).await?))
     }
 }
 
-async fn rows(reader: &Reader, sql: &str) -> Result<Vec<Vec<Value>>, Error> {
+async fn rows(reader: &Reader, sql: &str) -> Result<Vec<Vec<Value>>, tonic::Status> {
     Ok(ask_of(reader, sql, Vec::new(), 0).await?.rows)
 }
 

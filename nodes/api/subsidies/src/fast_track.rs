@@ -8,7 +8,6 @@ use proto::hearth::SubsidyClaim;
 use serving::{Batch, NOT_MEASURED, reasons};
 use state::State;
 
-pub(super) const MODEL: &str = "subsidy_approval";
 /// The model's band, and the name of the list.
 pub(super) const FAST_TRACK: &str = "fast_track";
 /// A feature that lowers the logit by less is not worth a clerk's time.
@@ -28,7 +27,9 @@ pub(super) fn forecast(api: &SubsidiesApi, state: &State, claim: &Claim) -> Opti
         return None;
     }
     let models = &api.serving.models;
-    let model = models.resolve(state, MODEL, "").ok()?;
+    let model = models
+        .resolve(state, state.scoring().assigned(scores::Purpose::SubsidyApproval), "")
+        .ok()?;
     let vector = models.read_row(state, &model, (&claim.id, &[])).ok()?.vector;
     let row = Batch::of_vector(&vector);
     let probability = f64::from(*model.model().score_batch(row).ok()?.first()?);

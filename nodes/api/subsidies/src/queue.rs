@@ -1,8 +1,8 @@
 //! The order in which waiting applications are listed, and what models have to do with it.
 
+use crate::SubsidiesApi;
 use crate::claims::{is_asked, message};
 use crate::fast_track::{FAST_TRACK, annotate, forecast};
-use crate::{SubsidiesApi, fast_track};
 use authorization::caller::current;
 use authorization::enforcement::require_column;
 use claims::{Calendar, Claim, Deadlines, Term};
@@ -10,6 +10,7 @@ use handlers::paging;
 use handlers::paging::Page;
 use policies::Date;
 use proto::hearth::{ListClaimsRequest, ListClaimsResponse};
+use scores::Purpose;
 use state::State;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -17,8 +18,6 @@ use tonic::Status;
 
 /// How a cursor into the waiting list begins.
 const QUEUE_CURSOR: &str = "queue ";
-/// The model whose scores say which application presses most. It decides nothing.
-const TRIAGE: &str = "subsidy_triage";
 
 /// Applications to decide and objections to answer. The earliest deadline comes first; need only orders those of one day.
 pub(super) fn queue(
@@ -94,12 +93,13 @@ fn deadline(claim: &Claim, calendar: &Calendar) -> Date {
 }
 
 pub(super) fn score<'a>(state: &'a State, claim: &Claim) -> Option<scores::NewestScore<'a>> {
-    state.scoring().scores.latest(&claim.resident, TRIAGE)
+    state.scoring().scores.latest(&claim.resident, state.scoring().assigned(Purpose::SubsidyTriage))
 }
 
 /// For each column of the list that a model fills: which model, and what it was trained on.
 pub(super) fn model_notes(api: &SubsidiesApi, state: &State) -> Vec<String> {
-    let note = |(column, name): (&str, &str)| {
+    let note = |(column, purpose): (&str, Purpose)| {
+        let name = state.scoring().assigned(purpose);
         let model = api.serving.models.resolve(state, name, "").ok()?;
         let training = model.manifest().trained_on.as_ref().map_or_else(
             || format!("Its card says what it was trained on: hearth model show {name}"),
@@ -110,5 +110,8 @@ pub(super) fn model_notes(api: &SubsidiesApi, state: &State) -> Vec<String> {
             model.version()
         ))
     };
-    [("need", TRIAGE), ("approval", fast_track::MODEL)].into_iter().filter_map(note).collect()
+    [("need", Purpose::SubsidyTriage), ("approval", Purpose::SubsidyApproval)]
+        .into_iter()
+        .filter_map(note)
+        .collect()
 }

@@ -1,6 +1,7 @@
 //! Training, registering and scoring with models.
 
 pub(crate) mod model;
+mod model_backtest;
 mod model_mlflow;
 mod model_report;
 mod model_show;

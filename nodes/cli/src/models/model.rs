@@ -38,10 +38,15 @@ pub(crate) enum ModelCommand {
     Report(ReportArgs),
     /// Prints scores as the cluster stores them, and goes on at another node if one fails
     Watch(super::model_watch::WatchArgs),
+    /// Runs a version over the recorded history beside the active one, without opening a case
+    Backtest(super::model_backtest::BacktestArgs),
     /// Approves a validated version, so that callers can request it; the approver must not be its author
     Approve {
         name: String,
         version: String,
+        /// Acknowledges that the conversion could not be compared with the library that trained the model
+        #[arg(long)]
+        accept_not_compared: bool,
         #[command(flatten)]
         by: By,
     },
@@ -75,6 +80,14 @@ pub(crate) enum ModelCommand {
         /// Overrides failed promotion gates; needs --reason.
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        by: By,
+    },
+    /// Chooses the model whose scores reports, portraits and lists show for a purpose
+    Assign {
+        /// fall_risk, home_hazard, subsidy_approval, subsidy_triage, activity or satisfaction
+        purpose: String,
+        name: String,
         #[command(flatten)]
         by: By,
     },
@@ -118,19 +131,19 @@ pub(crate) struct By {
     reason: String,
 }
 
-/// A step in the words of the protocol.
-struct Step {
+fn request(
+    action: &str,
     name: String,
     version: String,
-    action: &'static str,
-    share: u32,
-    force: bool,
-    by: By,
-}
-
-impl Step {
-    fn new(action: &'static str, name: String, version: String, by: By) -> Self {
-        Self { name, version, action, share: 0, force: false, by }
+    By { actor, reason }: By,
+) -> ChangeModelRequest {
+    ChangeModelRequest {
+        name,
+        version,
+        action: action.to_owned(),
+        actor,
+        reason,
+        ..Default::default()
     }
 }
 
@@ -151,21 +164,27 @@ pub(crate) async fn run(command: ModelCommand, remote: &Remote) -> anyhow::Resul
         }
         ModelCommand::Watch(args) => return super::model_watch::run(args, remote).await,
         ModelCommand::Report(asked) => return model_report::run(asked, remote).await,
-        ModelCommand::Approve { name, version, by } => Step::new("approve", name, version, by),
+        ModelCommand::Backtest(args) => return super::model_backtest::run(args, remote).await,
+        ModelCommand::Approve { name, version, accept_not_compared, by } => {
+            ChangeModelRequest { accept_not_compared, ..request("approve", name, version, by) }
+        }
+        ModelCommand::Assign { purpose, name, by } => {
+            ChangeModelRequest { purpose, ..request("assign", name, String::new(), by) }
+        }
         ModelCommand::Shadow { name, version, share, by } => {
-            Step { share, ..Step::new("shadow", name, version, by) }
+            ChangeModelRequest { share, ..request("shadow", name, version, by) }
         }
         ModelCommand::Canary { name, version, share, force, by } => {
-            Step { share, force, ..Step::new("canary", name, version, by) }
+            ChangeModelRequest { share, force, ..request("canary", name, version, by) }
         }
         ModelCommand::Activate { name, version, force, by } => {
-            Step { force, ..Step::new("activate", name, version, by) }
+            ChangeModelRequest { force, ..request("activate", name, version, by) }
         }
-        ModelCommand::Rollback { name, by } => Step::new("rollback", name, String::new(), by),
-        ModelCommand::Retire { name, version, by } => Step::new("retire", name, version, by),
-        ModelCommand::Kill { name, undo: false, by } => Step::new("kill", name, String::new(), by),
+        ModelCommand::Rollback { name, by } => request("rollback", name, String::new(), by),
+        ModelCommand::Retire { name, version, by } => request("retire", name, version, by),
+        ModelCommand::Kill { name, undo: false, by } => request("kill", name, String::new(), by),
         ModelCommand::Kill { name, undo: true, by } | ModelCommand::Revive { name, by } => {
-            Step::new("revive", name, String::new(), by)
+            request("revive", name, String::new(), by)
         }
     };
     change(step, remote).await
@@ -183,9 +202,6 @@ async fn push(package: &Package, author: &str, remote: &Remote) -> anyhow::Resul
             lacks.join(" and no ")
         );
     }
-    for note in &pushed.notes {
-        eprintln!("hearth: warning: {} {}: {note}", pushed.name, pushed.version);
-    }
     print_models(&[pushed], remote);
     Ok(())
 }
@@ -200,8 +216,11 @@ fn read_package(
     if models::is_mlflow_folder(path) {
         let folder = path.canonicalize()?;
         let own = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let onnx = super::model_mlflow::to_onnx(path, python)?;
-        return Ok(Package::from_bare_onnx(&name.unwrap_or(own), version, onnx).map_err(refused)?);
+        let (onnx, signature) = super::model_mlflow::to_onnx(path, python)?;
+        let package =
+            Package::from_bare_onnx(&name.unwrap_or(own), version, onnx).map_err(refused)?;
+        let Some(signature) = signature else { return Ok(package) };
+        return Ok(package.with_file(models::SIGNATURE, signature).map_err(refused)?);
     }
     if path.is_dir() {
         return Ok(Package::read_dir(path).map_err(refused)?);
@@ -223,17 +242,7 @@ async fn ask(
     Ok(answer.models)
 }
 
-async fn change(step: Step, remote: &Remote) -> anyhow::Result<()> {
-    let Step { name, version, action, share, force, by } = step;
-    let request = ChangeModelRequest {
-        name,
-        version,
-        action: action.to_owned(),
-        actor: by.actor,
-        reason: by.reason,
-        share,
-        force,
-    };
+async fn change(request: ChangeModelRequest, remote: &Remote) -> anyhow::Result<()> {
     let client = remote.client()?;
     crate::views::backfill::wait_before(&client, &request).await;
     let changed = rpc!(client, models_client.change(request)).await?;
@@ -242,5 +251,10 @@ async fn change(step: Step, remote: &Remote) -> anyhow::Result<()> {
 }
 
 fn print_models(models: &[ModelVersion], remote: &Remote) {
+    for ModelVersion { name, version, notes, .. } in models {
+        for note in notes {
+            eprintln!("hearth: warning: {name} {version}: {note}");
+        }
+    }
     print_rows(remote.format, &model_show::HEADINGS, &model_show::rows(models));
 }

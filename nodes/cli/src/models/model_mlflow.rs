@@ -15,7 +15,9 @@ macro_rules! python_modules {
 
 /// The converter of the Python package with all that it imports, so that the package need not be installed.
 const CONVERTER: &[(&str, &str)] = python_modules!(
-    compare errors export form formula logistic measures mlflow_folder newton score scorecard table texts
+    compare ensemble errors estimators export fitted form formula frames from_catboost from_histogram from_lightgbm
+    from_skl2onnx from_xgboost graph logistic measures mlflow_folder newton preprocessing probes score scorecard
+    signature table texts thresholds verify
 );
 /// Takes the converter's folder as its first argument.
 const START: &str = "import sys; sys.path.insert(0, sys.argv[1]); \
@@ -23,10 +25,11 @@ const START: &str = "import sys; sys.path.insert(0, sys.argv[1]); \
 const NEEDS: &str =
     "pip install onnx onnxruntime pyyaml, or name the model's own Python with --python";
 
-pub(crate) fn to_onnx(folder: &Path, python: &Path) -> anyhow::Result<Vec<u8>> {
+/// The file and the text of its signature.
+pub(crate) fn to_onnx(folder: &Path, python: &Path) -> anyhow::Result<(Vec<u8>, Option<String>)> {
     let read = models::read_mlflow_onnx(folder);
-    if let Some(onnx) = read.map_err(|error| Failure::refused(error.to_string()))? {
-        return Ok(onnx);
+    if let Some((onnx, signature)) = read.map_err(|error| Failure::refused(error.to_string()))? {
+        return Ok((onnx, signature.has_names().then(|| signature.to_toml()).transpose()?));
     }
     let scratch = tempfile::tempdir()?;
     let (package, out) =
@@ -52,7 +55,10 @@ pub(crate) fn to_onnx(folder: &Path, python: &Path) -> anyhow::Result<Vec<u8>> {
         return Err(Failure::refused(said).into());
     }
     eprintln!("hearth: {}", last_line(&ended.stdout).unwrap_or_default());
-    Ok(std::fs::read(out)?)
+    Ok((
+        std::fs::read(out)?,
+        Some(std::fs::read_to_string(scratch.path().join(models::SIGNATURE))?),
+    ))
 }
 
 fn last_line(output: &[u8]) -> Option<String> {

@@ -4,7 +4,7 @@ use crate::terminal::output::{Format, print_rows, time_text};
 use proto::hearth::{ModelChange, ModelOnNode, ModelShadow, ModelVersion};
 use serde_json::{Value, json};
 
-pub(crate) const HEADINGS: [&str; 14] = [
+pub(crate) const HEADINGS: [&str; 15] = [
     "model",
     "version",
     "state",
@@ -19,6 +19,7 @@ pub(crate) const HEADINGS: [&str; 14] = [
     "killed",
     "model_sha256",
     "reason",
+    "feeds",
 ];
 
 pub(crate) fn rows(models: &[ModelVersion]) -> Vec<Vec<Value>> {
@@ -26,7 +27,9 @@ pub(crate) fn rows(models: &[ModelVersion]) -> Vec<Vec<Value>> {
 }
 
 fn row(model: &ModelVersion) -> Vec<Value> {
-    let reasons = [&model.reason, &model.state_reason];
+    let not_compared = Some(&model.not_compared).filter(|it| !it.is_empty());
+    let not_compared = not_compared.map(|why| format!("not compared: {why}")).unwrap_or_default();
+    let reasons = [&not_compared, &model.reason, &model.state_reason];
     let reasons: Vec<&str> =
         reasons.into_iter().map(String::as_str).filter(|each| !each.is_empty()).collect();
     vec![
@@ -44,6 +47,7 @@ fn row(model: &ModelVersion) -> Vec<Value> {
         json!(model.killed),
         json!(schema::hex::encode(&model.model_sha256)),
         json!(reasons.join("; ")),
+        json!(model.feeds.join(" ")),
     ]
 }
 
@@ -68,6 +72,9 @@ fn whole(model: &ModelVersion) -> Value {
     let list = |rows: Vec<Value>| Value::Array(rows);
     for (name, value) in [
         ("intended_use", json!(model.intended_use)),
+        ("compared", json!(model.compared)),
+        ("not_compared", json!(model.not_compared)),
+        ("signature", json!(model.signature_text)),
         ("card", json!(model.card)),
         ("gates", json!(model.gates)),
         ("features", json!(model.features)),
@@ -86,7 +93,7 @@ fn whole(model: &ModelVersion) -> Value {
     Value::Object(object)
 }
 
-fn object_of(names: &[&str], row: Vec<Value>) -> Value {
+pub(super) fn object_of(names: &[&str], row: Vec<Value>) -> Value {
     Value::Object(names.iter().map(|name| (*name).to_owned()).zip(row).collect())
 }
 
@@ -95,6 +102,7 @@ fn print_version(model: &ModelVersion) {
     for (name, text) in [
         ("intended use", &model.intended_use),
         ("gates", &model.gates),
+        ("compared", &model.compared),
         ("features", &model.features.join(", ")),
     ] {
         if !text.is_empty() {
@@ -108,6 +116,11 @@ fn print_version(model: &ModelVersion) {
     if let Some(shadow) = &model.shadow {
         println!();
         print_rows(Format::Table, &SHADOW, &[shadow_row(shadow)]);
+    }
+    if let Some(at) = model.signature_text.find("[[column]]") {
+        let columns = model.signature_text[at..].split("[[column]]").skip(1);
+        println!("\nsignature");
+        columns.for_each(|column| println!("  {}", column.trim().replace('\n', ", ")));
     }
     if !model.card.is_empty() {
         println!("\n{}", model.card.trim_end());

@@ -75,8 +75,6 @@ pub(crate) fn line(score: &ScoreUpdate) -> String {
     } else {
         format!("log index {log_index}")
     };
-    format!(
-        "{model} {version} of {entity}: {:.4} {band}{reason}{coverage}; {position}",
-        score.score
-    )
+    let graded = format!("{:.4} {band}", score.score);
+    format!("{model} {version} of {entity}: {}{reason}{coverage}; {position}", graded.trim_end())
 }

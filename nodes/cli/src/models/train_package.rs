@@ -20,6 +20,10 @@ pub(crate) fn write(args: &TrainArgs, trained: &Trained) -> anyhow::Result<()> {
     let files = [
         ("manifest.toml", manifest.to_toml().map_err(refused)?.into_bytes()),
         (Format::Linfa.file(), bytes),
+        (
+            models::SIGNATURE,
+            models::Signature::of_names(trained.train.names()).to_toml()?.into_bytes(),
+        ),
         ("golden.csv", golden.into_bytes()),
         ("card.md", card(args, trained).into_bytes()),
     ];

@@ -161,6 +161,52 @@ fn cells(table: &Table, row: &[Cell]) -> String {
     String::from_utf8(text).unwrap_or_default()
 }
 
+impl crate::Rows {
+    /// Puts a version from the history into a copy of the registers, or removes its row. Returns the table and the row.
+    pub fn replay(
+        &mut self,
+        register: &str,
+        cells: &str,
+        is_gone: bool,
+    ) -> Option<(&'static Table, Vec<Cell>)> {
+        let name = if register == derived::CASE.name { "alert" } else { register };
+        let table = crate::rows::tables().find(|it| it.name == name)?;
+        let mut cells: serde_json::Map<_, _> = serde_json::from_str(cells).ok()?;
+        let row: Vec<Cell> = (table.columns.iter())
+            .map(|column| {
+                cells
+                    .remove(column.name)
+                    .and_then(|it| from_json(column.kind, it))
+                    .unwrap_or(Cell::Null)
+            })
+            .collect();
+        let key = table.key_of(&row).ok()?;
+        if is_gone {
+            self.erase(table, &key);
+        } else {
+            self.put(table, &row, &key, Some(&[])).ok()?;
+        }
+        Some((table, row))
+    }
+}
+
+/// The inverse of [`Json`].
+fn from_json(kind: ColumnType, value: serde_json::Value) -> Option<Cell> {
+    use serde_json::from_value;
+    match kind {
+        ColumnType::Bool => from_value(value).map(Cell::Bool),
+        ColumnType::Int => from_value(value).map(Cell::Int),
+        ColumnType::Real => from_value(value).map(Cell::Real),
+        ColumnType::Text => from_value(value).map(Cell::Text),
+        ColumnType::Time => from_value(value).map(Cell::Time),
+        ColumnType::Date => from_value(value).map(Cell::Date),
+        ColumnType::Texts => from_value(value).map(Cell::Texts),
+        ColumnType::Ints => from_value(value).map(Cell::Ints),
+        ColumnType::Reasons => from_value(value).map(Cell::Reasons),
+    }
+    .ok()
+}
+
 struct Json<'a>(&'a Cell);
 
 impl Serialize for Json<'_> {

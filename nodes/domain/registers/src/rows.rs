@@ -266,7 +266,7 @@ impl Rows {
         self.put(table, &row, key, Some(stamps)).map(drop)
     }
 
-    fn shelf(&self, table: &str) -> Option<&Shelf> {
+    pub(crate) fn shelf(&self, table: &str) -> Option<&Shelf> {
         self.shelves.get(place_of(table)?)
     }
 

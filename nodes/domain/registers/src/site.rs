@@ -2,7 +2,8 @@
 
 use crate::{Rows, Writer};
 use schema::site::{
-    Change, DAY, DECLARATION, DECLARATIONS, FIELD, NUMBER, Site, SiteTable, register_of, word_of,
+    self, Change, DAY, DECLARATION, DECLARATIONS, FIELD, NUMBER, Site, SiteTable, register_of,
+    word_of,
 };
 use schema::table::{Cell, Table};
 use schema::{Class, Refusal, civil};
@@ -104,4 +105,18 @@ pub fn change_site(writer: &mut Writer<'_>, change: &Change, actor: &str) -> Res
         writer.changes.delete(table, &[Cell::text(name)]);
     }
     Ok(())
+}
+
+impl Rows {
+    /// The next keys of a declared table's entities. `after` is the stored key at which the last page ended.
+    pub fn site_keys_after(&self, table: &str, after: &mut Vec<u8>, limit: usize) -> Vec<String> {
+        let Some(shelf) = self.shelf(site::ENTITY_REGISTER) else { return Vec::new() };
+        let (start, mut scratch) = (after.clone(), Vec::new());
+        let keys = shelf.rows_behind(&start).filter_map(|row| {
+            let key = site::listed_key(table, &shelf.cells(row))?;
+            shelf.key_of(row, &mut scratch).clone_into(after);
+            Some(key)
+        });
+        keys.take(limit).collect()
+    }
 }

@@ -15,6 +15,8 @@ pub(crate) fn all() -> Vec<FeatureView> {
     views.push(of("dwelling", ""));
     views.push(FeatureView::parse(APPLICATION).unwrap());
     views.push(worked());
+    views.push(filtered());
+    views.push(FeatureView::parse(EXACT).unwrap());
     views.push(FeatureView::parse(SERVICE).unwrap());
     views.push(FeatureView::parse(CARE).unwrap());
     views.push(FeatureView::parse(ACTIVITY).unwrap());
@@ -35,13 +37,60 @@ pub(crate) fn worked() -> FeatureView {
     FeatureView::parse(&text).unwrap()
 }
 
+/// Every aggregate of filtered readings over windows between the tiers, beside all readings together.
+fn filtered() -> FeatureView {
+    let mut text = "name = 'filtered'\nentity = 'resident'\nversion = 1\n".to_owned();
+    let percentiles = [1, 95].map(Aggregate::Percentile);
+    for aggregate in
+        Aggregate::ALL.iter().chain(&percentiles).filter(|it| **it != Aggregate::Incidents)
+    {
+        for (kind, filter, window) in [
+            ("door", "value > 0 and value <= 30", "30d"),
+            ("gas", "value != 0", "3h"),
+            ("any", "", "100d"),
+        ] {
+            let window = if aggregate.is_rhythm() && kind == "door" { "4w" } else { window };
+            if aggregate.fits(window.parse().unwrap())
+                && aggregate.applies(schema::EntityKind::Resident, kind != "any")
+            {
+                let hour = if aggregate.wants_hour() { "hour = 3\n" } else { "" };
+                let filter =
+                    if filter.is_empty() { String::new() } else { format!("where = '{filter}'\n") };
+                write!(
+                    text,
+                    "[[feature]]\nname = '{kind}_{aggregate}'\nkind = '{kind}'\naggregate = '{aggregate}'\n\
+                     window = '{window}'\n{hour}{filter}default = nan\n"
+                ).unwrap();
+            }
+        }
+    }
+    text.push_str(
+        "[[feature]]\nname = 'ever'\nkind = 'gas'\naggregate = 'count'\nwhere = 'value < 0'",
+    );
+    FeatureView::parse(&text).unwrap()
+}
+
+const EXACT: &str = "
+name = 'exact'
+entity = 'resident'
+version = 1
+exact_rows = true
+feature = [
+    { name = 'services', rows = 'service_record', of = 'kind', aggregate = 'count', window = '45d' },
+    { name = 'long', rows = 'service_record', of = 'minutes', aggregate = 'p90', window = '200d', default = nan },
+    { name = 'recent', rows = 'service_record', of = 'minutes', aggregate = 'mean', newest = 2 },
+    { name = 'alone', column = 'resident.living', transform = 'any_of:ALO*|x' },
+]
+";
+
 fn of(entity: &str, columns: &str) -> FeatureView {
     let mut text = format!("name = '{entity}_busy'\nentity = '{entity}'\nversion = 1\n");
     for kind in ["door", "gas", "any"] {
         for aggregate in Aggregate::ALL {
-            // A view has no room for the rhythm of every kind.
+            // A view has no room for the rhythm and the median of every kind.
             if !aggregate.applies(entity.parse().unwrap(), kind != "any")
-                || (aggregate.is_rhythm() && kind != "door")
+                || ((aggregate.is_rhythm() || matches!(aggregate, Aggregate::Percentile(_)))
+                    && kind != "door")
             {
                 continue;
             }

@@ -66,9 +66,11 @@ pub(super) fn of(command: &Command) -> Treatment {
         C::PushPolicy { .. } | C::ApprovePolicy { .. } | C::WithdrawPolicy { .. } => {
             Undone("changes of policies")
         }
-        C::PushModel(_) | C::StepModel(_) | C::PushView { .. } | C::RetireView { .. } => {
-            Undone("changes of models and views")
-        }
+        C::PushModel(_)
+        | C::StepModel(_)
+        | C::AssignModel { .. }
+        | C::PushView { .. }
+        | C::RetireView { .. } => Undone("changes of models and views"),
         C::RecordDecision(_)
         | C::RecordReview(_)
         | C::RecordOutcome { .. }

@@ -138,6 +138,7 @@ const TABLE: &[Entry] = &[
         |to, (job, side)| to.features.restore_backfill(job, side).map_err(damaged)?),
     section!("restore_hold" SECTIONS Tagged |from| from.payouts.restore_hold.as_ref(),
         |to, it| to.payouts.restore_hold = Some(it)),
+    section!("model_assignments" ATTRIBUTION Tagged parts.model_assignments),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

@@ -57,6 +57,7 @@ fn model_finds_stillness(street: &mut Street, home: usize) {
         ..EntityScore::default()
     };
     street.apply(&Command::StoreScores(Box::new(ScoreBatch {
+        site_entity: None,
         model: "home_hazard".to_owned(),
         version: "1".to_owned(),
         model_sha256: String::new(),

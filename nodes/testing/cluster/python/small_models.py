@@ -35,6 +35,26 @@ def package(parent, view, weights, version=1, more=""):
     return folder
 
 
+def activate(secure, folder, author):
+    """Pushes a package as its author, and activates it as the owner."""
+    manifest = tomllib.loads((folder / "manifest.toml").read_text("utf-8"))
+    secure.done("model", "push", folder, login=author)
+    for step in ("approve", "activate"):
+        secure.done("model", step, manifest["name"], manifest["version"])
+
+
+def view_text(name, entity, *features, version=1):
+    """Each feature is `NAME: KEYS`."""
+    tables = ["{{ name = '{}',{} }}".format(*feature.split(":", 1)) for feature in features]
+    return f"name = '{name}'\nentity = '{entity}'\nversion = {version}\nfeature = [{', '.join(tables)}]\n"
+
+
+def refusal(secure, *words, login=None):
+    ended = secure.run(*words, login=login)
+    assert ended.returncode != 0, ended.stdout
+    return ended.stderr
+
+
 def event(device, kind, value, ago_s=0):
     return {"event_id": uuid.uuid4().hex, "source": "gw", "device_id": device, "kind": kind, "value": value,
             "event_time_us": int((time.time() - ago_s) * 1e6)}

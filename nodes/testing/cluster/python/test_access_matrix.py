@@ -142,7 +142,7 @@ class Matrix:
         for turn, sample in enumerate(samples):
             callers = self.callers_of(sample, turn, everybody)
             sent = sample.path.encode() + b"".join(sample.body)
-            at_once = 1 if re.search("Cluster/|rules_trial|TryPolicy", sample.call) else 3
+            at_once = 1 if re.search("Cluster/|rules_trial|TryPolicy|Backtest", sample.call) else 3
             with ThreadPoolExecutor(len(callers) if is_subscription(sample) else at_once) as pool:
                 answers = pool.map(replayer.send, [sample] * len(callers), [each.token for each in callers])
             replayer.close()

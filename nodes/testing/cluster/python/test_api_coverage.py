@@ -180,6 +180,7 @@ def models_and_scores(api, colleague):
           "ready", 30)
     for action in ("approve", "activate"):
         colleague("Models/Change", name=MODEL, version=VERSION, action=action)
+    assert api("Models/Backtest", name=MODEL, version=VERSION, days=1)[-1].result.versions[0].rows_scored
     scored = api("Scores/Score", model=MODEL, entity="r00", record=True, purpose="visit")
     assert api("Scores/ScoreMany", model=MODEL, entities=["r00"])[0].score == scored.score
     predicted = api("Scores/Predict", model=MODEL, columns=["resident_key"], rows=[{"cells": ["r00"]}])

@@ -93,7 +93,7 @@ def test_a_service_is_scored_by_its_providers_past(secure, people, sam, monkeypa
              for n in reversed(range(101))]
     load(secure, "service_record", "rec_id,resident_key,org_id,ts,等待时长,评价内容", *lines)
     assert values(secure, sam, "served", "x4") == [4, 1.5]
-    assert values(secure, sam, "served", "x100") == [100, sum(range(36, 100)) / 64]
+    assert values(secure, sam, "served", "x100") == [100, sum(range(100)) / 100]
     assert values(secure, sam, "served", "x5") is None
     assert secure.sql("SELECT comment FROM service_record WHERE rec_id = 'x4'") == [{"comment": "等了4分钟"}]
 

@@ -65,6 +65,20 @@ def replayed(events):
     return [each | {"attributes": {"replay": "1"}} for each in events]
 
 
+def test_a_backtest_finds_a_fall_in_the_kept_samples(tmp_path, zoo, fall):
+    with secure_cluster(tmp_path, flags=("--bare",)) as site:
+        site.done("model", "push", zoo / "fall_detect_2")
+        assert "none are kept" in site.run("model", "backtest", "fall_detect", 2).stderr
+        start, cut_off = now_us() - 600 * SECOND, fall[: IMPACT + 20]
+        watches = {"falls": packets(fall, start), "silent": packets(cut_off, start),
+                   "cancels": [*packets(cut_off, start), cancel(start + 15 * SECOND)]}
+        register(site, watches)
+        send(site, watches)
+        result = json.loads(site.done("model", "backtest", "fall_detect", 2, "--format", "json"))
+        assert [it["cases"] for it in result["thresholds"] if it["alert"]] == [2]
+        assert any("too short: samples" in note for note in result["notes"]) and not cases(site)
+
+
 def test_walking_on_a_cancel_and_history_open_no_case_and_faults_hide_no_fall(site, fall):
     start, rng = now_us() - 90 * SECOND, np.random.default_rng(1)
     whole, phase = packets(fall, start), np.arange(800) * 0.28

@@ -92,6 +92,7 @@ pub(super) fn qualified(table: &str, column: &str, prefix: &str) -> String {
     let test = match (table, column) {
         // There it is a kind of entity.
         ("model_version" | "feature_view", "entity") => return name,
+        (_, "key_prefix") => "true".to_owned(),
         // The owner of a fund is a policy and a year.
         ("posting", "owner") => format!("{name} <> '' AND NOT contains({name}, ' ')"),
         _ if is_key => format!("{name} <> ''"),

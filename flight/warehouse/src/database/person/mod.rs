@@ -264,7 +264,8 @@ impl Subject {
             };
             (keys != "false").then(|| format!(
                 "{keys} AND model NOT IN (SELECT model FROM hearth.civil.model_version GROUP BY model \
-                 HAVING NOT bool_or(entity IN ('', '{kind}')))"
+                 HAVING NOT bool_or({} IN ('', '{kind}')))",
+                EntityKind::parse_sql("entity")
             ))
         }))
     }

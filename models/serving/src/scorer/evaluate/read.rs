@@ -46,7 +46,7 @@ impl Evaluation {
         let is_batched = !version.view.has_sequence();
         if is_batched {
             let keys: Vec<&str> = unread.iter().map(|it| it.due.key.as_str()).collect();
-            state.features().read_batch(&version.view, &keys, self.now_us, state.rows(), batch);
+            state.features().read_batch(&version.view, &keys, self.now_us, &state.inputs(), batch);
         }
         for (at, entity) in unread.drain(..).enumerate() {
             // Asked only now, when the resident's row is in the cache.

@@ -116,6 +116,7 @@ impl<'a> Scope<'a> {
             | Command::PushModel(_)
             | Command::ReportModel(_)
             | Command::StepModel(_)
+            | Command::AssignModel { .. }
             | Command::CompareModel { .. }
             | Command::RecordOutcome { .. }
             | Command::RecordWatch(_)

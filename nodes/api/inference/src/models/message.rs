@@ -23,7 +23,10 @@ pub(super) fn describe(
     let ready = models.is_loaded(name, version);
     // Files are read while nobody waits for the state.
     let read = |file| (detail == Detail::Whole).then(|| models.document(name, version, file))?;
-    let [card, manifest_text, view_text] = [CARD, "manifest.toml", models::VIEW].map(read);
+    let [card, manifest_text, view_text, signature_text] =
+        [CARD, "manifest.toml", models::VIEW, models::SIGNATURE].map(read);
+    let loaded = models.in_memory(name, version);
+    let signature = loaded.as_ref().map(|it| it.signature());
     let manifest = manifest_text.as_ref().and_then(|text| Manifest::parse(text).ok());
     let card = with_applies(card, manifest.as_ref());
     let (intended_use, titles) =
@@ -58,11 +61,23 @@ pub(super) fn describe(
         intended_use,
         card: card.unwrap_or_default(),
         manifest_text: manifest_text.unwrap_or_default(),
+        signature_text: signature_text.unwrap_or_default(),
+        compared: signature.and_then(|it| it.compared.clone()).unwrap_or_default(),
+        not_compared: signature.and_then(|it| it.not_compared.clone()).unwrap_or_default(),
+        feeds: state
+            .scoring()
+            .purposes_of(name)
+            .filter(|_| known.status == models::Status::Active)
+            .map(|it| it.as_str().to_owned())
+            .collect(),
         view_text: view_text.unwrap_or_default(),
         shadow: (!known.compared.is_empty()).then(|| shadow(&known.compared)),
         backfill: crate::views::backfill::of_model(&state, name, version),
         ..ModelVersion::default()
     };
+    message.notes.extend(
+        message.feeds.iter().filter_map(|it| lacking_band(it, loaded.as_ref()?.manifest())),
+    );
     if !ready && known.status.is_live() {
         let failure = models.failure(name, version);
         message.reason = failure.unwrap_or_else(|| "on its way to this node".to_owned());
@@ -72,6 +87,13 @@ pub(super) fn describe(
         message.history = history(&state, name);
     }
     Some(message)
+}
+
+fn lacking_band(purpose: &str, manifest: &Manifest) -> Option<String> {
+    let band = scores::Purpose::parse(purpose)?
+        .band()
+        .filter(|band| manifest.band_names().all(|own| own != *band))?;
+    Some(format!("it has no band `{band}`, so the lists of {purpose} select nobody by it"))
 }
 
 /// The card, and behind it for whom the version is, which whoever approves it has to know.

@@ -1,5 +1,6 @@
 //! Versions of models: pushed, looked at, changed, watched.
 
+mod backtest;
 pub(crate) mod message;
 pub(crate) mod service;
 mod upload;

@@ -4,7 +4,7 @@ use super::message::{Detail, describe};
 use super::upload::{Upload, receive};
 use crate::Inference;
 use crate::errors::from_serving;
-use crate::views::backfill;
+use crate::views::{backfill, exact_rows::push_command};
 use authorization::caller::acting;
 use authorization::reading::reach;
 use authorization::status::from_raft;
@@ -12,10 +12,11 @@ use bytes::Bytes;
 use models::{CARD, Outcome, Package, Status as Stage};
 use proto::hearth::models_server::Models;
 use proto::hearth::{
-    ChangeModelRequest, ListModelsRequest, ListModelsResponse, ModelVersion, PushRequest,
+    BacktestRequest, ChangeModelRequest, ListModelsRequest, ListModelsResponse, ModelVersion,
+    PushRequest,
 };
 use raft::ReadLevel;
-use scores::{ModelAction, ModelPush, ModelRecord, ModelStep};
+use scores::{ModelAction, ModelPush, ModelRecord, ModelStep, Purpose};
 use serving::{ServingError, push_check};
 use sha2::{Digest as _, Sha256};
 use state::{Command, Level};
@@ -56,6 +57,16 @@ impl Models for ModelsService {
         Ok(Response::new(pushed))
     }
 
+    type BacktestStream = super::backtest::Updates;
+
+    async fn backtest(
+        &self,
+        request: Request<BacktestRequest>,
+    ) -> Result<Response<Self::BacktestStream>, Status> {
+        reach(&self.inference.replica, request.metadata(), ReadLevel::Linearizable).await?;
+        super::backtest::start(&self.inference, request.into_inner()).await.map(Response::new)
+    }
+
     async fn list(
         &self,
         request: Request<ListModelsRequest>,
@@ -90,16 +101,18 @@ impl Models for ModelsService {
     ) -> Result<Response<ModelVersion>, Status> {
         let deadline = authorization::deadline::of(request.metadata());
         let request = request.into_inner();
-        let Some(action) = ModelAction::parse(&request.action) else {
-            let said = format!(
-                "unknown action {:?}: one of {}",
-                request.action,
-                ModelAction::WORDS.join(", ")
-            );
-            return Err(Status::invalid_argument(said));
-        };
         let (name, version) = (request.name.clone(), request.version.clone());
-        step(&self.inference, request, action, deadline).await?;
+        match ModelAction::parse(&request.action) {
+            Some(action) => step(&self.inference, request, action, deadline).await?,
+            None if request.action == "assign" => assign(&self.inference, request).await?,
+            None => {
+                let known = ModelAction::WORDS.join(", ");
+                return Err(Status::invalid_argument(format!(
+                    "unknown action {:?}: one of {known}, assign",
+                    request.action
+                )));
+            }
+        }
         let version = match version.as_str() {
             "" => self
                 .inference
@@ -176,7 +189,7 @@ pub(crate) async fn register(
     inference.replica.raft().put_blob(bytes).await.map_err(|error| from_raft(&error))?;
     if let Some(text) = new_view {
         // The model is bound to it when it is pushed.
-        propose(inference, &Command::PushView { text, author: record.author.clone() }).await?;
+        propose(inference, &push_command(inference, text, record.author.clone()).await?).await?;
     }
     propose(inference, &Command::PushModel(Box::new(ModelPush { record, gates }))).await?;
     judged(inference, &name, &version).await?;
@@ -203,7 +216,13 @@ fn check_card(inference: &Inference, package: &Package) -> Result<(), Status> {
 /// The level from which every node can load this package.
 fn required_level(package: &Package) -> Option<Level> {
     let manifest = package.manifest();
+    let layout = package.layout();
     let keys = [
+        (layout.tokenizer.is_some() || !layout.file_order.is_empty(), Level::ATTRIBUTION),
+        (
+            manifest.demands.values().any(|it| it.default.is_some_and(f64::is_nan)),
+            Level::ATTRIBUTION,
+        ),
         (!package.is_plain_tabular(), Level::STREAM_SCORING),
         (manifest.confirm.is_some(), Level::ATTRIBUTION),
         (manifest.no_skill.is_some(), Level::STREAM_SCORING),
@@ -290,14 +309,8 @@ pub(crate) async fn change(
     step(inference, request, action, None).await
 }
 
-async fn step(
-    inference: &Inference,
-    request: ChangeModelRequest,
-    action: ModelAction,
-    deadline: Option<Instant>,
-) -> Result<(), Status> {
-    let ChangeModelRequest { name, version, actor, reason, share, force, .. } = request;
-    let actor = acting(&actor);
+fn checked_actor(actor: &str, reason: &str) -> Result<String, Status> {
+    let actor = acting(actor);
     if actor.is_empty() || actor.len() > NAME_BYTES_MAX {
         return Err(Status::invalid_argument(format!(
             "say who acts: actor has 1 to {NAME_BYTES_MAX} bytes"
@@ -307,6 +320,48 @@ async fn step(
         return Err(Status::invalid_argument(format!(
             "a reason has {REASON_BYTES_MAX} bytes at most"
         )));
+    }
+    Ok(actor)
+}
+
+async fn assign(inference: &Inference, request: ChangeModelRequest) -> Result<(), Status> {
+    let ChangeModelRequest { name: model, actor, reason, purpose, .. } = request;
+    let purpose = Purpose::parse(&purpose).ok_or_else(|| {
+        Status::invalid_argument(format!(
+            "unknown purpose {purpose:?}: one of {}",
+            Purpose::WORDS.join(", ")
+        ))
+    })?;
+    let actor = checked_actor(&actor, &reason)?;
+    propose(inference, &Command::AssignModel { purpose, model, actor, reason }).await
+}
+
+async fn step(
+    inference: &Inference,
+    request: ChangeModelRequest,
+    action: ModelAction,
+    deadline: Option<Instant>,
+) -> Result<(), Status> {
+    let ChangeModelRequest { name, version, actor, mut reason, share, force, .. } = request;
+    let actor = checked_actor(&actor, &reason)?;
+    if action == ModelAction::Approve {
+        let current =
+            replica::reading::reach_by(&inference.replica, ReadLevel::Linearizable, deadline);
+        current.await.map_err(|error| from_raft(&error))?;
+        match serving::watch::not_compared(&inference.serving, &name, &version)
+            .await
+            .map_err(Status::unavailable)?
+        {
+            Some(_) if request.accept_not_compared => {
+                reason.insert_str(0, "Accepted without a comparison. ");
+            }
+            Some(why) => {
+                return Err(Status::failed_precondition(format!(
+                    "model {name} {version} was not compared with the library that trained it ({why}): push it with an example, or approve it with --accept-not-compared"
+                )));
+            }
+            None => {}
+        }
     }
     if action == ModelAction::Activate || share > 0 {
         // A follower may not have applied the push yet.

@@ -9,8 +9,8 @@ use warehouse::Prediction;
 const SCORE: &str = "score";
 
 pub(super) enum Mapping {
-    /// A column for each input of the model's file.
-    Inputs(Vec<(TensorSpec, usize)>),
+    /// The named columns that fill each input of the model's file.
+    Inputs(Vec<(TensorSpec, Vec<(String, usize)>)>),
     /// A named column for each number of a row.
     Features(Vec<(String, usize)>),
 }
@@ -18,6 +18,44 @@ pub(super) enum Mapping {
 fn is_identifier(column: &str) -> bool {
     let last_word = column.rsplit('_').next().unwrap_or_default();
     ["id", "key", "entity"].iter().any(|word| last_word.eq_ignore_ascii_case(word))
+}
+
+/// Whether SQL or a library gave a column this name for want of one: `80`, `col0`, `x3`, `(age + 1)`.
+fn is_placeholder(column: &str) -> bool {
+    let stem = column.trim_end_matches(|it: char| it.is_ascii_digit() || "_.-".contains(it));
+    let is_numbered = stem.len() < column.len()
+        && ["", "c", "col", "column", "f", "x"].iter().any(|it| stem.eq_ignore_ascii_case(it));
+    is_numbered || column.is_empty() || column.starts_with(['(', '[', '\''])
+}
+
+/// The table's column for each one of the signature; `None` if position counts, because one side has no names.
+fn match_names(
+    loaded: &Loaded,
+    columns: &[String],
+    given: &[(String, usize)],
+) -> Result<Option<Vec<(String, usize)>>, String> {
+    let (signature, names) = (loaded.signature(), loaded.signature().names());
+    let found: Vec<_> = names.iter().map(|name| position(columns, name)).collect();
+    let Some(lacking) = found.iter().position(Option::is_none) else {
+        return Ok(signature
+            .has_names()
+            .then(|| names.into_iter().zip(found.into_iter().flatten()).collect()));
+    };
+    let is_in_order =
+        found.iter().zip(given).all(|(found, (_, at))| found.is_none_or(|it| it == *at));
+    // Packages without a signature have always been read by position, which stays unless a name contradicts it.
+    if (is_in_order
+        && (signature.is_inferred || given.iter().all(|(name, _)| is_placeholder(name))))
+        || (signature.is_inferred && names.iter().all(|name| is_placeholder(name)))
+    {
+        return Ok(None);
+    }
+    Err(format!(
+        "model {} needs a column {}; it takes {}",
+        loaded.name(),
+        names[lacking],
+        names.join(", ")
+    ))
 }
 
 impl Mapping {
@@ -32,22 +70,29 @@ impl Mapping {
         let find = |wanted: &str| {
             position(columns, wanted).ok_or_else(|| format!("model {name} needs a column {wanted}"))
         };
-        let inputs = model.inputs().iter().map(|spec| Ok((spec.clone(), find(&spec.name)?)));
+        let inputs = model
+            .inputs()
+            .iter()
+            .map(|spec| Ok((spec.clone(), vec![(spec.name.clone(), find(&spec.name)?)])));
         let inputs: Result<Vec<_>, String> = inputs.collect();
-        if has_output && inputs.is_ok() {
+        let signature = loaded.signature();
+        let has_all_columns =
+            signature.has_names() && signature.columns.iter().all(|it| find(&it.name).is_ok());
+        if has_output && inputs.is_ok() && (signature.is_inferred || !has_all_columns) {
             return inputs.map(Self::Inputs);
         }
-        let names = &loaded.manifest().features;
-        let has_text = model.inputs().iter().any(|spec| spec.datatype == Datatype::Bytes);
-        if !names.is_empty() && !has_text {
-            let features = names.iter().map(|name| Ok((name.clone(), find(name)?)));
-            return features.collect::<Result<_, _>>().map(Self::Features);
-        }
-        let [input] = model.inputs() else { return inputs.map(Self::Inputs) };
         let given: Vec<_> =
             columns.iter().cloned().zip(0..).filter(|(it, _)| !is_identifier(it)).collect();
+        if let Some(named) = match_names(loaded, columns, &given)? {
+            let input = |(spec, own): &(TensorSpec, Vec<usize>)| {
+                (spec.clone(), own.iter().map(|at| named[*at].clone()).collect())
+            };
+            return Ok(Self::Inputs(loaded.binding().0.iter().map(input).collect()));
+        }
+        let has_text = model.inputs().iter().any(|spec| spec.datatype == Datatype::Bytes);
+        let [input] = model.inputs() else { return inputs.map(Self::Inputs) };
         match given[..] {
-            [(_, only)] if has_output => Ok(Self::Inputs(vec![(input.clone(), only)])),
+            [_] if has_output => Ok(Self::Inputs(vec![(input.clone(), given)])),
             _ if has_text => inputs.map(Self::Inputs),
             _ if [0, given.len()].contains(&model.features()) => Ok(Self::Features(given)),
             _ => Err(format!(
@@ -61,11 +106,16 @@ impl Mapping {
 
     /// The columns that the model reads, and whether each holds a single number.
     pub(super) fn used(&self) -> Vec<(usize, bool)> {
-        let is_number = |spec: &TensorSpec| {
-            spec.datatype != Datatype::Bytes && spec.shape.iter().skip(1).all(|size| *size == 1)
+        let is_number = |spec: &TensorSpec, columns: usize| {
+            spec.datatype != Datatype::Bytes
+                && (columns > 1 || spec.shape.iter().skip(1).all(|size| *size == 1))
         };
         match self {
-            Self::Inputs(all) => all.iter().map(|(spec, at)| (*at, is_number(spec))).collect(),
+            Self::Inputs(all) => (all.iter())
+                .flat_map(|(spec, own)| {
+                    own.iter().map(move |(_, at)| (*at, is_number(spec, own.len())))
+                })
+                .collect(),
             Self::Features(all) => all.iter().map(|(_, at)| (*at, true)).collect(),
         }
     }
@@ -105,7 +155,7 @@ impl Mapping {
                     .score_rows(&features::FeatureRows { values, ..Default::default() }, rows.len())
             }
             Self::Inputs(columns) => {
-                let inputs = columns.iter().map(|(spec, at)| tensor(spec, rows, *at));
+                let inputs = columns.iter().map(|(spec, own)| tensor(spec, rows, own));
                 let inputs =
                     inputs.collect::<Result<Vec<_>, _>>().map_err(ServingError::Invalid)?;
                 loaded.check_gaps(&inputs)?;
@@ -123,47 +173,28 @@ impl Mapping {
     }
 }
 
-/// One column as one input. A cell holds a text, a number, or all numbers of its row.
-fn tensor(spec: &TensorSpec, rows: &[Row], column: usize) -> Result<Tensor, String> {
-    let name = &spec.name;
+/// Some columns as one input. The cell of a single column may hold all numbers of its row.
+fn tensor(spec: &TensorSpec, rows: &[Row], columns: &[(String, usize)]) -> Result<Tensor, String> {
+    let cells = rows.iter().flat_map(|row| columns.iter().map(|(name, at)| (name, &row[*at])));
     let data = if spec.datatype == Datatype::Bytes {
-        Data::Bytes(rows.iter().map(|row| row[column].clone().into_bytes()).collect())
+        Data::Bytes(cells.map(|(_, cell)| cell.clone().into_bytes()).collect())
     } else {
-        let numbers = |row: &Row| match row[column].trim() {
-            "" => Ok(vec![f64::NAN]),
-            cell => flattened(cell).split_whitespace().map(|word| number(name, word)).collect(),
-        };
-        let cells = rows.iter().map(numbers).collect::<Result<Vec<_>, String>>()?;
-        if cells.iter().any(|cell| cell.len() != cells[0].len()) {
-            return Err(format!("{name}: the rows differ in length"));
+        let (mut values, mut length) = (Vec::new(), None);
+        for (name, cell) in cells {
+            let before = values.len();
+            if columns.len() > 1 || cell.trim().is_empty() {
+                values.push(number(name, cell)?);
+            } else {
+                for word in flattened(cell.trim()).split_whitespace() {
+                    values.push(number(name, word)?);
+                }
+            }
+            if *length.get_or_insert(values.len() - before) != values.len() - before {
+                return Err(format!("{name}: the rows differ in length"));
+            }
         }
-        typed(spec.datatype, cells.concat())
-            .ok_or_else(|| format!("{name}: it takes {}", spec.datatype))?
+        Data::from_f64(spec.datatype, values)
+            .ok_or_else(|| format!("{}: it takes {}", spec.name, spec.datatype))?
     };
-    let fixed: i64 = spec.shape.iter().skip(1).filter(|size| **size > 0).product();
-    let free = (data.len() / rows.len()) as i64 / fixed;
-    let rest = spec.shape.iter().skip(1).map(|size| if *size > 0 { *size } else { free });
-    let shape: Vec<i64> = std::iter::once(rows.len() as i64).chain(rest).collect();
-    Tensor::new(name, shape, data).map_err(|error| error.to_string())
-}
-
-/// Nothing where a value does not fit the type.
-fn typed(datatype: Datatype, values: Vec<f64>) -> Option<Data> {
-    fn whole<T: TryFrom<i64>>(values: &[f64]) -> Option<Vec<T>> {
-        values.iter().map(|it| T::try_from(*it as i64).ok().filter(|_| it.fract() == 0.0)).collect()
-    }
-    Some(match datatype {
-        Datatype::Fp64 => Data::Fp64(values),
-        Datatype::Fp32 => Data::Fp32(values.into_iter().map(|value| value as f32).collect()),
-        Datatype::Bool => Data::Bool(whole::<u8>(&values)?.into_iter().map(|it| it != 0).collect()),
-        Datatype::Int8 => Data::Int8(whole(&values)?),
-        Datatype::Int16 => Data::Int16(whole(&values)?),
-        Datatype::Int32 => Data::Int32(whole(&values)?),
-        Datatype::Int64 => Data::Int64(whole(&values)?),
-        Datatype::Uint8 => Data::Uint8(whole(&values)?),
-        Datatype::Uint16 => Data::Uint16(whole(&values)?),
-        Datatype::Uint32 => Data::Uint32(whole(&values)?),
-        Datatype::Uint64 => Data::Uint64(whole(&values)?),
-        Datatype::Bytes => return None,
-    })
+    spec.filled(rows.len(), data).map_err(|error| error.to_string())
 }

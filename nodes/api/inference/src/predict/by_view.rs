@@ -4,6 +4,8 @@ use super::cells::{flattened, number, position};
 use super::{Row, fill_scores};
 use crate::Inference;
 use features::{Asked, FeatureRows, FeatureView, Override, ValueType};
+use schema::site::Site;
+use scores::ScoringState as _;
 use serving::{Batch, Loaded, ServingError, UNMEASURED};
 use std::sync::Arc;
 use warehouse::Prediction;
@@ -25,9 +27,12 @@ fn request_column(columns: &[String], name: &str) -> Option<usize> {
 }
 
 /// The column that is named like the entity's key.
-fn named_key(view: &FeatureView, columns: &[String]) -> Option<usize> {
-    let key = view.entity().table().map(|table| table.columns[0].name);
-    let mut names = key.into_iter().chain(["entity", "key", view.entity().as_str()]);
+fn named_key(site: &Site, view: &FeatureView, columns: &[String]) -> Option<usize> {
+    let declared =
+        view.site_table().and_then(|table| Some(site.table(table)?.columns.first()?.name.as_str()));
+    let key = declared.or_else(|| view.entity().table().map(|table| table.columns[0].name));
+    let mut names =
+        key.into_iter().chain(["entity", "key", view.site_table().unwrap_or(view.entity_name())]);
     names.find_map(|name| position(columns, name).filter(|at| !is_input(view, columns, *at)))
 }
 
@@ -36,13 +41,10 @@ fn is_input(view: &FeatureView, columns: &[String], at: usize) -> bool {
         || view.request().iter().any(|it| request_column(columns, &it.name) == Some(at))
 }
 
-/// Without a named key it is the first column, unless that is an input of the view.
-pub(super) fn key_column(view: &FeatureView, columns: &[String]) -> Option<usize> {
-    named_key(view, columns).or_else(|| (!is_input(view, columns, 0)).then_some(0))
-}
-
 impl Mapping {
+    /// Without a given or named key it is the first column, unless that is an input of the view.
     pub(super) fn new(
+        inference: &Inference,
         view: &Arc<FeatureView>,
         columns: &[String],
         key: Option<usize>,
@@ -53,8 +55,10 @@ impl Mapping {
         let definitions = view.definitions().iter().enumerate();
         let features = definitions.filter_map(|(at, it)| Some((at, position(columns, &it.name)?)));
         let request = view.request().iter().map(|it| request_column(columns, &it.name)).collect();
-        let key_is_optional = named_key(view, columns).is_none()
-            && view.names().iter().all(|name| position(columns, name).is_some());
+        let named = named_key(inference.replica.machine().read().rows().site(), view, columns);
+        let key = key.or(named).or_else(|| (!is_input(view, columns, 0)).then_some(0));
+        let key_is_optional =
+            named.is_none() && view.names().iter().all(|name| position(columns, name).is_some());
         Ok(Self {
             view: Arc::clone(view),
             key,
@@ -132,7 +136,7 @@ impl Mapping {
         let key = self.key.map_or("", |at| row[at].trim());
         let state = inference.replica.machine().read();
         let as_of_us = state.clock_us();
-        let asked = Asked { key, as_of_us, rows: state.rows(), request: &request };
+        let asked = Asked { key, as_of_us, rows: &state.inputs(), request: &request };
         let is_entity = self.key.is_some()
             && state.features().read_overridden_into(view, &asked, &overrides, into);
         if is_entity {
@@ -142,7 +146,7 @@ impl Mapping {
             into.truncate(from);
             state.features().read_given_into(view, &request, &overrides, into);
         } else {
-            let (kind, entity) = (view.entity().to_string(), key.to_owned());
+            let (kind, entity) = (view.entity_name().to_owned(), key.to_owned());
             return Err(ServingError::UnknownEntity { kind, entity }.to_string());
         }
         drop(state);

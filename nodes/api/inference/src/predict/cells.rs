@@ -4,7 +4,8 @@ const SHOWN_CHARS: usize = 40;
 
 /// The column of this name. Without an exact match, `Gait Speed` is found as `gait_speed`.
 pub(super) fn position(columns: &[String], name: &str) -> Option<usize> {
-    let is_spelling = |column: &str| column.replace([' ', '-'], "_").eq_ignore_ascii_case(name);
+    let plain = |name: &str| name.replace([' ', '-'], "_");
+    let is_spelling = |column: &str| plain(column).eq_ignore_ascii_case(&plain(name));
     let exact = columns.iter().position(|column| column == name);
     exact.or_else(|| columns.iter().position(|column| is_spelling(column)))
 }

@@ -50,9 +50,7 @@ fn route(inference: &Inference, model: &str) -> Result<Routed, Status> {
 impl Job {
     fn new(inference: &Arc<Inference>, routed: Routed, columns: &[String]) -> Result<Self, Status> {
         let input = match routed.stable().view() {
-            Some(view) => {
-                Mapping::new(view, columns, by_view::key_column(view, columns)).map(Input::View)
-            }
+            Some(view) => Mapping::new(inference, view, columns, None).map(Input::View),
             None => bare::Mapping::new(routed.stable(), columns).map(Input::Bare),
         };
         let input = input.map_err(Status::invalid_argument)?;
@@ -132,7 +130,7 @@ impl Job {
         let mut scored = vec![Prediction::default(); rows.len()];
         for (loaded, places) in parts {
             let own = loaded.view().filter(|view| !Arc::ptr_eq(view, &mapping.view));
-            let own = own.map(|view| Mapping::new(view, &self.columns, Some(key)));
+            let own = own.map(|view| Mapping::new(&self.inference, view, &self.columns, Some(key)));
             let own = own.transpose().map_err(ServingError::Invalid)?;
             let part: Vec<Row> = places.iter().map(|at| rows[*at].clone()).collect();
             let part = own.as_ref().unwrap_or(mapping).score(&self.inference, loaded, &part)?;

@@ -1,6 +1,6 @@
 //! What a model takes and gives, and its configuration, as Triton's clients ask for them.
 
-use super::infer::{ENTITY, FEATURES, takes_features};
+use super::infer::{ENTITY, FEATURES};
 use crate::Inference;
 use crate::errors::from_serving;
 use models::{CARD, Datatype, Format, TensorSpec};
@@ -42,7 +42,7 @@ pub(super) fn known(inference: &Inference, name: &str) -> Result<(), Status> {
 fn tensors(loaded: &Loaded) -> (Vec<TensorSpec>, Vec<TensorSpec>) {
     let model = loaded.model();
     let score = TensorSpec::new("score", Datatype::Fp32, [-1, 1]);
-    if takes_features(loaded) {
+    if loaded.takes_features() {
         let features = TensorSpec::new(FEATURES, Datatype::Fp32, [-1, model.features() as i64]);
         return (vec![features], vec![score, TensorSpec::new("band", Datatype::Bytes, [-1, 1])]);
     }
@@ -158,6 +158,11 @@ fn stated(inference: &Inference, loaded: &Loaded) -> HashMap<String, ModelParame
     ];
     let card = inference.serving.models.document(loaded.name(), loaded.version(), CARD);
     stated.extend(card.map(|card| ("card", card)));
+    let signature = loaded.signature();
+    stated.extend(signature.not_compared.clone().map(|why| ("not_compared", why)));
+    if !signature.is_inferred {
+        stated.extend(serde_json::to_string(&signature.columns).map(|json| ("signature", json)));
+    }
     let model = loaded.model();
     stated.extend(model.why_no_score().map(|why| ("no_score", why.to_owned())));
     if model.outputs().iter().any(|spec| spec.name == "score") {

@@ -8,7 +8,7 @@ use super::{Surface, classification, parameters, sent, tensors, told, versions};
 use crate::Inference;
 use crate::errors::from_serving;
 use features::FeatureRows;
-use models::{Batch, Data, Format, Priority, Tensor};
+use models::{Batch, Data, Priority, Tensor};
 use proto::inference::infer_parameter::ParameterChoice;
 use proto::inference::{InferParameter, ModelInferRequest, ModelInferResponse};
 use serving::watch::Codes;
@@ -256,8 +256,9 @@ fn answer(
     }
     // A bare file's own input of the same name goes before ours.
     let own = |name: &str| {
-        !takes_features(loaded) && loaded.model().inputs().iter().any(|spec| spec.name == name)
+        !loaded.takes_features() && loaded.model().inputs().iter().any(|spec| spec.name == name)
     };
+    let inputs = &*loaded.bind(inputs)?;
     loaded.check_gaps(inputs)?;
     match inputs {
         [one] if one.name == FEATURES && !own(FEATURES) => {
@@ -284,7 +285,7 @@ fn check_names(loaded: &Loaded, inputs: &[Tensor]) -> Result<(), ServingError> {
     let specs = loaded.model().inputs();
     let is_known = |input: &&Tensor| specs.iter().any(|spec| spec.name == input.name);
     match inputs.iter().find(|input| !is_known(input)) {
-        Some(input) if loaded.view().is_some() && takes_features(loaded) => {
+        Some(input) if loaded.view().is_some() && loaded.takes_features() => {
             Err(ServingError::Invalid(format!(
                 "no input `{}`: send `{FEATURES}` FP32 [-1, {}], or `{ENTITY}` BYTES [-1, 1] and the node reads them",
                 input.name,
@@ -293,13 +294,6 @@ fn check_names(loaded: &Loaded, inputs: &[Tensor]) -> Result<(), ServingError> {
         }
         _ => Ok(()),
     }
-}
-
-/// True where `features` means the model's features, and not an input that its file happens to name so.
-pub(super) fn takes_features(loaded: &Loaded) -> bool {
-    let has_score = loaded.model().has_score();
-    let reads_numbers = loaded.view().is_some() && !loaded.has_payloads();
-    reads_numbers || (loaded.manifest().format == Format::Linfa && has_score)
 }
 
 fn by_entity(

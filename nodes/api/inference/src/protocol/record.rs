@@ -1,7 +1,7 @@
 //! An inference with `record=true`: each row is a decision of the ledger.
 
 use super::ask::Ask;
-use super::infer::{ENTITY, FEATURES, SCORE, in_order, matrix, takes_features, write_all};
+use super::infer::{ENTITY, FEATURES, SCORE, in_order, matrix, write_all};
 use super::versions::Chosen;
 use super::{Surface, parameters, sent, tensors, told, versions};
 use crate::Inference;
@@ -165,7 +165,7 @@ fn read(
     }
     let own = |name: &str| {
         let stable = routed.stable();
-        !takes_features(stable) && stable.model().inputs().iter().any(|spec| spec.name == name)
+        !stable.takes_features() && stable.model().inputs().iter().any(|spec| spec.name == name)
     };
     if inputs.iter().any(|input| input.name == ENTITY) && !own(ENTITY) {
         let rows = by_entity(inference, routed, inputs)?;
@@ -175,7 +175,7 @@ fn read(
         Chosen::One(loaded) => Arc::clone(loaded),
         Chosen::Split { .. } => Arc::clone(routed.stable()),
     };
-    let (values, own_inputs) = match inputs {
+    let (values, own_inputs) = match &*by.bind(inputs)? {
         [one] if one.name == FEATURES && !own(FEATURES) => (matrix(&by, one)?, None),
         several => {
             let (values, inputs) = as_recorded(&by, several, count)?;

@@ -1,7 +1,7 @@
 //! Which version answers which row of a request, answers put together from two versions, and what of
 //! them goes on into shadow.
 
-use super::infer::{Answer, ENTITY, takes_features};
+use super::infer::{Answer, ENTITY};
 use super::parameters;
 use crate::Inference;
 use features::FeatureRows;
@@ -53,7 +53,7 @@ pub(super) fn choose<'a>(
 }
 
 fn entities<'a>(loaded: &Loaded, inputs: &'a [Tensor]) -> Option<&'a [Vec<u8>]> {
-    let takes_keys = takes_features(loaded) || loaded.has_payloads();
+    let takes_keys = loaded.takes_features() || loaded.has_payloads();
     let keys = inputs.iter().find(|input| input.name == ENTITY && takes_keys)?;
     if let Data::Bytes(keys) = &keys.data { Some(keys) } else { None }
 }

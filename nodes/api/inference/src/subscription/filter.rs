@@ -3,14 +3,11 @@
 use crate::Inference;
 use proto::hearth::{ScoreReason, ScoreUpdate, WatchScoresRequest};
 use schema::Cells;
+use schema::civil::{SCORE_ENTITY, SCORE_MODEL};
 use schema::regions::{Hierarchy, region_prefix};
 use schema::table::Cell;
 use std::collections::BTreeSet;
 use tonic::Status;
-
-/// Positions in the table `score`.
-const MODEL: usize = 2;
-const ENTITY: usize = 4;
 
 pub(super) struct Filter {
     pub model: String,
@@ -64,7 +61,7 @@ impl Filter {
     /// A quick test of an encoded row, before it is decoded.
     pub(super) fn may_match(&self, row: &[u8]) -> bool {
         let text = |column| Cells::of(row).text_at(column).unwrap_or_default();
-        self.is_about(text(MODEL), text(ENTITY))
+        self.is_about(text(SCORE_MODEL), text(SCORE_ENTITY))
     }
 
     pub(super) fn matches(&self, score: &ScoreUpdate, regions: &Hierarchy) -> bool {

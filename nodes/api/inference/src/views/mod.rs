@@ -1,5 +1,6 @@
 //! Feature views and their values, also as Feast asks for them.
 
 pub(crate) mod backfill;
+pub(crate) mod exact_rows;
 pub(crate) mod feast;
 pub(crate) mod service;

@@ -74,7 +74,7 @@ impl Views for ViewsService {
         let kinds = self.inference.replica.machine().event_check().kinds;
         view.check_kinds(&kinds, std::iter::empty())
             .map_err(|error| Status::invalid_argument(error.to_string()))?;
-        let command = Command::PushView { text, author };
+        let command = super::exact_rows::push_command(&self.inference, text, author).await?;
         self.change(&command, view.name(), view.version()).await?;
         let deadline = Some(Instant::now() + SHORT_BACKFILL);
         backfill::wait(&self.inference, deadline, |state| backfill::of_view(state, &view)).await;
@@ -131,17 +131,25 @@ fn message(state: &State, KnownView { record, view }: &KnownView, whole: bool) -
     let features = view.features().iter().zip(since_us).map(|(feature, since_us)| ViewFeature {
         name: feature.name.clone(),
         source: match &feature.source {
-            Source::Window { kind, aggregate, window, hour } => {
+            Source::Window { kind, aggregate, window, hour, filter } => {
+                let filter = filter.map(|it| format!(" where {it}")).unwrap_or_default();
                 let kind = kind.as_ref().map_or("any", |kind| kind.as_str());
-                let window = window.map_or("ever", |window| window.as_str());
+                let window = window.map_or_else(|| "ever".to_owned(), |it| it.to_string());
                 let hour = hour.map(|hour| format!(" hour {hour}")).unwrap_or_default();
-                format!("{kind} {aggregate} {window}{hour}")
+                format!("{kind} {aggregate} {window}{hour}{filter}")
             }
             Source::Rows { of, aggregate, window } => {
-                let window = of.window(*window).map_or("ever", |window| window.as_str());
-                format!("{}.{of} {aggregate} {window}", of.table().name)
+                let window =
+                    of.window(*window).map_or_else(|| "ever".to_owned(), |it| it.to_string());
+                let limited =
+                    of.selection(view.entity()).filter(|_| !of.is_exact && of.newest.is_none());
+                let limit = limited
+                    .map(|it| format!(", of the newest {} rows", it.limit))
+                    .unwrap_or_default();
+                format!("{}.{of} {aggregate} {window}{limit}", of.table().name)
             }
             Source::Column { path, transform } => format!("{} {transform}", path.as_str()),
+            Source::Score(score) => score.to_string(),
             Source::Sequence(sequence) => sequence.to_string(),
             Source::Expression(expression) => expression.as_str().to_owned(),
         },
@@ -157,7 +165,7 @@ fn message(state: &State, KnownView { record, view }: &KnownView, whole: bool) -
     View {
         name: view.name().to_owned(),
         version: view.version(),
-        entity: view.entity().as_str().to_owned(),
+        entity: view.entity_name().to_owned(),
         fingerprint: view.fingerprint().to_string(),
         state: state.scoring().view_state(record.retired, view.name(), view.version()).to_owned(),
         author: record.author.clone(),

@@ -165,7 +165,7 @@ fn compare_batch(
             outcome.differing += 1;
             if outcome.first.len() < TOLD_MAX {
                 outcome.first.push(Difference {
-                    entity: view.entity().as_str().to_owned(),
+                    entity: view.entity_name().to_owned(),
                     key: online.key.clone(),
                     view: view.name().to_owned(),
                     feature: name,

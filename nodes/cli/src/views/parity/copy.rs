@@ -59,6 +59,21 @@ pub(super) async fn copy(
         )
         .await?;
     }
+    let models: Vec<_> = views
+        .iter()
+        .flat_map(FeatureView::scores)
+        .map(|it| schema::sql::literal(&it.model))
+        .collect();
+    if let Some(table) = schema::civil::table("score").filter(|_| !models.is_empty()) {
+        let wanted = ("FROM score", format!(" AND model IN ({})", models.join(", ")));
+        copy_personal(
+            client,
+            scratch,
+            (table.name, &wanted, &warehouse::table_schema(table)),
+            log_index,
+        )
+        .await?;
+    }
     if let Some(table) = schema::civil::table("time_zone") {
         let (wanted, schema) = (("FROM time_zone", String::new()), warehouse::table_schema(table));
         match copy_rows(client, scratch, (table.name, &wanted, &schema), log_index).await {

@@ -37,7 +37,7 @@ impl Answer {
             wanted.iter().map(|each| (each.row(), &*each.view)).collect();
         let sent = views.iter().map(|(of, view)| Ok((*of, asked.sent(view)?)));
         let sent: BTreeMap<RowOf<'_>, Sent> = sent.collect::<Result<_, Status>>()?;
-        let registers = state.rows();
+        let registers = &scores::ScoringState::inputs(state);
         for row in 0..rows {
             let read: BTreeMap<RowOf<'_>, FeatureVector> = views
                 .iter()

@@ -178,7 +178,13 @@ impl Asked {
 
     fn keys_of(&self, view: &FeatureView) -> Result<usize, Status> {
         let entity = view.entity();
-        let column = entity.table().map_or("", |table| table.columns[0].name);
+        // A declared table calls its key as it likes, so a request's only entity column is taken for it.
+        if view.site_table().is_some() && self.keys.len() == 1 {
+            return Ok(0);
+        }
+        let column = view
+            .site_table()
+            .unwrap_or_else(|| entity.table().map_or("", |table| table.columns[0].name));
         let of = |name: &str| self.keys.iter().position(|keys| keys.name == name);
         of(column).or_else(|| of(entity.as_str())).ok_or_else(|| {
             let view = view.name();

@@ -1,0 +1,271 @@
+//! All that some views of one entity type read, in the order in which it happened, for a backtest.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use arrow::{
+    array::{AsArray as _, RecordBatch},
+    datatypes::Int64Type,
+};
+use features::{FeatureView, Source, Window};
+use schema::derived::{CASE, CLAIM, CORRECTION};
+use schema::event::CLOCK_AHEAD_US;
+use schema::site::ENTITY_REGISTER;
+use schema::{EntityKind, Kind, KindName};
+
+use super::{filters::is_of, readings, registers::PLACE, text};
+use crate::{Checked, Error, Warehouse};
+
+/// How far back a feature without a window looks.
+const UNBOUNDED: Window = Window::D28;
+/// A packet of samples counts as so many readings in the size of a slice.
+const PACKET_WEIGHT: u32 = 40;
+/// Says who lives where, and who has died.
+const POPULATION: [&str; 3] = ["resident", "household", "device"];
+
+#[derive(Clone, Copy, Debug)]
+pub enum RecordedInput<'a> {
+    /// A version of a register row as JSON. A row that is gone has the cells of another version.
+    Row {
+        register: &'a str,
+        cells: &'a str,
+        is_gone: bool,
+    },
+    Score {
+        model: &'a str,
+        entity_kind: &'a str,
+        key: &'a str,
+        score: f32,
+    },
+    Reading {
+        key: &'a str,
+        kind: &'a str,
+        device: &'a str,
+        micros: i64,
+    },
+    /// `values` are all x, then all y, then all z. Its time is that of the last sample.
+    Packet {
+        device: &'a str,
+        interval_us: i64,
+        values: &'a [i64],
+    },
+}
+
+#[derive(Debug)]
+pub struct RecordedInputs {
+    entity: EntityKind,
+    /// How long before the period each kind is needed. `None` is every kind.
+    pub kinds: BTreeMap<Option<KindName>, i64>,
+    pub has_packets: bool,
+    pub models: BTreeSet<String>,
+    registers: String,
+    /// A declared table whose rows count from the start, since older events may have been loaded with them.
+    backdated: Option<String>,
+    /// The start of the period.
+    pub from_us: i64,
+    /// The registers of this time stand for all earlier times.
+    pub registers_from_us: i64,
+}
+
+#[derive(Debug)]
+pub struct RecordedBatches(Vec<RecordBatch>);
+
+fn list(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    names.into_iter().fold("NULL".to_owned(), |all, name| format!("{all}, {}", text(name.as_ref())))
+}
+
+fn within(column: &str, Range { start, end }: &Range<i64>) -> String {
+    format!("{column} >= make_timestamp({start}) AND {column} < make_timestamp({end})")
+}
+
+/// The time by which an event counts. A clock that runs ahead is not believed.
+fn event_us() -> String {
+    format!("epoch_us(if(epoch_us(ts) > epoch_us(recv_ts) + {CLOCK_AHEAD_US}, recv_ts, ts))")
+}
+
+const PACKET_US: &str = "least(epoch_us(ts) + (samples - 1) * interval_us, epoch_us(recv_ts))";
+const SCORE_COLUMNS: &str = "epoch_us(ts), 1, entity, model, 0, entity_kind || ' ' || score, NULL, log_index * 16777216 + seq";
+
+impl RecordedInputs {
+    pub fn of(views: &[&FeatureView], from_us: i64) -> Option<Self> {
+        let (mut kinds, mut has_packets) = (BTreeMap::new(), false);
+        for feature in views.iter().flat_map(|view| view.definitions()) {
+            let (kind, reach_us) = match &feature.source {
+                Source::Window { kind, window, .. } => {
+                    (*kind, from_us - window.unwrap_or(UNBOUNDED).start_us(from_us))
+                }
+                Source::Sequence(sequence) if sequence.is_acceleration() => {
+                    has_packets = true;
+                    // A wearer cancels an impact by this kind.
+                    (Kind::Fall.as_str().parse().ok(), 0)
+                }
+                Source::Sequence(sequence) => (Some(sequence.kind), sequence.reach_us()),
+                _ => continue,
+            };
+            kinds.entry(kind).and_modify(|it| *it = reach_us.max(*it)).or_insert(reach_us);
+        }
+        let tables = views.iter().flat_map(|view| view.dependencies()).map(|it| match it.table {
+            "alert" => CASE.name,
+            "benefit_claim" => CLAIM.name,
+            table => table,
+        });
+        Some(Self {
+            entity: views.first()?.entity(),
+            backdated: views[0].site_table().filter(|_| !kinds.is_empty()).map(str::to_owned),
+            kinds,
+            has_packets,
+            models: views
+                .iter()
+                .flat_map(|view| view.scores())
+                .map(|it| it.model.clone())
+                .collect(),
+            registers: list(tables.chain(POPULATION).chain([CORRECTION.name])),
+            from_us,
+            registers_from_us: from_us,
+        })
+    }
+
+    /// The time of the earliest reading that is needed.
+    pub fn start_us(&self) -> i64 {
+        self.from_us - self.kinds.values().max().unwrap_or(&0)
+    }
+
+    /// The rows of `sensor_event` that have one of the kinds.
+    pub fn events_sql(&self, period: &Range<i64>) -> String {
+        let kinds = self
+            .kinds
+            .keys()
+            .fold("false".to_owned(), |all, it| format!("{all} OR {}", is_of(*it)));
+        format!("sensor_event WHERE ({kinds}) AND {}", within("ts", period))
+    }
+
+    fn is_wanted(&self, us: &str, slice: &Range<i64>) -> String {
+        let kinds = self.kinds.iter().map(|(kind, reach_us)| {
+            format!("{} AND {us} >= {}", is_of(*kind), self.from_us - reach_us)
+        });
+        let kinds = kinds.fold("false".to_owned(), |all, it| format!("{all} OR {it}"));
+        format!("{us} >= {} AND {us} < {} AND ({kinds})", slice.start, slice.end)
+    }
+
+    /// The rows of a slice in `sensor_event`, `sample_packet`, `register_history` and `score`.
+    fn sources(&self, slice: &Range<i64>) -> [String; 4] {
+        let Range { start, end } = *slice;
+        let since = |from_us: i64| start.max(from_us)..end;
+        [
+            format!(
+                "hearth.civil.sensor_event WHERE ts >= make_timestamp({start}) AND least(ts, recv_ts) < make_timestamp({end}) AND {}",
+                self.is_wanted(&event_us(), slice)
+            ),
+            format!(
+                "hearth.civil.sample_packet WHERE {} AND {}",
+                self.has_packets,
+                within(&format!("make_timestamp({PACKET_US})"), &since(self.from_us))
+            ),
+            format!(
+                "hearth.civil.register_history AS h WHERE register IN ({}) AND {}",
+                self.registers,
+                within("recv_ts", &since(self.registers_from_us))
+            ),
+            format!(
+                "hearth.civil.score WHERE model IN ({}) AND {}",
+                list(&self.models),
+                within("ts", &since(self.from_us))
+            ),
+        ]
+    }
+
+    /// A query for the time `us` and the `weight` of each input.
+    pub fn times_sql(&self, slice: &Range<i64>) -> String {
+        let [events, packets, rows, scores] = self.sources(slice);
+        format!(
+            "SELECT {} AS us, 1 AS weight FROM {events} UNION ALL SELECT {PACKET_US}, {PACKET_WEIGHT} FROM {packets} \
+             UNION ALL SELECT epoch_us(recv_ts), 4 FROM {rows} UNION ALL SELECT epoch_us(ts), 1 FROM {scores}",
+            event_us()
+        )
+    }
+
+    /// What takes today's registers back to the start, and the scores that stood then.
+    pub async fn read_start(&self, warehouse: &Warehouse) -> Result<RecordedBatches, Error> {
+        let (registers, start) =
+            (&self.registers, format!("make_timestamp({})", self.registers_from_us));
+        let is_backdated = format!(
+            "register = '{ENTITY_REGISTER}' AND split_part(other ->> 'field', '.', 1) IN ({})",
+            list(&self.backdated)
+        );
+        let sql = format!(
+            "SELECT 0, 0, key, register, (old IS NULL AND ({is_backdated}) IS NOT TRUE)::BIGINT, coalesce(old, other), NULL::BIGINT[], 0 FROM (\
+             SELECT register, key, arg_max_null(cells, {PLACE}) FILTER (recv_ts < {start}) AS old, arg_min(cells, {PLACE}) AS other \
+             FROM hearth.civil.register_history AS h SEMI JOIN (SELECT register, key FROM hearth.civil.register_history \
+             WHERE register IN ({registers}) AND recv_ts >= {start}) USING (register, key) GROUP BY register, key) \
+             UNION ALL SELECT {SCORE_COLUMNS} FROM hearth.civil.score WHERE model IN ({}) AND ts < make_timestamp({}) \
+             QUALIFY row_number() OVER (PARTITION BY model, entity ORDER BY log_index DESC, seq DESC) = 1",
+            list(&self.models),
+            self.from_us
+        );
+        RecordedBatches::read(warehouse, &sql).await
+    }
+
+    pub async fn read(
+        &self,
+        warehouse: &Warehouse,
+        slice: Range<i64>,
+    ) -> Result<RecordedBatches, Error> {
+        let [events, packets, rows, scores] = self.sources(&slice);
+        let entity = if self.entity.has_readings() { self.entity } else { EntityKind::Device };
+        let sql = format!(
+            "{} SELECT us, 2, entity, kind, micros, device_id, NULL::BIGINT[], 0 FROM hearth_own WHERE {} \
+             UNION ALL SELECT {PACKET_US}, 3, device_id, '', interval_us, '', x || y || z, seq FROM {packets} \
+             UNION ALL SELECT {SCORE_COLUMNS} FROM {scores} \
+             UNION ALL SELECT epoch_us(recv_ts), 0, key, register, 0, cells, NULL, {PLACE} FROM {rows} AND cells IS NOT NULL \
+             UNION ALL SELECT epoch_us(h.recv_ts), 0, key, register, 1, any_value(o.cells), NULL, {PLACE} \
+             FROM hearth.civil.register_history AS o JOIN (FROM {rows} AND cells IS NULL) AS h USING (register, key) GROUP BY ALL \
+             ORDER BY 1, 2, 8",
+            readings::of_everybody(entity, None, &events),
+            self.is_wanted("us", &slice)
+        );
+        RecordedBatches::read(warehouse, &sql).await
+    }
+}
+
+impl RecordedBatches {
+    async fn read(warehouse: &Warehouse, sql: &str) -> Result<Self, Error> {
+        let typed = Checked::own(&format!(
+            "SELECT #1::BIGINT, #2::BIGINT, #3, #4, #5::BIGINT, coalesce(#6, ''), #7 FROM ({sql})"
+        ));
+        Ok(Self(warehouse.reader().run(&typed, vec![Vec::new()]).await?.collect().await?))
+    }
+
+    /// Each input with its time.
+    pub fn for_each(&self, mut take: impl FnMut(i64, RecordedInput<'_>)) {
+        for batch in &self.0 {
+            let [times, sources, numbers] =
+                [0, 1, 4].map(|at| batch.column(at).as_primitive::<Int64Type>());
+            let texts = [2, 3, 5].map(|at| batch.column(at).as_string::<i32>());
+            let lists = batch.column(6).as_list::<i32>();
+            let (samples, offsets) =
+                (lists.values().as_primitive::<Int64Type>().values(), lists.value_offsets());
+            for row in 0..times.len() {
+                let ([key, name, text], number) =
+                    (texts.map(|it| it.value(row)), numbers.value(row));
+                let input = match sources.value(row) {
+                    0 => RecordedInput::Row { register: name, cells: text, is_gone: number == 1 },
+                    1 => {
+                        let (entity_kind, score) = text.split_once(' ').unwrap_or_default();
+                        RecordedInput::Score {
+                            model: name,
+                            entity_kind,
+                            key,
+                            score: score.parse().unwrap_or(f32::NAN),
+                        }
+                    }
+                    2 => RecordedInput::Reading { key, kind: name, device: text, micros: number },
+                    _ => {
+                        let values = &samples[offsets[row] as usize..offsets[row + 1] as usize];
+                        RecordedInput::Packet { device: key, interval_us: number, values }
+                    }
+                };
+                take(times.value(row), input);
+            }
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! Feeds recorded history, slice by slice, to the rule sets or model versions that a backtest compares.
+
+use crate::query::ask_of;
+use reports::Value;
+use schema::calendar::{DAY_US, HOUR_US};
+use std::ops::Range;
+use tokio::sync::SemaphorePermit;
+use tonic::Status;
+use warehouse::Reader;
+
+/// The least history before a period that fills windows and baselines.
+pub const WARM_UP_US: i64 = 48 * HOUR_US;
+/// A case counts as closed when its cause has been gone so long.
+pub const HANDLED_S: u32 = 3_600;
+/// Slices are made of stretches of this length.
+const STRETCH_US: i64 = 10_000_000;
+/// Rows are counted a week at a time, except for those older than this.
+const WEEKLY_US: i64 = 400 * DAY_US;
+const NICE: i32 = 10;
+
+/// The candidates of one backtest, which all see the same history.
+#[derive(Debug)]
+pub struct Candidates<T> {
+    pub all: Vec<T>,
+    /// Held until the last thread has ended, even if the caller has gone.
+    pub turn: SemaphorePermit<'static>,
+}
+
+/// Cuts a period into slices of about `rows_max` rows and at most a day of data. `times` gives a query with the
+/// columns `us` and `weight` for the rows of a part of the period.
+pub async fn slices(
+    reader: &Reader,
+    period: Range<i64>,
+    rows_max: i64,
+    times: impl Fn(&Range<i64>) -> String,
+) -> Result<Vec<Range<i64>>, Status> {
+    let (mut slices, mut start, mut rows, mut from) = (Vec::new(), period.start, 0, period.start);
+    while from < period.end {
+        let part = from..(from + 7 * DAY_US).max(period.end - WEEKLY_US).min(period.end);
+        let sql = format!(
+            "SELECT us - us % {STRETCH_US}, sum(weight)::BIGINT FROM ({}) GROUP BY 1 ORDER BY 1",
+            times(&part)
+        );
+        for row in ask_of(reader, &sql, Vec::new(), 0).await?.rows {
+            let [Value::Int(at_us), Value::Int(count)] = row[..] else { continue };
+            if rows > 0 && at_us > start && (rows + count > rows_max || at_us - start > DAY_US) {
+                slices.push(start..at_us);
+                (start, rows) = (at_us, 0);
+            }
+            rows += count;
+        }
+        from = part.end;
+    }
+    slices.push(start..period.end);
+    Ok(slices)
+}
+
+impl<T: Send + 'static> Candidates<T> {
+    /// Advances all candidates at once, each on a thread of low priority.
+    pub async fn each(
+        mut self,
+        step: impl Fn(&mut T) -> Result<(), Status> + Send + Sync + 'static,
+    ) -> Result<Self, Status> {
+        let failed = || Status::internal("a thread of the backtest failed");
+        let work = move || {
+            let lowered = |candidate| {
+                priority::lower_to(NICE);
+                step(candidate)
+            };
+            std::thread::scope(|scope| {
+                let threads: Vec<_> =
+                    self.all.iter_mut().map(|it| scope.spawn(|| lowered(it))).collect();
+                threads.into_iter().try_for_each(|thread| thread.join().map_err(|_| failed())?)
+            })?;
+            Ok(self)
+        };
+        tokio::task::spawn_blocking(work).await.map_err(|_| failed())?
+    }
+
+    /// Loads each slice and feeds it with the time of its end. `progress` gets the number of finished slices.
+    pub async fn replay<D: Send + Sync + 'static, F: Future<Output = Result<D, Status>>>(
+        mut self,
+        slices: Vec<Range<i64>>,
+        load: impl Fn(Range<i64>) -> F,
+        feed: fn(&mut T, &D, i64),
+        progress: impl Fn(usize),
+    ) -> Result<Self, Status> {
+        for (done, slice) in slices.into_iter().enumerate() {
+            progress(done);
+            let (end_us, data) = (slice.end, load(slice).await?);
+            let step = move |candidate: &mut T| {
+                feed(candidate, &data, end_us);
+                Ok(())
+            };
+            self = self.each(step).await?;
+        }
+        Ok(self)
+    }
+}

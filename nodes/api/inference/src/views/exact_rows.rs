@@ -1,0 +1,52 @@
+//! New views read all rows of a row aggregate. Versions from before that keep their limit, and so their values.
+//!
+//! The difference is a line in the stored text, so whoever parses that text computes the same.
+
+use crate::Inference;
+use authorization::status::from_raft;
+use features::{FeatureView, Source};
+use raft::ReadLevel;
+use state::{Command, Level};
+use tonic::Status;
+
+macro_rules! shipped_views {
+    ($($name:ident)*) => {
+        &[$(include_str!(concat!("../../../../../models/zoo/", stringify!($name), "/view.toml"))),*]
+    };
+}
+
+/// These models were fitted with the limit, and their packages cannot change.
+const FITTED_WITH_LIMIT: &[&str] = shipped_views!(activity activity_2 fall_risk fall_risk_4 home_hazard_2 satisfaction satisfaction_2);
+
+pub(crate) async fn push_command(
+    inference: &Inference,
+    mut text: String,
+    author: String,
+) -> Result<Command, Status> {
+    let replica = &inference.replica;
+    if let Ok(view) = FeatureView::parse(&text)
+        && leaves_limit_open(&view)
+    {
+        let current = replica::reading::reach_level(replica, ReadLevel::Linearizable).await;
+        current.map_err(|error| from_raft(&error))?;
+        let is_stored = {
+            let state = replica.machine().read();
+            state
+                .scoring()
+                .views
+                .get(view.name(), view.version())
+                .is_some_and(|it| it.record.text == text)
+        };
+        if !is_stored && replica.until_level(|level| level >= Level::ATTRIBUTION).await.is_ok() {
+            text = format!("exact_rows = true\n{}", text.trim_start_matches('\u{feff}'));
+        }
+    }
+    Ok(Command::PushView { text, author })
+}
+
+fn leaves_limit_open(view: &FeatureView) -> bool {
+    let mut shipped = FITTED_WITH_LIMIT.iter().filter_map(|text| FeatureView::parse(text).ok());
+    view.exact_rows().is_none()
+        && view.definitions().iter().any(|it| matches!(it.source, Source::Rows { .. }))
+        && shipped.all(|it| it.fingerprint() != view.fingerprint())
+}
