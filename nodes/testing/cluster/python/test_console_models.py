@@ -4,7 +4,7 @@ import pytest
 from browser import TELEPHONE, rpc
 from launcher import until
 from relay import relay
-from small_models import package, weighted_sum
+from small_models import event, package, send, view_text, weighted_sum
 
 MODEL = "console_age"
 VIEW = f"""
@@ -208,3 +208,20 @@ def test_a_bare_model_is_uploaded_and_a_shipped_card_is_read_on_a_telephone(offi
     browser.see("Awaits approval", "card.md")
     browser.check("models-bare-en")
     assert versions(office, "console_bare")["1"]["state"] == "validated"
+
+
+def test_the_approver_sees_a_backtest_and_accepts_a_missing_comparison(office, browser, tmp_path):
+    view = view_text("console_damp", "device", "damp: kind = 'humidity', aggregate = 'max', window = '1h'")
+    folder = package(tmp_path, view, [0.01], 1, "alert = { min_score = 0.98, kind = 'damp', severity = 'minor' }")
+    (folder / "signature.toml").write_text("not_compared = 'no example'")
+    send(office, [event("console-cellar", "humidity", 99, hours * 3_600) for hours in (5, 10, 40)])
+    office.done("model", "push", folder)
+    browser.sign_in(office, "model.backtester", "model_officer", at="/models/console_damp/1/backtest")
+    browser.see("未与原模型比对")
+    browser.fill("最近天数", "2")
+    browser.click("开始回测")
+    browser.see("0.98 · 所设", "1.5")
+    browser.check("models-backtest")
+    take(browser, "批准", "1", "看过回测", 我知道此版本转换后未能与原模型比对=True)
+    until(lambda: versions(office, "console_damp")["1"]["state"] == "approved", "it is approved", 30)
+    office.done("model", "retire", "console_damp", 1)

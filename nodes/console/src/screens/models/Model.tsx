@@ -9,6 +9,7 @@ import { dateTime } from "../../ui/format";
 import { Empty, Page, Panel, Tabs, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
+import { Backtest } from "./Backtest";
 import { Card } from "./Card";
 import { Comparison } from "./Comparison";
 import { LiveScores } from "./LiveScores";
@@ -87,11 +88,13 @@ function Versions({ versions, open, part }: { versions: Version[]; open?: Versio
 
 function Detail({ of, part, active }: { of: Version; part: string; active?: Version }): ReactNode {
   const path = pathOf(of);
+  const hasBacktest = of.view !== "" && of.ready && (can("push_models") || can("serve_models"));
   return (
     <>
       <Tabs
         tabs={[
           { to: path, title: t("模型说明", "Card") },
+          hasBacktest && { to: `${path}/backtest`, title: t("历史回测", "Backtest") },
           { to: `${path}/comparison`, title: t("影子对比与门槛", "Shadow and gates") },
           seesMonitoring() && { to: `${path}/monitoring`, title: t("漂移、校准与分组", "Drift, calibration, groups") },
           seesScores() && { to: `${path}/live`, title: t("实时评分", "Live scores") },
@@ -104,6 +107,8 @@ function Detail({ of, part, active }: { of: Version; part: string; active?: Vers
         <Monitoring of={of} />
       ) : part === "live" && seesScores() ? (
         <LiveScores model={of.name} />
+      ) : part === "backtest" && hasBacktest ? (
+        <Backtest key={path} of={of} />
       ) : part === "history" ? (
         <History of={of} />
       ) : (

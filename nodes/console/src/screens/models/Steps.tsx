@@ -114,8 +114,9 @@ function StepForm({ step, of, active, onDone }: Props & { onDone: () => void }):
   const draft = useDraft(`model.${of.name}.${version}.${action}.${Boolean(share)}`, { reason: "", share: String(usual) });
   // Overriding the gates is decided anew each time, so it is no part of the draft.
   const override = useState("");
+  const isUncompared = action === "approve" && of.not_compared !== "";
   async function submit(values: typeof draft.values): Promise<void> {
-    const force = override[0] !== "";
+    const isTicked = override[0] !== "";
     await rpc("Models/Change", {
       name: of.name,
       version,
@@ -123,7 +124,8 @@ function StepForm({ step, of, active, onDone }: Props & { onDone: () => void }):
       actor: actor(),
       reason: values.reason,
       share: Number(values.share),
-      force,
+      force: isTicked && !isUncompared,
+      accept_not_compared: isTicked && isUncompared,
     });
     onDone();
   }
@@ -147,12 +149,17 @@ function StepForm({ step, of, active, onDone }: Props & { onDone: () => void }):
           required
           help={t("记入变更记录。", "It is kept in the history.")}
         />
-        {step.isGated && (
+        {(isUncompared || step.isGated) && (
           <Field
             name="force"
             type="checkbox"
             draft={{ values: { force: override[0] }, set: (_, value) => override[1](value), reset: () => override[1]("") }}
-            label={t("即使未达到门槛也执行（会记入变更记录）", "Override the gates (the history will say so)")}
+            required={isUncompared}
+            label={
+              isUncompared
+                ? t("我知道此版本转换后未能与原模型比对，评分可能不同", `I accept that it was not compared: ${of.not_compared}`)
+                : t("即使未达到门槛也执行（会记入变更记录）", "Override the gates (the history will say so)")
+            }
           />
         )}
       </Form>

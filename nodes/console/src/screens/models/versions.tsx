@@ -2,9 +2,9 @@
 
 import type { ReactNode } from "react";
 import type { Api } from "../../api/client";
-import { labels, language } from "../../i18n";
+import { labels, language, t } from "../../i18n";
 import { Tag } from "../../ui/layout";
-import { stateLabel, stateTone } from "./words";
+import { modelLabel, stateLabel, stateTone } from "./words";
 
 export type Version = Api["ModelVersion"];
 
@@ -16,13 +16,18 @@ export const newestFirst = (versions: Version[]): Version[] => versions.toSorted
 
 export const activeOf = (versions: Version[]): Version | undefined => versions.find(({ state }) => state === "active");
 
-export function StateTag({ of: { state, share } }: { of: Version }): ReactNode {
+export function StateTag({ of: { name, state, share, not_compared, feeds } }: { of: Version }): ReactNode {
   const hasShare = state === "shadow" || state === "canary";
+  const assigned = feeds.filter((purpose) => purpose !== name).map((purpose) => modelLabel(purpose));
   return (
-    <Tag tone={stateTone(state)}>
-      {stateLabel(state)}
-      {hasShare && ` ${share}%`}
-    </Tag>
+    <>
+      <Tag tone={stateTone(state)}>
+        {stateLabel(state)}
+        {hasShare && ` ${share}%`}
+        {assigned.length > 0 && ` · ${assigned.join(" · ")}`}
+      </Tag>{" "}
+      {not_compared && <Tag tone="danger">{t("未与原模型比对", "Not compared")}</Tag>}
+    </>
   );
 }
 
