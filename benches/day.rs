@@ -14,7 +14,7 @@ use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
 use client::Client;
 use config::Raft;
-use proto::hearth::{Event, StatusResponse};
+use proto::hearth::{BacktestRequest, Event, StatusResponse};
 use simulate::{District, Feed, Plan};
 use std::collections::HashSet;
 use std::hash::{BuildHasher as _, RandomState};
@@ -51,12 +51,30 @@ pub(crate) fn main() -> anyhow::Result<()> {
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
-    println!("{}", runtime.block_on(measure(folder.path(), &plan))?);
+    let nodes = runtime.block_on(Trio::start(folder.path(), &Raft::default()))?;
+    println!("{}", runtime.block_on(measure(&nodes, &plan))?);
+    println!("{}", runtime.block_on(backtest(&nodes))?);
     Ok(())
 }
 
-async fn measure(folder: &Path, plan: &Plan) -> anyhow::Result<String> {
-    let nodes = Trio::start(folder, &Raft::default()).await?;
+/// The active version of `home_hazard`, which reads the most events, over the day that was sent and until now.
+async fn backtest(nodes: &Trio) -> anyhow::Result<String> {
+    let (client, begun) = (Client::new(&nodes.members[0].grpc)?, Instant::now());
+    let request =
+        BacktestRequest { name: "home_hazard".into(), version: "2".into(), ..Default::default() };
+    let mut updates = client::rpc!(client, models_client.backtest(request)).await?;
+    let result = loop {
+        if let Some(result) = updates.message().await?.context("the backtest's result")?.result {
+            break result;
+        }
+    };
+    let (seconds, rows) = (begun.elapsed().as_secs_f64(), result.versions[0].rows_scored);
+    Ok(format!(
+        "A backtest of home_hazard over this day scored {rows} rows in {seconds:.0} s. Goal: 60 s.\n"
+    ))
+}
+
+async fn measure(nodes: &Trio, plan: &Plan) -> anyhow::Result<String> {
     let district = District::generate(plan)?;
     let leader = &nodes.members[nodes.leader().await?];
     let all: Vec<&str> = nodes.members.iter().map(|member| member.grpc.as_str()).collect();
@@ -67,7 +85,7 @@ async fn measure(folder: &Path, plan: &Plan) -> anyhow::Result<String> {
     let leaks = tokio::spawn(Leaks::new(LEAKY_HOMES).run(clients, until));
 
     let begun = Instant::now();
-    let rows = load(&district, &nodes).await?;
+    let rows = load(&district, nodes).await?;
     let loaded = begun.elapsed();
 
     let begun = Instant::now();
@@ -83,9 +101,9 @@ async fn measure(folder: &Path, plan: &Plan) -> anyhow::Result<String> {
 
     let through = Client::new(&leader.grpc)?.applied_index().await?;
     let late = acknowledged + EQUAL_WITHIN;
-    reached(&nodes, (begun, late), |status| status.applied_index >= through).await?;
+    reached(nodes, (begun, late), |status| status.applied_index >= through).await?;
     let applied = begun.elapsed();
-    reached(&nodes, (begun, late), |status| status.recorded_index >= through).await?;
+    reached(nodes, (begun, late), |status| status.recorded_index >= through).await?;
     let recorded = begun.elapsed();
     for member in &nodes.members {
         let mut flight =
