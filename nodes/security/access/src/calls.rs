@@ -184,7 +184,9 @@ mod tests {
             // The vault's handlers decide by the caller's rights which fields and people they serve.
             let shared = ["/SetIdentity", "/Reveal", "/reveal", "/Correct", "/UndoCorrection"];
             // An offer takes the right of its kind: a model, a policy or a pack.
-            let is_shared = call.ends_with("Offer") || shared.iter().any(|it| call.ends_with(it));
+            // A version's author and its approver both run its backtest.
+            let is_shared =
+                ["Offer", "Models/Backtest"].iter().chain(&shared).any(|it| call.ends_with(it));
             assert!(seen.insert(call) || is_shared, "{call} stands twice");
         }
     }
