@@ -87,10 +87,11 @@ fn of(entity: &str, columns: &str) -> FeatureView {
     let mut text = format!("name = '{entity}_busy'\nentity = '{entity}'\nversion = 1\n");
     for kind in ["door", "gas", "any"] {
         for aggregate in Aggregate::ALL {
-            // A view has no room for the rhythm and the median of every kind.
+            // A view has no room for the rhythm of every kind, and a resident's has none for the median.
             if !aggregate.applies(entity.parse().unwrap(), kind != "any")
-                || ((aggregate.is_rhythm() || matches!(aggregate, Aggregate::Percentile(_)))
-                    && kind != "door")
+                || (aggregate.is_rhythm() && kind != "door")
+                || (matches!(aggregate, Aggregate::Percentile(_))
+                    && (kind != "door" || entity == "resident"))
             {
                 continue;
             }
