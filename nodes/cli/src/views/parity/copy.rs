@@ -47,32 +47,19 @@ pub(super) async fn copy(
     let wanted = (EVENTS, part.of_events());
     let events =
         copy_personal(client, scratch, ("sensor_event", &wanted, &events()), log_index).await?;
-    if let Some(table) = schema::civil::table("sample_packet")
-        && views.iter().any(FeatureView::has_sequence)
-    {
-        let wanted = ("FROM sample_packet", format!(" AND {}", part.has("device_id")));
-        copy_personal(
-            client,
-            scratch,
-            (table.name, &wanted, &warehouse::table_schema(table)),
-            log_index,
-        )
-        .await?;
-    }
     let models: Vec<_> = views
         .iter()
         .flat_map(FeatureView::scores)
         .map(|it| schema::sql::literal(&it.model))
         .collect();
-    if let Some(table) = schema::civil::table("score").filter(|_| !models.is_empty()) {
-        let wanted = ("FROM score", format!(" AND model IN ({})", models.join(", ")));
-        copy_personal(
-            client,
-            scratch,
-            (table.name, &wanted, &warehouse::table_schema(table)),
-            log_index,
-        )
-        .await?;
+    for (name, is_read, condition) in [
+        ("sample_packet", views.iter().any(FeatureView::has_sequence), part.has("device_id")),
+        ("score", !models.is_empty(), format!("model IN ({})", models.join(", "))),
+    ] {
+        let Some(table) = schema::civil::table(name).filter(|_| is_read) else { continue };
+        let (from, schema) = (format!("FROM {name}"), warehouse::table_schema(table));
+        let wanted = (from.as_str(), format!(" AND {condition}"));
+        copy_personal(client, scratch, (name, &wanted, &schema), log_index).await?;
     }
     if let Some(table) = schema::civil::table("time_zone") {
         let (wanted, schema) = (("FROM time_zone", String::new()), warehouse::table_schema(table));
