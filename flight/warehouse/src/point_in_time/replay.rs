@@ -74,6 +74,12 @@ fn list(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     names.into_iter().fold("NULL".to_owned(), |all, name| format!("{all}, {}", text(name.as_ref())))
 }
 
+fn is_any<'a>(kinds: impl IntoIterator<Item = &'a Option<KindName>>) -> String {
+    let names: Option<Vec<_>> =
+        kinds.into_iter().map(|it| it.as_ref().map(KindName::as_str)).collect();
+    names.map_or_else(|| is_of(None), |names| format!("kind IN ({})", list(names)))
+}
+
 fn within(column: &str, Range { start, end }: &Range<i64>) -> String {
     format!("{column} >= make_timestamp({start}) AND {column} < make_timestamp({end})")
 }
@@ -132,19 +138,19 @@ impl RecordedInputs {
 
     /// The rows of `sensor_event` that have one of the kinds.
     pub fn events_sql(&self, period: &Range<i64>) -> String {
-        let kinds = self
-            .kinds
-            .keys()
-            .fold("false".to_owned(), |all, it| format!("{all} OR {}", is_of(*it)));
-        format!("sensor_event WHERE ({kinds}) AND {}", within("ts", period))
+        format!("sensor_event WHERE {} AND {}", is_any(self.kinds.keys()), within("ts", period))
     }
 
     fn is_wanted(&self, us: &str, slice: &Range<i64>) -> String {
-        let kinds = self.kinds.iter().map(|(kind, reach_us)| {
-            format!("{} AND {us} >= {}", is_of(*kind), self.from_us - reach_us)
+        // Within the period all kinds fall into one list, which DuckDB tests far faster than alternatives.
+        let mut by_start = BTreeMap::<_, Vec<_>>::new();
+        for (kind, reach_us) in &self.kinds {
+            by_start.entry(slice.start.max(self.from_us - reach_us)).or_default().push(kind);
+        }
+        let kinds = by_start.into_iter().fold("false".to_owned(), |all, (start, kinds)| {
+            format!("{all} OR {us} >= {start} AND {}", is_any(kinds))
         });
-        let kinds = kinds.fold("false".to_owned(), |all, it| format!("{all} OR {it}"));
-        format!("{us} >= {} AND {us} < {} AND ({kinds})", slice.start, slice.end)
+        format!("{us} < {} AND ({kinds})", slice.end)
     }
 
     /// The rows of a slice in `sensor_event`, `sample_packet`, `register_history` and `score`.

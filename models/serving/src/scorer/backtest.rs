@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 pub struct Backtest {
     version: Version,
+    shard: usize,
     thresholds: Vec<f64>,
     /// How long after its score has fallen a case stays open.
     handled_us: i64,
@@ -43,13 +44,26 @@ impl std::fmt::Debug for Backtest {
     }
 }
 
+fn shard_of(key: &str) -> usize {
+    key.bytes().map(usize::from).sum::<usize>() % Backtest::SHARDS
+}
+
 impl Backtest {
+    /// A version's entities are divided among so many backtests, each on its own thread.
+    pub const SHARDS: usize = 2;
+
     /// `None` for a version without a view.
-    pub fn new(model: &Arc<Loaded>, thresholds: Vec<f64>, handled_us: i64) -> Option<Self> {
+    pub fn new(
+        model: &Arc<Loaded>,
+        shard: usize,
+        thresholds: Vec<f64>,
+        handled_us: i64,
+    ) -> Option<Self> {
         let (schedule, entities, batch, opened) = Default::default();
         let version = Version::of(model)?;
         Some(Self {
             version,
+            shard,
             thresholds,
             handled_us,
             schedule,
@@ -59,6 +73,10 @@ impl Backtest {
             rows_scored: 0,
             rows_failed: 0,
         })
+    }
+
+    pub fn owns(&self, key: &str) -> bool {
+        shard_of(key) == self.shard
     }
 
     pub fn view(&self) -> &FeatureView {
@@ -110,9 +128,10 @@ impl Backtest {
         state: &dyn ScoringState,
         mut next: impl FnMut(&mut Schedule) -> Option<Due>,
     ) {
-        let kind = self.view().entity();
+        let (kind, shard) = (self.view().entity(), self.shard);
         let is_left_out = |key: &str| {
-            state.is_withheld(kind, key)
+            shard_of(key) != shard
+                || state.is_withheld(kind, key)
                 || (kind == EntityKind::Resident && state.is_vacated(kind, key))
         };
         loop {

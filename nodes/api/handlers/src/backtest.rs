@@ -1,6 +1,7 @@
 //! Feeds recorded history, slice by slice, to the rule sets or model versions that a backtest compares.
 
 use crate::query::ask_of;
+use futures::future::{FutureExt as _, OptionFuture, try_join};
 use reports::Value;
 use schema::calendar::{DAY_US, HOUR_US};
 use std::ops::Range;
@@ -77,7 +78,7 @@ impl<T: Send + 'static> Candidates<T> {
         tokio::task::spawn_blocking(work).await.map_err(|_| failed())?
     }
 
-    /// Loads each slice and feeds it with the time of its end. `progress` gets the number of finished slices.
+    /// Feeds each slice with the time of its end, while the next is loaded. `progress` gets the number of finished slices.
     pub async fn replay<D: Send + Sync + 'static, F: Future<Output = Result<D, Status>>>(
         mut self,
         slices: Vec<Range<i64>>,
@@ -85,14 +86,19 @@ impl<T: Send + 'static> Candidates<T> {
         feed: fn(&mut T, &D, i64),
         progress: impl Fn(usize),
     ) -> Result<Self, Status> {
-        for (done, slice) in slices.into_iter().enumerate() {
+        let load = |at: usize| {
+            OptionFuture::from(slices.get(at).cloned().map(&load)).map(Option::transpose)
+        };
+        let (mut next, mut done) = (load(0).await?, 0);
+        while let Some(data) = next {
             progress(done);
-            let (end_us, data) = (slice.end, load(slice).await?);
+            let end_us = slices[done].end;
+            done += 1;
             let step = move |candidate: &mut T| {
                 feed(candidate, &data, end_us);
                 Ok(())
             };
-            self = self.each(step).await?;
+            (self, next) = try_join(self.each(step), load(done)).await?;
         }
         Ok(self)
     }

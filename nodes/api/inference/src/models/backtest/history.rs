@@ -51,19 +51,32 @@ pub(super) async fn fit_period(
             inputs.from_us,
         ));
     }
-    if sources.is_empty() {
-        sources.push(("registers", "recv_ts", "register_history".to_owned(), inputs.from_us));
-    }
-    let mut gaps = Vec::new();
+    // The registers limit the period only where no other input does.
+    sources.push(("registers", "recv_ts", "register_history".to_owned(), inputs.from_us));
+    let (mut gaps, mut has_input) = (Vec::new(), false);
     for (input, time, rows, needed_from_us) in sources {
-        let kept_from_us = earliest(inference, time, &rows)
-            .await?
-            .filter(|us| *us < until_us)
-            .ok_or_else(|| {
-                Status::failed_precondition(format!(
+        if input == "registers" && has_input {
+            break;
+        }
+        let kept_from_us = match earliest(inference, time, &rows).await?.filter(|us| *us < until_us)
+        {
+            Some(us) => us,
+            // A district may lack these sensors, and the view then gives its defaults.
+            None if input == "events" => {
+                gaps.push(BacktestGap {
+                    input: input.to_owned(),
+                    needed_from_us,
+                    kept_from_us: until_us,
+                });
+                continue;
+            }
+            None => {
+                return Err(Status::failed_precondition(format!(
                     "the version reads {input}, and none are kept of this period"
-                ))
-            })?;
+                )));
+            }
+        };
+        has_input = true;
         inputs.from_us = inputs.from_us.max(kept_from_us);
         if kept_from_us > needed_from_us {
             gaps.push(BacktestGap { input: input.to_owned(), needed_from_us, kept_from_us });
@@ -71,7 +84,10 @@ pub(super) async fn fit_period(
     }
     inputs.registers_from_us = inputs.from_us;
     // Events that were loaded long after they happened meet the registers of the time of their loading.
-    let events = format!("sensor_event WHERE ts >= make_timestamp({})", inputs.from_us);
+    let events = format!(
+        "(SELECT recv_ts FROM sensor_event WHERE ts >= make_timestamp({}) ORDER BY ts LIMIT 1000)",
+        inputs.from_us
+    );
     if !inputs.kinds.is_empty()
         && let Some(loaded_us) = earliest(inference, "recv_ts", &events).await?
     {

@@ -10,7 +10,7 @@ use handlers::backtest::{self, Candidates};
 use proto::hearth::{BacktestRequest, BacktestResult, BacktestUpdate};
 use run::Run;
 use schema::calendar::{DAY_US, HOUR_US};
-use serving::Loaded;
+use serving::{Backtest, Loaded};
 use std::sync::Arc;
 use tally::{Confirmed, Tally};
 use tokio::sync::{Semaphore, SemaphorePermit, mpsc};
@@ -23,7 +23,7 @@ const LISTED_MAX: usize = 20;
 const INPUTS_AT_ONCE: i64 = 500_000;
 const USUAL_THRESHOLDS: [f64; 11] = [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95, 0.99];
 
-/// A backtest holds two threads and two feature stores.
+/// A backtest holds two threads and a feature store for each version.
 static RUNNING: Semaphore = Semaphore::const_new(1);
 
 pub(super) type Updates = ReceiverStream<Result<BacktestUpdate, Status>>;
@@ -123,25 +123,19 @@ async fn compare(
     let confirmed = Arc::new(
         Confirmed::read(inference, &kinds, &period, or(request.lead_hours, 24) * HOUR_US).await?,
     );
-    let mut thresholds = if request.thresholds.is_empty() {
-        USUAL_THRESHOLDS.to_vec()
-    } else {
-        request.thresholds.clone()
-    };
-    thresholds
-        .extend(versions.iter().filter_map(|it| Some(it.manifest().alert.as_ref()?.min_score)));
-    thresholds.sort_by(f64::total_cmp);
-    thresholds.dedup();
-    let run = |version| {
+    let thresholds = thresholds(request, versions);
+    let run = |(version, shard)| {
         let state = inference.replica.machine().read();
         Run::new(
             &state,
             version,
+            shard,
             Tally::new(version, &thresholds, &confirmed, (state.zone(), &period)),
             period.start,
         )
     };
-    let runs = Candidates { all: versions.iter().filter_map(run).collect(), turn };
+    let shards = versions.iter().flat_map(|it| std::iter::repeat(it).zip(0..Backtest::SHARDS));
+    let runs = Candidates { all: shards.filter_map(run).collect(), turn };
     let start = inputs.read_start(warehouse).await?;
     let runs = runs
         .each(move |run: &mut Run| {
@@ -158,17 +152,23 @@ async fn compare(
     let load = |slice| async move { Ok(inputs.read(warehouse, slice).await?) };
     let runs =
         runs.replay(slices, load, Run::feed, |done| progress((100 * done / count) as u32)).await?;
-    let (cases, left_out) =
-        confirmed.listed(&runs.all.iter().map(|it| &it.tally).collect::<Vec<_>>());
+    let runs = merge_shards(runs.all);
+    let (cases, left_out) = confirmed.listed(&runs.iter().map(|it| &it.tally).collect::<Vec<_>>());
     Ok(BacktestResult {
         from_us: period.start,
         until_us,
-        versions: runs.all.iter().map(Run::message).collect(),
+        versions: runs.iter().map(Run::message).collect(),
         kinds,
         cases,
         left_out,
         gaps,
     })
+}
+
+fn merge_shards(shards: Vec<Run>) -> Vec<Run> {
+    let mut shards = shards.into_iter();
+    std::iter::from_fn(|| shards.by_ref().take(Backtest::SHARDS).reduce(|all, it| all.merge(&it)))
+        .collect()
 }
 
 /// The kinds of the versions' own cases, and those that the linkage counts as the same hazard.
@@ -185,4 +185,17 @@ fn case_kinds(inference: &Inference, versions: &[Arc<Loaded>]) -> Vec<String> {
         .filter(|group| own.iter().any(|it| group.contains(it)));
     let all: std::collections::BTreeSet<_> = groups.flatten().chain(own.iter().copied()).collect();
     all.into_iter().cloned().collect()
+}
+
+fn thresholds(request: &BacktestRequest, versions: &[Arc<Loaded>]) -> Vec<f64> {
+    let mut thresholds = if request.thresholds.is_empty() {
+        USUAL_THRESHOLDS.to_vec()
+    } else {
+        request.thresholds.clone()
+    };
+    thresholds
+        .extend(versions.iter().filter_map(|it| Some(it.manifest().alert.as_ref()?.min_score)));
+    thresholds.sort_by(f64::total_cmp);
+    thresholds.dedup();
+    thresholds
 }

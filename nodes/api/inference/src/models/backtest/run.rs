@@ -1,4 +1,4 @@
-//! One version in a backtest: applies recorded inputs to its private state, and lets time pass between them.
+//! One shard of a version in a backtest: applies recorded inputs to its private state, and lets time pass between them.
 
 use super::tally::Tally;
 use features::{Cancel, DeviceId};
@@ -34,11 +34,16 @@ impl Run {
     pub(super) fn new(
         live: &State,
         model: &Arc<Loaded>,
+        shard: usize,
         tally: Tally,
         from_us: i64,
     ) -> Option<Self> {
-        let scorer =
-            Backtest::new(model, tally.thresholds.clone(), i64::from(HANDLED_S) * SECOND_US)?;
+        let scorer = Backtest::new(
+            model,
+            shard,
+            tally.thresholds.clone(),
+            i64::from(HANDLED_S) * SECOND_US,
+        )?;
         let is_read = |kind| {
             scorer
                 .view()
@@ -67,6 +72,12 @@ impl Run {
     /// Like the stream scorer, it scores a burst once: here, the inputs of one second.
     pub(super) fn feed(&mut self, inputs: &RecordedBatches, end_us: i64) {
         inputs.for_each(|at_us, input| {
+            if let RecordedInput::Reading { key, .. } | RecordedInput::Packet { device: key, .. } =
+                input
+                && !self.scorer.owns(key)
+            {
+                return;
+            }
             if at_us / SECOND_US != self.state.state().clock_us() / SECOND_US
                 || at_us >= self.next_step_us
             {
@@ -84,7 +95,7 @@ impl Run {
             return SILENCE_STEP_US;
         }
         let monitored = self.state.state().features().entity_count(self.scorer.view().entity());
-        (monitored as i64 * SECOND_US).clamp(MINUTE_US, HOUR_US)
+        ((monitored * Backtest::SHARDS) as i64 * SECOND_US).clamp(MINUTE_US, HOUR_US)
     }
 
     fn wait_until(&mut self, at_us: i64) {
@@ -168,6 +179,14 @@ impl Run {
             }
         };
         is_counted.then(|| self.scorer.note_row(self.state.state(), table, row))
+    }
+
+    /// Adds the counts of another shard of the same version.
+    pub(super) fn merge(mut self, other: &Self) -> Self {
+        self.scorer.rows_scored += other.scorer.rows_scored;
+        self.scorer.rows_failed += other.scorer.rows_failed;
+        self.tally.merge(&other.tally);
+        self
     }
 
     pub(super) fn message(&self) -> BacktestVersion {

@@ -140,6 +140,15 @@ impl Tally {
         }
     }
 
+    pub(super) fn merge(&mut self, other: &Self) {
+        for (own, other) in self.daily.iter_mut().flatten().zip(other.daily.iter().flatten()) {
+            *own += other;
+        }
+        for (own, other) in self.leads_s.iter_mut().flatten().zip(other.leads_s.iter().flatten()) {
+            *own = (*own).max(*other);
+        }
+    }
+
     pub(super) fn message(&self) -> BacktestVersion {
         let days = (self.period.end - self.period.start).max(DAY_US) as f64 / DAY_US as f64;
         let threshold = |at: usize| {
