@@ -8,6 +8,7 @@ import json
 import pytest
 from browser import raise_alarms, rpc
 from secure_cluster import secure_cluster
+from test_bank_files import TODAY
 from test_console_reports import table
 from test_console_subsidies import step
 from test_import_truth import BUREAU
@@ -92,14 +93,15 @@ def grant_it(bureau, browser, elder):
     browser.click("新申请")
     browser.fill("申请人", elder["number"])
     browser.click("桂语苑7幢3单元101室")
-    # The policy's version of 2027 needs both facts, and the earlier one neither.
+    # The policy's version of 2027 needs both facts, so its amount is known only after the grant.
     browser.click("申报其他情况")
     browser.fill("异地已领", "否")
     browser.fill("人均月收入", "3000")
     browser.click("提交申请")
     browser.see("申请编号")
     browser.click("批准")
-    browser.see("按政策本月 ¥", "申请前 12 个月", "按本月金额估算", css="[role=dialog]")
+    amount = ["金额要计入申报的情况"] if TODAY.year >= 2027 else ["按政策本月 ¥", "按本月金额估算"]
+    browser.see(*amount, "申请前 12 个月", css="[role=dialog]")
     browser.check("journey-grant")
     browser.click("取消")
     step(browser, "批准", 理由="年龄和户籍已核对")
