@@ -27,6 +27,8 @@ class Planting(Api):
     def __call__(self, rpc, /, **request):
         method = next(it for path, it in self.methods.items() if path.endswith((f".{rpc}", f"/{rpc}")))
         names = FREE_TEXTS & set(method.input_type.fields_by_name)
+        if rpc == "Models/Change":
+            names.remove("purpose")  # It is a code.
         if rpc.endswith("ReadDocument"):
             names = {"name"}
         for name in () if NOT_ABOUT_RESIDENTS.search(rpc) else names:
