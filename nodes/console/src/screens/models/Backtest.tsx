@@ -101,11 +101,7 @@ function Findings({ result }: { result: Result }): ReactNode {
       <Table
         label={t("已核实的预警", "Confirmed cases")}
         rows={cases}
-        empty={
-          left_out > 0
-            ? t("您的角色不能查看单条预警。", "Your role does not see single cases.")
-            : t("这段时间没有已处置的同类预警可供对照。", "No case of this kind was closed as handled in this period.")
-        }
+        empty={t("这段时间没有已处置的同类预警可供对照。", "No case of this kind was closed as handled in this period.")}
         columns={[
           { title: t("已核实的预警", "Confirmed case"), cell: (it) => it.alert_id },
           { title: t("发生时间", "Happened"), cell: (it) => dateTime(it.event_us) },
@@ -115,7 +111,7 @@ function Findings({ result }: { result: Result }): ReactNode {
           })),
         ]}
       />
-      {cases.length > 0 && left_out > 0 && <p>{t(`另有 ${left_out} 条未列出。`, `${left_out} more are not listed.`)}</p>}
+      {left_out > 0 && <p>{t(`另有 ${left_out} 条未列出。`, `${left_out} more are not listed.`)}</p>}
     </>
   );
 }
