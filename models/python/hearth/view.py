@@ -43,12 +43,32 @@ def in_order(file: bytes, table: Table, view: str, features: Sequence[str]) -> b
     if len(matrices) != 1 or in_view == scalars:
         return file
     given, ordered = matrices[0], "features_as_trained"
+    places = np.array([in_view.index(name) for name in scalars], dtype=np.int64)
+    chain = _columnwise_chain(model.graph, given)
+    if chain:
+        # Without a Gather, a node still recognises the model and explains it exactly.
+        for each in (each for node in chain for each in node.attribute):
+            if each.name == "nodes_featureids":
+                each.ints[:] = places[list(each.ints)].tolist()
+            elif each.name in ("coefficients", "offset", "scale", "imputed_value_floats") and len(each.floats) > 1:
+                each.floats[:] = np.reshape(list(each.floats), (-1, len(places)))[:, places.argsort()].ravel().tolist()
+        return bytes(model.SerializeToString())
     for node in model.graph.node:
         node.input[:] = [ordered if name == given else name for name in node.input]
-    places = np.array([in_view.index(name) for name in scalars], dtype=np.int64)
     model.graph.initializer.append(onnx.numpy_helper.from_array(places, "places_in_view"))
     model.graph.node.insert(0, onnx.helper.make_node("Gather", [given, "places_in_view"], [ordered], axis=1))
     return bytes(model.SerializeToString())
+
+
+def _columnwise_chain(graph: onnx.GraphProto, tensor: str) -> list[onnx.NodeProto]:
+    """Scalers and imputers, then trees or a linear model; empty if anything else reads the columns."""
+    readers = [node for node in graph.node if tensor in node.input]
+    if len(readers) != 1 or any(each.name == tensor for each in graph.output):
+        return []
+    if readers[0].op_type in ("Scaler", "Imputer"):
+        rest = _columnwise_chain(graph, readers[0].output[0])
+        return rest and readers + rest
+    return readers if readers[0].op_type.startswith(("TreeEnsemble", "Linear")) else []
 
 
 def _columns(given: onnx.ValueInfoProto) -> int:

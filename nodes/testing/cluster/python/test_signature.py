@@ -87,7 +87,18 @@ def test_a_view_in_another_order_than_the_file_is_matched_by_name(site, sam, tmp
     (folder / "signature.toml").write_text("column = [{ name = 'a' }, { name = 'c' }]")
     assert "`c` is not a feature" in refusal(site, "model", "push", folder, login=sam)
     (folder / "signature.toml").write_text("column = [{ name = 'a' }, { name = 'b' }]")
+    (folder / "background.csv").write_text("b,a\n0,0\n2,100\n")
+    model = onnx.load(folder / "model.onnx")
+    model.opset_import.append(helper.make_opsetid("ai.onnx.ml", 1))
+    del model.graph.node[:], model.graph.initializer[:]
+    model.graph.node.append(helper.make_node("LinearRegressor", [model.graph.input[0].name],
+                                             [model.graph.output[0].name], domain="ai.onnx.ml",
+                                             coefficients=[1.0, 1000.0], intercepts=[0.0]))
+    onnx.save(model, folder / "model.onnx")
     activate(site, folder, sam)
+    explained = Api(site)("Scores/Score", model="turned", entity="r00", explain=True)
+    assert {it.feature: it.contribution for it in explained.contributions} == {"a": 30, "b": 1000}
+    assert until(lambda: site.sql("FROM score WHERE model = 'turned'"), "it has scored", 60)[0]["reasons"]
     assert infer(site, "turned", {"entity": ["r00"]}) == infer(site, "turned", {"a": [80], "b": [2]}) == [2080]
 
 
