@@ -63,8 +63,8 @@ def report(office, name, login=None):
     return {row["Organisation"]: row for row in csv.DictReader(io.StringIO(text.lstrip("\ufeff")))}
 
 
-def month(ago):
-    return str(pandas.Period(TODAY, "M") - ago)
+def month(ago, day=TODAY):
+    return str(pandas.Period(day, "M") - ago)
 
 
 @pytest.mark.parametrize("model", ["subsidy_approval", "activity", "satisfaction", "subsidy_triage"])
@@ -204,7 +204,8 @@ def test_a_late_report_moves_the_index_and_loaded_values_stay(office):
 
 def test_an_organisation_that_woke_up_this_month_is_not_dormant(office):
     load(office, "organisation", [{"org_id": "band", "kind": "social", "status": "active"}])
-    load(office, "org_month", [{"org_id": "band", "ym": month(ago), "events": events, "people": 30 * events}
+    # A month's row counts from its first day in UTC.
+    load(office, "org_month", [{"org_id": "band", "ym": month(ago, NOW), "events": events, "people": 30 * events}
                                for ago, events in ((1, 0), (0, 30))])
     until(lambda: office.sql("FROM score WHERE entity = 'band' AND score > 0.13"), "its score", WITHIN_S)
     assert report(office, "organisation-activity")["band"]["State"] == "steady"
