@@ -271,6 +271,7 @@ async fn answer(
             _ => return Err(unexpected()),
         }
     }
+    catch_up(api).await?;
     let state = api.replica.machine().read();
     let batch = state.subsidies().payouts.batch(&request.batch_id).map(batch_message);
     Ok(StepPayoutResponse { batch, ..message(&Done::Answered(all)) })
