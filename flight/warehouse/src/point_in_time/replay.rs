@@ -77,7 +77,7 @@ fn list(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
 fn is_any<'a>(kinds: impl IntoIterator<Item = &'a Option<KindName>>) -> String {
     let names: Option<Vec<_>> =
         kinds.into_iter().map(|it| it.as_ref().map(KindName::as_str)).collect();
-    names.map_or_else(|| is_of(None), |names| format!("kind IN ({})", list(names)))
+    names.map_or_else(|| is_of(None), |names| format!("list_contains([{}], kind)", list(names)))
 }
 
 fn within(column: &str, Range { start, end }: &Range<i64>) -> String {
@@ -141,8 +141,9 @@ impl RecordedInputs {
         format!("sensor_event WHERE {} AND {}", is_any(self.kinds.keys()), within("ts", period))
     }
 
-    fn is_wanted(&self, us: &str, slice: &Range<i64>) -> String {
-        // Within the period all kinds fall into one list, which DuckDB tests far faster than alternatives.
+    fn is_wanted(&self, slice: &Range<i64>) -> String {
+        let us = event_us();
+        // Within the period all kinds fall into one list, which DuckDB tests faster than `IN` or `OR`.
         let mut by_start = BTreeMap::<_, Vec<_>>::new();
         for (kind, reach_us) in &self.kinds {
             by_start.entry(slice.start.max(self.from_us - reach_us)).or_default().push(kind);
@@ -160,7 +161,7 @@ impl RecordedInputs {
         [
             format!(
                 "hearth.civil.sensor_event WHERE ts >= make_timestamp({start}) AND least(ts, recv_ts) < make_timestamp({end}) AND {}",
-                self.is_wanted(&event_us(), slice)
+                self.is_wanted(slice)
             ),
             format!(
                 "hearth.civil.sample_packet WHERE {} AND {}",
@@ -219,7 +220,7 @@ impl RecordedInputs {
         let [events, packets, rows, scores] = self.sources(&slice);
         let entity = if self.entity.has_readings() { self.entity } else { EntityKind::Device };
         let sql = format!(
-            "{} SELECT us, 2, entity, kind, micros, device_id, NULL::BIGINT[], 0 FROM hearth_own WHERE {} \
+            "{} SELECT us, 2, entity, kind, micros, device_id, NULL::BIGINT[], 0 FROM hearth_own WHERE us < {} \
              UNION ALL SELECT {PACKET_US}, 3, device_id, '', interval_us, '', x || y || z, seq FROM {packets} \
              UNION ALL SELECT {SCORE_COLUMNS} FROM {scores} \
              UNION ALL SELECT epoch_us(recv_ts), 0, key, register, 0, cells, NULL, {PLACE} FROM {rows} AND cells IS NOT NULL \
@@ -227,7 +228,7 @@ impl RecordedInputs {
              FROM hearth.civil.register_history AS o JOIN (FROM {rows} AND cells IS NULL) AS h USING (register, key) GROUP BY ALL \
              ORDER BY 1, 2, 8",
             readings::of_everybody(entity, None, &events),
-            self.is_wanted("us", &slice)
+            slice.end
         );
         RecordedBatches::read(warehouse, &sql).await
     }
