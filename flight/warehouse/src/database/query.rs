@@ -485,7 +485,7 @@ pub(super) fn classify(error: &duckdb::Error) -> Error {
         memory::too_much(reason)
     } else if text.contains("std::bad_alloc") {
         memory::too_much("the system refused it")
-    } else if starts("IO Error: Cannot open file") && text.contains(".parquet\": No such file") {
+    } else if super::lake::is_missing_file(&text) {
         Error::Unavailable(format!("a file of the lake went during the query; ask again: {text}"))
     } else if starts("IO Error")
         || starts("FATAL")

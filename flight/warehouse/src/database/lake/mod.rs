@@ -365,3 +365,10 @@ fn files(connection: &Connection, source: &str) -> duckdb::Result<Vec<LakeFile>>
 fn broken(error: &duckdb::Error) -> Error {
     Error::Internal(format!("the lake: {}", one_line(error)))
 }
+
+/// Whether DuckDB's message is about a Parquet file that went before it was listed, or before it was opened.
+pub(super) fn is_missing_file(message: &str) -> bool {
+    (message.starts_with("IO Error: No files found") && message.contains(".parquet\""))
+        || (message.starts_with("IO Error: Cannot open file")
+            && message.contains(".parquet\": No such file"))
+}
