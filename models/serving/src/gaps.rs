@@ -4,13 +4,15 @@ use crate::{Loaded, ServingError};
 use models::{Data, Tensor};
 
 impl Loaded {
+    /// Whether the file, the manifest or the signature says what happens to a missing value.
+    pub(crate) fn defines_missing(&self) -> bool {
+        self.model().says_gaps() || self.manifest().input.gaps || self.signature().covers_missing()
+    }
+
     /// Refuses a missing value where the trees of the file do not say where one goes: the runtime would go
     /// on all the same, and to another class than the training library.
     pub fn check_gaps(&self, inputs: &[Tensor]) -> Result<(), ServingError> {
-        if self.model().says_gaps()
-            || self.manifest().input.gaps
-            || self.signature().covers_missing()
-        {
+        if self.defines_missing() {
             return Ok(());
         }
         let Some((input, at)) = inputs.iter().find_map(|input| Some((input, gap(&input.data)?)))

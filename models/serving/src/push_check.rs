@@ -94,14 +94,10 @@ pub fn of_ignored(package: &Package) -> Vec<String> {
 
 fn of_nan_defaults(loaded: &Loaded, view: &FeatureView) -> Option<String> {
     let name = &view.features().iter().find(|it| it.default.is_nan())?.name;
-    let (model, row) =
-        (loaded.model(), view.features().iter().map(|it| it.default as f32).collect::<Vec<_>>());
-    let problem = match model.score(&row, 1) {
+    let row: Vec<_> = view.features().iter().map(|it| it.default as f32).collect();
+    let problem = match loaded.model().score(&row, 1) {
         Ok(scores) if scores.iter().all(|it| it.is_finite()) => {
-            let is_known = model.says_gaps()
-                || loaded.manifest().input.gaps
-                || loaded.signature().covers_missing();
-            (!is_known).then_some("the file's trees do not say where NaN goes: push the fitted model with hearth.push")?
+            (!loaded.defines_missing()).then_some("the file's trees do not say where NaN goes: push the fitted model with hearth.push")?
         }
         _ => {
             "the model gives no score for the view's defaults, so entities that lack a value may get none: add an imputer, or choose a number"
