@@ -36,6 +36,11 @@ pub(super) fn write(sql: &mut String, entity: EntityKind, through: Option<u64>, 
     let _ = write!(sql, ",\nhearth_seen AS (SELECT *, {} FROM hearth_heard)", windows.flags());
 }
 
+/// The time by which an event counts. Past five minutes ahead a clock is not believed, and that is its receipt.
+pub(super) fn event_us() -> String {
+    format!("epoch_us(if(epoch_us(ts) > epoch_us(recv_ts) + {CLOCK_AHEAD_US}, recv_ts, ts))")
+}
+
 /// Begins a query with `hearth_own` for all entities: of these events, which are a table with a condition.
 pub(super) fn of_everybody(entity: EntityKind, through: Option<u64>, events: &str) -> String {
     let keys = match entity {
@@ -77,12 +82,11 @@ fn attribute(
              JOIN {events} AS e ON e.{own} = h.entity{cut}"
         )
     };
-    // Past five minutes ahead a clock is not believed: the event counts at its receipt.
+    let us = event_us();
     let own = format!(
         "SELECT e.entity, e.device_id, if(counts, e.kind, '') AS kind, e.log_index, \
          epoch_us(e.recv_ts) AS got_us, \
-         if(counts, epoch_us(CASE WHEN epoch_us(e.ts) > epoch_us(e.recv_ts) + {CLOCK_AHEAD_US} \
-         THEN e.recv_ts ELSE e.ts END), {NEVER_US}) AS us, CAST(e.value * 1e6 AS BIGINT) AS micros \
+         if(counts, {us}, {NEVER_US}) AS us, CAST(e.value * 1e6 AS BIGINT) AS micros \
          FROM (SELECT *, is_own AND quality IS DISTINCT FROM '{NO_SIGNAL}' AS counts FROM ({from})) AS e"
     );
     let _ = write!(sql, ",\nhearth_own AS ({})", filters.apply(own));

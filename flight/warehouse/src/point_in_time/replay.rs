@@ -9,11 +9,15 @@ use arrow::{
 };
 use features::{FeatureView, Source, Window};
 use schema::derived::{CASE, CLAIM, CORRECTION};
-use schema::event::CLOCK_AHEAD_US;
 use schema::site::ENTITY_REGISTER;
 use schema::{EntityKind, Kind, KindName};
 
-use super::{filters::is_of, readings, registers::PLACE, text};
+use super::{
+    filters::is_of,
+    readings::{self, event_us},
+    registers::PLACE,
+    text,
+};
 use crate::{Checked, Error, Warehouse};
 
 /// How far back a feature without a window looks.
@@ -82,11 +86,6 @@ fn is_any<'a>(kinds: impl IntoIterator<Item = &'a Option<KindName>>) -> String {
 
 fn within(column: &str, Range { start, end }: &Range<i64>) -> String {
     format!("{column} >= make_timestamp({start}) AND {column} < make_timestamp({end})")
-}
-
-/// The time by which an event counts. A clock that runs ahead is not believed.
-fn event_us() -> String {
-    format!("epoch_us(if(epoch_us(ts) > epoch_us(recv_ts) + {CLOCK_AHEAD_US}, recv_ts, ts))")
 }
 
 const PACKET_US: &str = "least(epoch_us(ts) + (samples - 1) * interval_us, epoch_us(recv_ts))";
