@@ -400,6 +400,70 @@ UNION ALL
    AND NOT EXISTS (SELECT seq FROM hearth.civil.model_assignment)
  ORDER BY changed_ts DESC, model DESC LIMIT 1);
 
+CREATE OR REPLACE VIEW hearth.civil.v_outcome AS
+SELECT coalesce(a.purpose, t.model) AS purpose, 'task' AS source, t.task_id AS id, t.entity, t.resident_key,
+       t.scored_ts AS ts, t.outcome = 'confirmed' AS observed
+FROM hearth.civil.task t LEFT JOIN (SELECT DISTINCT purpose, model FROM hearth.civil.model_assignment) a ON a.model = t.model
+WHERE t.model IS NOT NULL AND t.outcome IN ('confirmed', 'not_confirmed')
+UNION ALL
+-- An examination says how often somebody fell in the year before it.
+SELECT 'fall_risk', 'examination', key, key, key, make_timestamp(max(examined) - 31536000000000), arg_max(falls, examined) > 0
+FROM (SELECT key, CAST(json_extract_string(cells, '$.as_of') AS BIGINT) AS examined,
+             CAST(json_extract_string(cells, '$.falls_12m') AS BIGINT) AS falls
+      FROM hearth.civil.register_history WHERE register = 'health_summary')
+WHERE examined IS NOT NULL AND falls IS NOT NULL GROUP BY key
+UNION ALL
+SELECT 'home_hazard', 'visit', visit_id, dwelling_id, resident_key, done_ts, finding = 'needs_help'
+FROM hearth.civil.visit JOIN hearth.civil.resident USING (resident_key) JOIN hearth.civil.household USING (household_id)
+WHERE tier = 'callout' AND done_ts IS NOT NULL AND finding <> 'not_at_home'
+  AND dwelling_id IN (SELECT dwelling_id FROM hearth.civil.device)
+UNION ALL
+SELECT 'home_hazard', 'case', alert_id, dwelling_id, resident_key, raised_ts, closed_as = 'handled' FROM hearth.civil.alert
+WHERE closed_as IN ('handled', 'false_alarm') AND dwelling_id IS NOT NULL
+  AND kind IN ('inactivity', 'gas_leak', 'smoke', 'carbon_monoxide', 'water_leak', 'sos', 'fall',
+               'no_breath', 'breath_low', 'breath_high', 'heart_low', 'heart_high')
+UNION ALL
+-- Each decided application, at the time when the cluster first saw it. One that was amended was not granted as filed.
+SELECT 'subsidy_approval', 'decision', grant_id, grant_id, resident_key, filed,
+       (paid_ts IS NOT NULL OR state IN ('paid', 'granted', 'approved', 'ended', 'stopped'))
+       AND coalesce(len(missing), 0) >= missing_at_first
+FROM hearth.civil.subsidy JOIN (
+    SELECT key AS grant_id, min(recv_ts) AS filed,
+           arg_min(coalesce(json_array_length(cells, '$.missing'), 0), log_index) AS missing_at_first
+    FROM hearth.civil.register_history WHERE register = 'subsidy' GROUP BY key) USING (grant_id)
+WHERE paid_ts IS NOT NULL OR state IN
+      ('paid', 'granted', 'approved', 'ended', 'stopped', 'refused', 'rejected', 'closed', 'cancelled', 'withdrawn')
+UNION ALL
+SELECT 'subsidy_approval', 'decision', claim_id, claim_id, any_value(resident_key), min(ts),
+       arg_min(to_state, seq) FILTER (step IN ('add', 'decide')) = 'granted'
+FROM hearth.civil.benefit_claim GROUP BY claim_id HAVING bool_or(step = 'decide')
+UNION ALL
+SELECT 'satisfaction', 'rating', rec_id, rec_id, resident_key,
+       least(greatest(ts, as_of), make_timestamp(epoch_us(now()))), score1_5 <= 3
+FROM hearth.civil.service_record WHERE score1_5 BETWEEN 1 AND 5;
+
+-- An application and a service count with their first score. A rule's case opens a moment before its event is scored.
+CREATE OR REPLACE VIEW hearth.civil.v_score_outcome AS
+SELECT model, version, 'task' AS source, task_id AS id, entity, scored_ts, score, band, outcome = 'confirmed' AS observed
+FROM hearth.civil.task WHERE model IS NOT NULL AND outcome IN ('confirmed', 'not_confirmed')
+UNION ALL
+SELECT s.model, s.version, o.source, o.id, o.entity, s.ts, s.score, s.band, o.observed
+FROM hearth.civil.v_outcome o JOIN hearth.civil.score s ON s.entity = o.entity
+LEFT JOIN (SELECT DISTINCT purpose, model FROM hearth.civil.model_assignment) a ON a.model = s.model
+WHERE o.source <> 'task' AND o.purpose = coalesce(a.purpose, s.model)
+  AND (o.source IN ('decision', 'rating') OR s.ts <= o.ts + INTERVAL 5 SECOND)
+QUALIFY row_number() OVER (PARTITION BY s.model, o.source, o.id
+    ORDER BY CASE WHEN o.source IN ('decision', 'rating') THEN s.log_index ELSE -s.log_index END) = 1
+UNION ALL
+-- The id of a model's own case has the log index of its score.
+SELECT s.model, s.version, 'case', c.alert_id, s.entity, s.ts, s.score, s.band, c.closed_as = 'handled'
+FROM hearth.civil.alert c
+JOIN hearth.civil.score s ON s.model = c.model AND s.log_index = TRY_CAST(substr(c.alert_id, 2, 12) AS BIGINT)
+WHERE c.closed_as IN ('handled', 'false_alarm') AND c.model <> 'home_hazard'
+  AND c.model NOT IN (SELECT model FROM hearth.civil.model_assignment WHERE purpose = 'home_hazard')
+QUALIFY row_number() OVER (PARTITION BY c.alert_id
+    ORDER BY coalesce(s.entity IN (c.resident_key, c.dwelling_id), false) DESC, s.score DESC) = 1;
+
 CREATE OR REPLACE VIEW hearth.civil.v_indicators AS
 SELECT resident_key, model AS name, p AS "value", band, model, ver AS version, coverage FROM (
     SELECT * FROM hearth.civil.risk_score
@@ -445,6 +509,9 @@ over AS (
 open AS (
 SELECT resident_key, 'visit' AS action, due::TIMESTAMP AS due, tier AS what, visit_id AS id
 FROM hearth.civil.visit WHERE done_ts IS NULL
+UNION ALL
+SELECT resident_key, 'task', due::TIMESTAMP, kind, task_id
+FROM hearth.civil.task WHERE state = 'open' AND resident_key IS NOT NULL
 UNION ALL
 SELECT s.resident_key, 'subsidy', NULL, s.policy_id || ': ' || s.match, s.grant_id
 FROM hearth.civil.subsidy s ANTI JOIN over USING (policy_id)

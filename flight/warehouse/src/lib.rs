@@ -57,7 +57,7 @@ pub use point_in_time::{
     expand as expand_features_at, features_sql, take_apart,
 };
 pub use portrait::{
-    Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_batch,
+    DeviceState, Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_batch,
     portrait_messages, portrait_schema,
 };
 pub use predict::{Prediction, Predictor, expand as expand_predict};

@@ -67,21 +67,27 @@ impl Scoring {
         self.assignments.models.get(&purpose).map_or(purpose.as_str(), String::as_str)
     }
 
+    /// The model that a name stands for, which is that of a purpose or of the model itself.
+    pub fn model_for<'a>(&'a self, name: &'a str) -> &'a str {
+        Purpose::parse(name).map_or(name, |purpose| self.assigned(purpose))
+    }
+
     pub fn purposes_of(&self, model: &str) -> impl Iterator<Item = Purpose> {
         let all = Purpose::WORDS.iter().filter_map(|word| Purpose::parse(word));
         all.filter(move |purpose| self.assigned(*purpose) == model)
     }
 
     /// The scores of a portrait: those of assigned models first, and none of a model that was replaced or retired.
-    pub fn shown_scores<'a>(&'a self, resident: &'a str) -> Vec<NewestScore<'a>> {
+    pub fn shown_scores<'a>(&'a self, kind: EntityKind, entity: &'a str) -> Vec<NewestScore<'a>> {
         let is_unassigned = |model: &str| self.purposes_of(model).next().is_none();
         let is_extra =
             |model: &str| Purpose::parse(model).is_none() && self.registry.active(model).is_some();
-        let mut shown: Vec<_> = self
-            .scores
-            .of(resident)
-            .filter(|it| !is_unassigned(it.model()) || is_extra(it.model()))
-            .collect();
+        let mut shown: Vec<_> = if kind == EntityKind::Resident {
+            self.scores.of(entity).collect()
+        } else {
+            self.scores.all.iter().flat_map(|all| all.of_entity(kind, entity)).collect()
+        };
+        shown.retain(|it| !is_unassigned(it.model()) || is_extra(it.model()));
         shown.sort_by_key(|score| is_unassigned(score.model()));
         shown
     }

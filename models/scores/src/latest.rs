@@ -68,7 +68,11 @@ impl ModelScores {
 
 impl LatestScores {
     pub(crate) fn get(&self, entity: &str, model: &str) -> Option<NewestScore<'_>> {
-        Some(self.models.get(model)?.get(entity)?.1)
+        Some(self.with_kind(entity, model)?.1)
+    }
+
+    pub fn with_kind(&self, entity: &str, model: &str) -> Option<(EntityKind, NewestScore<'_>)> {
+        self.models.get(model)?.get(entity)
     }
 
     pub(crate) fn of_kind(
@@ -77,7 +81,7 @@ impl LatestScores {
         entity: &str,
         model: &str,
     ) -> Option<NewestScore<'_>> {
-        self.models.get(model)?.get(entity).filter(|(of, _)| *of == kind).map(|(_, score)| score)
+        self.with_kind(entity, model).filter(|(of, _)| *of == kind).map(|(_, score)| score)
     }
 
     /// Sets a score for the views of a backtest.
@@ -105,10 +109,22 @@ impl LatestScores {
         }
     }
 
-    /// A resident's scores, in the order of the models' names.
-    pub(crate) fn of_resident(&self, resident: &str) -> impl Iterator<Item = NewestScore<'_>> {
-        let found = self.models.values().filter_map(move |model| model.get(resident));
-        found.filter(|(kind, _)| *kind == EntityKind::Resident).map(|(_, score)| score)
+    /// An entity's scores, in the order of the models' names.
+    pub(crate) fn of_entity(
+        &self,
+        kind: EntityKind,
+        entity: &str,
+    ) -> impl Iterator<Item = NewestScore<'_>> {
+        let found = self.models.values().filter_map(move |model| model.get(entity));
+        found.filter(move |(of, _)| *of == kind).map(|(_, score)| score)
+    }
+
+    /// The entity that a model scored as its `position`th, with its band and score. Every node has the same order.
+    pub fn nth(&self, model: &str, position: usize) -> Option<(&str, &str, f64)> {
+        let model = self.models.get(model)?;
+        let stored = model.scores.get(position)?;
+        let band = model.labels.get(stored.label as usize).map_or("", |it| &it.1.band);
+        Some((model.scores.key(position), band, stored.score.into()))
     }
 
     /// Takes over a score from before level 8. Its file hash is dropped so that the scorer replaces it, which

@@ -109,9 +109,9 @@ impl Scores {
 
     /// The newest scores of a resident, by model name.
     pub fn of(&self, resident: &str) -> impl Iterator<Item = NewestScore<'_>> {
-        self.latest
-            .of(resident)
-            .chain(self.all.iter().flat_map(move |all| all.of_resident(resident)))
+        self.latest.of(resident).chain(
+            self.all.iter().flat_map(move |all| all.of_entity(EntityKind::Resident, resident)),
+        )
     }
 
     /// Moves the residents' scores into the layout of level 8.

@@ -188,6 +188,8 @@ enum Command {
     /// Records who is away from home, so that their home raises no inactivity case
     #[command(alias = "away")]
     Absence(absence::AbsenceArgs),
+    /// Lists and closes the tasks that scores, cases and visits create, and sets their rules
+    Task(crate::residents::task::TaskArgs),
     /// Reveals, corrects, exports, restricts or erases the data of one person.
     Person {
         #[command(subcommand)]
@@ -397,6 +399,7 @@ async fn dispatch(
         Command::Person { command, remote } => person::run(command, &remote).await?,
         Command::Retention { command, remote } => retention::run(command, &remote).await?,
         Command::City { command, remote } => Box::pin(crate::city::run(command, &remote)).await?,
+        Command::Task(args) => crate::residents::task::run(args).await?,
         Command::Absence(args) => absence::run(args).await?,
         Command::Forget(args) => forget::run(args).await?,
         Command::Portrait(args) => portrait::run(args).await?,

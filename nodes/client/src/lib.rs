@@ -21,6 +21,7 @@ use proto::hearth::reports_client::ReportsClient;
 use proto::hearth::rules_client::RulesClient;
 use proto::hearth::scores_client::ScoresClient;
 use proto::hearth::subsidies_client::SubsidiesClient;
+use proto::hearth::tasks_client::TasksClient;
 use proto::hearth::views_client::ViewsClient;
 use proto::hearth::{AppendRequest, AppendResponse, Event, Member, StatusRequest, StatusResponse};
 use std::error::Error as _;
@@ -349,6 +350,10 @@ pub fn access_client(channel: impl IntoChannel) -> AccessClient<Channel> {
 
 pub fn alerts_client(channel: impl IntoChannel) -> AlertsClient<Channel> {
     AlertsClient::new(channel.into_channel()).max_decoding_message_size(ANSWER_BYTES_MAX)
+}
+
+pub fn tasks_client(channel: impl IntoChannel) -> TasksClient<Channel> {
+    TasksClient::new(channel.into_channel())
 }
 
 pub fn field_work_client(channel: impl IntoChannel) -> FieldWorkClient<Channel> {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 const IN_FLIGHT_MAX: usize = 256;
-const CHANNELS_MAX: usize = 32;
+pub const CHANNELS_MAX: usize = 32;
 /// The name of the webhook among the channels.
 pub const WEBHOOK: &str = "webhook";
 

@@ -3,7 +3,7 @@
 use crate::logging;
 use config::Config;
 use config::keys::Keys;
-use notify::{Channel, Hold};
+use notify::{Channels, Hold};
 use replica::{Quarantine, backup};
 use s3::S3;
 use std::fmt::Display;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 pub(crate) struct Parts {
     pub(crate) provider: Option<server::Provider>,
-    pub(crate) channels: Vec<Channel>,
+    pub(crate) channels: Channels,
     pub(crate) bucket: Option<S3>,
     pub(crate) destination: Option<backups::Destination>,
     pub(crate) city_store: Option<s3::Store>,
@@ -45,7 +45,7 @@ impl Parts {
     ) -> Option<Self> {
         let (dir, insecure) = (&config.node.dir, config.node.insecure);
         let provider = problems.note(server::Provider::configured(&config.security));
-        let channels = problems.note(Channel::open_all(&config.outbox, insecure));
+        let channels = problems.note(Channels::open(&config.outbox, insecure));
         let bucket =
             config.lake.bucket.as_ref().map(|bucket| S3::open("lake.bucket", bucket, insecure));
         let bucket = problems.note(bucket.transpose());

@@ -1,21 +1,12 @@
 //! Who lives in a home, as cases, notices, portraits and lists show them.
 
 use cases::Alert;
-use features::Transform;
-use schema::CellRef;
 use schema::identity::Occupant;
 use state::State;
 use std::collections::BTreeSet;
 
 /// A care home may have hundreds.
 const SHOWN_MAX: usize = 20;
-
-/// Full years, by the log's clock and the local day.
-pub fn age(state: &State, resident_key: &str) -> Option<i64> {
-    let born = CellRef::Text(state.rows().text("resident", resident_key, "birth_ym")?);
-    let today_us = state.zone().local_us(state.clock_us());
-    Transform::YearsSince.apply(born, today_us).map(|years| years as i64)
-}
 
 /// Whether a case is about its resident alone, such as the wearer of a watch, and not about all in the home.
 pub fn is_personal(state: &State, alert: &Alert) -> bool {
@@ -59,7 +50,7 @@ fn describe(state: &State, keys: &[&str]) -> (Vec<Occupant>, u64) {
     let shown = keys.iter().take(SHOWN_MAX).map(|&key| Occupant {
         resident_key: key.to_owned(),
         name: state.rows().text("resident", key, "name_mask").unwrap_or_default().to_owned(),
-        age: age(state, key),
+        age: state.age(key),
     });
     (shown.collect(), keys.len().saturating_sub(SHOWN_MAX) as u64)
 }

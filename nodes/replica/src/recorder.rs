@@ -217,7 +217,8 @@ pub(crate) fn add_current(recording: &mut Recording, state: &State) {
 fn replace_tables(recording: &mut Recording, state: &State, is_wanted: impl Fn(&str) -> bool) {
     for table in civil::TABLES.iter().filter(|table| is_wanted(table.name)) {
         let rows: EncodedRows = match (table.mode, table.name) {
-            (Mode::Reference, _) | (_, "site_table" | "restriction" | "monitoring_pause") => {
+            (Mode::Reference, _)
+            | (_, "site_table" | "restriction" | "monitoring_pause" | "task") => {
                 state.rows().scan(table.name).collect()
             }
             (Mode::Current, "alert") => state.cases().alerts.iter().map(Alert::to_row).collect(),

@@ -144,6 +144,7 @@ impl State {
         self.settle_registers(at);
         self.settle_subsidies(at, only_events);
         pauses::settle_pauses(self, at);
+        crate::tasks::after_entry(self);
         crate::derived_rows::update(self, at);
         if std::mem::take(&mut self.views_changed) && self.level >= Level::STREAM_SCORING {
             self.features.plan_backfill(at.index, self.events_total > 0);
@@ -161,6 +162,7 @@ impl State {
             command,
             Command::PushView { .. } | Command::RetireView { .. } | Command::AgreeOn(_)
         );
+        crate::tasks::before_command(self, &command);
         let changes = &mut self.changes;
         match command {
             Command::IngestEvents { events } => {

@@ -1,9 +1,10 @@
 //! What staff record in the console: calls, handovers, visits, assessments, evacuations and pinned charts. The list
 //! of backups is kept here too.
 
-use crate::{Reply, State};
+use crate::{Reply, State, tasks};
+use cases::tasks::{TaskRules, TaskStep};
 use cases::{Call, EvacuationStep, Evacuations, Handover, Handovers};
-use imbl::Vector;
+use imbl::{OrdMap, Vector};
 use saved::{Page, Pages};
 use schema::table::{Cell, decode_row};
 use schema::{At, Refusal, civil};
@@ -11,13 +12,18 @@ use serde::{Deserialize, Serialize};
 
 const BACKUPS_MAX: usize = 50;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Desk {
     pub handovers: Handovers,
     pub evacuations: Evacuations,
     pub pages: Pages,
     /// The newest first.
     pub backups: Vector<SentBackup>,
+    #[serde(skip)]
+    pub tasks: tasks::Tasks,
+    /// The notice channels that were set up in the console, by name. The vault has encrypted their settings.
+    #[serde(skip)]
+    pub channels: OrdMap<String, Vec<u8>>,
 }
 
 /// A copy of the state that a node has sent to its end.
@@ -31,7 +37,7 @@ pub struct SentBackup {
     pub agreed: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum DeskStep {
     LogCall {
         alert_id: String,
@@ -65,6 +71,42 @@ pub enum DeskStep {
         actor: String,
         step: registers::AbsenceStep,
     },
+    /// As `AddRecord`, for a visit with a note of the help that is needed.
+    AddVisit {
+        resident: String,
+        row: Vec<u8>,
+        note: String,
+    },
+    Task {
+        id: String,
+        actor: String,
+        step: TaskStep,
+    },
+    SetTaskRules(TaskRules),
+    Drill {
+        device: String,
+        actor: String,
+    },
+    /// Without settings, the channel is removed.
+    SetChannel {
+        name: String,
+        sealed: Option<Vec<u8>>,
+    },
+}
+
+impl DeskStep {
+    /// Whether the step came with level 17.
+    pub(crate) fn needs_attribution(&self) -> bool {
+        matches!(
+            self,
+            Self::Absence { .. }
+                | Self::AddVisit { .. }
+                | Self::Task { .. }
+                | Self::SetTaskRules(_)
+                | Self::Drill { .. }
+                | Self::SetChannel { .. }
+        )
+    }
 }
 
 pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
@@ -81,9 +123,20 @@ pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
             outcome.into()
         }
         DeskStep::AddRecord { table, resident, row } => {
-            add_record(state, at, (&table, &resident), row)
-                .map(|rows| Reply::Upserted { rows })
-                .into()
+            add_record(state, at, [&table, &resident, ""], row).into()
+        }
+        DeskStep::AddVisit { resident, row, note } => {
+            add_record(state, at, ["visit", &resident, &note], row).into()
+        }
+        DeskStep::Task { id, actor, step } => tasks::step(state, at, [&id, &actor], step).into(),
+        DeskStep::SetTaskRules(rules) => tasks::set_rules(state, rules).into(),
+        DeskStep::Drill { device, actor } => {
+            state.write_cases(|cases| cases::raise_drill(cases, at, &device, &actor)).into()
+        }
+        DeskStep::SetChannel { name, sealed } => {
+            state.desk.channels.remove(&name);
+            state.desk.channels.extend(sealed.map(|it| (name, it)));
+            Reply::Done
         }
         DeskStep::Absence { resident, actor, step } => {
             let rows = state.write_registers(at, |it| it.step_absence([&resident, &actor], step));
@@ -109,9 +162,9 @@ pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
 fn add_record(
     state: &mut State,
     at: At,
-    (table, resident): (&str, &str),
+    [table, resident, note]: [&str; 3],
     row: Vec<u8>,
-) -> Result<u32, Refusal> {
+) -> Result<Reply, Refusal> {
     if !state.rows().has("resident", resident.as_bytes()) {
         return Err(Refusal::NotFound(format!("no resident {resident:?}")));
     }
@@ -121,12 +174,16 @@ fn add_record(
         let columns = civil::table(table).map_or(&[][..], |table| table.columns);
         let mut pairs = columns.iter().zip(known.iter().zip(&cells));
         if pairs.all(|(column, (known, sent))| known == sent || column.name == "as_of") {
-            return Ok(0);
+            return Ok(Reply::Upserted { rows: 0 });
         }
         return Err(Refusal::Precondition(format!("another {table} has this id")));
     }
     if state.is_restricted(resident) {
         return Err(Refusal::Precondition("this person's data may only be stored".to_owned()));
     }
-    state.write_registers(at, |registers| registers.upsert_rows(table, &[row]))
+    let rows = state.write_registers(at, |registers| registers.upsert_rows(table, &[row]))?;
+    if table == "visit" {
+        tasks::after_visit(state, [key, resident, note]);
+    }
+    Ok(Reply::Upserted { rows })
 }

@@ -210,20 +210,33 @@ fn of_desk(step: &mut DeskStep, visit: Visit<'_>) {
         }
         DeskStep::HandOver(handover) => visit(Prose, &mut handover.note),
         DeskStep::Evacuate { step: EvacuationStep::Start { title, .. }, .. } => visit(Prose, title),
-        DeskStep::AddRecord { table, row, .. } => {
-            if let Some((table, mut cells)) = schema::civil::table(table).zip(decode_row(row).ok())
-                && mask_row_texts(table, &mut cells, |it| visit(Prose, it))
-                && let Ok(masked) = encode_row(&cells)
-            {
-                *row = masked;
-            }
+        DeskStep::AddRecord { table, row, .. } => of_record(table, row, visit),
+        DeskStep::AddVisit { row, note, .. } => {
+            visit(Prose, note);
+            of_record("visit", row, visit);
+        }
+        DeskStep::Task { step: cases::tasks::TaskStep::Close { answer, .. }, .. } => {
+            visit(Prose, answer);
         }
         // The reason of an absence is a code.
         DeskStep::Absence { .. }
+        | DeskStep::Task { .. }
+        | DeskStep::SetTaskRules(_)
+        | DeskStep::Drill { .. }
+        | DeskStep::SetChannel { .. }
         | DeskStep::AcceptHandover { .. }
         | DeskStep::Evacuate { .. }
         | DeskStep::SavePage { .. }
         | DeskStep::NoteBackup(_) => {}
+    }
+}
+
+fn of_record(table: &str, row: &mut Vec<u8>, visit: Visit<'_>) {
+    if let Some((table, mut cells)) = schema::civil::table(table).zip(decode_row(row).ok())
+        && mask_row_texts(table, &mut cells, |it| visit(Prose, it))
+        && let Ok(masked) = encode_row(&cells)
+    {
+        *row = masked;
     }
 }
 

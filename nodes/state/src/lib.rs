@@ -48,6 +48,7 @@ mod scoring_state;
 mod sha256;
 mod snapshot;
 mod subsidies;
+pub mod tasks;
 #[cfg(test)]
 mod tests;
 
@@ -67,4 +68,5 @@ pub use retention::{Hold, HoldScope, Retention, RetentionStep};
 pub use scores::{Affected, Cursor, Touch};
 pub use snapshot::FrozenState;
 pub use subsidies::casework::{CASE_STEPS_MAX, files as stored_files, rehearse};
+pub use subsidies::standing::{claim_standing, next_list};
 pub use subsidies::{Answers, SetBy, SettingChange, Settings, Subsidies, claim_month};

@@ -1,6 +1,6 @@
 //! Applies absences and outages to the findings of models, and keeps the table `monitoring_pause` for views.
 
-use crate::{Command, DeskStep, Level, State};
+use crate::{Command, Level, State};
 use cases::Raise;
 use features::FeatureView;
 use registers::Directory;
@@ -82,7 +82,7 @@ pub(crate) fn needs_pauses(command: &Command) -> bool {
         Command::StepImport(step) => {
             matches!(&**step, Step::Write { operation: Operation::Declare(spec), .. } if spec.table == "absence")
         }
-        Command::StepDesk(step) => matches!(**step, DeskStep::Absence { .. }),
+        Command::StepDesk(step) => step.needs_attribution(),
         Command::PushView { text, .. } => {
             FeatureView::parse(text).is_ok_and(|view| view.reads_table("monitoring_pause"))
         }

@@ -136,6 +136,7 @@ fn complete(state: &State, at: At, erasure: &mut Erasure) {
 /// Drops the features, scores and decisions of entities, given by table and key.
 fn erase_entities(state: &mut State, entities: &[(&str, String)]) {
     for (table, key) in entities {
+        state.desk.tasks.signs.erase(key);
         for kind in EntityKind::ALL.into_iter().filter(|kind| kind.table_name() == *table) {
             state.features.erase(kind, key);
             if let Some(scores) = &mut state.scoring.scores.all {

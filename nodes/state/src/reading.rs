@@ -4,7 +4,7 @@ use super::{Answers, Checks, Dedup, Digest, Entities, Level, Recent, State, Subs
 use crate::retention;
 use access::Access;
 use cases::Cases;
-use features::Store;
+use features::{Store, Transform};
 use ledger::Ledger;
 use registers::{Erasures, Homes, Registers, Rows};
 use rules::Monitor;
@@ -188,6 +188,18 @@ impl State {
     /// Whether somebody is alive and lives in the district. Who has no row is not known to be gone.
     pub fn lives_here(&self, resident: &str) -> bool {
         self.population().lives_here(resident)
+    }
+
+    /// Whole years on the local day.
+    pub fn age(&self, resident: &str) -> Option<i64> {
+        let born = schema::CellRef::Text(self.rows().text("resident", resident, "birth_ym")?);
+        let today_us = self.zone().local_us(self.clock_us);
+        Transform::YearsSince.apply(born, today_us).map(|years| years as i64)
+    }
+
+    /// The local day of the log's clock, from 1970.
+    pub fn today(&self) -> i32 {
+        self.zone().day(self.clock_us) as i32
     }
 
     /// Who is alive, lives here and lives alone today.

@@ -128,6 +128,10 @@ impl State {
         if self.level >= Level::STREAM_SCORING && previous < Level::STREAM_SCORING {
             crate::derived_rows::seed(self);
         }
+        if self.level >= Level::ATTRIBUTION && previous < Level::ATTRIBUTION {
+            self.access.add_editable_roles();
+            self.desk.tasks.rules = cases::tasks::TaskRules::shipped().into();
+        }
         if self.level >= Level::BENEFITS {
             self.subsidies.begin_dating(&mut self.registers.rows, at);
         }

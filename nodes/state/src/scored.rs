@@ -45,6 +45,7 @@ impl State {
                 _ => self.raise_at_place(at, &batch, &batch.record(score), finding),
             }
         }
+        crate::tasks::after_scores(self, &batch);
     }
 
     /// One alert for a resident and kind while one is open. Who lives with them has their own: a finding is
@@ -81,9 +82,7 @@ impl State {
             resident.clone_into(&mut raise.resident);
         } else if let Some(dwelling) = place.dwelling {
             // The case is about the whole home, and one with a rule's. It names the oldest who lives there.
-            let living = self.population().occupants(dwelling).into_iter();
-            let oldest = living
-                .min_by_key(|it| self.rows().text("resident", it, "birth_ym").unwrap_or("9999"));
+            let oldest = self.oldest(self.homes().residents_of_dwelling(dwelling));
             oldest.unwrap_or_default().clone_into(&mut raise.resident);
             raise.concern_whole_home();
         } else if kind != EntityKind::Device {
@@ -94,6 +93,12 @@ impl State {
             format!("{} {key}: {}", batch.entity_name(), raise.reason.trim_end_matches(", band "));
         raise.reason = [&[head], finding.reasons.as_slice()].concat().join("; ");
         pauses::raise_finding(self, at, raise);
+    }
+
+    /// The oldest of these residents who lives here.
+    pub(crate) fn oldest<'a>(&self, residents: Vec<&'a str>) -> Option<&'a str> {
+        let living = residents.into_iter().filter(|it| self.lives_here(it));
+        living.min_by_key(|it| self.rows().text("resident", it, "birth_ym").unwrap_or("9999"))
     }
 
     /// Whether an entity concerns residents, and all of them have died or moved away.

@@ -188,7 +188,8 @@ fn push_model(name: &str) -> Command {
     Command::PushModel(Box::new(ModelPush { record, gates }))
 }
 
-fn activate(state: &mut State, name: &str) {
+/// The commands that push, validate, approve and activate version 1 of a model.
+pub(crate) fn activation(name: &str) -> impl Iterator<Item = Command> {
     let verdict = registry::Verdict {
         outcome: registry::Outcome::Ready,
         said: String::new(),
@@ -219,9 +220,13 @@ fn activate(state: &mut State, name: &str) {
             gates: registry::Gates::default(),
         }))
     });
-    for command in [push_model(name), Command::ReportModel(Box::new(report))].iter().chain(&steps) {
+    [push_model(name), Command::ReportModel(Box::new(report))].into_iter().chain(steps)
+}
+
+fn activate(state: &mut State, name: &str) {
+    for command in activation(name) {
         let (index, now_us) = (state.applied() + 1, state.clock_us() + 1);
-        assert_eq!(apply(state, index, now_us, command), Reply::Done);
+        assert_eq!(apply(state, index, now_us, &command), Reply::Done);
     }
 }
 

@@ -29,10 +29,11 @@ ruled AS (
   LEFT JOIN called c ON c.resident_key = p.resident_key
   LEFT JOIN planned n ON n.resident_key = p.resident_key
 ),
-owed AS (
+routine AS (
   -- Due on the day that is planned, or when the time since the last visit is over, whichever comes first. Who was
   -- never seen and is in no plan is due at once.
-  SELECT *, CASE WHEN last_seen IS NULL THEN coalesce(planned, $on_day::DATE)
-    ELSE least(planned, local_day(last_seen) + every_days::INT) END AS due
-  FROM ruled WHERE every_days IS NOT NULL
-)
+  SELECT *, CASE WHEN every_days IS NULL THEN NULL WHEN last_seen IS NULL THEN coalesce(planned, $on_day::DATE)
+    ELSE least(planned, local_day(last_seen) + every_days::INT) END AS routine_due
+  FROM ruled
+),
+owed AS (SELECT *, routine_due AS due FROM routine WHERE every_days IS NOT NULL)

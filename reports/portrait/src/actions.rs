@@ -1,5 +1,5 @@
 //! What somebody should do for a resident next: the view `v_next_actions` of the warehouse says the same, and beside
-//! it whom a policy has found who never applied.
+//! it whom a policy has found who never applied, and a routine visit that is due.
 
 use crate::row::{cell, date, text, time};
 use entitlements::Matched;
@@ -14,21 +14,30 @@ pub(crate) fn of(state: &State, resident: &str, portrait: &Portrait) -> Vec<Next
     if !state.lives_here(resident) {
         return Vec::new();
     }
-    let visits = visits(state, resident);
-    let mut actions: Vec<NextAction> = visits
+    let keys = state.rows().of_resident("visit", resident).into_iter();
+    let rows: Vec<_> = keys.filter_map(|key| state.rows().get("visit", key.as_bytes())).collect();
+    let tasks = state::tasks::of_resident(state, resident).into_iter().map(|task| NextAction {
+        action: "task".to_owned(),
+        due_us: Some(state.zone().day_start_us(task.due.into())),
+        what: Some(task.kind),
+        id: task.task_id,
+    });
+    let routine = crate::visit_rule::due(state, resident, portrait, &rows)
+        .filter(|_| !state.is_restricted(resident));
+    let mut actions: Vec<NextAction> = tasks
+        .chain(routine)
+        .chain(visits(state, rows))
         .chain(portrait.subsidies.iter().filter_map(|row| waiting(row)))
         .chain(found(state, resident, portrait))
         .chain(portrait.devices.iter().filter_map(|row| faulty(row)))
         .collect();
     // What is due stands first, the oldest of it before the rest.
-    actions.sort_by_key(|each| (each.due_us.is_none() || each.action != "visit", each.due_us));
+    actions.sort_by_key(|each| (each.due_us.is_none() || each.action == "device", each.due_us));
     actions
 }
 
-fn visits<'a>(state: &'a State, resident: &str) -> impl Iterator<Item = NextAction> + use<'a> {
-    let keys = state.rows().of_resident("visit", resident).into_iter();
-    let rows = keys.filter_map(|key| state.rows().get("visit", key.as_bytes()));
-    let open = rows.filter(|row| time("visit", row, "done_ts").is_none());
+fn visits(state: &State, rows: Vec<Vec<Cell>>) -> impl Iterator<Item = NextAction> {
+    let open = rows.into_iter().filter(|row| time("visit", row, "done_ts").is_none());
     open.map(|row| NextAction {
         action: "visit".to_owned(),
         due_us: date("visit", &row, "due").map(|day| state.zone().day_start_us(day.into())),

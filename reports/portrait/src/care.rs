@@ -94,7 +94,7 @@ fn assessments(state: &State, in_force: &InForce<'_>, resident: &str) -> Vec<Row
 }
 
 /// From 1, able, to 5, completely dependent.
-fn ability(assessments: &[Row]) -> Option<f64> {
+pub(crate) fn ability(assessments: &[Row]) -> Option<f64> {
     assessments.iter().find_map(|row| crate::row::cell("assessment", row, "level1_5")?.as_number())
 }
 

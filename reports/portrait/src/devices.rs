@@ -3,12 +3,15 @@
 use crate::actions::HEALTHY;
 use crate::in_force::InForce;
 use crate::row::{Row, cell, text, time};
+use cases::Category;
 use features::Part;
 use proto::hearth::DeviceEntry;
 use schema::calendar::HOUR_US;
 use schema::table::Cell;
-use schema::{CellRef, EntityKind, Kind, civil, fixed};
+use schema::{CellRef, Condition, EntityKind, Kind, civil, fixed};
 use state::State;
+use std::cell::LazyCell;
+use warehouse::DeviceState;
 
 /// The values of [`DeviceEntry::state`].
 pub const DEVICE_STATES: [&str; 6] =
@@ -56,8 +59,22 @@ pub fn full_battery(state: &State) -> f64 {
     if levels.any(|it| matches!(it, CellRef::Real(level) if level > 1.0)) { 100.0 } else { 1.0 }
 }
 
+pub(crate) fn states(state: &State, devices: &[Row]) -> Vec<DeviceState> {
+    let full = LazyCell::new(|| full_battery(state));
+    let entries = devices
+        .iter()
+        .filter_map(|row| device(state, text("device", row, "device_id")?, &|| *full));
+    entries
+        .map(|DeviceEntry { device_id, state, battery, .. }| DeviceState {
+            device_id,
+            state,
+            battery,
+        })
+        .collect()
+}
+
 /// One device, without its address. `full` is from [`full_battery`].
-pub fn device(state: &State, id: &str, full: f64) -> Option<DeviceEntry> {
+pub fn device(state: &State, id: &str, full: &dyn Fn() -> f64) -> Option<DeviceEntry> {
     let row = state.rows().get("device", id.as_bytes())?;
     let registered_us = time("device", &row, "last_seen").or_else(|| time("device", &row, "as_of"));
     let registered = cell("device", &row, "battery").and_then(Cell::as_number);
@@ -68,18 +85,25 @@ pub fn device(state: &State, id: &str, full: f64) -> Option<DeviceEntry> {
         .find_map(|series| series.last())
         .filter(|last| registered.is_none() || Some(last.at_us) > registered_us)
         .map(|last| fixed::from_micros(last.value))
-        .or(registered.map(|level| level * 100.0 / full));
+        .or_else(|| {
+            registered.map(|level| if level > 1.0 { level } else { level * 100.0 / full() })
+        });
     let row = with_last_contact(state, row);
     let word = |column| text("device", &row, column).unwrap_or_default().to_owned();
     let (seen_us, health, dwelling_id) =
         (time("device", &row, "last_seen"), word("health"), word("dwelling_id"));
     let in_force = InForce::of(state);
+    let has_upkeep_case = state.cases().alerts.open_of(&dwelling_id).any(|case| {
+        case.devices.iter().any(|it| it == id)
+            && case.condition == Condition::Firing
+            && state.triage().category(case) == Category::Upkeep
+    });
     let applies = [
         !in_force.is_device(&row),
         seen_us.is_none(),
         seen_us.is_some_and(|at_us| state.clock_us() - at_us >= OFFLINE_AFTER_US),
         battery.is_some_and(|level| level < LOW_BATTERY_PERCENT),
-        !health.is_empty() && !HEALTHY.contains(&health.as_str()),
+        has_upkeep_case || !(health.is_empty() || HEALTHY.contains(&health.as_str())),
         true,
     ];
     let (found, _) = DEVICE_STATES.into_iter().zip(applies).find(|(_, applies)| *applies)?;

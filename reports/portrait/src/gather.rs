@@ -5,7 +5,7 @@ use crate::row::{Row, text};
 use crate::{actions, care, devices};
 use cases::Alert;
 use features::{Part, Reading, Status};
-use replica::occupants::{age, housemates};
+use replica::occupants::housemates;
 use schema::calendar::HOUR_US;
 use schema::table::Table;
 use schema::{EntityKind, Kind, civil, fixed};
@@ -44,7 +44,7 @@ pub fn head(state: &State, resident_key: &str) -> Option<Portrait> {
         let known = known.filter_map(|code| Some((code, rows.text("region", code, "name")?)));
         names.extend(known.map(|(code, name)| (code.to_owned(), name.to_owned())));
     }
-    let age = age(state, resident_key);
+    let age = state.age(resident_key);
     let (housemates, more) = housemates(state, resident_key);
     let head = Portrait {
         address: dwelling_id.and_then(|id| rows.homes().address_of(id)),
@@ -77,6 +77,7 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
     alerts.sort_by_key(|&alert| triage.position(alert));
     alerts.dedup_by_key(|alert| alert.alert_id.as_str());
     let care = care::of(state, &in_force, resident_key);
+    let (subsidies, past_subsidies) = crate::benefits::of(state, &in_force, resident_key);
     let mut portrait = Portrait {
         devices: devices::of_resident(state, &in_force, resident_key),
         tags: in_force.tags(keyed(state, "tag", resident_key)),
@@ -84,12 +85,8 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
             .into_iter()
             .filter(|row| in_force.is_relation(row))
             .collect(),
-        subsidies: rows
-            .homes()
-            .subsidies_of(resident_key)
-            .filter_map(|id| rows.get("subsidy", id.as_bytes()))
-            .filter(|row| in_force.is_grant(row))
-            .collect(),
+        subsidies,
+        past_subsidies,
         indicators: indicators(state, resident_key, explain),
         alerts: alerts.into_iter().map(Alert::to_row).collect(),
         events: last_events(state, resident_key),
@@ -110,8 +107,10 @@ pub fn of(state: &State, resident_key: &str, explain: Explain<'_>) -> Option<Por
         ("devices", cut(&mut portrait.devices, SECTION_ROWS_MAX)),
         ("relations", cut(&mut portrait.relations, SECTION_ROWS_MAX)),
         ("alerts", cut(&mut portrait.alerts, SECTION_ROWS_MAX)),
+        ("past_subsidies", cut(&mut portrait.past_subsidies, ACTIONS_MAX)),
         ("actions", cut(&mut portrait.actions, ACTIONS_MAX)),
     ]);
+    portrait.device_states = devices::states(state, &portrait.devices);
     portrait.left_out.retain(|_, count| *count > 0);
     let called = called(state, &portrait);
     portrait.names.extend(called);
@@ -137,11 +136,24 @@ fn called(state: &State, portrait: &Portrait) -> BTreeMap<String, String> {
     for organisation in served.chain(fed) {
         add(organisation, rows.text("organisation", organisation, "name"));
     }
-    let granted = portrait.subsidies.iter().filter_map(|row| text("subsidy", row, "policy_id"));
-    let open = portrait.actions.iter().filter_map(|each| each.what.as_deref());
+    let granted = portrait
+        .subsidies
+        .iter()
+        .chain(&portrait.past_subsidies)
+        .filter_map(|row| text("subsidy", row, "policy_id"));
+    let about = |is_task: bool| {
+        portrait
+            .actions
+            .iter()
+            .filter(move |it| (it.action == "task") == is_task)
+            .filter_map(|it| it.what.as_deref())
+    };
+    for rule in about(true).filter_map(|kind| state.desk().tasks.rules.get(kind)) {
+        add(&rule.kind, Some(&format!("{} ({})", rule.title_zh, rule.title)));
+    }
     let table = civil::table("policy");
-    for policy in granted.chain(open) {
-        let known = state.subsidies().entitlements.policy(policy);
+    for policy in granted.chain(about(false)) {
+        let known = state.subsidies().entitlements.last_policy(policy);
         if let Some(known) = known {
             add(policy, Some(&known.name.zh));
             continue;
@@ -177,12 +189,32 @@ fn unmeasured(state: &State, resident_key: &str, score: &NewestScore<'_>) -> Vec
     unmeasured.collect()
 }
 
-/// The newest score of every model with what it lacked, then the live features of the resident's view.
+/// The newest score of every model with what it lacked, the home's scores, then the live features of the resident's view.
 fn indicators(state: &State, resident_key: &str, explain: Explain<'_>) -> Vec<Indicator> {
-    let scores = state.scoring().shown_scores(resident_key).into_iter().flat_map(|score| {
-        let lacks = unmeasured(state, resident_key, &score);
-        let reasons = explain(state, resident_key, &score);
-        std::iter::once(Indicator { reasons, ..of_score(state, &score) }).chain(lacks)
+    let scores =
+        state.scoring().shown_scores(EntityKind::Resident, resident_key).into_iter().flat_map(
+            |score| {
+                let lacks = unmeasured(state, resident_key, &score);
+                let reasons = explain(state, resident_key, &score);
+                std::iter::once(Indicator { reasons, ..of_score(state, &score) }).chain(lacks)
+            },
+        );
+    let household = state.rows().text("resident", resident_key, "household_id");
+    let home = [
+        (EntityKind::Dwelling, state.homes().dwelling_of_resident(resident_key)),
+        (EntityKind::Household, household),
+    ];
+    let home = home
+        .into_iter()
+        .filter_map(|(kind, key)| Some((kind, key?)))
+        .filter(|_| state.lives_here(resident_key));
+    let of_home = home.flat_map(|(kind, key)| {
+        state.scoring().shown_scores(kind, key).into_iter().map(move |score| {
+            // Most homes are quiet, and explaining that would only cost time.
+            let is_quiet = matches!(score.band(), "low" | "unknown");
+            let reasons = if is_quiet { Vec::new() } else { explain(state, key, &score) };
+            Indicator { reasons, ..of_score(state, &score) }
+        })
     });
     let features =
         state.scoring().views.current("resident_activity").into_iter().flat_map(|view| {
@@ -201,7 +233,7 @@ fn indicators(state: &State, resident_key: &str, explain: Explain<'_>) -> Vec<In
                 })
                 .collect::<Vec<_>>()
         });
-    scores.chain(features).collect()
+    scores.chain(of_home).chain(features).collect()
 }
 
 fn of_score(state: &State, score: &NewestScore<'_>) -> Indicator {

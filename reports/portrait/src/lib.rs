@@ -13,6 +13,7 @@
 
 mod absences;
 mod actions;
+mod benefits;
 mod by_address;
 mod care;
 mod devices;
@@ -25,6 +26,7 @@ mod pdf;
 mod row;
 mod sheet;
 mod site;
+mod visit_rule;
 
 pub use absences::absence;
 pub use care::help_needed;

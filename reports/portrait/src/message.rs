@@ -117,8 +117,13 @@ pub fn message(
         site: portrait.site_values().map(crate::site::message).collect(),
         risks: risks(&portrait.indicators),
         cases: portrait.alerts.iter().map(case).collect(),
-        benefits: portrait.subsidies.iter().map(|row| benefit(row, &portrait.names)).collect(),
-        devices: portrait.devices.iter().map(device).collect(),
+        benefits: portrait
+            .subsidies
+            .iter()
+            .chain(&portrait.past_subsidies)
+            .map(|row| benefit(row, &portrait.names))
+            .collect(),
+        devices: portrait.devices.iter().zip(&portrait.device_states).map(device).collect(),
         timeline,
         left_out: left_out(portrait, older).collect(),
         visits,
@@ -138,6 +143,7 @@ fn left_out(portrait: &Portrait, cut_from_timeline: u64) -> impl Iterator<Item =
     let lacking: u64 = sources.filter_map(|name| portrait.left_out.get(name)).sum();
     let renamed = portrait.left_out.iter().map(|(name, count)| match *name {
         "relations" => ("contacts", *count),
+        "past_subsidies" => ("benefits", *count),
         "alerts" => ("cases", *count),
         name => (name, *count),
     });
@@ -290,14 +296,15 @@ fn benefit(row: &Row, names: &BTreeMap<String, String>) -> PersonBenefit {
     }
 }
 
-fn device(row: &Row) -> PersonDevice {
+fn device((row, now): (&Row, &warehouse::DeviceState)) -> PersonDevice {
     let of = Of("device", Some(row));
     PersonDevice {
         device_id: of.text("device_id"),
         kind: of.text("kind"),
         health: of.text("health"),
         seen_us: of.time("last_seen"),
-        battery: of.real("battery"),
+        battery: now.battery,
+        state: now.state.clone(),
         room: of.text("room"),
     }
 }

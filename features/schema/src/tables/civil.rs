@@ -144,6 +144,7 @@ tables! {
     Reference absence [1] { absence_id Text, resident_key Text, reason Text, from_ts Time, until_ts Time, actor Text, src_dept Text, as_of Time }
     Current monitoring_pause [1] { dwelling_id Text, paused Bool, cause Text, ts Time, paused_s Int, log_index Int }
     History model_assignment [1] { seq Int, purpose Text, model Text, from_ts Time, actor Text, reason Text, log_index Int }
+    Current task [1] { task_id Text, state Text, kind Text, entity Text, entity_kind Text, resident_key Text, region Text, action Text, role Text, assignee Text, urgency Real, opened_ts Time, due Date, retry_on Date, attempts Int, model Text, version Text, score Real, band Text, scored_ts Time, reasons Reasons, signs Int, alert_id Text, visit_id Text, note Text, opened_by Text, outcome Text, answer Text, closed_by Text, closed_ts Time }
 }
 
 /// Positions in the table `score`.

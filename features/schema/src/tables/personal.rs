@@ -101,6 +101,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("meal", OWN, Fate::Erase),
     ("visit", OWN, Fate::Erase),
     ("absence", OWN, Fate::Erase),
+    ("task", OWN, Fate::Erase),
     ("monitoring_pause", Link::OwnHome("dwelling_id"), Fate::Erase),
     ("tag", OWN, Fate::Erase),
     ("death_case", OWN, Fate::Erase),

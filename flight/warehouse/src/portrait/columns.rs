@@ -73,6 +73,14 @@ static EVENT: LazyLock<Fields> = LazyLock::new(|| {
     ])
 });
 
+static DEVICE_STATE: LazyLock<Fields> = LazyLock::new(|| {
+    Fields::from(vec![
+        Field::new("device_id", DataType::Utf8, true),
+        Field::new("state", DataType::Utf8, true),
+        Field::new("battery", DataType::Float64, true),
+    ])
+});
+
 static LEFT_OUT: LazyLock<Fields> = LazyLock::new(|| {
     Fields::from(vec![
         Field::new("section", DataType::Utf8, true),
@@ -115,6 +123,8 @@ static SCHEMA: LazyLock<SchemaRef> = LazyLock::new(|| {
         ("left_out", list_of(DataType::Struct(LEFT_OUT.clone()))),
         ("site", list_of(DataType::Struct(SITE.clone()))),
         ("absences", rows_of("absence")),
+        ("past_subsidies", rows_of("subsidy")),
+        ("device_states", list_of(DataType::Struct(DEVICE_STATE.clone()))),
     ];
     fields.extend(more.into_iter().map(|(name, kind)| Arc::new(Field::new(name, kind, true))));
     Arc::new(Schema::new(fields))
@@ -212,6 +222,10 @@ fn row(portrait: &Portrait) -> Value<'_> {
         Value::many(left_out),
         Value::many(portrait.site_values().map(site)),
         rows(&portrait.absences),
+        rows(&portrait.past_subsidies),
+        Value::many(portrait.device_states.iter().map(|it| {
+            Value::Many(vec![(&it.device_id).into(), (&it.state).into(), it.battery.into()])
+        })),
     ];
     Value::many(portrait.resident.iter().map(Value::from).chain(more))
 }

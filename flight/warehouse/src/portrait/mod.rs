@@ -57,8 +57,12 @@ pub struct Portrait {
     pub events: Vec<LastEvent>,
     /// Rows of `relation`.
     pub relations: Vec<Row>,
-    /// Rows of `subsidy`.
+    /// Grants and applications that are in force, as rows of `subsidy`.
     pub subsidies: Vec<Row>,
+    /// Those that have ended or were refused.
+    pub past_subsidies: Vec<Row>,
+    /// One for each of `devices`.
+    pub device_states: Vec<DeviceState>,
     /// A row of `building`.
     pub building: Option<Row>,
     /// A row of `grid`.
@@ -92,6 +96,15 @@ pub struct SiteValues {
     pub class: Class,
     pub values: Vec<String>,
     pub is_hidden: bool,
+}
+
+/// How a device is doing, as the list of devices says it.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DeviceState {
+    pub device_id: String,
+    pub state: String,
+    /// Per cent.
+    pub battery: Option<f64>,
 }
 
 /// One number that describes a resident: a feature, or a model's score.
@@ -139,10 +152,10 @@ pub struct LastEvent {
 /// Something that somebody should do for a resident.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NextAction {
-    /// `visit`, `subsidy`, `apply` or `device`.
+    /// `task`, `visit`, `subsidy`, `apply` or `device`.
     pub action: String,
     pub due_us: Option<i64>,
-    /// The visit's tier, the policy, or the device's kind and state.
+    /// The task's kind, the visit's tier, the policy, or the device's kind and state.
     pub what: Option<String>,
     /// Of the row that asks for it.
     pub id: String,
@@ -151,6 +164,7 @@ pub struct NextAction {
 /// The column that says what an action is about.
 fn source_of(action: &str) -> (&'static str, &'static str) {
     match action {
+        "task" => ("task", "kind"),
         "visit" => ("visit", "tier"),
         "device" => ("device", "health"),
         _ => ("subsidy", "policy_id"),
@@ -159,7 +173,7 @@ fn source_of(action: &str) -> (&'static str, &'static str) {
 
 impl Portrait {
     /// Its rows, by the name of their table.
-    fn tables_mut(&mut self) -> [(&'static str, &mut [Row]); 16] {
+    fn tables_mut(&mut self) -> [(&'static str, &mut [Row]); 17] {
         [
             ("resident", std::slice::from_mut(&mut self.resident)),
             ("household", self.household.as_mut_slice()),
@@ -172,6 +186,7 @@ impl Portrait {
             ("alert", &mut self.alerts),
             ("relation", &mut self.relations),
             ("subsidy", &mut self.subsidies),
+            ("subsidy", &mut self.past_subsidies),
             ("assessment", &mut self.assessments),
             ("visit", &mut self.visits),
             ("service_record", &mut self.services),

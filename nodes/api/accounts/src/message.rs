@@ -22,8 +22,15 @@ pub(crate) fn myself(state: &State, caller: &Caller, is_city: bool) -> Myself {
         CallerKind::Program if caller.pass().is_some() => "program",
         CallerKind::Anybody | CallerKind::Program => "anybody",
     };
+    let is_staff = caller.kind == CallerKind::Person
+        && !caller.is_exhibition()
+        && caller.rights().has(Right::Look);
+    let titled = access
+        .accounts()
+        .filter(|it| is_staff && it.kind == access::Kind::Person && !it.title.is_empty());
     Myself {
         is_city,
+        colleagues: titled.map(|it| (it.name.clone(), it.title.clone())).collect(),
         name: caller.name.clone(),
         kind: kind.to_owned(),
         purpose: caller.purpose.clone(),

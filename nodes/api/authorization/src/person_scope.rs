@@ -5,7 +5,7 @@ use access::{Area, Caller};
 use registers::identities::{contacts_of, residents_with_contact};
 use state::State;
 
-/// The regions of the rosters and grids that name somebody.
+/// The regions of the rosters and grids that name somebody, or the street of an organisation.
 fn duties<'a>(state: &'a State, key: &str) -> Vec<&'a str> {
     let rosters = state.cases().casework.rosters.iter().filter(|roster| {
         let shifts = roster.shifts.iter();
@@ -14,7 +14,13 @@ fn duties<'a>(state: &'a State, key: &str) -> Vec<&'a str> {
     let rows = state.rows();
     let grids = rows.keys("grid").filter(|it| rows.text("grid", it, "leader_key") == Some(key));
     let of_grids = grids.filter_map(|grid| rows.text("grid", grid, "community"));
-    rosters.map(|roster| roster.region.as_str()).chain(of_grids).collect()
+    let of_organisation = is_organisation(state, key)
+        .then(|| rows.text("organisation", key, "street").unwrap_or_default());
+    rosters.map(|roster| roster.region.as_str()).chain(of_grids).chain(of_organisation).collect()
+}
+
+pub fn is_organisation(state: &State, key: &str) -> bool {
+    state.rows().has("organisation", key.as_bytes())
 }
 
 fn is_resident(state: &State, key: &str) -> bool {

@@ -3,3 +3,4 @@
 pub mod cases;
 pub mod field_work;
 pub mod rules;
+pub mod tasks;

@@ -128,6 +128,10 @@ pub fn text_at(row: &[Value], column: usize) -> String {
     }
 }
 
+pub fn real_at(row: &[Value], column: usize) -> Option<f64> {
+    row.get(column)?.as_number()
+}
+
 pub fn number_at(row: &[Value], column: usize) -> i64 {
     match row.get(column) {
         Some(Value::Int(number) | Value::Time(number)) => *number,

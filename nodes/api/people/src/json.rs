@@ -40,6 +40,10 @@ pub(crate) fn portrait(portrait: &Portrait, most: Class) -> Value {
         })).collect::<Vec<_>>(),
         "relations": rows("relation", &portrait.relations),
         "subsidies": rows("subsidy", &portrait.subsidies),
+        "past_subsidies": rows("subsidy", &portrait.past_subsidies),
+        "device_states": portrait.device_states.iter().map(|each| json!({
+            "device_id": each.device_id, "state": each.state, "battery": each.battery,
+        })).collect::<Vec<_>>(),
         "building": portrait.building.as_ref().map(|row| object("building", row)),
         "grid": portrait.grid.as_ref().map(|row| object("grid", row)),
         "health": portrait.health.as_ref().map(|row| object("health_summary", row)),

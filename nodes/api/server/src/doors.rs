@@ -11,7 +11,7 @@ use inference::{Inference, served};
 use ingest_api::dead_letters::DeadLetterQueue;
 use ingest_api::{IngestApi, dead_letters, source_intake};
 use mqtt::Figure;
-use notify::{Channel, Hold, Notifier};
+use notify::{Channels, Hold, Notifier};
 use operations_api::monitoring::Monitor;
 use operations_api::{OperationsApi, monitoring};
 use people_api::PeopleApi;
@@ -48,7 +48,7 @@ impl Doors {
     pub fn open(
         (replica, serving, lake): (&Arc<Replica>, Arc<Serving>, Arc<Lake>),
         config: Config,
-        (channels, hold): (Vec<Channel>, Hold),
+        (channels, hold): (Channels, Hold),
         provider: Option<Provider>,
         keys: Option<(Arc<Credentials>, tls::Node)>,
     ) -> (Arc<Self>, Vec<JoinHandle<()>>) {

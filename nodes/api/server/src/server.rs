@@ -15,6 +15,7 @@ use body_budget::BodyBudget;
 use cases_api::cases::alerts::AlertsService;
 use cases_api::field_work::FieldWorkService;
 use cases_api::rules::RulesService;
+use cases_api::tasks::TasksService;
 use city_api::CityService;
 use grpc::{Services, serve};
 use handlers::limits::connections::{Places, Port};
@@ -46,6 +47,7 @@ use proto::hearth::reports_server::ReportsServer;
 use proto::hearth::rules_server::RulesServer;
 use proto::hearth::scores_server::ScoresServer;
 use proto::hearth::subsidies_server::SubsidiesServer;
+use proto::hearth::tasks_server::TasksServer;
 use proto::hearth::views_server::ViewsServer;
 use proto::inference::grpc_inference_service_server::GrpcInferenceServiceServer;
 use proto::inference::model_repository::model_repository_service_server::ModelRepositoryServiceServer;
@@ -213,6 +215,7 @@ async fn services(
         .add_service(compressed!(ModelsServer::new(ModelsService::new(models.clone()))))
         .add_service(compressed!(PeopleServer::new(PeopleService(people.clone()))))
         .add_service(compressed!(PrivacyServer::new(PrivacyService(people.clone()))))
+        .add_service(compressed!(TasksServer::new(TasksService(people.clone()))))
         .add_service(compressed!(RulesServer::new(RulesService(api.clone()))))
         .add_service(BodyBudget::of_writes(
             compressed!(

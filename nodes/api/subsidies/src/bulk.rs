@@ -9,7 +9,7 @@ use authorization::status::{from_raft, from_refusal, from_vault};
 use claims::{CaseStep, Circumstances as _, ClaimStep, Grant, Progress, Said};
 use entitlements::Matched;
 use proto::hearth::{GrantManyRequest, GrantManyResponse, GrantOutcome, MatchRequest};
-use replica::identities::{Vault, unlock};
+use replica::identities::{Vault, identity_of, unlock};
 use schema::identity::{compact, name};
 use state::{CASE_STEPS_MAX, Level, State};
 use tonic::Status;
@@ -192,7 +192,22 @@ pub(super) async fn grant(
             Ok(Progress::Waiting(reason)) => ("waiting", reason),
             Err(reason) => ("skipped", reason),
         };
+        let state = api.replica.machine().read();
+        let claims = copy.as_ref().unwrap_or(&state.subsidies().claims);
+        let months = claims
+            .get(&claim_id)
+            .map(|it| crate::dossiers::months(&state, claims, it))
+            .unwrap_or_default();
+        let payee = identity_of(&api.replica, &state, &application.resident);
         outcomes.push(GrantOutcome {
+            month_fen: months
+                .iter()
+                .filter(|it| it.month == today(&state).month())
+                .map(|it| it.due_fen)
+                .sum(),
+            owed_fen: months.iter().map(claims::MonthDue::owed_fen).sum(),
+            lacks_account: !claim_id.is_empty()
+                && payee.is_ok_and(|it| it.is_none_or(|it| it.bank_account.is_empty())),
             row,
             resident: application.resident,
             claim_id,

@@ -215,7 +215,7 @@ pub(super) fn list(
         return queue(api, request, limit);
     }
     let state = api.replica.machine().read();
-    let (month, caller) = (next_list(&state), current());
+    let (month, caller) = (state::next_list(&state), current());
     let claims = state.subsidies().claims.clone();
     let is_due = |due: Option<Month>| due.is_some_and(|due| due <= month);
     let mut found: Vec<&Claim> = match request.state.as_str() {
@@ -254,13 +254,11 @@ pub(super) fn is_asked(
 ) -> bool {
     (request.policy_id.is_empty() || claim.policy == request.policy_id)
         && (request.resident.is_empty() || claim.resident == request.resident)
+        && (request.region.is_empty()
+            || region_of(state, &claim.resident).is_some_and(|it| {
+                state.rows().regions().contains(schema::regions::region_prefix(&request.region), it)
+            }))
         && sees(state, caller, &claim.resident)
-}
-
-/// The first list that knows of all that was decided.
-fn next_list(state: &State) -> Month {
-    let (now, claims) = (today(state).month(), &state.subsidies().claims);
-    claims.drawn().filter(|_| !claims.is_dated()).map_or(now, |drawn| drawn.plus(1).max(now))
 }
 
 /// The months of the next review and the next proof of life.
@@ -351,23 +349,14 @@ fn contradictions(state: &State, claim: &Claim) -> Vec<String> {
 
 pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
     let subsidies = state.subsidies();
-    let (month, list) = (today(state).month(), next_list(state));
     let policy = subsidies.entitlements.policy(&claim.policy);
     let name = policy.map(|policy| policy.name.zh.clone());
     let text = |month: Option<Month>| month.map(|month| month.to_string()).unwrap_or_default();
     let day = |day: Option<Date>| day.map(|day| day.to_string()).unwrap_or_default();
     let look = why_look(state, claim);
     let objections = claim.objections.iter().map(|it| verdict(it.on, it.is_right, &it.reason));
-    let (claims, answers) = (&subsidies.claims, state.answers());
-    let this_month = claims.month(claim, month, today(state), &answers);
-    // Where only the higher of two amounts is paid, the lower one is 0.
-    let awarded = || {
-        if claims.is_outdone(claim, month, &subsidies.entitlements.together()) {
-            0
-        } else {
-            claim.awarded(month)
-        }
-    };
+    let (claims, (word, amount_fen, ground)) =
+        (&subsidies.claims, state::claim_standing(state, claim));
     let (dossier, (review, proof_of_life)) = (claims.dossier(&claim.id), checks_due(state, claim));
     let undecided = policy.filter(|_| claim.state == claims::State::Waiting);
     let proposal = dossier.open_proposal(claim);
@@ -382,12 +371,12 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
         name_mask: super::papers::person(state, &claim.resident),
         community: community.unwrap_or_default().to_owned(),
         channel: claim.channel.clone(),
-        state: claim.word(list).to_owned(),
+        state: word.to_owned(),
         applied: claim.applied.to_string(),
         facts: claim.facts.iter().map(|(name, value)| format!("{name}={value}")).collect(),
         papers: claim.papers.clone(),
-        amount_fen: this_month.as_ref().map_or_else(awarded, |it| it.due_fen),
-        ground: this_month.map_or("", |it| it.ground.as_str()).to_owned(),
+        amount_fen,
+        ground: ground.to_owned(),
         waits_for: undecided
             .and_then(|it| dossier.obstacle(&it.procedure, today(state)))
             .unwrap_or_default(),
@@ -405,7 +394,7 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
         objections: objections.collect(),
         due: due(state, claim),
         look: [Vec::from_iter(look), contradictions(state, claim)].concat().join("; "),
-        overpaid_fen: answers.overpaid_fen(&claim.id),
+        overpaid_fen: state.answers().overpaid_fen(&claim.id),
         score: need.map_or(f64::NAN, |it| it.score()),
         score_band: need.map_or("", |it| it.band()).to_owned(),
         score_coverage: need.and_then(|it| it.basis().coverage()),

@@ -1,6 +1,7 @@
 //! One application in full, its documents, and the list that is posted.
 
 use crate::claims::{message, today, verdict};
+use crate::fast_track::{annotate, forecast};
 use crate::{Parts, SubsidiesApi, files};
 use authorization::caller::{check_sees, current, region_of, sees};
 use authorization::status::from_raft;
@@ -26,8 +27,15 @@ pub(super) fn find<'a>(state: &'a State, id: &str) -> Result<&'a Claim, Status> 
     claim.ok_or_else(|| Status::not_found(format!("no application {id:?}")))
 }
 
-pub(super) fn details(state: &State, id: &str) -> Result<ClaimDetails, Status> {
-    let (claim, claims, today) = (find(state, id)?, &state.subsidies().claims, today(state));
+/// The months of a claim up to the last one that the next batch pays.
+pub(super) fn months(state: &State, claims: &claims::Claims, claim: &Claim) -> Vec<MonthDue> {
+    let through =
+        claim.paid_through(claims.drawn().into_iter().fold(today(state).month(), Ord::max));
+    claims.months(claim, through, today(state), &state.answers())
+}
+
+pub(super) fn details(api: &SubsidiesApi, state: &State, id: &str) -> Result<ClaimDetails, Status> {
+    let (claim, claims) = (find(state, id)?, &state.subsidies().claims);
     let dossier = claims.dossier(id);
     let checks = [("review", &dossier.reviewed), ("proof_of_life", &dossier.seen_alive)];
     let checks = checks.into_iter().filter_map(|(step, done)| Some((step, done.as_ref()?)));
@@ -55,17 +63,12 @@ pub(super) fn details(state: &State, id: &str) -> Result<ClaimDetails, Status> {
         overpaid_fen: it.overpaid_fen(),
         resident: it.resident,
     };
-    let through = claim.paid_through(claims.drawn().into_iter().fold(today.month(), Ord::max));
     Ok(ClaimDetails {
-        claim: Some(message(state, claim)),
+        claim: Some(annotate(message(state, claim), forecast(api, state, claim))),
         resident: claim.resident.clone(),
         stages: stages.collect(),
         documents: dossier.documents.iter().map(document).collect(),
-        months: claims
-            .months(claim, through, today, &state.answers())
-            .into_iter()
-            .map(month)
-            .collect(),
+        months: months(state, claims, claim).into_iter().map(month).collect(),
         challenges: dossier
             .challenges
             .iter()

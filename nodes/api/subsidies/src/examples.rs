@@ -20,6 +20,12 @@ pub(super) fn list() -> ListExamplesResponse {
             example!("policy", "old-age-allowance", "Old-age allowance", "高龄津贴"),
             example!(
                 "policy",
+                "allowance-by-age",
+                "Allowance by age, from the roster alone",
+                "敬老金（只需花名册）"
+            ),
+            example!(
+                "policy",
                 "disability-allowance",
                 "Care allowance, with a procedure",
                 "重度残疾人护理补贴（含办理步骤）"

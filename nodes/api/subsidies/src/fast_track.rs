@@ -5,7 +5,7 @@
 use crate::SubsidiesApi;
 use claims::Claim;
 use proto::hearth::SubsidyClaim;
-use serving::{Batch, NOT_MEASURED, reasons};
+use serving::{Batch, NOT_MEASURED, Phrase, reasons};
 use state::State;
 
 /// The model's band, and the name of the list.
@@ -18,7 +18,7 @@ pub(super) struct Forecast {
     pub(super) band: String,
     coverage: Option<f64>,
     /// The features that lower the probability, the strongest first, in the manifest's words.
-    checks: Vec<String>,
+    checks: Vec<Phrase>,
 }
 
 /// `None` for a claim that is decided, and while no version of the model answers for it.
@@ -36,7 +36,7 @@ pub(super) fn forecast(api: &SubsidiesApi, state: &State, claim: &Claim) -> Opti
     let checks = reasons(&model, (row, &vector.statuses))
         .into_iter()
         .filter(|(name, _, effect)| *effect <= -EFFECT_MIN && !name.starts_with(NOT_MEASURED))
-        .map(|(name, value, _)| model.phrase(&name, value).zh)
+        .map(|(name, value, _)| model.phrase(&name, value))
         .collect();
     let grade = model.grade(probability, &vector.values, &vector.statuses);
     Some(Forecast { probability, band: grade.band.to_owned(), coverage: grade.coverage, checks })
@@ -44,7 +44,9 @@ pub(super) fn forecast(api: &SubsidiesApi, state: &State, claim: &Claim) -> Opti
 
 pub(super) fn annotate(message: SubsidyClaim, forecast: Option<Forecast>) -> SubsidyClaim {
     let Some(Forecast { probability, band, coverage, checks }) = forecast else { return message };
+    let (checks, checks_en) = checks.into_iter().map(|it| (it.zh, it.en)).unzip();
     SubsidyClaim {
+        checks_en,
         approval: Some(probability),
         approval_band: band,
         approval_coverage: coverage,

@@ -77,7 +77,7 @@ impl<'a> Writer<'a> {
             .ok_or_else(|| Status::not_found(format!("no application {:?}", record.claim_id)))?;
         let key = state.registers().imports.survivor(&record.entity);
         let (name, died) = (self.name(&state, key)?, death(&state, key));
-        let is_minor = replica::occupants::age(&state, key).is_some_and(|age| age < ADULT_AGE);
+        let is_minor = state.age(key).is_some_and(|age| age < ADULT_AGE);
         let addressee = match (to, died) {
             ("", Some(_)) => format!("{name}的家属"),
             ("", None) if is_minor => format!("{name}的监护人"),

@@ -89,7 +89,7 @@ impl Subsidies for SubsidiesService {
         r#match after Linearizable => policies::matches(api, &request).await,
         step_claim => claims::step(api, request).await,
         list_claims after Linearizable => claims::list(api, &request),
-        get_claim after Linearizable => dossiers::details(&api.replica.machine().read(), &request.claim_id),
+        get_claim after Linearizable => dossiers::details(api, &api.replica.machine().read(), &request.claim_id),
         step_payout => payouts::step(api, request).await,
         list_batches after Linearizable => Ok(payouts::list(api, &request)),
         list_examples => Ok(examples::list()),

@@ -2,7 +2,7 @@
 
 pub(crate) mod alert;
 mod alert_list;
-mod casework;
+pub(crate) mod casework;
 pub(crate) mod rules;
 mod rules_try;
 mod silence;

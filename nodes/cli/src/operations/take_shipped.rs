@@ -13,6 +13,9 @@ use tonic::Code;
 pub(crate) struct TakeArgs {
     /// Only these models, or `rules`. A model that the cluster does not have is added only if it is named
     names: Vec<String>,
+    /// Also adds every shipped model that the cluster does not have, as a new cluster needs
+    #[arg(long, conflicts_with = "names")]
+    all: bool,
     /// Says what would be done, and changes nothing
     #[arg(long)]
     dry_run: bool,
@@ -63,8 +66,8 @@ async fn settle(client: &Client, item: &Item, args: &TakeArgs) -> (&'static str,
     let name = &item.name;
     match &item.standing {
         Standing::Current => return ("current", String::new()),
-        Standing::Absent if args.names.is_empty() => {
-            return ("not used", "name it to add it".to_owned());
+        Standing::Absent if args.names.is_empty() && !args.all => {
+            return ("not used", "name it to add it, or say --all".to_owned());
         }
         Standing::Own(why) if !args.replace => {
             return ("kept", format!("{why}; to take it, add: {name} --replace"));

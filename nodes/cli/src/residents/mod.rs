@@ -8,3 +8,4 @@ mod person_export;
 pub(crate) mod portrait;
 pub(crate) mod retention;
 pub(crate) mod scale;
+pub(crate) mod task;

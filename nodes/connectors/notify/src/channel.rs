@@ -1,13 +1,12 @@
-//! The configured channels, and which notices each of them takes.
+//! One channel, and which notices it takes.
 
 use crate::email::Email;
 use crate::rate::RateLimit;
 use crate::robot::{self, Robot};
 use crate::sms::Sms;
 use crate::transport::Transport;
-use crate::webhook::Webhook;
 use cases::Notice;
-use config::outbox::{ChannelSettings, OutboxSettings, WEBHOOK};
+use config::outbox::{ChannelSettings, WEBHOOK};
 use schema::identity::Identity;
 use state::State;
 use std::path::Path;
@@ -15,8 +14,13 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 use ureq::Agent;
 
+/// Reads the secret that a channel's settings name.
+pub(crate) type Secrets<'a> = &'a dyn Fn(&Path) -> Result<String, String>;
+
 /// The webhook, a robot, an SMS gateway or a mail server.
-pub struct Channel {
+pub(crate) struct Channel {
+    /// Its settings in the replicated state, unless it comes from the node's configuration.
+    pub(crate) sealed: Option<Vec<u8>>,
     pub(crate) name: String,
     pub(crate) kind: &'static str,
     pub(crate) transport: Box<dyn Transport>,
@@ -35,39 +39,13 @@ impl std::fmt::Debug for Channel {
 }
 
 impl Channel {
-    /// Reads the secrets and checks the templates. The error is one line for the operator.
-    pub fn open_all(outbox: &OutboxSettings, insecure: bool) -> Result<Vec<Self>, String> {
-        let proxy = outbox
-            .proxy
-            .as_ref()
-            .map(|url| outgoing::proxy(url, outbox.proxy_credentials.as_deref()));
-        let proxy = proxy.transpose().map_err(|why| format!("outbox.proxy: {why}"))?;
-        let timeout = Duration::from_millis(outbox.timeout_ms);
-        let agent = |name: &str, ca_file: Option<&Path>| {
-            let proxy = proxy.clone().filter(|_| !outbox.no_proxy.iter().any(|each| each == name));
-            outgoing::agent_through(proxy, ca_file, timeout).map_err(|why| format!("ca_file {why}"))
-        };
-        let mut channels = Vec::new();
-        if let Some(url) = &outbox.webhook {
-            let agent =
-                agent(WEBHOOK, outbox.ca_file.as_deref()).map_err(|why| format!("outbox.{why}"))?;
-            channels.push(Self::new(WEBHOOK, Box::new(Webhook::open(url, outbox, agent)?)));
-        }
-        for settings in &outbox.channels {
-            let channel = agent(&settings.name, settings.ca_file.as_deref())
-                .and_then(|agent| Self::open(settings, agent, timeout, insecure));
-            channels
-                .push(channel.map_err(|why| format!("outbox.channels {}: {why}", settings.name))?);
-        }
-        Ok(channels)
-    }
-
-    fn new(name: &str, transport: Box<dyn Transport>) -> Self {
+    pub(crate) fn new(name: &str, transport: Box<dyn Transport>) -> Self {
         let (sent, failed, roles, regions) = Default::default();
         Self {
             name: name.to_owned(),
             kind: WEBHOOK,
             transport,
+            sealed: None,
             rate: None,
             reveals: false,
             sent,
@@ -77,11 +55,12 @@ impl Channel {
         }
     }
 
-    fn open(
+    pub(crate) fn open(
         settings: &ChannelSettings,
         agent: Agent,
         timeout: Duration,
         insecure: bool,
+        secrets: Secrets<'_>,
     ) -> Result<Self, String> {
         let ChannelSettings {
             name,
@@ -105,11 +84,14 @@ impl Channel {
             return Err(format!("regions: {region:?} is not a region code"));
         }
         let (kind, transport): (_, Box<dyn Transport>) = match (&robot, &sms, &email) {
-            (Some(robot), None, None) => ("robot", Box::new(Robot::open(robot, agent, insecure)?)),
-            (None, Some(sms), None) => ("sms", Box::new(Sms::open(sms, agent, insecure)?)),
-            (None, None, Some(email)) => {
-                ("email", Box::new(Email::open(email, ca_file.as_deref(), timeout, insecure)?))
+            (Some(robot), None, None) => {
+                ("robot", Box::new(Robot::open(robot, agent, insecure, secrets)?))
             }
+            (None, Some(sms), None) => ("sms", Box::new(Sms::open(sms, agent, insecure, secrets)?)),
+            (None, None, Some(email)) => (
+                "email",
+                Box::new(Email::open(email, ca_file.as_deref(), timeout, insecure, secrets)?),
+            ),
             _ => return Err("set exactly one of robot, sms and email".to_owned()),
         };
         let rate = match (per_minute, robot.map(|robot| robot::rate(robot.service))) {

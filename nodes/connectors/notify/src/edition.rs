@@ -24,7 +24,7 @@ impl Notifier {
                 "a channel takes files of up to {ATTACHMENT_BYTES_MAX} bytes: use a folder or a bucket"
             ));
         }
-        let found = self.channels.iter().find(|each| each.name == channel);
+        let found = self.channels.named(channel);
         let found = found.ok_or_else(|| format!("there is no channel {channel:?}"))?;
         let sent = found.transport.send_edition(edition, self.replica.raft().now_us());
         sent.map_err(|failure| failure.said)

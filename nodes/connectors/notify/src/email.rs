@@ -27,6 +27,7 @@ impl Email {
         ca_file: Option<&Path>,
         timeout: Duration,
         insecure: bool,
+        secrets: crate::channel::Secrets<'_>,
     ) -> Result<Self, String> {
         let (host, port) = outgoing::host_and_port(&settings.address)?;
         let name = host.trim_matches(['[', ']']);
@@ -48,7 +49,13 @@ impl Email {
         let mut smtp =
             SmtpTransport::builder_dangerous(name).port(port).tls(tls).timeout(Some(timeout));
         if let Some(file) = &settings.credentials {
-            smtp = smtp.credentials(outgoing::read_credentials(file)?.into());
+            smtp = smtp.credentials(
+                outgoing::parse_credentials(
+                    file,
+                    &secrets(file).map_err(|why| format!("credentials {why}"))?,
+                )?
+                .into(),
+            );
         }
         let mailbox = |text: &str| {
             text.parse::<Mailbox>().map_err(|error| format!("mailbox {text:?}: {error}"))

@@ -9,7 +9,7 @@ pub fn expose(notifier: &Notifier, scrape: &mut Scrape) {
     for way in super::WAYS {
         scrape.integer("hearth_notices_go", &[way], u64::from(way == current));
     }
-    for channel in &notifier.channels {
+    for channel in notifier.channels.all() {
         for (outcome, count) in [("sent", &channel.sent), ("failed", &channel.failed)] {
             scrape.integer(
                 "hearth_channel_attempts_total",

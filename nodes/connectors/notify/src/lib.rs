@@ -6,6 +6,7 @@
 
 mod aliyun;
 mod channel;
+mod channels;
 mod edition;
 mod email;
 mod expose;
@@ -27,7 +28,7 @@ mod timing;
 mod transport;
 mod webhook;
 
-pub use channel::Channel;
+pub use channels::{Channels, seal_channel};
 pub use edition::Edition;
 pub use expose::expose;
 pub use hold::{Hold, begin as hold_from_now_on};
@@ -37,6 +38,7 @@ pub use retry::retry_after_s;
 pub use webhook::{Signed, sign};
 
 use cases::{Delivering, Delivery, Notice, Routing};
+use channel::Channel;
 use config::outbox::WEBHOOK;
 use pauses::{Attempt, LOOK, Pauses};
 use replica::Replica;
@@ -62,7 +64,7 @@ pub(crate) const WAYS: [&str; 3] = ["out", "nowhere", "held"];
 #[derive(Debug)]
 pub struct Notifier {
     replica: Arc<Replica>,
-    channels: Vec<Arc<Channel>>,
+    channels: Channels,
     hold: Hold,
     /// Wakes the channels when notices have been routed.
     routed: watch::Sender<()>,
@@ -72,8 +74,7 @@ pub struct Notifier {
 }
 
 impl Notifier {
-    pub fn new(replica: Arc<Replica>, channels: Vec<Channel>, hold: Hold) -> Self {
-        let channels = channels.into_iter().map(Arc::new).collect();
+    pub fn new(replica: Arc<Replica>, channels: Channels, hold: Hold) -> Self {
         Self {
             replica,
             channels,
@@ -86,15 +87,12 @@ impl Notifier {
 
     /// Starts the tasks that route, deliver and monitor notices, and that ask the other members about a hold.
     pub fn spawn(self: Arc<Self>, in_flight_max: usize) -> Vec<JoinHandle<()>> {
-        let mut tasks = vec![
+        vec![
             tokio::spawn(routing::run(Arc::clone(&self))),
             tokio::spawn(monitor(Arc::clone(&self))),
-        ];
-        for channel in &self.channels {
-            tasks.push(tokio::spawn(run(Arc::clone(&self), Arc::clone(channel), in_flight_max)));
-        }
-        tasks.push(tokio::spawn(peers::follow(self)));
-        tasks
+            tokio::spawn(supervise(Arc::clone(&self), in_flight_max)),
+            tokio::spawn(peers::follow(self)),
+        ]
     }
 
     /// When this node, as the leader, last saw that a notice was given up.
@@ -103,8 +101,11 @@ impl Notifier {
     }
 
     /// The name of each channel, and the `host:port` that it connects to.
-    pub fn addresses(&self) -> impl Iterator<Item = (&str, String)> {
-        self.channels.iter().filter_map(|it| Some((it.name.as_str(), it.transport.address()?)))
+    pub fn addresses(&self) -> impl Iterator<Item = (String, String)> {
+        self.channels
+            .all()
+            .into_iter()
+            .filter_map(|it| Some((it.name.clone(), it.transport.address()?)))
     }
 
     pub fn may_send(&self) -> bool {
@@ -146,7 +147,7 @@ pub fn notices_go(notifier: &Notifier) -> &'static str {
     let [out, nowhere, held] = WAYS;
     if notifier.hold.is_held() {
         held
-    } else if notifier.channels.iter().any(|it| it.name == WEBHOOK)
+    } else if notifier.channels.named(WEBHOOK).is_some()
         || notifier.is_routing.load(Ordering::Relaxed)
     {
         out
@@ -158,7 +159,9 @@ pub fn notices_go(notifier: &Notifier) -> &'static str {
 async fn monitor(notifier: Arc<Notifier>) {
     if notifier.hold.is_held() {
         tracing::warn!("{HELD}");
-    } else if notifier.channels.is_empty() {
+    } else if notifier.channels.all().is_empty()
+        && notifier.replica.machine().read().desk().channels.is_empty()
+    {
         tracing::warn!(
             "notices to people go nowhere: outbox.webhook is not set, nor is outbox.channels"
         );
@@ -170,6 +173,21 @@ async fn monitor(notifier: Arc<Notifier>) {
     }
 }
 
+/// Starts the delivery of each channel as it appears.
+async fn supervise(notifier: Arc<Notifier>, in_flight_max: usize) {
+    let (mut started, mut tasks) = (Vec::new(), JoinSet::new());
+    loop {
+        notifier.channels.follow(&notifier.replica);
+        let all = notifier.channels.all();
+        for channel in all.iter().filter(|it| !started.iter().any(|old| Arc::ptr_eq(old, it))) {
+            tasks.spawn(run(Arc::clone(&notifier), Arc::clone(channel), in_flight_max));
+        }
+        started = all;
+        while tasks.try_join_next().is_some() {}
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
 /// Runs for each channel on every node; only the leader delivers.
 async fn run(notifier: Arc<Notifier>, channel: Arc<Channel>, in_flight_max: usize) {
     let mut applied = notifier.replica.machine().watch_applied();
@@ -177,8 +195,11 @@ async fn run(notifier: Arc<Notifier>, channel: Arc<Channel>, in_flight_max: usiz
     let mut under_way: BTreeSet<String> = BTreeSet::new();
     let mut tasks: JoinSet<Attempt> = JoinSet::new();
     let mut pauses = Pauses::new(channel.rate.clone());
-    loop {
-        if notifier.may_send() {
+    // A channel that was replaced or removed finishes its attempts.
+    let is_current =
+        || notifier.channels.named(&channel.name).is_some_and(|it| Arc::ptr_eq(&it, &channel));
+    while is_current() || !tasks.is_empty() {
+        if notifier.may_send() && is_current() {
             let unrouted = (!routing::is_active(&notifier)).then_some(WEBHOOK);
             let is_wanted = |notice: &Notice| {
                 notice.route().1.or(unrouted) == Some(channel.name.as_str())

@@ -14,9 +14,10 @@ const TEST: &str = "test";
 const TEST_TEXT: &str = "hearth 测试通知：此通道可用，无需处置。";
 
 pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
+    notifier.channels.follow(&notifier.replica);
     let unrouted = (!routing::is_active(notifier)).then_some(WEBHOOK);
     let outbox = notifier.replica.machine().read().cases().casework.outbox.clone();
-    let channels = notifier.channels.iter().map(|channel| {
+    let channels = notifier.channels.all().into_iter().map(|channel| {
         let is_own = |notice: &Notice| notice.route().1.or(unrouted) == Some(channel.name.as_str());
         let waiting = || outbox.ready(i64::MAX).filter(|notice| is_own(notice));
         let failed = waiting().find(|notice| !notice.error.is_empty());
@@ -25,6 +26,7 @@ pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
             kind: channel.kind.to_owned(),
             roles: channel.roles.clone(),
             regions: channel.regions.clone(),
+            is_stored: channel.sealed.is_some(),
             reveals: channel.reveals,
             sent: channel.sent.load(Ordering::Relaxed),
             failed: channel.failed.load(Ordering::Relaxed),
@@ -42,7 +44,7 @@ pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
 
 /// One blocking attempt, which is not stored. Returns why the receiver did not take it, if it did not.
 pub fn test_channel(notifier: &Notifier, name: &str, to: &str) -> Result<Option<String>, Refusal> {
-    let found = notifier.channels.iter().find(|channel| channel.name == name);
+    let found = notifier.channels.named(name);
     let channel = found.ok_or_else(|| Refusal::NotFound(format!("no channel {name:.64}")))?;
     let invalid = |why: &str| Refusal::Invalid(why.to_owned());
     let mut recipient = Identity::default();

@@ -5,6 +5,7 @@
 //! - <https://open.feishu.cn/document/client-docs/bot-v3/add-custom-bot>
 
 use crate::Edition;
+use crate::channel::Secrets;
 use crate::transport::{
     Failure, HttpResponse, Outgoing, Transport, check_secret_url, hmac_sha256, url_encode,
 };
@@ -13,7 +14,6 @@ use base64::engine::general_purpose::STANDARD;
 use cases::{Notice, hears_the_minimum};
 use config::outbox::ChatService::{self, DingTalk, Feishu, WeCom};
 use config::outbox::RobotSettings;
-use outgoing::read_secret;
 use schema::identity::Identity;
 use serde_json::{Value, json};
 use ureq::Agent;
@@ -41,6 +41,7 @@ impl Robot {
         settings: &RobotSettings,
         agent: Agent,
         insecure: bool,
+        read_secret: Secrets<'_>,
     ) -> Result<Self, String> {
         if settings.service == WeCom && settings.secret_file.is_some() {
             return Err("a WeCom robot has no signature: remove secret_file".to_owned());

@@ -13,7 +13,7 @@ const UNREACHABLE: &str =
     "no channel reaches this person: see hearth person set, and outbox.channels";
 
 fn has_channels(notifier: &Notifier) -> bool {
-    notifier.channels.iter().any(|channel| channel.name != WEBHOOK)
+    notifier.channels.all().iter().any(|channel| channel.name != WEBHOOK)
 }
 
 /// Otherwise the webhook takes notices as they are.
@@ -24,13 +24,16 @@ pub(crate) fn is_active(notifier: &Notifier) -> bool {
 pub(crate) async fn run(notifier: Arc<Notifier>) {
     let mut applied = notifier.replica.machine().watch_applied();
     let mut pauses = Pauses::default();
-    while has_channels(&notifier) {
+    loop {
         let is_routing = is_active(&notifier);
         notifier.is_routing.store(is_routing, Ordering::Relaxed);
-        if is_routing && notifier.may_send() {
+        if !is_routing {
+            tokio::time::sleep(LOOK).await;
+        } else if notifier.may_send() {
             let is_new = |notice: &Notice| notice.route().1.is_none();
             let new = pauses.ready(&notifier, &is_new, NOTICES_PER_COMMAND);
             if !new.is_empty() {
+                notifier.channels.follow(&notifier.replica);
                 let routings = new.iter().map(|notice| route(&notifier, notice)).collect();
                 if let Err(error) = notifier.replica.propose(&Command::RouteNotices(routings)).await
                 {
@@ -51,7 +54,8 @@ fn route(notifier: &Notifier, notice: &Notice) -> Routing {
     let state = notifier.replica.machine().read();
     let takers = notifier
         .channels
-        .iter()
+        .all()
+        .into_iter()
         .filter(|channel| channel.takes(&state, notice, recipient.as_ref()));
     let channels: Vec<String> = takers.map(|channel| channel.name.clone()).collect();
     let reason = if channels.is_empty() { UNREACHABLE.to_owned() } else { channels.join(", ") };

@@ -1,5 +1,6 @@
 //! An SMS gateway whose HTTP request is described by templates.
 
+use crate::channel::Secrets;
 use crate::message::webhook_id;
 use crate::text::Content;
 use crate::transport::{
@@ -9,7 +10,6 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use cases::Notice;
 use config::outbox::SmsSettings;
 use md5::{Digest as _, Md5};
-use outgoing::read_secret;
 use schema::identity::Identity;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -29,6 +29,7 @@ impl Sms {
         settings: &SmsSettings,
         agent: Agent,
         insecure: bool,
+        read_secret: Secrets<'_>,
     ) -> Result<Self, String> {
         let mut templates =
             settings.body.iter().chain([&settings.url]).chain(settings.headers.values());

@@ -81,6 +81,10 @@ pub fn proxy(url: &str, credentials: Option<&Path>) -> Result<Proxy, String> {
 pub fn read_credentials(file: &Path) -> Result<(String, String), String> {
     let text = std::fs::read_to_string(file);
     let text = text.map_err(|error| format!("credentials {}: {error}", file.display()))?;
+    parse_credentials(file, &text)
+}
+
+pub fn parse_credentials(file: &Path, text: &str) -> Result<(String, String), String> {
     match text.lines().next().and_then(|line| line.split_once(':')) {
         Some((user, password)) => Ok((user.to_owned(), password.to_owned())),
         None => Err(format!("credentials {}: write user:password", file.display())),

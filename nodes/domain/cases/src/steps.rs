@@ -368,6 +368,9 @@ fn take_in(
                 .into_iter()
                 .find(|word| CLOSED_AS.contains(&word.as_str()));
             alert.closed_as = word.map_or_else(|| "handled".to_owned(), Clone::clone);
+            if crate::drill::is_drill(alert) {
+                "test".clone_into(&mut alert.closed_as);
+            }
         }
         _ => {}
     }

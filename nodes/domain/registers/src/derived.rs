@@ -40,6 +40,19 @@ impl Registers {
         }
     }
 
+    /// Replaces or removes a row of `task`, which has no history.
+    pub fn put_task(&mut self, id: &str, row: Option<&[Cell]>, changes: &mut Changes) {
+        let Some(table) = civil::table("task") else { return };
+        if let Some(row) = row {
+            debug_assert_eq!(table.check(row), Ok(()));
+            if self.rows.put(table, row, id.as_bytes(), Some(&[])) == Ok(true) {
+                changes.upsert(table, row);
+            }
+        } else if self.rows.remove(table, id.as_bytes()).is_some() {
+            changes.delete(table, &[Cell::text(id)]);
+        }
+    }
+
     fn put_derived(
         &mut self,
         at: At,

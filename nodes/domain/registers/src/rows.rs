@@ -433,7 +433,7 @@ impl Rows {
     }
 
     /// The keys of the rows with a text in a column, in their order.
-    pub(super) fn belonging(&self, table: &str, column: &str, to: &str) -> Vec<&str> {
+    pub fn belonging(&self, table: &str, column: &str, to: &str) -> Vec<&str> {
         let rows = self.by_text(table, column, to);
         let keys = rows.filter_map(|mut cells| cells.next_text());
         let mut keys: Vec<&str> = keys.filter_map(|key| std::str::from_utf8(key).ok()).collect();

@@ -54,6 +54,11 @@ impl Access {
         }
     }
 
+    /// Gives the site the roles that came with level 17.
+    pub fn add_editable_roles(&mut self) {
+        self.roles.add_editable();
+    }
+
     pub(crate) fn is_upgraded(&self) -> bool {
         self.roles.is_upgraded
     }

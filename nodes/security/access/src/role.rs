@@ -13,7 +13,7 @@ const OWN_MAX: usize = 64;
 /// In the file: every right that there is.
 const EVERYTHING: &str = "everything";
 
-static BUILT_IN: LazyLock<BTreeMap<String, Role>> = LazyLock::new(built_in);
+static BUILT_IN: LazyLock<BTreeMap<String, Role>> = LazyLock::new(|| shipped(false));
 static BEFORE_UPGRADE: LazyLock<BTreeMap<String, Role>> = LazyLock::new(before_upgrade);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,27 +48,29 @@ struct Line {
     class: Class,
     #[serde(default)]
     free_sql: bool,
+    #[serde(default)]
+    editable: bool,
     rights: Vec<String>,
 }
 
 /// The file is part of the program: a test reads it whole. A role that could not be read would not be there.
-fn built_in() -> BTreeMap<String, Role> {
+fn shipped(editable: bool) -> BTreeMap<String, Role> {
     let lines: BTreeMap<String, Line> =
         toml::from_str(include_str!("roles.toml")).unwrap_or_default();
     let role = |(name, line): (String, Line)| {
-        let Line { zh, en, purpose, class, free_sql, rights } = line;
+        let Line { zh, en, purpose, class, free_sql, rights, .. } = line;
         let rights = match rights.as_slice() {
             [word] if word == EVERYTHING => Rights::all(),
             words => Rights::named(words.iter().map(String::as_str)).unwrap_or_default(),
         };
         (name.clone(), Role { name, zh, en, purpose, class, free_sql, rights })
     };
-    lines.into_iter().map(role).collect()
+    lines.into_iter().filter(|it| it.1.editable == editable).map(role).collect()
 }
 
 /// The built-in roles as older programs have them, which apply the same log until [`crate::Access::upgrade`].
 fn before_upgrade() -> BTreeMap<String, Role> {
-    let mut roles = built_in();
+    let mut roles = shipped(false);
     roles.remove("health_service");
     roles.remove("privacy_officer");
     for (name, class, added) in [
@@ -125,6 +127,12 @@ impl Roles {
         Ok(())
     }
 
+    pub(crate) fn add_editable(&mut self) {
+        for (name, role) in shipped(true) {
+            self.own.entry(name).or_insert_with(|| Arc::new(role));
+        }
+    }
+
     pub(crate) fn drop(&mut self, name: &str) -> Result<(), Refusal> {
         self.is_own(name)?;
         self.named(name)?;
@@ -149,9 +157,8 @@ mod tests {
     #[test]
     fn the_file_is_read_whole() {
         let lines: BTreeMap<String, Line> = toml::from_str(include_str!("roles.toml")).unwrap();
-        assert_eq!(lines.len(), BUILT_IN.len());
         for (name, line) in &lines {
-            let role = &BUILT_IN[name];
+            let role = &shipped(line.editable)[name];
             role.check().unwrap();
             let expected =
                 if line.rights == [EVERYTHING] { Right::ALL.len() } else { line.rights.len() };
@@ -198,6 +205,16 @@ mod tests {
             digest(&BUILT_IN),
             "13420faa0515db9dd627b134b8bbc708e690f9f34dcf74d3549f8d790d28b8f1"
         );
+    }
+
+    #[test]
+    fn an_upgrade_keeps_a_sites_own_director() {
+        let mut roles = Roles::default();
+        let own = Role { name: "director".to_owned(), ..BUILT_IN["planner"].clone() };
+        roles.set(&own).unwrap();
+        roles.add_editable();
+        assert_eq!(roles.get("director"), Some(&own));
+        assert!(roles.with(Right::WorkOnCases).contains(&"technician"));
     }
 
     #[test]

@@ -139,6 +139,8 @@ const TABLE: &[Entry] = &[
     section!("restore_hold" SECTIONS Tagged |from| from.payouts.restore_hold.as_ref(),
         |to, it| to.payouts.restore_hold = Some(it)),
     section!("model_assignments" ATTRIBUTION Tagged parts.model_assignments),
+    section!("tasks" ATTRIBUTION Tagged desk.tasks),
+    section!("channels" ATTRIBUTION Tagged desk.channels),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

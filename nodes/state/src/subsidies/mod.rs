@@ -9,6 +9,7 @@ mod drafting;
 mod paying;
 mod recomputing;
 mod settings;
+pub(crate) mod standing;
 
 pub use answers::Answers;
 pub use circumstances::claim_month;

@@ -11,5 +11,6 @@ mod returns;
 mod silences;
 mod steps;
 mod street;
+mod tasks;
 mod told;
 mod triage;

@@ -18,7 +18,7 @@ pub(crate) struct Street {
 }
 
 /// A row of a register with the given cells and nothing else.
-fn row(table: &str, cells: &[(&str, Cell)]) -> Command {
+pub(crate) fn row(table: &str, cells: &[(&str, Cell)]) -> Command {
     let table = civil::table(table).unwrap();
     let mut row = vec![Cell::Null; table.columns.len()];
     for (name, cell) in cells {

@@ -38,8 +38,8 @@ FORM = {"content-type": "application/x-www-form-urlencoded"}
 UNSUPPORTED_RPCS = {FLIGHT + "DoExchange", "/inference.GRPCInferenceService/CudaSharedMemoryRegister"}
 UNSUPPORTED_ROUTES = {"POST /v2/cudasharedmemory/region/{region}/register": 501,
                       "GET /v2/cudasharedmemory/region/{region}/status": 404}
-# This cluster has no channel, so that its notices wait. test_console_calls.py sends a test notice.
-TEST_CHANNEL = "/hearth.v1.Cluster/TestChannel"
+# This cluster has no channel, so that its notices wait. test_console_tasks.py sets one up and tries it.
+CHANNELS = {"/hearth.v1.Cluster/SetChannel", "/hearth.v1.Cluster/TestChannel"}
 # This cluster is in no city, and says so. test_across.py makes these calls in one.
 CITY = {"Publish": {}, "GetStatus": {}, "StepTransfer": {"action": "start", "resident_key": "r00", "to": "990102"},
         "ListTransfers": {}, "PushOffer": {}, "ListOffers": {}, "ReadOffer": {}, "StepOffer": {}}
@@ -113,6 +113,21 @@ def field_work(api, _):
     assert api("People/GetRecord", resident_key="r00").fields
     corrected = api("People/Correct", resident_key="r03", values={"dwelling.floor": "3"}, reason="seen")
     assert api("People/UndoCorrection", correction_id=corrected.correction_id).state == "undone"
+
+
+def tasks(api, _):
+    api("FieldWork/RecordVisit", visit_id="help", resident_key="r03", finding="needs_help", note="no stove",
+        happened_us=time.time_ns() // 1000)
+    (task,) = api("Tasks/List", about="r03", kind="needs_help").tasks
+    assert api("Tasks/Step", task_id=task.task_id, step="done", note="mended") == api("Tasks/Get", task_id=task.task_id)
+    assert api("Tasks/GetQuestions", resident_key="r03").questions
+    assert api("Tasks/Answer", resident_key="r03", answers={"vertigo": 1}).band
+    assert api("Tasks/GetOverview").days and not api("Models/GetOutcomes", name=MODEL, version=VERSION).bands
+    api("Tasks/SetRules", text=api("Tasks/GetRules").toml.replace("version = 1", "version = 2"))
+    api.load(organisation=[{"org_id": "choir", "name": "合唱队"}])
+    assert api("Tasks/GetOrganisation", org_id="choir").name
+    assert api("Feeds/SetDevice", device_id="d03", room="hall") == api("Feeds/GetDevice", device_id="d03")
+    assert api("Alerts/Drill", device_id="d03").kind == "drill"
 
 
 def own_reports(api, _):
@@ -411,7 +426,7 @@ def unsupported(api, _):
 # In this order: later ones use what earlier ones made.
 SCENARIOS = [events_and_feeds, alerts, desk, field_work, own_reports, people_and_reports, metrics, views,
              models_and_scores, open_inference, model_repository, shared_memory, subsidies, accounts, second_factor,
-             privacy, gateway, browser, flight, operations, membership, imports, outside_a_city, unsupported]
+             tasks, privacy, gateway, browser, flight, operations, membership, imports, outside_a_city, unsupported]
 DECLARED = {*RIGHTS["free"], *RIGHTS["flight"],
             *(call for right in RIGHTS["right"].values() for call in right["calls"])}
 
@@ -441,7 +456,7 @@ def run_scenarios(api):
 def test_every_rpc_and_route_succeeds(secure):  # noqa: F811
     api = Api(secure)
     failures = run_scenarios(api)
-    missing = offered(api) - api.succeeded - UNSUPPORTED_RPCS - {*UNSUPPORTED_ROUTES, TEST_CHANNEL}
+    missing = offered(api) - api.succeeded - UNSUPPORTED_RPCS - {*UNSUPPORTED_ROUTES, *CHANNELS}
     missing -= {f"/hearth.v1.City/{rpc}" for rpc in CITY}
     if failures or missing:
         pytest.fail("\n".join([*failures, "No successful call of:", *sorted(missing)]), pytrace=False)

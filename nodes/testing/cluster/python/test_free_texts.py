@@ -29,6 +29,8 @@ class Planting(Api):
         names = FREE_TEXTS & set(method.input_type.fields_by_name)
         if rpc == "Models/Change":
             names.remove("purpose")  # It is a code.
+        if rpc == "FieldWork/RecordVisit":
+            names.remove("finding" if "note" in request else "note")  # A note needs the code needs_help.
         if rpc.endswith("ReadDocument"):
             names = {"name"}
         for name in () if NOT_ABOUT_RESIDENTS.search(rpc) else names:

@@ -32,6 +32,7 @@ LISTS = {
     "People/ListPlaces": ({"kind": "grid", "code": f"g{EAST}"}, "places", "code"),
     "People/ListResidents": ({"kind": "community", "code": EAST}, "people", "resident_key"),
     "FieldWork/ListVisits": ({}, "visits", "person.resident_key"),
+    "Tasks/List": ({"list": "open"}, "tasks", "task_id"),
     "FieldWork/ListAbsences": ({}, "absences", "absence_id"),
     "FieldWork/GetRoll": ({"evacuation_id": "flood"}, "entries", "resident_key"),
 }
@@ -52,6 +53,8 @@ def owner(tmp_path_factory):
             api("Privacy/Erase", resident_key=f"gone{at}", reason="request")
             api.load(building=[{"building_id": f"empty{at}", "grid_id": f"g{EAST}"}])
             api("FieldWork/RecordAbsence", resident_key=f"r1{at}")
+            api("FieldWork/RecordVisit", visit_id=f"help{at}", resident_key="r17", finding="needs_help",
+                happened_us=sos("")["event_time_us"])
             api("Alerts/HandOver", handover_id=f"shift{at}", note="quiet")
         api("FieldWork/StartEvacuation", evacuation_id="flood", title="flood", building_ids=[f"b{EAST}"])
         for count in (1, 3):

@@ -87,6 +87,12 @@ fn moment(zone: &Zone, at_us: i64) -> String {
     text.replace('T', " ").chars().take("2026-12-21 09:05".len()).collect()
 }
 
+/// At most two places behind the point.
+fn rounded(value: f64) -> String {
+    let text = format!("{value:.2}");
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
 /// Its day.
 pub(crate) fn day(zone: &Zone, at_us: i64) -> String {
     moment(zone, at_us).chars().take("2026-12-21".len()).collect()

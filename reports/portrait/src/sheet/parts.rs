@@ -1,6 +1,6 @@
 //! The parts of a sheet, each with as many lines as there is room for.
 
-use super::{Line, Part, day, moment};
+use super::{Line, Part, day, moment, rounded};
 use proto::hearth::{Happening, Person, PersonPortrait, PersonRisk};
 use reports::{Language, term};
 use schema::dictionary;
@@ -214,6 +214,15 @@ impl Said<'_> {
         let lines = self.of.actions.iter().map(|each| {
             let (word, text) = match each.action.as_str() {
                 "visit" => (self.say("探访", "visit"), self.word("visit", "tier", &each.what)),
+                "task" => {
+                    let (zh, en) = each.name.split_once(" (").unwrap_or_default();
+                    let title = if self.language == Language::Zh {
+                        zh
+                    } else {
+                        en.strip_suffix(')').unwrap_or(en)
+                    };
+                    (self.say("任务", "task"), title.to_owned())
+                }
                 "apply" => (self.say("可申请", "may apply"), each.name.clone()),
                 "subsidy" => (self.say("待办补贴", "open grant"), each.name.clone()),
                 _ => {
@@ -223,11 +232,11 @@ impl Said<'_> {
                     (self.say("设备", "device"), parts.join(" "))
                 }
             };
-            let is_late = each.action == "visit"
+            let is_late = each.action != "device"
                 && each
                     .due_us
                     .is_some_and(|due| day(self.zone, due) < day(self.zone, self.of.known_at_us));
-            let due = each.due_us.filter(|_| each.action == "visit").map(|due| {
+            let due = each.due_us.filter(|_| each.action != "device").map(|due| {
                 let late = if is_late { self.say(" 逾期", " overdue") } else { "" };
                 format!("{}{late}", day(self.zone, due))
             });
@@ -374,6 +383,7 @@ impl Said<'_> {
             let yuan = format!("{}.{:02}", each.amount_fen / 100, each.amount_fen % 100);
             let amount = match self.language {
                 _ if self.is_hidden("benefits.amount_fen") => self.not_shown().to_owned(),
+                _ if each.amount_fen == 0 => String::new(),
                 Language::Zh => format!("{yuan}元"),
                 Language::En => format!("{yuan} yuan"),
             };
@@ -381,7 +391,12 @@ impl Said<'_> {
             let state = self.word("subsidy", "state", &each.state);
             line(each.period.clone(), self.joined([name.clone(), amount, state]))
         });
-        self.part(self.say("补贴", "Benefits"), BENEFITS_MAX, lines.collect())
+        self.cut_part(
+            self.left_out("benefits"),
+            self.say("补贴", "Benefits"),
+            BENEFITS_MAX,
+            lines.collect(),
+        )
     }
 
     pub(super) fn care(self) -> Part {
@@ -423,9 +438,9 @@ impl Said<'_> {
             let seen = each.seen_us.map(|at_us| moment(self.zone, at_us)).unwrap_or_default();
             let battery =
                 each.battery.map(|battery| format!("{} {battery}%", self.say("电量", "battery")));
-            let health = self.word("device", "health", &each.health);
+            let health = self.word("device", "health", &each.state);
             let text = self.joined([health, battery.unwrap_or_default(), seen]);
-            let is_urgent = !matches!(each.health.as_str(), "" | "ok" | "good" | "online");
+            let is_urgent = each.state != "ok";
             Line { is_urgent, ..line(self.word("device", "kind", &each.kind), text) }
         });
         self.cut_part(
@@ -476,10 +491,4 @@ impl Said<'_> {
             }
         }
     }
-}
-
-/// At most two places behind the point.
-fn rounded(value: f64) -> String {
-    let text = format!("{value:.2}");
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }

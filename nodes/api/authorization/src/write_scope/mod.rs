@@ -68,6 +68,7 @@ enum Scope<'a> {
     /// A case, and the one that it is merged into, if any.
     Cases([&'a str; 2]),
     AllCases(&'a [String]),
+    Task(&'a str),
     Buildings(&'a [String]),
     Silence(&'a SilenceWanted),
     TableRows(&'a str, &'a [Vec<u8>]),
@@ -170,6 +171,7 @@ impl<'a> Scope<'a> {
                 desk.handovers.get(id).map_or(Self::District, |it| Self::AllCases(&it.cases))
             }
             DeskStep::AddRecord { resident, .. }
+            | DeskStep::AddVisit { resident, .. }
             | DeskStep::Absence { resident, .. }
             | DeskStep::Evacuate { step: EvacuationStep::Mark { resident, .. }, .. } => {
                 Self::Resident(resident)
@@ -181,7 +183,11 @@ impl<'a> Scope<'a> {
                 desk.evacuations.get(id).map_or(Self::District, |it| Self::Buildings(&it.buildings))
             }
             DeskStep::SavePage { .. } => Self::Nowhere,
-            DeskStep::NoteBackup(_) => Self::District,
+            DeskStep::Task { id, .. } => Self::Task(id),
+            DeskStep::Drill { device, .. } => Self::Entity(EntityKind::Device, device),
+            DeskStep::NoteBackup(_) | DeskStep::SetTaskRules(_) | DeskStep::SetChannel { .. } => {
+                Self::District
+            }
         }
     }
 
@@ -231,6 +237,9 @@ fn check(state: &State, caller: &Caller, command: &Command) -> Result<(), Status
         Scope::Entity(kind, key) => {
             caller.sees_region(state.entities().place(kind, key).region.unwrap_or_default())
         }
+        Scope::Task(id) => cases::tasks::Task::get(state.rows(), id).is_some_and(|it| {
+            caller.sees_region(state::tasks::place(state, &it).region.unwrap_or_default())
+        }),
         Scope::Cases(ids) => return check_cases(state, caller, ids),
         // A case that is no longer in memory was closed long ago, and is not changed.
         Scope::AllCases(ids) => {

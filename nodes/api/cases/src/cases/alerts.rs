@@ -38,6 +38,7 @@ impl Alerts for AlertsService {
     handlers::forward! {
         alerts(api, request);
         act => act(api, request).await,
+        drill after Linearizable => shifts::drill(api, request).await,
         log_call => shifts::log_call(api, request).await,
         get_curves after Local => curves::of_case(api, &request).await,
         hand_over after Linearizable => shifts::hand_over(api, request).await,

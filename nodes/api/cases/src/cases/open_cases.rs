@@ -133,7 +133,7 @@ fn person(state: &State, key: &str) -> Person {
     Person {
         resident_key: key.to_owned(),
         name: text("name_mask"),
-        age: replica::occupants::age(state, key),
+        age: state.age(key),
         living: state.population().living(key).unwrap_or_default().to_owned(),
         ..Person::default()
     }

@@ -1,4 +1,4 @@
-//! The log of calls on a case, and shift handovers.
+//! The log of calls on a case, drills, and shift handovers.
 
 use super::message::alert_message;
 use access::{Area, Caller};
@@ -7,7 +7,7 @@ use authorization::caller::current;
 use cases::{Call, CallResult};
 use handlers::{paging, sent};
 use proto::hearth::{
-    AcceptHandoverRequest, Alert, HandOverRequest, Handover, ListHandoversRequest,
+    AcceptHandoverRequest, Alert, DrillRequest, HandOverRequest, Handover, ListHandoversRequest,
     ListHandoversResponse, LogCallRequest,
 };
 use state::{DeskStep, Reply, State};
@@ -28,7 +28,17 @@ pub(super) async fn log_call(api: &Api, request: LogCallRequest) -> Result<Alert
     let action_id =
         if action_id.is_empty() { action_id } else { sent::id("action_id", &action_id)? };
     let (alert_id, actor) = (sent::id("alert_id", &alert_id)?, sent::actor(&actor)?);
-    match sent::commit(api, DeskStep::LogCall { alert_id, actor, action_id, call }).await?.1 {
+    commit_on_case(api, DeskStep::LogCall { alert_id, actor, action_id, call }).await
+}
+
+pub(super) async fn drill(api: &Api, request: DrillRequest) -> Result<Alert, Status> {
+    let (device, actor) =
+        (sent::id("device_id", &request.device_id)?, sent::actor(&request.actor)?);
+    commit_on_case(api, DeskStep::Drill { device, actor }).await
+}
+
+async fn commit_on_case(api: &Api, step: DeskStep) -> Result<Alert, Status> {
+    match sent::commit(api, step).await?.1 {
         Reply::Alert(alert) => Ok(alert_message(&api.replica.machine().read(), &alert)),
         _ => Err(Status::internal("the log did not answer with a case")),
     }

@@ -65,7 +65,7 @@ fn entry(state: &State, evacuation: &cases::Evacuation, resident: &str) -> RollE
     RollEntry {
         resident_key: resident.to_owned(),
         name: text("name_mask").to_owned(),
-        age: replica::occupants::age(state, resident),
+        age: state.age(resident),
         sex: text("sex").to_owned(),
         address: state.homes().address_of(dwelling).unwrap_or_else(|| {
             let parts = [building_id.as_str(), &unit, &room];

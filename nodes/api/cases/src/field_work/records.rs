@@ -54,11 +54,16 @@ impl Record {
         }
     }
 
-    async fn commit(self, api: &Api, resident: &str) -> Result<FieldReceipt, Status> {
-        let step = DeskStep::AddRecord {
-            table: self.table.name.to_owned(),
-            resident: resident.to_owned(),
-            row: encode_row(&self.row).map_err(invalid)?,
+    async fn commit(self, api: &Api, resident: &str, note: String) -> Result<FieldReceipt, Status> {
+        let row = encode_row(&self.row).map_err(invalid)?;
+        let step = if note.is_empty() {
+            DeskStep::AddRecord {
+                table: self.table.name.to_owned(),
+                resident: resident.to_owned(),
+                row,
+            }
+        } else {
+            DeskStep::AddVisit { resident: resident.to_owned(), row, note }
         };
         let (log_index, reply) = sent::commit(api, step).await?;
         let id = self.row.first().and_then(Cell::as_text).unwrap_or_default().to_owned();
@@ -70,7 +75,8 @@ impl Record {
 }
 
 pub(super) async fn visit(api: &Api, request: &RecordVisitRequest) -> Result<FieldReceipt, Status> {
-    let RecordVisitRequest { visit_id, resident_key, happened_us, finding, tier, actor } = request;
+    let RecordVisitRequest { visit_id, resident_key, happened_us, finding, tier, actor, note } =
+        request;
     let id = sent::id("visit_id", visit_id)?;
     let mut record = Record::new(api, "visit", [&id, resident_key], *happened_us)?;
     let finding = sent::text("finding", finding, FINDING_BYTES_MAX)?;
@@ -78,14 +84,19 @@ pub(super) async fn visit(api: &Api, request: &RecordVisitRequest) -> Result<Fie
         return Err(invalid("give a finding: well, needs_help, not_at_home, or your own words"));
     }
     let code = |column, word| dictionary::code_of("visit", column, word).map_err(invalid);
-    record.set("finding", Cell::text(code("finding", &finding)?.unwrap_or(&finding)));
+    let finding = code("finding", &finding)?.unwrap_or(&finding);
+    let note = sent::text("note", note, crate::tasks::NOTE_BYTES_MAX)?;
+    if !note.is_empty() && finding != "needs_help" {
+        return Err(invalid("a note goes with the finding needs_help"));
+    }
+    record.set("finding", Cell::text(finding));
     if !tier.is_empty() {
         let unknown = || invalid("tier is daily, weekly, monthly, quarterly or callout");
         record.set("tier", Cell::text(code("tier", tier)?.ok_or_else(unknown)?));
     }
     record.set("done_ts", Cell::Time(*happened_us));
     record.set("worker", Cell::Text(sent::actor(actor)?));
-    record.commit(api, resident_key).await
+    record.commit(api, resident_key, note).await
 }
 
 pub(super) async fn assessment(
@@ -109,6 +120,6 @@ pub(super) async fn assessment(
     Ok(FieldReceipt {
         total: (least == most).then_some(least.into()),
         band: outcome.bands.first().map(|band| scales::band(band)),
-        ..record.commit(api, resident).await?
+        ..record.commit(api, resident, String::new()).await?
     })
 }

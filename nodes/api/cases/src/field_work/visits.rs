@@ -1,5 +1,6 @@
 //! Today's visits, which are the rows of the report `visits-due`.
 
+use crate::tasks::{day_text, title};
 use authorization::Api;
 use authorization::caller::current;
 use authorization::write_scope::outside;
@@ -8,7 +9,6 @@ use handlers::paging::{number_at, text_at};
 use proto::hearth::{DueVisit, ListVisitsRequest, ListVisitsResponse};
 use reports::{Answer, Value};
 use reports_api::figures;
-use schema::calendar::DAY_US;
 use tonic::Status;
 
 const REPORT: &str = "visits-due";
@@ -36,7 +36,14 @@ pub(super) async fn list(
     (response.behind, response.left_out) = (page.next_cursor(|it| it.0.clone()), page.left_out);
     let state = api.replica.machine().read();
     response.visits.extend(page.items.into_iter().filter_map(|(key, visit)| {
-        Some(DueVisit { person: Some(portrait::person(&portrait::head(&state, &key)?)), ..visit })
+        let tasks =
+            state::tasks::of_resident(&state, &key).into_iter().filter(|it| it.action == "visit");
+        let tasks = tasks.map(|it| title(&state, it)).collect();
+        Some(DueVisit {
+            person: Some(portrait::person(&portrait::head(&state, &key)?)),
+            tasks,
+            ..visit
+        })
     }));
     Ok(response)
 }
@@ -60,10 +67,6 @@ fn regions(api: &Api, request: &ListVisitsRequest) -> Result<Vec<String>, Status
     })
 }
 
-fn day_text(days: i64) -> String {
-    schema::utc::text(days * DAY_US).chars().take(10).collect()
-}
-
 /// Each with the key of its resident.
 fn visits(answer: &Answer, grid: &str) -> Vec<(String, DueVisit)> {
     let at = |name: &str| answer.columns.iter().position(|it| it.0 == name).unwrap_or(usize::MAX);
@@ -76,7 +79,8 @@ fn visits(answer: &Answer, grid: &str) -> Vec<(String, DueVisit)> {
     rows.map(|row| {
         let visit = DueVisit {
             person: None,
-            tier: text_at(row, at("tier")),
+            tasks: Vec::new(),
+            tier: text_at(row, at("tier")).replace("open_task", ""),
             due: day(row, "due"),
             days_over: number_at(row, at("days_over")),
             last_seen: day(row, "last_seen"),

@@ -2,6 +2,7 @@
 
 mod backtest;
 pub(crate) mod message;
+mod outcomes;
 pub(crate) mod service;
 mod upload;
 pub mod watched;

@@ -12,8 +12,8 @@ use bytes::Bytes;
 use models::{CARD, Outcome, Package, Status as Stage};
 use proto::hearth::models_server::Models;
 use proto::hearth::{
-    BacktestRequest, ChangeModelRequest, ListModelsRequest, ListModelsResponse, ModelVersion,
-    PushRequest,
+    BacktestRequest, ChangeModelRequest, GetOutcomesRequest, ListModelsRequest, ListModelsResponse,
+    ModelOutcomes, ModelVersion, PushRequest,
 };
 use raft::ReadLevel;
 use scores::{ModelAction, ModelPush, ModelRecord, ModelStep, Purpose};
@@ -55,6 +55,13 @@ impl Models for ModelsService {
         let mut pushed = register(&self.inference, package, acting(&author)).await?;
         pushed.notes.extend(notes);
         Ok(Response::new(pushed))
+    }
+
+    async fn get_outcomes(
+        &self,
+        request: Request<GetOutcomesRequest>,
+    ) -> Result<Response<ModelOutcomes>, Status> {
+        super::outcomes::by_band(&self.inference, request.into_inner()).await.map(Response::new)
     }
 
     type BacktestStream = super::backtest::Updates;

@@ -31,7 +31,7 @@ pub(super) async fn list(
     for chunk in ids.chunks(CHUNK) {
         {
             let state = api.replica.machine().read();
-            let devices = chunk.iter().filter_map(|id| portrait::device(&state, id, full));
+            let devices = chunk.iter().filter_map(|id| portrait::device(&state, id, &|| full));
             for device in devices.filter(|it| caller.sees_region(&it.region)) {
                 if !device.kind.is_empty() && !kinds.contains(&device.kind) {
                     kinds.insert(device.kind.clone());

@@ -1,6 +1,7 @@
 //! Department feeds at the doors: declarations, rows as text, and how far each feed has come.
 
 mod codes;
+mod device;
 mod devices;
 mod door;
 mod expose;

@@ -116,6 +116,8 @@ impl Feeds for FeedsService {
         feeds(api, request);
         change_site => site::change(api, request).await,
         get_site => site::list(api).await,
+        get_device after Linearizable => super::device::get(&api.replica.machine().read(), &request.device_id),
+        set_device after Linearizable => super::device::set(api, request).await,
         list_devices after Local => devices::list(api, &request).await,
     }
 

@@ -108,7 +108,12 @@ pub async fn get(api: &IngestApi, resident: &str) -> Result<ResidentRecord, Stat
     Ok(record(&api.replica.machine().read(), resident, current().class))
 }
 
-fn parse(state: &State, table: &'static Table, at: usize, text: &str) -> Result<Cell, Status> {
+pub(crate) fn parse(
+    state: &State,
+    table: &'static Table,
+    at: usize,
+    text: &str,
+) -> Result<Cell, Status> {
     let column = table.columns[at].name;
     require_column("this correction", (table.name, column))?;
     if text.len() > VALUE_BYTES_MAX {
@@ -131,6 +136,41 @@ fn parse(state: &State, table: &'static Table, at: usize, text: &str) -> Result<
     Ok(new)
 }
 
+/// The writes that set some columns of one row.
+fn row_writes(
+    state: &State,
+    (table, key): (&Table, &str),
+    values: Vec<(&str, Cell)>,
+    now_us: i64,
+) -> Result<Vec<Operation>, Status> {
+    let (mut cells, mut said, mut operations) = (vec![Cell::text(key)], 0, Vec::new());
+    cells.resize(table.columns.len(), Cell::Null);
+    for (at, new) in values.into_iter().filter_map(|it| Some((table.position(it.0)?, it.1))) {
+        (cells[at], said) = (new, said | bit(at));
+    }
+    if said == 0 {
+        return Ok(operations);
+    }
+    // The newest value stands, and a list may be dated at the end of today.
+    let time_us = match cell(state, table.name, key, "as_of") {
+        Cell::Time(as_of_us) => now_us.max(as_of_us + 1),
+        _ => now_us,
+    };
+    let row = FeedRow { seq: 0, time_us, row: encode_row(&cells).map_err(invalid)? };
+    let feed = format!("correction.{}", table.name);
+    operations.push(Operation::Declare(FeedSpec {
+        feed: feed.clone(),
+        version: 1,
+        department: CORRECTION.to_owned(),
+        table: table.name.to_owned(),
+        columns: Vec::new(),
+        lateness_h: TEN_YEARS_H,
+        stale_after_h: TEN_YEARS_H,
+    }));
+    operations.extend(row_operations(&feed, vec![ToldRow { row, said, gone: false }]));
+    Ok(operations)
+}
+
 /// The writes for the values that differ from the registers'.
 fn operations(
     state: &State,
@@ -144,36 +184,16 @@ fn operations(
     }
     let (mut operations, mut unused) = (Vec::new(), request.values.clone());
     for (table, key, columns) in rows_of(state, resident) {
-        let (mut cells, mut said) = (vec![Cell::text(key)], 0);
-        cells.resize(table.columns.len(), Cell::Null);
+        let mut changed = Vec::new();
         for column in columns {
             let given = unused.remove(&format!("{}.{column}", table.name));
             let Some((text, at)) = given.zip(table.position(column)) else { continue };
             let new = parse(state, table, at, &text)?;
             if new != cell(state, table.name, key, column) {
-                (cells[at], said) = (new, said | bit(at));
+                changed.push((*column, new));
             }
         }
-        if said == 0 {
-            continue;
-        }
-        // The newest value stands, and a list may be dated at the end of today.
-        let time_us = match cell(state, table.name, key, "as_of") {
-            Cell::Time(as_of_us) => now_us.max(as_of_us + 1),
-            _ => now_us,
-        };
-        let row = FeedRow { seq: 0, time_us, row: encode_row(&cells).map_err(invalid)? };
-        let feed = format!("correction.{}", table.name);
-        operations.push(Operation::Declare(FeedSpec {
-            feed: feed.clone(),
-            version: 1,
-            department: CORRECTION.to_owned(),
-            table: table.name.to_owned(),
-            columns: Vec::new(),
-            lateness_h: TEN_YEARS_H,
-            stale_after_h: TEN_YEARS_H,
-        }));
-        operations.extend(row_operations(&feed, vec![ToldRow { row, said, gone: false }]));
+        operations.extend(row_writes(state, (table, key), changed, now_us)?);
     }
     match unused.keys().min() {
         Some(name) => Err(invalid(format!("this record has no field \"{name:.64}\" to correct"))),
@@ -181,23 +201,25 @@ fn operations(
     }
 }
 
-pub async fn correct(api: &IngestApi, request: &CorrectRequest) -> Result<ResidentRecord, Status> {
-    let (caller, resident, reason) = (current(), &request.resident_key, request.reason.trim());
-    if !(1..=REASON_CHARS_MAX).contains(&reason.chars().count()) || request.values.is_empty() {
-        return Err(invalid(format!(
-            "give a value, and a reason of 1 to {REASON_CHARS_MAX} characters"
-        )));
-    }
-    catch_up(api).await?;
-    let now_us = now(api);
-    let mut operations = operations(&api.replica.machine().read(), request, now_us)?;
+/// Commits the writes with a receipt, and returns its id: 0 if there are none. `resident` may be empty.
+async fn store(
+    api: &IngestApi,
+    mut operations: Vec<Operation>,
+    [resident, reason]: [&str; 2],
+    now_us: i64,
+) -> Result<u64, Status> {
     let mut correction_id = 0;
     if !operations.is_empty() {
         // An older program would show the key, and would not erase it.
-        let links = api.replica.machine().read().level() >= state::Level::ATTRIBUTION;
+        let links = !resident.is_empty()
+            && api.replica.machine().read().level() >= state::Level::ATTRIBUTION;
         let lists = vec![List {
             // A receipt outlasts an erasure, so it must not say whom it is about.
-            source: receipt::source_name(&reason.replace(resident, "…")),
+            source: receipt::source_name(&if resident.is_empty() {
+                reason.to_owned()
+            } else {
+                reason.replace(resident, "…")
+            }),
             plan: CORRECTION.to_owned(),
             department: if links {
                 format!("{CORRECTION} {resident}")
@@ -209,14 +231,47 @@ pub async fn correct(api: &IngestApi, request: &CorrectRequest) -> Result<Reside
             ..List::default()
         }];
         operations.push(Operation::Finish(lists.clone()));
-        let header = Header { lists, ..header(Kind::Load { snapshot: false }, &caller) };
+        let header = Header { lists, ..header(Kind::Load { snapshot: false }, &current()) };
         let Outcome::Begun(id) = propose(api, Step::Begin { header, generation: 0 }).await? else {
             return Err(internal("the log did not begin the correction"));
         };
         correction_id = commit::write(api, id, operations, &Progress::default()).await?.id;
     }
     let object = format!("import {correction_id}");
-    api.audit.record_people(("correct", &object), vec![resident.clone()]).await?;
+    api.audit
+        .record_people(
+            ("correct", &object),
+            Vec::from_iter((!resident.is_empty()).then(|| resident.to_owned())),
+        )
+        .await?;
+    Ok(correction_id)
+}
+
+/// Sets columns of one row as a correction. The caller has checked the values and the regions. `about` is the
+/// resident and the reason.
+pub async fn set_row(
+    api: &IngestApi,
+    [table, key]: [&str; 2],
+    values: Vec<(&str, Cell)>,
+    about: [&str; 2],
+) -> Result<(), Status> {
+    let (table, now_us) = (handlers::stored_rows::table(table)?, now(api));
+    let operations = row_writes(&api.replica.machine().read(), (table, key), values, now_us)?;
+    store(api, operations, about, now_us).await?;
+    catch_up(api).await
+}
+
+pub async fn correct(api: &IngestApi, request: &CorrectRequest) -> Result<ResidentRecord, Status> {
+    let (caller, resident, reason) = (current(), &request.resident_key, request.reason.trim());
+    if !(1..=REASON_CHARS_MAX).contains(&reason.chars().count()) || request.values.is_empty() {
+        return Err(invalid(format!(
+            "give a value, and a reason of 1 to {REASON_CHARS_MAX} characters"
+        )));
+    }
+    catch_up(api).await?;
+    let now_us = now(api);
+    let operations = operations(&api.replica.machine().read(), request, now_us)?;
+    let correction_id = store(api, operations, [resident, reason], now_us).await?;
     let record = record(&api.replica.machine().read(), resident, caller.class);
     Ok(ResidentRecord { correction_id, ..record })
 }

@@ -118,6 +118,7 @@ impl Cluster for ClusterService {
         cluster(api, request);
         status => Ok(status(api)),
         list_keys => keys::list(api, request.with_needs).await,
+        set_channel after Linearizable => super::channels::set(api, request).await,
         list_channels => Ok(notify::list_channels(&api.notifier)),
     }
 

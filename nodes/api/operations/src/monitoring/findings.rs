@@ -279,7 +279,7 @@ pub(super) async fn unreachable_channels(api: &OperationsApi) -> Vec<Finding> {
     futures::future::join_all(probes).await.into_iter().flatten().collect()
 }
 
-async fn probe(channel: &str, address: String) -> Option<Finding> {
+async fn probe(channel: String, address: String) -> Option<Finding> {
     let connected = tokio::time::timeout(CONNECT_WITHIN, TcpStream::connect(&address)).await;
     let error = connected.unwrap_or_else(|elapsed| Err(elapsed.into())).err()?;
     let advice = "Start the receiver, or check its address and the firewall.";

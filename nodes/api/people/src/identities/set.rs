@@ -83,12 +83,25 @@ fn admit(state: &State, request: &SetIdentityRequest) -> Result<Option<String>, 
     let may_correct =
         [Right::RunFeeds, Right::PersonRights].iter().any(|it| caller.rights().has(*it));
     let is_staff = person_scope::is_only_staff(state, key);
+    // The counter takes a resident's new bank card. Whoever pays cannot, and sees the change marked in the next batch.
+    let others = SetIdentityRequest {
+        key: String::new(),
+        bank_account: None,
+        bank: None,
+        ..request.clone()
+    };
+    if caller.rights().has(Right::DecideSubsidies)
+        && others == SetIdentityRequest::default()
+        && state.rows().has("resident", key.as_bytes())
+    {
+        return Ok(None);
+    }
     // Whoever calls and visits people is the first to learn of a new number.
     let sets_phones = caller.rights().has(Right::WorkOnCases)
-        && !is_staff
+        && (!is_staff || person_scope::is_organisation(state, key))
         && request.name.is_none()
         && request.email.is_none();
-    if !may_correct && is_staff && !caller.rights().has(Right::SetDuty) {
+    if !may_correct && !sets_phones && is_staff && !caller.rights().has(Right::SetDuty) {
         return Err(Status::permission_denied("the entry of staff takes the right set_duty"));
     }
     if !(may_correct || is_staff || sets_phones) {

@@ -5,7 +5,7 @@ use authorization::api::now;
 use authorization::caller::{current, region_of};
 use authorization::residents::open;
 use handlers::paging;
-use handlers::paging::{number_at, text_at};
+use handlers::paging::{number_at, real_at, text_at};
 use handlers::query::ask;
 use proto::hearth::{
     Curve, CurvePoint, Curves, GetCaseCurvesRequest, GetCurvesRequest, RiskCurve, RiskPoint,
@@ -41,10 +41,6 @@ fn span(field: &str, given: u32, default: u32, max: u32) -> Result<i64, Status> 
 fn bucket_us(span_us: i64) -> i64 {
     let mut lengths = BUCKET_MINUTES.iter().map(|minutes| minutes * MINUTE_US);
     lengths.find(|length| span_us / length <= BUCKETS_MAX).unwrap_or(span_us)
-}
-
-fn real_at(row: &[Value], column: usize) -> Option<f64> {
-    row.get(column)?.as_number()
 }
 
 /// `home` is empty for none. With a resident, the only body readings are theirs.

@@ -1,0 +1,79 @@
+//! The gRPC service `Tasks`.
+
+mod list;
+mod message;
+mod organisation;
+mod overview;
+mod questions;
+mod rules;
+
+pub(crate) use message::{day_text, title};
+
+use authorization::caller::current;
+use cases::tasks::{Outcome, Task, TaskStep};
+use handlers::sent;
+use people_api::PeopleApi;
+use proto::hearth::tasks_server::Tasks;
+use proto::hearth::{self as api, StepTaskRequest};
+use state::{DeskStep, State};
+use std::sync::Arc;
+use tonic::Status;
+
+pub(crate) const NOTE_BYTES_MAX: usize = 1_000;
+
+#[derive(Clone, Debug)]
+pub struct TasksService(pub Arc<PeopleApi>);
+
+#[macros::boxed]
+impl Tasks for TasksService {
+    handlers::forward! {
+        tasks(api, request);
+        list after Linearizable => list::list(api, &request).await,
+        get after Linearizable => get(api, &request.task_id),
+        step after Linearizable => step(api, request).await,
+        get_questions after Linearizable => questions::get(api, &request.resident_key),
+        answer after Linearizable => questions::answer(api, request).await,
+        get_organisation after Local => organisation::page(&api.replica.machine().read(), &request.org_id),
+        get_overview => overview::get(api, &request.region).await,
+        get_rules after Linearizable => rules::get(api),
+        set_rules after Linearizable => rules::set(api, &request.text).await,
+    }
+}
+
+fn is_visible(state: &State, task: &Task) -> bool {
+    let caller = current();
+    (caller.area.prefixes().is_none()
+        || caller.sees_region(state::tasks::place(state, task).region.unwrap_or_default()))
+        && !state.is_restricted(&task.resident_key)
+}
+
+fn get(api: &PeopleApi, id: &str) -> Result<api::Task, Status> {
+    let state = api.replica.machine().read();
+    let task = Task::get(state.rows(), id).filter(|it| is_visible(&state, it));
+    let task = task.ok_or_else(|| Status::not_found("there is no such task"))?;
+    Ok(message::of(api, &state, task))
+}
+
+async fn step(api: &PeopleApi, request: StepTaskRequest) -> Result<api::Task, Status> {
+    let StepTaskRequest { task_id, step, note, actor } = request;
+    let answer = sent::text("note", &note, NOTE_BYTES_MAX)?;
+    let step = match (Outcome::parse(&step), step.as_str()) {
+        (Some(outcome), _) => TaskStep::Close { outcome, answer },
+        (None, "take" | "release" | "postpone") if !answer.is_empty() => {
+            return Err(Status::invalid_argument("a note goes with an outcome"));
+        }
+        (None, "take") => TaskStep::Take,
+        (None, "release") => TaskStep::Release,
+        (None, "postpone") => TaskStep::Postpone,
+        _ => {
+            return Err(sent::unknown_word(
+                "step",
+                &step,
+                &[&["take", "release", "postpone"], Outcome::WORDS].concat(),
+            ));
+        }
+    };
+    let (id, actor) = (sent::id("task_id", &task_id)?, sent::actor(&actor)?);
+    sent::commit(api, DeskStep::Task { id, actor, step }).await?;
+    get(api, &task_id)
+}

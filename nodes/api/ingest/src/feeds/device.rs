@@ -1,0 +1,121 @@
+//! One device: its page, and what an installer changes. A change is a correction, with a receipt.
+
+use crate::IngestApi;
+use crate::imports::{correction, detached};
+use authorization::caller::{check_sees, current};
+use authorization::status::from_raft;
+use authorization::write_scope::{covers_device, outside};
+use proto::hearth::{DevicePage, SetDeviceRequest};
+use schema::table::Cell;
+use schema::{EntityKind, civil};
+use state::{Level, State};
+use std::sync::Arc;
+use tonic::Status;
+
+const PEOPLE_MAX: usize = 20;
+/// 2099-12-31.
+const LAST_DAY: i32 = 47_481;
+
+fn unknown() -> Status {
+    Status::not_found("there is no such device")
+}
+
+pub(super) fn get(state: &State, id: &str) -> Result<DevicePage, Status> {
+    let device = portrait::device(state, id, &|| portrait::full_battery(state));
+    let mut device = device.filter(|it| current().sees_region(&it.region)).ok_or_else(unknown)?;
+    device.address = state.homes().address_of(&device.dwelling_id).unwrap_or_default();
+    let residents = state.entities().residents(EntityKind::Device, id).into_iter();
+    let residents =
+        residents.filter(|it| state.lives_here(it) && !state.is_restricted(it)).take(PEOPLE_MAX);
+    let people =
+        residents.filter_map(|it| Some(portrait::person(&portrait::head(state, it)?))).collect();
+    Ok(DevicePage { device: Some(device), people, hidden: Vec::new() })
+}
+
+fn values(state: &State, request: &SetDeviceRequest) -> Result<Vec<(&'static str, Cell)>, Status> {
+    let SetDeviceRequest {
+        device_id: id,
+        is_new,
+        kind,
+        model,
+        room,
+        health,
+        resident_key: resident,
+        is_worn,
+    } = request;
+    let (caller, is_known) = (current(), state.rows().has("device", id.as_bytes()));
+    if !is_new && !covers_device(state, &caller, id, false) {
+        return Err(Status::permission_denied(outside(&caller, "this device")));
+    }
+    let mut values = Vec::new();
+    if !resident.is_empty() {
+        check_sees(state, resident)?;
+        let home =
+            state.homes().dwelling_of_resident(resident).filter(|_| state.lives_here(resident));
+        let home = home.ok_or_else(|| {
+            Status::failed_precondition("this resident has no home in the district")
+        })?;
+        // A NULL would let the value of an imported list come forward again.
+        let over = |column, cell| {
+            if handlers::query::cell(state, "device", id, column) == Cell::Null {
+                Cell::Null
+            } else {
+                cell
+            }
+        };
+        let wearing = if *is_worn {
+            [Cell::text(resident), Cell::Date(state.today()), over("worn_to", Cell::Date(LAST_DAY))]
+        } else {
+            [over(civil::WEARER, Cell::text("")), Cell::Null, Cell::Null]
+        };
+        values.extend(
+            civil::WEARING.into_iter().zip(wearing).chain([("dwelling_id", Cell::text(home))]),
+        );
+    }
+    match (is_new, is_known) {
+        (true, true) => {
+            return Err(Status::already_exists("a device with this number is registered already"));
+        }
+        (false, false) => return Err(unknown()),
+        (true, false) => values.push(("installed", Cell::Time(state.clock_us()))),
+        (false, true) => {}
+    }
+    if (resident.is_empty() && (*is_new || *is_worn))
+        || kind.as_ref().map_or(*is_new, |it| it.trim().is_empty())
+    {
+        return Err(Status::invalid_argument(
+            "a device needs its kind, and a resident in whose home it is",
+        ));
+    }
+    let table = handlers::stored_rows::table("device")?;
+    for (column, text) in [("kind", kind), ("model", model), ("room", room), ("health", health)] {
+        if let Some((text, at)) = text.as_ref().zip(table.position(column)) {
+            values.push((column, correction::parse(state, table, at, text)?));
+        }
+    }
+    Ok(values)
+}
+
+pub(super) async fn set(
+    api: &Arc<IngestApi>,
+    request: SetDeviceRequest,
+) -> Result<DevicePage, Status> {
+    let id = handlers::sent::id("device_id", request.device_id.trim())?;
+    let request = SetDeviceRequest { device_id: id.clone(), ..request };
+    api.replica
+        .until_level(|it| it >= Level::ATTRIBUTION)
+        .await
+        .map_err(|error| from_raft(&error))?;
+    let (values, owned) = (values(&api.replica.machine().read(), &request)?, Arc::clone(api));
+    detached(async move {
+        correction::set_row(
+            &owned,
+            ["device", &request.device_id],
+            values,
+            [&request.resident_key, "设备 (device)"],
+        )
+        .await
+    })
+    .await?;
+    get(&api.replica.machine().read(), &id)
+}

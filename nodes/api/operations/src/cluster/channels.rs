@@ -1,0 +1,30 @@
+//! Sets up a notice channel for all nodes.
+
+use crate::OperationsApi;
+use authorization::status::from_raft;
+use proto::hearth::{ListChannelsResponse, SetChannelRequest};
+use replica::identities::unlock_or_create;
+use state::DeskStep;
+use tonic::Status;
+
+pub(super) async fn set(
+    api: &OperationsApi,
+    request: SetChannelRequest,
+) -> Result<ListChannelsResponse, Status> {
+    let name = request.name.clone();
+    let sealed = if request.settings.is_empty() {
+        if !api.replica.machine().read().desk().channels.contains_key(&name) {
+            return Err(Status::not_found("no channel of this name was set up here"));
+        }
+        None
+    } else {
+        let vault = unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
+        Some(
+            notify::seal_channel(&api.notifier, &vault, request)
+                .map_err(Status::invalid_argument)?,
+        )
+    };
+    api.audit.record_people(("set_channel", &name), Vec::new()).await?;
+    handlers::sent::commit(api, DeskStep::SetChannel { name, sealed }).await?;
+    Ok(notify::list_channels(&api.notifier))
+}

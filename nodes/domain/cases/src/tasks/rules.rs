@@ -1,0 +1,147 @@
+//! Which score, case or finding creates which task.
+
+use schema::{Refusal, words};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+const RULES_MAX: usize = 32;
+const TEXT_BYTES_MAX: usize = 600;
+
+words! { TaskAction { Visit "visit", Call "call", Ask "ask", Repair "repair", Inspect "inspect" } }
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TaskRules {
+    pub version: u32,
+    /// How many tasks one worker gets for a day.
+    pub per_day: u32,
+    pub rules: Vec<TaskRule>,
+}
+
+/// `docs/reference/tasks.md` describes the keys.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct TaskRule {
+    pub kind: String,
+    pub title_zh: String,
+    pub title: String,
+    pub why_zh: String,
+    pub why: String,
+    pub finding: Option<String>,
+    pub cases: Vec<String>,
+    /// A purpose, or the name of a model.
+    pub model: Option<String>,
+    pub bands: Vec<String>,
+    pub min_score: Option<f64>,
+    pub min_age: Option<u8>,
+    pub count: Option<u8>,
+    pub within_days: Option<u16>,
+    pub rising: bool,
+    pub provider_share: Option<f64>,
+    pub lowest_first: bool,
+    pub action: Option<TaskAction>,
+    pub role: String,
+    pub priority: u8,
+    pub due_days: u16,
+    pub rest_days: u16,
+}
+
+impl TaskRules {
+    pub fn shipped() -> Self {
+        toml::from_str(include_str!("default.toml")).unwrap_or_default()
+    }
+
+    pub fn get(&self, kind: &str) -> Option<&TaskRule> {
+        self.rules.iter().find(|rule| rule.kind == kind)
+    }
+
+    pub fn check(&self) -> Result<(), Refusal> {
+        if !(1..=200).contains(&self.per_day) || self.rules.len() > RULES_MAX {
+            return Err(Refusal::Invalid(format!(
+                "per_day is 1 to 200, and there are up to {RULES_MAX} task rules"
+            )));
+        }
+        let mut kinds = BTreeSet::new();
+        for rule in &self.rules {
+            let twice = (!kinds.insert(&rule.kind)).then_some("another rule has this kind");
+            if let Some(fault) = twice.or_else(|| rule.fault()) {
+                return Err(Refusal::Invalid(format!("task rule {:.64}: {fault}", rule.kind)));
+            }
+        }
+        if self.rules.iter().filter(|rule| rule.finding.is_some()).count() != 1 {
+            return Err(Refusal::Invalid(
+                "exactly one task rule must take the finding needs_help".to_owned(),
+            ));
+        }
+        Ok(())
+    }
+}
+
+impl TaskRule {
+    pub fn selects(&self, band: &str, score: f64) -> bool {
+        (self.bands.is_empty() || self.bands.iter().any(|it| it == band))
+            && self.min_score.is_none_or(|least| score >= least)
+    }
+
+    /// Whether its task stands for one current score, and so lapses when that changes.
+    pub fn follows_score(&self) -> bool {
+        self.model.is_some() && self.count.is_none()
+    }
+
+    /// The priority, with the score to order tasks of equal priority.
+    pub fn urgency(&self, score: Option<f64>) -> f64 {
+        let share = score.map_or(0.0, |it| if self.lowest_first { 1.0 - it } else { it });
+        f64::from(self.priority) + share.clamp(0.0, 0.999)
+    }
+
+    fn fault(&self) -> Option<&'static str> {
+        let is_name = |it: &String| {
+            (1..=64).contains(&it.len())
+                && it.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_')
+        };
+        let texts = [&self.title_zh, &self.title, &self.why_zh, &self.why];
+        let sources = [self.model.is_some(), !self.cases.is_empty(), self.finding.is_some()];
+        let selects = !self.bands.is_empty() || self.min_score.is_some_and(f64::is_finite);
+        let narrows = self.min_age.is_some() || self.within_days.is_some() || self.lowest_first;
+        let counts = self.count.zip(self.within_days).is_some_and(|(count, days)| {
+            (2..=64).contains(&count)
+                && days <= 366
+                && (self.provider_share.is_some() || u16::from(count) <= days)
+        });
+        let faults = [
+            (!is_name(&self.kind), "kind has 1 to 64 letters, digits or underscores"),
+            (
+                texts.iter().any(|it| it.trim().is_empty() || it.len() > TEXT_BYTES_MAX),
+                "title, title_zh, why and why_zh have 1 to 600 bytes each",
+            ),
+            (
+                self.action.is_none() || self.priority > 9,
+                "give an action, and a priority of 0 to 9",
+            ),
+            (
+                sources.into_iter().filter(|it| *it).count() != 1,
+                "give exactly one of model, cases and finding",
+            ),
+            (
+                self.finding.as_ref().is_some_and(|it| it != "needs_help"),
+                "the only finding is needs_help",
+            ),
+            (self.model.is_some() && !selects, "a model needs bands or min_score"),
+            (
+                self.model.is_none() && (selects || narrows || self.rest_days > 0),
+                "conditions on scores and rest_days need a model",
+            ),
+            (
+                (self.count.is_some() || self.rising || self.provider_share.is_some()) && !counts,
+                "give a count of 2 to 64, and within_days from that to 366",
+            ),
+            (
+                self.provider_share.is_some_and(|it| {
+                    !(0.0..=1.0).contains(&it) || self.rising || self.min_age.is_some()
+                }),
+                "provider_share is 0 to 1, without rising and min_age",
+            ),
+        ];
+        faults.into_iter().find(|it| it.0).map(|it| it.1)
+    }
+}

@@ -1,0 +1,53 @@
+//! When a resident's next routine visit is due. `reports/catalogue/shared/owed.sql` is the same rule for all at once,
+//! and `test_portrait_lists.py` holds the two equal.
+
+use crate::row::{Row, date, text, time};
+use state::State;
+use warehouse::{NextAction, Portrait};
+
+const TIERS: [(&str, i32); 4] = [("daily", 1), ("weekly", 7), ("monthly", 30), ("quarterly", 90)];
+
+/// The routine visit that is due by today, unless it is one of the register's planned visits.
+pub(crate) fn due(
+    state: &State,
+    resident: &str,
+    portrait: &Portrait,
+    visits: &[Row],
+) -> Option<NextAction> {
+    let (today, level) = (state.today(), crate::care::ability(&portrait.assessments));
+    let is_alone_from = |age| portrait.age >= Some(age) && state.population().lives_alone(resident);
+    let dated = visits
+        .iter()
+        .filter_map(|row| Some((date("visit", row, "due")?, text("visit", row, "tier")?)));
+    let registered = dated.max_by_key(|it| it.0).map(|it| it.1);
+    let by_rule = [
+        false,
+        level >= Some(4.0) || is_alone_from(80),
+        level >= Some(3.0) || is_alone_from(70),
+        portrait.age >= Some(85),
+    ];
+    let ((tier, days), _) = TIERS
+        .into_iter()
+        .zip(by_rule)
+        .find(|((tier, _), applies)| *applies || registered == Some(tier))?;
+    let done = |row: &Row| {
+        time("visit", row, "done_ts")
+            .map(|it| state.zone().day(it) as i32)
+            .filter(|day| *day <= today)
+    };
+    let last_seen = visits
+        .iter()
+        .filter(|row| text("visit", row, "finding") != Some("not_at_home"))
+        .filter_map(done)
+        .max();
+    let planned =
+        visits.iter().filter(|row| done(row).is_none()).filter_map(|row| date("visit", row, "due"));
+    let planned = planned.filter(|day| Some(*day) > last_seen).min();
+    let due = last_seen.map_or(planned.unwrap_or(today), |seen| seen + days);
+    (due <= today && planned.is_none_or(|day| day > due)).then(|| NextAction {
+        action: "visit".to_owned(),
+        due_us: Some(state.zone().day_start_us(due.into())),
+        what: Some(tier.to_owned()),
+        id: String::new(),
+    })
+}
