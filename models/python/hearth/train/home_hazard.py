@@ -38,16 +38,7 @@ STILLNESS_DEVIATION = 0.001
 INTERCEPT, INTERCEPT_DEVIATION = -5.0, 0.05
 FOLDS, CALL_OUTS_LEAST = 4, 10
 
-CALL_OUTS = """
-SELECT dwelling_id, done_ts, finding = 'needs_help'
-FROM visit JOIN resident USING (resident_key) JOIN household USING (household_id)
-WHERE tier = 'callout' AND done_ts IS NOT NULL AND finding IS NOT NULL
-    AND dwelling_id IN (SELECT dwelling_id FROM device)
-UNION ALL
-SELECT dwelling_id, raised_ts, closed_as = 'handled' FROM alert
-WHERE closed_as IN ('handled', 'false_alarm') AND dwelling_id IS NOT NULL
-    AND kind IN ('inactivity', 'gas_leak', 'smoke', 'carbon_monoxide', 'water_leak', 'sos', 'fall',
-        'no_breath', 'breath_low', 'breath_high', 'heart_low', 'heart_high')"""
+CALL_OUTS = "SELECT entity, ts, observed FROM v_outcome WHERE purpose = 'home_hazard'"
 
 LIMITS = """## Limits
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-YEAR_US = 365 * 86_400_000_000
 # What the view says of an examination that nobody made.
 UNEXAMINED = -1
 
@@ -44,12 +43,8 @@ class Recipe:
 
 AGE, WOMAN, ALONE = ("年龄", "age"), ("性别为女性", "being a woman"), ("独居", "lives alone")
 
-# An examination tells how often somebody fell in the year before it: that year's first day is the row's time.
-FALL_ROWS = f"""
-SELECT key, make_timestamp(max(told) - {YEAR_US}) AS fell_from, arg_max(falls, told) > 0 AS fell
-FROM (SELECT key, CAST((cells->>'as_of') AS BIGINT) AS told, CAST((cells->>'falls_12m') AS BIGINT) AS falls
-      FROM register_history WHERE register = 'health_summary')
-WHERE told IS NOT NULL AND falls IS NOT NULL GROUP BY key"""
+# A task's outcome is a worker's judgement, whereas the model predicts a fall.
+FALL_ROWS = "SELECT entity AS key, ts AS fell_from, observed AS fell FROM v_outcome WHERE source = 'examination'"
 
 FALL_RISK = Recipe(
     view="fall_risk",

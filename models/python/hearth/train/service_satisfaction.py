@@ -5,7 +5,7 @@ from __future__ import annotations
 from . import gates, text_logistic
 from .candidate import Candidate, Feature, Options, manifest_text, measure, split, view_text
 from .people import POOR
-from .source import Source
+from .source import Source, outcomes
 
 VIEW = "service_satisfaction"
 HELPERS = {
@@ -44,10 +44,7 @@ PURPOSE = (
     "Find services that probably disappointed, above all those without a mark, so that somebody asks and the provider "
     "is looked at. No judgement of a person or a worker, and no ground for a sanction."
 )
-MARKED = f"""
-SELECT rec_id AS entity, least(greatest(ts, as_of), now()::TIMESTAMP) AS row_at, resident_key AS person,
-       score1_5 <= {POOR} AS label
-FROM service_record WHERE score1_5 BETWEEN 1 AND 5"""
+MARKED = outcomes("satisfaction")
 LIMITS = """## Limits
 
 It learns from services that got a mark. Where dissatisfied people answer less, its scores are too low. It counts \

@@ -15,6 +15,12 @@ from ..table import Table
 DRIVER = "adbc_driver_flightsql"
 
 
+def outcomes(purpose: str) -> str:
+    """The query of a purpose's outcomes, for `Source.labelled`."""
+    columns = "entity, ts AS row_at, resident_key AS person, observed AS label"
+    return f"SELECT {columns} FROM v_outcome WHERE purpose = '{purpose}'"
+
+
 class Source(AbstractContextManager["Source"]):
     """The leader's warehouse, which is the first to have a row."""
 

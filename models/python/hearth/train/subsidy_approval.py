@@ -9,7 +9,7 @@ import numpy as np
 from ..linfa import fit_logistic
 from . import gates
 from .candidate import Candidate, Feature, Options, manifest_text, measure, split, view_text
-from .source import Source
+from .source import Source, outcomes
 
 VIEW = "subsidy_approval"
 RESIDENT = "subsidy.resident_key>resident"
@@ -54,21 +54,7 @@ PURPOSE = (
     "Find applications that can be granted quickly, and say what to check in the others. A person decides each one; "
     "a low score never refuses, cuts or delays anything."
 )
-# Each decided application, at the time when the cluster first saw it. One that was amended was not granted as filed.
-DECIDED = """
-SELECT grant_id AS entity, filed AS row_at, resident_key AS person,
-       (paid_ts IS NOT NULL OR state IN ('paid', 'granted', 'approved', 'ended', 'stopped'))
-       AND len(coalesce(missing, [])) >= missing_at_first AS label
-FROM subsidy JOIN (
-    SELECT key AS grant_id, min(recv_ts) AS filed,
-           arg_min(coalesce(json_array_length(cells, '$.missing'), 0), log_index) AS missing_at_first
-    FROM register_history WHERE register = 'subsidy' GROUP BY key) USING (grant_id)
-WHERE paid_ts IS NOT NULL OR state IN
-      ('paid', 'granted', 'approved', 'ended', 'stopped', 'refused', 'rejected', 'closed', 'cancelled', 'withdrawn')
-UNION ALL
-SELECT claim_id, min(ts), any_value(resident_key),
-       arg_min(to_state, seq) FILTER (step IN ('add', 'decide')) = 'granted'
-FROM benefit_claim GROUP BY claim_id HAVING bool_or(step = 'decide')"""
+DECIDED = outcomes("subsidy_approval")
 LIMITS = f"""## Limits
 
 It repeats what reviewers decided, with their errors, and it does not detect fraud. Each application is read as the \
