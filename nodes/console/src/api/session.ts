@@ -1,5 +1,6 @@
 /** Who is signed in. It is read before the first screen is drawn. */
 
+import { labels } from "../i18n";
 import { Store } from "../store";
 import { atSessionEnd, endpoint, goToSignIn, json, post, purposes, request, rpc, type Api } from "./client";
 import { queries } from "./queries";
@@ -69,6 +70,9 @@ export async function choosePurpose(name: string): Promise<void> {
   queries.clear();
   chosenPurpose.set(name);
 }
+
+/** What a colleague is called, by the name of their account. */
+export const staffName = (account: string): string => labels(session.me.colleagues ?? {})(account);
 
 const ACTOR = "hearth.actor";
 

@@ -23,6 +23,8 @@ const purposeLabel = labels({
   privacy: t("个人信息保护", "Privacy"),
   security: t("安全管理", "Security"),
   subsidies: t("补贴审核", "Subsidies"),
+  supervision: t("机构监管", "Supervision"),
+  oversight: t("督导", "Oversight"),
   treatment: t("诊疗", "Treatment"),
 });
 

@@ -4,7 +4,7 @@ import { Component, lazy, Suspense, useEffect, useRef, useState, type ReactNode 
 import { Button } from "react-bootstrap";
 import { Link, Redirect, useLocation } from "wouter";
 import { ApiError } from "../api/client";
-import { actor, appliesHere, can, chosenPurpose, purposeFor, session, setActor, signOut } from "../api/session";
+import { actor, appliesHere, can, chosenPurpose, purposeFor, session, setActor, signOut, staffName } from "../api/session";
 import { switchLanguage, t } from "../i18n";
 import { useStore } from "../store";
 import { ActionButton, Toast } from "../ui/actions";
@@ -39,7 +39,8 @@ class Boundary extends Component<{ children: ReactNode }, { error?: unknown }> {
 
 function OpenScreen({ path }: { path: string }): ReactNode {
   const screen = screens.find((each) => `${path}/`.startsWith(`${each.path}/`));
-  const first = offered().find((each) => can(...each.rights)) ?? offered()[0];
+  const open = offered().filter((each) => can(...each.rights));
+  const first = open.find((each) => each.startOf?.some((role) => session.me.roles.includes(role))) ?? open[0] ?? offered()[0];
   const purpose = useStore(chosenPurpose);
   if (screen && can(...screen.rights)) {
     return <Boundary key={screen.path + purpose}><screen.Component /></Boundary>;
@@ -82,7 +83,7 @@ function Account(): ReactNode {
       {session.isExhibition ? (
         <span className="account">{t("展示模式", "Exhibition mode")}</span>
       ) : (
-        <Button size="sm" variant="link" className="account" onClick={() => setOpen(true)}>{session.me.name}</Button>
+        <Button size="sm" variant="link" className="account" onClick={() => setOpen(true)}>{staffName(session.me.name)}</Button>
       )}
       {isOpen && (
         <Dialog title={session.me.name} onClose={() => setOpen(false)}>

@@ -1,5 +1,4 @@
-import { useState, type ReactNode } from "react";
-import { Button } from "react-bootstrap";
+import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { t } from "../i18n";
 import { cellAt, cellText, headingOf, namedRows, type NamedRow, type Rows } from "./figures";
@@ -55,9 +54,7 @@ export function FigureNotes({ figures }: { figures: Rows }): ReactNode {
 
 /** The rows of a report or a query with its warnings, a hundred at a time. */
 export function FiguresTable({ label, figures, omit = [], link, unknown, empty }: Props): ReactNode {
-  const [shown, setShown] = useState(PAGE);
-  const rows = figures.rows.slice(0, shown);
-  const named = namedRows({ ...figures, rows });
+  const [{ rows }, named] = [figures, namedRows(figures)];
   const columns = figures.columns.map((name, at) => {
     const heading = headingOf(figures, name);
     return (
@@ -67,6 +64,7 @@ export function FiguresTable({ label, figures, omit = [], link, unknown, empty }
           heading?.type === "integer" ||
           heading?.type === "number" ||
           rows.some((row) => typeof cellAt(row, at).value === "number"),
+        text: (row: Rows["rows"][number]) => cellText(cellAt(row, at), heading),
         cell(row: Rows["rows"][number], position: number): ReactNode {
           const cell = cellAt(row, at);
           const text = cellText(cell, heading);
@@ -82,7 +80,7 @@ export function FiguresTable({ label, figures, omit = [], link, unknown, empty }
       }
     );
   });
-  const [rest, leftOut] = [number(figures.rows.length - rows.length), number(figures.left_out)];
+  const leftOut = number(figures.left_out);
   const none = (
     <Empty title={t("没有符合条件的记录", "No rows match")}>
       {t("请放宽地区或日期。", "Try a larger place or other dates.")}
@@ -91,12 +89,7 @@ export function FiguresTable({ label, figures, omit = [], link, unknown, empty }
   return (
     <>
       <FigureNotes figures={figures} />
-      <Table label={label} columns={columns} rows={rows} empty={empty ?? none} />
-      {rows.length < figures.rows.length && (
-        <Button variant="secondary" className="mt-3" onClick={() => setShown(shown + 5 * PAGE)}>
-          {t(`显示更多（还有 ${rest} 行）`, `Show more (${rest} left)`)}
-        </Button>
-      )}
+      <Table key={figures.columns.join()} page={PAGE} label={label} columns={columns} rows={rows} empty={empty ?? none} />
       {Boolean(figures.left_out) && (
         <p className="form-text">{t(`另有 ${leftOut} 行未列出。`, `${leftOut} more rows are left out.`)}</p>
       )}

@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import { createContext, type ReactNode } from "react";
 import { Button, Spinner } from "react-bootstrap";
 import { ApiError } from "../api/client";
 import { t } from "../i18n";
@@ -40,6 +40,9 @@ export function Waiting(): ReactNode {
   );
 }
 
+/** The query that is being shown. If it has more pages, a table reads them before it searches or sorts. */
+export const PagesContext = createContext<{ error?: unknown; hasNextPage?: boolean; isFetching?: boolean; fetchNextPage?: () => unknown }>({});
+
 interface Query<T> {
   data: T | undefined;
   error: unknown;
@@ -63,7 +66,7 @@ export function Loaded<T>({ query, children }: { query: Query<T>; children: (dat
           {t(`无法更新。以下是 ${readAt} 的数据。`, `Could not update. This is how it was at ${readAt}.`)}
         </p>
       )}
-      {children(data)}
+      <PagesContext.Provider value={query}>{children(data)}</PagesContext.Provider>
     </>
   );
 }

@@ -94,15 +94,17 @@ interface FieldProps extends Omit<InputHTMLAttributes<HTMLElement>, "onChange" |
   rows?: number;
   /** For a field outside a `Form`, such as a filter. */
   draft?: Draft;
+  /** Keeps the value out of the browser's storage, as a password is. */
+  isSecret?: boolean;
 }
 
 /** A labelled input. The value of a `checkbox` is "yes" or empty. */
-export function Field({ name, label, help, options, rows, draft: own, className = "", ...input }: FieldProps): ReactNode {
+export function Field({ name, label, help, options, rows, draft: own, isSecret, className = "", ...input }: FieldProps): ReactNode {
   const ofForm = useContext(DraftContext);
   const draft = own ?? ofForm;
   const id = useId();
   const value = draft?.values[name] ?? "";
-  const set = (text: string): void => draft?.set(name, text, input.type === "password");
+  const set = (text: string): void => draft?.set(name, text, isSecret || input.type === "password");
   const shared = { ...input, id, name, "aria-describedby": help ? `${id}-help` : undefined };
   const text = { ...shared, value, onChange: (event: { currentTarget: { value: string } }) => set(event.currentTarget.value) };
   const hint = help && <div id={`${id}-help`} className="form-text">{help}</div>;

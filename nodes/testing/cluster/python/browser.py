@@ -29,7 +29,7 @@ DESK, TELEPHONE, WALL = (1366, 768), (390, 844), (1920, 1080)
 FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--ignore-certificate-errors",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.*, EXCLUDE localhost")
-CLICKABLE = "button, a, summary, label, [role=button], [role=option], [role=row]"
+CLICKABLE = "button:not(.table-sort), a, summary, label, [role=button], [role=option], [role=row]"
 # The visible element whose name is these words, or else the one with the shortest name that contains them.
 FIND = """
 const [css, words, within] = arguments;

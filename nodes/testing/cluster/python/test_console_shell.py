@@ -10,7 +10,7 @@ def test_somebody_with_two_purposes_reaches_the_screens_of_both(office, browser)
     browser.one(".alarm-bar")
     browser.check("shell-purposes")
     browser.fill("Working as", "Emergencies")
-    browser.see("Overview", css="h1")
+    browser.see("Alarm desk", css="h1")
     assert browser.script("document.getElementById('purpose').value") == "emergencies"
 
 

@@ -12,6 +12,7 @@ import { Nodes } from "./cluster/Nodes";
 import { Deadlines } from "./duty/Deadlines";
 import { Rosters } from "./duty/Rosters";
 import { Rules } from "./duty/Rules";
+import { TaskRules } from "./duty/TaskRules";
 import { areaFor } from "./places";
 import "./admin.css";
 
@@ -32,6 +33,7 @@ function sections(): Section[] {
     { to: "/admin/rosters", title: t("值班表", "Rosters"), isOffered: can("set_duty"), Content: Rosters },
     { to: "/admin/deadlines", title: t("时限与联动", "Deadlines"), isOffered: setsRules, Content: Deadlines },
     { to: "/admin/rules", title: t("预警规则", "Alert rules"), isOffered: setsRules, Content: Rules },
+    { to: "/admin/tasks", title: t("任务规则", "Task rules"), isOffered: setsRules, Content: TaskRules },
     { to: "/admin/audit", title: t("访问记录", "Audit log"), isOffered: audits, Content: AuditLog },
     { to: "/admin/emergencies", title: t("紧急查看复核", "Emergency access"), isOffered: audits, Content: Emergencies },
     { to: "/admin/nodes", title: t("节点", "Nodes"), isOffered: can("operate"), Content: Nodes },

@@ -2,44 +2,28 @@
 
 import type { ReactNode } from "react";
 import { Link, useSearchParams } from "wouter";
-import type { Api } from "../../api/client";
 import { usePages } from "../../api/queries";
+import { can } from "../../api/session";
 import { t } from "../../i18n";
 import { navigate } from "../../shell/location";
-import { dateTime, HIDDEN, number, percent, UNKNOWN } from "../../ui/format";
+import { dateTime, number, percent, UNKNOWN } from "../../ui/format";
 import { Field, Form, useDraft, type Draft } from "../../ui/forms";
-import { Empty, Panel, Tag, type Tone } from "../../ui/layout";
+import { Empty, Panel } from "../../ui/layout";
 import { Loaded, More } from "../../ui/Loaded";
 import { PlacePicker } from "../../ui/PlacePicker";
 import { Table } from "../../ui/Table";
+import { devicePath, devicesPath } from "../tasks/words";
+import { DeviceForm } from "./Device";
+import { addressOf, stateOf, STATES } from "./deviceState";
 import { NONE, useCodes } from "./words";
 
-type Device = Api["DeviceEntry"];
-
 const REFRESH_MS = 30_000;
-const STATES: [code: string, title: string, tone: Tone][] = [
-  ["offline", t("离线", "Offline"), "danger"],
-  ["faulty", t("故障", "Faulty"), "danger"],
-  ["low_battery", t("电量低", "Low battery"), "warning"],
-  ["never_seen", t("从未上报", "Never seen"), "warning"],
-  ["ok", t("正常", "Working"), "success"],
-  ["removed", t("已拆除", "Removed"), "secondary"],
-];
-
-function stateOf({ state }: Device): ReactNode {
-  const [, title = state, tone] = STATES.find(([code]) => code === state) ?? [];
-  return <Tag tone={tone}>{title}</Tag>;
-}
-
-function addressOf({ hidden, address, dwelling_id }: Device): string {
-  return hidden.includes("address") ? HIDDEN : address || (dwelling_id ? UNKNOWN : t("未关联住址", "no home"));
-}
 
 export function Devices(): ReactNode {
   const [search] = useSearchParams();
   const read = (name: string): string => search.get(name) ?? "";
   const filter = { state: read("state"), kind: read("kind"), region: read("region"), words: read("words") };
-  const to = (changed: Record<string, string>): string => `/data/devices?${new URLSearchParams({ ...filter, ...changed })}`;
+  const to = (changed: Record<string, string>): string => `${devicesPath()}?${new URLSearchParams({ ...filter, ...changed })}`;
   const pages = usePages("Feeds/ListDevices", filter, { refetchInterval: REFRESH_MS });
   const [kindOf, typed] = [useCodes("device.kind"), useDraft("devices", { words: filter.words })];
   const chosen: Draft = { values: filter, set: (name, value) => navigate(to({ [name]: value })), reset: () => undefined };
@@ -56,11 +40,11 @@ export function Devices(): ReactNode {
   );
   const empty = Object.values(filter).some(Boolean) ? (
     <Empty title={t("没有这样的设备", "There is no such device")}>
-      <Link to="/data/devices">{t("清除筛选", "Clear the filters")}</Link>
+      <Link to={devicesPath()}>{t("清除筛选", "Clear the filters")}</Link>
     </Empty>
   ) : (
     <Empty title={t("还没有设备", "There is no device yet")}>
-      <Link to="/data">{t("导入设备安装清单", "Import the list of installed devices")}</Link>
+      {can("send_rows") && <Link to="/data">{t("导入设备安装清单", "Import the list of installed devices")}</Link>}
     </Empty>
   );
   return (
@@ -73,7 +57,7 @@ export function Devices(): ReactNode {
         )}
         {STATES.map(([code, title]) => link(code, title, states?.[code]))}
       </nav>
-      <Panel title={t("设备", "Devices")} className="data-table">
+      <Panel title={t("设备", "Devices")} className="data-table" actions={can("see_people") && <DeviceForm />}>
         <div className="stack">
           <Form
             draft={typed}
@@ -98,7 +82,7 @@ export function Devices(): ReactNode {
                 rows={all.flatMap((page) => page.devices)}
                 rowKey={(device) => device.device_id}
                 columns={[
-                  { title: t("设备编号", "Number"), cell: (device) => device.device_id },
+                  { title: t("设备编号", "Number"), cell: (device) => <Link to={devicePath(device.device_id)}>{device.device_id}</Link> },
                   { title: t("类型", "Kind"), cell: (device) => kindOf(device.kind) || UNKNOWN },
                   { title: t("型号", "Model"), cell: (device) => device.model || NONE },
                   { title: t("状态", "State"), cell: stateOf },

@@ -60,6 +60,7 @@ function Match({ match }: { match: Api["DoubtfulMatch"] }): ReactNode {
     <Panel title={t(`${match.source} 第 ${match.line} 行`, `${match.source}, line ${match.line}`)} actions={others}>
       <p className="data-text mb-1">{summaryOf(match)}</p>
       <Table
+        plain
         label={t("相似的已登记居民", "Similar residents")}
         rows={match.candidates}
         rowKey={(candidate) => candidate.resident_key}

@@ -4,6 +4,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { rpc, type Api } from "../../api/client";
 import { usePages, useRpc } from "../../api/queries";
+import { staffName } from "../../api/session";
 import { labels, t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { dateTime, number } from "../../ui/format";
@@ -97,7 +98,7 @@ export function Receipts(): ReactNode {
             columns={[
               { title: t("编号", "Number"), cell: link },
               { title: t("时间", "Time"), cell: (receipt) => dateTime(receipt.started_us) },
-              { title: t("经办", "By"), cell: (receipt) => receipt.actor },
+              { title: t("经办", "By"), cell: (receipt) => staffName(receipt.actor) },
               { title: t("类别", "Kind"), cell: (receipt) => kindLabel(receipt.kind) },
               { title: t("内容", "Lists"), cell: (receipt) => <div className="data-text">{sourcesOf(receipt)}</div> },
               { title: t("行数", "Rows"), numeric: true, cell: (receipt) => number(total(receipt, "rows")) },
@@ -137,7 +138,7 @@ export function SavedReceipt({ id }: { id: number }): ReactNode {
                   [t("状态", "State"), stateOf(receipt)],
                   [t("类别", "Kind"), kindLabel(receipt.kind)],
                   [t("时间", "Time"), dateTime(receipt.started_us)],
-                  [t("经办", "By"), receipt.actor],
+                  [t("经办", "By"), staffName(receipt.actor)],
                   receipt.changed_since > 0 && [
                     t("撤销时保留的后续改动", "Later changes that stayed"),
                     number(receipt.changed_since),

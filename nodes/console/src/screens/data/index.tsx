@@ -4,6 +4,7 @@ import { can, session } from "../../api/session";
 import { t } from "../../i18n";
 import { Page, Tabs } from "../../ui/layout";
 import { DeadLetters } from "./DeadLetters";
+import { Device } from "./Device";
 import { Devices } from "./Devices";
 import { Freshness } from "./Freshness";
 import { Import } from "./Import";
@@ -30,6 +31,7 @@ export default function Data(): ReactNode {
             <Part />
           </Route>
         ))}
+        {runs && <Route path="/data/devices/:id">{({ id }) => <Device key={id} id={decodeURIComponent(id)} />}</Route>}
         {sends && <Route path="/data/imports/:id">{({ id }) => <SavedReceipt id={Number(id)} />}</Route>}
         <Route>
           <Redirect to={parts[0]?.to ?? "/"} replace />

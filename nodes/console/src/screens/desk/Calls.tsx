@@ -3,7 +3,7 @@
 import { type ReactNode } from "react";
 import { rpc, type Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { actor, can } from "../../api/session";
+import { actor, can, staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { HIDDEN, timeWithSeconds } from "../../ui/format";
@@ -85,7 +85,7 @@ function CallLog({ alert, people }: { alert: Case; people: Callee[] }): ReactNod
         { title: t("通话时间", "Called at"), cell: (call) => timeWithSeconds(call.at_us) },
         { title: t("对象", "Whom"), cell: whom },
         { title: t("结果", "Result"), cell: result },
-        { title: t("记录人", "By"), cell: (call) => call.actor },
+        { title: t("记录人", "By"), cell: (call) => staffName(call.actor) },
       ]}
     />
   );

@@ -5,7 +5,7 @@ import { Link } from "wouter";
 import { rpc, type Api } from "../../api/client";
 import { nowUs } from "../../api/live";
 import { usePages } from "../../api/queries";
-import { actor, can } from "../../api/session";
+import { actor, can, staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { dateTime, HIDDEN, number } from "../../ui/format";
@@ -114,7 +114,7 @@ function Entry({ handover, cases }: { handover: Api["Handover"]; cases: Cases })
       <div className="heading">
         <span>
           <strong>
-            {from} → {accepted_by || to || t("下一班", "next shift")}
+            {staffName(from)} → {staffName(accepted_by || to) || t("下一班", "next shift")}
           </strong>{" "}
           {dateTime(handover.at_us)}
         </span>

@@ -85,6 +85,7 @@ export function History({ alert }: { alert: Case }): ReactNode {
       {recipients(alert).length > 0 && (
         <Panel title={t("通知对象", "Recipients")}>
           <Table
+            plain
             label={t("通知对象", "Recipients")}
             rows={recipients(alert)}
             columns={[

@@ -36,6 +36,7 @@ export function ResultTable({ cases, results }: { cases: Case[]; results: Result
         )}
       </div>
       <Table
+        plain
         label={t("逐条结果", "Results by case")}
         rows={cases}
         rowKey={(alert) => alert.alert_id}

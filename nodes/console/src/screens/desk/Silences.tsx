@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { useSearchParams } from "wouter";
 import { rpc, type Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { actor, can } from "../../api/session";
+import { actor, can, staffName } from "../../api/session";
 import { labels, t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { dateTime, duration, number } from "../../ui/format";
@@ -129,7 +129,7 @@ function SilenceTable({ silences }: { silences: Api["Silence"][] }): ReactNode {
       columns={[
         { title: t("位置", "Place"), cell: (each) => `${scopeLabel(each.scope)} ${each.key}` },
         { title: t("预警类型", "Kinds"), cell: (each) => joined(...each.kinds.map(kindLabel)) || ALL_KINDS },
-        { title: t("原因", "Why"), cell: (each) => joined(modeLabel(each.mode), each.reason, each.actor) },
+        { title: t("原因", "Why"), cell: (each) => joined(modeLabel(each.mode), each.reason, staffName(each.actor)) },
         { title: t("结束时间", "Ends"), cell: end },
         { title: t("期间预警", "Cases meanwhile"), cell: (each) => number(each.cases), numeric: true },
         can("work_on_cases") && { title: t("操作", "Action"), cell: lift },

@@ -1,7 +1,9 @@
 /** The words of a case's history. What the node writes in English is put into Chinese, and what people wrote stays. */
 
+import { staffName } from "../../api/session";
 import { labels, language, t } from "../../i18n";
 import { date, timeWithSeconds } from "../../ui/format";
+import { bandLabel } from "../models/words";
 import { eventKindLabel, kindLabel } from "./words";
 
 export const actionLabel = labels({
@@ -22,7 +24,7 @@ export const actionLabel = labels({
   handover: t("交接班", "Handover"),
 });
 
-export const roleLabel = labels({
+const relationLabel = labels({
   child: t("子女", "child"),
   spouse: t("配偶", "spouse"),
   guardian: t("监护人", "guardian"),
@@ -34,6 +36,9 @@ export const roleLabel = labels({
   assignee: t("承办人", "assignee"),
   machine: t("系统", "system"),
 });
+
+/** What somebody is to a case, or what a colleague is called. */
+export const roleLabel = (name: string): string => relationLabel(staffName(name));
 
 export const levelLabel = labels({ 1: t("家属或邻居", "family or neighbour"), 2: t("网格", "grid"), 3: t("指挥中心", "centre") });
 
@@ -143,6 +148,9 @@ const REASONS: Phrases = [
   [/this person is recorded as away/g, () => "本人已登记离家"],
   [/(every|some)body who lives here is recorded as away/g, (_, who) => (who === "every" ? "全家已登记离家" : "有住户已登记离家")],
   [/(\d+) of (\d+) homes of \S+ fell silent together and cannot be monitored/g, (_, some, all) => `${all}户中有${some}户同时失联，无法监测`],
+  [/^(?:\S+ \S+: )?score ([\d.]+)(?:, band (\w*))?/g, (_, score, band) => `评分 ${score}${band ? `（${bandLabel(band)}）` : ""}`],
+  [/(\p{Script=Han}[^;/]*) \/ [^;]*/gu, (_, chinese) => chinese],
+  [/a drill, started by (\S+)/g, (_, who) => `演练，由${staffName(who)}发起`],
   [/fired again: /g, () => "再次报警："],
   [/corrected: /g, () => "更正："],
   [/no longer suppressed/g, () => "不再静默"],
@@ -173,7 +181,7 @@ export function deedText(text: string): string {
   if (actionLabel(action) === action) return text;
   const parts = Array.from(
     details.matchAll(/\[(\w+) ([^\]]*)\]/g),
-    ([, name = "", value = ""]) => `${DETAIL_TITLES[name]} ${name === "outcome" ? callResultLabel(outcomeLabel(value)) : value}`,
+    ([, name = "", value = ""]) => `${DETAIL_TITLES[name]} ${name === "outcome" ? callResultLabel(outcomeLabel(value)) : staffName(value)}`,
   );
   const own = action === "handover" ? note.replace(/^from (.*) to /, "$1 → ") : note;
   return [actionLabel(action), own, ...parts, told && reasonText(told)].filter(Boolean).join(" · ");

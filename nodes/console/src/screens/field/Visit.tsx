@@ -9,11 +9,14 @@ import { useStore } from "../../store";
 import { Field, Form, useDraft } from "../../ui/forms";
 import { Panel } from "../../ui/layout";
 import { fromInput, toInput } from "../admin/time";
+import { titleOf } from "../people/codes";
 import { personPath } from "../people/describe";
+import { Questions } from "../tasks/Questions";
+import { taskPath } from "../tasks/words";
 import { Choice } from "./Choice";
 import { headline, useResident } from "./day";
 import { discard, enqueue, outbox, type Entry } from "./outbox";
-import { assessPath, FINDINGS } from "./words";
+import { assessPath, checkNote, FINDINGS } from "./words";
 
 const OWN_WORDS = "own";
 const FINDING_BYTES_MAX = 500;
@@ -57,17 +60,18 @@ export function Visit({ resident: key }: { resident: string }): ReactNode {
   const resident = useResident(key);
   const [, navigate] = useLocation();
   const corrected = useCorrected();
-  const { finding: said = "", happened_us: saidUs, tier = resident.tier } = corrected?.kind === "visit" ? corrected.input : {};
+  const { finding: said = "", happened_us: saidUs, tier = resident.tier, note = "" } = corrected?.kind === "visit" ? corrected.input : {};
   const isOwn = said !== "" && !(said in FINDINGS);
-  const initial = { finding: isOwn ? OWN_WORDS : said, words: isOwn ? said : "", when: saidUs ? toInput(saidUs) : "" };
+  const initial = { note, finding: isOwn ? OWN_WORDS : said, words: isOwn ? said : "", when: saidUs ? toInput(saidUs) : "" };
   const draft = useDraft(`visit.${key}.${corrected?.id ?? ""}`, initial);
-  function save({ finding: chosen, words, when }: typeof initial): void {
+  function save({ finding: chosen, words, when, note: needed }: typeof initial): void {
     const finding = chosen === OWN_WORDS ? words.trim() : chosen;
     // Offline, the node's refusal would come hours later.
     if (!finding || new Blob([finding]).size > FINDING_BYTES_MAX) {
       throw new Error(t("请写下情况，最多约 160 个汉字。", `Say what you found, in at most ${FINDING_BYTES_MAX} bytes.`));
     }
-    enqueue(resident.name, { kind: "visit", input: { resident_key: key, finding, tier, happened_us: fromInput(when) } });
+    const help = chosen === "needs_help" && { note: checkNote(needed) };
+    enqueue(resident.name, { kind: "visit", input: { resident_key: key, finding, tier, happened_us: fromInput(when), ...help } });
     if (corrected) discard(corrected.id);
     navigate(corrected ? "/field/outbox" : "/field", { replace: true });
   }
@@ -78,6 +82,10 @@ export function Visit({ resident: key }: { resident: string }): ReactNode {
   );
   return (
     <Who resident={resident}>
+      <div className="stack mb-3">
+        {resident.tasks?.map((task) => <Link key={task.task_id} to={taskPath(task.task_id)}>{t("任务：", "Task: ")}{titleOf(task)}</Link>)}
+        {!resident.isUnknown && <Questions resident={key} />}
+      </div>
       <Form draft={draft} submit={t("保存走访", "Save the visit")} done={SAVED} onSubmit={save} actions={assess}>
         <Choice
           label={t("走访情况", "What you found")}
@@ -91,12 +99,15 @@ export function Visit({ resident: key }: { resident: string }): ReactNode {
           <Field name="words" label={t("具体情况", "In your own words")} rows={3} required />
         )}
         {draft.values.finding === "needs_help" && (
-          <p className="alert alert-warning py-2">
-            {t(
-              "这条记录不会呼叫任何人。情况紧急请直接打电话。要写明需要什么帮助，请改选“其他情况”。",
-              "This record calls nobody. In an emergency, telephone. To say what is needed, choose “Something else”.",
+          <Field
+            name="note"
+            label={t("需要什么帮助", "What is needed")}
+            rows={3}
+            help={t(
+              "会生成一项任务，有人答复后才办结。这条记录不会呼叫任何人，情况紧急请直接打电话。",
+              "This opens a task that stays until somebody answers it. It calls nobody: in an emergency, telephone.",
             )}
-          </p>
+          />
         )}
         <When />
       </Form>

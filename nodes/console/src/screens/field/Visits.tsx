@@ -1,9 +1,8 @@
 /** Today's visits. */
 
-import { useState, type ReactNode } from "react";
+import type { ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { Link, useLocation, useSearchParams } from "wouter";
-import { rpc } from "../../api/client";
 import { nowUs } from "../../api/live";
 import { useRpc } from "../../api/queries";
 import { can } from "../../api/session";
@@ -11,44 +10,19 @@ import { t } from "../../i18n";
 import { useStore } from "../../store";
 import { cellText, valueOf } from "../../ui/figures";
 import { date, dateTime, number } from "../../ui/format";
-import { Field, Form, useDraft } from "../../ui/forms";
 import { Dialog, Empty, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
-import { PlacePicker } from "../../ui/PlacePicker";
-import { kindOf, ownRegions, placeName } from "../../ui/places";
+import { ownRegions } from "../../ui/places";
+import { titleOf } from "../people/codes";
 import { joined } from "../people/describe";
 import { PersonPicker } from "../people/PersonPicker";
-import { beat, chosenOrOnly, headline, setBeat, useDay, type Day, type Stop } from "./day";
+import { BeatButton } from "./BeatButton";
+import { beat, chosenOrOnly, headline, useDay, type Day, type Stop } from "./day";
 import { outbox, receipts } from "./outbox";
 import { Paged } from "./Paged";
 import { tierLabel, visitPath } from "./words";
 
 const REPORT = "visits-due";
-
-function BeatForm({ onClose }: { onClose: () => void }): ReactNode {
-  const draft = useDraft("beat", { region: beat().get().region, grid_id: beat().get().grid_id });
-  const region = chosenOrOnly(draft.values.region);
-  const isCommunity = region !== "" && kindOf(region) === "community";
-  const parts = useRpc("People/ListPlaces", { kind: "community", code: region }, { enabled: isCommunity }).data?.places ?? [];
-  const grids = parts.filter(({ kind }) => kind === "grid").map((grid) => [grid.code, placeName(grid)] as const);
-  async function choose({ grid_id }: typeof draft.values): Promise<void> {
-    const path = region ? (await rpc("People/ListPlaces", { kind: kindOf(region), code: region, limit: 1 })).path : [];
-    setBeat({ region, grid_id, title: joined(...path.slice(-1).map(placeName), grids.find(([code]) => code === grid_id)?.[1]) });
-    onClose();
-  }
-  function setRegion(code: string): void {
-    draft.set("region", code);
-    draft.set("grid_id", "");
-  }
-  return (
-    <Dialog title={t("我的片区", "My area")} onClose={onClose}>
-      <Form draft={draft} submit={t("确定", "Show its visits")} onSubmit={choose}>
-        <PlacePicker label={t("区域", "Region")} value={draft.values.region} onChange={setRegion} />
-        {grids.length > 0 && <Field name="grid_id" label={t("网格", "Grid")} options={[["", t("全部", "All")], ...grids]} />}
-      </Form>
-    </Dialog>
-  );
-}
 
 /** What has become of each resident's visit today on this device. */
 function useProgress(): Map<string, ReactNode> {
@@ -91,7 +65,7 @@ function Row({ stop, progress }: { stop: Stop; progress: ReactNode }): ReactNode
         {progress ?? late}
       </span>
       <span>{stop.address}</span>
-      <span className="form-text m-0">{joined(tierLabel(stop.tier), lastSeen)}</span>
+      <span className="form-text m-0">{joined(...(stop.tasks ?? []).map(titleOf), tierLabel(stop.tier), lastSeen)}</span>
     </Link>
   );
 }
@@ -158,14 +132,10 @@ export function Visits(): ReactNode {
   const query = useDay(chosen);
   const [, navigate] = useLocation();
   const [search, setSearch] = useSearchParams();
-  const [isChoosing, setChoosing] = useState(false);
   return (
     <>
       <div className="heading">
-        <Button variant="secondary" onClick={() => setChoosing(true)}>
-          {t("片区：", "Area: ")}
-          {chosen.title || t("全部", "all of mine")}
-        </Button>
+        <BeatButton />
         {can("see_people") && (
           <Button variant="link" onClick={() => setSearch({ find: "1" })}>
             {t("名单之外的人", "Somebody else")}
@@ -173,7 +143,6 @@ export function Visits(): ReactNode {
         )}
       </div>
       <Loaded query={query}>{(day) => <List day={day} readUs={query.dataUpdatedAt * 1000} />}</Loaded>
-      {isChoosing && <BeatForm onClose={() => setChoosing(false)} />}
       {search.has("find") && (
         <Dialog title={t("名单之外的人", "Somebody else")} onClose={() => setSearch({}, { replace: true })}>
           <PersonPicker

@@ -20,7 +20,7 @@ export interface Resident {
   address: string;
 }
 
-export type Stop = Resident & Pick<Api["DueVisit"], "tier" | "days_over" | "last_seen">;
+export type Stop = Resident & Pick<Api["DueVisit"], "tier" | "days_over" | "last_seen"> & { tasks?: Api["TaskTitle"][] };
 
 export interface Day {
   day: string;
@@ -68,8 +68,8 @@ function residentOf({ resident_key: key, name, age, home }: Api["Person"]): Resi
 export function useDay(of: Beat) {
   async function read(): Promise<Day> {
     const list = await rpc("FieldWork/ListVisits", { region: of.region, grid_id: of.grid_id, limit: VISITS_MAX });
-    const stops = list.visits.flatMap(({ person, tier, days_over, last_seen }) =>
-      person ? { ...residentOf(person), tier, days_over, last_seen } : [],
+    const stops = list.visits.flatMap(({ person, tier, days_over, last_seen, tasks }) =>
+      person ? { ...residentOf(person), tier, days_over, last_seen, tasks } : [],
     );
     return { day: list.day, stops, leftOut: list.left_out, warnings: language === "zh" ? list.warnings_zh : list.warnings };
   }

@@ -29,3 +29,11 @@ export const markOf = (state?: string): (typeof MARKS)[number] => MARKS.find((ma
 export const visitPath = (resident: string): string => `/field/visit/${encodeURIComponent(resident)}`;
 export const assessPath = (resident: string): string => `/field/assess/${encodeURIComponent(resident)}`;
 export const rollPath = (evacuation: string): string => `/field/evacuations/${encodeURIComponent(evacuation)}`;
+
+const NOTE_BYTES_MAX = 1000;
+
+/** Throws if a note is longer than the node takes. */
+export function checkNote(note: string): string {
+  if (new Blob([note]).size <= NOTE_BYTES_MAX) return note;
+  throw new Error(t("请写短一些，最多约 330 个汉字。", `Write at most ${NOTE_BYTES_MAX} bytes.`));
+}

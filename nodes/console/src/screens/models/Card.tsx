@@ -1,11 +1,12 @@
 /** What whoever approves a version should read. */
 
 import type { ReactNode } from "react";
-import { labels, t } from "../../i18n";
+import { labels, language, t } from "../../i18n";
 import { dateTime, number } from "../../ui/format";
 import { Empty, Facts, Panel, Tag } from "../../ui/layout";
 import { Table } from "../../ui/Table";
 import { Markdown } from "./Markdown";
+import { chineseCard } from "./shippedCards";
 import { featureLabel, type Version } from "./versions";
 import { entityLabel } from "./words";
 
@@ -17,10 +18,20 @@ const outcomeLabel = labels({
 
 export function Card({ of }: { of: Version }): ReactNode {
   const hash = Array.from(atob(of.package_sha256), (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0")).join("");
+  const chinese = language === "zh" ? chineseCard(of.intended_use) : undefined;
   return (
     <div className="models-beside">
       <Panel title={t(`版本 ${of.version} 的模型说明`, `The card of version ${of.version}`)}>
-        {of.card ? (
+        {chinese && of.card ? (
+          <>
+            <h3>局限</h3>
+            <p>{chinese.limits}</p>
+            <details>
+              <summary>数据、准确度和全部局限（英文原文）</summary>
+              <Markdown text={of.card} />
+            </details>
+          </>
+        ) : of.card ? (
           <Markdown text={of.card} />
         ) : (
           <Empty title={t("此版本没有模型说明", "This version has no card")}>
@@ -33,7 +44,7 @@ export function Card({ of }: { of: Version }): ReactNode {
       </Panel>
       <div className="stack">
         <Panel title={t("概况", "Summary")}>
-          <p>{of.intended_use || t("未说明用途。", "Its intended use is not stated.")}</p>
+          <p>{chinese?.use || of.intended_use || t("未说明用途。", "Its intended use is not stated.")}</p>
           {!of.ready && of.reason && (
             <p className="alert alert-warning py-2">
               {t("本节点未加载：", "Not loaded on this node: ")}

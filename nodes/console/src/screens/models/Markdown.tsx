@@ -30,7 +30,7 @@ function Block({ text }: { text: string }): ReactNode {
   if (first.startsWith("|") && TABLE_RULE.test(second)) {
     const titles = cells(first).map((title) => title.replace(/[`*]/g, ""));
     const columns = titles.map((title, at) => ({ title, cell: (row: string[]) => inline(row[at] ?? "") }));
-    return <Table label={titles.join(", ")} columns={columns} rows={rest.map(cells)} />;
+    return <Table plain label={titles.join(", ")} columns={columns} rows={rest.map(cells)} />;
   }
   if (ITEM.test(first)) {
     const List = /^\s*\d/.test(first) ? "ol" : "ul";

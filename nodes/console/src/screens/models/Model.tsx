@@ -3,7 +3,7 @@
 import type { ReactNode } from "react";
 import { Link, Redirect } from "wouter";
 import { useRpc } from "../../api/queries";
-import { can, session } from "../../api/session";
+import { can, session, staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { dateTime } from "../../ui/format";
 import { Empty, Page, Panel, Tabs, Tag } from "../../ui/layout";
@@ -14,6 +14,7 @@ import { Card } from "./Card";
 import { Comparison } from "./Comparison";
 import { LiveScores } from "./LiveScores";
 import { Monitoring, seesMonitoring } from "./Monitoring";
+import { Outcomes } from "./Outcomes";
 import { ModelSteps, VersionSteps } from "./Steps";
 import { activeOf, newestFirst, pathOf, REFRESH_MS, StateTag, type Version } from "./versions";
 import { actionLabel, modelLabel, stateLabel } from "./words";
@@ -42,7 +43,7 @@ function History({ of: { history } }: { of: Version }): ReactNode {
             ),
           },
           { title: t("此后状态", "State after it"), cell: ({ to, share }) => `${stateLabel(to)}${share ? ` ${share}%` : ""}` },
-          { title: t("操作人", "By"), cell: (change) => change.actor },
+          { title: t("操作人", "By"), cell: (change) => staffName(change.actor) },
           { title: t("理由", "Reason"), cell: (change) => <span className="text-break">{change.reason}</span> },
         ]}
       />
@@ -69,9 +70,9 @@ function Versions({ versions, open, part }: { versions: Version[]; open?: Versio
         rowKey={(each) => each.version}
         columns={[
           { title: t("版本", "Version"), cell: link },
-          { title: t("状态", "State"), cell: (each) => <StateTag of={each} /> },
-          { title: t("提交人", "Pushed by"), cell: (each) => each.author },
-          { title: t("批准人", "Approved by"), cell: (each) => each.approver || "—" },
+          { title: t("状态", "State"), cell: (each) => <StateTag of={each} />, text: (each) => stateLabel(each.state) },
+          { title: t("提交人", "Pushed by"), cell: (each) => staffName(each.author) },
+          { title: t("批准人", "Approved by"), cell: (each) => staffName(each.approver) || "—" },
           {
             title: t("最近变更", "Last change"),
             cell: (each) => <span className="text-nowrap">{dateTime(each.changed_us)}</span>,
@@ -96,6 +97,7 @@ function Detail({ of, part, active }: { of: Version; part: string; active?: Vers
           { to: path, title: t("模型说明", "Card") },
           hasBacktest && { to: `${path}/backtest`, title: t("历史回测", "Backtest") },
           { to: `${path}/comparison`, title: t("影子对比与门槛", "Shadow and gates") },
+          seesMonitoring() && !session.me.is_city && { to: `${path}/outcomes`, title: t("实际结果", "Outcomes") },
           seesMonitoring() && { to: `${path}/monitoring`, title: t("漂移、校准与分组", "Drift, calibration, groups") },
           seesScores() && { to: `${path}/live`, title: t("实时评分", "Live scores") },
           { to: `${path}/history`, title: t("变更记录", "History") },
@@ -105,6 +107,8 @@ function Detail({ of, part, active }: { of: Version; part: string; active?: Vers
         <Comparison of={of} active={active} />
       ) : part === "monitoring" && seesMonitoring() ? (
         <Monitoring of={of} />
+      ) : part === "outcomes" && seesMonitoring() ? (
+        <Outcomes of={of} />
       ) : part === "live" && seesScores() ? (
         <LiveScores model={of.name} />
       ) : part === "backtest" && hasBacktest ? (

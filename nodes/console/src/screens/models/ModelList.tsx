@@ -71,9 +71,10 @@ export function ModelList(): ReactNode {
   const empty = (
     <Empty title={t("还没有模型", "There are no models yet")}>
       {t(
-        "请先由建模人员上传模型包，再由模型管理员批准并启用。",
-        "A data scientist uploads a package, and a model officer approves it.",
+        "请先由建模人员上传模型包，再由模型管理员批准并启用。要使用系统自带的模型，两人先后运行：",
+        "A data scientist uploads a package, and a model officer approves it. For the shipped models, each of them runs:",
       )}
+      <pre className="mt-2">hearth cluster take-shipped --all</pre>
     </Empty>
   );
   const underWay = (row: Row): ReactNode => (
@@ -99,9 +100,9 @@ export function ModelList(): ReactNode {
               rowKey={(row) => row.newest.name}
               empty={empty}
               columns={[
-                { title: t("模型", "Model"), cell: (row) => <Name name={row.newest.name} /> },
+                { title: t("模型", "Model"), cell: (row) => <Name name={row.newest.name} />, text: (row) => modelLabel(row.newest.name) },
                 { title: t("评分对象", "Scores"), cell: (row) => entityLabel(row.newest.entity) },
-                { title: t("在用", "In service"), cell: (row) => <Serving row={row} /> },
+                { title: t("在用", "In service"), cell: (row) => <Serving row={row} />, text: (row) => row.active?.version ?? "" },
                 { title: t("正在上线", "Being rolled out"), cell: underWay },
                 { title: t("版本数", "Versions"), cell: (row) => row.versions.length },
                 {

@@ -16,7 +16,7 @@ export const modelLabel = labels({
   gait_factor: t("步速变化", "Walking speed"),
 });
 
-const BANDS: Record<string, [string, Tone]> = {
+export const BANDS: Record<string, [string, Tone]> = {
   unknown: [t("数据不足", "Unknown"), "secondary"],
   low: [t("低", "Low"), "success"],
   medium: [t("中", "Medium"), "warning"],

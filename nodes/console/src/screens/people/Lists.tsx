@@ -3,14 +3,19 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
+import { useRpc } from "../../api/queries";
 import { can } from "../../api/session";
 import { labels, t } from "../../i18n";
 import { date, dateTime, HIDDEN, number, yuan } from "../../ui/format";
 import { Tag } from "../../ui/layout";
 import { inLanguage } from "../../ui/places";
+import { stateOf } from "../data/deviceState";
 import { casePath } from "../desk/facts";
 import { kindLabel, severityLabel, severityTone, workLabel } from "../desk/words";
-import { useWord, type Word } from "./codes";
+import { visitPath } from "../field/words";
+import { BankAccount } from "../subsidies/BankAccount";
+import { devicePath, taskPath } from "../tasks/words";
+import { titleOf, useWord, type Word } from "./codes";
 import { joined } from "./describe";
 import { Part, type Portrait } from "./Part";
 import { isGone } from "./StatusTag";
@@ -26,10 +31,9 @@ function JobLink({ right, to, children }: { right: string; to: string; children:
   );
 }
 
-const visitPath = (key: string): string => `/field/visit/${encodeURIComponent(key)}`;
 const applyPath = (key: string): string => `/subsidies/apply?resident=${encodeURIComponent(key)}`;
 
-function nextAction(each: Api["PersonAction"], { person, known_at_us }: Portrait, word: Word): ReactNode {
+function nextAction(each: Api["PersonAction"], { person, known_at_us }: Portrait, word: Word, tasks: Api["Task"][]): ReactNode {
   const key = person?.resident_key ?? "";
   const row = (tag: ReactNode, text: string, link?: ReactNode): ReactNode => (
     <li key={`${each.action} ${each.id}`}>
@@ -40,6 +44,16 @@ function nextAction(each: Api["PersonAction"], { person, known_at_us }: Portrait
     </li>
   );
   const policy = inLanguage(each.name) || each.what || HIDDEN;
+  if (each.action === "task") {
+    const task = tasks.find(({ task_id }) => task_id === each.id);
+    return row(
+      <Tag tone="warning">{t("任务", "Task")}</Tag>,
+      joined(task ? titleOf(task) : policy, task?.note, date(each.due_us)),
+      <JobLink right="work_on_cases" to={taskPath(each.id)}>
+        {t("办理任务", "Open the task")}
+      </JobLink>,
+    );
+  }
   if (each.action === "visit") {
     const isLate = each.due_us !== undefined && date(each.due_us) < date(known_at_us);
     return row(
@@ -77,6 +91,8 @@ function nextAction(each: Api["PersonAction"], { person, known_at_us }: Portrait
 export function NextActions({ portrait }: { portrait: Portrait }): ReactNode {
   const word = useWord();
   const key = portrait.person?.resident_key ?? "";
+  const enabled = can("work_on_cases") && portrait.actions.some(({ action }) => action === "task");
+  const tasks = useRpc("Tasks/List", { list: "open", role: "all", about: key }, { enabled }).data?.tasks ?? [];
   const jobs = !isGone(portrait.person?.status ?? "") && (
     <>
       <JobLink right="work_on_cases" to={visitPath(key)}>
@@ -107,7 +123,7 @@ export function NextActions({ portrait }: { portrait: Portrait }): ReactNode {
       empty={t("没有待办事项。", "Nothing is due.")}
       actions={jobs}
     >
-      {[...cases, ...portrait.actions.map((each) => nextAction(each, portrait, word))]}
+      {[...cases, ...portrait.actions.map((each) => nextAction(each, portrait, word, tasks))]}
     </Part>
   );
 }
@@ -133,12 +149,13 @@ export function Benefits({ portrait }: { portrait: Portrait }): ReactNode {
       field="benefits"
       title={t("补贴", "Benefits")}
       empty={t("没有补贴记录。", "No benefits are recorded.")}
+      actions={<BankAccount resident={portrait.person?.resident_key ?? ""} />}
     >
       {portrait.benefits.map((each, at) => (
         <li key={at}>
           <span>{joined(inLanguage(each.name) || each.policy_id, each.period)}</span>
           <span className="numeric">
-            {joined(...new Set([shown("amount_fen", yuan(each.amount_fen)), shown("state", word("subsidy.state", each.state))]))}
+            {joined(...new Set([shown("amount_fen", each.amount_fen ? yuan(each.amount_fen) : ""), shown("state", word("subsidy.state", each.state))]))}
           </span>
         </li>
       ))}
@@ -148,7 +165,6 @@ export function Benefits({ portrait }: { portrait: Portrait }): ReactNode {
 
 export function Devices({ portrait }: { portrait: Portrait }): ReactNode {
   const word = useWord();
-  const isFaulty = (id: string): boolean => portrait.actions.some((each) => each.action === "device" && each.id === id);
   return (
     <Part
       portrait={portrait}
@@ -156,10 +172,11 @@ export function Devices({ portrait }: { portrait: Portrait }): ReactNode {
       title={t("设备", "Devices")}
       empty={t("家中没有登记设备。", "No device is registered in the home.")}
     >
-      {portrait.devices.map(({ device_id, kind, health, battery, seen_us, room }) => (
+      {portrait.devices.map(({ device_id, kind, state, battery, seen_us, room }) => (
         <li key={device_id}>
           <span>
-            {word("device.kind", kind)} <span className="small text-body-secondary">{device_id}</span>
+            {word("device.kind", kind)}{" "}
+            <span className="small text-body-secondary">{can("work_on_cases") ? <Link to={devicePath(device_id)}>{device_id}</Link> : device_id}</span>
           </span>
           <span className="small text-body-secondary">
             {joined(
@@ -168,7 +185,7 @@ export function Devices({ portrait }: { portrait: Portrait }): ReactNode {
               seen_us !== undefined && dateTime(seen_us),
             )}
           </span>
-          {health && <Tag tone={isFaulty(device_id) ? "warning" : "secondary"}>{word("device.health", health)}</Tag>}
+          {stateOf({ state })}
         </li>
       ))}
     </Part>

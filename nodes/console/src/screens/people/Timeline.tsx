@@ -2,7 +2,7 @@ import { useState, type ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { usePages } from "../../api/queries";
-import { can } from "../../api/session";
+import { can, staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { date, HIDDEN } from "../../ui/format";
 import { Panel, Tag } from "../../ui/layout";
@@ -26,11 +26,11 @@ export function Timeline({ portrait }: { portrait: Portrait }): ReactNode {
   function what(each: Api["Happening"], isHidden: boolean): ReactNode {
     if (each.kind === "alert")
       return can("see_cases") ? <Link to={casePath(each.id)}>{kindLabel(each.what) || HIDDEN}</Link> : kindLabel(each.what);
-    if (isHidden && each.kind !== "meal") return joined(inLanguage(each.by), t(`内容${HIDDEN}`, "details hidden"));
+    if (isHidden && each.kind !== "meal") return joined(inLanguage(staffName(each.by)), t(`内容${HIDDEN}`, "details hidden"));
     const policy = portrait.benefits.find((benefit) => benefit.policy_id === each.what)?.name;
     return joined(
       inLanguage(policy ?? "") || word(each.kind === "service" ? "service_record.kind" : "visit.finding", each.what),
-      inLanguage(each.by),
+      inLanguage(staffName(each.by)),
     );
   }
   function list(pages: Api["ListHappeningsResponse"][]): ReactNode {

@@ -29,11 +29,11 @@ export const titleOf = (titled: { title: string; title_zh: string }): string => 
 
 /** The dictionary's word for a register's code. One that it does not know is shown as it is. */
 export function useWord(): Word {
-  const { data } = useRpc("Feeds/ListCodes", { columns: [...COLUMNS] }, { staleTime: Infinity });
+  const { data, isPending } = useRpc("Feeds/ListCodes", { columns: [...COLUMNS] }, { staleTime: Infinity });
   const find = (column: string, code: string) =>
     data?.columns.find((each) => each.column === column)?.codes.find((each) => each.code === code);
   return (column, code) => {
     const known = code === "" ? undefined : (find(column, String(code)) ?? find("terms", String(code)));
-    return known ? titleOf(known) : String(code);
+    return known ? titleOf(known) : isPending && code !== "" ? "…" : String(code);
   };
 }

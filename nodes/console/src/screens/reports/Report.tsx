@@ -14,6 +14,7 @@ import { number } from "../../ui/format";
 import { Empty, Page } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { hasSeveralRegions, isRegion, kindOf, partsQuery, placeName } from "../../ui/places";
+import { devicePath, organisationPath } from "../tasks/words";
 import { addressOf, reportAddress, withRegion, type Values } from "./address";
 import { Exports } from "./Exports";
 import { ParameterForm } from "./ParameterForm";
@@ -109,6 +110,8 @@ function Tabular({ id, parameters, run, next, to }: ResultProps & { to: (code: s
   function link(row: NamedRow, column: string): string | undefined {
     const isPerson = column === "resident_key" && can("see_people");
     if (isPerson) return `/people/${encodeURIComponent(String(row(column).value))}`;
+    if (column === "org_id" && can("work_on_cases")) return organisationPath(String(row(column).value));
+    if (column === "device_id" && can("work_on_cases")) return devicePath(String(row(column).value));
     if (!/^(region|district|street|community)(_name)?$/.test(column)) return undefined;
     const code = [column, `${column}_code`, "code", "region"]
       .map((name) => String(row(name).value))

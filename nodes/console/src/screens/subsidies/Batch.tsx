@@ -4,6 +4,7 @@ import { useState, type ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
+import { staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { number, yuan } from "../../ui/format";
 import { Empty, Facts, Panel, Tag } from "../../ui/layout";
@@ -32,7 +33,7 @@ const STAGES: [string, string][] = [
 
 function stagesOf(batch: PayoutBatch): Stage[] {
   const reached = STAGES.findIndex(([state]) => state === batch.state);
-  return STAGES.map(([, title], at) => ({ title, isDone: at <= reached, note: [batch.drafted_by, batch.approved_by][at] }));
+  return STAGES.map(([, title], at) => ({ title, isDone: at <= reached, note: [staffName(batch.drafted_by), staffName(batch.approved_by)][at] }));
 }
 
 /** What the node said to the last step. */

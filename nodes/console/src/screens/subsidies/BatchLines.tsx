@@ -23,7 +23,7 @@ const PAGE = 100;
 const isOpen = ({ state }: Batch): boolean => ["drafted", "approved"].includes(state);
 
 /** The summary with the page of lines that the address asks for, and how many lines fit its filter. */
-export type Review = Api["BatchReview"] & { count: number };
+export type Review = Api["BatchReview"] & { count: number; withoutAccount: number };
 
 function useFilter() {
   const [search, setSearch] = useSearchParams();
@@ -44,7 +44,8 @@ export function useReview({ batch_id, state }: Batch): UseQueryResult<Review> {
   async function read(signal: AbortSignal): Promise<Review> {
     let review: Review | undefined;
     for await (const message of rpcStream("Subsidies/ReviewBatch", { batch_id }, signal)) {
-      review ??= { ...message, lines: [], count: 0 };
+      review ??= { ...message, lines: [], count: 0, withoutAccount: 0 };
+      review.withoutAccount += message.lines.filter((line) => line.line && !line.account_mask).length;
       for (const line of message.lines.filter(fits)) {
         if (Math.floor(review.count++ / PAGE) === page) review.lines.push(line);
       }
@@ -60,7 +61,20 @@ export function useReview({ batch_id, state }: Batch): UseQueryResult<Review> {
   });
 }
 
-function Totals({ batch, totals }: { batch: Batch; totals: Api["BatchTotal"][] }): ReactNode {
+export function MissingAccounts({ count }: { count: number }): ReactNode {
+  return (
+    count > 0 && (
+      <p className="alert alert-warning m-0 py-2">
+        {t(
+          `${number(count)} 笔的收款人没有银行账号，无法生成含账号的文件。请补贴审核员在申请页登记，或导入带“银行账号”一列的花名册。`,
+          `Lines without an account: ${number(count)}. A file with accounts needs them: a subsidy officer enters each on its application, or import a roster with the column 银行账号.`,
+        )}
+      </p>
+    )
+  );
+}
+
+function Totals({ batch, totals, lacksAccounts }: { batch: Batch; totals: Api["BatchTotal"][]; lacksAccounts: boolean }): ReactNode {
   const [{ filter, query }, nameOf] = [useFilter(), usePolicyName()];
   const link = (mark: string, text: string): ReactNode => (
     <Link
@@ -90,7 +104,7 @@ function Totals({ batch, totals }: { batch: Batch; totals: Api["BatchTotal"][] }
         {exceptions.length > 0 ? (
           <Tag tone="danger">{t("异常", "Exceptions")}</Tag>
         ) : (
-          <Tag tone="success">{t("没有异常", "No exceptions")}</Tag>
+          !lacksAccounts && <Tag tone="success">{t("没有异常", "No exceptions")}</Tag>
         )}
         {exceptions}
         {isOpen(batch) && totals.some(({ kind, name }) => kind === "exception" && name === filter.mark) && (
@@ -170,6 +184,7 @@ function Lines({ batch, lines }: { batch: Batch; lines: Line[] }): ReactNode {
   return (
     <div className="subsidies-table">
       <Table
+        plain
         label={t("发放明细", "Lines")}
         rows={lines}
         rowKey={(line) => `${line.line} ${line.resident} ${line.policy_id}`}
@@ -231,17 +246,10 @@ export function BatchLines({ batch, review }: { batch: Batch; review: UseQueryRe
   return (
     <Panel title={t("发放明细", "Lines")} actions={search}>
       <Loaded query={review}>
-        {({ totals, lines, count }) => (
+        {({ totals, lines, count, withoutAccount }) => (
           <div className="stack gap-2">
-            <Totals batch={batch} totals={totals} />
-            {lines.length > 0 && lines.every((line) => !line.account_mask) && (
-              <p className="form-text m-0">
-                {t(
-                  "这些收款人都没有银行账号。要生成含账号的文件，请先导入带“银行账号”一列的花名册。",
-                  "None of these payees has an account. For a file with accounts, import a roster with the column 银行账号.",
-                )}
-              </p>
-            )}
+            <Totals batch={batch} totals={totals} lacksAccounts={withoutAccount > 0} />
+            <MissingAccounts count={withoutAccount} />
             <Lines batch={batch} lines={lines} />
             {(count > PAGE || page > 0) && (
               <div className="actions">

@@ -12,7 +12,7 @@ import { FormButton } from "../../ui/FormButton";
 import { Field } from "../../ui/forms";
 import { stepPayout, useExamples } from "./api";
 import { wasSent } from "./Batches";
-import type { Review } from "./BatchLines";
+import { MissingAccounts, type Review } from "./BatchLines";
 import { markLabel, REASON } from "./words";
 
 type Batch = Api["PayoutBatch"];
@@ -82,6 +82,7 @@ function Approve({ batch, step, review, isShort }: Of & { review: Review; isShor
       done={t("批次已审核", "The batch is approved")}
     >
       <p className="fw-semibold m-0">{t(`共 ${number(lines)} 笔，${yuan(fen)}。`, `${number(lines)} lines, ${yuan(fen)}.`)}</p>
+      <MissingAccounts count={review.withoutAccount} />
       {exceptions.length > 0 && (
         <ul className="alert alert-warning ps-4">
           {exceptions.map((total) => (

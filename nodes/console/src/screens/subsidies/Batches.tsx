@@ -4,6 +4,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
+import { staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { navigate } from "../../shell/location";
 import { number, yuan } from "../../ui/format";
@@ -66,8 +67,8 @@ function BatchList({ batches }: { batches: Batch[] }): ReactNode {
           { title: t("批次", "Batch"), cell: (batch) => <Link to={pathOf(batch.batch_id)}>{batch.batch_id}</Link> },
           { title: t("月份", "Month"), cell: (batch) => batch.month },
           { title: t("状态", "State"), cell: (batch) => <Tag tone={stateTone(batch.state)}>{batchLabel(batch.state)}</Tag> },
-          { title: t("制单", "Drafted by"), cell: (batch) => batch.drafted_by },
-          { title: t("审核", "Approved by"), cell: (batch) => batch.approved_by || NONE },
+          { title: t("制单", "Drafted by"), cell: (batch) => staffName(batch.drafted_by) },
+          { title: t("审核", "Approved by"), cell: (batch) => staffName(batch.approved_by) || NONE },
           { title: t("笔数", "Lines"), numeric: true, cell: (batch) => number(batch.lines) },
           { title: t("金额", "Amount"), numeric: true, cell: (batch) => yuan(batch.fen) },
           answered(t("成功", "Paid"), "paid"),

@@ -4,15 +4,17 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { can, purposeFor } from "../../api/session";
-import { t } from "../../i18n";
-import { HIDDEN, UNKNOWN, yuan } from "../../ui/format";
+import { can, purposeFor, staffName } from "../../api/session";
+import { language, t } from "../../i18n";
+import { HIDDEN, percent, UNKNOWN, yuan } from "../../ui/format";
 import { Facts, Panel, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { Progression, type Stage } from "../../ui/Progression";
 import { Table } from "../../ui/Table";
+import { bandLabel, bandTone, coverageText } from "../models/words";
 import { personPath } from "../people/describe";
 import { claimPath, useTerms } from "./api";
+import { BankAccount } from "./BankAccount";
 import { ClaimSteps } from "./ClaimSteps";
 import { Documents } from "./Documents";
 import { Entitlement, missingText } from "./Entitlement";
@@ -27,12 +29,12 @@ function stagesOf({ stages }: Details, claim: SubsidyClaim, steps: string[]): St
   const isDecided = claim.state !== "waiting";
   const procedure = steps.map((step): Stage => {
     const done = stages.find((stage) => stage.step === step);
-    return { title: stageLabel(step), isDone: Boolean(done), note: done && `${done.day} ${done.actor}` };
+    return { title: stageLabel(step), isDone: Boolean(done), note: done && `${done.day} ${staffName(done.actor)}` };
   });
   return [
     { title: t("申请", "Applied"), isDone: true, note: `${claim.applied} ${channelLabel(claim.channel)}` },
     ...procedure.filter((stage) => stage.isDone || !isDecided),
-    { title: t("审批", "Decision"), isDone: isDecided, note: isDecided && `${claim.decided} ${claim.decided_by}` },
+    { title: t("审批", "Decision"), isDone: isDecided, note: isDecided && `${claim.decided} ${staffName(claim.decided_by)}` },
     { title: t("送达", "Letter delivered"), isDone: isDecided && claim.delivered !== "", note: isDecided && claim.delivered },
   ];
 }
@@ -97,6 +99,21 @@ function ByThePolicy({ claim }: { claim: SubsidyClaim }): ReactNode {
   );
 }
 
+function Forecast({ claim }: { claim: SubsidyClaim }): ReactNode {
+  const checks = language === "zh" ? claim.checks : claim.checks_en;
+  const band = claim.approval_band;
+  return (
+    <Panel title={t("获批可能与核对提示", "How likely it is granted, and what to check")}>
+      <p className="mb-2">
+        {band !== "unknown" && <strong className="fs-5">{percent(claim.approval)}</strong>} <Tag tone={bandTone(band)}>{bandLabel(band)}</Tag>{" "}
+        <span className="small text-body-secondary">{coverageText(claim.approval_coverage)}</span>
+      </p>
+      {checks.length > 0 && <ul className="subsidies-list">{checks.map((check) => <li key={check}>{check}</li>)}</ul>}
+      <p className="form-text">{t("模型只作提示，不作决定。", "The model advises, and decides nothing.")}</p>
+    </Panel>
+  );
+}
+
 function Dossier({ details, claim }: { details: Details; claim: SubsidyClaim }): ReactNode {
   const terms = useTerms(claim.policy_id).data;
   const hidden = [...claim.hidden, ...details.hidden];
@@ -111,7 +128,7 @@ function Dossier({ details, claim }: { details: Details; claim: SubsidyClaim }):
     <>
       <Panel
         title={`${claim.name_mask} · ${claim.name || claim.policy_id}`}
-        actions={<Link to={personPath(claim.resident)}>{t("居民画像", "Portrait")}</Link>}
+        actions={<><BankAccount resident={claim.resident} /> <Link to={personPath(claim.resident)}>{t("居民画像", "Portrait")}</Link></>}
       >
         <div className="stack">
           <Facts
@@ -131,7 +148,7 @@ function Dossier({ details, claim }: { details: Details; claim: SubsidyClaim }):
               claim.due !== "" && [t("期限", "Deadline"), <Deadline due={claim.due} />],
               claim.review_due !== "" && [t("下次复核", "Next review"), claim.review_due],
               claim.proof_of_life_due !== "" && [t("下次生存认证", "Next proof of life"), claim.proof_of_life_due],
-              claim.confirmed_by !== "" && [t("最近一次复审人", "Last confirmed by"), claim.confirmed_by],
+              claim.confirmed_by !== "" && [t("最近一次复审人", "Last confirmed by"), staffName(claim.confirmed_by)],
               [t("申请编号", "Number"), claim.claim_id],
             ]}
           />
@@ -162,6 +179,7 @@ function Dossier({ details, claim }: { details: Details; claim: SubsidyClaim }):
           )}
         </div>
         <div className="stack">
+          {claim.approval !== undefined && <Forecast claim={claim} />}
           <Documents claim={claim} documents={details.documents} />
           {lists.map(
             ([field, title, texts]) =>

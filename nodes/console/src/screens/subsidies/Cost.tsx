@@ -21,7 +21,7 @@ function arrearsMonths({ text }: Api["PolicyText"]): number {
 }
 
 /** `fen` is this month's amount, if it is known. */
-export function Arrears({ policyId, fen }: { policyId: string; fen?: number }): ReactNode {
+function Arrears({ policyId, fen }: { policyId: string; fen?: number }): ReactNode {
   const { query, policy } = usePolicy(policyId);
   const months = policy ? arrearsMonths(policy) : 0;
   const isMonthly = !["year", "once"].includes(policy?.terms?.pays ?? "");

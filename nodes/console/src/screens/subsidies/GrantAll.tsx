@@ -8,14 +8,14 @@ import { actor } from "../../api/session";
 import { labels, t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { FileDrop } from "../../ui/FileDrop";
-import { number } from "../../ui/format";
+import { number, yuan } from "../../ui/format";
 import { Field, Form, useDraft } from "../../ui/forms";
 import { Empty, Facts, Panel } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
 import { personPath } from "../people/describe";
 import { claimPath, policyOptions, thisMonth, usePolicies } from "./api";
-import { AmountClauses, Arrears } from "./Cost";
+import { AmountClauses } from "./Cost";
 import { refuse, say } from "./sentences";
 import { NONE, POLICY, REASON } from "./words";
 
@@ -35,15 +35,23 @@ interface Run {
   /** The first of those who were not simply granted. */
   others: Api["GrantOutcome"][];
   notes: string[];
+  monthFen: number;
+  owedFen: number;
+  withoutAccount: number;
   isComplete: boolean;
 }
 
 /** Reports after each page. Nobody is granted twice, so a run that failed is simply repeated. */
 async function grantMany(request: Request, report: (run: Run) => void): Promise<void> {
-  const run: Run = { request, counts: {}, others: [], notes: [], isComplete: false };
+  const run: Run = { request, counts: {}, others: [], notes: [], monthFen: 0, owedFen: 0, withoutAccount: 0, isComplete: false };
   for (let resume = ""; !run.isComplete;) {
     const page = await rpc("Subsidies/GrantMany", { ...request, resume, actor: actor() }).catch(refuse);
-    for (const { outcome } of page.outcomes) run.counts[outcome] = (run.counts[outcome] ?? 0) + 1;
+    for (const { outcome, month_fen, owed_fen, lacks_account } of page.outcomes) {
+      run.counts[outcome] = (run.counts[outcome] ?? 0) + 1;
+      run.monthFen += month_fen;
+      run.owedFen += owed_fen;
+      run.withoutAccount += Number(lacks_account);
+    }
     run.others = [...run.others, ...page.outcomes.filter(({ outcome }) => outcome !== "granted")].slice(0, SHOWN);
     run.notes = [...new Set([...run.notes, ...page.notes])];
     resume = page.resume;
@@ -56,6 +64,8 @@ function Result({ run, isTrial, onGrant }: { run: Run; isTrial: boolean; onGrant
   const count = (...outcomes: string[]): number => outcomes.reduce((sum, outcome) => sum + (run.counts[outcome] ?? 0), 0);
   const [taken, leftOut] = [count("granted", "proposed", "waiting"), count("proposed", "waiting", "skipped") - run.others.length];
   const title = isTrial ? t("试算结果（尚未办理）", "Trial: nothing has changed") : t("办理结果", "Result");
+  const [month, owed] = [yuan(run.monthFen), yuan(run.owedFen)];
+  const total = t(`本月 ${month}，连同补发共 ${owed}。`, `${month} this month, and ${owed} with arrears.`);
   const who = ({ resident, claim_id }: Api["GrantOutcome"], at: number): ReactNode => {
     if (claim_id && !isTrial)
       return (
@@ -82,16 +92,16 @@ function Result({ run, isTrial, onGrant }: { run: Run; isTrial: boolean; onGrant
             ])}
           />
         </div>
-        {isTrial && taken > 0 && !run.request.table && (
-          <>
-            <AmountClauses policyId={run.request.policy_id ?? ""}>
-              {t(
-                "试算不含金额，总额要到出纳制单时才能看到。每人按政策：",
-                "The trial has no amounts: the total shows when a batch is drafted. For each person, the policy says:",
-              )}
-            </AmountClauses>
-            <Arrears policyId={run.request.policy_id ?? ""} />
-          </>
+        {count("granted") > 0 && <p className="m-0 fs-5 fw-semibold">{total}</p>}
+        {isTrial && taken > count("granted") && (
+          <AmountClauses policyId={run.request.policy_id ?? ""}>
+            {t("须复审或走程序的人未计入总额。每人按政策：", "The total leaves out those who have to wait. For each of them, the policy says:")}
+          </AmountClauses>
+        )}
+        {run.withoutAccount > 0 && (
+          <p className="alert alert-warning m-0 py-2">
+            {t(`其中 ${number(run.withoutAccount)} 人没有登记银行账号，发放前须补齐。`, `${number(run.withoutAccount)} of them have no bank account, which a payment needs.`)}
+          </p>
         )}
         {run.notes.map((note) => (
           <p key={note} className="alert alert-warning m-0">
@@ -104,8 +114,8 @@ function Result({ run, isTrial, onGrant }: { run: Run; isTrial: boolean; onGrant
             <ActionButton
               run={onGrant}
               confirm={t(
-                "每人都将作出一份正式决定，并列入下一个发放批次。",
-                "Each person gets a formal decision, and is paid with the next batch.",
+                `${total}每人都将作出一份正式决定，并列入下一个发放批次。`,
+                `${total} Each person gets a formal decision, and is paid with the next batch.`,
               )}
             >
               {t("正式办理", "Grant now")}

@@ -4,6 +4,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
+import { staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { date, HIDDEN, number } from "../../ui/format";
 import { Empty, Panel, Tag } from "../../ui/layout";
@@ -57,8 +58,8 @@ export function Policies(): ReactNode {
                   title: t("状态", "State"),
                   cell: (policy) => <Tag tone={stateTone(policy.state)}>{textLabel(policy.state)}</Tag>,
                 },
-                { title: t("起草", "Author"), cell: (policy) => policy.author },
-                { title: t("批准", "Approved by"), cell: (policy) => policy.approver || NONE },
+                { title: t("起草", "Author"), cell: (policy) => staffName(policy.author) },
+                { title: t("批准", "Approved by"), cell: (policy) => staffName(policy.approver) || NONE },
                 { title: t("日期", "Since"), cell: (policy) => date(policy.changed_us) },
                 { title: t("符合条件人数", "Entitled"), numeric: true, cell: (policy) => countOf(policy, "entitled") },
                 { title: t("尚缺信息人数", "Facts missing"), numeric: true, cell: (policy) => countOf(policy, "open") },

@@ -3,7 +3,7 @@
 import type { ReactNode } from "react";
 import { Link, useSearchParams } from "wouter";
 import { rpc, type Api } from "../../api/client";
-import { actor } from "../../api/session";
+import { actor, staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { dateTime } from "../../ui/format";
@@ -131,8 +131,8 @@ function Text({ policy, others }: { policy: PolicyText; others: PolicyText[] }):
         <div className="stack">
           <Facts
             facts={[
-              [t("起草", "Author"), policy.author],
-              [t("批准", "Approved by"), policy.approver || NONE],
+              [t("起草", "Author"), staffName(policy.author)],
+              [t("批准", "Approved by"), staffName(policy.approver) || NONE],
               terms !== undefined && [
                 t("发放方式", "Paid"),
                 `${terms.for_household ? t("按户", "To a household") : t("按人", "To a person")} · ${paysLabel(terms.pays)}`,
@@ -169,7 +169,7 @@ function Text({ policy, others }: { policy: PolicyText; others: PolicyText[] }):
           {others.map((other) => (
             <li key={other.digest} className="mt-2">
               <Link to={policyPath(other)}>
-                {dateTime(other.changed_us)} {other.author}
+                {dateTime(other.changed_us)} {staffName(other.author)}
               </Link>{" "}
               <Tag tone={stateTone(other.state)}>{textLabel(other.state)}</Tag>
             </li>

@@ -1,6 +1,6 @@
 /** Writing a policy's text, trying it, and submitting it. */
 
-import type { ReactNode } from "react";
+import { useState, type ReactNode, type SyntheticEvent } from "react";
 import { Button } from "react-bootstrap";
 import { Link, useSearchParams } from "wouter";
 import { rpc } from "../../api/client";
@@ -14,11 +14,16 @@ import { Loaded } from "../../ui/Loaded";
 import { usePolicies } from "./api";
 import { policyPath } from "./Policies";
 import { findText } from "./Policy";
+import { PolicyForm } from "./PolicyForm";
 import { refuse } from "./sentences";
 import { Trial } from "./Trial";
 
 function Editor({ name, original }: { name: string; original: string }): ReactNode {
   const draft = useDraft(`policy.${name}`, { text: original });
+  const [line, setLine] = useState(1);
+  function showLine({ target }: SyntheticEvent): void {
+    if (target instanceof HTMLTextAreaElement) setLine(target.value.slice(0, target.selectionStart).split("\n").length);
+  }
   async function submit({ text }: typeof draft.values): Promise<void> {
     navigate(policyPath(await rpc("Subsidies/PushPolicy", { text, author: actor() }).catch(refuse)));
   }
@@ -30,6 +35,7 @@ function Editor({ name, original }: { name: string; original: string }): ReactNo
   return (
     <div className="columns">
       <Panel title={t("起草", "Draft")} actions={<Link to="/subsidies/draft">{t("换一个底稿", "Start from another text")}</Link>}>
+        <p><PolicyForm text={draft.values.text} onChange={(text) => draft.set("text", text)} /></p>
         <Form
           draft={draft}
           submit={t("提交待批", "Submit for approval")}
@@ -40,7 +46,9 @@ function Editor({ name, original }: { name: string; original: string }): ReactNo
           <Field
             name="text"
             label={t("政策文本", "The policy's text")}
-            help={t(
+            onKeyUp={showLine}
+            onClick={showLine}
+            help={t(`光标在第 ${line} 行。`, `The cursor is in line ${line}. `) + t(
               "请按本区文件修改文号、条件和金额。测算不改变任何数据；提交时，文末的样例须与计算结果一致。",
               "Adapt the document's number, the conditions and the amounts. To be submitted, its cases have to agree with it.",
             )}

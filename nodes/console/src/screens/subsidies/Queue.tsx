@@ -4,15 +4,19 @@ import type { ReactNode } from "react";
 import { Link, useSearchParams } from "wouter";
 import type { Api } from "../../api/client";
 import { usePages } from "../../api/queries";
+import { can } from "../../api/session";
 import { t } from "../../i18n";
 import { navigate } from "../../shell/location";
 import { HIDDEN, number, percent, UNKNOWN, yuan } from "../../ui/format";
 import { Empty, Panel, Tag } from "../../ui/layout";
 import { Loaded, More } from "../../ui/Loaded";
+import { PlacePicker } from "../../ui/PlacePicker";
 import { placeName } from "../../ui/places";
 import { Table } from "../../ui/Table";
 import { bandLabel, coverageText } from "../models/words";
+import { PersonPicker } from "../people/PersonPicker";
 import { claimPath, policyOptions, today, usePolicies } from "./api";
+import { Deliveries } from "./Deliveries";
 import { say } from "./sentences";
 import { NONE, POLICY, stateLabel, stateTone } from "./words";
 
@@ -76,7 +80,7 @@ function Claims({ claims }: { claims: SubsidyClaim[] }): ReactNode {
           { title: t("状态", "State"), cell: (claim) => <Tag tone={stateTone(claim.state)}>{stateLabel(claim.state)}</Tag> },
           { title: t("下一步", "Next"), cell: (claim) => <div className="subsidies-text">{nextOf(claim)}</div> },
           { title: t("申请日期", "Applied"), cell: (claim) => claim.applied },
-          { title: t("期限", "Deadline"), cell: (claim) => <Deadline due={claim.due} /> },
+          { title: t("期限", "Deadline"), cell: (claim) => <Deadline due={claim.due} />, text: (claim) => say(claim.due) },
           claims.some((claim) => amountOf(claim) !== NONE) && {
             title: t("本月金额", "This month"),
             numeric: true,
@@ -107,10 +111,11 @@ function approvalOf({ approval, approval_band, approval_coverage }: SubsidyClaim
 export function Queue(): ReactNode {
   const [search] = useSearchParams();
   const [list, policy] = [search.get("list") ?? "waiting", search.get("policy") ?? ""];
+  const [region, resident] = [search.get("region") ?? "", search.get("resident") ?? ""];
   const to = (changed: Record<string, string>): string =>
-    `/subsidies/claims?${new URLSearchParams({ list, policy, ...changed })}`;
+    `/subsidies/claims?${new URLSearchParams({ list, policy, region, ...changed })}`;
   const policies = usePolicies().data;
-  const pages = usePages("Subsidies/ListClaims", { state: list === "all" ? "" : list, policy_id: policy, limit: PAGE });
+  const pages = usePages("Subsidies/ListClaims", { state: list === "all" ? "" : list, policy_id: policy, region, resident, limit: PAGE });
   const count = pages.data?.[0] && number(pages.data[0].claims.length + pages.data[0].left_out);
   const title = LISTS.find(([code]) => code === list)?.[1] ?? list;
   const filter = (
@@ -155,6 +160,13 @@ export function Queue(): ReactNode {
         ))}
       </nav>
       <Panel title={count ? t(`${title}：${count} 件`, `${title}: ${count}`) : title} actions={filter}>
+        <div className="form form-inline align-items-start mb-3">
+          <PlacePicker label={t("范围", "Place")} value={region} onChange={(code) => navigate(to({ region: code }))} />
+          {can("see_people") && (
+            <PersonPicker label={t("查找申请人", "Find an applicant")} onPick={(it) => navigate(to({ list: "all", policy: "", region: "", resident: it.resident_key }))} />
+          )}
+        </div>
+        {resident && <p><Link to={to({})}>{t("只显示一人的申请，改为显示所有人", "These are of one person: show everybody's")}</Link></p>}
         <Loaded query={pages}>
           {(read) => {
             const claims = read.flatMap((page) => page.claims);
@@ -163,7 +175,10 @@ export function Queue(): ReactNode {
             return (
               <>
                 <Claims claims={claims} />
-                <More query={pages} />
+                <div className="actions align-items-end">
+                  <More query={pages} />
+                  {can("decide_subsidies") && <Deliveries claims={claims} />}
+                </div>
                 {list === "waiting" && usesModels && <p className="form-text mt-3">{read[0]?.models.map(say).join(" ")}</p>}
               </>
             );

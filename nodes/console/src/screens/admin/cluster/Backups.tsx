@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { nowUs } from "../../../api/live";
 import { useRpc } from "../../../api/queries";
+import { staffName } from "../../../api/session";
 import { t } from "../../../i18n";
 import { date, dateTime, duration, HIDDEN } from "../../../ui/format";
 import { Empty, Panel, Tag } from "../../../ui/layout";
@@ -31,7 +32,7 @@ export function Backups(): ReactNode {
                 empty={empty}
                 columns={[
                   { title: t("时间", "Time"), cell: (backup) => dateTime(backup.at_us) },
-                  { title: t("操作人", "By"), cell: (backup) => backup.actor || HIDDEN },
+                  { title: t("操作人", "By"), cell: (backup) => staffName(backup.actor) || HIDDEN },
                   { title: t("节点", "Node"), cell: (backup) => backup.node_id },
                   {
                     title: t("多数节点核对", "Checked by a majority"),

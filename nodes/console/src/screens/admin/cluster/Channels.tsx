@@ -5,10 +5,10 @@ import { Button } from "react-bootstrap";
 import { Link } from "wouter";
 import { rpc, type Api } from "../../../api/client";
 import { usePages, useRpc } from "../../../api/queries";
-import { actor, can } from "../../../api/session";
+import { actor, can, staffName } from "../../../api/session";
 import { labels, t } from "../../../i18n";
 import { ActionButton } from "../../../ui/actions";
-import { dateTime, HIDDEN, number, timeWithSeconds } from "../../../ui/format";
+import { dateTime, number, timeWithSeconds } from "../../../ui/format";
 import { Field, Form, useDraft } from "../../../ui/forms";
 import { Dialog, Empty, Facts, Panel, Tag } from "../../../ui/layout";
 import { Loaded, More } from "../../../ui/Loaded";
@@ -16,6 +16,7 @@ import { Table } from "../../../ui/Table";
 import { levelLabel } from "../duty/words";
 import { listed } from "../editor/spec";
 import { useRegionLabel } from "../places";
+import { NewChannel } from "./NewChannel";
 
 type Channel = Api["NoticeChannel"];
 
@@ -145,8 +146,8 @@ function ChannelList({ list }: { list: Api["ListChannelsResponse"] }): ReactNode
     <p className="alert alert-danger">
       <strong>{t("没有任何通知渠道，预警只显示在值班台上。", "There is no channel, so alarms show only at the desk.")}</strong>{" "}
       {t(
-        "请系统管理员在各节点的配置中添加短信、群机器人或邮件。",
-        "The operator adds SMS, a chat robot or e-mail under [outbox] in each node's configuration.",
+        "请系统管理员在此添加短信、群机器人或邮件。",
+        "The operator adds SMS, a chat robot or e-mail here.",
       )}
     </p>
   );
@@ -174,9 +175,16 @@ function ChannelList({ list }: { list: Api["ListChannelsResponse"] }): ReactNode
           can("operate") && {
             title: t("操作", "Action"),
             cell: (it) => (
-              <Button size="sm" variant="secondary" onClick={() => setTested(it)}>
-                {t("测试", "Test")}
-              </Button>
+              <div className="actions">
+                <Button size="sm" variant="secondary" onClick={() => setTested(it)}>
+                  {t("测试", "Test")}
+                </Button>
+                {it.is_stored && (
+                  <ActionButton size="sm" variant="secondary" run={() => rpc("Cluster/SetChannel", { name: it.name })} confirm={t("此渠道待发的通知不再发出。", "Its waiting notices are not sent.")}>
+                    {t("删除", "Remove")}
+                  </ActionButton>
+                )}
+              </div>
             ),
           },
         ]}
@@ -215,7 +223,7 @@ function Pending(): ReactNode {
             title: t("事由", "Occasion"),
             cell: (notice) => <Link to={`/desk/${notice.alert_id}`}>{occasionLabel(notice.what)}</Link>,
           },
-          { title: t("接收人", "For"), cell: (notice) => notice.person || HIDDEN },
+          { title: t("接收人", "For"), cell: (notice) => (notice.level > 1 && staffName(notice.person) !== notice.person ? staffName(notice.person) : roleLabel(notice.role)) },
           { title: t("级别", "Level"), cell: (notice) => levelLabel(notice.level) },
           { title: t("已尝试", "Attempts"), cell: (notice) => notice.attempts, numeric: true },
           {
@@ -239,7 +247,7 @@ export function Channels(): ReactNode {
   const query = useRpc("Cluster/ListChannels", {}, POLLING);
   return (
     <>
-      <Panel title={t("通知渠道", "Notice channels")}>
+      <Panel title={t("通知渠道", "Notice channels")} actions={can("operate") && <NewChannel />}>
         <Loaded query={query}>{(list) => <ChannelList list={list} />}</Loaded>
       </Panel>
       {can("see_cases") && <Pending />}

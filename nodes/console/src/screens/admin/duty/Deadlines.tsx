@@ -3,7 +3,7 @@
 import type { ReactNode } from "react";
 import { rpc, type Api } from "../../../api/client";
 import { useRpc } from "../../../api/queries";
-import { actor } from "../../../api/session";
+import { actor, staffName } from "../../../api/session";
 import { t } from "../../../i18n";
 import { dateTime, HIDDEN } from "../../../ui/format";
 import { Empty, Panel } from "../../../ui/layout";
@@ -144,7 +144,7 @@ function LinkageForm({ linkage }: { linkage: Api["Linkage"] }): ReactNode {
         columns={[
           { title: t("版本", "Version"), cell: (change) => change.version },
           { title: t("生效时间", "In force from"), cell: (change) => dateTime(change.at_us) },
-          { title: t("操作人", "By"), cell: (change) => (change.hidden.includes("actor") ? HIDDEN : change.actor) },
+          { title: t("操作人", "By"), cell: (change) => (change.hidden.includes("actor") ? HIDDEN : staffName(change.actor)) },
         ]}
       />
     </Panel>

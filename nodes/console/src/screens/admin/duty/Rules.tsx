@@ -4,7 +4,7 @@ import { useState, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { rpc, type Api } from "../../../api/client";
 import { useRpc } from "../../../api/queries";
-import { actor } from "../../../api/session";
+import { actor, staffName } from "../../../api/session";
 import { t } from "../../../i18n";
 import { ActionButton } from "../../../ui/actions";
 import { dateTime, number } from "../../../ui/format";
@@ -56,7 +56,7 @@ function History({ edit, spec }: { edit: Edit; spec: Spec }): ReactNode {
     return (
       <Dialog title={t(`版本 ${set.version}`, `Version ${set.version}`)} onClose={() => setOpen(undefined)}>
         <p>
-          {dateTime(set.at_us)} {set.actor} {set.note}
+          {dateTime(set.at_us)} {staffName(set.actor)} {set.note}
         </p>
         <h3>{t("与上一版本相比", "Compared with the version before it")}</h3>
         {before ? (
@@ -85,7 +85,7 @@ function History({ edit, spec }: { edit: Edit; spec: Spec }): ReactNode {
                   </Button>
                   {at === 0 && <Tag tone="success">{t("现行", "In force")}</Tag>} {set.note}
                   <div className="form-text m-0">
-                    {dateTime(set.at_us)} {set.actor}
+                    {dateTime(set.at_us)} {staffName(set.actor)}
                   </div>
                   {open === set.version && detail(set, sets[at + 1])}
                 </li>

@@ -105,6 +105,7 @@ export function Week({ title, roster, bands }: { title: string; roster: JsonObje
       }
     >
       <Table
+        plain
         label={t("一周的排班", "The week's shifts")}
         rows={hasAllDay ? [ALL_DAY, ...bands] : bands}
         columns={[{ title: t("时段", "Time"), cell: name }, ...days]}

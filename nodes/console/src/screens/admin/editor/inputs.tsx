@@ -117,7 +117,7 @@ export function ChoiceInput({ spec: { label, help, options, isOpen }, value, onC
     <Control
       label={label}
       help={help}
-      required
+      required={options.every(([code]) => code !== "")}
       options={all.map(([code, title]) => [String(code), title])}
       text={text}
       onText={choose}

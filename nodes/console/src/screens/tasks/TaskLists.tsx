@@ -1,0 +1,123 @@
+/** The day's tasks, and all that are open or closed. */
+
+import type { ReactNode } from "react";
+import { Link, useSearchParams } from "wouter";
+import type { Api } from "../../api/client";
+import { usePages, useRpc } from "../../api/queries";
+import { actor, can, staffName } from "../../api/session";
+import { t } from "../../i18n";
+import { useStore } from "../../store";
+import { date, number } from "../../ui/format";
+import { Empty, Panel, Tag } from "../../ui/layout";
+import { Loaded, More } from "../../ui/Loaded";
+import { Table } from "../../ui/Table";
+import { BeatButton } from "../field/BeatButton";
+import { beat } from "../field/day";
+import { titleOf } from "../people/codes";
+import { addressText } from "../people/describe";
+import { isOverdue, outcomeLabel, ownerLabel, taskPath, whoText, whyText } from "./words";
+import "../field/field.css";
+
+const REFRESH_MS = 30_000;
+
+const placeText = ({ person }: Api["Task"]): string => addressText(person?.home && { ...person.home, street: "" });
+
+function TaskRows({ tasks }: { tasks: Api["Task"][] }): ReactNode {
+  return (
+    <ul className="field-work-list">
+      {tasks.map((task) => (
+        <li key={task.task_id}>
+          <Link to={taskPath(task.task_id)} className="field-work-row">
+            <span className="heading">
+              <strong>{titleOf(task)}</strong>
+              {isOverdue(task) ? <Tag tone="danger">{t("已逾期", "Overdue")}</Tag> : <Tag>{t(`${task.due} 前`, `by ${task.due}`)}</Tag>}
+            </span>
+            <span><b>{whoText(task)}</b> {placeText(task)}</span>
+            <span className="form-text m-0">{whyText(task)}</span>
+          </Link>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Day({ list: { tasks, open, overdue, closed_today: closed } }: { list: Api["ListTasksResponse"] }): ReactNode {
+  return (
+    <>
+      <div>
+        <h2 className="m-0">{t(`今天还有 ${tasks.length} 项，已办 ${closed} 项`, `${tasks.length} left today, ${closed} done`)}</h2>
+        <Link to="/tasks/open" className="d-inline-block py-1">
+          {t(`待办共 ${number(open)} 项，逾期 ${number(overdue)} 项`, `${number(open)} open in all, ${number(overdue)} overdue`)}
+        </Link>
+      </div>
+      {tasks.length > 0 ? (
+        <TaskRows tasks={tasks} />
+      ) : (
+        <Empty title={t("今天没有要办的任务", "Nothing is left for today")}>
+          {t("任务来自模型评分、设备预警和走访中的求助。", "Tasks come from scores, from cases about devices and from requests for help.")}
+        </Empty>
+      )}
+    </>
+  );
+}
+
+export function Today(): ReactNode {
+  const { region, grid_id } = useStore(beat());
+  const query = useRpc("Tasks/List", { region, grid_id, actor: actor(), limit: 200 }, { refetchInterval: REFRESH_MS });
+  return (
+    <div className="field-work stack">
+      <div className="heading">
+        <BeatButton />
+        {can("take_claims") && <Link to="/field">{t("今日走访名单", "Today's visits")}</Link>}
+      </div>
+      <Loaded query={query}>{(list) => <Day list={list} />}</Loaded>
+    </div>
+  );
+}
+
+export function AllTasks({ list }: { list: "open" | "closed" }): ReactNode {
+  const { region, grid_id } = useStore(beat());
+  const role = useSearchParams()[0].get("role") ?? "";
+  const pages = usePages("Tasks/List", { list, region, grid_id, role, actor: actor() });
+  const [isOpen, first] = [list === "open", pages.data?.[0]];
+  const title = isOpen ? t("待办任务", "Open tasks") : t("已办任务", "Closed tasks");
+  const actions = (
+    <>
+      <Link to={`/tasks/${list}${role ? "" : "?role=all"}`}>{role ? t("只看本角色的", "Only my role's") : t("查看所有角色的", "Those of all roles")}</Link>
+      <BeatButton />
+    </>
+  );
+  const due = (task: Api["Task"]): ReactNode => (
+    <span className="text-nowrap">{task.due} {isOverdue(task) && <Tag tone="danger">{t("已逾期", "Overdue")}</Tag>}</span>
+  );
+  return (
+    <Panel title={first ? `${title} · ${number(first.tasks.length + first.left_out)}` : title} actions={actions}>
+      <Loaded query={pages}>
+        {(all) => (
+          <Table
+            label={title}
+            rows={all.flatMap((page) => page.tasks)}
+            rowKey={(task) => task.task_id}
+            empty={<Empty title={t("这里没有任务", "No task is in this list")} />}
+            columns={[
+              { title: t("任务", "Task"), cell: (task) => <Link to={taskPath(task.task_id)} className="text-nowrap">{titleOf(task)}</Link> },
+              { title: t("对象", "Who"), cell: (task) => <span className="text-nowrap">{whoText(task)}</span> },
+              { title: t("住址", "Address"), cell: (task) => <div className="data-text">{placeText(task)}</div> },
+              { title: t("原因", "Why"), cell: (task) => <div className="data-text">{whyText(task)}</div> },
+              { title: t("承办", "Owner"), cell: (task) => <span className="text-nowrap">{staffName(task.closed_by || task.assignee) || ownerLabel(task.role)}</span> },
+              isOpen ? { title: t("期限", "Due"), cell: due } : { title: t("办结日期", "Closed on"), cell: (task) => date(task.closed_us) },
+              !isOpen && { title: t("结果", "Outcome"), cell: (task) => outcomeLabel(task.outcome) },
+            ]}
+          />
+        )}
+      </Loaded>
+      <More query={pages} />
+    </Panel>
+  );
+}
+
+/** The open tasks about one resident, device or organisation. */
+export function TasksAbout({ about }: { about: string }): ReactNode {
+  const query = useRpc("Tasks/List", { list: "open", role: "all", about });
+  return <Loaded query={query}>{({ tasks }) => tasks.length > 0 && <TaskRows tasks={tasks} />}</Loaded>;
+}
