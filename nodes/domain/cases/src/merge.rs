@@ -164,6 +164,11 @@ impl Writer<'_> {
             let said = format!("alert {into} is closed: merge into an open one");
             return Err(Refusal::Precondition(said));
         }
+        if crate::drill::is_drill(&target) != crate::drill::is_drill(merged) {
+            return Err(Refusal::Precondition(
+                "a drill is never merged with a real case".to_owned(),
+            ));
+        }
         if self.watchers.triage().is_some_and(|triage| {
             (triage.category(merged), triage.category(&target))
                 == (Category::Danger, Category::Upkeep)

@@ -109,11 +109,16 @@ fn review_task(state: &mut State, rules: &TaskRules, id: &str) -> usize {
     if !task.is_open() || state.is_restricted(&task.resident_key) {
         return TASK_COST / 8;
     }
-    // A request for help outlasts the merge of its resident, and a change of its rule's name.
+    // A request for help follows its visit through a merge and back, and outlasts a change of its rule's name.
     let rule = if task.visit_id.is_empty() {
         rules.get(&task.kind)
     } else {
-        state.registers.imports.survivor(&task.resident_key).clone_into(&mut task.entity);
+        let visited = state.rows().text("visit", &task.visit_id, "resident_key");
+        state
+            .registers
+            .imports
+            .survivor(visited.unwrap_or(&task.resident_key))
+            .clone_into(&mut task.entity);
         rules.rules.iter().find(|it| it.finding.is_some())
     };
     let rule = rule.filter(|it| !it.follows_score() || selected(state, it, &task.entity).is_some());

@@ -56,6 +56,11 @@ def test_a_worker_gets_the_ten_most_needed_with_the_reasons_of_their_class(api):
     first = day.tasks[0]
     assert "fall" in str(ranked[0].reasons) and "fall" not in str(first.reasons) and "age" in str(first.reasons)
     assert first.reasons_hidden and "score" in first.hidden
+    technician = api.account("fitter", "technician")
+    with pytest.raises(grpc.RpcError, match="another role"):
+        technician("Tasks/Step", task_id=first.task_id, step="not_confirmed")
+    with pytest.raises(grpc.RpcError, match="another role"):
+        technician("Tasks/Answer", resident_key=first.resident_key, answers={"falls_12m": 0})
     colleague = api.account("li", f"caseworker@{EAST}")
     colleague("Tasks/Step", task_id=first.task_id, step="take")
     api.worker("Tasks/Step", task_id=day.tasks[1].task_id, step="postpone")
@@ -221,6 +226,8 @@ def test_a_channel_is_set_up_in_the_browser_and_a_drill_goes_through_it(api, bro
         robot.shutdown()
     api("Events/Append", events=[sos("d03")])
     cases = {it.kind: it.alert_id for it in api("Alerts/List").alerts}
+    with pytest.raises(grpc.RpcError, match="never merged"):
+        api("Alerts/Act", alert_id=cases["sos"], action="merge", into=cases["drill"])
     steps = [api("Alerts/Act", alert_id=cases["drill"], action=action, outcome="handled" * (action == "feedback"))
              for action in ("ack", "dispatch", "feedback", "close")]
     assert steps[-1].closed_as == "test" and "sos" in cases

@@ -30,7 +30,8 @@ def api(tmp_path_factory):
 
 def every(api, rpc, items, **request):
     page = api(rpc, limit=500, **request)
-    return [*getattr(page, items), *(every(api, rpc, items, **request | {"behind": page.behind}) if page.behind else [])]
+    rest = every(api, rpc, items, **request | {"behind": page.behind}) if page.behind else []
+    return [*getattr(page, items), *rest]
 
 
 def differences(api):

@@ -102,7 +102,8 @@ pub(super) async fn list(
                 };
                 if is_listed {
                     // These stay on the list of somebody who has done the day's share.
-                    let is_pressing = is_open && (is_own || !task.visit_id.is_empty());
+                    let is_urgent = rules.get(&task.kind).is_some_and(|it| it.due_days == 0);
+                    let is_pressing = is_open && (is_own || is_urgent || !task.visit_id.is_empty());
                     pressing += u32::from(is_pressing);
                     let urgency = (task.urgency.unwrap_or_default() * 1e6) as i64;
                     found.push((Reverse((task.closed_us, is_pressing, urgency)), task.task_id));

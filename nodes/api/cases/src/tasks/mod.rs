@@ -47,6 +47,16 @@ fn is_visible(state: &State, task: &Task) -> bool {
         && !state.is_restricted(&task.resident_key)
 }
 
+/// Staff who have tasks of their own leave those of other roles alone.
+fn check_owner(state: &State, is_owner: impl Fn(&str) -> bool) -> Result<(), Status> {
+    let (roles, rules) = (&current().roles, &state.desk().tasks.rules.rules);
+    let has_other_work = |role: &String| !is_owner(role) && rules.iter().any(|it| it.role == *role);
+    if !roles.is_empty() && roles.iter().all(has_other_work) {
+        return Err(Status::failed_precondition("this is the work of another role"));
+    }
+    Ok(())
+}
+
 fn get(api: &PeopleApi, id: &str) -> Result<api::Task, Status> {
     let state = api.replica.machine().read();
     let task = Task::get(state.rows(), id).filter(|it| is_visible(&state, it));
@@ -74,6 +84,14 @@ async fn step(api: &PeopleApi, request: StepTaskRequest) -> Result<api::Task, St
         }
     };
     let (id, actor) = (sent::id("task_id", &task_id)?, sent::actor(&actor)?);
+    {
+        let state = api.replica.machine().read();
+        if let Some(task) =
+            Task::get(state.rows(), &id).filter(|it| it.assignee != actor && is_visible(&state, it))
+        {
+            check_owner(&state, |role| role == task.role)?;
+        }
+    }
     sent::commit(api, DeskStep::Task { id, actor, step }).await?;
     get(api, &task_id)
 }

@@ -19,7 +19,7 @@ tasks AS (
     SELECT count(*) FILTER (state = 'open'), count(*) FILTER (state = 'open' AND due < local_day()),
            count(*) FILTER (state = 'closed' AND closed_ts >= since_ts)
     FROM task, since
-    WHERE CASE WHEN resident_key IS NULL THEN coalesce(region, '') IN (FROM shown) ELSE resident_key IN (FROM people) END),
+    WHERE CASE WHEN resident_key IS NULL OR state = 'closed' THEN coalesce(region, '') IN (FROM shown) ELSE resident_key IN (FROM people) END),
 alarms AS (
     SELECT count(*), count(*) FILTER (closed_as = 'false_alarm'), median(ack_s), median(arrive_s) FROM v_alert_steps, since
     WHERE raised_ts >= since_ts AND severity <> 'minor' AND closed_as IS DISTINCT FROM 'test'

@@ -102,6 +102,21 @@ fn parse(id: &str, answer: u32) -> Result<(&'static str, Cell), Status> {
     }
 }
 
+fn check_answerer(state: &State, resident: &str) -> Result<(), Status> {
+    check(state, resident)?;
+    if !state.population().lives_here(resident) {
+        return Err(Status::failed_precondition("this person has died or moved away"));
+    }
+    let meeting = state
+        .desk()
+        .tasks
+        .rules
+        .rules
+        .iter()
+        .filter(|it| matches!(it.action, Some(TaskAction::Ask | TaskAction::Visit)));
+    super::check_owner(state, |role| meeting.clone().any(|it| it.role == role))
+}
+
 pub(super) async fn answer(
     api: &PeopleApi,
     request: AnswerRequest,
@@ -113,7 +128,7 @@ pub(super) async fn answer(
     if cells.is_empty() {
         return Err(Status::invalid_argument("answer at least one question"));
     }
-    check(&api.replica.machine().read(), &resident_key)?;
+    check_answerer(&api.replica.machine().read(), &resident_key)?;
     let tasks = state::tasks::of_resident(&api.replica.machine().read(), &resident_key);
     let (ingest, key) = (Arc::clone(&api.ingest), resident_key.clone());
     detached(async move {
