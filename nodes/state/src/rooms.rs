@@ -134,6 +134,7 @@ impl State {
         }
         if self.level >= Level::BENEFITS {
             self.subsidies.begin_dating(&mut self.registers.rows, at);
+            self.subsidies.copy_merges(&self.registers);
         }
     }
 
@@ -145,7 +146,9 @@ impl State {
         let Self { registers, features, monitor, subsidies, changes, .. } = self;
         let conditions = &mut monitor.conditions;
         let mut learning = Learning { conditions, subsidies, store: features };
-        work(&mut registers.writer(at, changes, &mut learning))
+        let done = work(&mut registers.writer(at, changes, &mut learning));
+        self.subsidies.copy_merges(&self.registers);
+        done
     }
 
     /// Brings the population and the hierarchy of regions up to date with the rows and the clock.

@@ -206,6 +206,7 @@ impl State {
     pub fn from_reader_on(from: &mut dyn Read, run: registers::Runner) -> Result<Self> {
         let mut state = Self::of_content(restore::read(from, run)?);
         crate::subsidies::share_zone(&mut state);
+        state.subsidies.copy_merges(&state.registers);
         Ok(state)
     }
 

@@ -232,7 +232,11 @@ impl Assessor for Answers<'_> {
     }
 
     fn together(&self) -> Together {
-        self.entitlements.together()
+        let mut together = self.entitlements.together();
+        if self.claims.follows_corrections {
+            together.groups.clone_from(&self.entitlements.groups(true).groups);
+        }
+        together
     }
 }
 

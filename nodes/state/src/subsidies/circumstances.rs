@@ -27,14 +27,18 @@ impl Circumstances for Answers<'_> {
     }
 
     fn group_of(&self, policy: &str) -> &[String] {
-        self.entitlements.group_of(policy).unwrap_or_default()
+        self.entitlements
+            .groups(self.claims.follows_corrections)
+            .group_of(policy)
+            .unwrap_or_default()
     }
 
     fn is_absent(&self, resident: &str, when: (Life, Month)) -> bool {
-        dated(self, when).is_present(resident) == Some(false)
+        dated(self, when).is_present(self.claims.merges.survivor(resident)) == Some(false)
     }
 
     fn whereabouts(&self, resident: &str) -> Whereabouts {
+        let resident = self.claims.merges.survivor(resident);
         let now = Date::at(self.now_us, &self.claims.zone).month();
         match dated(self, (Life::default(), now)).gone(resident) {
             Some(Gone { day, is_dead: true }) => Whereabouts::Dead(day),
@@ -45,7 +49,7 @@ impl Circumstances for Answers<'_> {
     }
 
     fn household_of(&self, resident: &str, when: (Life, Month)) -> Option<&str> {
-        dated(self, when).household_of(resident)
+        dated(self, when).household_of(self.claims.merges.survivor(resident))
     }
 
     fn members(&self, household: &str, when: (Life, Month)) -> Vec<&str> {
@@ -53,7 +57,7 @@ impl Circumstances for Answers<'_> {
     }
 
     fn housemates<'a>(&'a self, resident: &'a str) -> Vec<&'a str> {
-        entitlements::housemates(self.rows, resident)
+        entitlements::housemates(self.rows, self.claims.merges.survivor(resident))
     }
 
     fn payments(&self, policy: &str, resident: &str) -> Vec<Payment> {

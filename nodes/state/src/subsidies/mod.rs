@@ -148,6 +148,14 @@ impl Subsidies {
         self.claims.begin_dating(Date::at(at.time_us, &self.claims.zone).month());
     }
 
+    /// Copies the level and the merges of residents.
+    pub(crate) fn copy_merges(&mut self, registers: &registers::Registers) {
+        if registers.level >= Level::ATTRIBUTION.0 {
+            self.claims.follows_corrections = true;
+            self.claims.merges.follow(registers.imports.merged());
+        }
+    }
+
     /// What policies say of people, by the registers.
     pub fn answers<'a>(&'a self, rows: &'a Rows, now_us: i64) -> Answers<'a> {
         Answers {

@@ -68,7 +68,7 @@ impl Pending {
     }
 
     fn mark_all(&mut self, people: Vec<&str>, claims: &Claims) {
-        let all = people.into_iter().flat_map(|it| claims.ever_of(it));
+        let all = people.into_iter().flat_map(|it| claims.of_person(it));
         self.changed.extend(all.filter(|it| !it.acts.is_empty()).map(|it| it.id.clone()));
     }
 

@@ -1,7 +1,7 @@
 //! What must hold after every event.
 
 use super::Run;
-use super::reference::{Award, Benefit, MEALS_CEILING_FEN};
+use super::reference::{Award, Benefit, MEALS_CEILING_FEN, at_end};
 use claims::MonthDue;
 use payouts::Account;
 use std::collections::BTreeMap;
@@ -12,6 +12,67 @@ fn months(run: &Run, award: &Award) -> Vec<MonthDue> {
     let through =
         if award.benefit == Benefit::Meals { Benefit::Transit.batch_of(now) } else { now };
     state.subsidies().claims.months(run.claim(award), through, run.node.today, &state.answers())
+}
+
+/// The other households that have more for a month than they are due.
+fn paid_too_much<'a>(
+    run: &'a Run,
+    award: &'a Award,
+    month: policies::Month,
+) -> impl Iterator<Item = &'a Award> {
+    let others = run
+        .world
+        .awards
+        .iter()
+        .filter(|it| [it.benefit, award.benefit] == [Benefit::Dibao; 2] && it.id != award.id);
+    others.filter(move |other| {
+        let has = |it: &MonthDue| it.paid_fen + it.sent_fen + it.drafted_fen - it.recovered_fen;
+        months(run, other)
+            .iter()
+            .any(|it| it.month == month && has(it) > run.world.due(other, month))
+    })
+}
+
+pub(super) fn only_the_higher_is_due(run: &Run) {
+    let mut due = std::collections::BTreeSet::new();
+    for award in run.world.awards.iter().filter(|it| it.benefit <= Benefit::Care) {
+        for it in months(run, award).iter().filter(|it| it.due_fen > 0) {
+            assert!(due.insert((award.holder, it.month)), "{award:?} is due beside its rival: {it:?}");
+        }
+    }
+}
+
+/// No draft pays a household in full for somebody whose share another household still has.
+pub(super) fn nobody_is_counted_twice(run: &mut Run) {
+    let mut counted = Vec::new();
+    for award in
+        run.world.awards.iter().filter(|it| it.benefit == Benefit::Dibao && it.manual.is_empty())
+    {
+        for it in months(run, award)
+            .iter()
+            .filter(|it| it.drafted_fen > 0 && it.due_fen == run.world.due(award, it.month))
+        {
+            let people = run.world.people.iter().enumerate().filter(|(_, person)| {
+                person.counts(Benefit::Dibao, it.month)
+                    && at_end(&person.home, it.month) == Some(award.holder)
+            });
+            for (who, _) in people {
+                let was_paid = |other: &&Award| {
+                    other.manual.is_empty()
+                        && run.counted.contains(&(other.id.clone(), it.month, who))
+                        && months(run, other).iter().any(|own| {
+                            own.month == it.month
+                                && own.paid_fen + own.sent_fen - own.recovered_fen
+                                    > own.policy_fen.unwrap_or(i64::MAX)
+                        })
+                };
+                let twice = paid_too_much(run, award, it.month).find(was_paid);
+                assert!(twice.is_none(), "{who} is counted by {award:?} and {twice:?}: {it:?}");
+                counted.push((award.id.clone(), it.month, who));
+            }
+        }
+    }
+    run.counted.extend(counted);
 }
 
 /// Returns how many months equal the reference. The others wait for a person, and only a ceiling keeps them lower.
@@ -34,7 +95,8 @@ fn due_is_as_in_the_reference(run: &Run, award: &Award, months: &[MonthDue]) -> 
             let is_cut = it.due_fen > due && !it.is_supported();
             let needs_two = award.benefit == Benefit::Meals && due > MEALS_CEILING_FEN;
             assert!(!needs_two || it.due_fen == it.awarded_fen, "a raise did not wait: {it:?}");
-            it.due_fen == due || (waits(award) && (is_cut || needs_two))
+            let is_withheld = it.due_fen < due && paid_too_much(run, award, month).next().is_some();
+            it.due_fen == due || is_withheld || (waits(award) && (is_cut || needs_two))
         });
         assert!(
             is_right,

@@ -12,7 +12,7 @@ use schema::table::Cell;
 type Event = (&'static str, u32, fn(&mut Run) -> Option<String>);
 
 /// With their weights. The first [`BEFORE_UPGRADE`] need no past of the registers.
-pub(super) const EVENTS: [Event; 22] = [
+pub(super) const EVENTS: [Event; 23] = [
     ("days pass", 12, days_pass),
     ("application", 16, application),
     ("draft", 6, draft),
@@ -35,6 +35,7 @@ pub(super) const EVENTS: [Event; 22] = [
     ("recovery", 3, recovery),
     ("repayment", 1, |run| collect(run, CollectedBy::Repaid)),
     ("offset", 3, |run| collect(run, CollectedBy::Offset)),
+    ("withdrawal", 1, withdrawal),
 ];
 pub(super) const BEFORE_UPGRADE: usize = 8;
 
@@ -188,9 +189,22 @@ fn text(run: &mut Run) -> Option<String> {
     Some(format!("{benefit:?} has {} from {from}", set_rate(run, benefit, from)))
 }
 
+/// Its grants go on until a new text is in force.
+fn withdrawal(run: &mut Run) -> Option<String> {
+    let benefit = if run.dice.random() { Benefit::OldAge } else { Benefit::Care };
+    let [policy, actor, reason] = [&format!("{benefit:?}"), "wang", "废止"].map(str::to_owned);
+    let digest = run.node.state.subsidies().entitlements.texts().current(&policy)?.digest.clone();
+    run.node.apply(&state::Command::WithdrawPolicy { policy, digest, actor, reason }).unwrap();
+    run.node.settle();
+    checks::only_the_higher_is_due(run);
+    let next = run.now().plus(1);
+    Some(format!("of {benefit:?}, which has {} from {next}", set_rate(run, benefit, next)))
+}
+
 fn application(run: &mut Run) -> Option<String> {
     let (applicant, granted) = (somebody_here(run)?, run.now());
-    let benefit = *run.world.rates.keys().choose(&mut run.dice)?;
+    let benefit =
+        *run.world.rates.keys().choose(&mut run.dice)?;
     let id = format!("{benefit:?}-{applicant}-{}", run.world.awards.len());
     let holder = if benefit == Benefit::Dibao {
         at_end(&run.world.people[applicant].home, granted)?
@@ -325,6 +339,7 @@ fn draft_in(run: &mut Run, months: i32) -> Option<String> {
     let batch = bank::draft(&mut run.node, month);
     if run.is_upgraded() {
         checks::nothing_is_left_out(run, month);
+        checks::nobody_is_counted_twice(run);
     }
     batch
 }

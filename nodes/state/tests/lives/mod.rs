@@ -27,6 +27,8 @@ struct Run {
     node: Node,
     bank: Bank,
     happened: BTreeSet<&'static str>,
+    /// The household grants, months and members for which a draft had the policy's amount.
+    counted: BTreeSet<(String, Month, usize)>,
     /// Whether cuts are decided at once, so that every month always equals the reference.
     is_prompt: bool,
 }
@@ -42,6 +44,7 @@ impl Run {
             node: Node::new(level, today),
             bank: Bank::default(),
             happened: BTreeSet::new(),
+            counted: BTreeSet::new(),
             is_prompt: seed.is_multiple_of(2),
         };
         for ages in [&[90][..], &[80, 85], &[90, 80, 50]] {

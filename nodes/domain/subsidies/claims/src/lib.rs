@@ -23,6 +23,7 @@ mod desk;
 mod index;
 mod legacy;
 mod letter;
+mod merges;
 mod objections;
 mod owed;
 mod paper;
@@ -46,6 +47,7 @@ pub use deadlines::{Deadlines, Term};
 pub use desk::Books;
 pub use legacy::{DrawnUp, Due, Lists, Part};
 pub use letter::{Letter, Office};
+pub use merges::Merges;
 pub use owed::{
     Amount, Bases, Circumstances, Ground, Help, MonthDue, Payment, Receivable, Recovered, Review,
     Whereabouts,

@@ -39,6 +39,12 @@ pub struct Claims {
     /// When each resident was handed over from another district. It is stored with the handovers.
     #[serde(skip)]
     pub arrivals: imbl::OrdMap<String, Vec<i64>>,
+    /// A copy from the registers.
+    #[serde(skip)]
+    pub merges: crate::Merges,
+    /// All nodes follow merges, movers and withdrawn policies, and withdraw unpaid raises.
+    #[serde(skip)]
+    pub follows_corrections: bool,
 }
 
 impl Claims {
@@ -84,6 +90,11 @@ impl Claims {
     /// The same, with the grants of households that have passed on to another member.
     pub fn ever_of(&self, resident: &str) -> impl Iterator<Item = &Claim> {
         self.index.ever_of(resident).iter().map(Arc::as_ref)
+    }
+
+    /// The same, also under the keys that were merged with theirs.
+    pub fn of_person<'a>(&'a self, resident: &'a str) -> impl Iterator<Item = &'a Claim> {
+        self.merges.keys_of(resident).flat_map(|key| self.ever_of(key))
     }
 
     /// Visits the free texts of a person's applications. Facts are none: amounts follow from them.

@@ -37,6 +37,8 @@ pub(crate) struct PoliciesInForce {
     by_id: BTreeMap<String, usize>,
     /// The last text of each withdrawn policy: its grants go on.
     pub(crate) retired: Vec<Arc<Known>>,
+    /// The groups of `higher_of` among those and the policies in force.
+    pub(crate) with_retired: Together,
     /// By register, then column.
     sources: Vec<Source>,
     pub(crate) reads_members: bool,
@@ -114,7 +116,9 @@ impl PoliciesInForce {
             let old = before.retired.iter().find(|known| known.digest == text.digest).cloned();
             old.or_else(|| Known::of(&text.digest, texts.text(&text.digest)?).map(Arc::new))
         });
-        Self { retired: retired.collect(), ..Self::made_of(placed.collect()) }
+        let made = Self { retired: retired.collect(), ..Self::made_of(placed.collect()) };
+        let all = made.all.iter().map(|it| &it.known).chain(&made.retired);
+        Self { with_retired: Together::of(all.map(|it| &it.policy)), ..made }
     }
 
     /// Those of some texts, by their bits: they were in force once.
@@ -157,6 +161,7 @@ impl PoliciesInForce {
             by_id: all.iter().map(|it| it.known.policy.id.clone()).zip(0..).collect(),
             all,
             retired: Vec::new(),
+            with_retired: Together::default(),
             sources,
         }
     }

@@ -147,9 +147,9 @@ impl Entitlements {
         self.policy(id).or_else(|| retired.find(|policy| policy.id == id))
     }
 
-    /// As [`policies::Together::group_of`].
-    pub fn group_of(&self, policy: &str) -> Option<&[String]> {
-        self.policies.together.group_of(policy)
+    /// The groups of `higher_of`. The grants of a withdrawn policy go on, so it may have to stay in its group.
+    pub fn groups(&self, with_withdrawn: bool) -> &policies::Together {
+        if with_withdrawn { &self.policies.with_retired } else { &self.policies.together }
     }
 
     /// How the codes of regions in the district begin.

@@ -128,7 +128,9 @@ impl<'a> Account<'a> {
     pub(super) fn beneficiary(&self, month: Month) -> Beneficiary<'_> {
         let (facts, when) = (self.context.facts, (self.policy.life, month));
         let (applicant, household) = (self.applicant(month), self.household.as_deref());
-        let members = household.map(|id| facts.members(id, when)).unwrap_or_default();
+        let mut members = household.map(|id| facts.members(id, when)).unwrap_or_default();
+        let registered = self.context.claims.merges.survivor(applicant);
+        members.iter_mut().filter(|it| **it == registered).for_each(|it| *it = applicant);
         if let Some(eldest) = members.first() {
             let person = if members.contains(&applicant) { applicant } else { *eldest };
             return Beneficiary { household, person: Some(person) };
@@ -150,6 +152,7 @@ impl<'a> Account<'a> {
 
     fn question<'q>(&'q self, resident: &'q str, month: Month, own: OwnGrant) -> Question<'q> {
         let (policy, told, known_on) = (&self.claim.policy, &self.claim.facts, self.context.today);
+        let resident = self.context.claims.merges.survivor(resident);
         Question { policy, resident, month, known_on, told, beside: &[], own }
     }
 

@@ -69,11 +69,11 @@ fn related<'a>(context: Context<'a>, policy: &str, resident: &'a str) -> Vec<Acc
         .and_then(|it| home(context, it, resident, context.today.month()));
     let people =
         if household.is_some() { context.facts.housemates(resident) } else { vec![resident] };
-    let claims = people.into_iter().flat_map(|it| context.claims.ever_of(it));
+    let claims = people.into_iter().flat_map(|it| context.claims.of_person(it));
     let accounts =
         claims.filter(|it| it.policy == policy).filter_map(|it| Account::of(context, it));
     let is_related = |it: &Account<'_>| {
-        it.applicants().any(|it| it == resident)
+        it.applicants().any(|it| context.claims.merges.survivor(it) == resident)
             || (household.is_some() && it.household.as_deref() == household)
     };
     accounts.filter(is_related).collect()

@@ -4,8 +4,10 @@
 mod account;
 mod basis;
 mod decisions;
+mod movers;
 mod review;
 mod rivals;
+mod unpaid_raise;
 
 pub use basis::{Bases, Recovered};
 pub(crate) use decisions::{blocking, carry_out};
@@ -25,6 +27,7 @@ const REVIEWED_MONTHS: i32 = 60;
 words! { Ground {
     Policy "policy", Manual "manual", CutWaits "cut_waits", FactsMissing "facts_missing", Stopped "stopped",
     Gone "gone", Excluded "excluded", Outdone "outdone", Duplicate "duplicate", RaiseWaits "raise_waits",
+    PaidElsewhere "paid_elsewhere",
 } }
 
 impl Ground {
@@ -294,7 +297,7 @@ impl Claims {
         });
         own.filter_map(|it| self.account(it, today, assessor)).any(|account| {
             let others = account.rivals();
-            let settled = rivals::settle(&account, &others, month, rivals::View::Batch(month));
+            let settled = rivals::settle(&account, &others, month, rivals::View::Exclusions);
             settled.due.ground.is_ruled_out()
         })
     }

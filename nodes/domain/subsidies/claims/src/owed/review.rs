@@ -105,22 +105,15 @@ impl Review {
         let is_unsettled = account.household.is_some()
             || rows.iter().any(|it| is_raised(it) || it.due.ground != Ground::Policy);
         rows.retain(|it| it.due.month <= through);
-        let look = look(&account, &rows);
-        let is_news = look.map(|it| it.gives_fen) != account.claim.look.map(|it| it.gives_fen);
-        if look != account.claim.look {
-            let claim = Claim { look, ..account.claim.clone() };
-            if let Some(look) = look.filter(|_| is_news) {
-                let first = rows.iter().find(|it| it.due.month == look.since);
-                let reason = if first.is_some_and(|it| it.due.ground == Ground::FactsMissing) {
-                    "the policy's amount is unknown".to_owned()
-                } else {
-                    format!("the policy gives {} fen", look.gives_fen)
-                };
-                self.note(claims, claim, ["look", was, &reason, ""], desk);
-            } else {
-                claims.keep(claim);
-            }
+        if let Some(act) = super::unpaid_raise::withdrawal(&account, &rows) {
+            let (mut claim, reason) =
+                (account.claim.clone(), "an unpaid raise has lost its ground");
+            claim.acts.push(act);
+            self.changed.extend(account.applicants().map(str::to_owned));
+            self.note(claims, claim, ["recalculate", was, reason, ""], desk);
+            return self.claim((claims, id), batch, assessor, desk.books);
         }
+        self.update_look(claims, (&account, &rows), desk);
         if let Some(newest) = rows.iter().rfind(|it| is_raised(it)).filter(|_| batch.is_some()) {
             let (mut claim, month) = (claims.get(id)?.clone(), newest.due.month);
             let is_compared = !account.context.facts.group_of(&claim.policy).is_empty();
@@ -139,6 +132,31 @@ impl Review {
             self.note(claims, claim, ["raise", was, &reason, &decision], desk);
         }
         Some(is_unsettled)
+    }
+
+    fn update_look(
+        &mut self,
+        claims: &mut Claims,
+        (account, rows): (&Account<'_>, &[Settled]),
+        desk: &mut Desk<'_, '_>,
+    ) {
+        let was = account.claim.word(desk.list);
+        let look = look(account, rows);
+        let is_news = look.map(|it| it.gives_fen) != account.claim.look.map(|it| it.gives_fen);
+        if look != account.claim.look {
+            let claim = Claim { look, ..account.claim.clone() };
+            if let Some(look) = look.filter(|_| is_news) {
+                let first = rows.iter().find(|it| it.due.month == look.since);
+                let reason = if first.is_some_and(|it| it.due.ground == Ground::FactsMissing) {
+                    "the policy's amount is unknown".to_owned()
+                } else {
+                    format!("the policy gives {} fen", look.gives_fen)
+                };
+                self.note(claims, claim, ["look", was, &reason, ""], desk);
+            } else {
+                claims.keep(claim);
+            }
+        }
     }
 
     fn note(
@@ -350,7 +368,7 @@ fn look(account: &Account<'_>, rows: &[Settled]) -> Option<Look> {
         Ground::FactsMissing => {
             (runs && (due.month == now || (due.month > now && due.due_fen > 0))).then_some(0)
         }
-        Ground::Policy | Ground::Stopped | Ground::Outdone => None,
+        Ground::Policy | Ground::Stopped | Ground::Outdone | Ground::PaidElsewhere => None,
     };
     let found = rows
         .iter()

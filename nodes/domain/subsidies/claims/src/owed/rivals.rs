@@ -16,6 +16,8 @@ pub(super) enum View {
     Policy,
     /// As a batch of this month pays: decided amounts only, and a lower benefit while the higher is held.
     Batch(Month),
+    /// Only whether a claim is ruled out. It evaluates no policy, so that a policy can ask for it.
+    Exclusions,
 }
 
 pub(super) struct Settled {
@@ -24,7 +26,7 @@ pub(super) struct Settled {
     pub(super) raised_fen: i64,
 }
 
-type Entry<'a> = (&'a Account<'a>, Row<'a>);
+pub(super) type Entry<'a> = (&'a Account<'a>, Row<'a>);
 
 fn yields_to(account: &Account<'_>, other: &Claim) -> bool {
     account.policy.not_with().contains(&other.policy)
@@ -37,22 +39,40 @@ fn is_compared(account: &Account<'_>, other: &Claim) -> bool {
         && account.context.facts.group_of(&own.policy).contains(&other.policy)
 }
 
+/// Whether two different keys are one person's.
+fn are_merged(account: &Account<'_>, [one, other]: [&str; 2]) -> bool {
+    let merges = &account.context.claims.merges;
+    one != other && merges.survivor(one) == merges.survivor(other)
+}
+
+fn is_same_person((account, one): &Entry<'_>, (_, other): &Entry<'_>) -> bool {
+    one.due.resident == other.due.resident
+        || are_merged(account, [&one.due.resident, &other.due.resident])
+}
+
 /// The grants that may be held against one, and against those in turn.
 pub(super) fn of<'a>(account: &Account<'a>) -> Vec<Account<'a>> {
     let context = account.context;
     let neighbours = |of: &Account<'a>| -> Vec<&'a Claim> {
-        let own = of.applicants().flat_map(|it| context.claims.ever_of(it)).filter(|other| {
+        let own = of.applicants().flat_map(|it| context.claims.of_person(it)).filter(|other| {
             let names_it = |policy: &policies::Policy| policy.not_with().contains(&of.claim.policy);
             other.id != of.claim.id
                 && (yields_to(of, other)
                     || is_compared(of, other)
+                    || other.policy == of.claim.policy
+                        && are_merged(of, [&of.claim.resident, &other.resident])
                     || context.facts.policy(&other.policy).is_some_and(names_it))
         });
         let mates =
             of.applicants().filter(|_| of.household.is_some() || !of.policy.not_with().is_empty());
-        let shared = mates
-            .flat_map(|it| context.facts.housemates(it))
-            .flat_map(|it| context.claims.ever_of(it));
+        let mut mates: Vec<&str> = mates.flat_map(|it| context.facts.housemates(it)).collect();
+        if context.claims.follows_corrections && of.household.is_some() {
+            // Somebody who moved in or out connects the applicants of two households.
+            mates = mates.into_iter().flat_map(|it| context.facts.housemates(it)).collect();
+            mates.sort_unstable();
+            mates.dedup();
+        }
+        let shared = mates.into_iter().flat_map(|it| context.claims.of_person(it));
         let all = own.chain(shared.filter(|other| {
             (other.policy == of.claim.policy || yields_to(of, other))
                 && context
@@ -90,9 +110,10 @@ fn conflict(first: &Entry<'_>, second: &Entry<'_>) -> Option<Ground> {
     let ((one, row), (other, other_row)) = (first, second);
     if one.claim.policy == other.claim.policy {
         let household = row.beneficiary.household;
-        (household.is_some() && household == other_row.beneficiary.household)
-            .then_some(Ground::Duplicate)
-    } else if row.due.resident != other_row.due.resident {
+        (household.is_some() && household == other_row.beneficiary.household
+            || are_merged(one, [&row.due.resident, &other_row.due.resident]))
+        .then_some(Ground::Duplicate)
+    } else if !is_same_person(first, second) {
         (yields_as_member(first, second) || yields_as_member(second, first))
             .then_some(Ground::Excluded)
     } else if yields_to(one, other.claim) || yields_to(other, one.claim) {
@@ -129,8 +150,7 @@ fn credit(entries: &mut [Entry<'_>], month: Month, lack: fn(&MonthDue) -> i64) {
         let (giver, taker) = (&entries[from], &entries[to]);
         let fen = (-lack(&giver.1.due)).min(lack(&taker.1.due));
         let is_alike = giver.0.claim.is_yearly() == taker.0.claim.is_yearly()
-            && (giver.0.claim.policy == taker.0.claim.policy
-                || giver.1.due.resident == taker.1.due.resident);
+            && (giver.0.claim.policy == taker.0.claim.policy || is_same_person(giver, taker));
         if fen > 0
             && is_alike
             && taker.0.claim.list_of(month).is_some()
@@ -181,6 +201,9 @@ pub(super) fn settle<'a>(
             it.context.facts.group_of(&claim.policy).iter().position(|id| *id == claim.policy);
         (waits, Reverse(row.due.due_fen), place)
     });
+    if view != View::Exclusions && account.context.claims.follows_corrections {
+        super::movers::count_once(&mut entries, month);
+    }
     credit(&mut entries, month, MonthDue::balance);
     if view == View::Policy {
         // The lower benefit is drafted while the higher one is held.
