@@ -9,7 +9,8 @@ CATALOGUE = json.loads(read("nodes/api/handlers/messages.json"))
 MESSAGES = [message for subject in CATALOGUE["subjects"].values() for message in subject]
 ARGUMENT = r"\{[a-z*]*\}"
 # Where the code puts a text together from parts.
-JOINT = r"^need |^approval | by $|simulated|this text|is left out|^ seconds|^ and |line $|(?<=same household)"
+JOINT = (r"^need |^approval | by $|simulated|this text|is left out|^ seconds|^ and |line $|(?<=same household)"
+         r"|^WeCom|(?<=in every line)")
 
 
 def test_every_message_has_chinese():

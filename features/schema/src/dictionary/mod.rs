@@ -16,7 +16,7 @@ use serde::Deserialize;
 
 use crate::table::Table;
 pub use classes::{Belongs, Owner, belonging, class, is_classed};
-pub use plain::{clean, plain};
+pub use plain::{clean, plain, truth};
 
 /// So many codes are written out in a remark; of a longer list its standard is named.
 const CODES_SHOWN: usize = 30;

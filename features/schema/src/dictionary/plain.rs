@@ -31,6 +31,16 @@ pub fn plain(word: &str) -> String {
     small.trim().to_owned()
 }
 
+/// Yes or no, as forms and lists write them.
+pub fn truth(word: &str) -> Option<bool> {
+    const YES: [&str; 12] = ["true", "1", "是", "有", "对", "y", "yes", "t", "√", "✓", "✔", "☑"];
+    const NO: [&str; 12] =
+        ["false", "0", "否", "无", "不是", "没有", "n", "no", "f", "×", "✗", "✘"];
+    let word = plain(word);
+    let is_yes = YES.contains(&word.as_str());
+    (is_yes || NO.contains(&word.as_str())).then_some(is_yes)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

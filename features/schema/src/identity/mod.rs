@@ -32,6 +32,12 @@ pub struct Identity {
     /// Where the account is held. The vault stores it behind the other fields, where older entries end.
     #[serde(skip)]
     pub bank: String,
+    /// The name on the account, if it is somebody else's. It is stored behind `bank`.
+    #[serde(skip)]
+    pub account_holder: String,
+    /// Accounts that a bank has reported closed, the newest last. They are stored behind `account_holder`.
+    #[serde(skip)]
+    pub closed_accounts: Vec<String>,
 }
 
 /// Shows nothing, so that no log can.
@@ -43,7 +49,12 @@ impl std::fmt::Debug for Identity {
 
 impl Identity {
     /// Takes the fields that `newer` knows, and keeps the others.
-    pub fn update(&mut self, newer: Self) {
+    pub fn update(&mut self, mut newer: Self) {
+        // Lists go on naming an account long after it was closed.
+        if self.closed_accounts.contains(&newer.bank_account) {
+            newer.clear_account();
+        }
+        newer.closed_accounts.into_iter().for_each(|it| self.close_account(it));
         if !newer.bank_account.is_empty() {
             self.set_bank_account(newer.bank_account);
         }
@@ -52,6 +63,7 @@ impl Identity {
             (&mut self.document, newer.document),
             (&mut self.birth, newer.birth),
             (&mut self.bank, newer.bank),
+            (&mut self.account_holder, newer.account_holder),
             (&mut self.email, newer.email),
         ] {
             if !value.is_empty() {
@@ -61,20 +73,56 @@ impl Identity {
         if !newer.phones.is_empty() {
             self.phones = newer.phones;
         }
+        self.drop_own_holder();
+    }
+
+    /// One's own account has no separate holder, which would outlast a change of name.
+    pub fn drop_own_holder(&mut self) {
+        if self.account_holder == self.name {
+            self.account_holder.clear();
+        }
+    }
+
+    pub fn clear_account(&mut self) {
+        [self.bank_account, self.bank, self.account_holder] = Default::default();
+    }
+
+    pub fn close_account(&mut self, account: String) {
+        const CLOSED_MAX: usize = 8;
+        self.closed_accounts.retain(|it| *it != account);
+        self.closed_accounts.push(account);
+        self.closed_accounts.drain(..self.closed_accounts.len().saturating_sub(CLOSED_MAX));
+    }
+
+    pub fn is_account_closed(&self) -> bool {
+        self.closed_accounts.contains(&self.bank_account)
+    }
+
+    /// The name that the bank has for the account.
+    pub fn account_name(&self) -> &str {
+        if self.account_holder.is_empty() { &self.name } else { &self.account_holder }
     }
 
     /// The bank of a replaced account says nothing about the new one.
     pub fn set_bank_account(&mut self, account: String) {
         if !self.bank_account.is_empty() && self.bank_account != account {
-            self.bank.clear();
+            self.clear_account();
         }
+        self.closed_accounts.retain(|it| *it != account);
         self.bank_account = account;
     }
 
     /// Whether it is within [`PHONES_MAX`] and [`FIELD_BYTES_MAX`].
     pub fn fits(&self) -> bool {
-        let fields =
-            [&self.name, &self.document, &self.birth, &self.bank_account, &self.bank, &self.email];
+        let fields = [
+            &self.name,
+            &self.document,
+            &self.birth,
+            &self.bank_account,
+            &self.bank,
+            &self.email,
+            &self.account_holder,
+        ];
         self.phones.len() <= PHONES_MAX
             && fields.into_iter().chain(&self.phones).all(|text| text.len() <= FIELD_BYTES_MAX)
     }

@@ -2,10 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::dictionary::{Words, plain};
-
-const YES: [&str; 6] = ["yes", "y", "true", "是", "有", "√"];
-const NO: [&str; 6] = ["no", "n", "false", "否", "无", "没有"];
+use crate::dictionary::{Words, plain, truth};
 
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "QuestionLine")]
@@ -105,13 +102,11 @@ impl Question {
     /// The answer that a word or a number stands for.
     pub(super) fn choice(&self, said: &str) -> Option<&Choice> {
         let said = plain(said);
-        if self.kind == Kind::YesNo {
-            let word = |words: [&str; 6]| words.contains(&said.as_str());
-            match (word(NO), word(YES)) {
-                (true, _) => return self.choices.first(),
-                (_, true) => return self.choices.last(),
-                _ => {}
-            }
+        // A number is the points of an answer.
+        if let Some(is_yes) =
+            truth(&said).filter(|_| self.kind == Kind::YesNo && said.parse::<u8>().is_err())
+        {
+            return if is_yes { self.choices.last() } else { self.choices.first() };
         }
         let (whole, rest) = said.split_once('.').unwrap_or((&said, ""));
         let is_counted =

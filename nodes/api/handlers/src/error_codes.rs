@@ -22,6 +22,38 @@ struct Catalogue {
 struct Message {
     code: Option<String>,
     text: String,
+    zh: String,
+}
+
+impl Message {
+    fn parts(&self) -> Vec<String> {
+        self.text.split(['{', '}']).step_by(2).map(str::to_owned).collect()
+    }
+}
+
+static CATALOGUE: LazyLock<Catalogue> =
+    LazyLock::new(|| serde_json::from_str(include_str!("../messages.json")).unwrap_or_default());
+
+/// A message of one subject in Chinese, if the catalogue has it.
+pub fn in_chinese(subject: &str, text: &str) -> Option<String> {
+    let mut all = CATALOGUE
+        .subjects
+        .get(subject)?
+        .iter()
+        .filter(|it| text.starts_with(it.text.split('{').next().unwrap_or_default()));
+    let (message, mut found) = all.find_map(|it| Some((it, arguments(&it.parts(), text)?)))?;
+    for (argument, kind) in found.iter_mut().zip(message.text.split(['{', '}']).skip(1).step_by(2))
+    {
+        if let Some(inner) = (kind == "*").then(|| in_chinese(subject, argument)).flatten() {
+            *argument = inner;
+        }
+    }
+    let mut parts = message.zh.split('$');
+    let start = parts.next()?.to_owned();
+    parts.try_fold(start, |all, part| {
+        let (number, rest) = part.split_at_checked(1)?;
+        Some(all + found.get(number.parse::<usize>().ok()?.checked_sub(1)?)?.as_str() + rest)
+    })
 }
 
 struct Template {
@@ -33,16 +65,14 @@ struct Template {
 }
 
 static TEMPLATES: LazyLock<Vec<Template>> = LazyLock::new(|| {
-    let catalogue: Catalogue =
-        serde_json::from_str(include_str!("../messages.json")).unwrap_or_default();
-    let template = |Message { code, text }| {
+    let template = |it: &Message| {
         Some(Template {
-            code: code?,
-            parts: text.split(['{', '}']).step_by(2).map(str::to_owned).collect(),
-            argument_count: text.trim_end_matches("{advice}").matches('{').count(),
+            code: it.code.clone()?,
+            parts: it.parts(),
+            argument_count: it.text.trim_end_matches("{advice}").matches('{').count(),
         })
     };
-    let mut all: Vec<_> = catalogue.subjects.into_values().flatten().filter_map(template).collect();
+    let mut all: Vec<_> = CATALOGUE.subjects.values().flatten().filter_map(template).collect();
     // A text that begins with an argument could match what another error quotes of its request.
     all.sort_by_key(|it| it.parts[0].is_empty());
     all

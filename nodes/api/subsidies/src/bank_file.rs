@@ -10,6 +10,7 @@ use prost::Message as _;
 use proto::hearth::{BatchReview, FilePart, StepPayoutRequest, StepPayoutResponse};
 use rust_xlsxwriter::{Format, Workbook, XlsxError};
 use schema::StoredFile;
+use schema::identity::Identity;
 use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeSet, HashMap, HashSet};
 use tokio::task::block_in_place;
@@ -21,6 +22,18 @@ const LAYOUT_BYTES_MAX: usize = 32 << 10;
 /// How often a step is prepared for a batch that changes meanwhile.
 const ATTEMPTS: usize = 3;
 const LINES_NAMED: usize = 10;
+/// Why a line cannot be paid, and what to do about it.
+const ERASED: [&str; 2] = [
+    "the payee is erased or forgotten, and has no bank account",
+    "the money stays owed: name a payee with `hearth payout payee`, or stop the grant",
+];
+const CLOSED: [&str; 2] = [
+    "the bank has reported the account closed",
+    "the money stays owed: enter another with `hearth person set --bank-account`",
+];
+
+/// A test of a payee's key and identity.
+type PayeeTest<'a> = &'a (dyn Fn(&str, &Identity) -> bool + Sync);
 
 fn layout(text: &str) -> Result<Layout, Status> {
     if text.len() > LAYOUT_BYTES_MAX {
@@ -107,36 +120,44 @@ pub(super) async fn approve_or_seal(
     Err(Status::unavailable(format!("batch {id} keeps changing: try again")))
 }
 
-/// Takes out the lines whose account was destroyed on request. Nobody can enter it again, so they would block the
-/// others for ever. Returns a warning for each.
+/// Takes out the lines without a usable account, which would block the others. Returns a warning for each.
 async fn withdraw_unpayable(
     api: &SubsidiesApi,
     review: &mut Review,
     layout: &Layout,
     actor: &str,
 ) -> Result<Vec<String>, Status> {
-    const REASON: &str = "the payee is erased or forgotten, and has no bank account";
-    const ADVICE: &str =
-        "the money stays owed: name a payee with `hearth payout payee`, or stop the grant";
     let forgotten = api.replica.machine().read().registers().forgotten.clone();
+    let is_erased =
+        |key: &str, payee: &Identity| forgotten.has(key) && layout.missing(payee).is_some();
+    let mut warnings = withdraw(api, review, (&is_erased, ERASED), actor).await?;
+    warnings.extend(withdraw(api, review, (&|_, it| it.is_account_closed(), CLOSED), actor).await?);
+    Ok(warnings)
+}
+
+async fn withdraw(
+    api: &SubsidiesApi,
+    review: &mut Review,
+    (is_unpayable, [reason, advice]): (PayeeTest<'_>, [&str; 2]),
+    actor: &str,
+) -> Result<Vec<String>, Status> {
     let lines = review.shown.lines.iter().zip(&review.payees);
-    let lines =
-        lines.filter(|(line, payee)| forgotten.has(&line.payee) && layout.missing(payee).is_some());
+    let lines = lines.filter(|(line, payee)| is_unpayable(&line.payee, payee));
     let residents: BTreeSet<String> = lines.map(|it| it.0.resident.clone()).collect();
     if residents.is_empty() || review.payouts.restore_hold.is_some() {
         return Ok(Vec::new());
     }
     if review.shown.lines.iter().all(|it| residents.contains(&it.resident)) {
-        return Err(Status::failed_precondition(format!("in every line {REASON}; {ADVICE}")));
+        return Err(Status::failed_precondition(format!("in every line {reason}; {advice}")));
     }
     for resident in &residents {
         let [batch, resident, actor, reason] =
-            [&review.batch.id, resident, actor, REASON].map(str::to_owned);
+            [&review.batch.id, resident, actor, reason].map(str::to_owned);
         take(api, PayoutStep::Withdraw { batch, resident, actor, reason }).await?;
     }
     catch_up(api).await?;
     *review = batch_review::compute(api, &review.batch.id)?;
-    Ok(residents.iter().map(|it| format!("{it} is left out: {REASON}; {ADVICE}")).collect())
+    Ok(residents.iter().map(|it| format!("{it} is left out: {reason}; {advice}")).collect())
 }
 
 /// The review of a batch, after the log has lowered any line that is no longer due.

@@ -189,13 +189,35 @@ fn identify(
         return Ok(Identity::default());
     };
     let payee = vault.open(entry).map_err(from_vault)?;
-    let Identity { name, document, bank_account, bank, .. } = &payee;
-    line.name_mask = mask_name(name);
-    line.account_id =
-        vault.pseudonym("a", &[name, document, bank_account, bank].map(String::as_str).join("\0"));
+    let (name, bank_account) = (&payee.name, &payee.bank_account);
+    (line.name_mask, line.account_id) = (mask_name(name), account_id(vault, &payee));
+    mark(
+        &mut line.exceptions,
+        &[
+            ("account_closed", payee.is_account_closed()),
+            ("other_holder", payee.account_name() != name),
+        ],
+    );
     let last_digits = bank_account.len().checked_sub(4).and_then(|at| bank_account.get(at..));
     line.account_mask = last_digits.map(|it| format!("****{it}")).unwrap_or_default();
     Ok(payee)
+}
+
+/// It changes with anything that the bank's file says of a payee.
+fn account_id(vault: &Vault, payee: &Identity) -> String {
+    vault.pseudonym(
+        "a",
+        &[payee.account_name(), &payee.document, &payee.bank_account, &payee.bank].join("\0"),
+    )
+}
+
+/// The payee of a sealed line, unless the account has changed since.
+pub(super) fn sealed_payee(state: &State, vault: &Vault, line: &PayoutLine) -> Option<Identity> {
+    let registers = state.registers();
+    let payee =
+        vault.get(&registers.identities, registers.imports.survivor(&line.payee)).ok()??;
+    let last_digits = line.account_mask.strip_prefix("****")?;
+    payee.bank_account.ends_with(last_digits).then_some(payee)
 }
 
 /// Compares the lines of one claim with its policy.

@@ -42,7 +42,7 @@ pub(super) async fn select(api: &SubsidiesApi, request: &GrantManyRequest) -> Re
     };
     ClaimStep::Grant(said.clone(), Grant::default()).check().map_err(from_refusal)?;
     api.replica.until_level(|it| it >= Level::BENEFITS).await.map_err(|error| from_raft(&error))?;
-    if request.table.is_empty() && request.month.is_empty() {
+    if request.table.is_empty() && request.month.is_empty() && request.answers.is_empty() {
         entitled(api, request, &said).await
     } else {
         listed(api, request, &said).await
@@ -103,8 +103,8 @@ async fn listed(
         let facts: Vec<_> = known.facts().own.iter().map(|it| it.name.clone()).collect();
         (facts, unlock(&api.replica, &state).map_err(from_vault)?)
     };
-    let bytes = request.table.clone();
-    let table = tokio::task::spawn_blocking(move || recipients::read(&bytes, &facts))
+    let (bytes, answers) = (request.table.clone(), request.answers.clone());
+    let table = tokio::task::spawn_blocking(move || recipients::read(&bytes, &facts, &answers))
         .await
         .map_err(|_| unexpected())??;
     let step = |it: Recipient| {

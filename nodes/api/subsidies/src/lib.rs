@@ -10,9 +10,11 @@
 )]
 
 mod bank_file;
+mod bank_reply;
 mod batch_review;
 mod bulk;
 mod claims;
+mod closed_accounts;
 mod context;
 mod decisions;
 mod dossiers;

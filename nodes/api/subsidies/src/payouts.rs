@@ -1,11 +1,11 @@
 //! Payouts: their steps, the bank's answer, and lists.
 
+use crate::bank_reply::lines;
 use crate::{SubsidiesApi, bank_file, batch_review, unexpected};
 use authorization::caller::acting;
 use payouts::{
-    ANSWERS_MAX, Account as Known, AnswerForm, Answered, BankLine, Batch, Book, Books,
-    CanteenRules, Class, CollectedBy, Done, Form, Leg, Month, Payee, PayoutStep, RecoveryStep,
-    Word,
+    ANSWERS_MAX, Account as Known, Answered, Batch, Book, Books, CanteenRules, Class, CollectedBy,
+    Done, Form, Leg, Month, Payee, PayoutStep, RecoveryStep, Word,
 };
 use proto::hearth::{
     Account, ListBatchesRequest, ListBatchesResponse, PayoutBatch, PayoutPayee, PayoutRecovery,
@@ -223,43 +223,13 @@ pub(super) fn form<T: DeserializeOwned + Default>(what: &str, text: &str) -> Res
     toml::from_str(text).map_err(said)
 }
 
-fn lines(request: &StepPayoutRequest, text: &str, file: &[u8]) -> Result<Vec<BankLine>, Status> {
-    let form: AnswerForm = form("answer", &request.form)?;
-    let lines = if file.is_empty() {
-        form.read(&request.batch_id, text)
-    } else if !text.is_empty() || file.len() > payouts::ANSWER_BYTES_MAX {
-        return Err(Status::invalid_argument("give either a text or a file, of up to 64 MiB"));
-    } else {
-        let is_heading =
-            &|cell: &str| [&form.reference, &form.amount, &form.state].iter().any(|it| *it == cell);
-        let sheet = formats::Sheet::read(
-            "the answer",
-            file,
-            &formats::Opening { encoding: None, sheet: None, is_heading },
-        );
-        let mut sheet = sheet.map_err(|error| Status::invalid_argument(error.to_string()))?;
-        // Otherwise the line of totals is left out.
-        sheet.keep_verbatim(vec![0]);
-        let above = sheet.above().iter().map(|it| it.split('\t').map(str::to_owned).collect());
-        let mut rows: Vec<_> =
-            (1..).zip(above.chain([sheet.headings().to_vec()]).map(Some)).collect();
-        for row in sheet {
-            let (line, cells) = row.map_err(|error| Status::invalid_argument(error.to_string()))?;
-            rows.push((line as usize, Some(cells)));
-        }
-        form.read_rows(&request.batch_id, rows.into_iter())
-    };
-    lines.map_err(|fault| Status::invalid_argument(fault.to_string()))
-}
-
 /// The bank's answer, in steps of a bounded size. What was taken before a failure is known when it comes again.
 async fn answer(
     api: &SubsidiesApi,
     request: &StepPayoutRequest,
 ) -> Result<StepPayoutResponse, Status> {
     let mut all = Answered::default();
-    let read =
-        tokio::task::block_in_place(|| lines(request, &request.answer, &request.answer_file))?;
+    let read = lines(api, request, &request.answer, &request.answer_file).await?;
     for lines in read.chunks(ANSWERS_MAX) {
         let (batch, lines) = (request.batch_id.clone(), lines.to_vec());
         match take(api, PayoutStep::Answer { batch, lines }).await? {
@@ -272,6 +242,9 @@ async fn answer(
         }
     }
     catch_up(api).await?;
+    let odd: std::collections::BTreeSet<u32> = all.odd.iter().map(|it| it.line).collect();
+    let taken: Vec<_> = read.into_iter().filter(|it| !odd.contains(&it.line)).collect();
+    crate::closed_accounts::record(api, &request.batch_id, &taken).await?;
     let state = api.replica.machine().read();
     let batch = state.subsidies().payouts.batch(&request.batch_id).map(batch_message);
     Ok(StepPayoutResponse { batch, ..message(&Done::Answered(all)) })
@@ -283,8 +256,8 @@ async fn reconcile(
     request: &StepPayoutRequest,
 ) -> Result<StepPayoutResponse, Status> {
     let (release, statement) = (
-        lines(request, &request.release, &request.release_file)?,
-        lines(request, &request.statement, &request.statement_file)?,
+        lines(api, request, &request.release, &request.release_file).await?,
+        lines(api, request, &request.statement, &request.statement_file).await?,
     );
     let batch = request.batch_id.clone();
     let step = {

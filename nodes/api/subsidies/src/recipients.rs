@@ -3,37 +3,13 @@
 use claims::Grant;
 use formats::{Sheet, SheetError, Skipped};
 use policies::Month;
-use schema::identity::{compact, scrub};
+use recognition::{PaymentColumn as Column, PaymentList, Standing, Unread};
+use schema::identity::{CitizenNumber, scrub};
 use std::collections::BTreeMap;
 use tonic::Status;
 
 const TABLE_BYTES_MAX: usize = 32 << 20;
 const ROWS_MAX: usize = 200_000;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Column {
-    Key,
-    Document,
-    Name,
-    Yuan,
-    From,
-    Until,
-    State,
-    Fact(usize),
-}
-
-/// 起始月份 is not read: it says when the former system began to pay.
-const HEADINGS: [(Column, &str); 7] = [
-    (Column::Key, "人员编号 居民编号 resident resident_key"),
-    (Column::Document, "身份证号 身份证号码 公民身份号码 证件号码 户主身份证号 document"),
-    (Column::Name, "姓名 户主姓名 name"),
-    (Column::Yuan, "金额 月金额 补贴金额 发放金额 保障金额 补贴标准 发放标准 月标准 yuan"),
-    (Column::From, "下次发放月份 next_month"),
-    (Column::Until, "截止月份 until"),
-    (Column::State, "状态 发放状态 state"),
-];
-const RUNNING: [&str; 8] =
-    ["正常", "正常发放", "在保", "在册", "在享", "发放中", "active", "granted"];
 
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Recipient {
@@ -52,17 +28,52 @@ pub(super) struct Table {
     pub(super) notes: Vec<String>,
 }
 
-fn column(heading: &str, facts: &[String]) -> Option<Column> {
-    let plain = compact(heading);
-    let plain = plain.trim_end_matches("元/月").trim_end_matches('元');
-    let fact = facts.iter().position(|it| it == heading).map(Column::Fact);
-    fact.or_else(|| {
-        Some(HEADINGS.iter().find(|it| it.1.split(' ').any(|it| it.eq_ignore_ascii_case(plain)))?.0)
-    })
+/// What the columns of one sheet are.
+struct Columns {
+    read: BTreeMap<Column, usize>,
+    /// Positions, with the headings.
+    facts: Vec<(usize, String)>,
+    unread: Vec<(usize, String, Unread)>,
 }
 
-/// Reads every sheet. `facts` are the names of the policy's facts.
-pub(super) fn read(bytes: &[u8], facts: &[String]) -> Result<Table, Status> {
+impl Columns {
+    fn new(
+        headings: &[String],
+        facts: &[String],
+        answers: &[(&str, Column)],
+    ) -> Result<Self, String> {
+        let answer = |heading: &str| answers.iter().rfind(|it| it.0 == heading).map(|it| it.1);
+        let is_open = |heading: &String| answer(heading).is_none() && !facts.contains(heading);
+        let open: Vec<String> = headings
+            .iter()
+            .map(|it| if is_open(it) { it.clone() } else { String::new() })
+            .collect();
+        let mut read = PaymentList::Recipients.columns(&open);
+        read.extend(headings.iter().enumerate().filter_map(|(at, it)| Some((answer(it)?, at))));
+        if !read.contains_key(&Column::Key) && !read.contains_key(&Column::Number) {
+            return Err("it needs a column 身份证号 or 人员编号".to_owned());
+        }
+        let all = || headings.iter().cloned().enumerate();
+        let unread = all().filter(|(at, it)| is_open(it) && !read.values().any(|it| it == at));
+        let unread = unread.map(|(at, it)| (at, scrub(&it), Unread::new(&it))).collect();
+        let facts = all().filter(|it| facts.contains(&it.1) && answer(&it.1).is_none()).collect();
+        Ok(Self { read, facts, unread })
+    }
+}
+
+/// Reads every sheet. `facts` are the names of the policy's facts, and `answers` are `HEADING=COLUMN`.
+pub(super) fn read(bytes: &[u8], facts: &[String], answers: &[String]) -> Result<Table, Status> {
+    let answers = answers
+        .iter()
+        .map(|it| it.rsplit_once('=').and_then(|it| Some((it.0, Column::parse(it.1)?))));
+    let answers: Vec<(&str, Column)> = answers
+        .map(|it| it.filter(|it| it.1 <= Column::Ignore))
+        .collect::<Option<_>>()
+        .ok_or_else(|| {
+            Status::invalid_argument(
+                "write an answer as HEADING=amount, state, from, until, number, name or ignore",
+            )
+        })?;
     let file = "the table";
     let too_large = || SheetError::TooLarge {
         file: file.to_owned(),
@@ -72,11 +83,13 @@ pub(super) fn read(bytes: &[u8], facts: &[String]) -> Result<Table, Status> {
     if bytes.len() > TABLE_BYTES_MAX {
         return Err(invalid(too_large()));
     }
-    let mut table = Table::default();
+    let (mut table, mut unused) = (Table::default(), answers.clone());
     let each = |name: &str, sheet: Result<Sheet, Skipped>| {
-        if let Err(cause) =
-            sheet.map_err(|it| it.to_string()).and_then(|it| table.add(name, it, facts))
-        {
+        unused.retain(|answer| !sheet.iter().flat_map(Sheet::headings).any(|it| it == answer.0));
+        if let Err(cause) = sheet.map_err(|it| it.to_string()).and_then(|it| {
+            Columns::new(it.headings(), facts, &answers)
+                .map(|columns| table.add(name, &columns, it))
+        }) {
             table.notes.push(format!(
                 "{} is not read: {cause}",
                 if name.is_empty() { file } else { name }
@@ -84,7 +97,15 @@ pub(super) fn read(bytes: &[u8], facts: &[String]) -> Result<Table, Status> {
         }
         if table.rows.len() > ROWS_MAX { Err(too_large()) } else { Ok(()) }
     };
-    Sheet::read_each(file, bytes, &|text| column(text, facts).is_some(), each).map_err(invalid)?;
+    let is_heading = |text: &str| {
+        PaymentList::Recipients.column(text).is_some()
+            || facts.iter().any(|it| it == text)
+            || answers.iter().any(|it| it.0 == text)
+    };
+    Sheet::read_each(file, bytes, &is_heading, each).map_err(invalid)?;
+    if let Some((heading, _)) = unused.first() {
+        return Err(Status::invalid_argument(format!("the table has no column {heading}")));
+    }
     if table.rows.is_empty() {
         return Err(Status::invalid_argument(format!(
             "there are no recipients. {}",
@@ -96,31 +117,11 @@ pub(super) fn read(bytes: &[u8], facts: &[String]) -> Result<Table, Status> {
 }
 
 impl Table {
-    fn add(&mut self, name: &str, mut sheet: Sheet, facts: &[String]) -> Result<(), String> {
-        let (mut columns, mut unread) = (BTreeMap::new(), Vec::new());
-        for (at, heading) in sheet.headings().iter().enumerate() {
-            match column(heading, facts).map(|it| columns.insert(it, at)) {
-                Some(Some(other)) => {
-                    return Err(format!(
-                        "keep only one of {} and {heading}",
-                        sheet.headings()[other]
-                    ));
-                }
-                Some(None) => {}
-                None => unread.push(scrub(heading)),
-            }
-        }
-        if !columns.contains_key(&Column::Key) && !columns.contains_key(&Column::Document) {
-            return Err("it needs a column 身份证号 or 人员编号".to_owned());
-        }
+    fn add(&mut self, name: &str, columns: &Columns, mut sheet: Sheet) {
+        let unread: Vec<&str> = columns.unread.iter().map(|it| it.1.as_str()).collect();
         while let Some(row) = sheet.next().filter(|_| self.rows.len() <= ROWS_MAX) {
             let (line, read) = match row {
-                Ok((line, cells)) => {
-                    let cells = columns
-                        .iter()
-                        .map(|(column, at)| (*column, cells.get(*at).map_or("", |it| it.trim())));
-                    (line, recipient(&sheet, cells, facts))
-                }
+                Ok((line, cells)) => (line, recipient(&sheet, columns, &cells)),
                 Err(error) => (error.line, Err(error.reason)),
             };
             self.rows
@@ -131,7 +132,6 @@ impl Table {
                 .then(|| format!("columns that are not read: {}", unread.join(", "))),
         );
         self.notes.extend(sheet.notes());
-        Ok(())
     }
 
     /// Nobody can tell which of a person's rows is right.
@@ -151,34 +151,51 @@ impl Table {
     }
 }
 
-fn recipient<'a>(
-    sheet: &Sheet,
-    cells: impl Iterator<Item = (Column, &'a str)>,
-    facts: &[String],
-) -> Result<Recipient, String> {
-    let mut found = Recipient::default();
-    for (column, text) in cells {
+fn recipient(sheet: &Sheet, columns: &Columns, cells: &[String]) -> Result<Recipient, String> {
+    let (mut found, cell) =
+        (Recipient::default(), |at: usize| cells.get(at).map_or("", |it| it.trim()));
+    let fen = |text: &str| {
+        sheet
+            .number(text.trim_end_matches("/月").trim_end_matches('元'))
+            .and_then(|it| payouts::fen_of(&it))
+    };
+    for (column, at) in &columns.read {
+        let (text, heading) = (cell(*at), &sheet.headings()[*at]);
         let month = || month(text).ok_or_else(|| format!("{text:?} is no month: write 2027-03"));
         match column {
-            Column::Yuan => {
-                let fen =
-                    sheet.number(text.trim_end_matches('元')).and_then(|it| payouts::fen_of(&it));
+            Column::Amount => {
                 found.grant.fen =
-                    Some(fen.ok_or_else(|| format!("{text:?} is no amount: write 721.50"))?);
+                    Some(fen(text).ok_or_else(|| format!("{text:?} is no amount: write 721.50"))?);
             }
-            Column::State if !RUNNING.contains(&text) => {
+            Column::State if !Standing::of(heading, text).is_some_and(Standing::goes_on) => {
                 return Err(format!("its state is {text:?}, not 正常"));
             }
             _ if text.is_empty() => {}
-            Column::State => {}
             Column::Key => text.clone_into(&mut found.key),
-            Column::Document => text.clone_into(&mut found.document),
+            // A disability certificate begins with the citizen number.
+            Column::Number => {
+                found.document = CitizenNumber::parse(text)
+                    .map_or_else(|_| text.to_owned(), |it| it.as_str().to_owned());
+            }
             Column::Name => text.clone_into(&mut found.name),
             Column::From => found.from = Some(month()?),
             Column::Until => found.grant.until = Some(month()?),
-            Column::Fact(at) => found.facts.push((facts[at].clone(), text.to_owned())),
+            _ => {}
         }
     }
+    for (at, heading, unread) in &columns.unread {
+        let text = cell(*at);
+        let is_other_amount = unread.is_payment(text)
+            && fen(text).is_some_and(|it| it != 0 && Some(it) != found.grant.fen);
+        if is_other_amount || unread.could_end_benefit(text) {
+            return Err(Unread::question(
+                heading,
+                if is_other_amount { "amount" } else { "state, until" },
+            ));
+        }
+    }
+    let facts = columns.facts.iter().map(|(at, name)| (name.clone(), cell(*at).to_owned()));
+    found.facts = facts.filter(|it| !it.1.is_empty()).collect();
     Ok(found)
 }
 
@@ -198,7 +215,7 @@ mod tests {
     #[test]
     fn a_damaged_table_is_read_or_refused() {
         let any = |input: &[u8]| {
-            read(input, &["工资".to_owned()])
+            read(input, &["工资".to_owned()], &[])
                 .map(drop)
                 .map_err(|it| fuzz::at_the_door(it.message()))
         };
@@ -206,8 +223,28 @@ mod tests {
     }
 
     #[test]
+    fn an_unread_amount_or_state_holds_its_row_until_it_is_answered() {
+        let text = "人员编号,发放标准,发放金额,另发款,家庭月人均收入,备注\na,100,100,,600,\nb,100,300,,600,\nc,100,100,50,600,\nd,100,100,,600,已故\n";
+        let amounts = |answers: &[&str]| -> Vec<_> {
+            let answers: Vec<String> = answers.iter().copied().map(str::to_owned).collect();
+            read(text.as_bytes(), &[], &answers)
+                .unwrap()
+                .rows
+                .into_iter()
+                .map(|it| it.1.ok()?.grant.fen)
+                .collect()
+        };
+        assert_eq!(amounts(&[]), [Some(10_000), None, None, None]);
+        assert_eq!(
+            amounts(&["发放金额=ignore", "另发款=ignore", "备注=ignore"]),
+            [Some(10_000); 4]
+        );
+        assert!(read(text.as_bytes(), &[], &["金额=ignore".to_owned()]).is_err());
+    }
+
+    #[test]
     fn only_rows_that_leave_no_doubt_are_read() {
-        let table = read(TABLE.as_bytes(), &["工资".to_owned()]).unwrap();
+        let table = read(TABLE.as_bytes(), &["工资".to_owned()], &[]).unwrap();
         let good: Vec<_> = table.rows.iter().filter_map(|it| it.1.as_ref().ok()).collect();
         let grants: Vec<_> =
             good.iter().map(|it| (it.grant.fen, it.grant.until, it.from, it.facts.len())).collect();

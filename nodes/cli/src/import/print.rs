@@ -62,7 +62,11 @@ pub(super) fn plan(plan: &Plan, format: Format) {
             Target::Unknown => "(unknown: left out)".to_owned(),
             target => target.to_string(),
         };
-        vec![json!(column.heading), json!(target)]
+        let words = column
+            .words
+            .iter()
+            .fold(target, |all, (word, means)| format!("{all}, {word} = {means}"));
+        vec![json!(column.heading), json!(words)]
     });
     let constants = plan.constants.iter();
     let constants = constants

@@ -24,7 +24,7 @@ pub(super) struct UploadArgs {
     /// Shows the plans and what would change, and changes nothing
     #[arg(long)]
     check: bool,
-    /// The day on which the lists held [default: the day in each title or file name, else today]
+    /// The day on which the lists held [default: the day or month in each title or file name, else today]
     #[arg(long)]
     day: Option<String>,
     /// The lists are complete, so whoever is absent has left them; kept with their plans, and =false makes an exception
@@ -45,7 +45,7 @@ pub(super) struct UploadArgs {
     /// The plan's name, to keep apart lists that look alike [default: recognised]
     #[arg(long)]
     plan: Option<String>,
-    /// Answers a question, or sets what a column becomes: 证件=number, 备注=ignore; may be repeated
+    /// Answers a question, sets what a column becomes, or translates a word: 证件=number, 备注=ignore, 评价:还行=3; may be repeated
     #[arg(long = "answer", value_name = "KEY=CHOICE")]
     answers: Vec<String>,
     /// Where the workbook of rejected rows goes [default: import-ID-rejected.xlsx; none with --check]

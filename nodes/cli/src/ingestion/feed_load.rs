@@ -38,7 +38,7 @@ pub(crate) struct LoadArgs {
     /// be refused
     #[arg(long)]
     check: bool,
-    /// The effective date of all rows, such as 2026-11-30; it overrides a column `as_of`
+    /// The effective date of rows that have none in a column `as_of`, such as 2026-11-30
     #[arg(long, conflicts_with = "time")]
     day: Option<String>,
     /// The column with each row's effective time; by default `as_of`, under any of its titles

@@ -1,4 +1,4 @@
-//! `hearth person reveal` and `hearth person set`.
+//! `hearth person reveal`, `set` and `reinstate`.
 
 use crate::terminal::hidden::shown;
 use crate::terminal::output::print_table;
@@ -6,7 +6,7 @@ use crate::terminal::output::{Failure, Format, print_rows};
 use clap::Args;
 use client::rpc;
 use client::{Client, people_client};
-use proto::hearth::{RevealRequest, SetIdentityRequest};
+use proto::hearth::{CorrectRequest, RevealRequest, SetIdentityRequest};
 use serde_json::json;
 
 #[derive(Clone, Debug, Args)]
@@ -52,6 +52,19 @@ pub(super) async fn set(client: &Client, args: SetArgs, format: Format) -> anyho
     Ok(())
 }
 
+pub(super) async fn reinstate(
+    client: &Client,
+    key: &str,
+    why: &str,
+    format: Format,
+) -> anyhow::Result<()> {
+    let values = [("resident.status".to_owned(), "living".to_owned())].into();
+    let request = &CorrectRequest { resident_key: key.to_owned(), values, reason: why.to_owned() };
+    let record = rpc!(client, people_client.correct(request.clone())).await?;
+    print_rows(format, &["key", "import"], &[vec![json!(key), json!(record.correction_id)]]);
+    Ok(())
+}
+
 pub(super) async fn reveal(client: &Client, key: &str, format: Format) -> anyhow::Result<()> {
     let call = rpc!(client, people_client.reveal(RevealRequest { key: key.to_owned() }));
     let response = call.await?;
@@ -66,6 +79,7 @@ pub(super) async fn reveal(client: &Client, key: &str, format: Format) -> anyhow
         birth: shown(&it.hidden, "birth", it.birth.as_str()),
         bank_account: shown(&it.hidden, "bank_account", it.bank_account.as_str()),
         bank: shown(&it.hidden, "bank_account", it.bank.as_str()),
+        account_holder: shown(&it.hidden, "bank_account", it.account_holder.as_str()),
     });
     if response.left_out > 0 {
         eprintln!("{} more contacts: reveal them by their keys", response.left_out);

@@ -31,6 +31,14 @@ pub(crate) enum PersonCommand {
     },
     /// Sets or corrects a person's entry in the identity vault. An empty value removes a field
     Set(identity::SetArgs),
+    /// Reverses one wrong death or departure, and leaves the rest of its list as it is
+    Reinstate {
+        /// The resident's key
+        key: String,
+        /// How it is known that the person lives here
+        #[arg(long)]
+        why: String,
+    },
     /// Prints everything that is kept about a person: as text, or as data with --format json
     Export {
         /// The key of a resident or a relative
@@ -87,6 +95,9 @@ pub(crate) async fn run(command: PersonCommand, remote: &Remote) -> anyhow::Resu
     let (request, action, verb) = match command {
         PersonCommand::Reveal { key } => return identity::reveal(&client, &key, format).await,
         PersonCommand::Set(args) => return identity::set(&client, args, format).await,
+        PersonCommand::Reinstate { key, why } => {
+            return identity::reinstate(&client, &key, &why, format).await;
+        }
         PersonCommand::Export { key, out } => {
             return person_export::run(&client, &key, out.as_deref(), format).await;
         }

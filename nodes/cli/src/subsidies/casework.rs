@@ -62,6 +62,9 @@ pub(crate) enum CaseworkCommand {
         /// The first month that the other system does not pay, such as 2027-03
         #[arg(long)]
         month: String,
+        /// Says what a column is: 实发=amount, 备注=ignore; also state, from, until, number or name; may be repeated
+        #[arg(long = "answer", value_name = "HEADING=CHOICE")]
+        answers: Vec<String>,
         #[command(flatten)]
         bulk: BulkArgs,
     },
@@ -161,10 +164,10 @@ pub(super) async fn run(command: CaseworkCommand, remote: &Remote) -> anyhow::Re
             Ok(())
         }
         CaseworkCommand::GrantAll(bulk) => {
-            grant_many(bulk, Vec::new(), String::new(), remote).await
+            grant_many(bulk, Default::default(), String::new(), remote).await
         }
-        CaseworkCommand::TakeOver { table, month, bulk } => {
-            grant_many(bulk, read(&table, TABLE_MIB_MAX)?, month, remote).await
+        CaseworkCommand::TakeOver { table, month, answers, bulk } => {
+            grant_many(bulk, (read(&table, TABLE_MIB_MAX)?, answers), month, remote).await
         }
     }
 }
@@ -269,13 +272,21 @@ async fn months(claim: &str, remote: &Remote) -> anyhow::Result<()> {
 
 async fn grant_many(
     args: BulkArgs,
-    table: Vec<u8>,
+    (table, answers): (Vec<u8>, Vec<String>),
     month: String,
     remote: &Remote,
 ) -> anyhow::Result<()> {
     let BulkArgs { policy: policy_id, signed: Signed { by: actor, why: reason }, dry_run } = args;
-    let mut request =
-        GrantManyRequest { policy_id, actor, reason, table, month, dry_run, resume: String::new() };
+    let mut request = GrantManyRequest {
+        policy_id,
+        actor,
+        reason,
+        table,
+        month,
+        dry_run,
+        answers,
+        resume: String::new(),
+    };
     let (client, mut outcomes) = (remote.client()?, Vec::new());
     let notes = loop {
         let asked = &request;

@@ -244,6 +244,13 @@ fn reconcile(args: ReconcileArgs) -> anyhow::Result<StepPayoutRequest> {
 
 /// Its text, or the bytes of a workbook.
 fn read_answer(file: &Path, encoding: Option<Encoding>) -> anyhow::Result<(String, Vec<u8>)> {
+    /// The node's limit, checked before the file is in memory.
+    const MIB_MAX: u64 = 64;
+    if file.metadata().is_ok_and(|it| it.len() > MIB_MAX << 20) {
+        return Err(
+            Failure::usage(format!("{}: the limit is {MIB_MAX} MiB", file.display())).into()
+        );
+    }
     match read(file, encoding) {
         Err(error) if matches!(error.downcast_ref(), Some(formats::TextError::NoText { .. })) => {
             Ok((String::new(), std::fs::read(file)?))

@@ -32,6 +32,8 @@ pub struct FeedColumns {
     /// By their places in the file.
     stored: BTreeMap<usize, Stored>,
     since: Since,
+    /// For rows whose own date is empty.
+    default_day: String,
     seq: Option<usize>,
     deleted: Option<usize>,
     notes: Vec<String>,
@@ -108,14 +110,15 @@ impl FeedColumns {
         let mut notes = left.notes(&unknown, (!is_told).then_some(&since), headings);
         if let (Some(day), Ok(at)) = (&told.day, found.named(AS_OF)) {
             notes.push(format!(
-                "--day {day} replaces the dates in {}: leave it out to keep each row's own",
+                "--day {day} holds only for rows without a date in {}",
                 headings[at]
             ));
         }
         notes.extend(
             stored.iter().filter_map(|(at, it)| fen_note(&headings[*at], it.column, reading)),
         );
-        Ok(Self { headings: headings.to_vec(), stored, since, seq, deleted, notes })
+        let default_day = told.day.clone().unwrap_or_default();
+        Ok(Self { headings: headings.to_vec(), stored, since, default_day, seq, deleted, notes })
     }
 
     /// What of the file is passed over, and what was found out about it: a line each.
@@ -171,6 +174,7 @@ impl FeedColumns {
             row.insert(self.headings[*place].clone(), value);
         }
         let since = match &self.since {
+            Since::Column(at) if cell(*at).is_empty() => &self.default_day,
             Since::Column(at) => cell(*at),
             Since::Day(day) => day,
         };
@@ -274,7 +278,7 @@ impl Headings<'_> {
 
     fn since(&self, told: &Told, day: Option<Day>, around: Around<'_>) -> Result<Since, String> {
         if let Some(day) = &told.day {
-            return Ok(Since::Day(day.clone()));
+            return Ok(self.named(AS_OF).map_or_else(|_| Since::Day(day.clone()), Since::Column));
         }
         if let Some(name) = &told.time {
             return Ok(Since::Column(self.named(name)?));

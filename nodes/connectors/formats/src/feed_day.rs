@@ -61,6 +61,34 @@ pub fn day_in(text: &str) -> Option<String> {
     if days.len() == 1 { days.pop() } else { None }
 }
 
+/// The last day of the one month that a title names: `2026年9月`, `名册202609`, `2026-09`.
+pub fn month_end_in(text: &str) -> Option<String> {
+    let text = plain(text).replace(' ', "");
+    let is_digit = |letter: char| letter.is_ascii_digit();
+    let mut months = text
+        .match_indices("20")
+        .filter(|it| !text[..it.0].ends_with(is_digit))
+        .filter_map(|(at, _)| {
+            let (year, behind) = text[at..].split_at_checked(4)?;
+            let number = behind.strip_prefix(['年', '-', '.', '_', '/']).unwrap_or(behind);
+            let (month, rest) =
+                number.split_at(number.find(|it| !is_digit(it)).unwrap_or(number.len()));
+            let rest = if behind.starts_with('年') {
+                rest.strip_prefix('月')?
+            } else {
+                (month.len() == 2).then_some(rest)?
+            };
+            // Part of a range, or a bound such as 以前.
+            let is_bound = rest.starts_with(['至', '到', '以', '前', '后', '起'])
+                || rest.trim_start_matches(['-', '—', '~', '.']).starts_with(is_digit);
+            ["31", "30", "29", "28"]
+                .iter()
+                .find_map(|last| day(year, month, last))
+                .filter(|_| !is_bound && year >= "2015")
+        });
+    months.next().filter(|first| months.all(|it| it == *first))
+}
+
 fn day(year: &str, month: &str, day: &str) -> Option<String> {
     if year.len() != 4 || !(1990..2200).contains(&year.parse::<i32>().ok()?) {
         return None;
@@ -86,6 +114,25 @@ mod tests {
         }
         for name in ["2026-11.csv", "20261131", "12345678", "2026-11-03 to 2026-11-04", "a"] {
             assert_eq!(day_in(name), None, "{name}");
+        }
+    }
+
+    #[test]
+    fn a_month_in_a_title_gives_its_last_day() {
+        for name in ["2026年9月低保花名册", "名册202609.csv", "2026-09 list", "２０２６ 年 09 月份"]
+        {
+            assert_eq!(month_end_in(name).as_deref(), Some("2026-09-30"), "{name}");
+        }
+        for name in [
+            "2026年",
+            "2026年1-9月",
+            "2026年1月至9月",
+            "2026年3季度",
+            "330202609",
+            "2026-1.csv",
+            "2020年1月以后",
+        ] {
+            assert_eq!(month_end_in(name), None, "{name}");
         }
     }
 

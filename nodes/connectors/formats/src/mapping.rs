@@ -305,7 +305,17 @@ impl Mapping {
 
     /// What each block made of one line; the error is about all of it.
     pub(super) fn events(&self, spot: Spot<'_>) -> Result<Vec<Outcome>, String> {
-        Ok(self.made_of(&self.row(spot.text)?, spot))
+        let row = self.row(spot.text)?;
+        let outcomes = self.made_of(&row, spot);
+        let is_list = matches!(&row, Row::Json(it) if it[0].is_object())
+            && self.blocks.iter().all(|it| it.each.is_none());
+        if is_list && !outcomes.is_empty() && outcomes.iter().all(Result::is_err) {
+            return Err(
+                "the line is a list: add each = \"\" to the event, and begin its pointers with /*"
+                    .to_owned(),
+            );
+        }
+        Ok(outcomes)
     }
 
     fn row(&self, text: &str) -> Result<Row, String> {

@@ -2,14 +2,8 @@
 
 use schema::dictionary::plain;
 
-const YES: [&str; 12] = ["true", "1", "是", "有", "对", "y", "yes", "t", "√", "✓", "✔", "☑"];
-const NO: [&str; 12] = ["false", "0", "否", "无", "不是", "没有", "n", "no", "f", "×", "✗", "✘"];
-
 pub(crate) fn truth(text: &str) -> Option<bool> {
-    let text = plain(text);
-    let text = crate::word::whole(&text);
-    let is_yes = YES.contains(&text);
-    (is_yes || NO.contains(&text)).then_some(is_yes)
+    schema::dictionary::truth(crate::word::whole(&plain(text)))
 }
 
 /// A number in plain digits: `2,633.50` is 2633.50, and so is `2 633,50`, as it can be no other one. A comma before

@@ -17,7 +17,7 @@ pub struct Options {
     pub department: Option<String>,
     pub snapshot: Option<bool>,
     pub datum: Option<String>,
-    /// `HEADING=TARGET`, `TARGET=HEADING`, `kind=`, `datum=` or `plan=`. A key that begins with `FILE:` holds for
+    /// `HEADING=TARGET`, `TARGET=HEADING`, `HEADING:WORD=WORD`, `kind=`, `datum=` or `plan=`. A key that begins with `FILE:` holds for
     /// that file only.
     pub answers: Vec<(String, String)>,
 }
@@ -64,6 +64,16 @@ impl<'a> Answers<'a> {
             }
         }
         targets
+    }
+
+    /// The words of a column that answers translate.
+    pub(crate) fn words(&self, table: &SourceTable, heading: &str) -> Vec<(String, String)> {
+        let all = self.of(table).into_iter().filter_map(|(key, choice, is_used)| {
+            let word = key.strip_prefix(heading)?.strip_prefix(':')?;
+            is_used.set(true);
+            Some((schema::identity::scrub(word), schema::identity::scrub(choice)))
+        });
+        all.collect()
     }
 
     pub(crate) fn check_all_used(&self, tables: &[SourceTable]) -> Result<(), PlanError> {

@@ -168,13 +168,15 @@ impl<'a> Candidate<'a> {
             || roster.filled(&other) > Some(0)
     }
 
-    /// Whether the people in such a list have died or left.
+    /// Whether the people in such a list have died, left or lost a benefit.
     fn ends_people(&self) -> bool {
-        matches!(self.kind.list_kind(), ListKind::Deaths | ListKind::Departures)
+        matches!(self.kind.list_kind(), ListKind::Deaths | ListKind::Departures | ListKind::Stops)
     }
 
     pub(crate) fn lacks_dates(&self) -> bool {
-        self.ends_people() && self.marked().is_some_and(|share| share < 50)
+        self.ends_people()
+            && !self.has(Field::State)
+            && self.marked().is_some_and(|share| share < 50)
     }
 
     pub(crate) fn word_of_the_dead(&self) -> Option<&'static str> {
@@ -212,10 +214,19 @@ impl<'a> Candidate<'a> {
             ListKind::Table if self.kind.is_derived() => {
                 return (read(self) > 1).then(|| read(self));
             }
+            // A ledger of applications may describe its applicants as fully as a roster does.
+            ListKind::Table
+                if is_titled && !self.kind.list.marks.is_empty() && self.marked().is_some() =>
+            {
+                return Some(2 * read(self).max(read(roster)) + 16);
+            }
             ListKind::Table => self.fits_table(is_titled, roster).then_some(14 * titled)?,
             ListKind::Roster => 1 + 6 * titled,
             ListKind::Devices => 4 + 10 * titled,
-            ListKind::Divisions | ListKind::Outlines | ListKind::Organisations => {
+            ListKind::Divisions
+            | ListKind::Outlines
+            | ListKind::Organisations
+            | ListKind::Coordinates => {
                 let has_people = roster.has(Field::Number) && roster.has(Field::Name);
                 (!has_people).then_some(2 * titled)?
             }

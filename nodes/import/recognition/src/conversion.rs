@@ -12,6 +12,8 @@ const FEN: &str = "0.01 CNY";
 pub enum Conversion {
     Unchanged,
     Unit(Factor),
+    /// A yearly amount for a monthly column.
+    Twelfth,
     /// A yes stands for this code, and a no for none.
     Flag(&'static str),
 }
@@ -23,7 +25,7 @@ impl PlannedColumn {
 }
 
 impl Conversion {
-    /// None if the heading states a period that the column does not have, like a yearly income.
+    /// None if the heading leaves the period of an income in doubt.
     pub(crate) fn of(heading: &str, target: &Target) -> Option<Self> {
         let mut flags = WORDS.flag.iter().filter(|flag| flag.target == *target);
         let flag = flags.find(|flag| spellings(heading).iter().any(|it| flag.headings.has(it)));
@@ -34,8 +36,8 @@ impl Conversion {
             return Some(Self::Unchanged);
         };
         let (_, stated) = split_brackets(heading);
-        if stated.contains('年') && *target == Target::column("household", "income_pc") {
-            return None;
+        if heading.contains('年') && *target == Target::column("household", "income_pc") {
+            return (!heading.contains(['月', '万', '半'])).then_some(Self::Twelfth);
         }
         let factor = stated.split([':', '/']).find_map(|it| Factor::between(it, wanted).ok());
         // Offices write money in yuan.
@@ -59,11 +61,13 @@ impl Conversion {
                 let converted = factor.apply(number.trim_start_matches(['¥', '￥']));
                 converted.unwrap_or_else(|| format!("{cell} (no plain number)")).into()
             }
-            Self::Flag(code) => match cell.to_lowercase().as_str() {
-                "是" | "√" | "✓" | "1" | "y" | "yes" | "t" | "true" => code.into(),
-                "否" | "×" | "0" | "n" | "no" | "f" | "false" => "".into(),
-                _ => cell.into(),
-            },
+            Self::Twelfth => {
+                let yearly = cell.trim_end_matches('元').parse::<f64>();
+                yearly.map_or(cell.into(), |it| format!("{:.2}", it / 12.0).into())
+            }
+            Self::Flag(code) => {
+                schema::dictionary::truth(cell).map_or(cell, |it| if it { code } else { "" }).into()
+            }
             Self::Unit(_) | Self::Unchanged => cell.into(),
         }
     }

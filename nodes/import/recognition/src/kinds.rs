@@ -117,6 +117,11 @@ impl Kind {
                 kind.list.template.0.push(format!("{}{unit}", titles(table.name, column.name)[0]));
             }
         }
+        if let Some(more) = WORDS.register.get(table.name) {
+            kind.list.titles.0.extend_from_slice(&more.titles.0);
+            kind.list.headings.0.splice(0..0, more.headings.0.clone());
+            kind.list.marks.clone_from(&more.marks);
+        }
         kind.add_groups();
         kind
     }

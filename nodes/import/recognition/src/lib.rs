@@ -6,20 +6,26 @@ mod candidate;
 mod contacts;
 mod conversion;
 mod kinds;
+mod payments;
 mod plan;
 mod read;
 mod recognise;
+mod standing;
 mod table;
+mod unread;
 mod values;
 mod words;
 mod workbooks;
 
 pub use answers::{Options, Question};
 pub use conversion::Conversion;
+pub use payments::{PaymentColumn, PaymentList, means_closed_account};
 pub use plan::{Constant, ContactField, Field, ListKind, Plan, PlanError, PlannedColumn, Target};
 pub use read::{Contents, FILE_BYTES_MAX, ReadError, may_be_table, read};
 pub use recognise::{Recognised, recognise};
+pub use standing::Standing;
 pub use table::{RejectedRow, SourceRow, SourceTable};
+pub use unread::Unread;
 pub use workbooks::{WorkbookError, rejected_workbook, template};
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use crate::words::{WORDS, key};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
@@ -35,6 +36,7 @@ macro_rules! named {
         }
     };
 }
+pub(crate) use named;
 
 named! {
     /// Ordered so that a list comes after those that it refers to.
@@ -48,7 +50,11 @@ named! {
         Disability "disability",
         /// The register or site table that [`Plan::table`] names.
         Table "table",
+        /// Longitudes and latitudes of known buildings.
+        Coordinates "coordinates",
         Devices "devices",
+        /// 停发, 停保: people whose benefit has ended, and why.
+        Stops "stops",
         Departures "departures",
         Deaths "deaths",
     }
@@ -69,6 +75,16 @@ named! {
         SecondPhone "phone2",
         BankAccount "bank_account",
         Bank "bank",
+        /// 开户人.
+        AccountHolder "account_holder",
+        /// 保障状态, 核查结果: whether what the title says holds for this row.
+        State "state",
+        /// 停保日期, 停发月份: the first day without the benefit.
+        Ended "ended",
+        /// 停发原因.
+        Reason "reason",
+        /// The name of the organisation that a record belongs to.
+        Organisation "organisation",
         /// 佩戴人, where a list of devices also names a customer.
         Wearer "wearer",
         HeadName "head_name",
@@ -157,8 +173,13 @@ impl Target {
         code(word).or_else(|| code(self.keyword_in(word)?))
     }
 
-    /// The one value of this column that a longer text names: 烟感 in 独立式烟感.
+    /// The one value of this column that a text stands for, or that a longer one names: 烟感 in 独立式烟感.
     pub fn keyword_in(&self, text: &str) -> Option<&'static str> {
+        let same =
+            WORDS.values.get(self).and_then(|words| words.pairs().find(|it| it.0 == key(text)));
+        if let Some((_, value)) = same {
+            return Some(value);
+        }
         let (keywords, text) = (WORDS.keywords.get(self)?, key(text));
         let mut values = keywords.pairs().filter(|it| text.contains(it.0)).map(|it| it.1);
         let first = values.next().filter(|_| WORDS.negations.found_in(&text).is_none())?;
@@ -224,6 +245,18 @@ impl TryFrom<String> for Target {
 pub struct PlannedColumn {
     pub heading: String,
     pub target: Target,
+    /// Somebody chose the target, so it also holds for this heading in other lists.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub answered: bool,
+    /// The site's own words, each with the word that it stands for.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub words: BTreeMap<String, String>,
+}
+
+impl PlannedColumn {
+    pub fn new(heading: &str, target: Target) -> Self {
+        Self { heading: heading.to_owned(), target, answered: false, words: BTreeMap::new() }
+    }
 }
 
 /// A value that holds for every row whose own cell is absent or empty.

@@ -6,6 +6,7 @@ use crate::values::looks_like;
 use crate::words::{WORDS, key, unnumbered};
 use crate::{Field, RejectedRow, SourceRow, SourceTable, Target};
 use formats::{Sheet, SheetError, day_in};
+use schema::calendar::Day;
 use schema::site::Site;
 use std::collections::BTreeSet;
 
@@ -222,7 +223,15 @@ fn read_title(table: &mut SourceTable, above: &[String]) {
             .notes
             .push(format!("the list's own day {day} counts, not {other} in the file's name"));
     }
-    table.day = in_title.or(in_name).or_else(|| day_in(&text));
+    let day = in_title.or(in_name).or_else(|| day_in(&text));
+    // September's list may be printed again in December.
+    let is_reprint = |end: &String| {
+        let [day, end] = [day.as_ref(), Some(end)].map(|it| Some(Day::of_text(it?)?.days()));
+        day.zip(end).is_none_or(|(day, end)| {
+            day - end > 31 && !text.contains('截') && !table.is_correction()
+        })
+    };
+    table.day = table.month_end().filter(is_reprint).or(day);
 }
 
 /// A list of communities may give the code and name of their streets and district beside them.

@@ -154,7 +154,48 @@ impl Planner<'_> {
         };
         let columns = self.samples.iter().zip(&self.given);
         let given: Vec<_> = columns.map(|(it, given)| given.clone().or_else(|| kept(it))).collect();
-        Candidate::new(kind, &self.samples, &given)
+        let own = Candidate::new(kind, &self.samples, &given);
+        let learnt =
+            self.samples.iter().zip(&own.targets).zip(&given).map(|((sample, target), given)| {
+                let answered =
+                    self.namesakes(sample.heading).filter(|it| it.answered).map(|it| &it.target);
+                let mut free = answered
+                    .filter(|it| it.is_read() && kind.reads(it) && !own.targets.contains(it));
+                given
+                    .clone()
+                    .or_else(|| free.next().filter(|_| *target == Target::Unknown).cloned())
+            });
+        let learnt: Vec<_> = learnt.collect();
+        if learnt == given { own } else { Candidate::new(kind, &self.samples, &learnt) }
+    }
+
+    /// The columns of stored plans that have this heading, and something that the site has taught them.
+    fn namesakes(&self, heading: &str) -> impl Iterator<Item = &PlannedColumn> {
+        let all = self.stored.iter().flat_map(|plan| &plan.columns);
+        all.filter(move |it| {
+            (it.answered || !it.words.is_empty()) && key(&it.heading) == key(heading)
+        })
+    }
+
+    /// A column with its translations. An answer wins over the list's own plan, and that over other plans.
+    fn column(&self, at: usize, target: Target, earlier: Option<&Plan>) -> PlannedColumn {
+        let heading = &self.table.headings[at];
+        let own = earlier
+            .into_iter()
+            .flat_map(|plan| &plan.columns)
+            .filter(|it| key(&it.heading) == key(heading));
+        let mut column = PlannedColumn {
+            answered: self.given[at].is_some(),
+            ..PlannedColumn::new(heading, target)
+        };
+        for known in self.namesakes(heading).chain(own).filter(|it| it.target == column.target) {
+            column.answered |= known.answered;
+            column.words.extend(known.words.clone());
+        }
+        if column.target.is_read() {
+            column.words.extend(self.answers.words(self.table, heading));
+        }
+        column
     }
 
     fn choose_kind(&self, found: &mut Recognised) -> Option<&Kind> {
@@ -204,6 +245,9 @@ impl Planner<'_> {
         if roster.missing().is_none() && !choices.contains(&roster.kind.name) {
             choices.push(roster.kind.name.clone());
         }
+        if choices.iter().any(|it| it == ListKind::Assistance.name()) {
+            choices.push(ListKind::Stops.name().to_owned());
+        }
         let deaths = ListKind::Deaths.name().to_owned();
         if roster.word_of_the_dead().is_some() && !choices.contains(&deaths) {
             choices.push(deaths);
@@ -244,7 +288,11 @@ impl Planner<'_> {
             let likeness = (self.has_headings_of(plan), same_title);
             let is_partial = WORDS.partial.found_in(&self.title).is_some();
             let is_excerpt = plan.snapshot && is_partial && !same_title;
-            let is_same = same_value && !is_excerpt && likeness != (false, false);
+            let parts = WORDS.parts.found_in(&self.title).zip(WORDS.parts.found_in(&plan.title));
+            let is_same = same_value
+                && !is_excerpt
+                && parts.is_none_or(|it| it.0 == it.1)
+                && likeness != (false, false);
             self.name.map_or(is_same, |name| name == plan.name).then_some((likeness, plan))
         });
         scored.rev().max_by_key(|(likeness, _)| *likeness).map(|(_, plan)| plan)
@@ -294,7 +342,7 @@ impl Planner<'_> {
         let department = department.or(self.table.department.as_ref());
         let snapshot = self.options.snapshot.unwrap_or(earlier.is_some_and(|plan| plan.snapshot));
         let datum = self.datum(&candidate, earlier, found)?;
-        let columns = self.table.headings.iter().cloned().zip(candidate.targets);
+        let columns = candidate.targets.into_iter().enumerate();
         Ok(Plan {
             name: earlier.map_or_else(|| self.new_name(kind), |plan| Ok(plan.name.clone()))?,
             kind: kind.list_kind(),
@@ -303,7 +351,7 @@ impl Planner<'_> {
             department: department.unwrap_or(&kind.list.department).clone(),
             snapshot: snapshot && !self.table.is_correction(),
             datum: datum.map(|datum| datum.as_str().to_owned()),
-            columns: columns.map(|(heading, target)| PlannedColumn { heading, target }).collect(),
+            columns: columns.map(|(at, target)| self.column(at, target, earlier)).collect(),
             constants: candidate
                 .constants
                 .into_iter()

@@ -77,6 +77,12 @@ impl SourceTable {
         title.chars().take(TITLE_LETTERS_MAX).collect()
     }
 
+    /// The last day of the month that its title, sheet or file names.
+    pub fn month_end(&self) -> Option<String> {
+        let file = self.file.rsplit(['/', '\\']).next().unwrap_or_default();
+        [&self.title, &self.sheet, file].into_iter().find_map(formats::month_end_in)
+    }
+
     /// The file and the sheet, for messages.
     pub fn name(&self) -> String {
         if self.sheet.is_empty() {

@@ -78,6 +78,24 @@ fn the_plan_of_the_dead_is_not_used_for_the_living() {
 }
 
 #[test]
+fn a_heading_and_a_word_are_translated_once_for_all_lists() {
+    let first = tables("低保.csv", "姓名,身份证号,动态\n王芳,{id},A\n");
+    let plan =
+        answered(&first, &[], &[("动态", "state"), ("动态:A", "在保")]).unwrap().plan.unwrap();
+    let other = tables("特困.csv", "动态,姓名,身份证号,性别\nA,王芳,{id},女\n");
+    let stored = [Plan::from_toml(&plan.to_toml()).unwrap()];
+    assert_eq!(answered(&other, &stored, &[]).unwrap().plan.unwrap().columns[0], plan.columns[2]);
+    assert!(answered(&first, &[], &[("动态:A", "在保")]).is_err(), "the column is not read");
+}
+
+#[test]
+fn urban_and_rural_lists_are_two_snapshots() {
+    let list = |file: &str| tables(file, "姓名,身份证号\n王芳,{id}\n");
+    let urban = answered(&list("城市低保.csv"), &[], &[]).unwrap().plan.unwrap();
+    assert_eq!(outcome(&list("农村低保.csv"), &[urban]), "assistance-2: name number 低保");
+}
+
+#[test]
 fn only_records_are_rows() {
     let top = "花名册,,,\n填报单位（盖章）：,河东街道,填报日期：2026年11月30日,\n序号,姓名,身份证号,人均月收入\n";
     let text = format!(
@@ -144,10 +162,12 @@ fn headings_state_units_and_flags() {
         ("金额（万元）", "subsidy.amount_fen", "2", "2000000"),
         ("amount_fen", "subsidy.amount_fen", "2", "2"),
         ("服务时长(小时)", "service_record.minutes", "1.5", "90"),
+        ("人均收入（元/年）", "household.income_pc", "8400", "700.00"),
+        ("家庭年人均收入", "household.income_pc", "8400元", "700.00"),
         ("是否独居", "resident.living", "是", "alone"),
         ("是否死亡", "resident.status", "否", ""),
     ] {
-        let column = PlannedColumn { heading: heading.to_owned(), target: target.parse().unwrap() };
+        let column = PlannedColumn::new(heading, target.parse().unwrap());
         assert_eq!(column.conversion().apply(cell), value, "{heading}");
     }
 }

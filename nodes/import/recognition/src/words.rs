@@ -1,6 +1,6 @@
 //! The contents of `words.toml`, and the form in which words are compared.
 
-use crate::{ListKind, Target};
+use crate::{ListKind, PaymentColumn, PaymentList, Target};
 use schema::dictionary::plain;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -55,7 +55,14 @@ pub(crate) struct Words {
     pub(crate) of_the_dead: WordList,
     pub(crate) negations: WordList,
     pub(crate) keywords: BTreeMap<Target, WordList>,
+    pub(crate) values: BTreeMap<Target, WordList>,
     pub(crate) others: WordList,
+    pub(crate) parts: WordList,
+    pub(crate) closed_account: WordList,
+    pub(crate) standing: crate::standing::StandingWords,
+    pub(crate) unread: crate::unread::UnreadWords,
+    pub(crate) payments: BTreeMap<PaymentList, BTreeMap<PaymentColumn, WordList>>,
+    pub(crate) register: BTreeMap<String, List>,
     pub(crate) surnames: String,
     pub(crate) partial: WordList,
     pub(crate) day_labels: WordList,

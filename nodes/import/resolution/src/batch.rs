@@ -105,7 +105,14 @@ impl Record {
         Ok((
             table,
             row_id(table.name, &key),
-            Row { source, cells, columns, deleted: self.deleted, overrides: self.overrides },
+            Row {
+                source,
+                cells,
+                columns,
+                deleted: self.deleted,
+                overrides: self.overrides,
+                since: None,
+            },
         ))
     }
 }
@@ -122,6 +129,8 @@ pub(crate) struct Batch<'a> {
     resolved: Vec<Resolved>,
     /// The positions of the list, the table and the row.
     written: HashMap<RowId, [u32; 3]>,
+    /// The keys that were derived from records' values, each with the key of the whole line that has it.
+    pub(crate) content_keys: HashMap<String, String>,
 }
 
 impl<'a> Batch<'a> {
@@ -130,6 +139,7 @@ impl<'a> Batch<'a> {
             lists,
             resolved: lists.iter().map(|_| Resolved::default()).collect(),
             written: HashMap::new(),
+            content_keys: HashMap::new(),
         }
     }
 
@@ -186,6 +196,18 @@ impl<'a> Batch<'a> {
         Ok(())
     }
 
+    /// States one column of a row from a day on.
+    pub(crate) fn write_since(
+        &mut self,
+        line: Line<'_>,
+        record: Record,
+        day: i32,
+    ) -> Result<(), String> {
+        let (table, _, row) = record.encode(line.at)?;
+        self.push(line, table, Row { since: Some(day), ..row });
+        Ok(())
+    }
+
     fn push(&mut self, line: Line<'_>, table: &'static Table, row: Row) -> [u32; 3] {
         let tables = &mut self.of(line).tables;
         let at = tables.iter().position(|it| it.table.name == table.name).unwrap_or(tables.len());
@@ -213,7 +235,10 @@ impl<'a> Batch<'a> {
         if let Some(column) = merged.difference(&later) {
             let earlier = Line { list: &self.lists[list], at: first.source };
             let reason = self.contradiction(earlier, line, &format!("{table}.{column}"));
-            if table != "resident" && line.list.register().is_none_or(|it| it.name == table) {
+            if table != "resident"
+                && line.kind() != recognition::ListKind::Coordinates
+                && line.list.register().is_none_or(|it| it.name == table)
+            {
                 return Err(reason);
             }
             self.warn(line, &reason);

@@ -17,6 +17,9 @@ pub trait Cluster {
 
     fn site(&self) -> &Site;
 
+    /// The id and the name of each policy.
+    fn policies(&self) -> &[(String, String)];
+
     /// The level that all nodes have agreed on.
     fn level(&self) -> u32;
 

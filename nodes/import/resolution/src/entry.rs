@@ -3,12 +3,16 @@
 use crate::batch::Record;
 use crate::homes::{Homes, address_of};
 use crate::list::{Line, code};
+use crate::states::{self, Effect};
 use crate::{World, regions};
 use address::Address;
 use recognition::{Field, ListKind};
 use schema::calendar::Day;
 use schema::identity::{self, CitizenNumber, Document, Identity};
 use schema::table::Cell;
+
+/// From this level on, the vault keeps whose an account is.
+const HOLDERS_LEVEL: u32 = 17;
 
 /// Who somebody is, by a list or by the cluster.
 #[derive(Clone, Default)]
@@ -40,6 +44,7 @@ pub(crate) struct Entry<'a> {
     pub(crate) is_repeat: bool,
     /// A later roster has the person, so this one only fills gaps.
     pub(crate) is_outdated: bool,
+    pub(crate) effect: Effect,
 }
 
 impl<'a> Entry<'a> {
@@ -58,6 +63,7 @@ impl<'a> Entry<'a> {
             error: None,
             is_repeat: false,
             is_outdated: false,
+            effect: Effect::AsListed,
         };
         entry.error = entry.read_values(world, warnings).err();
         entry
@@ -89,6 +95,19 @@ impl<'a> Entry<'a> {
             regions::locate(line, &mut Record::new("building", &[]))?;
         }
         self.read_certificate(warnings)?;
+        let identity = &mut self.described.identity;
+        if identity.account_name() != identity.name && world.cluster.level() < HOLDERS_LEVEL {
+            identity.clear_account();
+            warnings
+                .push("left out somebody else's account, until all nodes are upgraded".to_owned());
+        }
+        if states::stays_in_district(world, line) {
+            return Err(
+                "the destination is a known street: a roster moves people within the district"
+                    .to_owned(),
+            );
+        }
+        states::read(self, world.cluster.local_day())?;
         self.read_days(world.cluster.local_day())
     }
 
@@ -117,7 +136,7 @@ impl<'a> Entry<'a> {
 
     fn read_days(&mut self, today: i64) -> Result<(), String> {
         let line = self.line;
-        let departed = line.convert("tag", "to", line.field(Field::Departed));
+        let departed = line.day(Field::Departed).map(|day| day.map_or(Cell::Null, Cell::Date));
         let departed = departed.map_err(|_| "write the day of departure as 2026-11-22")?;
         let born = Day::of_text(&self.described.identity.birth).map(Day::days);
         for (what, day) in [
@@ -155,7 +174,9 @@ impl<'a> Entry<'a> {
     pub(crate) fn may_add_person(&self, awaits_roster: bool) -> bool {
         match self.line.kind() {
             ListKind::Roster => true,
-            ListKind::Assistance | ListKind::Disability => self.described.has_valid_number,
+            ListKind::Assistance | ListKind::Disability => {
+                self.described.has_valid_number && self.effect == Effect::AsListed
+            }
             ListKind::Deaths => awaits_roster && !self.described.identity.document.is_empty(),
             _ => false,
         }
@@ -178,6 +199,10 @@ fn describe(line: Line<'_>, warnings: &mut Vec<String>) -> Description {
         bank_account: identity::bank_account(line.field(Field::BankAccount)).unwrap_or_default(),
         ..Identity::default()
     };
+    if !identity.bank_account.is_empty() {
+        identity.account_holder =
+            bare_name(line.field(Field::AccountHolder)).replace("本人", &identity.name);
+    }
     // Offices disagree on what 0 and 1 mean.
     let sex = Some(line.field(Field::Sex)).filter(|it| !["", "0", "1"].contains(it));
     let mut is_female = sex

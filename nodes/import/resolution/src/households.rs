@@ -11,7 +11,7 @@ use schema::table::Cell;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// For each line, a text that is equal within a household. It is empty where the list does not group people.
-fn labels(entries: &[Entry<'_>]) -> Vec<String> {
+pub(crate) fn labels(entries: &[Entry<'_>]) -> Vec<String> {
     let (mut label, mut head) = (String::new(), "");
     let labels = entries.iter().enumerate().map(|(at, entry)| {
         let line = entry.line;

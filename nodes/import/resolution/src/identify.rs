@@ -2,13 +2,15 @@
 
 use crate::batch::Batch;
 use crate::entry::{Description, Entry, Outcome};
+use crate::numbers::{self, Lookalikes, corrections};
 use crate::{Candidate, Decision, Review, World};
 use linkage::Link;
-use recognition::{Field, ListKind};
+use recognition::ListKind;
 use schema::calendar::Day;
 use schema::identity::{CitizenNumber, Document, mask_document, mask_name};
 use std::collections::{HashMap, HashSet};
 
+const RESEMBLES: &str = "the row resembles a known person, but not enough to be sure";
 pub(crate) const ERASED: &str =
     "this person's data was erased on request, and is not imported again";
 
@@ -30,6 +32,7 @@ struct Matcher<'m, 'c, 'a> {
     firsts: HashMap<usize, usize>,
     /// By entry: whom a line that was not taken may mean.
     doubts: HashMap<usize, Vec<Candidate>>,
+    lookalikes: Lookalikes,
 }
 
 /// Leaves no entry pending. Lines with valid numbers go first, so the order of lines does not decide a key.
@@ -40,8 +43,9 @@ pub(crate) fn identify<'a>(
 ) {
     let (numbered, others): (Vec<_>, Vec<_>) =
         (0..entries.len()).partition(|it| entries[*it].described.has_valid_number);
-    let mut matcher =
-        Matcher { world, batch, entries, firsts: HashMap::new(), doubts: HashMap::new() };
+    let (firsts, doubts) = Default::default();
+    let lookalikes = Lookalikes::of(&world.people);
+    let mut matcher = Matcher { world, batch, entries, firsts, doubts, lookalikes };
     let traits = matcher.traits_of_known();
     let mut open = Vec::new();
     for at in numbered {
@@ -142,6 +146,7 @@ impl Matcher<'_, '_, '_> {
         if self.is_erased(chosen.unwrap_or(&key)) {
             self.reject(at, ERASED);
         } else if let Some(person) = chosen.and_then(|it| self.world.people.find(cluster, it)) {
+            self.world.people.allow_new_number(person, &self.entries[at]);
             self.take(at, person);
         } else if let Some(person) = holder {
             self.meet_holder(at, person);
@@ -246,11 +251,7 @@ impl Matcher<'_, '_, '_> {
                         usize::from(self.entries[at].person().is_some());
                 }
                 None if candidates.is_empty() => self.add(at),
-                None => self.hold(
-                    at,
-                    "the row resembles a known person, but not enough to be sure",
-                    candidates,
-                ),
+                None => self.hold(at, RESEMBLES, candidates),
             }
         }
     }
@@ -258,6 +259,14 @@ impl Matcher<'_, '_, '_> {
     fn add(&mut self, at: usize) {
         let key = self.new_key(at);
         if self.world.people.find(self.world.cluster, &key).is_some() && self.recall(at) {
+            return;
+        }
+        if let Some(known) = self.lookalikes.find(&self.world.people, &self.entries[at])
+            && self.world.cluster.decision(&self.review_id(at)) != Some(Decision::Different)
+        {
+            if !self.recall(at) {
+                self.hold(at, RESEMBLES, vec![known]);
+            }
             return;
         }
         let Entry { home, described, .. } = &self.entries[at];
@@ -281,8 +290,10 @@ impl Matcher<'_, '_, '_> {
             );
         }
         if !described.has_valid_number {
-            self.batch
-                .warn(line, &format!("added without a valid number{}", self.number_fault(at)));
+            self.batch.warn(
+                line,
+                &format!("added without a valid number{}", numbers::fault(&self.entries[at])),
+            );
             let identity = &mut described.identity;
             if identity.birth.is_empty() && identity.document.len() == 18 {
                 let born = [6..10, 10..12, 12..14].map(|it| &identity.document[it]).join("-");
@@ -293,7 +304,9 @@ impl Matcher<'_, '_, '_> {
         } else if line.kind() != ListKind::Roster {
             self.batch.warn(line, "added, although no roster has this person");
         }
+        described.identity.drop_own_holder();
         let person = self.world.people.add(&key, described);
+        self.lookalikes.add(person, &self.entries[at].described.identity, self.entries[at].home);
         self.world.people.all[person].is_changed = true;
         self.world.people.all[person].changed_by = Some(self.world.lists_done + line.list.position);
         self.firsts.insert(person, at);
@@ -321,27 +334,9 @@ impl Matcher<'_, '_, '_> {
             .collect();
         let is_open = !candidates.is_empty() && cluster.decision(&self.review_id(at)).is_none();
         if is_open {
-            self.hold(
-                at,
-                "the row resembles a known person, but not enough to be sure",
-                candidates,
-            );
+            self.hold(at, RESEMBLES, candidates);
         }
         is_open
-    }
-
-    fn number_fault(&self, at: usize) -> String {
-        match self.entries[at].line.first_of(&[Field::Number, Field::DisabilityNumber]) {
-            typed if typed.is_empty() || self.entries[at].described.has_valid_number => {
-                String::new()
-            }
-            typed if formats::is_rounded(typed) => {
-                " (Excel has rounded the number: make its column text)".to_owned()
-            }
-            typed => {
-                Document::parse(typed).err().map(|error| format!(" ({error})")).unwrap_or_default()
-            }
-        }
     }
 
     /// Why a line that matches nobody adds nobody.
@@ -353,7 +348,7 @@ impl Matcher<'_, '_, '_> {
         if self.is_erased(key) || (!is_valid && corrections(&identity.document).any(is_erased)) {
             return Some(ERASED.to_owned());
         }
-        let fault = self.number_fault(at);
+        let fault = numbers::fault(&self.entries[at]);
         let has_no_trace =
             identity.document.is_empty() && entry.home.is_none() && identity.phones.is_empty();
         let is_garbled = !fault.is_empty()
@@ -399,8 +394,7 @@ impl Matcher<'_, '_, '_> {
         {
             self.entries[at].is_outdated = true;
             if !self.world.people.all[person].described.identity.bank_account.is_empty() {
-                self.entries[at].described.identity.bank_account.clear();
-                self.entries[at].described.identity.bank.clear();
+                self.entries[at].described.identity.clear_account();
             }
             self.batch.warn(line, "a later roster has this person, so this one only fills gaps");
         }
@@ -411,7 +405,12 @@ impl Matcher<'_, '_, '_> {
             self.batch.warn(line, "the person is known under another spelling of the name");
         }
         let account = &listed.identity.bank_account;
-        if !account.is_empty() && !known.bank_account.is_empty() && *account != known.bank_account {
+        if known.closed_accounts.contains(account) {
+            self.batch.warn(line, "left out an account that the bank has reported closed");
+        } else if !account.is_empty()
+            && !known.bank_account.is_empty()
+            && *account != known.bank_account
+        {
             self.batch.warn(line, "replaces the person's bank account");
         }
         let corrects =
@@ -480,21 +479,4 @@ impl Matcher<'_, '_, '_> {
         self.batch.reject(self.entries[at].line, reason);
         self.entries[at].outcome = Outcome::Dropped;
     }
-}
-
-/// The valid numbers that differ from a mistyped one in one character, or by two swapped neighbours.
-fn corrections(typed: &str) -> impl Iterator<Item = CitizenNumber> {
-    let places = (0..18).filter(move |_| typed.len() == 18 && typed.is_ascii());
-    let variants = places.flat_map(move |at| {
-        let replaced = "0123456789X"
-            .chars()
-            .map(move |it| format!("{}{it}{}", &typed[..at], &typed[at + 1..]));
-        let swapped = typed
-            .get(at + 1..at + 2)
-            .map(|next| [&typed[..at], next, &typed[at..=at], &typed[at + 2..]].concat());
-        replaced.chain(swapped)
-    });
-    variants
-        .filter(|it| it.ends_with(schema::identity::check_digit(it)))
-        .filter_map(|it| CitizenNumber::parse(&it).ok())
 }

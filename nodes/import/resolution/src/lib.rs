@@ -3,16 +3,21 @@
 mod batch;
 mod cluster;
 mod contacts;
+mod coordinates;
 mod devices;
 mod entry;
 mod homes;
 mod households;
 mod identify;
+mod ledgers;
 mod list;
+mod numbers;
 mod output;
 mod people;
 mod regions;
 mod rows;
+mod states;
+mod stops;
 #[cfg(test)]
 mod tests;
 mod wearers;
@@ -26,7 +31,7 @@ use entry::{Entry, Outcome};
 use homes::Homes;
 use list::{Line, List};
 use people::People;
-use recognition::{ListKind, Plan, SourceTable};
+use recognition::{Field, ListKind, Plan, SourceTable};
 use regions::Regions;
 use schema::{Zone, civil};
 use std::cell::OnceCell;
@@ -63,7 +68,9 @@ pub fn resolve(
         let group: Vec<List<'_>> = group
             .iter()
             .enumerate()
-            .map(|(position, at)| List::new(position, lists[*at].0, lists[*at].1, zone))
+            .map(|(position, at)| {
+                List::new(position, lists[*at].0, lists[*at].1, (zone, cluster.local_day()))
+            })
             .collect();
         let mut batch = Batch::new(&group);
         if kind <= ListKind::Outlines {
@@ -160,6 +167,10 @@ impl<'c> World<'c> {
         let kind = lists[0].plan.kind;
         self.by_name.take();
         let mut entries = self.read(lists, batch, step);
+        if kind == ListKind::Coordinates {
+            return coordinates::write(self, &entries, batch);
+        }
+        let ended = stops::separate(&mut entries);
         if kind != ListKind::Devices && lists.iter().any(List::names_people) {
             identify::identify(self, &mut entries, batch);
             if kind <= ListKind::Disability {
@@ -178,6 +189,9 @@ impl<'c> World<'c> {
                 batch.warn(entry.line, "all rows: the community counts as the place of registration (户籍) where none is known; \
                     --answer registration=unknown turns that off");
             }
+        }
+        if !ended.is_empty() {
+            stops::write(self, ended, &entries.iter().filter_map(Entry::person).collect(), batch);
         }
         for mut entry in entries {
             step();
@@ -215,6 +229,11 @@ impl<'c> World<'c> {
         for line in lists.iter().flat_map(List::lines) {
             step();
             let mut entry = rows::read(self, line, batch);
+            if entry.effect == states::Effect::Nothing {
+                let said = line.first_of(&[Field::State, Field::Ended]);
+                batch.warn(line, &format!("left out the row, which says {said:.32}"));
+                continue;
+            }
             if entry
                 .unsettled
                 .as_ref()
@@ -255,6 +274,12 @@ impl<'c> World<'c> {
         {
             batch.warn(entry.line, &format!("{} is taken for {}", listed.estate(), known.estate()));
         }
+    }
+
+    /// Whether the cluster or this import has a row with this key.
+    fn has_row(&self, table: &str, key: &str) -> bool {
+        self.added.contains(&batch::row_id(table, key.as_bytes()))
+            || self.cluster.row(table, key).is_some()
     }
 
     fn named(&self, name: &str) -> &[usize] {

@@ -18,6 +18,7 @@ const DISABILITY: [&str; 2] = ["disab_type", "disab_level"];
 struct Source<'a> {
     cell: Option<usize>,
     constant: &'a str,
+    words: Option<&'a BTreeMap<String, String>>,
 }
 
 struct Column<'a> {
@@ -36,6 +37,8 @@ pub(crate) struct List<'a> {
     pub(crate) zone: &'a Zone,
     pub(crate) contacts: BTreeSet<u8>,
     pub(crate) implies_registration: bool,
+    /// By row: the first unread column that could change it, with the targets that it may be.
+    pub(crate) doubts: BTreeMap<usize, (usize, &'static str)>,
     fields: Vec<Option<Source<'a>>>,
     sources: BTreeMap<&'a Target, Source<'a>>,
     columns: Vec<Column<'a>>,
@@ -46,11 +49,12 @@ impl<'a> List<'a> {
         position: usize,
         table: &'a SourceTable,
         plan: &'a Plan,
-        zone: &'a Zone,
+        (zone, today): (&'a Zone, i64),
     ) -> Self {
         let mut sources: BTreeMap<_, Source<'_>> = BTreeMap::new();
         for (at, column) in plan.columns.iter().enumerate() {
-            sources.entry(&column.target).or_default().cell = Some(at);
+            let words = Some(&column.words).filter(|it| !it.is_empty());
+            sources.insert(&column.target, Source { cell: Some(at), constant: "", words });
         }
         for constant in &plan.constants {
             sources.entry(&constant.target).or_default().constant = &constant.value;
@@ -85,11 +89,16 @@ impl<'a> List<'a> {
             zone,
             contacts,
             implies_registration: false,
+            doubts: BTreeMap::new(),
             fields,
             sources,
             columns,
         };
-        Self { implies_registration: implies_registration(&list), ..list }
+        Self {
+            implies_registration: implies_registration(&list),
+            doubts: crate::states::doubts(&list, today),
+            ..list
+        }
     }
 
     pub(crate) fn has(&self, field: Field) -> bool {
@@ -122,7 +131,9 @@ impl<'a> List<'a> {
             ListKind::Roster
             | ListKind::Assistance
             | ListKind::Disability
+            | ListKind::Stops
             | ListKind::Departures => "resident",
+            ListKind::Coordinates => "building",
             ListKind::Table => self.plan.table.as_deref()?,
             ListKind::Devices => "device",
             ListKind::Deaths => "death_case",
@@ -141,7 +152,7 @@ impl<'a> List<'a> {
 impl<'a> Source<'a> {
     fn read(self, cells: &'a [String]) -> &'a str {
         let cell = self.cell.and_then(|at| cells.get(at)).filter(|it| !it.is_empty());
-        cell.map_or(self.constant, String::as_str)
+        cell.map_or(self.constant, |it| self.words.and_then(|words| words.get(it)).unwrap_or(it))
     }
 }
 
@@ -177,10 +188,14 @@ impl<'a> Column<'a> {
         let text = keyword.filter(|_| code(table, name, text).is_none()).unwrap_or(text);
         let text = text.strip_suffix(['人', '口']).filter(|_| name == "size").unwrap_or(text);
         // A cell's own unit goes before its heading's.
-        let in_yuan = text.strip_suffix('元').and_then(|number| {
-            let factor = Factor::between("元", dictionary::column(table, name)?.unit.as_deref()?);
-            Some(Conversion::Unit(factor.ok()?).apply(number))
-        });
+        let in_yuan = text
+            .strip_suffix('元')
+            .filter(|_| self.conversion != Some(Conversion::Twelfth))
+            .and_then(|number| {
+                let factor =
+                    Factor::between("元", dictionary::column(table, name)?.unit.as_deref()?);
+                Some(Conversion::Unit(factor.ok()?).apply(number))
+            });
         let text =
             in_yuan.unwrap_or_else(|| self.conversion.map_or(text.into(), |it| it.apply(text)));
         if text.is_empty() {
@@ -242,6 +257,20 @@ impl<'a> Line<'a> {
             }
             _ => Ok(Cell::Null),
         }
+    }
+
+    /// A field's day, counted from 1970. A month stands for its first day.
+    pub(crate) fn day(self, field: Field) -> Result<Option<i32>, String> {
+        let text = self.field(field);
+        let of_month = |error| match self.convert("org_month", "ym", text) {
+            Ok(Cell::Text(month)) => self.convert("tag", "to", &format!("{month}-01")),
+            _ => Err(error),
+        };
+        Ok(if let Cell::Date(day) = self.convert("tag", "to", text).or_else(of_month)? {
+            Some(day)
+        } else {
+            None
+        })
     }
 
     /// The register columns that the line fills, by table.

@@ -42,6 +42,8 @@ pub struct Row {
     pub deleted: bool,
     /// The row corrects what an import inferred, so it wins over values of a later day.
     pub overrides: bool,
+    /// The day from which it holds, counted from 1970, if that is not the list's.
+    pub since: Option<i32>,
 }
 
 /// A source row that gives nothing until somebody says whom it describes. To apply a decision, resolve the row again.

@@ -2,7 +2,7 @@
 
 use crate::Cluster;
 use crate::batch::Record;
-use crate::entry::Description;
+use crate::entry::{Description, Entry};
 use crate::homes::Homes;
 use schema::identity::{Document, Identity};
 use schema::personal::{DEAD, LEFT};
@@ -160,8 +160,21 @@ impl People {
         }
     }
 
+    /// After a review, a roster's valid number replaces the known one.
+    pub(crate) fn allow_new_number(&mut self, person: usize, entry: &Entry<'_>) {
+        let (listed, is_roster) =
+            (&entry.described, entry.line.kind() == recognition::ListKind::Roster);
+        if is_roster
+            && listed.has_valid_number
+            && entry.error.is_none()
+            && self.with_number(&listed.identity.document).is_none()
+        {
+            self.all[person].described.has_valid_number = false;
+        }
+    }
+
     /// Fills the gaps of an identity. A list that `corrects` also replaces name and telephones.
-    /// A valid number is never replaced.
+    /// A valid number is replaced only after [`Self::allow_new_number`].
     pub(crate) fn learn(
         &mut self,
         person: usize,
@@ -186,6 +199,7 @@ impl People {
             birth: take(is_reliable || new.birth.starts_with(&old.birth), &old.birth, &new.birth),
             phones: if corrects || old.phones.is_empty() { new.phones.clone() } else { Vec::new() },
             bank: new.bank.clone(),
+            account_holder: new.account_holder.clone(),
             bank_account: new.bank_account.clone(),
             ..Identity::default()
         });

@@ -11,6 +11,9 @@ use schema::identity::{mask_document, mask_name};
 use schema::table::{Cell, ColumnType, Table};
 use schema::{civil, dictionary};
 
+/// The place of registration of somebody from a district whose code is not known.
+const ELSEWHERE: &str = "000000000000";
+
 /// The key of the line's row in a register, by the name of its column. Empty if the line has none.
 type Keys<'k> = &'k dyn Fn(&str) -> String;
 
@@ -49,10 +52,7 @@ fn reference(
     table: &Table,
     text: &str,
 ) -> Result<String, String> {
-    let exists = || {
-        world.added.contains(&row_id(table.name, text.as_bytes()))
-            || world.cluster.row(table.name, text).is_some()
-    };
+    let exists = || world.has_row(table.name, text);
     let key = match table.name {
         "resident" => {
             world.people.find(world.cluster, text).map(|it| world.people.all[it].key.clone())
@@ -86,6 +86,9 @@ fn resolve_references(
 pub(crate) fn read<'a>(world: &World<'_>, line: Line<'a>, batch: &mut Batch<'a>) -> Entry<'a> {
     let mut warnings = Vec::new();
     let mut entry = Entry::read(world, line, &mut warnings);
+    if entry.error.is_none() {
+        entry.error = crate::ledgers::complete(world, &mut entry, &mut warnings).err();
+    }
     if entry.error.is_none() {
         entry.error =
             entry.records.iter_mut().find_map(|it| resolve_references(world, line, it).err());
@@ -131,7 +134,7 @@ pub(crate) fn write<'a>(
     } else if !line.list.contacts.is_empty() {
         batch.warn(line, "left out the contacts, since the row names no known person");
     }
-    add_keys(world, line, person, home, &mut records)?;
+    add_keys(world, line, (person, home), &mut records, batch)?;
     let own = line.list.register().filter(|_| person.is_none()).map(|table| {
         (table.name, Record::among(&mut records, table.name).text(table.columns[0].name).to_owned())
     });
@@ -151,9 +154,9 @@ pub(crate) fn write<'a>(
 fn add_keys(
     world: &World<'_>,
     line: Line<'_>,
-    person: Option<usize>,
-    home: Option<usize>,
+    (person, home): (Option<usize>, Option<usize>),
     records: &mut Vec<Record>,
+    batch: &mut Batch<'_>,
 ) -> Result<(), String> {
     let (person, home) =
         (person.map(|it| &world.people.all[it]), home.map(|it| &world.homes.all[it]));
@@ -195,7 +198,7 @@ fn add_keys(
             let cell = match keys(column.name) {
                 key if !key.is_empty() => Cell::Text(key),
                 _ if is_id && column.kind == ColumnType::Text => {
-                    Cell::Text(content_key(world, record))
+                    Cell::Text(crate::ledgers::content_key(world, line, record, batch))
                 }
                 _ if column.name == "ver" => Cell::Int(1),
                 _ => return Err(format!("the row gives no {}.{}", table.name, column.name)),
@@ -205,13 +208,6 @@ fn add_keys(
     }
     records.extend(site_records(world, line, &keys)?);
     Ok(())
-}
-
-/// A record without an id of its own, such as a visit, is known by its values.
-fn content_key(world: &World<'_>, record: &Record) -> String {
-    let values =
-        record.values.iter().map(|(column, cell)| format!("{column}={}", formats::cell_text(cell)));
-    world.cluster.pseudonym("r", &values.collect::<Vec<_>>().join("|"))
 }
 
 fn registration(
@@ -228,7 +224,14 @@ fn registration(
     } else {
         None
     };
-    let region = world.regions.smallest(&address?);
+    let region = world.regions.smallest(address.as_ref()?);
+    let area = address?.area;
+    let names_other =
+        !area.district.is_empty() || stated.contains(['省', '市']) && !area.street.is_empty();
+    if region.is_none() && names_other && !gazetteer.is_empty() {
+        batch.warn(line, "the registered address is in no known region, so the person counts as registered elsewhere");
+        return Some(Cell::text(ELSEWHERE));
+    }
     if region.is_none() && !stated.is_empty() {
         batch.warn(line, "the registered address is in no known region");
     }
@@ -297,6 +300,16 @@ fn add_person(
         }
     } else if resident.get("status").or(resident.get("death_date")).is_some() {
         person.status = Status::of(resident);
+        let day = line.day(Field::Departed)?.or(line.day(Field::Ended)?);
+        if let Some(day) =
+            day.filter(|_| person.status != Status::Here && resident.get("status").is_some())
+        {
+            let left = Record::new(
+                "resident",
+                &[("resident_key", &person.key), ("status", resident.text("status"))],
+            );
+            batch.write_since(line, left, day)?;
+        }
     }
     if std::mem::take(&mut person.is_changed) || is_roster {
         let identity = &person.described.identity;

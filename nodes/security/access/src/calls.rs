@@ -184,9 +184,11 @@ mod tests {
             // The vault's handlers decide by the caller's rights which fields and people they serve.
             let shared = ["/SetIdentity", "/Reveal", "/reveal", "/Correct", "/UndoCorrection"];
             // An offer takes the right of its kind: a model, a policy or a pack.
-            // A version's author and its approver both run its backtest.
-            let is_shared =
-                ["Offer", "Models/Backtest"].iter().chain(&shared).any(|it| call.ends_with(it));
+            // A version's author and its approver both run its backtest. Technicians see the devices that feeds fill.
+            let is_shared = ["Offer", "Models/Backtest", "Device", "/ListDevices"]
+                .iter()
+                .chain(&shared)
+                .any(|it| call.ends_with(it));
             assert!(seen.insert(call) || is_shared, "{call} stands twice");
         }
     }

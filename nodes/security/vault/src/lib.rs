@@ -186,7 +186,10 @@ impl Vault {
     pub fn seal(&self, key: &str, identity: &Identity) -> Result<SealedIdentity, Error> {
         let bytes = postcard::to_stdvec(identity).ok().filter(|_| identity.fits());
         let mut bytes = bytes.ok_or(Error::TooLong)?;
-        bytes.extend(identity.bank.bytes());
+        let later =
+            [&identity.bank, &identity.account_holder].into_iter().chain(&identity.closed_accounts);
+        let later: Vec<String> = later.map(|it| it.replace('\0', "")).collect();
+        bytes.extend(later.join("\0").trim_end_matches('\0').bytes());
         let ciphertext = self.encrypt(key, bytes)?;
         let mut tags = vec![self.fingerprint(identity).unwrap_or_default()];
         tags.extend(search_terms(identity).map(|term| self.tag(&term)));
@@ -195,8 +198,11 @@ impl Vault {
 
     pub fn open(&self, entry: &SealedIdentity) -> Result<Identity, Error> {
         let bytes = self.decrypt(entry.key(), entry.ciphertext())?;
-        let (identity, bank) = postcard::take_from_bytes(&bytes).map_err(|_| Error::Damaged)?;
-        Ok(Identity { bank: String::from_utf8_lossy(bank).into_owned(), ..identity })
+        let (identity, later) = postcard::take_from_bytes(&bytes).map_err(|_| Error::Damaged)?;
+        let mut later =
+            later.split(|it| *it == 0).map(|it| String::from_utf8_lossy(it).into_owned());
+        let [bank, account_holder] = [(); 2].map(|()| later.next().unwrap_or_default());
+        Ok(Identity { bank, account_holder, closed_accounts: later.collect(), ..identity })
     }
 
     pub fn get(&self, identities: &Identities, key: &str) -> Result<Option<Identity>, Error> {

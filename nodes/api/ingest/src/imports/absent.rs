@@ -57,7 +57,10 @@ pub(super) fn main_table(plan: &Plan) -> &str {
         ListKind::Divisions => "region",
         ListKind::Outlines => "region_outline",
         ListKind::Organisations => "organisation",
-        ListKind::Roster | ListKind::Disability | ListKind::Departures => "resident",
+        ListKind::Roster | ListKind::Disability | ListKind::Stops | ListKind::Departures => {
+            "resident"
+        }
+        ListKind::Coordinates => "building",
         ListKind::Assistance => "household",
         ListKind::Table => plan.table.as_deref().unwrap_or_default(),
         ListKind::Devices => "device",
@@ -112,7 +115,12 @@ impl Snapshot {
             ListKind::Assistance => Ending::Clear(&["assist_class"], &["income_pc"]),
             ListKind::Disability => Ending::Clear(&["disab_type", "disab_level"], &[]),
             ListKind::Organisations | ListKind::Table | ListKind::Devices => Ending::Withdraw,
-            ListKind::Divisions | ListKind::Outlines | ListKind::Departures | ListKind::Deaths => {
+            ListKind::Divisions
+            | ListKind::Outlines
+            | ListKind::Coordinates
+            | ListKind::Stops
+            | ListKind::Departures
+            | ListKind::Deaths => {
                 return None;
             }
         };

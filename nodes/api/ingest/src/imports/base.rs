@@ -18,6 +18,7 @@ use tonic::Status;
 pub(super) struct Base {
     pub(super) registers: Registers,
     pub(super) plans: Vec<Plan>,
+    policies: Vec<(String, String)>,
     pub(super) vault: Vault,
     pub(super) caller: Arc<Caller>,
     pub(super) zone: Zone,
@@ -30,15 +31,36 @@ pub(super) fn sees(registers: &Registers, caller: &Caller, resident: &str) -> bo
     caller.area == Area::Whole || region().is_some_and(|region| caller.sees_region(region))
 }
 
+/// The ids and names of the policies that have a text or are in the register.
+fn policies(state: &state::State) -> Vec<(String, String)> {
+    let texts = state
+        .subsidies()
+        .entitlements
+        .texts()
+        .iter()
+        .map(|it| (it.policy_id.clone(), it.name.clone()));
+    let name = schema::civil::table("policy").and_then(|it| it.position("name"));
+    let listed = state
+        .rows()
+        .scan("policy")
+        .filter_map(|row| Some((row[0].as_text()?.to_owned(), row[name?].as_text()?.to_owned())));
+    texts.chain(listed).filter(|it| !it.1.is_empty()).collect()
+}
+
 impl Base {
     /// A check does not create the vault.
     pub(super) async fn read(api: &IngestApi, is_check: bool) -> Result<Self, Status> {
         if !is_check {
             unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
         }
-        let (registers, vault, zone) = {
+        let (registers, vault, zone, policies) = {
             let state = api.replica.machine().read();
-            (state.registers().clone(), unlock(&api.replica, &state), state.input_zone())
+            (
+                state.registers().clone(),
+                unlock(&api.replica, &state),
+                state.input_zone(),
+                policies(&state),
+            )
         };
         let vault = vault.and_then(|vault| vault.map_or_else(Vault::generate, Ok));
         let vault = vault.map_err(|error| Status::failed_precondition(error.to_string()))?;
@@ -47,6 +69,7 @@ impl Base {
         Ok(Self {
             registers,
             plans,
+            policies,
             vault,
             caller: current(),
             zone,
@@ -99,6 +122,10 @@ impl resolution::Cluster for Base {
 
     fn local_day(&self) -> i64 {
         self.today().into()
+    }
+
+    fn policies(&self) -> &[(String, String)] {
+        &self.policies
     }
 
     fn level(&self) -> u32 {

@@ -74,6 +74,9 @@ fn field(state: &State, (table, key): (&Table, &str), column: &str, class: Class
         _ => "text",
     };
     let value = match formats::cell_json(&cell(state, table.name, key, column)) {
+        _ if column == "status" && !above_class && !state.population().is_alive(key) => {
+            "deceased".to_owned()
+        }
         Value::String(text) if !above_class => text,
         other if !above_class && !other.is_null() => other.to_string(),
         _ => String::new(),
@@ -171,6 +174,38 @@ fn row_writes(
     Ok(operations)
 }
 
+/// Withdraws a resident's rows of `death_case`, each through the feed that sent it.
+fn withdraw_deaths(state: &State, resident: &str) -> Result<Vec<Operation>, Status> {
+    let (table, mut operations) = (handlers::stored_rows::table("death_case")?, Vec::new());
+    for mut cells in state.rows().having(table, "resident_key", resident) {
+        let key = table.key_of(&cells).map_err(internal)?;
+        let stamps = state.rows().standing(table, &key).map(|it| it.stamps).unwrap_or_default();
+        if stamps.is_empty() {
+            return Err(Status::failed_precondition(
+                "the death came by no feed or import: delete its row of death_case",
+            ));
+        }
+        cells[table.key..].fill(Cell::Null);
+        for feed in state.registers().feeds.iter() {
+            let own = stamps
+                .iter()
+                .map(|it| it.version)
+                .filter(|it| it.feed_number() == usize::from(feed.number));
+            let Some(newest) = own.max() else { continue };
+            let row = FeedRow {
+                seq: newest.seq,
+                time_us: newest.time_us,
+                row: encode_row(&cells).map_err(invalid)?,
+            };
+            operations.extend(row_operations(
+                &feed.spec.feed,
+                vec![ToldRow { row, said: u64::MAX, gone: true }],
+            ));
+        }
+    }
+    Ok(operations)
+}
+
 /// The writes for the values that differ from the registers'.
 fn operations(
     state: &State,
@@ -189,6 +224,13 @@ fn operations(
             let given = unused.remove(&format!("{}.{column}", table.name));
             let Some((text, at)) = given.zip(table.position(column)) else { continue };
             let new = parse(state, table, at, &text)?;
+            if *column == "status"
+                && new.as_text() == Some("living")
+                && !state.population().is_alive(key)
+            {
+                operations.extend(withdraw_deaths(state, key)?);
+                changed.push(("death_date", Cell::Null));
+            }
             if new != cell(state, table.name, key, column) {
                 changed.push((*column, new));
             }

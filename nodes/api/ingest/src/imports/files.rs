@@ -232,7 +232,11 @@ fn effective_time(base: &Base, table: &mut SourceTable, given: &str) -> Result<i
             table.name()
         )));
     }
-    table.notes.push(format!("it is dated {day}, and is taken as of today"));
+    if table.day != table.month_end()
+        || !base.zone.text(base.now_us).starts_with(day.get(..7).unwrap_or(day))
+    {
+        table.notes.push(format!("it is dated {day}, and is taken as of today"));
+    }
     table.day = None;
     Ok(today_us)
 }

@@ -144,6 +144,13 @@ impl Builder<'_> {
             let mut fed = Vec::with_capacity(rows.len());
             for row in rows {
                 let mut time_us = list.time_us;
+                if let Some(day) = row.since {
+                    time_us = base.zone.day_start_us(day.into()).max(schema::event::TIME_MIN_US);
+                    // The list states the same for its own day.
+                    if time_us >= list.time_us {
+                        continue;
+                    }
+                }
                 if row.overrides {
                     let newest_us = newest_time(&self.draft.preview()?.rows, table, &row);
                     time_us = newest_us.map_or(time_us, |it| time_us.max(it + 1));
@@ -247,17 +254,8 @@ impl Builder<'_> {
             for (what, remarks) in
                 [("rejected", reasons.collect::<Vec<_>>()), ("warning", warnings.collect())]
             {
-                for (line, reason) in remarks.iter().take(shown) {
-                    self.draft.note(&source, &format!("line {line}: {what}: {reason}"));
-                }
-                if remarks.len() > shown {
-                    self.draft.note(
-                        &source,
-                        &format!(
-                            "{what}: {} more; --show-refused 0 lists them",
-                            remarks.len() - shown
-                        ),
-                    );
+                for note in grouped(what, &remarks, shown) {
+                    self.draft.note(&source, &note);
                 }
             }
             self.draft.header.lists.push(List {
@@ -271,6 +269,12 @@ impl Builder<'_> {
                 ..List::default()
             });
             if !rejected.is_empty() {
+                // The workbook goes back to whoever wrote the list.
+                if !table.headings.iter().all(|it| it.is_ascii()) {
+                    for row in &mut rejected {
+                        row.reason = bilingual(&row.reason);
+                    }
+                }
                 returned.push(SourceTable { rejected, ..without_rows(table) });
             }
         }
@@ -334,6 +338,35 @@ impl Builder<'_> {
     }
 }
 
+fn bilingual(reason: &str) -> String {
+    let chinese = handlers::error_codes::in_chinese("imports", reason);
+    format!("{} / {reason}", chinese.as_deref().unwrap_or("此行无法导入"))
+}
+
+/// The notes for at most `shown` remarks. Where there are more, each reason is shown before any is repeated.
+fn grouped(what: &str, remarks: &[(u64, &String)], shown: usize) -> Vec<String> {
+    let note = |(line, reason): &(u64, &String)| format!("line {line}: {what}: {reason}");
+    if remarks.len() <= shown {
+        return remarks.iter().map(note).collect();
+    }
+    let mut groups: BTreeMap<String, (usize, usize)> = BTreeMap::new();
+    for (at, (_, reason)) in remarks.iter().enumerate() {
+        groups.entry(reason.replace(|it: char| it.is_ascii_digit(), "")).or_insert((at, 0)).1 += 1;
+    }
+    let firsts: BTreeMap<usize, usize> = groups.into_values().collect();
+    let mut notes = Vec::new();
+    for (at, count) in firsts.iter().take(shown) {
+        notes.push(note(&remarks[*at]));
+        notes
+            .extend((*count > 1).then(|| format!("{count} rows are like line {}", remarks[*at].0)));
+    }
+    notes.push(format!(
+        "{what}: {} more; --show-refused 0 lists them",
+        remarks.len() - firsts.len().min(shown)
+    ));
+    notes
+}
+
 pub(super) fn without_rows(table: &SourceTable) -> SourceTable {
     SourceTable {
         file: table.file.clone(),
@@ -347,7 +380,9 @@ pub(super) fn without_rows(table: &SourceTable) -> SourceTable {
 }
 
 fn new_feed(plan: &Plan, table: &Table) -> FeedSpec {
-    let is_monthly = plan.kind > ListKind::Organisations && absent::main_table(plan) == table.name;
+    let is_monthly = plan.kind > ListKind::Organisations
+        && plan.kind != ListKind::Coordinates
+        && absent::main_table(plan) == table.name;
     FeedSpec {
         feed: feed_name(plan, table.name),
         version: 0,

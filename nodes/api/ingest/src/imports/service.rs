@@ -202,9 +202,10 @@ impl Imports for ImportsService {
         {
             let state = self.0.replica.machine().read();
             check_sees(&state, &request.duplicate)?;
-            if state.subsidies().claims.of(&request.duplicate).next().is_some() {
+            let claims = &state.subsidies().claims;
+            if !claims.follows_corrections && claims.of(&request.duplicate).next().is_some() {
                 return Err(Status::failed_precondition(
-                    "the duplicate has subsidy applications, which cannot move: make it the survivor",
+                    "the duplicate has subsidy applications, which cannot move until all nodes are upgraded: make it the survivor",
                 ));
             }
         }

@@ -40,6 +40,7 @@ fn message(key: &str, identity: Identity, is_shown: impl Fn(&[Right]) -> bool) -
         document: text("document", identity.document),
         birth: text("birth", identity.birth),
         bank: text("bank_account", identity.bank),
+        account_holder: text("bank_account", identity.account_holder),
         bank_account: text("bank_account", identity.bank_account),
         hidden: hidden.iter().copied().map(str::to_owned).collect(),
         ..PersonIdentity::default()
@@ -134,7 +135,7 @@ pub(crate) async fn reveal_over_http(
         json!({
             "key": it.key, "relation": it.relation, "consent": it.consent, "name": it.name, "phones": it.phones,
             "email": it.email, "document": it.document, "birth": it.birth, "bank_account": it.bank_account,
-            "bank": it.bank, "hidden": it.hidden,
+            "bank": it.bank, "account_holder": it.account_holder, "hidden": it.hidden,
         })
     });
     let body = json!({ "people": people.collect::<Value>(), "left_out": response.left_out });

@@ -92,6 +92,7 @@ pub(super) fn of_restriction(state: &State, key: &str, lift: bool) -> Result<Vec
             "Alarms by rules (SOS, gas, smoke, inactivity) still open cases and notify people.",
             "Alarms by models stop. That includes fall detection by the devices that they wear, and by all if they live alone.",
             "The person is missing from lists made by SQL, including those for visits, but stays on evacuation lists and rolls.",
+            "Their open tasks are hidden, also requests for help: answer those first.",
             "Payments that were granted continue. New entitlements are not looked for, but the person can apply.",
         ],
     };

@@ -224,6 +224,11 @@ impl Imports {
         self.get(self.holder)?.is_active(now_us).then_some(self.holder)
     }
 
+    /// Each duplicate with the key that it was merged into.
+    pub fn merged(&self) -> &OrdMap<String, String> {
+        &self.merged
+    }
+
     /// The key that stands for this one after all merges.
     pub fn survivor<'a>(&'a self, mut key: &'a str) -> &'a str {
         while let Some(next) = self.merged.get(key) {

@@ -46,8 +46,17 @@ impl Default for AnswerForm {
             amount: "金额".to_owned(),
             in_fen: false,
             state: "状态".to_owned(),
-            paid: words(&["成功", "已支付", "paid"]),
-            returned: words(&["失败", "退票", "returned"]),
+            paid: words(&["成功", "已支付", "交易成功", "处理成功", "入账成功", "已入账", "paid"]),
+            returned: words(&[
+                "失败",
+                "退票",
+                "交易失败",
+                "处理失败",
+                "入账失败",
+                "退回",
+                "退汇",
+                "returned",
+            ]),
             waiting: words(&["处理中", "waiting"]),
             reason: "原因".to_owned(),
             totals: totals_words(),
@@ -84,13 +93,21 @@ struct Columns {
 impl AnswerForm {
     /// What the bank says of the lines of a batch, as chunks of a step's size can be made of it.
     pub fn read(&self, batch: &str, text: &str) -> Result<Vec<BankLine>, AnswerFault> {
+        self.read_rows(batch, self.rows(text)?)
+    }
+
+    /// The numbered rows of a text.
+    pub fn rows<'a>(
+        &self,
+        text: &'a str,
+    ) -> Result<impl Iterator<Item = (usize, Option<Vec<String>>)> + use<'a>, AnswerFault> {
         if text.len() > ANSWER_BYTES_MAX {
             return Err(AnswerFault::TooLarge(text.len()));
         }
-        self.read_rows(batch, Records::new(text, self.separator))
+        Ok(Records::new(text, self.separator))
     }
 
-    /// The same of numbered rows; `None` is one whose quote does not end. A total must be that of all lines or of
+    /// [`Self::read`] of numbered rows; `None` is one whose quote does not end. A total must be that of all lines or of
     /// the paid ones, so that a file which lost lines is noticed.
     pub fn read_rows(
         &self,
@@ -147,13 +164,13 @@ impl AnswerForm {
         Ok(lines)
     }
 
-    fn is_totals_word(&self, cell: &str) -> bool {
+    pub fn is_totals_word(&self, cell: &str) -> bool {
         let plain = |text: &str| text.split_whitespace().collect::<String>().to_lowercase();
         self.totals.iter().any(|word| plain(cell).starts_with(&plain(word)))
     }
 
     /// An amount, also with commas between thousands.
-    fn fen(&self, cell: &str) -> Option<i64> {
+    pub fn fen(&self, cell: &str) -> Option<i64> {
         let cell = cell.trim().trim_start_matches(['¥', '￥']);
         let is_grouped = cell.split(',').skip(1).all(|it| it.find('.').unwrap_or(it.len()) == 3);
         let digits = is_grouped.then(|| cell.replace(',', ""))?;

@@ -113,7 +113,7 @@ impl Form {
 impl Field {
     pub(crate) fn identifier<'a>(&self, payee: &'a Identity) -> Option<&'a str> {
         match self {
-            Self::Name => Some(&payee.name),
+            Self::Name => Some(payee.account_name()),
             Self::CitizenNumber => Some(&payee.document),
             Self::Account => Some(&payee.bank_account),
             Self::Bank => Some(&payee.bank),

@@ -15,6 +15,7 @@ pub(super) struct Store {
     pub(super) erased: BTreeSet<String>,
     pub(super) decisions: BTreeMap<String, Decision>,
     pub(super) level: Option<u32>,
+    pub(super) policies: Vec<(String, String)>,
     site: Site,
 }
 
@@ -29,6 +30,10 @@ impl Cluster for Store {
 
     fn local_day(&self) -> i64 {
         schema::calendar::Day::new(2027, 2, 1).days()
+    }
+
+    fn policies(&self) -> &[(String, String)] {
+        &self.policies
     }
 
     fn level(&self) -> u32 {

@@ -1,0 +1,239 @@
+//! Reads a bank's reply. Rows without hearth's reference are matched by account, or else by their number.
+
+use crate::SubsidiesApi;
+use crate::batch_review::{find, sealed_lines, sealed_payee};
+use crate::payouts::form;
+use authorization::status::from_vault;
+use payouts::{AnswerForm, BankLine};
+use proto::hearth::{PayoutLine, StepPayoutRequest};
+use recognition::{PaymentColumn as Column, PaymentList};
+use replica::identities::unlock;
+use schema::identity::{Identity, compact, name};
+use std::collections::{BTreeMap, HashMap};
+use tokio::task::block_in_place;
+use tonic::Status;
+
+/// With its line in the file; `None` if a quote does not end.
+type Row = (usize, Option<Vec<String>>);
+/// Rows among which the headings are looked for.
+const TOP_ROWS: usize = 10;
+
+fn invalid(error: impl std::fmt::Display) -> Status {
+    Status::invalid_argument(error.to_string())
+}
+
+fn rows(form: &AnswerForm, text: &str, file: &[u8]) -> Result<Vec<Row>, Status> {
+    if file.is_empty() {
+        return Ok(form.rows(text).map_err(invalid)?.collect());
+    }
+    if !text.is_empty() || file.len() > payouts::ANSWER_BYTES_MAX {
+        return Err(invalid("give either a text or a file, of up to 64 MiB"));
+    }
+    let is_heading = &|cell: &str| {
+        [&form.reference, &form.amount, &form.state].iter().any(|it| *it == cell)
+            || PaymentList::Reply.column(cell).is_some()
+    };
+    let opening = formats::Opening { encoding: None, sheet: None, is_heading };
+    let mut sheet = formats::Sheet::read("the answer", file, &opening).map_err(invalid)?;
+    // Otherwise the line of totals is left out.
+    sheet.keep_verbatim(vec![0]);
+    let above = sheet.above().iter().map(|it| it.split('\t').map(str::to_owned).collect());
+    let mut rows: Vec<_> = (1..).zip(above.chain([sheet.headings().to_vec()]).map(Some)).collect();
+    for row in sheet {
+        let (line, cells) = row.map_err(invalid)?;
+        rows.push((line as usize, Some(cells)));
+    }
+    Ok(rows)
+}
+
+/// A sealed line, with its payee if the vault still has the same account.
+type Sent = (PayoutLine, Option<Identity>);
+
+struct Reply<'a> {
+    form: &'a AnswerForm,
+    /// The headings, and all below them.
+    rows: &'a mut [Row],
+    columns: BTreeMap<Column, usize>,
+}
+
+impl<'a> Reply<'a> {
+    /// Finds the headings. Without a layout of the site's own, the usual words for them are understood too.
+    fn new(form: &'a AnswerForm, rows: &'a mut [Row]) -> Option<Self> {
+        let named = [
+            (Column::Amount, &form.amount),
+            (Column::State, &form.state),
+            (Column::Reason, &form.reason),
+        ];
+        let (at, columns) = rows.iter().take(TOP_ROWS).enumerate().find_map(|(at, row)| {
+            let headings = row.1.as_ref()?;
+            let mut columns = PaymentList::Reply.columns(headings);
+            for (column, title) in named {
+                if let Some(at) = headings.iter().position(|it| it.trim() == title) {
+                    columns.insert(column, at);
+                } else if *form != AnswerForm::default() {
+                    columns.remove(&column);
+                }
+            }
+            (columns.contains_key(&Column::Amount) && columns.contains_key(&Column::State))
+                .then_some((at, columns))
+        })?;
+        for (column, title) in named {
+            if let Some(place) = columns.get(&column) {
+                rows[at].1.as_mut()?[*place].clone_from(title);
+            }
+        }
+        Some(Self { form, rows: &mut rows[at..], columns })
+    }
+
+    fn cell(&self, row: usize, column: Column) -> &str {
+        let cell = self.columns.get(&column).and_then(|at| self.rows[row].1.as_ref()?.get(*at));
+        cell.map_or("", |it| it.trim())
+    }
+
+    /// The column with hearth's references, also if they are another batch's.
+    fn references(&self, is_batch: impl Fn(&str) -> bool) -> Option<usize> {
+        let is_reference = |cell: &String| {
+            cell.trim().rsplit_once('-').is_some_and(|(batch, line)| {
+                line.len() >= 6 && line.parse::<u32>().is_ok() && is_batch(batch)
+            })
+        };
+        self.rows
+            .iter()
+            .take(TOP_ROWS)
+            .find_map(|row| row.1.as_ref()?.iter().position(is_reference))
+    }
+
+    /// Makes a column the one from which the form reads references.
+    fn use_as_references(&mut self, column: usize) {
+        let Some(headings) = &mut self.rows[0].1 else { return };
+        headings.iter_mut().filter(|it| it.trim() == self.form.reference).for_each(String::clear);
+        headings.resize(headings.len().max(column + 1), String::new());
+        headings[column].clone_from(&self.form.reference);
+    }
+
+    /// Whether a row's amount, account and name allow a line. Banks mask accounts and names with stars.
+    fn fits(&self, row: usize, (line, payee): &Sent) -> bool {
+        let agrees =
+            |listed: &str, known: &str| match listed.split_once('*').zip(listed.rsplit_once('*')) {
+                Some(((start, _), (_, end))) => known.starts_with(start) && known.ends_with(end),
+                None => listed.is_empty() || listed == known,
+            };
+        let (account, holder) =
+            (compact(self.cell(row, Column::Account)), name(self.cell(row, Column::Name)));
+        self.form.fen(self.cell(row, Column::Amount)) == Some(line.fen)
+            && payee.as_ref().is_none_or(|it| {
+                agrees(&account, &it.bank_account) && agrees(&holder, it.account_name())
+            })
+    }
+
+    /// The rows with payments, grouped by the lines that they may be about.
+    fn candidates(&self, sent: &[Sent]) -> Result<BTreeMap<Vec<usize>, Vec<usize>>, String> {
+        let last_digits = |text: &str| compact(text).chars().rev().take(4).collect::<String>();
+        let mut by_account: HashMap<String, Vec<usize>> = HashMap::new();
+        for (at, (line, _)) in sent.iter().enumerate().filter(|it| !it.1.0.account_mask.is_empty())
+        {
+            by_account.entry(last_digits(&line.account_mask)).or_default().push(at);
+        }
+        let is_payment = |row: &usize| {
+            self.form.fen(self.cell(*row, Column::Amount)).is_some()
+                && !self.rows[*row].1.iter().flatten().any(|it| self.form.is_totals_word(it))
+        };
+        let rows: Vec<usize> = (1..self.rows.len()).filter(is_payment).collect();
+        let has_accounts = self.columns.contains_key(&Column::Account) && !by_account.is_empty();
+        // A bank numbers a partial reply anew.
+        if !has_accounts && rows.len() != sent.len() {
+            return Err(format!(
+                "a reply without references and accounts must have all {} lines",
+                sent.len()
+            ));
+        }
+        let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+        for row in rows {
+            let mut lines = if has_accounts {
+                by_account
+                    .get(&last_digits(self.cell(row, Column::Account)))
+                    .cloned()
+                    .unwrap_or_default()
+            } else {
+                Vec::from_iter(
+                    self.cell(row, Column::Line)
+                        .parse::<usize>()
+                        .ok()
+                        .and_then(|it| it.checked_sub(1)),
+                )
+            };
+            lines.retain(|at| sent.get(*at).is_some_and(|it| self.fits(row, it)));
+            groups.entry(lines).or_default().push(row);
+        }
+        Ok(groups)
+    }
+
+    fn add_references(&mut self, batch: &str, sent: &[Sent]) -> Result<(), String> {
+        let column = self.rows[0].1.as_ref().map_or(0, Vec::len);
+        for (lines, mut rows) in self.candidates(sent)? {
+            // Equal lines are paid from the first and returned from the last, however a later reply is sorted.
+            let rank = |row: &usize| {
+                let has =
+                    |words: &[String]| words.iter().any(|it| it == self.cell(*row, Column::State));
+                (!has(&self.form.paid), has(&self.form.returned))
+            };
+            rows.sort_by_key(rank);
+            let is_decided = rows.first().map(rank) == rows.last().map(rank)
+                || lines.iter().all(|at| sent[*at].0.resident == sent[lines[0]].0.resident);
+            if lines.len() != rows.len() || !is_decided {
+                let (line, count) = (self.rows[rows[0]].0, lines.len());
+                return Err(format!(
+                    "line {line}: its account, name and amount fit {count} lines of the batch, and {} of the reply: \
+                     correct it, or add the column 流水号 of the bank's file",
+                    rows.len()
+                ));
+            }
+            for (row, at) in rows.into_iter().zip(lines) {
+                let cells = self.rows[row].1.get_or_insert_default();
+                cells.resize(column, String::new());
+                cells.push(format!("{batch}-{:06}", sent[at].0.line));
+            }
+        }
+        self.use_as_references(column);
+        Ok(())
+    }
+}
+
+/// What a text or a file says of the lines of the request's batch.
+#[macros::boxed]
+pub(super) async fn lines(
+    api: &SubsidiesApi,
+    request: &StepPayoutRequest,
+    text: &str,
+    file: &[u8],
+) -> Result<Vec<BankLine>, Status> {
+    let (form, batch): (AnswerForm, _) = (form("answer", &request.form)?, &request.batch_id);
+    let (mut rows, (payouts, _)) = (block_in_place(|| rows(&form, text, file))?, find(api, batch)?);
+    if let Some(mut reply) = Reply::new(&form, &mut rows) {
+        if let Some(column) = reply.references(|id| payouts.batch(id).is_some()) {
+            reply.use_as_references(column);
+        } else if [Column::Account, Column::Line].iter().any(|it| reply.columns.contains_key(it)) {
+            let lines = sealed_lines(api, &payouts, batch).await?;
+            let vault = unlock(&api.replica, &api.replica.machine().read()).map_err(from_vault)?;
+            let with_payee = |line: PayoutLine| {
+                let payee = vault
+                    .as_ref()
+                    .and_then(|it| sealed_payee(&api.replica.machine().read(), it, &line));
+                (line, payee)
+            };
+            let sent = lines.into_iter().map(with_payee);
+            block_in_place(|| reply.add_references(batch, &sent.collect::<Vec<_>>()))
+                .map_err(invalid)?;
+        }
+    }
+    let lines = block_in_place(|| form.read_rows(batch, rows.into_iter())).map_err(invalid)?;
+    let is_returned =
+        |it: &BankLine| form.returned.iter().any(|word| it.code.strip_prefix('已') == Some(word));
+    match lines.iter().find(|it| it.word == payouts::Word::Paid && is_returned(it)) {
+        Some(it) => Err(invalid(format!(
+            "line {} of the batch is called paid, but its reason says {}",
+            it.line, it.code
+        ))),
+        None => Ok(lines),
+    }
+}

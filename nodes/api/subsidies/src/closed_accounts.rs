@@ -1,0 +1,50 @@
+//! Remembers in the vault which accounts a bank has reported closed, so that nothing is sent to them again.
+
+use crate::SubsidiesApi;
+use crate::batch_review::{find, sealed_lines, sealed_payee};
+use authorization::status::from_vault;
+use payouts::{BankLine, Word};
+use proto::hearth::PayoutLine;
+use registers::identities::VaultStep;
+use replica::identities::{Vault, unlock};
+use state::{Command, Level, State};
+use std::collections::BTreeSet;
+use tonic::Status;
+
+fn step(state: &State, vault: &Vault, line: &PayoutLine) -> Option<VaultStep> {
+    let mut payee = sealed_payee(state, vault, line).filter(|it| !it.is_account_closed())?;
+    payee.close_account(payee.bank_account.clone());
+    let key = state.registers().imports.survivor(&line.payee);
+    Some(VaultStep::Set {
+        key: key.to_owned(),
+        before: state.registers().identities.get(key).cloned(),
+        entry: Some(vault.seal(key, &payee).ok()?),
+        masks: Vec::new(),
+    })
+}
+
+pub(super) async fn record(
+    api: &SubsidiesApi,
+    batch: &str,
+    reply: &[BankLine],
+) -> Result<(), Status> {
+    let closed = reply
+        .iter()
+        .filter(|it| it.word == Word::Returned && recognition::means_closed_account(&it.code));
+    let closed: BTreeSet<u32> = closed.map(|it| it.line).collect();
+    if closed.is_empty() || api.replica.machine().read().level() < Level::ATTRIBUTION {
+        return Ok(());
+    }
+    let vault = unlock(&api.replica, &api.replica.machine().read()).map_err(from_vault)?;
+    let Some(vault) = vault else { return Ok(()) };
+    let mut lines = sealed_lines(api, &find(api, batch)?.0, batch).await?;
+    lines.retain(|it| closed.contains(&it.line));
+    for line in lines {
+        let step = step(&api.replica.machine().read(), &vault, &line);
+        if let Some(step) = step {
+            api.commit(&Command::StepVault(step)).await?;
+            crate::payouts::catch_up(api).await?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,77 @@
+//! The headings of lists about money: another system's recipients, and a bank's reply.
+
+use crate::kinds::spellings;
+use crate::plan::named;
+use crate::words::WORDS;
+use crate::{Field, Target};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+named! {
+    PaymentList {
+        Recipients "recipients",
+        Reply "reply",
+    }
+}
+
+named! {
+    /// Those behind `Ignore` occur only in a reply.
+    PaymentColumn {
+        Key "key",
+        Number "number",
+        Name "name",
+        Amount "amount",
+        From "from",
+        Until "until",
+        State "state",
+        Ignore "ignore",
+        Line "line",
+        Account "account",
+        Reason "reason",
+    }
+}
+
+/// Columns that are headed as in any other list, the preferred source first.
+const SHARED: [(PaymentColumn, &str, Field); 8] = [
+    (PaymentColumn::Number, "person", Field::Number),
+    (PaymentColumn::Number, "person", Field::DisabilityNumber),
+    (PaymentColumn::Number, "person", Field::HeadNumber),
+    (PaymentColumn::Name, "person", Field::Name),
+    (PaymentColumn::Name, "person", Field::HeadName),
+    (PaymentColumn::State, "benefit", Field::State),
+    (PaymentColumn::State, "check", Field::State),
+    (PaymentColumn::Account, "resident", Field::BankAccount),
+];
+
+impl PaymentList {
+    /// What a heading means, with its rank: of two headings for one column, the lower wins.
+    pub fn column(self, heading: &str) -> Option<(PaymentColumn, usize)> {
+        let own = WORDS.payments[&self].iter().map(|(column, words)| (*column, words));
+        let shared = SHARED.iter().map(|(column, group, field)| {
+            (*column, &WORDS.headings[*group][&Target::Field(*field)])
+        });
+        let all = own.chain(shared);
+        spellings(heading).iter().find_map(|spelling| {
+            let words =
+                all.clone().flat_map(|(column, words)| words.iter().map(move |it| (column, it)));
+            let bare = spelling.trim_end_matches("元月").trim_end_matches('元');
+            let ((column, _), rank) = words.zip(0..).find(|it| it.0.1 == bare)?;
+            // An amount in another unit than yuan, or for another period than a month, is left to a person.
+            (column != PaymentColumn::Amount || !heading.contains(['万', '分', '年', '季', '人']))
+                .then_some((column, rank))
+        })
+    }
+
+    /// The position of each column among the headings.
+    pub fn columns(self, headings: &[String]) -> BTreeMap<PaymentColumn, usize> {
+        let mut found: Vec<_> =
+            headings.iter().zip(0..).filter_map(|(it, at)| Some((self.column(it)?, at))).collect();
+        found.sort_unstable();
+        found.into_iter().rev().map(|((column, _), at)| (column, at)).collect()
+    }
+}
+
+/// Whether a bank's reason for a return says that the account will never take money again.
+pub fn means_closed_account(reason: &str) -> bool {
+    WORDS.closed_account.found_in(&reason.to_lowercase()).is_some()
+}

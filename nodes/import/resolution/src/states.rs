@@ -1,0 +1,158 @@
+//! A row outweighs the title of its list: 健在 is no death, and 已停保 is no 低保.
+
+use crate::batch::Record;
+use crate::entry::Entry;
+use crate::list::{Line, List};
+use address::Address;
+use recognition::{Field, ListKind, Standing, Target, Unread};
+use schema::table::Cell;
+use std::collections::{BTreeMap, HashMap};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Effect {
+    AsListed,
+    /// The row says that what the list is about does not hold for it.
+    Nothing,
+    /// The person's benefit has ended, from this day on if the row has one.
+    Ended(Option<i32>),
+}
+
+/// The targets that a cell may be meant for, if it could change what its row stores.
+fn doubt(list: &List<'_>, column: &Unread, cell: &str, today: i64) -> Option<&'static str> {
+    let event = |standing, has_date: bool, date| {
+        let is_date = !has_date && column.is_event_date(cell);
+        if column.could_deny_event(cell, standing) {
+            Some("state")
+        } else {
+            is_date.then_some(date)
+        }
+    };
+    match (list.plan.kind, list.plan.table.as_deref()) {
+        (ListKind::Roster, _) => column
+            .could_end_residence(cell)
+            .then_some("resident.status, resident.death_date, departed"),
+        (ListKind::Assistance, _) if !list.has_column("income_pc") && column.is_income(cell) => {
+            Some("household.income_pc")
+        }
+        (ListKind::Assistance, _) if column.starts_after(cell, today) => Some("state"),
+        (ListKind::Assistance | ListKind::Disability, _) => {
+            column.could_end_benefit(cell).then_some("state, ended")
+        }
+        (ListKind::Deaths, _) => event(Standing::Dead, list.has_column("died"), "death_case.died"),
+        (ListKind::Departures, _) => event(Standing::Moved, list.has(Field::Departed), "departed"),
+        (ListKind::Stops, _) if column.could_end_residence(cell) => {
+            (!list.has(Field::Reason)).then_some("reason")
+        }
+        (ListKind::Stops, _) => event(Standing::Ended, list.has(Field::Ended), "ended"),
+        (_, Some("subsidy")) if !list.has_column("amount_fen") && column.is_payment(cell) => {
+            Some("subsidy.amount_fen")
+        }
+        (_, Some("subsidy")) if !list.has_column("state") => {
+            column.could_end_benefit(cell).then_some("subsidy.state")
+        }
+        _ => None,
+    }
+}
+
+/// By row: the first unread column that could change it, and the targets that the column may be.
+pub(crate) fn doubts(list: &List<'_>, today: i64) -> BTreeMap<usize, (usize, &'static str)> {
+    let mut found = BTreeMap::new();
+    let unread =
+        list.plan.columns.iter().enumerate().rev().filter(|it| it.1.target == Target::Unknown);
+    for (at, column) in unread {
+        let (column, mut known) = (Unread::new(&column.heading), HashMap::new());
+        for (row, cell) in list
+            .table
+            .rows
+            .iter()
+            .enumerate()
+            .filter_map(|(row, it)| Some((row, it.cells.get(at)?)))
+        {
+            let targets = known.entry(cell).or_insert_with(|| doubt(list, &column, cell, today));
+            found.extend(targets.map(|it| (row, (at, it))));
+        }
+    }
+    found
+}
+
+fn standing(line: Line<'_>, field: Field) -> Option<Standing> {
+    Some(line.field(field))
+        .filter(|it| !it.is_empty())
+        .and_then(|it| Standing::of(line.list.heading(field), it))
+}
+
+pub(crate) fn unknown_word(heading: &str, word: &str, examples: &str) -> String {
+    format!(
+        "{heading} says {word:.32}, which is not understood: add --answer '{heading}:{word:.32}=WORD' with a word like {examples}"
+    )
+}
+
+/// Whether an unread column of a departure names a destination among the known regions.
+pub(crate) fn stays_in_district(world: &crate::World<'_>, line: Line<'_>) -> bool {
+    let is_local = |text: &str| {
+        Address::parse(&world.regions.gazetteer, "", "", text)
+            .is_some_and(|it| world.regions.smallest(&it).is_some_and(|it| it.level > 3))
+    };
+    let mut cells =
+        line.list.plan.columns.iter().zip(line.cells()).filter(|it| it.0.target == Target::Unknown);
+    line.kind() == ListKind::Departures
+        && cells.any(|(column, cell)| {
+            ["迁往", "迁入", "去向"].iter().any(|it| column.heading.contains(it)) && is_local(cell)
+        })
+}
+
+/// Sets the entry's effect, and the death or departure that its state or reason names.
+pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), String> {
+    use Standing::{Alive, Confirmed, Dead, Denied, Ended, Moved, Running};
+    const CONTRADICTS: &str = "the row's state and its date contradict each other";
+    let (line, kind) = (entry.line, entry.line.kind());
+    if let Some((at, targets)) = line.list.doubts.get(&line.at) {
+        return Err(Unread::question(&line.list.plan.columns[*at].heading, targets));
+    }
+    let (state, word) = (standing(line, Field::State), line.field(Field::State));
+    let unknown =
+        || unknown_word(line.list.heading(Field::State), word, "正常, 停发, 死亡 or 迁出");
+    let end = line.day(Field::Ended).map_err(|_| "write the day of the end as 2026-11-22")?;
+    let is_over = end.is_some_and(|day| i64::from(day) <= today);
+    let is_dated = || {
+        entry.value("died").or(entry.value("cremated")).is_some()
+            || !line.field(Field::Departed).is_empty()
+    };
+    entry.effect = match (kind, state) {
+        (_, None) if !word.is_empty() => return Err(unknown()),
+        (ListKind::Deaths | ListKind::Departures, None)
+            if line.list.has(Field::State) && !is_dated() =>
+        {
+            return Err("the row has neither a result nor a date".to_owned());
+        }
+        (
+            ListKind::Deaths | ListKind::Departures | ListKind::Stops,
+            Some(Alive | Running | Denied),
+        ) => Effect::Nothing,
+        (ListKind::Deaths, Some(Moved))
+        | (ListKind::Departures, Some(Dead))
+        | (ListKind::Roster, Some(Ended | Denied)) => {
+            return Err(unknown());
+        }
+        (ListKind::Roster, None)
+            if is_over
+                && entry.value("status").or(entry.value("death_date")).is_none()
+                && line.list.heading(Field::Ended).contains('销') =>
+        {
+            return Err(CONTRADICTS.to_owned());
+        }
+        (ListKind::Deaths | ListKind::Departures | ListKind::Roster, _) => Effect::AsListed,
+        (ListKind::Stops, _) => Effect::Ended(end),
+        (_, Some(Running | Confirmed)) if is_over => return Err(CONTRADICTS.to_owned()),
+        _ if !is_over && (end.is_some() || state.is_none_or(Standing::goes_on)) => Effect::AsListed,
+        (ListKind::Assistance, _) => Effect::Ended(end),
+        _ => Effect::Nothing,
+    };
+    let reason = standing(line, Field::Reason).filter(|_| entry.effect != Effect::AsListed);
+    let loss = [state, reason].into_iter().flatten().find(|it| matches!(it, Dead | Moved));
+    if let Some(loss) = loss.filter(|_| kind != ListKind::Deaths) {
+        let status = if loss == Dead { "deceased" } else { "moved" };
+        Record::among(&mut entry.records, "resident").fill("status", Cell::text(status));
+    }
+    Ok(())
+}

@@ -1,0 +1,107 @@
+//! Rows that end a benefit, in a list of stops or in a ledger of assistance.
+
+use crate::batch::{Batch, Record};
+use crate::entry::Entry;
+use crate::people::{Status, is_assistance};
+use crate::states::Effect;
+use crate::{World, households, identify};
+use recognition::{Field, ListKind};
+use schema::table::Cell;
+use std::collections::HashSet;
+
+/// Takes the ended rows out. A family's state is often written only on its first line.
+pub(crate) fn separate<'a>(entries: &mut Vec<Entry<'a>>) -> Vec<Entry<'a>> {
+    if entries.first().is_some_and(|it| it.line.kind() == ListKind::Assistance) {
+        let (labels, mut first) = (households::labels(entries), 0);
+        for at in 1..entries.len() {
+            let (head, line) = (entries[first].line, entries[at].line);
+            if labels[at].is_empty() || labels[at] != labels[first] {
+                first = at;
+            } else if line.first_of(&[Field::State, Field::Ended]).is_empty() {
+                entries[at].effect = entries[first].effect;
+                if head.list.doubts.contains_key(&head.at) || !head.field(Field::State).is_empty() {
+                    entries[at].error =
+                        entries[at].error.take().or_else(|| entries[first].error.clone());
+                }
+            }
+        }
+    }
+    entries.extract_if(.., |it| it.effect != Effect::AsListed).collect()
+}
+
+/// `running` are the people whom other rows of the list still name.
+pub(crate) fn write<'a>(
+    world: &mut World<'_>,
+    mut entries: Vec<Entry<'a>>,
+    running: &HashSet<usize>,
+    batch: &mut Batch<'a>,
+) {
+    identify::identify(world, &mut entries, batch);
+    let ended: HashSet<usize> = entries.iter().filter_map(Entry::person).collect();
+    for (entry, person) in entries.iter().filter_map(|it| Some((it, it.person()?))) {
+        if running.contains(&person) {
+            batch.warn(entry.line, "left out an ended benefit, since another row has the person");
+            continue;
+        }
+        let Effect::Ended(day) = entry.effect else { continue };
+        let written = records(world, entry, person, [&ended, running]).and_then(|records| {
+            for record in records.iter().filter(|it| it.get("death_date").is_none()) {
+                // Whoever died or left did so before the first day without the benefit.
+                let before = entry.line.day(Field::Departed)?.or(day.map(|it| it - 1));
+                if let Some(day) = if record.table == "resident" { before } else { day } {
+                    batch.write_since(entry.line, record.clone(), day)?;
+                }
+            }
+            if records.is_empty() {
+                batch.warn(entry.line, "the benefit has ended, and the row changes nothing");
+            }
+            batch.write(entry.line, records)
+        });
+        if let Err(reason) = written {
+            batch.reject(entry.line, &reason);
+        }
+    }
+}
+
+fn records(
+    world: &World<'_>,
+    entry: &Entry<'_>,
+    at: usize,
+    [ended, running]: [&HashSet<usize>; 2],
+) -> Result<Vec<Record>, String> {
+    let (people, person) = (&world.people, &world.people.all[at]);
+    let mut resident = Record::new("resident", &[("resident_key", &person.key)]);
+    for column in ["status", "death_date"] {
+        resident.set(column, entry.value(column).cloned().unwrap_or(Cell::Null));
+    }
+    let is_gone = Status::of(&resident) != Status::Here;
+    let class = entry.value("assist_class").and_then(Cell::as_text).filter(|it| is_assistance(it));
+    if !is_gone && class.is_none() {
+        return Err("its reason is neither a death nor a move: a clerk decides it with `hearth claim do stop`".to_owned());
+    }
+    let mut records =
+        Vec::from_iter((is_gone && person.status != Status::Dead).then_some(resident));
+    let Some(household) = person.household else { return Ok(records) };
+    let key = &people.households[household].key;
+    let stored =
+        Record::of_row("household", world.cluster.row("household", key).unwrap_or_default());
+    let has_class = stored
+        .get("assist_class")
+        .map_or(people.households[household].is_assisted, |it| it.as_text() == class);
+    if is_gone || !has_class || people.present(household).any(|it| running.contains(&it)) {
+        return Ok(records);
+    }
+    if matches!(entry.effect, Effect::Ended(Some(day)) if i64::from(day) > world.cluster.local_day())
+    {
+        return Err("the end is in the future: import the row once it has come".to_owned());
+    }
+    let is_household =
+        entry.value("size").is_some() || entry.line.list.heading(Field::Name).contains("户主");
+    if !is_household && !people.present(household).all(|it| ended.contains(&it)) {
+        return Err(
+            "others in the household are not listed: add them, or the number of people".to_owned()
+        );
+    }
+    records.push(Record::new("household", &[("household_id", key), ("assist_class", "none")]));
+    Ok(records)
+}
