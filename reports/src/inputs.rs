@@ -18,6 +18,7 @@ pub(crate) type Inputs = BTreeMap<String, Vec<String>>;
 #[derive(Clone, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Rule {
+    table: Option<String>,
     #[serde(rename = "where")]
     filter: Option<String>,
     time: Option<String>,
@@ -50,7 +51,8 @@ fn stale_after_days(input: &str) -> Option<i32> {
 
 /// The rows of an input, as a query that ends with a condition.
 fn rows_of(input: &str) -> String {
-    let table: Vec<String> = input.split('.').map(identifier).collect();
+    let table: Vec<String> =
+        rule(input).table.as_deref().unwrap_or(input).split('.').map(identifier).collect();
     format!("FROM {} WHERE {}", table.join("."), rule(input).filter.as_deref().unwrap_or("true"))
 }
 
@@ -127,7 +129,8 @@ impl Warning {
         } else {
             return None;
         };
-        let title = schema::dictionary::table(input).map_or(input, |title| &title.zh);
+        let title = schema::dictionary::table(rule.table.as_deref().unwrap_or(input))
+            .map_or(input, |title| &title.zh);
         let hint = |language| rule.hint.as_ref().map_or("", |hint| hint.of(language));
         let message = Words {
             zh: format!("{title}：{zh}{}", hint(Language::Zh)),

@@ -320,6 +320,22 @@ FROM (
     GROUP BY claim_id, policy_id HAVING arg_max(to_state, seq) IN ('waiting', 'granted', 'held'))
 GROUP BY resident_key, policy_id;
 
+-- A register may keep only the last payment of each grant. A version that was corrected or undone is followed by one
+-- of the same or an earlier month, and does not count.
+CREATE OR REPLACE VIEW hearth.civil.v_former_payment AS
+WITH versions AS NOT MATERIALIZED (
+    SELECT key, log_index, seq, cells FROM hearth.civil.register_history WHERE register = 'subsidy' AND cells <> ''),
+parsed AS (
+    SELECT key, log_index, seq, TRY(from_json(cells, '{"resident_key":"VARCHAR","policy_id":"VARCHAR","period":"VARCHAR",
+        "amount_fen":"BIGINT","paid_ts":"BIGINT","state":"VARCHAR","match":"VARCHAR"}')) AS c,
+        coalesce(c['period'], strftime(make_timestamp(c['paid_ts']), '%Y-%m')) AS month
+    FROM versions SEMI JOIN (SELECT key FROM versions GROUP BY key HAVING count(*) > 1) USING (key))
+SELECT c.resident_key, c.policy_id, c.period, c.amount_fen, make_timestamp(c.paid_ts) AS paid_ts, c.state, c."match"
+FROM parsed WHERE c.resident_key IN (SELECT resident_key FROM hearth.civil.resident)
+WINDOW later AS (PARTITION BY key ORDER BY log_index DESC, seq DESC ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
+QUALIFY hearth.internal.is_paid(c.state, c.paid_ts) AND month < min(month) OVER later
+    AND coalesce(c.paid_ts < min(c.paid_ts) OVER later, true);
+
 -- The register's payments, and the bank's last result for each of this cluster's. A month that both have counts once.
 CREATE OR REPLACE VIEW hearth.civil.v_payment AS
 WITH own AS (
@@ -328,6 +344,10 @@ WITH own AS (
 SELECT resident_key, policy_id, period, amount_fen, paid_ts, state, "match", missing,
        hearth.internal.is_paid(state, paid_ts) AS is_paid, hearth.internal.has_ended(state) AS has_ended
 FROM hearth.civil.subsidy ANTI JOIN own USING (policy_id, resident_key, period)
+UNION ALL
+SELECT resident_key, policy_id, period, amount_fen, paid_ts, state, "match", NULL, true, false
+FROM hearth.civil.v_former_payment ANTI JOIN own USING (policy_id, resident_key, period)
+ANTI JOIN hearth.civil.subsidy USING (policy_id, resident_key, period)
 UNION ALL
 SELECT resident_key, policy_id, period, fen, CASE WHEN state = 'paid' THEN ts END, state, 'granted', NULL, state = 'paid', false
 FROM own;
@@ -408,8 +428,8 @@ WHERE t.model IS NOT NULL AND t.outcome IN ('confirmed', 'not_confirmed')
 UNION ALL
 -- An examination says how often somebody fell in the year before it.
 SELECT 'fall_risk', 'examination', key, key, key, make_timestamp(max(examined) - 31536000000000), arg_max(falls, examined) > 0
-FROM (SELECT key, CAST(json_extract_string(cells, '$.as_of') AS BIGINT) AS examined,
-             CAST(json_extract_string(cells, '$.falls_12m') AS BIGINT) AS falls
+FROM (SELECT key, TRY(CAST(json_extract_string(cells, '$.as_of') AS BIGINT)) AS examined,
+             TRY(CAST(json_extract_string(cells, '$.falls_12m') AS BIGINT)) AS falls
       FROM hearth.civil.register_history WHERE register = 'health_summary')
 WHERE examined IS NOT NULL AND falls IS NOT NULL GROUP BY key
 UNION ALL
@@ -429,7 +449,7 @@ SELECT 'subsidy_approval', 'decision', grant_id, grant_id, resident_key, filed,
        AND coalesce(len(missing), 0) >= missing_at_first
 FROM hearth.civil.subsidy JOIN (
     SELECT key AS grant_id, min(recv_ts) AS filed,
-           arg_min(coalesce(json_array_length(cells, '$.missing'), 0), log_index) AS missing_at_first
+           arg_min(coalesce(TRY(json_array_length(cells, '$.missing')), 0), log_index) AS missing_at_first
     FROM hearth.civil.register_history WHERE register = 'subsidy' GROUP BY key) USING (grant_id)
 WHERE paid_ts IS NOT NULL OR state IN
       ('paid', 'granted', 'approved', 'ended', 'stopped', 'refused', 'rejected', 'closed', 'cancelled', 'withdrawn')

@@ -24,6 +24,7 @@ mod predict;
 mod redact;
 mod restricted;
 mod sight;
+mod units;
 
 pub use cast::read_column;
 pub use database::{
@@ -67,6 +68,7 @@ pub use rows::{
     batch_to_rows, data_type, nearest, rows_of, rows_to_batch, table_schema, with_added_columns,
 };
 pub use sight::{Seen, Sight, Visitor};
+pub use units::fen_mark;
 
 /// The catalog that analysts see.
 pub const CATALOG: &str = "hearth";

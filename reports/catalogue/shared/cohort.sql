@@ -9,10 +9,26 @@ schedule AS (
     0.8 ^ greatest(age - 85, 0) AS usual
   FROM (VALUES ('M', 0.00979), ('F', 0.00546)) s(sex, at_60), range(101) a(age)
 ),
-tally AS MATERIALIZED (
+registered AS MATERIALIZED (
   SELECT coalesce(street_key, '') AS code, sex, CASE WHEN age BETWEEN 0 AND 120 THEN least(age, 100) END AS years,
     count(*) AS people
   FROM person GROUP BY ALL
+),
+-- A census cohort is spread evenly over its ages, and over the streets as their registered residents are.
+census AS MATERIALIZED (
+  SELECT years, CASE WHEN count(*) = 1 THEN sum(people) ELSE error('census has an age twice') END AS people FROM (
+    SELECT unnest(range(n[1], n[2] + 1)) AS years, n[3] / (n[2] - n[1] + 1) AS people FROM (
+      SELECT TRY_CAST(regexp_split_to_array(part, '[-:：]') AS BIGINT[]) AS given,
+        CASE WHEN len(given) = 3 AND given[2] BETWEEN given[1] AND 100 AND given[3] >= 0 THEN given
+          ELSE error('write census as 50-54:31200,55-59:29800, with ages up to 100') END AS n
+      FROM (SELECT unnest(regexp_extract_all($census::VARCHAR, '[^,，;； ]+')) AS part)))
+  GROUP BY years
+),
+tally AS MATERIALIZED (
+  FROM registered ANTI JOIN census USING (years)
+  UNION ALL
+  SELECT code, NULL, years, round(people * part)::BIGINT
+  FROM census, (SELECT code, sum(people) / sum(sum(people)) OVER () AS part FROM registered GROUP BY code)
 ),
 area AS (
   SELECT code, sum(people) AS residents, coalesce(sum(people) FILTER (years < 60), 0) < sum(people) / 10 AS lacks_young,

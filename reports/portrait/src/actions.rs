@@ -66,7 +66,12 @@ fn found<'a>(
     let subsidies = state.subsidies();
     let in_force = subsidies.entitlements.texts().in_force().map(|text| text.policy_id.as_str());
     let has = move |policy: &str| {
-        subsidies.claims.of(resident).any(|claim| claim.policy == policy)
+        subsidies
+            .claims
+            .merges
+            .keys_of(resident)
+            .flat_map(|key| subsidies.claims.of(key))
+            .any(|claim| claim.policy == policy)
             || portrait
                 .subsidies
                 .iter()

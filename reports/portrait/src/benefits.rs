@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 pub(crate) fn of(state: &State, in_force: &InForce<'_>, resident: &str) -> (Vec<Row>, Vec<Row>) {
     let (rows, claims) = (state.rows(), &state.subsidies().claims);
     let (mut current, mut past) = (Vec::new(), Vec::new());
-    for claim in claims.of(resident) {
+    for claim in claims.merges.keys_of(resident).flat_map(|key| claims.of(key)) {
         let (word, fen, _) = state::claim_standing(state, claim);
         let cell = |column| match column {
             "grant_id" => Cell::text(&claim.id),

@@ -19,6 +19,7 @@ pub(crate) struct Definitions {
 /// A table or query whose rows are measured or joined to.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent keys of a file")]
 pub struct Fact {
     pub title: Option<Words>,
     pub table: Option<String>,
@@ -39,6 +40,9 @@ pub struct Fact {
     pub stale_after_days: Option<u16>,
     pub updated: Option<String>,
     pub known_from: Option<String>,
+    pub complete: bool,
+    pub optional: Vec<String>,
+    pub coverage: BTreeMap<String, String>,
     #[serde(skip)]
     pub file: String,
 }

@@ -83,6 +83,24 @@ impl Model {
         }
     }
 
+    /// Whether a report ranks places by a figure that grows with their size, or is one of its family's later breakdowns.
+    pub fn is_minor(&self, spec: &Spec) -> bool {
+        match spec.shape {
+            Shape::Ranking => self.measures()[&spec.query.measures[0]].is_amount(),
+            Shape::Breakdown => {
+                self.families()[&spec.family].by.iter().skip(2).any(|it| spec.query.by.contains(it))
+            }
+            _ => false,
+        }
+    }
+
+    /// The tables that the facts of a report's measures require, without those of joined facts.
+    pub fn tables_of(&self, spec: &Spec) -> Vec<String> {
+        let inputs =
+            self.bases(&spec.query.measures).into_iter().flat_map(|it| it.fact.required_inputs());
+        inputs.filter_map(|it| it.split_whitespace().next()).map(str::to_owned).collect()
+    }
+
     fn default_shapes(&self, family: &Family) -> Vec<Shape> {
         let bases = self.bases(&family.measures);
         let has_region = bases.iter().all(|it| it.fact.region.is_some());

@@ -3,6 +3,7 @@
 use crate::lexer::{Class, Token, tokens};
 use crate::{Model, unknown};
 use schema::sql::identifier;
+use std::collections::BTreeSet;
 
 const DEPTH_MAX: usize = 16;
 const EXPANDED_BYTES_MAX: usize = 32 * 1024;
@@ -28,6 +29,8 @@ pub(crate) struct Scope<'a> {
     model: &'a Model,
     /// Each join follows those that it depends on.
     pub(crate) joins: Vec<Join>,
+    /// The facts and columns whose values the expressions need, each with whether every row should have one.
+    pub(crate) needs: BTreeSet<(String, String, bool)>,
     uses_day: bool,
     depth: usize,
     /// The named columns being expanded. Inside its own definition a name means the table's column.
@@ -36,7 +39,14 @@ pub(crate) struct Scope<'a> {
 
 impl<'a> Scope<'a> {
     pub(crate) fn new(model: &'a Model) -> Self {
-        Self { model, joins: Vec::new(), uses_day: false, depth: 0, expanding: Vec::new() }
+        Self {
+            model,
+            joins: Vec::new(),
+            needs: BTreeSet::new(),
+            uses_day: false,
+            depth: 0,
+            expanding: Vec::new(),
+        }
     }
 
     /// An expression that may use only the fact's own row.
@@ -75,9 +85,11 @@ impl<'a> Scope<'a> {
             {
                 let name = token.name();
                 let joined = self.reach(path, &format!("`{name}`"), |fact| fact == name)?;
+                self.note_need(&joined, &column.name(), (&tokens[..at], &tokens[at + 3..]))?;
                 out.push_str(&self.column(&joined, &column.name())?);
                 at += 2;
             } else {
+                self.note_need(path, &token.name(), (&tokens[..at], &tokens[at + 1..]))?;
                 out.push_str(&self.column(path, &token.name())?);
             }
             if out.len() > EXPANDED_BYTES_MAX {
@@ -91,6 +103,26 @@ impl<'a> Scope<'a> {
         }
         self.depth -= 1;
         Ok(format!("({out})"))
+    }
+
+    /// An expression that asks for NULL, or has a default for it, does not need the column to be filled.
+    fn note_need(
+        &mut self,
+        path: &str,
+        name: &str,
+        (before, after): (&[Token<'_>], &[Token<'_>]),
+    ) -> Result<(), String> {
+        let fact = self.model.fact(fact_of(path))?;
+        let is_followed_by =
+            |word| matches!(after, [is, next, ..] if is.is_any("is") && next.is_any(word));
+        let has_default = matches!(before, [.., function, _] if function.is_any("coalesce"));
+        let is_named =
+            fact.columns.contains_key(name) && self.expanding.last().is_none_or(|it| it.1 != name);
+        if fact.coverage.contains_key(name) || !(is_named || has_default || is_followed_by("null"))
+        {
+            self.needs.insert((fact_of(path).to_owned(), name.to_owned(), !is_followed_by("not")));
+        }
+        Ok(())
     }
 
     fn column(&mut self, path: &str, name: &str) -> Result<String, String> {
@@ -164,7 +196,7 @@ impl Model {
         what: &str,
         is_wanted: impl Fn(&str) -> bool,
     ) -> Result<Vec<&str>, String> {
-        let mut seen = std::collections::BTreeSet::from([from]);
+        let mut seen = BTreeSet::from([from]);
         let mut routes = vec![(from, Vec::new())];
         while !routes.is_empty() {
             let mut found = routes.iter().filter(|(end, _)| is_wanted(end));

@@ -50,7 +50,16 @@ impl Plot<'_> {
     pub(crate) fn colour(&self, series: usize) -> Colour {
         let is_past =
             series > 0 && self.chart.y.get(series).is_some_and(|it| it.ends_with("_last_year"));
-        if is_past { GREY } else { colour(series) }
+        let band = self.series.get(series).filter(|_| self.chart.split.as_deref() == Some("band"));
+        match band.map(|it| it.to_lowercase()).as_deref() {
+            Some("high" | "高") => crate::drawing::RED,
+            Some("medium" | "中") => colour(1),
+            Some("low" | "低") => colour(2),
+            Some("very high" | "极高") => colour(5),
+            Some("unknown" | "未知" | "不详" | "数据不足") => GREY,
+            _ if is_past => GREY,
+            _ => colour(series),
+        }
     }
 
     pub(super) fn keys(&self) -> Vec<(Key, &str)> {

@@ -205,6 +205,7 @@ pub(crate) struct Sites {
     pub(crate) points: Vec<Site>,
     pub(super) remarks: Vec<String>,
     notation: Notation,
+    reach_m: Option<f64>,
 }
 
 pub(crate) struct Site {
@@ -238,24 +239,58 @@ impl Sites {
         let title = size.as_ref().map(|size| size.column.title.of(language));
         let sized = title
             .map(|it| language.pick(format!("圆点大小：{it}"), format!("Size of a dot: {it}")));
-        let remarks =
-            sized.into_iter().chain(not_drawn(labels.len() - points.len(), language)).collect();
+        let reach_m = crate::atlas::reach_m(rendered.binding);
+        let reach = reach_m.map(|it| {
+            language.pick(
+                format!("灰点：住宅；圆圈：{it} 米范围"),
+                format!("Grey dots: homes. Circles: {it} m."),
+            )
+        });
+        let remarks = sized
+            .into_iter()
+            .chain(reach)
+            .chain(not_drawn(labels.len() - points.len(), language))
+            .collect();
         let notation =
             Notation { format: size.map_or(Format::Plain, |it| it.column.format), language };
-        (!points.is_empty()).then_some(Self { kinds, points, remarks, notation })
+        (!points.is_empty()).then_some(Self { kinds, points, remarks, notation, reach_m })
+    }
+
+    /// The kind and the reach of each site that serves somebody.
+    fn circles(&self) -> Vec<(usize, Vec<Point>)> {
+        let circle = |site: &Site| {
+            let (degrees, (lon, lat)) = (self.reach_m? / 1_000.0 / KM_PER_DEGREE, site.at);
+            let angles = (0..=36).map(|step| f64::from(step * 10).to_radians());
+            let points = angles.map(|it| {
+                (lon + degrees * it.cos() / lat.to_radians().cos(), lat + degrees * it.sin())
+            });
+            site.size.is_none_or(|it| it > 0.0).then(|| (site.kind, points.collect()))
+        };
+        self.points.iter().filter_map(circle).collect()
     }
 
     pub(super) fn draw(&self, atlas: &Atlas, total_width: f64) -> Drawing {
         let keys = self.kinds.iter().enumerate().map(|(at, name)| (Key::Dot(colour(at)), &**name));
         let outlines = atlas.streets().flat_map(|street| street.rings.concat());
-        let extent: Vec<Point> = outlines.chain(self.points.iter().map(|site| site.at)).collect();
+        let circles = self.circles();
+        let extent = outlines
+            .chain(self.points.iter().map(|site| site.at))
+            .chain(atlas.homes.iter().copied());
+        let extent: Vec<Point> = extent.chain(circles.iter().flat_map(|it| it.1.clone())).collect();
         let mut canvas = Canvas::new(
             legend(&keys.collect::<Vec<_>>(), total_width),
             &extent,
-            self.points.len() + 3 * atlas.streets().count(),
+            self.points.len() + 3 * atlas.streets().count() + atlas.homes.len(),
         );
         for street in atlas.streets() {
             canvas.region(street, UNKNOWN, street.name.clone());
+        }
+        for home in &atlas.homes {
+            canvas.drawing.dot(canvas.point(*home), 1.5, BORDER.colour);
+        }
+        for (kind, circle) in circles {
+            let points: Vec<Point> = circle.into_iter().map(|it| canvas.point(it)).collect();
+            canvas.drawing.line(points, Pen::new(colour(kind), 1.0));
         }
         let (_, largest) = range(self.points.iter().filter_map(|site| site.size));
         let radius = |site: &Site| {

@@ -95,7 +95,9 @@ fn mark_hidden(marks: &Figures, columns: &[&Column], cells: &mut [Value]) {
         let at = |name: &String| columns.iter().position(|column| column.name == *name);
         if let (Some(figure), Some(status)) = (at(figure), at(status))
             && cells[figure].as_text().is_some()
-            && matches!(cells[status].as_text(), Some("ok" | "partial"))
+            && cells[status]
+                .as_text()
+                .is_some_and(|it| matches!(it, "ok" | "partial") || it.starts_with("filled_"))
         {
             cells[status] = Value::Text("hidden".to_owned());
         }

@@ -185,7 +185,7 @@ impl<'a> Sheet<'a> {
         Told::Number(written, value, value)
     }
 
-    /// The middle of what a share can be by the numbers that are told: it tells nothing else.
+    /// A share of counts is that of the counts as they are printed. Any other is the middle of what it can be by them.
     fn told_share(&self, part: &str, of: &[String], times: f64, row: usize) -> Told {
         let (part_least, part_most) = match self.told(part, row) {
             Told::Number(_, least, most) => (least, most),
@@ -204,13 +204,15 @@ impl<'a> Sheet<'a> {
         if least <= 0.0 {
             return Told::Hidden;
         }
-        let is_some = of.len() == 1 && self.table.marks.people.get(part) == of.first();
         let highest = part_most / least;
-        let highest = if is_some { highest.min(1.0) } else { highest };
         // Equal counts may be a share of all, which must not come out above one.
         let is_within = self.table.marks.is_generated && part_most <= most;
         let highest = if is_within { highest.min(1.0) } else { highest };
-        let middle = f64::midpoint(part_least / most, highest) * times;
+        let are_counts =
+            of.iter().map(String::as_str).chain([part]).all(|it| self.people.contains_key(it));
+        let middle =
+            if are_counts { part_least / least } else { f64::midpoint(part_least / most, highest) }
+                * times;
         let middle = (middle * 1e4).round() / 1e4;
         Told::Number(Value::Real(middle), middle, middle)
     }

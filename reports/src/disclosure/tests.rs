@@ -128,8 +128,8 @@ fn the_pyramid_as_planners_get_it() {
     let csv = String::from_utf8(write(report, &answer, Language::En, Output::Csv)).unwrap();
     let lines: Vec<&str> = csv.trim_start_matches('\u{feff}').lines().collect();
     assert_eq!(lines[0], "Age,Men,Women,People,Living alone,Share alone");
-    assert_eq!(lines[1], "90–94,80,120,210,60,0.3013");
-    assert_eq!(lines[2], "95–99,10,30,40,20,0.5666");
+    assert_eq!(lines[1], "90–94,80,120,210,60,0.2857");
+    assert_eq!(lines[2], "95–99,10,30,40,20,0.5");
     assert_eq!(lines[3], format!("100+{}", ",fewer than 10 people".repeat(5)));
     assert!(lines[4].starts_with("\"Cells not shown: 5. "), "{}", lines[4]);
     let page = String::from_utf8(write(report, &answer, Language::Zh, Output::Markdown)).unwrap();

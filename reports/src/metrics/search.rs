@@ -19,6 +19,9 @@ pub struct Entry {
     pub file: Option<String>,
     /// The titles of its columns or lines.
     pub headings: String,
+    /// The tables that it needs.
+    pub inputs: Vec<String>,
+    pub is_minor: bool,
 }
 
 impl From<&Report> for Entry {
@@ -32,6 +35,8 @@ impl From<&Report> for Entry {
             measures: Vec::new(),
             codes: Vec::new(),
             file: None,
+            inputs: report.inputs.keys().cloned().collect(),
+            is_minor: false,
             headings: report
                 .columns
                 .iter()
@@ -63,6 +68,8 @@ impl Entry {
             codes: codes.into_iter().cloned().collect(),
             file: is_sites.then(|| spec.file.clone()),
             headings,
+            inputs: model.tables_of(spec),
+            is_minor: model.is_minor(spec),
         }
     }
 }

@@ -351,15 +351,15 @@ impl Run {
         Ok(())
     }
 
-    /// The metadata that says why a result may be incomplete.
+    /// The metadata that says why a result may be incomplete, and the units of its amounts.
     fn warnings(&self, checked: &Checked) -> BTreeMap<String, String> {
         let is_past = checked.scoped().is_some_and(Scoped::is_past);
         let texts =
             checked.scoped().into_iter().flat_map(Scoped::feature_texts).chain([checked.sql()]);
         let expired = retention::warnings(&self.pool.cutoffs(), texts, is_past).into_iter();
         let expired = expired.map(|(_, [text, _])| (WARNING_KEY, text));
-        let mut all = BTreeMap::new();
-        for (key, text) in checked.scoped().into_iter().flat_map(Scoped::warnings).chain(expired) {
+        let (mut all, more) = (BTreeMap::new(), expired.chain(crate::units::of(checked.runs())));
+        for (key, text) in checked.scoped().into_iter().flat_map(Scoped::warnings).chain(more) {
             let texts: Vec<String> = all.remove(key).into_iter().chain([text]).collect();
             all.insert(key.to_owned(), texts.join("; "));
         }

@@ -94,12 +94,20 @@ pub(super) async fn reports(
     request: &SearchCatalogueRequest,
 ) -> Result<Vec<ReportEntry>, Status> {
     let library = Library::of(api)?;
-    let message = |item: Item<'_>| entry_message(item.entry.into_owned(), &item.parameters);
+    let is_empty = |name: &String| {
+        schema::civil::table(name).is_some_and(|it| it.mode == schema::table::Mode::Reference)
+            && api.replica.machine().read().rows().scan(name).next().is_none()
+    };
+    let message = |item: Item<'_>| ReportEntry {
+        lacks_data: api.replica.warehouse().city().is_none()
+            && item.entry.inputs.iter().any(is_empty),
+        ..entry_message(item.entry.into_owned(), &item.parameters)
+    };
     Ok(usable(api, &library, request, Use::Render).await?.into_iter().map(message).collect())
 }
 
 pub(super) fn entry_message(entry: Entry, parameters: &[Parameter]) -> ReportEntry {
-    let Entry { id, title, question, domain, family, measures, codes, .. } = entry;
+    let Entry { id, title, question, domain, family, measures, codes, is_minor, .. } = entry;
     let known = reports::DOMAINS.iter().find(|it| it.0 == domain);
     let (zh, en) = known.map_or((&*domain, &*domain), |it| (it.1, it.2));
     ReportEntry {
@@ -115,6 +123,8 @@ pub(super) fn entry_message(entry: Entry, parameters: &[Parameter]) -> ReportEnt
         parameters: parameters.iter().map(|it| it.name.clone()).collect(),
         measures,
         codes,
+        lacks_data: false,
+        is_minor,
     }
 }
 

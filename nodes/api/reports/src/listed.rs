@@ -14,6 +14,11 @@ fn remark(zh: &str, en: &str) -> String {
     format!("{zh} · {en}")
 }
 
+/// Pages show amounts in yuan, but SQL returns fen.
+fn unit(is_amount: bool) -> &'static str {
+    if is_amount { ", 0.01 CNY" } else { "" }
+}
+
 /// Like the tables of `civil`, reports are listed whatever the caller's class.
 pub(super) fn tables(api: &Api) -> Vec<Listed> {
     let (Ok(()), Ok(library)) = (may_query(), Library::of(api)) else { return Vec::new() };
@@ -52,7 +57,11 @@ pub(super) fn columns(api: &Api, name: &str) -> Option<ListedColumns> {
         let declared = columns.into_iter().map(|it| {
             let kinds = [ColumnType::Int, ColumnType::Real, ColumnType::Date, ColumnType::Bool];
             let kind = kinds.into_iter().find(|kind| warehouse::sql_type(*kind) == it.sql_type);
-            (it.name, kind.unwrap_or(ColumnType::Text), remark(&it.title.zh, &it.title.en))
+            (
+                it.name,
+                kind.unwrap_or(ColumnType::Text),
+                remark(&it.title.zh, &it.title.en) + unit(it.format == "yuan"),
+            )
         });
         return Some(ListedColumns { declared: declared.collect(), probe: Probe::Declared });
     }
@@ -63,11 +72,13 @@ pub(super) fn columns(api: &Api, name: &str) -> Option<ListedColumns> {
         Ok(sql) => Probe::Saved(sql),
         Err(_) => Probe::Declared,
     };
-    let declared = named
-        .report
-        .columns
-        .iter()
-        .map(|it| (it.name.clone(), column_type(it), remark(&it.title.zh, &it.title.en)));
+    let declared = named.report.columns.iter().map(|it| {
+        (
+            it.name.clone(),
+            column_type(it),
+            remark(&it.title.zh, &it.title.en) + unit(it.format == Format::Yuan),
+        )
+    });
     Some(ListedColumns { declared: declared.collect(), probe })
 }
 

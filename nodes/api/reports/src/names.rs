@@ -121,6 +121,12 @@ async fn expand(
             (named, given)
         }
     };
+    let amounts = named
+        .report
+        .columns
+        .iter()
+        .filter(|it| it.format == reports::Format::Yuan && !it.name.ends_with("fen"));
+    let units: String = amounts.map(|it| warehouse::fen_mark(&it.name)).collect();
     // Inlined, the report would share the statement's view of the tables.
     let sees_more =
         includes_restricted(&named.report) && sight_of(api, &current()).hides_restricted;
@@ -128,9 +134,9 @@ async fn expand(
         let ran = run(api, &named, given, (Language::En, at_us)).await?;
         let lacks_past = ran.binding.warnings.iter().any(Warning::is_of_regional_rows);
         let mark = if lacks_past { warehouse::REGIONAL_PAST_MARK } else { "" };
-        return Ok(format!("{mark}{}", answer_sql(&ran.shown(&named.report)?)));
+        return Ok(format!("{mark}{units}{}", answer_sql(&ran.shown(&named.report)?)));
     }
-    Ok(marked(api, name, inlined(api, &named.report, given, at_us).await?))
+    Ok(marked(api, name, units + inlined(api, &named.report, given, at_us).await?.as_str()))
 }
 
 /// Whether a report runs with other rights or at another moment than the statement, which then gets only its rows.

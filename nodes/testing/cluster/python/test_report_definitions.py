@@ -135,10 +135,10 @@ def test_sql_warns_a_regions_reader_of_the_people_who_left(api):
         assert (own.returncode, "another region" in own.stderr, whole.stderr) == (0, lacks_past, ""), sql
 
 
-def test_figures_long_before_the_first_entry_are_unknown(api):
+def test_figures_before_the_first_entry_are_unknown(api):
     sql = "SELECT residents AS n, residents_status AS status FROM metrics('residents', until := '{}')"
-    assert api.secure.sql(sql.format(1990)) == [{"status": "no_history"}]
-    assert api.secure.sql(sql.format(ago(400).date())) == [{"n": 6, "status": "ok"}]
+    assert api.secure.sql(sql.format(ago(340).date())) == [{"status": "no_history"}]
+    assert api.secure.sql(sql.format(ago(300).date())) == [{"n": 6, "status": "ok"}]
 
 
 def test_a_cached_figure_follows_its_tables_and_its_readers_limits(api):
@@ -255,13 +255,14 @@ def test_a_code_that_names_no_region_makes_no_street(api):
     assert rows == [{"region": f"{EAST[:9]}000", "canteens": 2}, {"canteens": 2}]
 
 
-def test_a_day_for_the_whole_file_says_that_it_replaces_the_rows_own(api):
+def test_a_day_for_the_whole_file_yields_to_a_rows_own(api):
     manager, file = api.account("feeder", "feed_manager"), api.secure.folder / "graves.csv"
     manager("Feeds/Push", spec='feed = "graves"\nversion = 1\ndepartment = "民政局"\ntable = "cemetery"')
-    for text, is_replaced in (("cem_id,sold_12m,as_of\nc1,3,2025-01-05", True), ("cem_id,sold_12m\nc2,3", False)):
-        file.write_text(text, "utf-8")
-        ended = api.secure.run("feed", "load", "graves", file, "--day", "2025-03-01", login=manager.login)
-        assert (ended.returncode, "replaces the dates in as_of" in ended.stderr) == (0, is_replaced), ended.stderr
+    file.write_text("cem_id,sold_12m,as_of\nc1,3,2025-01-05\nc2,3,", "utf-8")
+    ended = api.secure.run("feed", "load", "graves", file, "--day", "2025-03-01", login=manager.login)
+    assert ended.returncode == 0, ended.stderr
+    days = api.secure.sql("SELECT local_day(as_of)::VARCHAR AS day FROM cemetery ORDER BY cem_id")
+    assert days == [{"day": "2025-01-05"}, {"day": "2025-03-01"}]
 
 
 def test_a_screening_says_nothing_about_dependency(api):

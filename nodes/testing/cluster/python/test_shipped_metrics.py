@@ -1,6 +1,7 @@
 """Every shipped measure and dimension, on a district of two streets with a year of deaths, services and payments."""
 
 import json
+import re
 import statistics
 import tomllib
 from collections import Counter, defaultdict
@@ -204,8 +205,8 @@ def test_regions_add_up_and_a_street_reads_only_its_own(office, measures):
     streets = {row["region"]: row for row in streets}
     for name in measures:
         # Nobody has been asked to repay anything here.
-        expected = {"missing"} if facts_of(name) == {"recovery_step"} else {"ok", "partial"}
-        assert district[f"{name}_status"] in expected, name
+        expected = {"missing"} if facts_of(name) == {"recovery_step"} else {"ok", "partial", "filled"}
+        assert district[f"{name}_status"].split("_")[0] in expected, name
         assert_parts_make_whole(name, streets.values(), district)
         for code in (STREET, TOWN):
             inside = [row for row in communities if (row["region"] or "").startswith(code[:9])]
@@ -358,3 +359,32 @@ def test_a_change_of_assistance_or_disability_leaves_earlier_months_as_they_were
         row = next(each for each in office.tables[table] if each[key] == person[key])
         office.load(**{table: [row | change | {"as_of": datetime.fromisoformat("2025-09-15")}]})
     assert months() == [august, (households + 1, disabled + 1)]
+
+
+def test_no_measure_becomes_a_complete_zero_when_a_column_is_emptied(office):
+    """It rewrites the registers, and so comes last."""
+    derived = {"birth_ym": "age|elder|counts", "level1_5": "level"}
+    emptied = set()
+    for table, rows in office.tables.items():
+        for column in list(rows[0])[2 if table == "org_month" else 1:] if rows else []:
+            word = re.compile(rf"\b({derived.get(column, column)})\b")
+            inputs = {name for name, it in FACTS.items() if re.search(rf"\b{table}\b", str(it))} | {"person"}
+            readers = [name for name, it in MEASURES.items() if it.get("fact") in inputs and word.search(
+                " ".join(each.get(key, "") for each, key in ((it, "sql"), (it, "where"), (it, "day"),
+                                                             (FACTS[it["fact"]], "time"))))]
+            if not readers or column.endswith(("_id", "_key")):
+                continue
+
+            def figures(readers=readers):
+                office.secure.wait_recorded()
+                parts = (readers[at:at + BATCH] for at in range(0, len(readers), BATCH))
+                return {key: value for it in parts for key, value in ask(office, it, **whole_span(it))[0].items()}
+
+            before = figures()
+            office.load(**{table: [row | {column: None} for row in rows]})
+            after = figures()
+            office.load(**{table: rows})
+            changed = {name for name in readers if before[name] and not after[name]}
+            assert [name for name in changed if after[f"{name}_status"] in ("ok", "partial")] == [], (table, column)
+            emptied |= changed
+    assert len(emptied) > 60, len(emptied)

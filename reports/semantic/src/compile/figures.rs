@@ -102,6 +102,7 @@ impl Compiler<'_> {
                 ));
             };
             take("", "#status");
+            take("", "#filled");
             for shift in &shifts {
                 take(shift, "#late");
                 self.parts(&base).iter().for_each(|part| take(shift, part));
@@ -227,12 +228,18 @@ impl Compiler<'_> {
 
     fn status_of(&self, measures: &[impl AsRef<str>]) -> String {
         let bases = self.model.bases(measures);
+        let filled = super::status::coverage_status(&join(&bases, ", ", |it| {
+            format!("\"{}@#filled\"", it.name)
+        }));
         let known = if bases.iter().any(Base::is_flow) {
             &format!("CASE WHEN _is_whole{} THEN 'ok' ELSE 'partial' END", covered(&bases, ""))
         } else {
             "'ok'"
         };
-        format!("coalesce({}, {known})", join(bases, ", ", |it| format!("\"{}@#status\"", it.name)))
+        format!(
+            "coalesce({}, {filled}, {known})",
+            join(bases, ", ", |it| format!("\"{}@#status\"", it.name))
+        )
     }
 
     /// The target of the smallest region that applies; of several, the last defined.

@@ -47,7 +47,11 @@ impl Column {
 
     pub(super) fn status(name: &str) -> Self {
         let terms = STATUSES.map(|(code, zh, en)| (code.to_owned(), Words::new(zh, en)));
-        Self::labelled(name, Words::new("数据状态", "Status"), terms.into())
+        Self::labelled(
+            name,
+            Words::new("数据状态", "Status"),
+            terms.into_iter().chain(super::status::coverage_statuses()).collect(),
+        )
     }
 }
 

@@ -20,7 +20,13 @@ impl Model {
         for (name, it) in self.facts().iter().filter(|(_, it)| it.file == file) {
             let keys =
                 [&it.key, &it.valid_from, &it.valid_until, &it.updated, &it.region, &it.person];
-            let all = keys.into_iter().flatten().chain(it.columns.keys()).chain(it.joins.values());
+            let all = keys
+                .into_iter()
+                .flatten()
+                .chain(it.columns.keys())
+                .chain(it.joins.values())
+                .chain(&it.optional)
+                .chain(it.coverage.keys());
             add(format!("fact `{name}`"), name, all.cloned().chain(it.date()).collect());
         }
         for (name, it) in self.dimensions().iter().filter(|(_, it)| it.file == file) {
@@ -84,6 +90,9 @@ impl Model {
         }
         if let Some(sql) = &self.fact(fact)?.known_from {
             tests.push(format!("({})::DATE IS NULL", sources.query(sql)?));
+        }
+        for sql in self.fact(fact)?.coverage.values() {
+            tests.push(format!("({})::DOUBLE IS NULL", sources.query(sql)?));
         }
         let mut from = sources.aliased(fact)?
             + " CROSS JOIN (SELECT local_day() AS _day, 0 AS _day_number) _window";

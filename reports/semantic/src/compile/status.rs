@@ -2,9 +2,11 @@
 
 use super::Compiler;
 use super::scan::{dimensions, operands};
+use crate::Words;
 use crate::lexer::join;
 use crate::model::{Base, Timing};
 use crate::scope::{Scope, fact_of};
+use schema::sql::identifier;
 
 /// The statuses of a figure with their Chinese and English names. All but the last two mean NULL.
 pub(super) const STATUSES: [(&str, &str, &str); 9] = [
@@ -19,14 +21,80 @@ pub(super) const STATUSES: [(&str, &str, &str); 9] = [
     ("ok", "完整", "complete"),
 ];
 
+/// A figure is complete if this share of the rows has each value that it needs.
+const COMPLETE_SHARE: f64 = 0.99;
+
+/// The statuses of a figure that rests on a partly filled column, by tenths.
+pub(super) fn coverage_statuses() -> impl Iterator<Item = (String, Words)> {
+    (0..100).step_by(10).map(|from| {
+        let range = format!("{from}–{}%", from + 9);
+        (
+            format!("filled_{from}"),
+            Words::new(format!("仅 {range} 已填"), format!("only {range} filled in")),
+        )
+    })
+}
+
+/// That status for the least of these shares; NULL if the figure is complete.
+pub(super) fn coverage_status(shares: &str) -> String {
+    format!(
+        "CASE WHEN least({shares}) < {COMPLETE_SHARE} THEN 'filled_' || (floor(least({shares}) * 10)::INT * 10)::VARCHAR END"
+    )
+}
+
 impl Compiler<'_> {
-    /// Two columns of `_state`: why the measure is unknown, and whether its records begin within the window.
+    /// The least share of rows in which a column that the measure needs is filled.
+    fn coverage(&mut self, base: &Base<'_>, scope: &Scope<'_>) -> Result<String, String> {
+        let mut needs: Vec<_> = scope
+            .needs
+            .iter()
+            .map(|(fact, name, in_all)| {
+                (fact.as_str(), name, format!("\"{fact}\".{}", identifier(name)), *in_all)
+            })
+            .collect();
+        let dates = [&base.measure.time, &base.measure.day, &base.fact.time, &base.fact.day];
+        if let Some(date) = dates.into_iter().flatten().next() {
+            // A measure's own date is that of a step which not every row has reached.
+            needs.push((
+                base.fact_name,
+                date,
+                Scope::own(self.model, base.fact_name, date)?,
+                base.measure.date().is_none(),
+            ));
+        }
+        let mut shares = vec!["1::DOUBLE".to_owned()];
+        for (name, column, value, in_all) in needs {
+            let fact = self.model.fact(name)?;
+            let sql = if let Some(sql) = fact.coverage.get(column) {
+                self.sources.query(sql)?
+            } else if fact.complete || fact.key.as_ref() == Some(column) {
+                continue;
+            } else if in_all && !fact.optional.contains(column) {
+                format!(
+                    "SELECT count({value}) / nullif(count(*), 0) FROM {}",
+                    self.sources.aliased(name)?
+                )
+            } else {
+                format!(
+                    "SELECT max(({value} IS NOT NULL)::INT) FROM {}",
+                    self.sources.aliased(name)?
+                )
+            };
+            shares.push(self.check(format!("({sql})::DOUBLE")));
+        }
+        Ok(format!("least({})", shares.join(", ")))
+    }
+
+    /// Three columns of `_state`: why the measure is unknown, whether its records begin within the window, and its
+    /// coverage.
     pub(super) fn status(&mut self, base: &Base<'_>) -> Result<String, String> {
         let name = base.fact_name;
         let mut cases = vec![("_last > local_day()".to_owned(), "future")];
         cases.extend(self.faults(name, base, false)?);
         let mut scope = Scope::new(self.model);
         operands(&mut scope, base)?;
+        let coverage = self.coverage(base, &scope)?;
+        cases.push((format!("{coverage} = 0"), "missing"));
         dimensions(&mut scope, name, self.query)?;
         let always = if self.query.by_region { usize::MAX } else { scope.joins.len() };
         match &base.fact.region {
@@ -60,7 +128,10 @@ impl Compiler<'_> {
         let is_regular = base.is_flow() && base.fact.stale_after_days.is_some();
         let begins_late =
             if is_regular { format!("(_first < {first_day}) IS TRUE") } else { "false".to_owned() };
-        Ok(format!("CASE {cases} END AS \"{0}#status\", {begins_late} AS \"{0}#late\"", base.name))
+        Ok(format!(
+            "CASE {cases} END AS \"{0}#status\", {begins_late} AS \"{0}#late\", {coverage} AS \"{0}#filled\"",
+            base.name
+        ))
     }
 
     /// The conditions under which a fact cannot be used, each with its status.
@@ -88,7 +159,16 @@ impl Compiler<'_> {
                     format!("max(CASE WHEN ({day})::DATE <= local_day() THEN ({day})::DATE END)")
                 }
             };
-            faults.push((format!("_last - {days} > {}", self.over_fact(name, &newest)?), "stale"));
+            let newest = self.over_fact(name, &newest)?;
+            faults.push((format!("_last - {days} > {newest}"), "stale"));
+            if base.is_flow()
+                && !is_joined
+                && fact.updated.is_none()
+                && base.measure.date().is_none()
+            {
+                // A whole month behind the newest row has not been reported yet.
+                faults.push((format!("_first > {newest} AND _last - 27 >= _first"), "stale"));
+            }
         }
         if let Some(day) = fact.updated.as_ref().filter(|_| fact.has_spells()) {
             let oldest = self.over_fact(name, &format!("min(({day})::DATE)"))?;

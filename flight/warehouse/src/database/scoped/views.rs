@@ -27,6 +27,7 @@ pub(super) static DEFINITIONS: LazyLock<BTreeMap<String, &str>> = LazyLock::new(
 pub(in crate::database) fn classed_sources(name: &str) -> Option<&'static [&'static str]> {
     match name {
         "v_home_history" => Some(&["register_history", "resident", "household"]),
+        "v_former_payment" => Some(&["register_history", "resident"]),
         "v_visit" => Some(&["visit"]),
         _ => None,
     }

@@ -99,7 +99,11 @@ fn row(table: &Table, place: Place, sight: &Sight, is_seen: bool, hidden: u64) -
         match (table.name, column.name) {
             // These are validated, or change the clock for every reader.
             (_, "geojson" | "successor") | ("time_zone", "name") => return Cell::Null,
+            // Random keys would collide, and so change the number of rows.
             ("region_path", "code12") => return Cell::Text(place.key(column.name)),
+            ("lake_file", "first_index") => {
+                return Cell::Int((place.street * 100 + place.number) as i64);
+            }
             _ => {}
         }
         if column.kind == ColumnType::Text && names_something(column.name) {

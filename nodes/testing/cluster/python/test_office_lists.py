@@ -1,0 +1,205 @@
+"""What a bureau's lists say reaches the money, the models and the figures. Each test has people of its own."""
+
+import csv
+import io
+import zipfile
+from datetime import UTC, datetime, timedelta
+
+import grpc
+import pandas
+import pytest
+from api_client import EAST, POLICY, Api
+from launcher import until
+from office_lists import name, number, upload
+from secure_cluster import secure_cluster
+
+# A zone in which it is about noon, so that the month does not change during the tests.
+OFFSET = 12 - datetime.now(UTC).hour
+LAYOUT = """columns = [{ title = "流水号", holds = "reference" }, { title = "户名", holds = "name" },
+    { title = "账号", holds = "account" }, { title = "金额", holds = "yuan" }]"""
+DIBAO = """
+id = "dibao"
+name.zh = "最低生活保障金"
+for = "household"
+engine = 1
+case = [{ on = "2026-06", given = { "人均月收入" = "700元" }, members = [{}], gives = "400元" },
+        { on = "2026-06", given = { "人均月收入" = "1100元" }, members = [{}], gives = "0元" }]
+[[version]]
+from = 2020-01-01
+known_from = 2020-01-01
+basis.document = "区民〔2019〕31号"
+need = [{ if = "人均月收入 < 1100元/月", clause = "1", say = "收入低于标准" }]
+amount = { give = "(1100元/月 - 人均月收入) * count()", clause = "2" }
+"""
+
+
+def month(ago=0):
+    return str(pandas.Period((datetime.now(UTC) + timedelta(hours=OFFSET)).date(), "M") - ago)
+
+
+def account(at):
+    return f"990000100000000{at:04}"
+
+
+def who(at):
+    return f"{name(at)},{number(at)}"
+
+
+def roster(people):
+    return ["姓名,身份证号,社区代码,住址,银行账号",
+            *(f"{who(at)},{EAST},桂语苑{at + 1}幢101室,{account(at)}" for at in people)]
+
+
+@pytest.fixture(scope="module")
+def api(tmp_path_factory):
+    with secure_cluster(tmp_path_factory.mktemp("lists")) as secure:
+        api = Api(secure)
+        secure.done("settings", "time-zone", "--", f"{OFFSET:+03}:00")
+        api.second = api.account("li", "owner")
+        upload(api, "区划.csv", ["code,name", "990201,临江区", f"{EAST[:9]},东湖街道", f"{EAST},银河社区"])
+        upload(api, "花名册.csv", roster(range(20)), day=f"{month(8)}-01")
+        for text in (POLICY, DIBAO):
+            pushed = api("Subsidies/PushPolicy", text=text)
+            api.second("Subsidies/ChangePolicy", policy_id=pushed.policy_id, digest=pushed.digest, action="approve")
+        yield api
+
+
+def key(api, at):
+    return api("People/Find", words=number(at)).people[0].resident_key
+
+
+def take_over(api, people, ago=0, policy="old_age"):
+    table = "\n".join(["姓名,身份证号", *map(who, people)]).encode()
+    runs = [it("Subsidies/GrantMany", policy_id=policy, table=table, month=month(ago), reason="接管").outcomes
+            for it in (api, api.second)]
+    return [it.claim_id for it in runs[0]]
+
+
+def send(api, batch):
+    """Returns the lines of the bank's file."""
+    api("Subsidies/StepPayout", action="draft", batch_id=batch, month=month())
+    api.second("Subsidies/StepPayout", action="approve", batch_id=batch, over_budget="no budget yet")
+    api("Subsidies/StepPayout", action="seal", batch_id=batch, form=LAYOUT)
+    api("Subsidies/StepPayout", action="send", batch_id=batch)
+    return list(csv.DictReader(api("Subsidies/ReadBatchFile", batch_id=batch)[0].data.decode().splitlines()))
+
+
+def yuan(lines, at):
+    return sum(float(it["金额"]) for it in lines if it["账号"] == account(at))
+
+
+def reply(api, batch, rows):
+    return api("Subsidies/StepPayout", action="answer", batch_id=batch,
+               answer="\n".join(["收款账号,户名,交易金额,处理结果,失败原因", *rows]))
+
+
+def test_payment_ends_on_the_rows_own_date_and_one_wrong_death_is_reversed(api):
+    take_over(api, range(5), ago=4)
+    upload(api, "迁出名单.csv", ["姓名,身份证号,迁出日期", f"{who(0)},{month(3)}-10"])
+    upload(api, "高龄津贴停发名单.csv", ["姓名,身份证号,停发原因,停发月份", f"{who(1)},病故,{month(1)}"])
+    upload(api, "死亡核查表.csv", ["姓名,身份证号,核查结果,死亡日期", f"{who(2)},健在,",
+                                   *(f"{who(at)},已死亡,{month(4)}-05" for at in (3, 4))])
+    api.secure.done("person", "reinstate", key(api, 3), "--why", "上门见到本人")
+    lines = send(api, "ends")
+    assert [yuan(lines, at) for at in range(5)] == [200, 300, 500, 500, 100]
+    upload(api, "死亡核查表.csv", ["姓名,身份证号,核查结果,死亡日期", f"{who(3)},已死亡,{month(1)}-05"])
+    assert api.secure.sql(f"FROM v_population WHERE resident_key = '{key(api, 3)}' AND is_alive") == []
+
+
+def test_an_undone_typo_is_not_paid_and_a_month_in_the_title_dates_a_list(api):
+    def income(ago, amount):
+        lines = ["户主姓名,身份证号,保障人口,人均收入", f"{who(5)},1,{amount}"]
+        return upload(api, f"{month(ago).replace('-', '年')}月低保名册.csv", lines).id
+
+    income(3, 700)
+    income(5, 500)
+    take_over(api, [5], ago=2, policy="dibao")
+    typo = income(2, 70)
+    assert api("Subsidies/StepPayout", action="draft", batch_id="typo", month=month()).batch.fen == 309_000
+    api("Subsidies/StepPayout", action="cancel", batch_id="typo", reason="录入错误")
+    api("Imports/Undo", id=typo)
+    assert yuan(send(api, "undone"), 5) == 1_200
+
+
+def test_merged_people_with_grants_are_paid_once_for_each_month(api):
+    take_over(api, [6], ago=1)
+    send(api, "first")
+    take_over(api, [7], ago=2)
+    api("Imports/Merge", duplicate=key(api, 6), survivor=key(api, 7))
+    assert [(it["账号"], it["金额"]) for it in send(api, "merged")] == [(account(7), "100.00")]
+
+
+def test_a_reply_by_account_closes_one_and_the_sons_account_has_his_name(api):
+    take_over(api, [8, 9], ago=1)
+    rows = [f"{it['账号']},{it['户名']},{it['金额']}," + ("失败,账户已销户" if it["账号"] == account(8) else "成功,")
+            for it in send(api, "bank")]
+    with pytest.raises(grpc.RpcError, match="fit 2 lines of the batch, and 1 of"):
+        reply(api, "bank", rows[:1])
+    assert reply(api, "bank", rows[::-1]).batch.state == "answered"
+    upload(api, "花名册.csv", roster([8]))
+    take_over(api, [10])
+    assert [it["账号"] for it in send(api, "closed")] == [account(10)]
+    upload(api, "账户.csv", ["姓名,身份证号,开户人,银行账号", f"{who(8)},沈建国,{account(99)}"])
+    assert [(it["户名"], it["账号"]) for it in send(api, "son")] == [("沈建国", account(99))] * 2
+
+
+def test_a_held_row_is_explained_in_chinese_and_the_answers_are_remembered(api):
+    lines = ["姓名,身份证号,年审标记", f"{who(11)},甲", f"{who(12)},乙"]
+    responses = api("Imports/Import", file="特困名单.csv", data="\n".join(lines).encode())
+    workbook = zipfile.ZipFile(io.BytesIO(b"".join(it.rejected_workbook for it in responses)))
+    assert "“年审标记”一列未被读取" in workbook.read("xl/sharedStrings.xml").decode()
+    upload(api, "特困名单.csv", lines, answers=["年审标记=state", "年审标记:甲=正常", "年审标记:乙=停发"])
+    upload(api, "特困名单.csv", [lines[0], f"{who(11)},乙", f"{who(13)},甲"])
+    assisted = api.secure.sql("SELECT resident_key FROM resident JOIN household USING (household_id) "
+                              "WHERE assist_class = 'tekun'")
+    assert assisted == [{"resident_key": key(api, 13)}]
+
+
+def test_three_models_score_what_was_imported(api):
+    upload(api, "社会组织名录.csv", ["社会组织名称,统一社会信用代码", "春晖服务中心,52990121MJ0000002X"])
+    upload(api, "服务工单.csv", ["工单编号,姓名,身份证号,服务机构,服务项目,服务开始时间,服务金额,满意度",
+                                 f"GD1,{who(14)},春晖服务中心,助洁,{month(1)}-02 09:00,35,不满意"])
+    upload(api, f"{month(1)}活动月报.csv", ["社会组织名称,活动次数,服务人次,活动经费", "春晖服务中心,3,90,2000"])
+    upload(api, "高龄津贴申请台账.csv", ["姓名,身份证号,申请日期,审批结果", f"{who(14)},{month(1)}-03,待审批"])
+    assert api.secure.sql("SELECT policy_id, state FROM subsidy") == [{"policy_id": "old_age", "state": "review"}]
+    scored = """SELECT DISTINCT model FROM score
+                WHERE entity IN ('GD1', '52990121MJ0000002X', (SELECT grant_id FROM subsidy))"""
+    wanted = {"satisfaction", "activity", "subsidy_approval"}
+    until(lambda: {it["model"] for it in api.secure.sql(scored)} >= wanted, "all three have scored", 30)
+
+
+def test_figures_say_what_they_rest_on(api):
+    def status(measure, until=0):
+        query = f"SELECT {measure}_status AS it FROM metrics('{measure}', until := '{month(until)}')"
+        return api.secure.sql(query)[0]["it"]
+
+    assert [status("widowed_elders"), status("elder_share")] == ["missing", "missing"]
+    assert [status("elders", 8), status("elders", 12)] == ["ok", "no_history"]
+    upload(api, "婚姻.csv", ["姓名,身份证号,婚姻状况", *(f"{who(at)},已婚" for at in range(15, 20))])
+    assert status("widowed_elders") == "filled_20"
+    warnings = "SELECT state FROM planning.warnings(report := 'site-choice') WHERE input = 'building_coordinates'"
+    assert api.secure.sql(warnings) == [{"state": "missing"}]
+    upload(api, "坐标.csv", ["地址,经度,纬度", "银河社区桂语苑16幢,120.26,30.18"], answers=["datum=wgs84"])
+    assert api.secure.sql(warnings) == [{"state": "incomplete"}]
+    page = api.secure.done("report", "render", "site-plan", "--as", "html", "--language", "en", "--out", "-")
+    assert "Grey dots: homes" in page and 'r="1.5"' in page
+    projected = "SELECT max(aged_60) AS it FROM planning.population_projection(census := '{}', until_year := 2070)"
+    without, with_census = (api.secure.sql(projected.format(it))[0]["it"] for it in ("", "55-59:1000"))
+    assert without < 20 and 900 < with_census < 1_020
+
+
+def test_a_closed_months_payments_outlast_the_next_register_but_not_an_undo(api):
+    def register(ago):
+        return upload(api, "补贴发放.csv", ["补贴记录编号,身份证号,政策编号,所属月份,金额,发放状态",
+                                            f"g1,{number(15)},heating,{month(ago)},100,已发放"]).id
+
+    register(3)
+    api("Imports/Undo", id=register(2))
+    register(1)
+    paid = api.secure.sql("SELECT period FROM v_payment WHERE policy_id = 'heating' ORDER BY 1")
+    assert [it["period"] for it in paid] == [month(3), month(1)]
+    with api.connect() as connection, connection.cursor() as cursor:
+        cursor.execute(f"FROM metrics('benefits_paid', until := '{month(3)}')")
+        table = cursor.fetch_arrow_table()
+    assert table["benefits_paid"].to_pylist() == [10_000]
+    assert table.schema.metadata[b"hearth.units"] == b"benefits_paid: fen"
