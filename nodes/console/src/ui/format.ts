@@ -24,7 +24,7 @@ export const yuan = known((fen) => currency(fen / 100));
 
 /** The fen of an amount typed in yuan, or undefined if it is none. */
 export function parseYuan(text: string): number | undefined {
-  const match = /^(\d+)(?:\.(\d{1,2}))?$/.exec(text.normalize("NFKC").replace(/[,\s¥元]/g, ""));
+  const match = /^(\d+)(?:\.(\d{1,2}))?$/.exec(text.normalize("NFKC").replace(/,(?=\d{3}(?!\d))|[\s¥元]/g, ""));
   return match ? Number(match[1]) * 100 + Number((match[2] ?? "").padEnd(2, "0")) : undefined;
 }
 

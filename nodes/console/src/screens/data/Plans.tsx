@@ -121,6 +121,24 @@ function KeepColumn({ heading, notes }: { heading: string; notes: string[] }): R
   );
 }
 
+/** Says what one of the office's words stands for. The node remembers it with the import. */
+function TranslateWord({ plan }: { plan: Plan }): ReactNode {
+  const read = plan.columns.filter(({ heading, target }) => heading && !["unknown", "ignore"].includes(target));
+  async function submit({ heading, word, means }: { heading: string; word: string; means: string }): Promise<void> {
+    answer(`${plan.source}:${heading}:${word.trim()}`, means);
+    await send(true);
+  }
+  return (
+    read.length > 0 && (
+      <FormButton size="sm" title={t("用词对照", "Translate a word")} name="import.word" initial={{ heading: "", word: "", means: "" }} onSubmit={submit}>
+        <Field name="heading" label={t("所在列", "Column")} options={read.map(({ heading }) => [heading, heading])} required />
+        <Field name="word" label={t("表中的写法", "The list's word")} required />
+        <Field name="means" label={t("意思是（如：正常、停发、死亡、满意）", "It stands for")} required />
+      </FormButton>
+    )
+  );
+}
+
 function Sheet({ plan, state, onRemove }: { plan: Plan; state: Job; onRemove: ReactNode }): ReactNode {
   const id = useId();
   const { source, columns } = plan;
@@ -158,6 +176,7 @@ function Sheet({ plan, state, onRemove }: { plan: Plan; state: Job; onRemove: Re
             ({ heading, target }) =>
               target === "unknown" && <KeepColumn key={heading} heading={heading} notes={state.outcome?.notes ?? []} />,
           )}
+          <TranslateWord plan={plan} />
           {onRemove}
         </div>
       </div>

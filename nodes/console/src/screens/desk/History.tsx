@@ -5,6 +5,7 @@ import type { Api } from "../../api/client";
 import { t } from "../../i18n";
 import { HIDDEN, number, timeWithSeconds } from "../../ui/format";
 import { Panel, Tag } from "../../ui/layout";
+import { explain } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
 import { joined, nameText } from "../people/describe";
 import type { Case } from "./facts";
@@ -42,7 +43,7 @@ function delivery(told: Api["Told"]): ReactNode {
   const attempts = told.attempts > 0 && t(`已尝试 ${told.attempts} 次`, `${told.attempts} attempts`);
   return (
     <>
-      <Tag tone="warning">{t("未送达", "Not delivered")}</Tag> {joined(attempts, told.error)}
+      <Tag tone="warning">{t("未送达", "Not delivered")}</Tag> {joined(attempts, explain(told.error))}
     </>
   );
 }

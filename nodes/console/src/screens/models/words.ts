@@ -22,6 +22,7 @@ export const BANDS: Record<string, [string, Tone]> = {
   medium: [t("中", "Medium"), "warning"],
   suspected: [t("疑似", "Suspected"), "warning"],
   high: [t("高", "High"), "danger"],
+  very_high: [t("极高", "Very high"), "danger"],
   dormant: [t("休眠", "Dormant"), "danger"],
   weak: [t("较弱", "Weak"), "warning"],
   active: [t("活跃", "Active"), "success"],

@@ -167,7 +167,7 @@ export function CallList({ people, identities, actions }: Props): ReactNode {
     const papers = joined(
       identity?.email,
       identity?.document && `${t("证件号", "Document")} ${identity.document}`,
-      identity?.bank_account && `${t("银行账号", "Account")} ${identity.bank_account} ${identity.bank}`,
+      identity?.bank_account && `${t("银行账号", "Account")} ${identity.bank_account} ${identity.bank} ${identity.account_holder}`,
     );
     return (
       <li key={`${callee.key} ${callee.relation}`}>

@@ -26,7 +26,8 @@ function groupBy(reports: Api["ReportEntry"][], key: (report: Api["ReportEntry"]
 }
 
 /** A family with a link to each of its reports, or a report that stands alone. */
-function Card({ reports }: { reports: Entries }): ReactNode {
+function Card({ reports, isWhole }: { reports: Entries; isWhole: boolean }): ReactNode {
+  const listed = reports.filter((report) => isWhole || !report.is_minor);
   const [first] = reports;
   const [subject, variant] = splitTitle(first);
   return (
@@ -35,13 +36,15 @@ function Card({ reports }: { reports: Entries }): ReactNode {
         <Link to={reportAddress(first.id)}>{subject}</Link>
       </h2>
       <p>{t(first.question_zh, first.question)}</p>
+      {first.lacks_data && <p className="form-text">{t("所需的名册尚未全部导入", "A register that it needs is empty")}</p>}
       {variant && (
         <div className="reports-chips">
-          {reports.map((report) => (
+          {listed.map((report) => (
             <Link key={report.id} to={reportAddress(report.id)}>
               {splitTitle(report)[1] || subject}
             </Link>
           ))}
+          {listed.length < reports.length && <Link to={addressOf("/reports", { family: first.family })}>{t("其他…", "Others…")}</Link>}
         </div>
       )}
     </li>
@@ -54,7 +57,9 @@ function Results({ reports, filters }: { reports: Api["ReportEntry"][]; filters:
   const inDomain = reports.filter((report) => !domain || report.domain === domain);
   const matching = inDomain.filter((report) => !family || report.family === family);
   const named = (group: Entries): number => Number(q.split(/\s+/).every((word) => splitTitle(group[0])[0].includes(word)));
-  const cards = groupBy(matching, (report) => report.family || `/${report.id}`).sort((a, b) => named(b) - named(a));
+  const cards = groupBy(matching, (report) => report.family || `/${report.id}`).sort(
+    (a, b) => named(b) - named(a) || Number(a[0].lacks_data) - Number(b[0].lacks_data),
+  );
   const domainLink = (code: string, title: string, count: number): ReactNode => (
     <Link key={code} to={addressOf("/reports", { q, domain: code })} aria-current={code === domain || undefined}>
       {title} {count}
@@ -82,7 +87,7 @@ function Results({ reports, filters }: { reports: Api["ReportEntry"][]; filters:
       )}
       <ul className="reports-cards">
         {cards.slice(0, shown).map((group) => (
-          <Card key={group[0].id} reports={group} />
+          <Card key={group[0].id} reports={group} isWhole={Boolean(q || family)} />
         ))}
       </ul>
       {cards.length > shown && (
