@@ -224,7 +224,11 @@ function Pending(): ReactNode {
             title: t("事由", "Occasion"),
             cell: (notice) => <Link to={`/desk/${notice.alert_id}`}>{occasionLabel(notice.what)}</Link>,
           },
-          { title: t("接收人", "For"), cell: (notice) => (notice.level > 1 && staffName(notice.person) !== notice.person ? staffName(notice.person) : roleLabel(notice.role)) },
+          {
+            title: t("接收人", "For"),
+            cell: ({ level, role, person }) =>
+              level > 1 && role !== "fallback" && person ? staffName(person) : roleLabel(role),
+          },
           { title: t("级别", "Level"), cell: (notice) => levelLabel(notice.level) },
           { title: t("已尝试", "Attempts"), cell: (notice) => notice.attempts, numeric: true },
           {
