@@ -7,8 +7,10 @@ know: ordinal, satisfaction, scorecard, activity and survival.
 from . import activity, linfa, ordinal, satisfaction, scorecard, survival
 from .cluster import sign_in
 from .errors import HearthError
+from .local_node import LocalNode, local
 from .pushing import Pushed, push
 from .report import report
+from .subscription import watch
 
-__all__ = ["HearthError", "Pushed", "activity", "linfa", "ordinal", "push", "report", "satisfaction", "scorecard",
-           "sign_in", "survival"]
+__all__ = ["HearthError", "LocalNode", "Pushed", "activity", "linfa", "local", "ordinal", "push", "report",
+           "satisfaction", "scorecard", "sign_in", "survival", "watch"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any, Optional
 
@@ -42,6 +42,14 @@ class Refused(HearthError):
     def __init__(self, said: str, is_unknown: bool) -> None:
         super().__init__(said)
         self.is_unknown = is_unknown
+
+
+def _answers(call: Iterable[Any]) -> Iterator[Any]:
+    try:
+        yield from call
+    except grpc.RpcError as error:
+        said = " ".join((error.details() or str(error.code())).split())
+        raise Refused(said, error.code() is grpc.StatusCode.NOT_FOUND) from error
 
 
 def sign_in(name: str, password: str, code: str = "", address: Optional[str] = None) -> None:
@@ -120,13 +128,15 @@ class Cluster:
             raise
 
     def call(self, path: str, requests: Iterable[dict[str, Any]], within_s: float = WITHIN_S) -> Any:
-        try:
-            return next(iter(self._call(path, requests, within_s)))
-        except grpc.RpcError as error:
-            said = " ".join((error.details() or str(error.code())).split())
-            raise Refused(said, error.code() is grpc.StatusCode.NOT_FOUND) from error
+        return next(_answers(self._call(path, requests, within_s)))
 
-    def _call(self, path: str, requests: Iterable[dict[str, Any]], within_s: float) -> Any:
+    def subscribe(self, path: str, request: dict[str, Any]) -> Iterator[Any]:
+        """Returns once the node has taken the request. The stream has no deadline."""
+        call = self._call(path, [request], None)
+        call.initial_metadata()
+        return _answers(call)
+
+    def _call(self, path: str, requests: Iterable[dict[str, Any]], within_s: Optional[float]) -> Any:
         service, name = path.split("/")
         method = self._pool.FindServiceByName(service).methods_by_name[name]
         asked = message_factory.GetMessageClass(method.input_type)
@@ -134,7 +144,11 @@ class Cluster:
         # On the wire a single message is a stream of one.
         call = self._channel.stream_stream(f"/{path}", asked.SerializeToString, answer.FromString)
         metadata = [("authorization", f"Bearer {self.login.token}")] if self.login.token else []
-        return call((asked(**request) for request in requests), timeout=within_s, metadata=metadata)
+        try:
+            messages = [asked(**request) for request in requests]
+        except (TypeError, ValueError) as error:
+            raise Refused(f"{name}: {error}", False) from error
+        return call(iter(messages), timeout=within_s, metadata=metadata)
 
     def _learn(self, symbol: str) -> None:
         path = "grpc.reflection.v1.ServerReflection/ServerReflectionInfo"
