@@ -59,6 +59,17 @@ impl Columns {
         let facts = all().filter(|it| facts.contains(&it.1) && answer(&it.1).is_none()).collect();
         Ok(Self { read, facts, unread })
     }
+
+    /// A list of stops or deaths names no recipients, unless each row has its own state.
+    fn check_titles<'a>(&self, mut titles: impl Iterator<Item = &'a str>) -> Result<(), String> {
+        match titles.find(|it| Standing::mentioned(it).iter().any(|it| !it.goes_on())) {
+            Some(title) if !self.read.contains_key(&Column::State) => Err(format!(
+                "its title {:?} speaks of stopped payments: add a column 状态, or correct the title",
+                scrub(title.trim())
+            )),
+            _ => Ok(()),
+        }
+    }
 }
 
 /// Reads every sheet. `facts` are the names of the policy's facts, and `answers` are `HEADING=COLUMN`.
@@ -87,8 +98,10 @@ pub(super) fn read(bytes: &[u8], facts: &[String], answers: &[String]) -> Result
     let each = |name: &str, sheet: Result<Sheet, Skipped>| {
         unused.retain(|answer| !sheet.iter().flat_map(Sheet::headings).any(|it| it == answer.0));
         if let Err(cause) = sheet.map_err(|it| it.to_string()).and_then(|it| {
-            Columns::new(it.headings(), facts, &answers)
-                .map(|columns| table.add(name, &columns, it))
+            let columns = Columns::new(it.headings(), facts, &answers)?;
+            columns.check_titles(it.above().iter().map(String::as_str).chain([name]))?;
+            table.add(name, &columns, it);
+            Ok(())
         }) {
             table.notes.push(format!(
                 "{} is not read: {cause}",
@@ -240,6 +253,18 @@ mod tests {
             [Some(10_000); 4]
         );
         assert!(read(text.as_bytes(), &[], &["金额=ignore".to_owned()]).is_err());
+    }
+
+    #[test]
+    fn a_list_of_stops_grants_nothing_unless_a_row_says_so() {
+        let refused =
+            read("高龄津贴停发名单\n人员编号,金额\na,100\n".as_bytes(), &[], &[]).unwrap_err();
+        assert!(refused.message().contains("停发名单"), "{refused}");
+        for text in
+            ["新增和停发名单\n人员编号,状态\na,正常\n", "高龄津贴发放名单\n人员编号,金额\na,100\n"]
+        {
+            assert!(read(text.as_bytes(), &[], &[]).unwrap().rows[0].1.is_ok(), "{text}");
+        }
     }
 
     #[test]

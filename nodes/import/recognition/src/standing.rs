@@ -46,7 +46,7 @@ impl Standing {
     }
 
     /// All that a text mentions, unless it is about a relative.
-    pub(crate) fn mentioned(text: &str) -> Vec<Self> {
+    pub fn mentioned(text: &str) -> Vec<Self> {
         let (known, text) = (&WORDS.standing, key(text).replace("是否", ""));
         if known.relatives.found_in(&text).is_some() {
             return Vec::new();
