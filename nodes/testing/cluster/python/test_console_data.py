@@ -156,3 +156,24 @@ def test_devices_show_their_health_and_refused_messages_their_reason(office, bro
     browser.see("选择表格文件")
     assert browser.text(".tabs a").split() == ["导入", "导入记录", "数据时效"]
     browser.check("data-department")
+
+
+def test_a_word_is_translated_once_and_remembered(office, browser, tmp_path):
+    def choose(name, serial):
+        rows = [("姓名", "身份证号", "人员状态"), (name, number("19390507", serial), "照旧")]
+        browser.fill("选择表格文件", write(tmp_path / "高龄老年人花名册.csv", *rows))
+
+    browser.sign_in(office, "keeper", "feed_manager", at="/data")
+    choose("闻人素珍", 702)
+    browser.see("检查完毕", "“照旧”无法识别")
+    browser.click("用词对照")
+    browser.fill("所在列", "人员状态")
+    browser.fill("表中的写法", "照旧")
+    browser.fill("意思是", "正常")
+    browser.check("data-word")
+    browser.click("确认")
+    browser.see("可导入\n1\n退回\n0\n")
+    browser.click("确认导入")
+    browser.click("继续导入")
+    choose("令狐月娥", 704)
+    browser.see("检查完毕", "可导入\n1\n退回\n0\n")

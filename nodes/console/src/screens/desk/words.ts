@@ -2,6 +2,7 @@
 
 import { labels, t } from "../../i18n";
 import type { Tone } from "../../ui/layout";
+import { modelLabel } from "../models/words";
 
 export const KINDS = {
   gas_leak: t("燃气泄漏", "Gas leak"), gas_trace: t("燃气微量", "Trace of gas"),
@@ -16,7 +17,8 @@ export const KINDS = {
   battery_low: t("电量低", "Battery low"), battery_critical: t("电量将尽", "Battery nearly empty"),
   end_of_life: t("到期更换", "End of life"), outage: t("停电断网", "Outage"), drill: t("演练", "Drill"),
 };
-export const kindLabel = labels({ ...KINDS, fall_risk: t("跌倒风险", "Fall risk"), home_hazard: t("居家险情", "Home hazard") });
+/** A case that a model opens has the model's name as its kind. */
+export const kindLabel = (kind: string): string => modelLabel(labels(KINDS)(kind));
 
 export const severityLabel = labels({
   critical: t("危急", "Critical"), major: t("重要", "Major"), minor: t("一般", "Minor"),
