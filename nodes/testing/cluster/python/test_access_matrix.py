@@ -239,9 +239,11 @@ class Matrix:
             areas = ["all"] if "/hearth.v1.Access/" in cell.sample.call else ["all", EAST]
             is_allowed = cell.caller.area in areas and self.held(cell) and not self.lacks_right(cell)
             # An ended silence and a merged record lie in no region, and the roster is not the department's list.
-            # The sample identity is that of staff, which only those who set rosters may change.
-            is_exempt = re.search("EndSilence|Imports/Merge|Imports/Import department|SetIdentity (casew|duty_o)",
+            is_exempt = re.search("EndSilence|Imports/Merge|Imports/Import department",
                                   f"{cell.sample.call} {cell.caller.role}")
+            # The sample identity is that of staff, which only these rights may change.
+            if cell.sample.call.endswith("/SetIdentity"):
+                is_exempt = not cell.caller.rights & {"set_duty", "run_feeds", "person_rights"}
             is_allowed = is_allowed and (ROLES[cell.caller.role].get("free_sql") or "Pack" not in cell.sample.call)
             if cell.is_write and is_allowed and cell.is_refused and not is_exempt:
                 yield cell, "refused"

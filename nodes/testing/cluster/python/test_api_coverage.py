@@ -400,6 +400,8 @@ def operations(api, _):
     assert "notices go nowhere" in [finding.summary for finding in api("Cluster/Diagnose").findings]
     with pytest.raises(grpc.RpcError, match="no channel"):
         api("Cluster/TestChannel", name="sms")
+    with pytest.raises(grpc.RpcError, match="is missing"):
+        api("Cluster/SetChannel", name="duty", settings='{"robot": {"service": "wecom", "url_file": "url"}}')
 
 
 def membership(api, _):

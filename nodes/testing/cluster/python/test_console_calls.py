@@ -343,7 +343,7 @@ def test_the_example_policies_are_accepted_and_have_their_terms(api):
     officer = Staff(api, "policy_officer")
     examples = [it for it in officer("Subsidies/ListExamples")["examples"] if it["kind"] == "policy"]
     ids = [officer("Subsidies/PushPolicy", text=it["text"])["policy_id"] for it in examples]
-    old_age, disability = (officer("Subsidies/ListPolicies", policy_id=it)["policies"][0]["terms"] for it in ids)
+    old_age, _, disability = (officer("Subsidies/ListPolicies", policy_id=it)["policies"][0]["terms"] for it in ids)
     assert ("异地已领", "yes_no") in [(it["name"], it["type"]) for it in old_age["facts"]]
     assert disability["steps"] == ["accept", "check", "visit"] and disability["clauses"][0]["from_month"] == "2026-01"
 

@@ -19,6 +19,8 @@ def test_the_overview_goes_from_the_city_to_a_community_and_names_a_missing_dist
         elders = {row["region_name"].split()[0]: row["elders"]
                   for row in endpoint.sql("FROM metrics('elders', level := 'district')")}
         browser.sign_in(endpoint, "analyst", "analyst")
+        browser.see("报表目录")
+        browser.click("驾驶舱")
         browser.see("驾驶舱 · 全市", f"合计不含：区县 {SILENT}")
         largest_first = sorted(elders.items(), key=lambda each: -each[1])
         assert ranking(browser, "") == [*([name, str(count)] for name, count in largest_first),
