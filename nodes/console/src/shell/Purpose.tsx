@@ -7,7 +7,7 @@ import { useStore } from "../store";
 import { announce } from "../ui/actions";
 import { Problem, Waiting } from "../ui/Loaded";
 import { navigate, useHashPath } from "./location";
-import { screens } from "./screens";
+import { screens, startScreen } from "./screens";
 
 const purposeLabel = labels({
   administration: t("全面管理", "Administration"),
@@ -37,7 +37,7 @@ export function PurposeChoice(): ReactNode {
     const rights = session.purposes.find((purpose) => purpose.name === name)?.rights ?? [];
     const open = screens.filter((screen) => screen.rights.some((right) => rights.includes(right)));
     // A screen that the new purpose lacks would switch back.
-    const leave = (): void => navigate(open[0]?.path ?? "/");
+    const leave = (): void => navigate(startScreen(open, session.me.roles)?.path ?? "/");
     const stays = open.some((screen) => path.startsWith(screen.path));
     choosePurpose(name).then(() => stays || leave(), redraw);
   }

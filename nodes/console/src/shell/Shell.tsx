@@ -13,7 +13,7 @@ import { Problem, Waiting } from "../ui/Loaded";
 import { switchTheme, theme } from "../ui/theme";
 import { ConnectionBanner, ConnectionTag } from "./ConnectionStatus";
 import { PurposeChoice, TakePurpose } from "./Purpose";
-import { screens } from "./screens";
+import { screens, startScreen } from "./screens";
 
 const AlarmBar = lazy(() => import("../screens/desk/AlarmBar"));
 const OutboxBar = lazy(() => import("../screens/field/OutboxBar"));
@@ -40,7 +40,7 @@ class Boundary extends Component<{ children: ReactNode }, { error?: unknown }> {
 function OpenScreen({ path }: { path: string }): ReactNode {
   const screen = screens.find((each) => `${path}/`.startsWith(`${each.path}/`));
   const open = offered().filter((each) => can(...each.rights));
-  const first = open.find((each) => each.startOf?.some((role) => session.me.roles.includes(role))) ?? open[0] ?? offered()[0];
+  const first = startScreen(open, session.me.roles) ?? offered()[0];
   const purpose = useStore(chosenPurpose);
   if (screen && can(...screen.rights)) {
     return <Boundary key={screen.path + purpose}><screen.Component /></Boundary>;

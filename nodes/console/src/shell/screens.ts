@@ -28,3 +28,8 @@ const declared: Screen[] = [
 ];
 
 export const screens = declared.map((screen) => ({ ...screen, Component: lazy(screen.load) }));
+
+/** The one of these screens on which somebody with these roles begins. */
+export function startScreen(open: Screen[], roles: string[]): Screen | undefined {
+  return open.find((each) => each.startOf?.some((role) => roles.includes(role))) ?? open[0];
+}
