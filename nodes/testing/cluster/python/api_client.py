@@ -177,7 +177,7 @@ class Api:
                 cursor.adbc_ingest(table, pa.Table.from_pylist(rows), mode="append")
 
 
-def load_district(api: Api, east: int, west: int) -> None:
+def load_district(api: Api, east: int, west: int, **resident_columns: object) -> None:
     """Very old residents r00, r01, ... who live alone in w00, ... with a button d00, ...; those of EAST first."""
     homes = {f"{at:02}": EAST if at < east else WEST for at in range(east + west)}
     api.load(
@@ -187,7 +187,8 @@ def load_district(api: Api, east: int, west: int) -> None:
         dwelling=[{"dwelling_id": f"w{at}", "building_id": f"b{code}"} for at, code in homes.items()],
         household=[{"household_id": f"h{at}", "dwelling_id": f"w{at}", "size": 1} for at in homes],
         resident=[{"resident_key": f"r{at}", "name_mask": "王**", "sex": "F", "birth_ym": "1935-03", "living": "alone",
-                   "household_id": f"h{at}", "hukou_code12": code, "status": "living"} for at, code in homes.items()],
+                   "household_id": f"h{at}", "hukou_code12": code, "status": "living", **resident_columns}
+                  for at, code in homes.items()],
         device=[{"device_id": f"d{at}", "dwelling_id": f"w{at}", "kind": "sos"} for at in homes],
         relation=[{"resident_key": f"r{at}", "other_key": f"son{at}", "kind": "child", "consent": True}
                   for at in homes],

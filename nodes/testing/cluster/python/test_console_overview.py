@@ -41,7 +41,7 @@ def town(bare):
     def resident(key, code, at):
         count, alone = PEOPLE[code]
         return {"resident_key": f"r{key}", "name_mask": "王**", "sex": "F",
-                "birth_ym": "1935-03" if at % 2 else "1958-07",
+                "birth_ym": "1935-03" if at % 2 else "1958-07", "as_of": datetime(2025, 1, 1, tzinfo=UTC),
                 "living": "alone" if at < alone else "with_children", "household_id": f"h{key}",
                 "status": {count: "deceased", count + 1: "moved"}.get(at, "living")}
 
@@ -86,7 +86,7 @@ def test_an_empty_cluster_leads_to_the_import_or_says_whom_to_ask(bare, browser)
 
 
 def test_a_duty_officer_goes_from_the_district_to_a_person(town, browser):
-    browser.sign_in(town, "officer", "duty_officer")
+    browser.sign_in(town, "officer", "duty_officer", at="/overview")
     assert ranking(browser, "") == [["湖滨街道", "61"], ["山前街道", "28"]], "the dead and the departed do not count"
     assert tile(browser, "elders").startswith("老年人口 89 人")
     assert tile(browser, "services").endswith("不详 数据已过期")
@@ -135,7 +135,7 @@ def test_a_duty_officer_goes_from_the_district_to_a_person(town, browser):
 
 
 def test_the_wall_has_no_buttons_or_addresses_and_escape_leaves_it(town, browser):
-    browser.sign_in(town, "officer", "duty_officer", language="en")
+    browser.sign_in(town, "officer", "duty_officer", at="/overview", language="en")
     browser.resize(WALL)
     browser.click("Wall mode")
     browser.see("湖滨街道", "山前街道", css=".wall .overview-alarms")
@@ -149,7 +149,7 @@ def test_the_wall_has_no_buttons_or_addresses_and_escape_leaves_it(town, browser
 
 
 def test_a_streets_worker_starts_at_that_street(town, browser):
-    browser.sign_in(town, "hill-worker", "caseworker@330199002")
+    browser.sign_in(town, "hill-worker", "caseworker@330199002", at="/overview")
     assert ranking(browser, "") == [["松林社区", "25"], ["<b>三家村</b>", "3"]]
     browser.go(f"/overview?region={LAKE}")
     browser.see("返回全部地区")
@@ -157,7 +157,8 @@ def test_a_streets_worker_starts_at_that_street(town, browser):
 
 
 def test_a_worker_of_two_communities_sees_one_at_a_time(town, browser):
-    browser.sign_in(town, "two-places", f"caseworker@{WILLOW},{PINE}").see("老年人口\n37 人", "其他地区 1 件")
+    browser.sign_in(town, "two-places", f"caseworker@{WILLOW},{PINE}", at="/overview")
+    browser.see("老年人口\n37 人", "其他地区 1 件")
     browser.click("松林社区")
     browser.see("老年人口\n25 人")
     browser.go("/reports/older-people-summary?-view=table")

@@ -169,7 +169,7 @@ def test_all_who_are_entitled_are_granted_and_two_cashiers_pay_them(office, brow
     browser.fill("补贴项目", "敬老金")
     browser.fill("理由", "免申即享")
     browser.click("先试算")
-    browser.see("尚未办理", f"{len(elders)} 人", "每人按政策：\n61元")
+    browser.see("尚未办理", f"{len(elders)} 人", f"本月 ¥{61 * len(elders):,}.00")
     browser.check("subsidies-grant-all")
     assert claims(office, "console_elders") == []
     step(browser, "正式办理")

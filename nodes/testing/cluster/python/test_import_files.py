@@ -84,9 +84,10 @@ def test_outlines_are_taken_and_as_many_refusals_shown_as_asked(office, tmp_path
     features = [{"type": "Feature", "properties": it, "geometry": shape} for it in [{"adcode": 990101}] + [{}] * 25]
     file = tmp_path / "a.geojson"
     file.write_text(json.dumps({"type": "FeatureCollection", "features": features}))
-    for limit, shown in [(2, 2), (0, 25)]:
+    for limit, shown in [(2, 1), (25, 25), (0, 25)]:
         ended = office.attempt(file, "--show-refused", limit, "--rejected", tmp_path / "r.xlsx")
         assert ended.stderr.count("names no single region") == shown
+        assert ("25 rows are like line 2" in ended.stderr) == (shown == 1)
     (row,) = office.sql("SELECT code12, geojson FROM region_outline")
     assert (row["code12"], json.loads(row["geojson"])["coordinates"]) == ("990101000000", [shape["coordinates"]])
 

@@ -2,7 +2,7 @@
 
 import json
 import zipfile
-from datetime import date
+from datetime import UTC, date, datetime
 from urllib.parse import urlencode
 
 import adbc_driver_flightsql.dbapi as flightsql
@@ -48,10 +48,10 @@ sql = "KM"
 
 @pytest.fixture(scope="module")
 def owner(tmp_path_factory):
-    """27 women in the east, of whom one died in February 2025, and 3 in the west."""
+    """A roster of 2024: 27 women in the east, of whom one died in February 2025, and 3 in the west."""
     with secure_cluster(tmp_path_factory.mktemp("metrics"), flags=("--bare",)) as site:
         api = Api(site)
-        load_district(api, 27, 3)
+        load_district(api, 27, 3, as_of=datetime(2024, 12, 1, tzinfo=UTC))
         api.load(death_case=[{"case_id": "c", "resident_key": "r00", "died": date(2025, 2, 10)}])
         api.analyst, api.planner = api.account("ana", "analyst"), api.account("plan", "planner")
         api.local = api.account("west", f"analyst@{WEST}")

@@ -182,7 +182,7 @@ def test_figures_say_what_they_rest_on(api):
     upload(api, "坐标.csv", ["地址,经度,纬度", "银河社区桂语苑16幢,120.26,30.18"], answers=["datum=wgs84"])
     assert api.secure.sql(warnings) == [{"state": "incomplete"}]
     page = api.secure.done("report", "render", "site-plan", "--as", "html", "--language", "en", "--out", "-")
-    assert "Grey dots: homes" in page and 'r="1.5"' in page
+    assert "Grey dots: homes" in page and 'r="2"' in page
     projected = "SELECT max(aged_60) AS it FROM planning.population_projection(census := '{}', until_year := 2070)"
     without, with_census = (api.secure.sql(projected.format(it))[0]["it"] for it in ("", "55-59:1000"))
     assert without < 20 and 900 < with_census < 1_020
