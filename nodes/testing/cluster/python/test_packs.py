@@ -24,7 +24,7 @@ def office(tmp_path_factory):
     """The households h00 to h02 are in the east, h03 and h04 in the west."""
     with secure_cluster(tmp_path_factory.mktemp("packs"), flags=("--bare",)) as secure:
         api = secure.api = Api(secure)
-        load_district(api, 3, 2)
+        load_district(api, 3, 2, as_of="2024-12-01 00:00:00")
         for pack in PACKS:
             secure.done("pack", "install", REPOSITORY / "reports/packs" / pack)
         secure.manager = api.account("manager", "feed_manager")

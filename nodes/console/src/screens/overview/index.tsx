@@ -195,7 +195,7 @@ export default function Overview(): ReactNode {
                   {!address.isWall && <Trail path={shown.parts.path} address={address} />}
                   <Basis view={shown} readAtMs={query.dataUpdatedAt} isWall={address.isWall} />
                 </div>
-                {can("see_cases") && !shown.grid && <WorkLine region={shown.region} isEnabled={isReady} />}
+                {can("see_cases") && !shown.grid && <WorkLine region={shown.region} isEnabled={isReady} isWall={address.isWall} />}
                 <Board view={shown} address={address} isReady={isReady} onDrawn={setDrawn} />
               </>
             )

@@ -57,12 +57,12 @@ export function WorkOverview(): ReactNode {
 }
 
 /** The first figures in one line, for the overview of the district. */
-export function WorkLine({ region, isEnabled }: { region: string; isEnabled: boolean }): ReactNode {
+export function WorkLine({ region, isEnabled, isWall }: { region: string; isEnabled: boolean; isWall: boolean }): ReactNode {
   const { data, error } = useOverview(region, isEnabled);
   const figures = data && !error ? figuresOf(data).flatMap(([, all]) => all.slice(0, 2)) : [];
   return (
     <p className="overview-work actions column-gap-3 row-gap-0">
-      <Link to="/tasks/overview">{t("风险与处置", "Risk and response")}</Link>
+      {!isWall && <Link to="/tasks/overview">{t("风险与处置", "Risk and response")}</Link>}
       {figures.map(([label, value]) => <span key={label}>{label} <strong>{value}</strong></span>)}
     </p>
   );
