@@ -21,7 +21,7 @@
 //! stream to a follower that outlived its place in the log skipped what was purged.
 //!
 //! The test takes the first guard away: hardly any log is kept, entries hold one small command, a
-//! thousand are in flight, and the ways to the followers are shut for a second again and again. In a
+//! thousand are in flight, and the ways to the followers are shut again and again. In a
 //! release build on two cores that is more than 16,000 entries/s, the rate the issue tells of.
 
 use std::sync::Arc;
@@ -96,17 +96,19 @@ async fn press(length: Duration) {
         });
     }
     let mut installs = 0;
-    let mut seen = [0, 0];
-    // A slow machine may need more time until a follower is far enough behind.
-    while began.elapsed() < length || (installs == 0 && began.elapsed() < length + LONG) {
+    while began.elapsed() < length {
         for (proxy, id) in proxies.iter().zip(2..) {
+            let restored = || group.nodes[&id].machine.state.lock().restored;
             proxy.shut(true);
-            tokio::time::sleep(Duration::from_secs(1)).await;
+            // openraft postpones a purge while a stream may need the entries, so no fixed pause is enough.
+            eventually("the leader purges entries that the follower lacks", || {
+                group.raft(1).status().purged > group.raft(id).status().last_log_index + WRITERS
+            })
+            .await;
+            let earlier = restored();
             proxy.shut(false);
-            tokio::time::sleep(Duration::from_millis(300)).await;
-            let restored = group.nodes[&id].machine.state.lock().restored;
-            installs += u64::from(restored != seen[id as usize - 2]);
-            seen[id as usize - 2] = restored;
+            eventually("the follower installs a snapshot", || restored() > earlier).await;
+            installs += 1;
         }
         for node in group.nodes.values() {
             let failed = tokio::time::timeout(Duration::ZERO, node.raft.failed()).await;
