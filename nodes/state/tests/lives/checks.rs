@@ -37,7 +37,10 @@ pub(super) fn only_the_higher_is_due(run: &Run) {
     let mut due = std::collections::BTreeSet::new();
     for award in run.world.awards.iter().filter(|it| it.benefit <= Benefit::Care) {
         for it in months(run, award).iter().filter(|it| it.due_fen > 0) {
-            assert!(due.insert((award.holder, it.month)), "{award:?} is due beside its rival: {it:?}");
+            assert!(
+                due.insert((award.holder, it.month)),
+                "{award:?} is due beside its rival: {it:?}"
+            );
         }
     }
 }

@@ -203,8 +203,7 @@ fn withdrawal(run: &mut Run) -> Option<String> {
 
 fn application(run: &mut Run) -> Option<String> {
     let (applicant, granted) = (somebody_here(run)?, run.now());
-    let benefit =
-        *run.world.rates.keys().choose(&mut run.dice)?;
+    let benefit = *run.world.rates.keys().choose(&mut run.dice)?;
     let id = format!("{benefit:?}-{applicant}-{}", run.world.awards.len());
     let holder = if benefit == Benefit::Dibao {
         at_end(&run.world.people[applicant].home, granted)?

@@ -32,7 +32,8 @@ pub(super) fn withdrawal(account: &Account<'_>, rows: &[Settled]) -> Option<Act>
     });
     let is_delivered = claim.decision == raise.decision && claim.delivered.is_some();
     // A withdrawn policy gives nothing either, but corrects nothing.
-    let is_corrected = too_high().any(|it| is_raised(it.month) && account.assess(it.month, &[]).is_some());
+    let is_corrected =
+        too_high().any(|it| is_raised(it.month) && account.assess(it.month, &[]).is_some());
     if is_paid || is_delivered || !is_corrected {
         return None;
     }
