@@ -234,6 +234,24 @@ def privacy_officer(hearth):
     assert "r05" in hearth("person", "erasures")
 
 
+@job(EAST)
+def technician(hearth):
+    assert "kitchen" in str(hearth.api("Feeds/SetDevice", device_id="d07", room="kitchen"))
+    assert hearth.api("Alerts/Drill", device_id="d07").kind == "drill"
+
+
+@job()
+def supervisor(hearth):
+    hearth.owner.load(organisation=[{"org_id": "choir", "name": "合唱队"}])
+    assert hearth.api("Tasks/GetOrganisation", org_id="choir").name == "合唱队"
+
+
+@job()
+def director(hearth):
+    hearth.api.secure.wait_recorded()
+    assert hearth.api("Tasks/GetOverview").alarms == 1, "the duty officer's case, and not the drill"
+
+
 def test_every_role_has_a_job():
     assert JOBS.keys() == ROLES.keys()
 
