@@ -311,8 +311,9 @@ def test_a_subscription_resumes_without_gap_or_repeat_after_the_leader_died(secu
     seen += itertools.islice(scores, 3)
     send(secure, (10, 21), node=other)
     seen.append(next(scores))
-    assert [(each["entity"], each["score"]) for each in seen] == [
-        ("w10", 17), ("w11", 17), ("w10", 19), ("w11", 19), ("w10", 21)]
+    # The entities of one request may be scored in any order.
+    assert [each["score"] for each in seen] == [17, 17, 19, 19, 21]
+    assert [each["score"] for each in seen if each["entity"] == "w11"] == [17, 19]
 
     # After its restart the old leader has the first scores in its warehouse only.
     restarted = Node(secure.folder / f"node{leader + 1}" / "node.toml")

@@ -26,6 +26,8 @@ def office(tmp_path_factory):
         take("区划", DIVISIONS)
         take("花名册", "姓名,身份证号,住址", *(f"{name},{number(at)},{home}" for at, (name, home) in enumerate(PEOPLE)))
         secure.take, secure.api = take, Api(secure)
+        (namesake,) = secure.api("Imports/ListMatches").matches
+        secure.done("import", "review", "reject", namesake.id)
         secure.keys = column(secure, "SELECT resident_key FROM resident ORDER BY birth_ym")
         yield secure
 
