@@ -74,7 +74,9 @@ def sign_in_again(browser, name):
 
 
 def test_visits_and_assessments_wait_offline_and_arrive_once(office, browser, network):
+    # Other tests of this cluster add people without a home.
     due = [it["person"] for it in rpc(office, "FieldWork/ListVisits", {"limit": 500})["visits"]]
+    due = [it for it in due if "home" in it]
     regions = [it["home"]["region"][:9] for it in due]
     street = max(regions, key=regions.count)
     first, second, third = [it for it in due if it["home"]["region"].startswith(street)][:3]
