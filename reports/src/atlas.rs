@@ -15,7 +15,7 @@ const HOMES_MAX: usize = 4_000;
 pub struct Atlas {
     regions: Vec<Region>,
     /// Where there are residential buildings, to about 200 m.
-    pub(crate) homes: Vec<Point>,
+    pub homes: Vec<Point>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -353,6 +353,9 @@ impl State {
             }
             Command::Erase(erasure) => privacy::erase(self, at, *erasure).into(),
             Command::RewriteLake { due, file } => privacy::rewrite_lake(self, at, due, file).into(),
+            Command::SetListAnswers { list, toml } => {
+                crate::list_answers::set(self, &list, toml).into()
+            }
             Command::StepVault(step) => self.write_registers(at, |it| it.step_vault(step)).into(),
             Command::StepImport(step) => self
                 .write_registers(at, |it| registers::imports::apply(it, &step))

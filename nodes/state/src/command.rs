@@ -174,6 +174,7 @@ commands! {
     /// [`Command::DeclareKind`] of a kind whose readings belong to the wearer.
     ATTRIBUTION ONCE DeclareBodyKind(Box<schema::DeclaredKind>),
     ATTRIBUTION ONCE AssignModel { purpose: scores::Purpose, model: String, actor: String, reason: String },
+    ATTRIBUTION ONCE SetListAnswers { list: String, toml: String },
 }
 
 /// What a command answers.

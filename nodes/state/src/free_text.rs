@@ -87,6 +87,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::RewriteLake { .. }
         | C::DeclareKind(_)
         | C::DeclareBodyKind(_)
+        | C::SetListAnswers { .. }
         | C::SetSampleRetention { .. }
         | C::Backfill { .. }
         | C::ChangeSetting { .. }

@@ -31,6 +31,7 @@ pub mod ingest_bytes;
 mod ingest_events;
 mod legal_holds;
 mod level;
+pub mod list_answers;
 mod lookahead;
 mod once;
 mod parts;

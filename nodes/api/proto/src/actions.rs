@@ -120,6 +120,7 @@ actions! {
     StepPayoutRequest [actor] [
         batch_id month reason policy_id resident year from_fen to_fen form answer word release statement case_id
         over_budget recovery_id to_month fen turn seen payee answer_file release_file statement_file at_bank not_at_bank
+        answers
     ] {
         "fund" => [policy_id year from_fen to_fen reason] refuses [fen],
         "draft" => [batch_id month] refuses [policy_id resident],
@@ -128,7 +129,7 @@ actions! {
         "cancel" => [batch_id reason] refuses [policy_id resident],
         "seal" => [batch_id form seen] refuses [policy_id resident],
         "send" "close" => [batch_id],
-        "answer" => [batch_id form answer answer_file],
+        "answer" => [batch_id form answer answer_file answers],
         "vouch" => [batch_id word reason] refuses [policy_id resident],
         "reconcile" => [batch_id form release release_file statement statement_file case_id],
         "hold" => [policy_id resident month reason] refuses [fen to_month],

@@ -88,7 +88,7 @@ macro_rules! value {
 }
 
 value!(
-    bool, u32, Vec<u8>, Vec<u32>, Vec<u64>,
+    bool, u32, Vec<u8>, Vec<u32>, Vec<u64>, Vec<f64>,
     i64 => |it| View::Integer(*it),
     u64 => |it| View::Integer(*it as i64),
     String => |it| View::Text(it),

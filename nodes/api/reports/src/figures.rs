@@ -167,6 +167,7 @@ pub(super) fn message(
         charts: report.charts.iter().map(|it| chart(it, language)).collect(),
         parameters: ran.binding.shown.iter().cloned().collect(),
         districts: city::messages(&ran.districts),
+        homes: ran.binding.atlas.homes.iter().copied().flat_map(<[f64; 2]>::from).collect(),
         dialect: ran.dialect.clone().unwrap_or_default(),
     })
 }

@@ -62,7 +62,7 @@ fn json(report: &Report, ran: &Ran, language: Language) -> Result<File, Status> 
     Ok(File { name, content_type: "application/json", bytes, left_out, warnings: Vec::new() })
 }
 
-async fn with_atlas(
+pub(super) async fn with_atlas(
     api: &Api,
     named: &Named<'_>,
     given: Given,

@@ -1,7 +1,7 @@
 //! The gRPC service `Reports`.
 
 use crate::library::Library;
-use crate::rendering::{Given, run, take_language};
+use crate::rendering::{Given, take_language};
 use crate::{catalogue, figures, own, packs};
 use authorization::Api;
 use authorization::reading::reach;
@@ -70,7 +70,13 @@ impl Reports for ReportsService {
         } else {
             (library.for_caller(&self.0, &report_id).await?, given)
         };
-        let ran = run(&self.0, &named, given, (language, None)).await?;
+        // Only a map of sites needs more than the figures.
+        let output = if named.report.parameter("reach_m").is_some() {
+            reports::Output::Html
+        } else {
+            reports::Output::Csv
+        };
+        let ran = crate::files::with_atlas(&self.0, &named, given, (language, output)).await?;
         figures::message(&self.0, (&library, &named), &ran, language).map(Response::new)
     }
 

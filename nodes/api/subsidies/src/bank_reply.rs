@@ -2,11 +2,12 @@
 
 use crate::SubsidiesApi;
 use crate::batch_review::{find, sealed_lines, sealed_payee};
+use crate::list_answers::ListAnswers;
 use crate::payouts::form;
 use authorization::status::from_vault;
 use payouts::{AnswerForm, BankLine};
 use proto::hearth::{PayoutLine, StepPayoutRequest};
-use recognition::{PaymentColumn as Column, PaymentList};
+use recognition::{FILE_BYTES_MAX, Glossary, PaymentColumn as Column, PaymentList, Unread};
 use replica::identities::unlock;
 use schema::identity::{Identity, compact, name};
 use std::collections::{BTreeMap, HashMap};
@@ -17,21 +18,43 @@ use tonic::Status;
 type Row = (usize, Option<Vec<String>>);
 /// Rows among which the headings are looked for.
 const TOP_ROWS: usize = 10;
+const ROWS_MAX: usize = 4_000_000;
 
 fn invalid(error: impl std::fmt::Display) -> Status {
     Status::invalid_argument(error.to_string())
 }
 
-fn rows(form: &AnswerForm, text: &str, file: &[u8]) -> Result<Vec<Row>, Status> {
-    if file.is_empty() {
-        return Ok(form.rows(text).map_err(invalid)?.collect());
+fn rows(
+    form: &AnswerForm,
+    glossary: &Glossary,
+    text: &str,
+    file: &[u8],
+) -> Result<Vec<Row>, Status> {
+    if !text.is_empty() && !file.is_empty() {
+        return Err(invalid("give either a text or a file"));
     }
-    if !text.is_empty() || file.len() > payouts::ANSWER_BYTES_MAX {
-        return Err(invalid("give either a text or a file, of up to 64 MiB"));
+    let too_large = || {
+        invalid(format!(
+            "the answer has more than {} MiB or {ROWS_MAX} rows: split it",
+            FILE_BYTES_MAX >> 20
+        ))
+    };
+    if text.len() + file.len() > FILE_BYTES_MAX {
+        return Err(too_large());
     }
+    let rows = if file.is_empty() {
+        form.rows(text).take(ROWS_MAX + 1).collect()
+    } else {
+        sheet_rows(form, glossary, file)?
+    };
+    if rows.len() > ROWS_MAX { Err(too_large()) } else { Ok(rows) }
+}
+
+fn sheet_rows(form: &AnswerForm, glossary: &Glossary, file: &[u8]) -> Result<Vec<Row>, Status> {
     let is_heading = &|cell: &str| {
         [&form.reference, &form.amount, &form.state].iter().any(|it| *it == cell)
             || PaymentList::Reply.column(cell).is_some()
+            || glossary.choice(cell).is_some()
     };
     let opening = formats::Opening { encoding: None, sheet: None, is_heading };
     let mut sheet = formats::Sheet::read("the answer", file, &opening).map_err(invalid)?;
@@ -39,7 +62,7 @@ fn rows(form: &AnswerForm, text: &str, file: &[u8]) -> Result<Vec<Row>, Status> 
     sheet.keep_verbatim(vec![0]);
     let above = sheet.above().iter().map(|it| it.split('\t').map(str::to_owned).collect());
     let mut rows: Vec<_> = (1..).zip(above.chain([sheet.headings().to_vec()]).map(Some)).collect();
-    for row in sheet {
+    for row in sheet.take(ROWS_MAX) {
         let (line, cells) = row.map_err(invalid)?;
         rows.push((line as usize, Some(cells)));
     }
@@ -58,7 +81,7 @@ struct Reply<'a> {
 
 impl<'a> Reply<'a> {
     /// Finds the headings. Without a layout of the site's own, the usual words for them are understood too.
-    fn new(form: &'a AnswerForm, rows: &'a mut [Row]) -> Option<Self> {
+    fn new(form: &'a AnswerForm, glossary: &Glossary, rows: &'a mut [Row]) -> Option<Self> {
         let named = [
             (Column::Amount, &form.amount),
             (Column::State, &form.state),
@@ -66,9 +89,16 @@ impl<'a> Reply<'a> {
         ];
         let (at, columns) = rows.iter().take(TOP_ROWS).enumerate().find_map(|(at, row)| {
             let headings = row.1.as_ref()?;
-            let mut columns = PaymentList::Reply.columns(headings);
+            let mut columns = PaymentList::Reply.columns(headings, glossary);
             for (column, title) in named {
-                if let Some(at) = headings.iter().position(|it| it.trim() == title) {
+                if columns.get(&column).is_some_and(|at| glossary.choice(&headings[*at]).is_some())
+                {
+                    continue;
+                }
+                if let Some(at) = headings
+                    .iter()
+                    .position(|it| it.trim() == title && glossary.choice(it).is_none())
+                {
                     columns.insert(column, at);
                 } else if *form != AnswerForm::default() {
                     columns.remove(&column);
@@ -77,9 +107,19 @@ impl<'a> Reply<'a> {
             (columns.contains_key(&Column::Amount) && columns.contains_key(&Column::State))
                 .then_some((at, columns))
         })?;
+        let state = columns[&Column::State];
+        let heading = rows[at].1.as_ref()?[state].clone();
+        for cell in rows[at + 1..].iter_mut().filter_map(|it| it.1.as_mut()?.get_mut(state)) {
+            *cell = glossary.translate(&heading, cell).to_owned();
+        }
+        let headings = rows[at].1.as_mut()?;
+        headings
+            .iter_mut()
+            .filter(|it| named.iter().any(|named| named.1 == it.trim()))
+            .for_each(String::clear);
         for (column, title) in named {
             if let Some(place) = columns.get(&column) {
-                rows[at].1.as_mut()?[*place].clone_from(title);
+                headings[*place].clone_from(title);
             }
         }
         Some(Self { form, rows: &mut rows[at..], columns })
@@ -88,6 +128,40 @@ impl<'a> Reply<'a> {
     fn cell(&self, row: usize, column: Column) -> &str {
         let cell = self.columns.get(&column).and_then(|at| self.rows[row].1.as_ref()?.get(*at));
         cell.map_or("", |it| it.trim())
+    }
+
+    /// Refuses a paid row of which an unread column, such as 退票日期, says that it came back.
+    fn check_unread(&self, glossary: &Glossary) -> Result<(), String> {
+        let names_return = |text: &str| {
+            self.form.returned.iter().any(|it| !it.is_ascii() && text.contains(it.as_str()))
+        };
+        let unread = self.rows[0].1.iter().flatten().enumerate().filter(|(at, heading)| {
+            !heading.is_empty()
+                && glossary.choice(heading) != Some("ignore")
+                && self.columns.values().all(|it| it != at)
+        });
+        for (at, heading) in unread {
+            let is_doubtful = |row: &usize| {
+                let cell = self.rows[*row].1.iter().flatten().nth(at).map_or("", |it| it.trim());
+                let is_denied = || {
+                    formats::is_nothing(cell)
+                        || cell.starts_with(['未', '无'])
+                        || self.form.fen(cell) == Some(0)
+                        || schema::dictionary::truth(cell) == Some(false)
+                };
+                (names_return(heading) || names_return(cell))
+                    && !is_denied()
+                    && self.form.paid.iter().any(|it| it == self.cell(*row, Column::State))
+            };
+            if let Some(row) = (1..self.rows.len()).find(is_doubtful) {
+                return Err(format!(
+                    "line {}: {}",
+                    self.rows[row].0,
+                    Unread::question(heading, "state")
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// The column with hearth's references, also if they are another batch's.
@@ -208,8 +282,16 @@ pub(super) async fn lines(
     file: &[u8],
 ) -> Result<Vec<BankLine>, Status> {
     let (form, batch): (AnswerForm, _) = (form("answer", &request.form)?, &request.batch_id);
-    let (mut rows, (payouts, _)) = (block_in_place(|| rows(&form, text, file))?, find(api, batch)?);
-    if let Some(mut reply) = Reply::new(&form, &mut rows) {
+    let given = if request.action == "answer" { request.answers.as_slice() } else { &[] };
+    let answers = ListAnswers::load(api, "reply".to_owned(), given)?;
+    let glossary = &answers.glossary;
+    let (mut rows, (payouts, _)) =
+        (block_in_place(|| rows(&form, glossary, text, file))?, find(api, batch)?);
+    let top: Vec<String> =
+        rows.iter().take(TOP_ROWS).filter_map(|it| it.1.clone()).flatten().collect();
+    PaymentList::Reply.check_answers(&top, glossary).map_err(invalid)?;
+    if let Some(mut reply) = Reply::new(&form, glossary, &mut rows) {
+        block_in_place(|| reply.check_unread(glossary)).map_err(invalid)?;
         if let Some(column) = reply.references(|id| payouts.batch(id).is_some()) {
             reply.use_as_references(column);
         } else if [Column::Account, Column::Line].iter().any(|it| reply.columns.contains_key(it)) {
@@ -234,6 +316,6 @@ pub(super) async fn lines(
             "line {} of the batch is called paid, but its reason says {}",
             it.line, it.code
         ))),
-        None => Ok(lines),
+        None => answers.save(api).await.map(|()| lines),
     }
 }

@@ -2,6 +2,7 @@
 //! Nobody is granted twice, so a run that was cut off is simply repeated.
 
 use crate::claims::{month_of, step_all, today};
+use crate::list_answers::ListAnswers;
 use crate::recipients::Recipient;
 use crate::{SubsidiesApi, recipients, unexpected};
 use authorization::caller::{acting, current, sees};
@@ -103,10 +104,14 @@ async fn listed(
         let facts: Vec<_> = known.facts().own.iter().map(|it| it.name.clone()).collect();
         (facts, unlock(&api.replica, &state).map_err(from_vault)?)
     };
-    let (bytes, answers) = (request.table.clone(), request.answers.clone());
-    let table = tokio::task::spawn_blocking(move || recipients::read(&bytes, &facts, &answers))
+    let answers = ListAnswers::load(api, format!("recipients/{policy}"), &request.answers)?;
+    let (bytes, glossary) = (request.table.clone(), answers.glossary.clone());
+    let table = tokio::task::spawn_blocking(move || recipients::read(&bytes, &facts, &glossary))
         .await
         .map_err(|_| unexpected())??;
+    if !request.dry_run {
+        answers.save(api).await?;
+    }
     let step = |it: Recipient| {
         let resident = identify(&api.replica.machine().read(), vault.as_ref(), &it)?;
         let from = Some(month).max(it.from);

@@ -11,16 +11,19 @@ use state::{Command, Level, State};
 use std::collections::BTreeSet;
 use tonic::Status;
 
-fn step(state: &State, vault: &Vault, line: &PayoutLine) -> Option<VaultStep> {
-    let mut payee = sealed_payee(state, vault, line).filter(|it| !it.is_account_closed())?;
+fn step(state: &State, vault: &Vault, line: &PayoutLine) -> Result<Option<VaultStep>, Status> {
+    let Some(mut payee) = sealed_payee(state, vault, line).filter(|it| !it.is_account_closed())
+    else {
+        return Ok(None);
+    };
     payee.close_account(payee.bank_account.clone());
     let key = state.registers().imports.survivor(&line.payee);
-    Some(VaultStep::Set {
+    Ok(Some(VaultStep::Set {
         key: key.to_owned(),
         before: state.registers().identities.get(key).cloned(),
-        entry: Some(vault.seal(key, &payee).ok()?),
+        entry: Some(vault.seal(key, &payee).map_err(|it| Status::internal(it.to_string()))?),
         masks: Vec::new(),
-    })
+    }))
 }
 
 pub(super) async fn record(
@@ -40,7 +43,7 @@ pub(super) async fn record(
     let mut lines = sealed_lines(api, &find(api, batch)?.0, batch).await?;
     lines.retain(|it| closed.contains(&it.line));
     for line in lines {
-        let step = step(&api.replica.machine().read(), &vault, &line);
+        let step = step(&api.replica.machine().read(), &vault, &line)?;
         if let Some(step) = step {
             api.commit(&Command::StepVault(step)).await?;
             crate::payouts::catch_up(api).await?;

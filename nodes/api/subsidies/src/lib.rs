@@ -22,6 +22,7 @@ mod examples;
 mod fast_track;
 mod files;
 mod letters;
+mod list_answers;
 mod meals;
 mod papers;
 mod payouts;
@@ -53,8 +54,8 @@ use tonic::{Request, Response, Status};
 
 pub use context::SubsidiesApi;
 
-/// A bank's answer, or its statement beside finance's release.
-pub const REQUEST_BYTES_MAX: usize = 2 * ::payouts::ANSWER_BYTES_MAX;
+/// A list of the largest size, and the rest of its request.
+pub const REQUEST_BYTES_MAX: usize = recognition::FILE_BYTES_MAX + (1 << 20);
 const STREET_DIGITS: usize = 9;
 
 type Answer<T> = Result<Response<T>, Status>;

@@ -3,12 +3,13 @@
 use claims::Grant;
 use formats::{Sheet, SheetError, Skipped};
 use policies::Month;
-use recognition::{PaymentColumn as Column, PaymentList, Standing, Unread};
+use recognition::{
+    FILE_BYTES_MAX, Glossary, PaymentColumn as Column, PaymentList, Standing, Unread,
+};
 use schema::identity::{CitizenNumber, scrub};
 use std::collections::BTreeMap;
 use tonic::Status;
 
-const TABLE_BYTES_MAX: usize = 32 << 20;
 const ROWS_MAX: usize = 200_000;
 
 #[derive(Debug, Default, PartialEq)]
@@ -29,27 +30,25 @@ pub(super) struct Table {
 }
 
 /// What the columns of one sheet are.
-struct Columns {
+struct Columns<'a> {
+    answers: &'a Glossary,
     read: BTreeMap<Column, usize>,
     /// Positions, with the headings.
     facts: Vec<(usize, String)>,
     unread: Vec<(usize, String, Unread)>,
 }
 
-impl Columns {
-    fn new(
-        headings: &[String],
-        facts: &[String],
-        answers: &[(&str, Column)],
-    ) -> Result<Self, String> {
-        let answer = |heading: &str| answers.iter().rfind(|it| it.0 == heading).map(|it| it.1);
-        let is_open = |heading: &String| answer(heading).is_none() && !facts.contains(heading);
+impl<'a> Columns<'a> {
+    fn new(headings: &[String], facts: &[String], answers: &'a Glossary) -> Result<Self, String> {
+        let answer = |heading: &str| answers.choice(heading);
+        let is_open = |heading: &String| {
+            answer(heading).map_or(!facts.contains(heading), |it| it != "ignore")
+        };
         let open: Vec<String> = headings
             .iter()
             .map(|it| if is_open(it) { it.clone() } else { String::new() })
             .collect();
-        let mut read = PaymentList::Recipients.columns(&open);
-        read.extend(headings.iter().enumerate().filter_map(|(at, it)| Some((answer(it)?, at))));
+        let read = PaymentList::Recipients.columns(&open, answers);
         if !read.contains_key(&Column::Key) && !read.contains_key(&Column::Number) {
             return Err("it needs a column 身份证号 or 人员编号".to_owned());
         }
@@ -57,11 +56,11 @@ impl Columns {
         let unread = all().filter(|(at, it)| is_open(it) && !read.values().any(|it| it == at));
         let unread = unread.map(|(at, it)| (at, scrub(&it), Unread::new(&it))).collect();
         let facts = all().filter(|it| facts.contains(&it.1) && answer(&it.1).is_none()).collect();
-        Ok(Self { read, facts, unread })
+        Ok(Self { answers, read, facts, unread })
     }
 
     /// A list of stops or deaths names no recipients, unless each row has its own state.
-    fn check_titles<'a>(&self, mut titles: impl Iterator<Item = &'a str>) -> Result<(), String> {
+    fn check_titles<'t>(&self, mut titles: impl Iterator<Item = &'t str>) -> Result<(), String> {
         match titles.find(|it| Standing::mentioned(it).iter().any(|it| !it.goes_on())) {
             Some(title) if !self.read.contains_key(&Column::State) => Err(format!(
                 "its title {:?} speaks of stopped payments: add a column 状态, or correct the title",
@@ -72,33 +71,22 @@ impl Columns {
     }
 }
 
-/// Reads every sheet. `facts` are the names of the policy's facts, and `answers` are `HEADING=COLUMN`.
-pub(super) fn read(bytes: &[u8], facts: &[String], answers: &[String]) -> Result<Table, Status> {
-    let answers = answers
-        .iter()
-        .map(|it| it.rsplit_once('=').and_then(|it| Some((it.0, Column::parse(it.1)?))));
-    let answers: Vec<(&str, Column)> = answers
-        .map(|it| it.filter(|it| it.1 <= Column::Ignore))
-        .collect::<Option<_>>()
-        .ok_or_else(|| {
-            Status::invalid_argument(
-                "write an answer as HEADING=amount, state, from, until, number, name or ignore",
-            )
-        })?;
+/// Reads every sheet. `facts` are the names of the policy's facts.
+pub(super) fn read(bytes: &[u8], facts: &[String], answers: &Glossary) -> Result<Table, Status> {
     let file = "the table";
     let too_large = || SheetError::TooLarge {
         file: file.to_owned(),
-        reason: format!("has more than {} MiB or {ROWS_MAX} rows: split it", TABLE_BYTES_MAX >> 20),
+        reason: format!("has more than {} MiB or {ROWS_MAX} rows: split it", FILE_BYTES_MAX >> 20),
     };
     let invalid = |error: SheetError| Status::invalid_argument(scrub(&error.to_string()));
-    if bytes.len() > TABLE_BYTES_MAX {
+    if bytes.len() > FILE_BYTES_MAX {
         return Err(invalid(too_large()));
     }
-    let (mut table, mut unused) = (Table::default(), answers.clone());
+    let (mut table, mut headings) = (Table::default(), Vec::new());
     let each = |name: &str, sheet: Result<Sheet, Skipped>| {
-        unused.retain(|answer| !sheet.iter().flat_map(Sheet::headings).any(|it| it == answer.0));
+        headings.extend(sheet.iter().flat_map(Sheet::headings).cloned());
         if let Err(cause) = sheet.map_err(|it| it.to_string()).and_then(|it| {
-            let columns = Columns::new(it.headings(), facts, &answers)?;
+            let columns = Columns::new(it.headings(), facts, answers)?;
             columns.check_titles(it.above().iter().map(String::as_str).chain([name]))?;
             table.add(name, &columns, it);
             Ok(())
@@ -113,12 +101,13 @@ pub(super) fn read(bytes: &[u8], facts: &[String], answers: &[String]) -> Result
     let is_heading = |text: &str| {
         PaymentList::Recipients.column(text).is_some()
             || facts.iter().any(|it| it == text)
-            || answers.iter().any(|it| it.0 == text)
+            || answers.choice(text).is_some()
     };
     Sheet::read_each(file, bytes, &is_heading, each).map_err(invalid)?;
-    if let Some((heading, _)) = unused.first() {
-        return Err(Status::invalid_argument(format!("the table has no column {heading}")));
-    }
+    PaymentList::Recipients
+        .check_answers(&headings, answers)
+        .map_err(|it| Status::invalid_argument(it.to_string()))?;
+    table.notes.extend(answers.reminder(&headings));
     if table.rows.is_empty() {
         return Err(Status::invalid_argument(format!(
             "there are no recipients. {}",
@@ -130,7 +119,7 @@ pub(super) fn read(bytes: &[u8], facts: &[String], answers: &[String]) -> Result
 }
 
 impl Table {
-    fn add(&mut self, name: &str, columns: &Columns, mut sheet: Sheet) {
+    fn add(&mut self, name: &str, columns: &Columns<'_>, mut sheet: Sheet) {
         let unread: Vec<&str> = columns.unread.iter().map(|it| it.1.as_str()).collect();
         while let Some(row) = sheet.next().filter(|_| self.rows.len() <= ROWS_MAX) {
             let (line, read) = match row {
@@ -164,7 +153,7 @@ impl Table {
     }
 }
 
-fn recipient(sheet: &Sheet, columns: &Columns, cells: &[String]) -> Result<Recipient, String> {
+fn recipient(sheet: &Sheet, columns: &Columns<'_>, cells: &[String]) -> Result<Recipient, String> {
     let (mut found, cell) =
         (Recipient::default(), |at: usize| cells.get(at).map_or("", |it| it.trim()));
     let fen = |text: &str| {
@@ -180,7 +169,10 @@ fn recipient(sheet: &Sheet, columns: &Columns, cells: &[String]) -> Result<Recip
                 found.grant.fen =
                     Some(fen(text).ok_or_else(|| format!("{text:?} is no amount: write 721.50"))?);
             }
-            Column::State if !Standing::of(heading, text).is_some_and(Standing::goes_on) => {
+            Column::State
+                if !Standing::of(heading, columns.answers.translate(heading, text))
+                    .is_some_and(Standing::goes_on) =>
+            {
                 return Err(format!("its state is {text:?}, not 正常"));
             }
             _ if text.is_empty() => {}
@@ -228,7 +220,7 @@ mod tests {
     #[test]
     fn a_damaged_table_is_read_or_refused() {
         let any = |input: &[u8]| {
-            read(input, &["工资".to_owned()], &[])
+            read(input, &["工资".to_owned()], &Glossary::default())
                 .map(drop)
                 .map_err(|it| fuzz::at_the_door(it.message()))
         };
@@ -240,7 +232,7 @@ mod tests {
         let text = "人员编号,发放标准,发放金额,另发款,家庭月人均收入,备注\na,100,100,,600,\nb,100,300,,600,\nc,100,100,50,600,\nd,100,100,,600,已故\n";
         let amounts = |answers: &[&str]| -> Vec<_> {
             let answers: Vec<String> = answers.iter().copied().map(str::to_owned).collect();
-            read(text.as_bytes(), &[], &answers)
+            read(text.as_bytes(), &[], &Glossary::new("", &answers).unwrap())
                 .unwrap()
                 .rows
                 .into_iter()
@@ -252,24 +244,31 @@ mod tests {
             amounts(&["发放金额=ignore", "另发款=ignore", "备注=ignore"]),
             [Some(10_000); 4]
         );
-        assert!(read(text.as_bytes(), &[], &["金额=ignore".to_owned()]).is_err());
+        assert!(
+            read(text.as_bytes(), &[], &Glossary::new("", &["金额=ignore".to_owned()]).unwrap())
+                .is_err()
+        );
     }
 
     #[test]
     fn a_list_of_stops_grants_nothing_unless_a_row_says_so() {
         let refused =
-            read("高龄津贴停发名单\n人员编号,金额\na,100\n".as_bytes(), &[], &[]).unwrap_err();
+            read("高龄津贴停发名单\n人员编号,金额\na,100\n".as_bytes(), &[], &Glossary::default())
+                .unwrap_err();
         assert!(refused.message().contains("停发名单"), "{refused}");
         for text in
             ["新增和停发名单\n人员编号,状态\na,正常\n", "高龄津贴发放名单\n人员编号,金额\na,100\n"]
         {
-            assert!(read(text.as_bytes(), &[], &[]).unwrap().rows[0].1.is_ok(), "{text}");
+            assert!(
+                read(text.as_bytes(), &[], &Glossary::default()).unwrap().rows[0].1.is_ok(),
+                "{text}"
+            );
         }
     }
 
     #[test]
     fn only_rows_that_leave_no_doubt_are_read() {
-        let table = read(TABLE.as_bytes(), &["工资".to_owned()], &[]).unwrap();
+        let table = read(TABLE.as_bytes(), &["工资".to_owned()], &Glossary::default()).unwrap();
         let good: Vec<_> = table.rows.iter().filter_map(|it| it.1.as_ref().ok()).collect();
         let grants: Vec<_> =
             good.iter().map(|it| (it.grant.fen, it.grant.until, it.from, it.facts.len())).collect();

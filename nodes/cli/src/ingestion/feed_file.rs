@@ -1,12 +1,14 @@
 //! A file of a feed's rows, whatever it is written as, as the lines that the doors take.
 
 use super::event_file::to_replay;
+use super::feed_headings::{Undeclared, apply_answers};
 use super::feed_parquet::ParquetRows;
 use crate::terminal::output::Failure;
 use formats::{
     Around, Encoding, FeedColumns, FeedReading, FeedWords, LineError, Meaning, Opening, Sheet,
     TextLines, Told,
 };
+use recognition::Glossary;
 use registers::FeedSpec;
 use schema::table::{Mode, Table};
 use std::path::Path;
@@ -17,6 +19,7 @@ pub(crate) struct Options<'a> {
     pub(crate) spec: &'a FeedSpec,
     pub(crate) site: &'a schema::site::Site,
     pub(crate) reading: &'a FeedReading,
+    pub(crate) answers: &'a Glossary,
     pub(crate) told: &'a Told,
     pub(crate) encoding: Option<Encoding>,
     pub(crate) sheet: Option<&'a str>,
@@ -27,6 +30,8 @@ type Row = Result<(u64, String), LineError>;
 /// Rows one after the other.
 pub(crate) struct Lines {
     rows: Rows,
+    /// The feed's own, with this load's answers.
+    pub(crate) reading: FeedReading,
     /// One that did not fit into the last part.
     kept: Option<(u64, String)>,
 }
@@ -40,6 +45,7 @@ enum Rows {
 struct TableRows {
     source: Source,
     columns: FeedColumns,
+    undeclared: Undeclared,
 }
 
 enum Source {
@@ -80,6 +86,9 @@ impl Iterator for TableRows {
             Ok(row) => row,
             Err(error) => return Some(Err(error)),
         };
+        if let Err(reason) = self.undeclared.prepare(&mut cells) {
+            return Some(Err(LineError { line, reason }));
+        }
         let told = match &self.source {
             Source::Sheet(sheet) => {
                 // A database's export has these in columns of free text too.
@@ -103,8 +112,10 @@ impl Lines {
             formats::site::feed_table(options.site, options.spec).map_err(Failure::refused)?;
         let name = file.display().to_string().to_lowercase();
         let plain = name.strip_suffix(".gz").unwrap_or(&name);
+        let mut reading = options.reading.clone();
         let rows = match plain.rsplit_once('.').map_or("", |(_, extension)| extension) {
             "ndjson" | "jsonl" | "json" => {
+                apply_answers(&mut reading, table, &[], options.answers).map_err(Failure::usage)?;
                 let is_filled =
                     |line: &Row| !matches!(line, Ok((_, line)) if line.trim().is_empty());
                 let lines = TextLines::open(file, options.encoding)?;
@@ -113,9 +124,11 @@ impl Lines {
             "parquet" if plain != name => {
                 return Err(Failure::usage(format!("{}: unpack it first", file.display())).into());
             }
-            extension => Rows::Table(Box::new(table_rows(file, extension, table, options)?)),
+            extension => {
+                Rows::Table(Box::new(table_rows(file, extension, (table, &mut reading), options)?))
+            }
         };
-        Ok(Self { rows, kept: None })
+        Ok(Self { rows, reading, kept: None })
     }
 
     /// Each heading of a table with what it becomes; nothing where a file has no headings of its own.
@@ -134,7 +147,14 @@ impl Lines {
                     Source::Sheet(sheet) => sheet.notes(),
                     Source::Parquet(rows) => rows.notes(),
                 };
-                table.columns.notes().iter().cloned().chain(of_file).collect()
+                table
+                    .columns
+                    .notes()
+                    .iter()
+                    .cloned()
+                    .chain(table.undeclared.notes())
+                    .chain(of_file)
+                    .collect()
             }
             Rows::Other(_) => Vec::new(),
         }
@@ -173,30 +193,33 @@ impl Lines {
 fn table_rows(
     file: &Path,
     extension: &str,
-    table: &'static Table,
+    (table, reading): (&'static Table, &mut FeedReading),
     options: &Options<'_>,
 ) -> anyhow::Result<TableRows> {
-    let (spec, reading, told) = (options.spec, options.reading, options.told);
+    let (spec, told) = (options.spec, options.told);
     // A history row is known by its number only, and the next file's rows would have the same ones.
     if table.mode == Mode::History && told.seq.is_none() {
         let said = format!("rows of {} need numbers of their own", table.name);
         return Err(Failure::usage(format!("{said}: name the column with --seq")).into());
     }
     let words = FeedWords::new(table, reading);
-    let named = [&told.time, &told.seq, &told.deleted];
+    let named: Vec<&str> =
+        [&told.time, &told.seq, &told.deleted].into_iter().filter_map(Option::as_deref).collect();
     let is_heading = |text: &str| {
-        let is_named = named.iter().any(|name| name.as_deref() == Some(text));
+        let is_named = named.contains(&text) || options.answers.choice(text).is_some();
         is_named || words.meaning(text) != Meaning::Unknown
     };
     let opening =
         Opening { encoding: options.encoding, sheet: options.sheet, is_heading: &is_heading };
-    let (headings, above, mut source) = if extension == "parquet" {
+    let (mut headings, above, mut source) = if extension == "parquet" {
         let rows = ParquetRows::open(file, table)?;
         (rows.headings(), Vec::new(), Source::Parquet(Box::new(rows)))
     } else {
         let sheet = Sheet::open(file, &opening)?;
         (sheet.headings().to_vec(), sheet.above().to_vec(), Source::Sheet(Box::new(sheet)))
     };
+    apply_answers(reading, table, &headings, options.answers).map_err(Failure::usage)?;
+    let undeclared = Undeclared::find(&mut headings, (table, spec, reading), &named);
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let takes = |at: usize| spec.takes(table, at);
     let around = Around { name: &name, above: &above };
@@ -209,7 +232,7 @@ fn table_rows(
     if let Source::Sheet(sheet) = &mut source {
         sheet.set_used(columns.used());
     }
-    Ok(TableRows { source, columns })
+    Ok(TableRows { source, columns, undeclared })
 }
 
 #[cfg(test)]
@@ -233,6 +256,7 @@ mod tests {
             spec: &spec,
             site: &schema::site::Site::default(),
             reading: &reading,
+            answers: &Glossary::default(),
             told,
             encoding: None,
             sheet: None,

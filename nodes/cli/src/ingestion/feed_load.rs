@@ -14,7 +14,8 @@ use client::rpc;
 use formats::FeedLines;
 use formats::cell::parse_time;
 use formats::{Encoding, FeedReading, LineError, Numbering, Told};
-use proto::hearth::{AppendRowsResponse, FeedStatus, GetLinkageRequest};
+use proto::hearth::{AppendRowsResponse, FeedStatus, GetLinkageRequest, PushFeedRequest};
+use recognition::Glossary;
 use registers::FeedSpec;
 use replica::clock::now_us;
 use schema::Zone;
@@ -56,6 +57,9 @@ pub(crate) struct LoadArgs {
     /// The file's encoding, if it is not detected: gb18030, gbk, big5, utf-16le or utf-8
     #[arg(long)]
     encoding: Option<Encoding>,
+    /// Says what a column or a word is: 情况=status, 备注=ignore, 情况:走了=moved; is added to the feed, and may be repeated
+    #[arg(long = "answer", value_name = "HEADING=CHOICE")]
+    answers: Vec<String>,
     #[command(flatten)]
     complete: SnapshotArgs,
 }
@@ -87,7 +91,9 @@ pub(crate) async fn load(client: &Client, args: &LoadArgs, format: Format) -> an
         seq: args.seq.clone(),
         deleted: args.deleted.clone(),
     };
+    let answers = Glossary::new("", &args.answers).map_err(|it| Failure::usage(it.to_string()))?;
     let options = Options {
+        answers: &answers,
         spec: &feed.spec,
         site: &feed.site,
         reading: &feed.reading,
@@ -98,11 +104,17 @@ pub(crate) async fn load(client: &Client, args: &LoadArgs, format: Format) -> an
     let file =
         if args.file == Path::new("-") { Path::new("/dev/stdin") } else { args.file.as_path() };
     let lines = Lines::open(file, &options)?;
+    let is_answered = lines.reading != feed.reading;
+    let reading = if is_answered { lines.reading.to_toml() } else { feed.status.reading.clone() };
+    if is_answered && !args.check {
+        let request = PushFeedRequest { spec: format!("{}\n{reading}", feed.status.spec) };
+        rpc!(client, feeds_client.push(request)).await?;
+        eprintln!("the answers are now part of the feed: hearth feed show {}", args.feed);
+    }
     let clock = (now_us(), input_zone(client).await?);
-    let parser =
-        FeedLines::new(&feed.site, Arc::new(feed.spec.clone()), &feed.status.reading, clock)
-            .map_err(Failure::refused)?;
-    let numbering = Numbering::new(parser.table(), &feed.reading);
+    let parser = FeedLines::new(&feed.site, Arc::new(feed.spec.clone()), &reading, clock)
+        .map_err(Failure::refused)?;
+    let numbering = Numbering::new(parser.table(), &lines.reading);
     let keys = KeyWarnings::new(parser.table(), "line");
     let can_scan = file.is_file();
     let mut input = Input { file, options: &options, lines, parser, numbering, keys, can_scan };

@@ -6,6 +6,7 @@ pub(crate) mod event_file;
 pub(crate) mod events;
 pub(crate) mod feed;
 mod feed_file;
+mod feed_headings;
 pub(crate) mod feed_load;
 mod feed_parquet;
 mod feed_receipt;

@@ -18,7 +18,7 @@ use std::time::Duration;
 const PAGE_WITHIN: Duration = Duration::from_mins(5);
 /// The node's limits, checked here so that no application is opened without its document.
 const DOCUMENT_MIB_MAX: u64 = 5;
-const TABLE_MIB_MAX: u64 = 32;
+pub(super) const TABLE_MIB_MAX: u64 = recognition::FILE_BYTES_MAX as u64 >> 20;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CaseworkCommand {
@@ -62,7 +62,7 @@ pub(crate) enum CaseworkCommand {
         /// The first month that the other system does not pay, such as 2027-03
         #[arg(long)]
         month: String,
-        /// Says what a column is: 实发=amount, 备注=ignore; also state, from, until, number or name; may be repeated
+        /// Says what a column or a state is: 实发=amount, 备注=ignore, 年审:甲=正常; is remembered, and may be repeated
         #[arg(long = "answer", value_name = "HEADING=CHOICE")]
         answers: Vec<String>,
         #[command(flatten)]

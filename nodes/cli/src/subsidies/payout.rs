@@ -1,5 +1,6 @@
 //! `hearth payout`: batches of payouts, the bank's file and its answer, budgets, and meals at canteens.
 
+use super::casework::TABLE_MIB_MAX;
 use super::claim::fen;
 use super::payout_lists::{ListArgs, list, print, review};
 use super::policy_texts::yuan;
@@ -98,6 +99,9 @@ pub(crate) enum PayoutCommand {
         /// The file's encoding; many banks use gb18030
         #[arg(long)]
         encoding: Option<Encoding>,
+        /// Says what a column or a state is: 入账额=amount, 标志=state, 标志:S=成功; is remembered, and may be repeated
+        #[arg(long = "answer", value_name = "HEADING=CHOICE")]
+        answers: Vec<String>,
     },
     /// Records the result of lines that the bank did not report; two people must agree.
     Vouch {
@@ -244,12 +248,12 @@ fn reconcile(args: ReconcileArgs) -> anyhow::Result<StepPayoutRequest> {
 
 /// Its text, or the bytes of a workbook.
 fn read_answer(file: &Path, encoding: Option<Encoding>) -> anyhow::Result<(String, Vec<u8>)> {
-    /// The node's limit, checked before the file is in memory.
-    const MIB_MAX: u64 = 64;
-    if file.metadata().is_ok_and(|it| it.len() > MIB_MAX << 20) {
-        return Err(
-            Failure::usage(format!("{}: the limit is {MIB_MAX} MiB", file.display())).into()
-        );
+    if file.metadata().is_ok_and(|it| it.len() > TABLE_MIB_MAX << 20) {
+        return Err(Failure::usage(format!(
+            "{}: the limit is {TABLE_MIB_MAX} MiB",
+            file.display()
+        ))
+        .into());
     }
     match read(file, encoding) {
         Err(error) if matches!(error.downcast_ref(), Some(formats::TextError::NoText { .. })) => {
@@ -319,12 +323,13 @@ pub(crate) async fn run(command: PayoutCommand, remote: &Remote) -> anyhow::Resu
                 ..request(&step, batch, said)
             }
         }
-        PayoutCommand::Answer { batch, file, form: layout, encoding } => {
+        PayoutCommand::Answer { batch, file, form: layout, encoding, answers } => {
             let said = Said { by: String::new(), why: String::new() };
             let (answer, answer_file) = read_answer(&file, encoding)?;
             StepPayoutRequest {
                 answer,
                 answer_file,
+                answers,
                 form: form(layout)?,
                 ..request("answer", batch, said)
             }

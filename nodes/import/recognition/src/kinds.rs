@@ -1,11 +1,12 @@
 //! Everything that a table can be: a kind of list, a register, or a table of the site's own.
 
 use crate::words::{List, WORDS, WordList, key, split_brackets, unnumbered};
-use crate::{ContactField, ListKind, Target};
+use crate::{ContactField, Conversion, ListKind, Target};
 use schema::site::{self, Site, SiteTable};
 use schema::table::{Mode, Table};
 use schema::{civil, dictionary};
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 /// Registers that the kinds of list fill. A file is one of these only if it has their keys.
 const DERIVED: &str = "region grid building dwelling household resident relation device \
@@ -49,6 +50,22 @@ pub(crate) fn all(site: &Site) -> Vec<Kind> {
         .chain(registers.map(|it| Kind::of_register(it, site)))
         .chain(own.map(Kind::of_own))
         .collect()
+}
+
+/// The position of the column of a register that a heading means in an import, and how its values are converted.
+pub fn register_column(table: &'static Table, heading: &str) -> Option<(usize, Conversion)> {
+    static KINDS: LazyLock<Vec<Kind>> = LazyLock::new(|| all(&Site::default()));
+    let list = KINDS.iter().find(|it| it.list.tables.has(table.name));
+    let (register, spellings) = (KINDS.iter().find(|it| it.name == table.name), spellings(heading));
+    list.into_iter().chain(register).find_map(|kind| match &kind.target(&spellings)?.0 {
+        target @ Target::Column { table: name, column } if name == table.name => {
+            // A "no" under 是否低保 would empty the column, whatever other class it holds.
+            let conversion =
+                Conversion::of(heading, target).filter(|it| !matches!(it, Conversion::Flag(_)));
+            table.position(column).zip(conversion)
+        }
+        _ => None,
+    })
 }
 
 fn titles(table: &str, column: &'static str) -> Vec<&'static str> {

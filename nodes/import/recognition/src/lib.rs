@@ -5,6 +5,7 @@ mod answers;
 mod candidate;
 mod contacts;
 mod conversion;
+mod glossary;
 mod kinds;
 mod payments;
 mod plan;
@@ -19,6 +20,8 @@ mod workbooks;
 
 pub use answers::{Options, Question};
 pub use conversion::Conversion;
+pub use glossary::{Glossary, parse_answers};
+pub use kinds::register_column;
 pub use payments::{PaymentColumn, PaymentList, means_closed_account};
 pub use plan::{Constant, ContactField, Field, ListKind, Plan, PlanError, PlannedColumn, Target};
 pub use read::{Contents, FILE_BYTES_MAX, ReadError, may_be_table, read};

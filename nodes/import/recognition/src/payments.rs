@@ -3,7 +3,7 @@
 use crate::kinds::spellings;
 use crate::plan::named;
 use crate::words::WORDS;
-use crate::{Field, Target};
+use crate::{Field, Glossary, PlanError, Target};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -15,7 +15,6 @@ named! {
 }
 
 named! {
-    /// Those behind `Ignore` occur only in a reply.
     PaymentColumn {
         Key "key",
         Number "number",
@@ -62,12 +61,42 @@ impl PaymentList {
         })
     }
 
-    /// The position of each column among the headings.
-    pub fn columns(self, headings: &[String]) -> BTreeMap<PaymentColumn, usize> {
+    /// The position of each column among the headings. An answer outweighs the vocabulary.
+    pub fn columns(
+        self,
+        headings: &[String],
+        glossary: &Glossary,
+    ) -> BTreeMap<PaymentColumn, usize> {
+        let meaning = |heading: &str| match glossary.choice(heading) {
+            Some(choice) => Some((PaymentColumn::parse(choice)?, None)),
+            None => self.column(heading).map(|(column, rank)| (column, Some(rank))),
+        };
         let mut found: Vec<_> =
-            headings.iter().zip(0..).filter_map(|(it, at)| Some((self.column(it)?, at))).collect();
+            headings.iter().zip(0..).filter_map(|(it, at)| Some((meaning(it)?, at))).collect();
         found.sort_unstable();
         found.into_iter().rev().map(|((column, _), at)| (column, at)).collect()
+    }
+
+    /// Refuses a new answer that would have no effect on a list with these headings.
+    pub fn check_answers(self, headings: &[String], glossary: &Glossary) -> Result<(), PlanError> {
+        let choices = match self {
+            Self::Recipients => "amount, state, from, until, key, number, name, ignore",
+            Self::Reply => "amount, state, reason, account, line, name, ignore",
+        };
+        for (heading, word, choice) in glossary.given(headings)? {
+            let is_valid = match word {
+                None => choices.split(", ").any(|it| it == choice),
+                Some(_) => self
+                    .columns(&[heading.to_owned()], glossary)
+                    .contains_key(&PaymentColumn::State),
+            };
+            if !is_valid && choice != Glossary::FORGET {
+                return Err(PlanError::Answer(format!(
+                    "write HEADING:WORD=WORD for the column of states, or HEADING=CHOICE with one of {choices}"
+                )));
+            }
+        }
+        Ok(())
     }
 }
 

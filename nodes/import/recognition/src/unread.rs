@@ -1,7 +1,7 @@
 //! Whether a cell of a column that nobody reads could change somebody's life, entitlement or payment.
 
-use crate::Standing;
 use crate::words::{WORDS, WordList, key};
+use crate::{Field, ListKind, Standing};
 use schema::calendar::Day;
 use serde::Deserialize;
 
@@ -62,6 +62,52 @@ impl Unread {
         )
     }
 
+    /// The targets that a cell may be meant for, if it could change what its row stores.
+    /// `list` is the kind and the register of the list, and `has` says whether it has a column or field.
+    pub fn doubt(
+        &self,
+        list: (ListKind, Option<&str>),
+        has: &dyn Fn(&str) -> bool,
+        cell: &str,
+        today: i64,
+    ) -> Option<&'static str> {
+        let event = |standing, has_date: bool, date| {
+            let is_date = !has_date && self.is_event_date(cell);
+            if self.could_deny_event(cell, standing) {
+                Some("state")
+            } else {
+                is_date.then_some(date)
+            }
+        };
+        match list {
+            (ListKind::Roster, _) => self
+                .could_end_residence(cell)
+                .then_some("resident.status, resident.death_date, departed"),
+            (ListKind::Assistance, _) if !has("income_pc") && self.is_income(cell) => {
+                Some("household.income_pc")
+            }
+            (ListKind::Assistance, _) if self.starts_after(cell, today) => Some("state"),
+            (ListKind::Assistance | ListKind::Disability, _) => {
+                self.could_end_benefit(cell).then_some("state, ended")
+            }
+            (ListKind::Deaths, _) => event(Standing::Dead, has("died"), "death_case.died"),
+            (ListKind::Departures, _) => {
+                event(Standing::Moved, has(Field::Departed.name()), "departed")
+            }
+            (ListKind::Stops, _) if self.could_end_residence(cell) => {
+                (!has(Field::Reason.name())).then_some("reason")
+            }
+            (ListKind::Stops, _) => event(Standing::Ended, has(Field::Ended.name()), "ended"),
+            (_, Some("subsidy")) if !has("amount_fen") && self.is_payment(cell) => {
+                Some("subsidy.amount_fen")
+            }
+            (_, Some("subsidy")) if !has("state") => {
+                self.could_end_benefit(cell).then_some("subsidy.state")
+            }
+            _ => None,
+        }
+    }
+
     fn says(&self, words: &WordList) -> bool {
         !self.is_unrelated && words.found_in(&self.heading).is_some()
     }
@@ -80,7 +126,7 @@ impl Unread {
     }
 
     /// Whether it could say that a listed resident has died or left.
-    pub fn could_end_residence(&self, cell: &str) -> bool {
+    fn could_end_residence(&self, cell: &str) -> bool {
         let standings = self.standings(cell);
         let is_marked =
             self.names_loss && !self.is_unrelated && !formats::is_nothing(cell) && cell != "0";
@@ -95,7 +141,7 @@ impl Unread {
     }
 
     /// Whether it could say that somebody in a list of deaths, departures or stops does not belong there.
-    pub fn could_deny_event(&self, cell: &str, event: Standing) -> bool {
+    fn could_deny_event(&self, cell: &str, event: Standing) -> bool {
         // A cause of death, a destination or a reason may say anything.
         let is_other = |it: &Standing| ![event, Standing::Ended, Standing::Confirmed].contains(it);
         let is_remark = self.says(&WORDS.unread.remarks)
@@ -114,14 +160,14 @@ impl Unread {
     }
 
     /// A date, and not merely of the paperwork or of a benefit's start.
-    pub fn is_event_date(&self, cell: &str) -> bool {
+    fn is_event_date(&self, cell: &str) -> bool {
         !self.is_unrelated
             && is_date(cell)
             && (self.says(&WORDS.unread.ends) || !self.says(&WORDS.unread.clerical_dates))
     }
 
     /// Whether it is a start that lies in a later month than a day, counted from 1970.
-    pub fn starts_after(&self, cell: &str, today: i64) -> bool {
+    fn starts_after(&self, cell: &str, today: i64) -> bool {
         let start =
             || Day::of_text(&formats::day_in(cell).or_else(|| formats::month_end_in(cell))?);
         let month = |day: Day| (day.year(), day.month());

@@ -17,46 +17,11 @@ pub(crate) enum Effect {
     Ended(Option<i32>),
 }
 
-/// The targets that a cell may be meant for, if it could change what its row stores.
-fn doubt(list: &List<'_>, column: &Unread, cell: &str, today: i64) -> Option<&'static str> {
-    let event = |standing, has_date: bool, date| {
-        let is_date = !has_date && column.is_event_date(cell);
-        if column.could_deny_event(cell, standing) {
-            Some("state")
-        } else {
-            is_date.then_some(date)
-        }
-    };
-    match (list.plan.kind, list.plan.table.as_deref()) {
-        (ListKind::Roster, _) => column
-            .could_end_residence(cell)
-            .then_some("resident.status, resident.death_date, departed"),
-        (ListKind::Assistance, _) if !list.has_column("income_pc") && column.is_income(cell) => {
-            Some("household.income_pc")
-        }
-        (ListKind::Assistance, _) if column.starts_after(cell, today) => Some("state"),
-        (ListKind::Assistance | ListKind::Disability, _) => {
-            column.could_end_benefit(cell).then_some("state, ended")
-        }
-        (ListKind::Deaths, _) => event(Standing::Dead, list.has_column("died"), "death_case.died"),
-        (ListKind::Departures, _) => event(Standing::Moved, list.has(Field::Departed), "departed"),
-        (ListKind::Stops, _) if column.could_end_residence(cell) => {
-            (!list.has(Field::Reason)).then_some("reason")
-        }
-        (ListKind::Stops, _) => event(Standing::Ended, list.has(Field::Ended), "ended"),
-        (_, Some("subsidy")) if !list.has_column("amount_fen") && column.is_payment(cell) => {
-            Some("subsidy.amount_fen")
-        }
-        (_, Some("subsidy")) if !list.has_column("state") => {
-            column.could_end_benefit(cell).then_some("subsidy.state")
-        }
-        _ => None,
-    }
-}
-
 /// By row: the first unread column that could change it, and the targets that the column may be.
 pub(crate) fn doubts(list: &List<'_>, today: i64) -> BTreeMap<usize, (usize, &'static str)> {
-    let mut found = BTreeMap::new();
+    let (mut found, kind) = (BTreeMap::new(), (list.plan.kind, list.plan.table.as_deref()));
+    let has =
+        |name: &str| list.has_column(name) || Field::parse(name).is_some_and(|it| list.has(it));
     let unread =
         list.plan.columns.iter().enumerate().rev().filter(|it| it.1.target == Target::Unknown);
     for (at, column) in unread {
@@ -68,7 +33,8 @@ pub(crate) fn doubts(list: &List<'_>, today: i64) -> BTreeMap<usize, (usize, &'s
             .enumerate()
             .filter_map(|(row, it)| Some((row, it.cells.get(at)?)))
         {
-            let targets = known.entry(cell).or_insert_with(|| doubt(list, &column, cell, today));
+            let targets =
+                known.entry(cell).or_insert_with(|| column.doubt(kind, &has, cell, today));
             found.extend(targets.map(|it| (row, (at, it))));
         }
     }

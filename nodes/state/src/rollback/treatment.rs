@@ -83,6 +83,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::SetFeedReading { .. }
         | C::DeclareKind(_)
         | C::DeclareBodyKind(_)
+        | C::SetListAnswers { .. }
         | C::SetSampleRetention { .. }
         | C::SetCanteenRules { .. }
         | C::ChangeSetting { .. }

@@ -151,6 +151,7 @@ impl<'a> Scope<'a> {
             | Command::SealMonth(_)
             | Command::DeclareKind(_)
             | Command::DeclareBodyKind(_)
+            | Command::SetListAnswers { .. }
             | Command::ChangeSite { .. }
             | Command::StepPack(_)
             | Command::SetSampleRetention { .. }

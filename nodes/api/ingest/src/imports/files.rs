@@ -133,15 +133,10 @@ impl Job {
     fn recognise(&self, base: &Base, site: &Site) -> Result<Vec<Recognised>, Status> {
         let mut plans = base.plans.clone();
         plans.sort_by_key(|plan| !base.caller.may_send_feed(&plan.name, &plan.department));
-        let answers = self.options.answers.iter().map(|answer| {
-            let pair =
-                answer.rsplit_once('=').map(|(key, choice)| (key.to_owned(), choice.to_owned()));
-            pair.ok_or_else(|| invalid("write an answer as SUBJECT=CHOICE"))
-        });
         let options = Options {
             department: Some(self.options.department.clone()).filter(|it| !it.is_empty()),
             snapshot: self.options.snapshot,
-            answers: answers.collect::<Result<_, _>>()?,
+            answers: recognition::parse_answers(&self.options.answers).map_err(invalid)?,
             ..Options::default()
         };
         recognition::recognise(&self.tables, &plans, site, &options).map_err(invalid)

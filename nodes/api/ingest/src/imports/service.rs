@@ -166,10 +166,12 @@ impl Imports for ImportsService {
     ) -> Answer<ListImportPlansResponse> {
         catch_up(&self.0).await?;
         let plans = self.0.replica.machine().read().registers().imports.plans.clone().into_iter();
-        let plans = plans.map(|(name, (_, toml))| {
-            let plan = recognition::Plan::from_toml(&toml).map(|plan| plan_message(&plan));
-            ImportPlan { name, toml, kept: true, ..plan.unwrap_or_default() }
-        });
+        let plans = plans.filter(|it| !it.0.starts_with(state::list_answers::PREFIX)).map(
+            |(name, (_, toml))| {
+                let plan = recognition::Plan::from_toml(&toml).map(|plan| plan_message(&plan));
+                ImportPlan { name, toml, kept: true, ..plan.unwrap_or_default() }
+            },
+        );
         Ok(Response::new(ListImportPlansResponse { plans: plans.collect() }))
     }
 

@@ -5,8 +5,6 @@ use crate::csv::{Records, fen_of, yuan};
 use crate::{BankLine, Word};
 use serde::{Deserialize, Serialize};
 
-/// Largest answer that is read at once.
-pub const ANSWER_BYTES_MAX: usize = 64 << 20;
 /// Lines among which the titles are looked for.
 const TOP_LINES: usize = 10;
 
@@ -67,8 +65,6 @@ impl Default for AnswerForm {
 /// Why an answer is not read. Nothing of it is taken.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AnswerFault {
-    #[error("an answer has up to {ANSWER_BYTES_MAX} bytes, this one has {0}")]
-    TooLarge(usize),
     #[error("the first line has no column {0:?}")]
     NoColumn(String),
     #[error("line {line}: {cause}")]
@@ -93,18 +89,15 @@ struct Columns {
 impl AnswerForm {
     /// What the bank says of the lines of a batch, as chunks of a step's size can be made of it.
     pub fn read(&self, batch: &str, text: &str) -> Result<Vec<BankLine>, AnswerFault> {
-        self.read_rows(batch, self.rows(text)?)
+        self.read_rows(batch, self.rows(text))
     }
 
     /// The numbered rows of a text.
     pub fn rows<'a>(
         &self,
         text: &'a str,
-    ) -> Result<impl Iterator<Item = (usize, Option<Vec<String>>)> + use<'a>, AnswerFault> {
-        if text.len() > ANSWER_BYTES_MAX {
-            return Err(AnswerFault::TooLarge(text.len()));
-        }
-        Ok(Records::new(text, self.separator))
+    ) -> impl Iterator<Item = (usize, Option<Vec<String>>)> + use<'a> {
+        Records::new(text, self.separator)
     }
 
     /// [`Self::read`] of numbered rows; `None` is one whose quote does not end. A total must be that of all lines or of

@@ -43,7 +43,7 @@ mod step;
 mod tally;
 
 pub use accounts::{Account, Accounts};
-pub use answer_form::{ANSWER_BYTES_MAX, AnswerFault, AnswerForm};
+pub use answer_form::{AnswerFault, AnswerForm};
 pub use batch::{Batch, BatchLine, BatchState, LINES_MAX, Word};
 pub use canteen::{Canteen, DINERS_MAX, MEALS_A_TIME_MAX};
 pub use csv::fen_of;

@@ -1,0 +1,123 @@
+//! Applies the import's vocabulary, questions and answers to the columns that a feed's declaration does not name.
+
+use formats::{FeedReading, FeedWords, Meaning};
+use recognition::{Conversion, Glossary, ListKind, Target, Unread};
+use registers::FeedSpec;
+use schema::table::Table;
+
+/// Adds `--answer`s to a feed's declaration.
+pub(super) fn apply_answers(
+    reading: &mut FeedReading,
+    table: &'static Table,
+    headings: &[String],
+    answers: &Glossary,
+) -> Result<(), String> {
+    let mut given = answers.given(headings).map_err(|it| it.to_string())?;
+    given.sort_by_key(|(_, word, _)| word.is_some());
+    for (heading, word, choice) in given {
+        let (entries, subject, value) = if let Some(word) = word {
+            let column = match FeedWords::new(table, reading).meaning(heading) {
+                Meaning::Column(at) => Some(at),
+                Meaning::Unknown => recognition::register_column(table, heading).map(|it| it.0),
+                Meaning::LeftOut => None,
+            };
+            let at = column
+                .ok_or_else(|| format!("{heading} is not read: add --answer '{heading}=COLUMN'"))?;
+            (reading.codes.entry(table.columns[at].name.to_owned()).or_default(), word, choice)
+        } else {
+            let column = choice.strip_prefix(&format!("{}.", table.name)).unwrap_or(choice);
+            (&mut reading.headings, heading, if choice == "ignore" { "" } else { column })
+        };
+        if choice == Glossary::FORGET {
+            entries.remove(subject);
+        } else {
+            entries.insert(subject.to_owned(), value.to_owned());
+        }
+    }
+    reading.check(table)
+}
+
+pub(super) struct Undeclared {
+    table: &'static Table,
+    /// As the file has them.
+    headings: Vec<String>,
+    /// By position in the file: the columns that only the import's vocabulary knows.
+    recognised: Vec<(usize, &'static str, Conversion)>,
+    unread: Vec<(usize, Unread)>,
+    /// The names of the columns that are read.
+    read: Vec<&'static str>,
+    kind: ListKind,
+    today: i64,
+}
+
+impl Undeclared {
+    /// Replaces each heading that it recognises by the column's name. `named` are the headings that options name.
+    pub(super) fn find(
+        headings: &mut [String],
+        (table, spec, reading): (&'static Table, &FeedSpec, &FeedReading),
+        named: &[&str],
+    ) -> Self {
+        let (words, original) = (FeedWords::new(table, reading), headings.to_vec());
+        let declared = headings.iter().filter_map(|it| match words.meaning(it) {
+            Meaning::Column(at) => Some(table.columns[at].name),
+            _ => None,
+        });
+        let (mut read, mut recognised, mut unread): (Vec<_>, _, _) =
+            (declared.collect(), Vec::new(), Vec::new());
+        // `rest` is the site's choice for all other columns.
+        for (place, heading) in headings.iter_mut().enumerate().filter(|_| reading.rest.is_none()) {
+            if words.meaning(heading) != Meaning::Unknown
+                || named.iter().any(|it| it.eq_ignore_ascii_case(heading))
+            {
+                continue;
+            }
+            let found =
+                recognition::register_column(table, heading).filter(|it| spec.takes(table, it.0));
+            match found.map(|(at, conversion)| (table.columns[at].name, conversion)) {
+                Some((name, conversion))
+                    if !read.contains(&name) && !reading.units.contains_key(name) =>
+                {
+                    name.clone_into(heading);
+                    read.push(name);
+                    recognised.push((place, name, conversion));
+                }
+                _ => unread.push((place, Unread::new(heading))),
+            }
+        }
+        let writes = |column| table.position(column).is_some_and(|at| spec.takes(table, at));
+        let kind = match table.name {
+            "resident" if writes("status") => ListKind::Roster,
+            "resident" if read.contains(&"disab_level") => ListKind::Disability,
+            "household" if read.contains(&"assist_class") => ListKind::Assistance,
+            "death_case" => ListKind::Deaths,
+            _ => ListKind::Table,
+        };
+        let today = replica::clock::now_us() / schema::calendar::DAY_US;
+        Self { table, headings: original, recognised, unread, read, kind, today }
+    }
+
+    /// Converts the recognised cells of a row, or says why the row is held back.
+    pub(super) fn prepare(&self, cells: &mut [String]) -> Result<(), String> {
+        let (table, has) = (self.table.name, |name: &str| self.read.contains(&name));
+        for (at, column) in &self.unread {
+            let cell = cells.get(*at).map_or("", |it| it.trim());
+            if column.doubt((self.kind, Some(table)), &has, cell, self.today).is_some() {
+                return Err(Unread::question(&self.headings[*at], &format!("a column of {table}")));
+            }
+        }
+        for (at, column, conversion) in &self.recognised {
+            let Some(cell) = cells.get_mut(*at) else { continue };
+            let converted = conversion.apply(cell.trim()).into_owned();
+            *cell = Target::column(table, column)
+                .keyword_in(&converted)
+                .map_or(converted, str::to_owned);
+        }
+        Ok(())
+    }
+
+    pub(super) fn notes(&self) -> impl Iterator<Item = String> {
+        self.recognised
+            .iter()
+            .map(|(at, column, _)| format!("{} is read as {column}", self.headings[*at]))
+    }
+}
