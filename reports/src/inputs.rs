@@ -24,8 +24,7 @@ struct Rule {
     time: Option<String>,
     sent: Option<String>,
     days: Option<i32>,
-    #[serde(default)]
-    is_current: bool,
+    known_from: Option<String>,
     gaps: Option<String>,
     hint: Option<Words>,
 }
@@ -76,12 +75,11 @@ impl Warning {
     pub fn probe_sql(inputs: &[&str], day: i32) -> String {
         let end = format!("utc_time(DATE '{}' + 1)", show_date(day));
         let probe = |input: &&str| {
-            let Rule { time, sent, gaps, is_current, .. } = rule(input);
-            let begins = if is_current {
-                Some("SELECT local_day()".to_owned())
-            } else {
-                declared(input, |fact| fact.known_from.clone())
-            };
+            let Rule { time, sent, gaps, known_from, .. } = rule(input);
+            let begins = declared(input, |fact| {
+                fact.known_from.clone().filter(|_| fact.required_inputs()[0] == *input)
+            })
+            .or(known_from);
             let until = time.as_ref().map(|time| format!(" AND {time} < {end}"));
             let rows = rows_of(input) + &until.unwrap_or_default();
             let newest = time.or(sent).map(|time| format!("SELECT local_day(max({time})) {rows}"));
@@ -118,8 +116,11 @@ impl Warning {
         } else if let Value::Date(first) = begins
             && day < *first
         {
-            let (zh, en) = too_early(&show_date(*first), rule.is_current);
-            ("incomplete", zh, en)
+            let first = show_date(*first);
+            let en = format!(
+                "its records do not reach back before {first}, so earlier figures are incomplete."
+            );
+            ("incomplete", format!("记录未覆盖 {first} 以前，此前的数字不完整。"), en)
         } else if let Some(newest) = too_old.map(show_date) {
             let zh = format!("数据已过期，最新为 {newest}，此后的情况未知。");
             ("stale", zh, format!("stale, the newest data are of {newest}."))
@@ -180,22 +181,6 @@ impl Warning {
         };
         std::iter::once(head.to_owned()).chain(warnings.iter().map(row)).collect()
     }
-}
-
-/// Why an input does not describe the days before `first`, in Chinese and English.
-fn too_early(first: &str, is_current: bool) -> (String, String) {
-    if is_current {
-        let zh = format!("只有现状，所示为 {first} 的情况。查询以往请用 known_at。");
-        return (
-            zh,
-            format!(
-                "it has no history, so this is its state on {first}. Pass known_at for an earlier one."
-            ),
-        );
-    }
-    let en =
-        format!("its records do not reach back before {first}, so earlier figures are incomplete.");
-    (format!("记录未覆盖 {first} 以前，此前的数字不完整。"), en)
 }
 
 pub(crate) fn check(inputs: &Inputs, columns: &[Column], facts: &[Column]) -> Result<(), String> {

@@ -227,7 +227,12 @@ known AS (
 SELECT register, key, c.assist_class, c.disab_type, c.disab_level,
     CASE WHEN lead(held) OVER newer IS NULL THEN DATE '1900-01-01' ELSE min(held) OVER newer END AS since,
     min(held) OVER (newer ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS until
-FROM known WINDOW newer AS (PARTITION BY register, key ORDER BY log_index DESC, seq DESC) QUALIFY since < until;
+FROM known WINDOW newer AS (PARTITION BY register, key ORDER BY log_index DESC, seq DESC) QUALIFY since < until
+UNION ALL
+-- Whoever was registered in a month before the first list has an empty spell on its day: nothing is known before it.
+SELECT register, key, NULL, NULL, NULL, first_day, first_day FROM known GROUP BY register, key, first_day
+HAVING hearth.civil.local_day(min(ts)) < date_trunc('month', first_day)
+   AND bool_or((c.assist_class <> '' OR c.disab_level >= 0) AND hearth.civil.local_day(ts) = first_day);
 
 -- Who lived here on which days, in the household and home of those days. The last row of somebody who is gone may
 -- have no days.

@@ -1,12 +1,32 @@
 {person},
 entitled AS (
   -- The open rows of v_entitlement, without its sorting.
-  SELECT resident_key, policy_id FROM entitlement
+  SELECT resident_key, policy_id FROM entitlement WHERE ts < utc_time($on_day::DATE + 1)
   GROUP BY resident_key, policy_id HAVING arg_max("match", log_index) = 'full'
 ),
-granted AS (FROM v_grant),
+registered AS (
+  SELECT resident_key, policy_id, coalesce(period, '') AS period, is_paid AND coalesce(state = 'paid', true) AS is_paid
+  FROM v_payment WHERE $on_day::DATE < local_day() AND NOT has_ended
+),
+-- On a past day: that month's rows, the register's earlier ones, and the applications as they stood.
+granted AS (
+  SELECT resident_key, policy_id, is_paid FROM v_grant WHERE $on_day::DATE >= local_day()
+  UNION ALL
+  SELECT resident_key, policy_id, bool_or(is_paid) FROM (
+    SELECT r.resident_key, r.policy_id, r.is_paid FROM registered r
+    LEFT JOIN subsidy s ON s.resident_key = r.resident_key AND s.policy_id = r.policy_id AND coalesce(s.period, '') = r.period
+    WHERE r.period = strftime($on_day::DATE, '%Y-%m') OR r.period < strftime($on_day::DATE, '%Y-%m') AND s.resident_key IS NOT NULL
+    UNION ALL
+    SELECT arg_max(resident_key, seq), policy_id, arg_max(to_state, seq) = 'granted' FROM benefit_claim
+    WHERE $on_day::DATE < local_day() AND coalesce(ts < utc_time($on_day::DATE + 1), true)
+    GROUP BY claim_id, policy_id HAVING arg_max(to_state, seq) IN ('waiting', 'granted', 'held'))
+  GROUP BY resident_key, policy_id
+),
 -- Of other policies nobody knows who is entitled.
-matched_policy AS (SELECT policy_id FROM v_policy WHERE has_text UNION SELECT policy_id FROM entitlement),
+matched_policy AS (
+  SELECT policy_id FROM v_policy WHERE has_text AND $on_day::DATE >= local_day()
+  UNION SELECT policy_id FROM entitlement WHERE ts < utc_time($on_day::DATE + 1)
+),
 {policy_names},
 -- The newest text in force. A text stands in the first step that has it.
 texts AS (

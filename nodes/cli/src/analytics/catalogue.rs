@@ -8,6 +8,8 @@ use proto::hearth::reports_client::ReportsClient;
 use proto::hearth::{FindDuplicatesRequest, MeasureEntry, ReportEntry, SearchCatalogueRequest};
 use reports::{Metrics, Search};
 use serde_json::Value;
+use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
 use tonic::{Response, Status};
 
 #[derive(Debug, Args)]
@@ -64,13 +66,24 @@ pub(super) async fn list(request: SearchCatalogueRequest, remote: &Remote) -> an
     for node in client.each() {
         is_online = is_online || node.status_once().await.is_ok();
     }
-    let found = if is_online {
+    let is_browsing = request == SearchCatalogueRequest::default()
+        && remote.format == Format::Table
+        && std::io::stdout().is_terminal();
+    let mut found = if is_online {
         call(remote, request, |mut client, it| async move { client.search(it).await })
             .await?
             .reports
     } else {
         built_in(request)?
     };
+    if is_browsing {
+        let (count, mut families) = (found.len(), BTreeSet::new());
+        found.retain(|it| it.family.is_empty() || families.insert(it.family.clone()));
+        found.sort_by_key(|it| it.lacks_data);
+        eprintln!(
+            "One report of each family. --family NAME lists the others, and --format csv all {count}."
+        );
+    }
     let row = |it: ReportEntry| {
         [it.id, it.domain, it.title_zh, it.title, it.parameters.join(" "), it.family]
     };

@@ -4,6 +4,7 @@ import csv
 import io
 import zipfile
 from datetime import UTC, datetime, timedelta
+from functools import partial
 
 import grpc
 import pandas
@@ -88,6 +89,11 @@ def yuan(lines, at):
     return sum(float(it["金额"]) for it in lines if it["账号"] == account(at))
 
 
+def measure_status(api, measure, until=0):
+    query = f"SELECT {measure}_status AS it FROM metrics('{measure}', until := '{month(until)}')"
+    return api.secure.sql(query)[0]["it"]
+
+
 def reply(api, batch, rows):
     return api("Subsidies/StepPayout", action="answer", batch_id=batch,
                answer="\n".join(["收款账号,户名,交易金额,处理结果,失败原因", *rows]))
@@ -119,6 +125,11 @@ def test_an_undone_typo_is_not_paid_and_a_month_in_the_title_dates_a_list(api):
     api("Subsidies/StepPayout", action="cancel", batch_id="typo", reason="录入错误")
     api("Imports/Undo", id=typo)
     assert yuan(send(api, "undone"), 5) == 1_200
+
+
+def test_assistance_is_unknown_before_its_first_list_and_for_a_class_without_one(api):
+    asked = [("dibao_people", 1), ("dibao_people", 7), ("tekun_people", 1)]
+    assert [measure_status(api, *it) for it in asked] == ["ok", "no_history", "missing"]
 
 
 def test_merged_people_with_grants_are_paid_once_for_each_month(api):
@@ -169,10 +180,7 @@ def test_three_models_score_what_was_imported(api):
 
 
 def test_figures_say_what_they_rest_on(api):
-    def status(measure, until=0):
-        query = f"SELECT {measure}_status AS it FROM metrics('{measure}', until := '{month(until)}')"
-        return api.secure.sql(query)[0]["it"]
-
+    status = partial(measure_status, api)
     assert [status("widowed_elders"), status("elder_share")] == ["missing", "missing"]
     assert [status("elders", 8), status("elders", 12)] == ["ok", "no_history"]
     upload(api, "婚姻.csv", ["姓名,身份证号,婚姻状况", *(f"{who(at)},已婚" for at in range(15, 20))])
@@ -183,6 +191,7 @@ def test_figures_say_what_they_rest_on(api):
     assert api.secure.sql(warnings) == [{"state": "incomplete"}]
     page = api.secure.done("report", "render", "site-plan", "--as", "html", "--language", "en", "--out", "-")
     assert "Grey dots: homes" in page and 'r="2"' in page
+    assert api("Reports/Query", report_id="site-plan").homes == [120.26, 30.18]
     projected = "SELECT max(aged_60) AS it FROM planning.population_projection(census := '{}', until_year := 2070)"
     without, with_census = (api.secure.sql(projected.format(it))[0]["it"] for it in ("", "55-59:1000"))
     assert without < 20 and 900 < with_census < 1_020
@@ -203,3 +212,48 @@ def test_a_closed_months_payments_outlast_the_next_register_but_not_an_undo(api)
         table = cursor.fetch_arrow_table()
     assert table["benefits_paid"].to_pylist() == [10_000]
     assert table.schema.metadata[b"hearth.units"] == b"benefits_paid: fen"
+
+
+def test_a_take_over_and_a_banks_reply_remember_their_answers(api):
+    def outcomes(at, **more):
+        table = f"姓名,身份证号,年审标记\n{who(at)},甲".encode()
+        request = {"policy_id": "old_age", "table": table, "month": month(), "reason": "接管"}
+        return [it.outcome for it in api("Subsidies/GrantMany", **request, **more).outcomes]
+
+    def answer(batch, lines, returned="", **more):
+        rows = [f"{it['流水号']},{it['金额']},S,{returned}" for it in lines]
+        text = "\n".join(["流水号,AMT,RC,退汇日期", *rows])
+        return api("Subsidies/StepPayout", action="answer", batch_id=batch, answer=text, **more).batch.state
+
+    upload(api, "花名册.csv", roster(range(30, 33)))
+    words = ["年审标记=state", "年审标记:甲=正常"]
+    assert outcomes(30, answers=words, dry_run=True) + outcomes(30) == ["granted", "skipped"]
+    assert outcomes(30, answers=words) == ["granted"]
+    lines, columns = send(api, "coded"), ["AMT=amount", "RC=state", "RC:S=成功"]
+    for more, why in [({"answers": [*columns, "AMT:1=2"]}, "column of states"), ({"answers": ["X=state"]}, "column X"),
+                      ({"answers": columns, "returned": "2026-12-01"}, "退汇日期 is not read")]:
+        with pytest.raises(grpc.RpcError, match=why):
+            answer("coded", lines, **more)
+    assert answer("coded", lines, answers=columns) == "answered"
+    assert outcomes(31) == ["granted"] and answer("again", send(api, "again")) == "answered"
+    assert outcomes(32, answers=["年审标记=unknown"]) == ["skipped"]
+
+
+def test_a_feed_has_the_imports_words_and_questions(api, tmp_path):
+    def load(feed, *lines, answers=()):
+        (tmp_path / "rows.csv").write_text("\n".join(lines), "utf-8")
+        flags = (f"--answer={it}" for it in answers)
+        return api.secure.run("feed", "load", feed, tmp_path / "rows.csv", "--day", f"{month(1)}-01", *flags)
+
+    for table in ("resident", "household"):
+        api("Feeds/Push", spec=f'feed = "{table}"\nversion = 1\ndepartment = "公安"\ntable = "{table}"')
+    assert "is read as income_pc" in load("household", "household_id,家庭年人均收入（元）", "fed,8400").stderr
+    assert api.secure.sql("SELECT income_pc FROM household WHERE household_id = 'fed'") == [{"income_pc": 700}]
+    rows = ("居民编号,性别,比对情形", "fed1,女,", "fed2,女,已故")
+    stored = "SELECT status FROM resident WHERE resident_key = '{}'"
+    held = load("resident", *rows).stderr
+    assert "--answer '比对情形=CHOICE'" in held
+    assert [api.secure.sql(stored.format(it)) for it in ("fed1", "fed2")] == [[{}], []], held
+    assert load("resident", *rows, answers=["比对情形=status", "比对情形:乙=moved"]).returncode == 0
+    load("resident", rows[0], "fed3,女,乙")
+    assert [api.secure.sql(stored.format(it))[0]["status"] for it in ("fed2", "fed3")] == ["deceased", "moved"]

@@ -229,9 +229,10 @@ def test_without_a_policys_text_nobody_is_a_suspect(api):
     assert api.secure.sql(cost) == [{"policy_id": "heating"}, {"policy_id": "old_age", "as_today_fen": 120_000}]
     assert warnings(api, "take-up") == {"policy_text": "incomplete"}
     assert warnings(api, "take-up", ", on_day := 'today-40'")["v_grant"] == "incomplete"
+    assert api.secure.sql("FROM planning.take_up(on_day := 'today-40')") == [], "nobody had a grant then"
     _, headers = api.http("GET /v1/reports/take-up?format=csv&on_day=today-40")
     sent = headers.get_all("hearth-warning")
-    assert ["heating" in sent[0], "known_at" in sent[1]] == [True, True]
+    assert ["heating" in sent[0], "do not reach back" in sent[1]] == [True, True]
     printed = api.secure.run("report", "render", "take-up", "--param", "on_day=today-40", "--as", "csv", "-o", "-")
     assert printed.stderr.splitlines() == [f"warning: {text}" for text in sent]
     assert "heating" in page(api, "take-up").partition("|")[0]
