@@ -7,7 +7,8 @@ use schema::table::Cell;
 use tonic::Status;
 
 const BY_BAND: &str = "SELECT source, band, count(*), count(*) FILTER (observed), avg(score), count(*) OVER () \
-    FROM v_score_outcome WHERE model = $1 AND version = $2 GROUP BY source, band ORDER BY source, avg(score) DESC";
+    FROM v_score_outcome WHERE model = $1 AND version = $2 AND entity NOT IN (SELECT resident_key FROM restriction) \
+    GROUP BY source, band ORDER BY source, avg(score) DESC";
 const Z_95: f64 = 1.959_964;
 
 /// The Wilson score interval of a proportion.
