@@ -3,6 +3,7 @@
 import type { Api } from "../api/client";
 import { t } from "../i18n";
 import { dateTime, HIDDEN, number, percent, UNKNOWN, yuan } from "./format";
+import { inLanguage } from "./places";
 
 /** A result. One of SQL has only columns and rows. */
 export type Rows = Pick<Api["Figures"], "columns" | "rows"> & Partial<Api["Figures"]>;
@@ -49,5 +50,5 @@ export function cellText({ value, isHidden }: Cell, heading?: Api["FigureColumn"
   }
   if (heading && Object.hasOwn(heading.labels, text)) return heading.labels[text] ?? text;
   if (typeof value === "boolean") return value ? t("是", "yes") : t("否", "no");
-  return typeof value === "number" ? (FORMATS[heading?.format ?? ""]?.(value) ?? text) : text;
+  return typeof value === "number" ? (FORMATS[heading?.format ?? ""]?.(value) ?? text) : heading ? inLanguage(text) : text;
 }

@@ -176,7 +176,7 @@ function Groups({ watch }: { watch: Watch }): ReactNode {
   }
   const titles = codes.flatMap((column) => column.codes).map((it) => [it.code, language === "zh" ? it.title_zh : it.title]);
   const valueLabel = labels({ unknown: UNKNOWN, other: t("其他", "other"), ...Object.fromEntries(titles) });
-  const value = (group: Api["GroupRate"]): string => valueLabel(group.value).replace(/^under (\d+)$/, t("$1 以下", "$&"));
+  const value = (group: Api["GroupRate"]): string => valueLabel(group.value).replace(/^under (\d+)$/, t("$1 以下", "$&")).replace(/^(\d+) and over$/, t("$1 及以上", "$&"));
   const name = (group: Api["GroupRate"]): string => `${groupingLabel(group.column)} · ${value(group)}`;
   const groups = watch.groups.filter((group) => !group.hidden.includes("value"));
   const charted = groups.filter((group) => !group.hidden.includes("selected_rate"));

@@ -44,7 +44,8 @@ export function SiteMap({ plan, parts, onPoint }: Props): ReactNode {
       const shape = parseOutline(place.outline);
       return shape ? [{ place, shape }] : [];
     });
-    const corners = [...places.flatMap(({ shape }) => shape.flat(2)), ...sites.map(({ point }) => point)];
+    const homes = plan.homes.flatMap((lon, at): Point[] => (at % 2 ? [] : [[lon, plan.homes[at + 1] ?? 0]]));
+    const corners = [...homes, ...places.flatMap(({ shape }) => shape.flat(2)), ...sites.map(({ point }) => point)];
     if (corners.length === 0) return undefined;
     const { low, high, aspect } = extent(corners);
     const margin = places.length ? (high[1] - low[1]) / 12 : MARGIN;
@@ -106,7 +107,10 @@ export function SiteMap({ plan, parts, onPoint }: Props): ReactNode {
           itemStyle: { areaColor: colour(tint), opacity: 0.16, borderWidth: 0 },
         })),
       },
-      series,
+      series: [
+        { type: "scatter", name: t("住宅", "Homes"), coordinateSystem: "geo", symbolSize: 4, silent: true, color: colour("--bs-secondary-color"), data: homes },
+        ...series,
+      ],
     };
     // The colours depend on the mode.
   }, [plan, parts, mode]);

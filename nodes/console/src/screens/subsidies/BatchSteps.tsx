@@ -11,6 +11,7 @@ import { number, yuan } from "../../ui/format";
 import { FormButton } from "../../ui/FormButton";
 import { Field } from "../../ui/forms";
 import { stepPayout, useExamples } from "./api";
+import { answersOf, ListAnswers } from "./ListAnswers";
 import { wasSent } from "./Batches";
 import { MissingAccounts, type Review } from "./BatchLines";
 import { markLabel, REASON } from "./words";
@@ -140,7 +141,7 @@ async function download({ batch_id }: Batch): Promise<void> {
 function Answer({ batch, step }: Of): ReactNode {
   const [layout, file] = [useAnswerLayout(), useFile(t("银行回盘文件", "The bank's answer"))];
   async function answer(values: typeof layout.initial): Promise<void> {
-    await step({ action: "answer", form: layout.textOf(values), answer_file: await file.read() });
+    await step({ action: "answer", form: layout.textOf(values), answers: answersOf(values), answer_file: await file.read() });
     file.clear();
   }
   const isAwaited = batch.state === "sent";
@@ -156,6 +157,7 @@ function Answer({ batch, step }: Of): ReactNode {
         <>
           {file.field}
           {layout.fields(values)}
+          <ListAnswers list="reply" values={values} />
         </>
       )}
     </FormButton>

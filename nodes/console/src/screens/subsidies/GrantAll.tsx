@@ -17,6 +17,7 @@ import { personPath } from "../people/describe";
 import { claimPath, policyOptions, thisMonth, usePolicies } from "./api";
 import { AmountClauses } from "./Cost";
 import { refuse, say } from "./sentences";
+import { answersOf, ListAnswers } from "./ListAnswers";
 import { NONE, POLICY, REASON } from "./words";
 
 type Request = Input<"Subsidies/GrantMany">;
@@ -155,7 +156,7 @@ function Granting({ policies }: { policies: Api["PolicyText"][] }): ReactNode {
   const start = (request: Request): Promise<void> => grantMany(request, (run) => setResult({ run, of: asked, file }));
   async function rehearse({ policy_id, source, reason, month }: typeof draft.values): Promise<void> {
     if (source && !file) throw new Error(t("请选择原系统的发放名单。", "Choose the former system's table."));
-    await start({ policy_id, reason, dry_run: true, ...(source && file ? { month, table: await toBase64(file) } : {}) });
+    await start({ policy_id, reason, dry_run: true, ...(source && file ? { month, answers: answersOf(draft.values), table: await toBase64(file) } : {}) });
   }
   const sources: [string, string][] = [
     ["", t("所有符合条件、尚未申请的人", "Everybody who is entitled and has not applied")],
@@ -188,6 +189,7 @@ function Granting({ policies }: { policies: Api["PolicyText"][] }): ReactNode {
                 label={t("从哪个月起改由本系统发放", "First month that the former system does not pay")}
                 required
               />
+              <ListAnswers list="recipients" values={draft.values} />
             </>
           )}
           <Field name="reason" label={REASON} required />
