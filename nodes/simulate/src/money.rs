@@ -186,6 +186,30 @@ pub(super) fn coveted(district: &District, born: Day, dice: &mut Dice) -> Option
     })
 }
 
+/// The rows that a person's grants had after each earlier payment of a miniature's history, the oldest first.
+pub(super) fn earlier_payments(district: &District, index: u32, rows: &mut Vec<Row>) {
+    let (plan, mut present) = (&district.plan, Vec::new());
+    let born = plan.today() - district.people[index as usize].age_days;
+    subsidies(district, index, &mut present);
+    for (grant, row) in grants(district, index).iter().zip(present) {
+        let policy = &POLICIES[grant.policy];
+        let days =
+            std::iter::successors(grant.paid, |day| Some(policy.pays.last_before(day - 1))).skip(1);
+        let days = days.take_while(|day| {
+            plan.today() - day <= super::plan::MINIATURE_DAYS
+                && policy.fits_age(month_of(*day), born)
+        });
+        for day in days.collect::<Vec<_>>().into_iter().rev() {
+            let mut row = row.clone();
+            if let [.., period, state, _, _, _, paid_ts, _, as_of] = row.as_mut_slice() {
+                (*period, *state) = (text(year_month(day)), text("paid"));
+                (*paid_ts, *as_of) = (moment(plan, day, PAID_AT), moment(plan, day, PAID_AT));
+            }
+            rows.push(row);
+        }
+    }
+}
+
 /// The last payment of each grant, what waits for one, and what was not granted.
 pub(super) fn subsidies(district: &District, index: u32, rows: &mut Vec<Row>) {
     let person = &district.people[index as usize];

@@ -40,13 +40,20 @@ impl Past {
         self.tables.extend(civil::table(table).filter(|_| !rows.is_empty()).map(|it| (it, rows)));
     }
 
-    /// Empty below 1,000 people.
+    /// Empty below 1,000 people, but for a miniature's payments.
     pub fn of(district: &District) -> Self {
         let mut past = Self::default();
         if district.plan.people >= PEOPLE_MIN {
             past.add_examinations(district);
             past.add_call_outs(district);
             past.add_watches(district);
+        }
+        if district.plan.miniature {
+            let mut rows = Vec::new();
+            for person in 0..district.plan.people {
+                super::money::earlier_payments(district, person, &mut rows);
+            }
+            past.add("subsidy", rows);
         }
         for event in &mut past.events {
             event.attributes.insert("replay".to_owned(), "past".to_owned());
@@ -170,7 +177,7 @@ fn call_out(district: &District, home: &Home, number: usize, at_us: i64) -> Row 
         text("callout"),
         Cell::Date(Plan::date_at(done_us)),
         Cell::Time(done_us),
-        text("on-call"),
+        text("值班员"),
         text(if needs_help { "needs_help" } else { "well" }),
         Cell::Null,
     ];

@@ -6,6 +6,7 @@ use super::cells::{Row, date_before, from, int, real, text, year};
 use super::dice::{Dice, Realm};
 use super::district::District;
 use super::names;
+use super::outlines::warp;
 use super::person::{key, key_text};
 
 /// Where the city and its first district lie, and how far streets are from each other, in degrees.
@@ -43,7 +44,7 @@ impl Building {
         };
         let community = district.ground.community_of_grid(district.ground.grid_of_building(index));
         let (lon, lat) = community_spot(district, community);
-        let (lon, lat) = (lon + 0.002 * dice.normal(), lat + 0.002 * dice.normal());
+        let (lon, lat) = warp(district, (lon + 0.002 * dice.normal(), lat + 0.002 * dice.normal()));
         Self { year_built, storeys, lift, gas_pipe_year, lon, lat }
     }
 
@@ -120,6 +121,7 @@ pub(super) fn region(district: &District, index: u32, rows: &mut Vec<Row>) {
         let spot = community_spot(district, community);
         (ground.community_code(community), parent, 5, name, "community", spot)
     };
+    let spot = warp(district, spot);
     let row = vec![
         text(code),
         parent.map_or(Cell::Null, text),
@@ -160,14 +162,28 @@ fn building_id(building: u32) -> String {
     format!("b{:06}", building + 1)
 }
 
+/// Each grid is one housing estate, whose buildings are numbered from 1.
+pub(super) fn estate_and_number(district: &District, building: u32) -> (String, usize) {
+    let grid = district.ground.grid_of_building(building);
+    let earlier =
+        (0..=building).rev().take_while(|it| district.ground.grid_of_building(*it) == grid);
+    (format!("{}苑", names::place_in_chinese((grid + 11) % 600)), earlier.count())
+}
+
 pub(super) fn building(district: &District, index: u32, rows: &mut Vec<Row>) {
     let building = Building::new(district, index);
     let grid = district.ground.grid_of_building(index);
     let community = district.ground.community_of_grid(grid);
+    let address = if district.plan.miniature {
+        let (estate, number) = estate_and_number(district, index);
+        format!("{estate}{number}幢")
+    } else {
+        format!("{}{:06}", district.ground.community_code(community), index + 1)
+    };
     let row = vec![
         text(building_id(index)),
         text(grid_id(grid)),
-        text(format!("{}{:06}", district.ground.community_code(community), index + 1)),
+        text(address),
         int(building.year_built),
         int(building.storeys),
         Cell::Bool(building.lift),

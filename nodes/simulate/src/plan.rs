@@ -20,6 +20,8 @@ const START_US: i64 = 1_767_196_800_000_000;
 const AHEAD_US: i64 = 8 * HOUR_US;
 /// How many times the published rate of hazards may be asked for.
 const HAZARD_RATE_MAX: f64 = 1_000.0;
+/// How far back a miniature's services, meals, visits and payments go.
+pub(super) const MINIATURE_DAYS: Day = 400;
 pub(super) const SECOND_US: i64 = 1_000_000;
 pub(super) const HOUR_US: i64 = 3_600 * SECOND_US;
 pub(super) const DAY_US: i64 = 24 * HOUR_US;
@@ -66,7 +68,8 @@ pub struct Plan {
     pub detail: Detail,
     /// How many times the published rates hazards and faults occur.
     pub hazard_rate: f64,
-    /// Makes grids and streets small, so that a few thousand people fill a map.
+    /// Makes grids and streets small, so that a few thousand people fill a map. It has irregular borders,
+    /// addresses in words and a year of history.
     pub miniature: bool,
 }
 

@@ -63,7 +63,7 @@ pub(crate) async fn run(args: WatchArgs, remote: &Remote) -> anyhow::Result<()> 
 }
 
 /// A score with its strongest reason.
-pub(crate) fn line(score: &ScoreUpdate) -> String {
+fn line(score: &ScoreUpdate) -> String {
     let ScoreUpdate { model, version, entity, band, log_index, .. } = score;
     let reason = score.reasons.first().filter(|it| !it.en.is_empty());
     let reason = reason.map(|it| format!(", mainly {}", it.en.replace(char::is_control, " ")));

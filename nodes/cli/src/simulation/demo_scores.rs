@@ -1,4 +1,4 @@
-//! The demo's last step: data changes, and a subscriber receives the new score of each model.
+//! The demo's first step: data changes, and a subscriber receives the new score of each model.
 
 use schema::sql::literal;
 
@@ -6,7 +6,6 @@ use super::demo::{first_value, step, wait_for_case};
 use super::demo_wrist::Recording;
 use crate::analytics::sql::{connect, failure};
 use crate::args::Remote;
-use crate::models::model_watch::line;
 use anyhow::Context as _;
 use client::Client;
 use client::subscriber::Subscriber;
@@ -21,56 +20,42 @@ const WATCH: &str = "demo-watch";
 const ROW_CHANGES: [[&str; 5]; 3] = [
     [
         "subsidy_approval",
-        "an applicant hands in the missing papers",
+        "an applicant adds missing papers",
         "subsidy",
         "WHERE match = 'partial' ORDER BY grant_id",
         "'full' AS match, []::VARCHAR[] AS missing",
     ],
     [
         "activity",
-        "a quiet organisation reports a busy month",
+        "a quiet club reports a busy month",
         "org_month",
         "WHERE org_id IN (SELECT entity FROM score WHERE model = 'activity') ORDER BY ym DESC, events, org_id",
         "40 AS events, 900 AS people, 300.0::DOUBLE AS vol_hours",
     ],
     [
         "satisfaction",
-        "a client waits two hours and complains",
+        "a client waits long and complains",
         "service_record",
         "WHERE score1_5 = 5 ORDER BY ts DESC, rec_id",
         "120 AS wait_minutes, '等了很久，态度也不好' AS comment",
     ],
 ];
 
-pub(crate) async fn run(
+pub(crate) async fn show_models(
     client: &Client,
     remote: &Remote,
     (dwelling, resident): (&str, &str),
-    recording: &Recording,
 ) -> anyhow::Result<()> {
-    step("all models on the stream: data changes, and a subscriber gets the new score");
+    step("Five models: data changes, and a subscriber gets the new score");
     let watch = format!(
         "SELECT '{WATCH}' AS device_id, {} AS dwelling_id, 'wear' AS kind, {} AS wearer_key",
         literal(dwelling),
         literal(resident)
     );
     upsert(remote, "device", &watch).await?;
-    println!("  a watch sends {}", recording.origin);
-    let mut scores = subscribe(client, "fall_detect", WATCH, 0).await?;
-    append(client, recording.events(WATCH, now_us())).await?;
-    let case = wait_for_case(client, "fall", dwelling).await?;
-    let mut windows = vec![next(&mut scores).await?];
-    while let Ok(score) = tokio::time::timeout(Duration::from_millis(300), scores.next()).await {
-        windows.push(score?);
-    }
-    if let Some(highest) = windows.iter().max_by(|a, b| a.score.total_cmp(&b.score)) {
-        println!("    {}", line(highest));
-    }
-    println!("    case {} opened: {}, {}, in {dwelling}", case.alert_id, case.kind, case.severity);
-
     for (model, entity, what, kind, value) in [
-        ("home_hazard", dwelling, "the room heats up to 38 °C", "temperature", 38.0),
-        ("fall_risk", resident, "the resident walks at only 0.3 m/s", "gait_speed", 0.3),
+        ("fall_risk", resident, "a resident walks at only 0.3 m/s", "gait_speed", 0.3),
+        ("home_hazard", dwelling, "a room heats up to 38 °C", "temperature", 38.0),
     ] {
         let event = Event {
             event_id: kind.to_owned(),
@@ -91,40 +76,46 @@ pub(crate) async fn run(
     Ok(())
 }
 
+/// Streams a fall through the watch, and leaves its case open.
+pub(crate) async fn show_fall(
+    client: &Client,
+    dwelling: &str,
+    recording: &Recording,
+) -> anyhow::Result<()> {
+    append(client, recording.events(WATCH, now_us())).await?;
+    wait_for_case(client, "fall", dwelling).await?;
+    println!("  fall     a model finds it in a watch's samples; the case waits for you");
+    println!("           ({})", recording.origin);
+    Ok(())
+}
+
 /// Prints an entity's score before a change, and the one that a subscriber gets after it.
 async fn show(
     client: &Client,
     (model, entity, what): (&str, &str, &str),
     change: impl Future<Output = anyhow::Result<()>>,
 ) -> anyhow::Result<()> {
-    let mut scores = subscribe(client, model, entity, 1).await?;
+    let mut scores = subscribe(client, model, entity).await?;
     let mut before = next(&mut scores).await?;
     let unchanged_through = client.applied_index().await?;
     change.await?;
     loop {
         let score = next(&mut scores).await.with_context(|| format!("{model} of {entity}"))?;
         if score.read_index > unchanged_through {
-            println!("  {what}; the score was {:.4}\n    {}", before.score, line(&score));
+            println!(
+                "  {model:<17} {what:<34} {:.2} -> {:.2} {}",
+                before.score, score.score, score.band
+            );
             return Ok(());
         }
         before = score;
     }
 }
 
-async fn subscribe(
-    client: &Client,
-    model: &str,
-    entity: &str,
-    from_log_index: u64,
-) -> anyhow::Result<Subscriber> {
+async fn subscribe(client: &Client, model: &str, entity: &str) -> anyhow::Result<Subscriber> {
     let (model, entities) = (model.to_owned(), vec![entity.to_owned()]);
-    let request = WatchScoresRequest {
-        model,
-        entities,
-        from_log_index,
-        explain: true,
-        ..WatchScoresRequest::default()
-    };
+    let request =
+        WatchScoresRequest { model, entities, from_log_index: 1, ..WatchScoresRequest::default() };
     Ok(Subscriber::open(client, request).await?)
 }
 

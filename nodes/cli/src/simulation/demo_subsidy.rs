@@ -1,141 +1,106 @@
-//! One subsidy in the demo: a policy finds somebody, a person decides, and the bank pays once.
+//! Benefits in the demo: one is granted and paid, and a policy, an application and a batch are left to the visitor.
 
-use super::demo::step;
 use crate::subsidies::policy_texts::yuan;
-use client::Client;
+use client::{Client, rpc};
 use proto::hearth::{
-    ChangePolicyRequest, GetPaperRequest, ListBatchesRequest, MatchRequest, PushPolicyRequest,
-    ReadBatchFileRequest, ReviewBatchRequest, StepClaimRequest, StepPayoutRequest,
-    StepPayoutResponse,
+    ChangePolicyRequest, MatchRequest, PushPolicyRequest, ReadBatchFileRequest, StepClaimRequest,
+    StepPayoutRequest,
 };
-use replica::clock::now_us;
-use schema::lake::Month;
 use std::path::Path;
 
 /// The simulated district's help with meals for people of 80 and more who live alone.
 const POLICY: &str = "p18";
-const CLAIM: &str = "demo-1";
+const WAITING_POLICY: &str = "p01";
 const BATCH: &str = "demo-batch";
-
-/// One call of the service, on whichever node answers.
-macro_rules! ask {
-    ($client:expr, $call:ident, $request:expr) => {{
-        let request = $request;
-        client::rpc!($client, subsidies_client.$call(request)).await?
-    }};
-}
+const CLERK: &str = "经办人";
+const HEAD: &str = "科长";
 
 pub(crate) async fn run(client: &Client, district: &Path) -> anyhow::Result<()> {
-    step("a subsidy: the policy finds who is entitled, people decide, the bank pays once");
-    let text = std::fs::read_to_string(district.join("policies").join(format!("{POLICY}.toml")))?;
-    let pushed =
-        ask!(client, push_policy, PushPolicyRequest { text, author: "policy officer".to_owned() });
+    push(client, district, WAITING_POLICY).await?;
     let approval = ChangePolicyRequest {
         policy_id: POLICY.to_owned(),
-        digest: pushed.digest,
+        digest: push(client, district, POLICY).await?,
         action: "approve".to_owned(),
-        actor: "head of division".to_owned(),
+        actor: HEAD.to_owned(),
         reason: String::new(),
     };
-    let approved = ask!(client, change_policy, approval);
-    println!("  {}: pushed by one, approved by another", approved.name);
+    rpc!(client, subsidies_client.change_policy(approval)).await?;
     let asked = MatchRequest { policy_id: POLICY.to_owned(), ..MatchRequest::default() };
-    let entitled = ask!(client, r#match, asked).matches;
-    let Some(first) = entitled.first() else {
-        anyhow::bail!("nobody in the district is entitled to {POLICY}");
-    };
-    println!("  {} people are entitled by the registers, without asking", entitled.len());
-    decide(client, &first.resident).await?;
-    pay(client).await
-}
-
-async fn decide(client: &Client, resident: &str) -> anyhow::Result<()> {
-    let open = StepClaimRequest {
-        claim_id: CLAIM.to_owned(),
-        action: "open".to_owned(),
-        actor: "grid worker".to_owned(),
-        resident: resident.to_owned(),
-        policy_id: POLICY.to_owned(),
-        channel: "found".to_owned(),
-        ..StepClaimRequest::default()
-    };
-    let claim = ask!(client, step_claim, open);
-    println!("  application {} of {resident}: {}", claim.claim_id, claim.due);
-    let grant = StepClaimRequest {
-        claim_id: CLAIM.to_owned(),
-        action: "grant".to_owned(),
-        actor: "clerk".to_owned(),
-        reason: "年龄和居住情况已核对".to_owned(),
-        ..StepClaimRequest::default()
-    };
-    let claim = ask!(client, step_claim, grant);
-    println!(
-        "  granted by {}: {} yuan a month from {} on",
-        claim.decided_by,
-        yuan(claim.amount_fen),
-        claim.from_month
-    );
-    let letter = GetPaperRequest {
-        decision_id: claim.decision_id,
-        office: "区民政局".to_owned(),
-        telephone: "12345".to_owned(),
-        ..GetPaperRequest::default()
-    };
-    let letter = ask!(client, get_paper, letter);
-    for line in letter.text.lines().filter(|line| !line.is_empty()).take(6) {
-        println!("    | {line}");
+    let entitled = rpc!(client, subsidies_client.r#match(asked)).await?.matches;
+    anyhow::ensure!(entitled.len() >= 3, "too few people in the district are entitled to {POLICY}");
+    for (found, number) in entitled.iter().zip(1..=3) {
+        let open = StepClaimRequest {
+            claim_id: format!("demo-{number}"),
+            action: "open".to_owned(),
+            actor: "网格员".to_owned(),
+            resident: found.resident.clone(),
+            policy_id: POLICY.to_owned(),
+            channel: "visit".to_owned(),
+            ..StepClaimRequest::default()
+        };
+        rpc!(client, subsidies_client.step_claim(open)).await?;
     }
+    let (month, fen) = grant(client, "demo-1").await?;
+    pay(client, &month).await?;
+    grant(client, "demo-2").await?;
+    let draft = StepPayoutRequest { batch_id: format!("{month}-2"), month, ..step("draft", CLERK) };
+    rpc!(client, subsidies_client.step_payout(draft)).await?;
+    println!(
+        "  benefit  a policy finds {} entitled people; the bank pays one {} yuan",
+        entitled.len(),
+        yuan(fen)
+    );
     Ok(())
 }
 
-async fn take(client: &Client, asked: StepPayoutRequest) -> anyhow::Result<StepPayoutResponse> {
-    Ok(ask!(client, step_payout, asked))
+/// Returns the digest of the text.
+async fn push(client: &Client, district: &Path, policy: &str) -> anyhow::Result<String> {
+    let text = std::fs::read_to_string(district.join(format!("policies/{policy}.toml")))?;
+    let request = PushPolicyRequest { text, author: "政策管理员".to_owned() };
+    Ok(rpc!(client, subsidies_client.push_policy(request)).await?.digest)
 }
 
-async fn pay(client: &Client) -> anyhow::Result<()> {
-    let month = Month::of_time(now_us()).to_string();
-    let said = |action: &str, actor: &str| StepPayoutRequest {
-        action: action.to_owned(),
-        batch_id: BATCH.to_owned(),
-        month: month.clone(),
-        actor: actor.to_owned(),
-        ..StepPayoutRequest::default()
+/// Returns the first month and the amount.
+async fn grant(client: &Client, claim: &str) -> anyhow::Result<(String, i64)> {
+    let grant = StepClaimRequest {
+        claim_id: claim.to_owned(),
+        action: "grant".to_owned(),
+        actor: CLERK.to_owned(),
+        reason: "年龄和居住情况已核对".to_owned(),
+        ..StepClaimRequest::default()
     };
+    let claim = rpc!(client, subsidies_client.step_claim(grant)).await?;
+    Ok((claim.from_month, claim.amount_fen))
+}
+
+fn step(action: &str, actor: &str) -> StepPayoutRequest {
+    let [action, actor, batch_id] = [action, actor, BATCH].map(str::to_owned);
+    StepPayoutRequest { action, batch_id, actor, ..StepPayoutRequest::default() }
+}
+
+async fn pay(client: &Client, month: &str) -> anyhow::Result<()> {
     let budget = StepPayoutRequest {
+        batch_id: String::new(),
         policy_id: POLICY.to_owned(),
-        year: month.get(..4).and_then(|year| year.parse().ok()).unwrap_or(0),
+        year: month.get(..4).unwrap_or_default().parse()?,
         to_fen: 100_000_000,
-        reason: "budget of the year".to_owned(),
-        ..said("fund", "finance")
+        reason: "年度预算".to_owned(),
+        ..step("fund", "财务")
     };
-    take(client, budget).await?;
-    take(client, said("draft", "clerk")).await?;
-    let asked = ReviewBatchRequest { batch_id: BATCH.to_owned(), only_marked: false };
-    let review = ask!(client, review_batch, asked).message().await?.unwrap_or_default();
-    for total in &review.totals {
-        println!("  the approver sees {} {}: {} yuan", total.kind, total.name, yuan(total.fen));
+    let draft = StepPayoutRequest { month: month.to_owned(), ..step("draft", CLERK) };
+    for request in [budget, draft, step("approve", HEAD), step("seal", CLERK), step("send", CLERK)]
+    {
+        rpc!(client, subsidies_client.step_payout(request)).await?;
     }
-    take(client, StepPayoutRequest { seen: review.digest, ..said("approve", "head of division") })
-        .await?;
-    for action in ["seal", "send"] {
-        take(client, said(action, "clerk")).await?;
-    }
-    let mut parts =
-        ask!(client, read_batch_file, ReadBatchFileRequest { batch_id: BATCH.to_owned() });
-    let mut file = Vec::new();
+    let request = ReadBatchFileRequest { batch_id: BATCH.to_owned() };
+    let (mut parts, mut file) =
+        (rpc!(client, subsidies_client.read_batch_file(request)).await?, Vec::new());
     while let Some(part) = parts.message().await? {
         file.extend(part.data);
     }
-    let file = String::from_utf8(file)?;
-    file.lines().take(2).for_each(|line| println!("    | {line}"));
-    let answer = StepPayoutRequest { answer: bank(&file), ..said("answer", "bank") };
-    let first = take(client, answer.clone()).await?;
-    let second = take(client, answer).await?;
-    println!("  the bank answers {} line, and once more: {} is new", first.taken, second.taken);
-    let known = ask!(client, list_batches, ListBatchesRequest::default());
-    for account in known.accounts {
-        println!("  {:<24} {:>14} yuan", account.account, yuan(account.fen));
-    }
+    let answer =
+        StepPayoutRequest { answer: bank(&String::from_utf8(file)?), ..step("answer", CLERK) };
+    rpc!(client, subsidies_client.step_payout(answer)).await?;
     Ok(())
 }
 

@@ -48,7 +48,7 @@ impl Recording {
         let rest = values[values.len().saturating_sub(CHANNELS)..].repeat(REST_S * RATE_HZ);
         values.extend(rest);
         let origin = format!(
-            "recording {} of UMAFall (Casilari et al., 2017), an acted fall, then synthetic rest",
+            "acted fall {} of UMAFall, Casilari et al. 2017, then synthetic rest",
             first.context("it has no fall")?
         );
         Ok(Self { origin, unit: "g", values })

@@ -6,7 +6,7 @@ use schema::table::Cell;
 
 use super::meal::{LUNCH, Meal, eaten};
 use super::organisation::{Kind, id, of_kind};
-use super::{DETAIL_DAYS, Stream};
+use super::{Stream, detail_days};
 use crate::calendar::moment;
 use crate::cells::{Row, text};
 use crate::dice::Dice;
@@ -133,7 +133,7 @@ pub(crate) fn offline_days(district: &District, index: u32, rows: &mut Vec<Row>)
     if !of_kind(district, Kind::Canteen).contains(&index) {
         return;
     }
-    for day in plan.today() - DETAIL_DAYS as Day..plan.today() {
+    for day in plan.today() - detail_days(plan) as Day..plan.today() {
         if let Some(minute) = offline(plan, index, day) {
             rows.push(vec![text(id(index)), Cell::Date(day), moment(plan, day + 1, minute)]);
         }

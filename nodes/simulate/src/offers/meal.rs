@@ -4,7 +4,7 @@ use schema::table::Cell;
 
 use super::claim::{Claim, Claims};
 use super::organisation::{Kind, id, near};
-use super::{DETAIL_DAYS, Stream};
+use super::{Stream, detail_days};
 use crate::calendar::{first_of, moment, weekday};
 use crate::cells::{Row, from, int, month_of, text};
 use crate::district::District;
@@ -64,7 +64,7 @@ pub(super) fn eaten(district: &District, index: u32) -> Vec<Meal> {
     let mut claims = Claims::new(district, index, life.died, around);
     // Everybody has the same weather; who has the meal brought does not mind it.
     let mut weather = Stream::Weather.dice(plan, 0);
-    for ago in 1..=DETAIL_DAYS {
+    for ago in 1..=detail_days(plan) {
         let day = plan.today() - ago as Day;
         let dry = weather.between(0.75, 1.1);
         let share = WEEKDAYS[weekday(day)] * season(day) * if brought { 1.0 } else { dry };

@@ -24,7 +24,9 @@ use super::dice::{Dice, Realm};
 use super::plan::Plan;
 
 /// How far back services and meals go.
-const DETAIL_DAYS: i64 = 90;
+const fn detail_days(plan: &Plan) -> i64 {
+    if plan.miniature { super::plan::MINIATURE_DAYS as i64 } else { 90 }
+}
 
 /// What is drawn about an entity; each has a random stream of its own, so that one can change
 /// without the others. The numbers are part of every seed's meaning: new ones go last.

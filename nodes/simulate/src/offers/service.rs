@@ -1,10 +1,10 @@
-//! Services that people got in the last 90 days.
+//! Services that people got lately.
 
 use super::comment::comment;
 use super::organisation::{Kind, id, near};
 use super::provider::Provider;
 use super::satisfaction::Experience;
-use super::{DETAIL_DAYS, Stream};
+use super::{Stream, detail_days};
 use crate::calendar::moment;
 use crate::cells::{Row, int, text};
 use crate::district::District;
@@ -43,7 +43,7 @@ pub(crate) fn services(district: &District, index: u32, rows: &mut Vec<Row>) {
     let plan = &district.plan;
     let mut dice = Stream::Services.dice(plan, index);
     let alone = if living == Living::Alone { ALONE_TIMES } else { 1.0 };
-    let mean = A_YEAR * DETAIL_DAYS as f64 / 365.0
+    let mean = A_YEAR * detail_days(plan) as f64 / 365.0
         * MEAN_TIMES
         * alone
         * f64::from(district.health(index).level).powf(0.9)
@@ -62,7 +62,8 @@ pub(crate) fn services(district: &District, index: u32, rows: &mut Vec<Row>) {
     for number in 1..=count {
         let provider = if dice.chance(LOYALTY) { &usual } else { &other };
         // Whoever finds it closed comes on any other day, not all on the next one.
-        let mut days = (0..TRIES).map(|_| plan.today() - dice.whole(1, DETAIL_DAYS + 1) as Day);
+        let mut days =
+            (0..TRIES).map(|_| plan.today() - dice.whole(1, detail_days(plan) + 1) as Day);
         let open = days.find_map(|day| provider.hours(day).map(|hours| (day, hours)));
         let Some((day, (opens, closes))) = open.filter(|open| life.is_at_home(open.0)) else {
             continue;

@@ -58,7 +58,8 @@ fn due_days(plan: &Plan, life: &Life, every: Day, dice: &mut Dice) -> Vec<Day> {
     let soonest = today + 7 * dice.whole(0, i64::from(every / 7)) as Day;
     let on = dice.whole(0, 5) as usize;
     let next = (soonest..soonest + 7).find(|day| weekday(*day) == on).unwrap_or(soonest);
-    let first = next - every.max(BACK_DAYS);
+    let first = next
+        - if plan.miniature { crate::plan::MINIATURE_DAYS + every } else { every.max(BACK_DAYS) };
     let mut days: Vec<Day> =
         (0..=(next - first) / every).map(|times| next - times * every).collect();
     if every == 7 {
@@ -115,7 +116,7 @@ pub(crate) fn visits(district: &District, index: u32, rows: &mut Vec<Row>) {
             text(tier),
             Cell::Date(*due),
             if is_made { moment(plan, day, minute) } else { Cell::Null },
-            text(format!("worker-{:04}", grid + 1)),
+            text(format!("网格员{}", grid + 1)),
             if is_made { text(found) } else { Cell::Null },
             Cell::Date(next_due),
         ];

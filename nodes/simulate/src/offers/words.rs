@@ -94,7 +94,7 @@ pub(super) fn name(kind: Kind, place: u32) -> String {
         [FIRST[place % FIRST.len()], SECOND[place % SECOND.len()], fields[place % fields.len()]];
     let (chinese, english) =
         (words.map(|word| word.0).concat(), words.map(|word| word.1).join(" "));
-    format!("{chinese} {english}")
+    format!("{chinese} ({english})")
 }
 
 #[cfg(test)]

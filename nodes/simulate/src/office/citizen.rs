@@ -2,7 +2,7 @@
 
 use crate::calendar::day_name;
 use crate::dice::{Dice, Realm};
-use crate::places::{Building, street_in_chinese};
+use crate::places::{Building, estate_and_number, street_in_chinese};
 use crate::{District, names};
 use serde::Serialize;
 use std::collections::HashSet;
@@ -32,15 +32,14 @@ impl Address {
         let (grid, building) = (ground.grid_of(household), ground.building_of(household));
         let (community, door) = (ground.community_of_grid(grid), ground.door_of(household));
         let floor = Building::new(district, building).floor(district, household);
-        let number =
-            (0..=building).rev().take_while(|it| ground.grid_of_building(*it) == grid).count();
+        let (estate, number) = estate_and_number(district, building);
         Self {
             district: district.plan.name().0,
             street: street_in_chinese(ground.street_of_community(community)),
             community: community_name(community),
             community_code: ground.community_code(community),
             parts: [
-                format!("{}苑", names::place_in_chinese((grid + 11) % 600)),
+                estate,
                 number.to_string(),
                 (door / 4 + 1).to_string(),
                 format!("{floor}{:02}", door % 4 + 1),

@@ -2,9 +2,11 @@
 //! deaths, moves, duplicates and typing errors of real ones.
 
 mod citizen;
+mod directory;
 mod lists;
 mod typing;
 
 pub use citizen::{Address, Citizen, citizens};
+pub use directory::{DirectoryEntry, directory};
 pub use lists::{List, lists};
 pub use typing::retyped;
