@@ -36,6 +36,9 @@ else
 export ORT_DYLIB_PATH ?= $(NATIVE)/libonnxruntime.1.31.1.dylib
 export DYLD_FALLBACK_LIBRARY_PATH := $(LD_LIBRARY_PATH)
 endif
+# Without cached bytecode, each of the tests' Python processes would compile pandas and scikit-learn again.
+unexport PYTHONDONTWRITEBYTECODE
+export PYTHONPYCACHEPREFIX := $(CURDIR)/.native/pycache
 # With the time of day: what a step takes stands in the log.
 step = @printf '\n== %(%H:%M:%S)T  %s\n' -1 "$(1)"
 
@@ -80,11 +83,15 @@ demo: native ## A three-node cluster with a living district; ARGS=--once ends af
 city: override ARGS += --city
 city: demo ## Three districts and their city, on DuckDB and, after deploy/ballista/build, on Ballista
 
-package: native ## A Debian package and an archive: the program with its libraries, models and systemd unit
+ARCH := $(shell uname -m)
+package: native ## A Debian package, an archive and a wheel for glibc 2.28; ARCH=aarch64 cross-compiles, PORTABLE=no needs no micromamba
 	$(call step,cargo build --release)
+ifeq ($(PORTABLE)-$(ARCH),no-$(shell uname -m))
 	@$(CARGO) build --release --package hearth
-	$(call step,deploy/debian/build)
-	@$(PYTHON) deploy/debian/build --archive --program $(HEARTH_RELEASE) --out $(abspath $(TARGET))/debian
+	@$(PYTHON) deploy/debian/build --archive --wheel --program $(HEARTH_RELEASE) --out $(abspath $(TARGET))/debian
+else
+	@deploy/package $(ARCH) $(abspath $(TARGET)) $(ARGS)
+endif
 
 # Tests are compiled by clippy, so linting needs no second build.
 CLIPPY := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings $(CARGO)

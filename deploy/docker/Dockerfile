@@ -5,7 +5,7 @@ WORKDIR /src
 COPY . .
 # For `hearth --version`, since .git is not copied.
 ARG HEARTH_COMMIT
-RUN make package
+RUN make package PORTABLE=no
 
 FROM debian:bookworm-slim
 # The font is for reports as PDF, curl for health checks.

@@ -1,4 +1,4 @@
-"""The Debian package, the archive and `cargo install`, with nothing set and far from the checkout."""
+"""The Debian package, the archive, the wheel and `cargo install`, with nothing set and far from the checkout."""
 
 import gzip
 import json
@@ -6,10 +6,11 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
-from conftest import HEARTH, REPOSITORY, Dev
+from conftest import HEARTH, REPOSITORY, Dev, free_base_port, hearth
 from machines import until
 from machines import event
 from services import Services, blocks
@@ -40,8 +41,8 @@ def packages(tmp_path_factory):
     if "HEARTH_PACKAGES" in os.environ:
         return Path(os.environ["HEARTH_PACKAGES"])
     folder = tmp_path_factory.mktemp("packages")
-    subprocess.run([REPOSITORY / "deploy/debian/build", "--draft", "--archive", "--program", HEARTH, "--out", folder],
-                   check=True)
+    subprocess.run([REPOSITORY / "deploy/debian/build", "--draft", "--archive", "--wheel", "--program", HEARTH,
+                    "--out", folder], check=True)
     return folder
 
 
@@ -177,3 +178,28 @@ def test_the_archive_installs_the_same_files_unless_it_is_damaged(packages, inst
     subprocess.run([root / "usr/bin/hearth", "--version"], env={}, check=True)
     (folder / "usr/lib/hearth/lib/libduckdb.so").write_text("cut short")
     assert "damaged" in install(root).stderr and files(root) == files(installed)
+
+
+def test_the_wheel_runs_the_demo_on_one_screen_without_a_compiler(packages, tmp_path):
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)
+    subprocess.run([sys.executable, "-m", "pip", "--python", tmp_path / "venv/bin/python", "install", "--quiet",
+                    "--no-deps", "--no-index", *packages.glob("*.whl")], check=True)
+    words = [tmp_path / "venv/bin/hearth", "demo", "--once", "--base-port", str(free_base_port(3))]
+    printed = subprocess.check_output(words, env={"HEARTH_KEEP_PRIORITY": "true"}, cwd=tmp_path, text=True)
+    lines = printed.splitlines()
+    assert printed.isascii() and len(lines) <= 24 and max(map(len, lines)) <= 80, printed
+    assert [line.split()[0] for line in lines[3:8]] == [
+        "fall_risk", "home_hazard", "subsidy_approval", "activity", "satisfaction"]
+    assert "幢" in (tmp_path / ".data/demo/portrait.html").read_text("utf-8")
+
+
+def test_the_demo_deletes_no_folder_but_its_own(tmp_path):
+    (tmp_path / "notes.txt").write_text("mine")
+    assert "name another --dir" in hearth("demo", "--once", "--dir", tmp_path).stderr
+    assert (tmp_path / "notes.txt").exists()
+
+
+def test_no_package_is_made_of_files_that_need_a_newer_glibc(packages, tmp_path):
+    words = [REPOSITORY / "deploy/debian/build", "--draft", "--glibc", "2.27", "--program", HEARTH, "--out", tmp_path]
+    needed = re.search(r"need glibc 2\.(\d+)", subprocess.run(words, capture_output=True, text=True).stderr)
+    assert int(needed[1]) >= 28 and not list(tmp_path.iterdir())
