@@ -13,6 +13,12 @@ fn main() {
     let commit = commit.as_deref().and_then(|hash| hash.get(..7)).unwrap_or("unknown commit");
     println!("cargo::rustc-env=HEARTH_BUILT_FROM={commit}");
     println!("cargo::rerun-if-env-changed=DUCKDB_LIB_DIR");
+    // Otherwise every start of a development build relocates 700,000 pointers, and tests start it thousands of times.
+    #[expect(clippy::disallowed_methods, reason = "cargo passes the profile this way")]
+    let is_development = std::env::var("PROFILE").is_ok_and(|it| it == "debug");
+    if is_development && cfg!(target_os = "linux") {
+        println!("cargo::rustc-link-arg-bins=-no-pie");
+    }
     match libraries(&root) {
         Ok(folder) => {
             let folder = folder.display();
