@@ -53,7 +53,9 @@ pub(crate) fn main() -> anyhow::Result<()> {
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let nodes = runtime.block_on(Trio::start(folder.path(), &Raft::default()))?;
     println!("{}", runtime.block_on(measure(&nodes, &plan))?);
-    println!("{}", runtime.block_on(backtest(&nodes))?);
+    for when in ["while all three nodes compact the day", "run again afterwards"] {
+        println!("A backtest of home_hazard, {when}, {}", runtime.block_on(backtest(&nodes))?);
+    }
     Ok(())
 }
 
@@ -69,9 +71,7 @@ async fn backtest(nodes: &Trio) -> anyhow::Result<String> {
         }
     };
     let (seconds, rows) = (begun.elapsed().as_secs_f64(), result.versions[0].rows_scored);
-    Ok(format!(
-        "A backtest of home_hazard over this day scored {rows} rows in {seconds:.0} s. Goal: 60 s.\n"
-    ))
+    Ok(format!("scored {rows} rows in {seconds:.0} s. Goal: 60 s.\n"))
 }
 
 async fn measure(nodes: &Trio, plan: &Plan) -> anyhow::Result<String> {

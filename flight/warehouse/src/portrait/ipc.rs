@@ -80,7 +80,6 @@ impl<'a> From<&'a Cell> for Value<'a> {
     }
 }
 
-#[derive(Default)]
 struct Writer {
     nodes: Vec<FieldNode>,
     buffers: Vec<ipc::Buffer>,
@@ -181,7 +180,12 @@ fn misfit(kind: &DataType) -> Error {
 
 /// The message of a batch with one row.
 pub(super) fn encode_row(fields: &Fields, row: &Value<'_>) -> Result<EncodedData, Error> {
-    let mut writer = Writer::default();
+    // Sized for a usual portrait, so that nothing is copied as they grow.
+    let mut writer = Writer {
+        nodes: Vec::with_capacity(320),
+        buffers: Vec::with_capacity(800),
+        body: Vec::with_capacity(8 << 10),
+    };
     writer.fields(fields, &[row])?;
     let Writer { nodes, buffers, body } = writer;
     let room = size_of_val(nodes.as_slice()) + size_of_val(buffers.as_slice()) + 256;
