@@ -5,7 +5,7 @@ use crate::batch_review::{find, sealed_lines, sealed_payee};
 use crate::list_answers::ListAnswers;
 use crate::payouts::form;
 use authorization::status::from_vault;
-use payouts::{AnswerForm, BankLine};
+use payouts::{AnswerFault, AnswerForm, BankLine};
 use proto::hearth::{PayoutLine, StepPayoutRequest};
 use recognition::{FILE_BYTES_MAX, Glossary, PaymentColumn as Column, PaymentList, Unread};
 use replica::identities::unlock;
@@ -18,10 +18,23 @@ use tonic::Status;
 type Row = (usize, Option<Vec<String>>);
 /// Rows among which the headings are looked for.
 const TOP_ROWS: usize = 10;
+const REVERSALS: [&str; 3] = ["冲正", "撤销", "止付"];
 const ROWS_MAX: usize = 4_000_000;
 
 fn invalid(error: impl std::fmt::Display) -> Status {
     Status::invalid_argument(error.to_string())
+}
+
+fn with_advice(fault: &AnswerFault) -> Status {
+    match fault {
+        AnswerFault::NoColumn(_) => invalid(format!(
+            "{fault}: add --answer HEADING=amount or HEADING=state, or give a --form"
+        )),
+        AnswerFault::Line { cause, .. } if cause.contains("no state") => {
+            invalid(format!("{fault}: add --answer HEADING:WORD=成功, 失败 or 处理中"))
+        }
+        AnswerFault::Line { .. } => invalid(fault),
+    }
 }
 
 fn rows(
@@ -77,6 +90,8 @@ struct Reply<'a> {
     /// The headings, and all below them.
     rows: &'a mut [Row],
     columns: BTreeMap<Column, usize>,
+    /// As the bank wrote them.
+    headings: Vec<String>,
 }
 
 impl<'a> Reply<'a> {
@@ -108,9 +123,9 @@ impl<'a> Reply<'a> {
                 .then_some((at, columns))
         })?;
         let state = columns[&Column::State];
-        let heading = rows[at].1.as_ref()?[state].clone();
+        let original = rows[at].1.clone()?;
         for cell in rows[at + 1..].iter_mut().filter_map(|it| it.1.as_mut()?.get_mut(state)) {
-            *cell = glossary.translate(&heading, cell).to_owned();
+            *cell = glossary.translate(&original[state], cell).to_owned();
         }
         let headings = rows[at].1.as_mut()?;
         headings
@@ -122,7 +137,7 @@ impl<'a> Reply<'a> {
                 headings[*place].clone_from(title);
             }
         }
-        Some(Self { form, rows: &mut rows[at..], columns })
+        Some(Self { form, rows: &mut rows[at..], columns, headings: original })
     }
 
     fn cell(&self, row: usize, column: Column) -> &str {
@@ -130,34 +145,64 @@ impl<'a> Reply<'a> {
         cell.map_or("", |it| it.trim())
     }
 
-    /// Refuses a paid row of which an unread column, such as 退票日期, says that it came back.
-    fn check_unread(&self, glossary: &Glossary) -> Result<(), String> {
-        let names_return = |text: &str| {
-            self.form.returned.iter().any(|it| !it.is_ascii() && text.contains(it.as_str()))
+    /// Whether a cell that is not read speaks against the state of its row.
+    fn contradicts(&self, row: usize, (heading, is_state): (&str, bool), cell: &str) -> bool {
+        let (form, state) = (self.form, self.cell(row, Column::State));
+        let class = |word: &str| {
+            [&form.paid, &form.returned, &form.waiting]
+                .iter()
+                .position(|all| all.iter().any(|it| it == word))
         };
-        let unread = self.rows[0].1.iter().flatten().enumerate().filter(|(at, heading)| {
-            !heading.is_empty()
-                && glossary.choice(heading) != Some("ignore")
-                && self.columns.values().all(|it| it != at)
+        if is_state && class(cell).is_some() {
+            return class(cell) != class(state);
+        }
+        let names_return = |text: &str| {
+            form.returned
+                .iter()
+                .map(String::as_str)
+                .chain(REVERSALS)
+                .any(|it| !it.is_ascii() && text.contains(it))
+        };
+        let is_denied = || {
+            formats::is_nothing(cell)
+                || cell.starts_with(['未', '无'])
+                || cell == "正常"
+                || form.fen(cell) == Some(0)
+                || schema::dictionary::truth(cell) == Some(false)
+        };
+        let is_less = heading.starts_with('实')
+            && form.fen(cell).is_some_and(|it| Some(it) < form.fen(self.cell(row, Column::Amount)));
+        class(state) == Some(0)
+            && (is_less || (names_return(heading) || names_return(cell)) && !is_denied())
+    }
+
+    /// Refuses a reply until somebody has said what such a column, like 退票日期, is.
+    fn check_unread(&self, glossary: &Glossary) -> Result<(), String> {
+        let unread = self.headings.iter().enumerate().filter(|(at, heading)| {
+            glossary.choice(heading) != Some("ignore") && self.columns.values().all(|it| it != at)
         });
+        // A site's own layout has chosen among several columns of states.
+        let is_chosen = *self.form != AnswerForm::default()
+            && self.headings[self.columns[&Column::State]] == self.form.state;
         for (at, heading) in unread {
-            let is_doubtful = |row: &usize| {
-                let cell = self.rows[*row].1.iter().flatten().nth(at).map_or("", |it| it.trim());
-                let is_denied = || {
-                    formats::is_nothing(cell)
-                        || cell.starts_with(['未', '无'])
-                        || self.form.fen(cell) == Some(0)
-                        || schema::dictionary::truth(cell) == Some(false)
-                };
-                (names_return(heading) || names_return(cell))
-                    && !is_denied()
-                    && self.form.paid.iter().any(|it| it == self.cell(*row, Column::State))
+            let is_state = !is_chosen
+                && (*heading == self.form.state
+                    || PaymentList::Reply
+                        .columns(std::slice::from_ref(heading), glossary)
+                        .contains_key(&Column::State));
+            let cell = |row: usize| {
+                glossary.translate(
+                    heading,
+                    self.rows[row].1.iter().flatten().nth(at).map_or("", |it| it.trim()),
+                )
             };
-            if let Some(row) = (1..self.rows.len()).find(is_doubtful) {
+            if let Some(row) = (1..self.rows.len())
+                .find(|row| self.contradicts(*row, (heading, is_state), cell(*row)))
+            {
                 return Err(format!(
                     "line {}: {}",
                     self.rows[row].0,
-                    Unread::question(heading, "state")
+                    Unread::question(heading, "state, amount")
                 ));
             }
         }
@@ -290,6 +335,10 @@ pub(super) async fn lines(
     let top: Vec<String> =
         rows.iter().take(TOP_ROWS).filter_map(|it| it.1.clone()).flatten().collect();
     PaymentList::Reply.check_answers(&top, glossary).map_err(invalid)?;
+    // A withdrawal may well leave this reply unreadable.
+    if glossary.only_withdraws() {
+        answers.save(api).await?;
+    }
     if let Some(mut reply) = Reply::new(&form, glossary, &mut rows) {
         block_in_place(|| reply.check_unread(glossary)).map_err(invalid)?;
         if let Some(column) = reply.references(|id| payouts.batch(id).is_some()) {
@@ -308,7 +357,8 @@ pub(super) async fn lines(
                 .map_err(invalid)?;
         }
     }
-    let lines = block_in_place(|| form.read_rows(batch, rows.into_iter())).map_err(invalid)?;
+    let lines = block_in_place(|| form.read_rows(batch, rows.into_iter()))
+        .map_err(|it| with_advice(&it))?;
     let is_returned =
         |it: &BankLine| form.returned.iter().any(|word| it.code.strip_prefix('已') == Some(word));
     match lines.iter().find(|it| it.word == payouts::Word::Paid && is_returned(it)) {

@@ -22,11 +22,14 @@ impl ListAnswers {
     }
 
     /// Stored answers apply to the whole district, so those of a region's staff hold only for their request.
-    pub(super) async fn save(self, api: &SubsidiesApi) -> Result<(), Status> {
+    pub(super) async fn save(&self, api: &SubsidiesApi) -> Result<(), Status> {
         let level = api.replica.machine().read().level();
         if self.is_changed && level >= Level::ATTRIBUTION && current().area.prefixes().is_none() {
-            api.commit(&Command::SetListAnswers { list: self.list, toml: self.glossary.to_toml() })
-                .await?;
+            api.commit(&Command::SetListAnswers {
+                list: self.list.clone(),
+                toml: self.glossary.to_toml(),
+            })
+            .await?;
         }
         Ok(())
     }

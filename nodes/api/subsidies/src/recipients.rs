@@ -36,6 +36,8 @@ struct Columns<'a> {
     /// Positions, with the headings.
     facts: Vec<(usize, String)>,
     unread: Vec<(usize, String, Unread)>,
+    /// Left out by an answer about an earlier list, which cannot have meant this one's deaths and moves.
+    ignored: Vec<(usize, String, Unread)>,
 }
 
 impl<'a> Columns<'a> {
@@ -56,7 +58,10 @@ impl<'a> Columns<'a> {
         let unread = all().filter(|(at, it)| is_open(it) && !read.values().any(|it| it == at));
         let unread = unread.map(|(at, it)| (at, scrub(&it), Unread::new(&it))).collect();
         let facts = all().filter(|it| facts.contains(&it.1) && answer(&it.1).is_none()).collect();
-        Ok(Self { answers, read, facts, unread })
+        let ignored =
+            all().filter(|it| answer(&it.1) == Some("ignore") && !answers.is_given(&it.1));
+        let ignored = ignored.map(|(at, it)| (at, scrub(&it), Unread::new(&it))).collect();
+        Ok(Self { answers, read, facts, unread, ignored })
     }
 
     /// A list of stops or deaths names no recipients, unless each row has its own state.
@@ -195,9 +200,14 @@ fn recipient(sheet: &Sheet, columns: &Columns<'_>, cells: &[String]) -> Result<R
         if is_other_amount || unread.could_end_benefit(text) {
             return Err(Unread::question(
                 heading,
-                if is_other_amount { "amount" } else { "state, until" },
+                if is_other_amount { "amount, until" } else { "state, until" },
             ));
         }
+    }
+    if let Some((_, heading, _)) =
+        columns.ignored.iter().find(|it| it.2.could_end_residence(cell(it.0)))
+    {
+        return Err(Unread::question(heading, "state"));
     }
     let facts = columns.facts.iter().map(|(at, name)| (name.clone(), cell(*at).to_owned()));
     found.facts = facts.filter(|it| !it.1.is_empty()).collect();
@@ -248,6 +258,16 @@ mod tests {
             read(text.as_bytes(), &[], &Glossary::new("", &["金额=ignore".to_owned()]).unwrap())
                 .is_err()
         );
+    }
+
+    #[test]
+    fn an_answer_hides_neither_a_later_death_nor_a_unit() {
+        let earlier = Glossary::new("'备注' = 'ignore'", &[]).unwrap();
+        let rows = read("人员编号,备注\na,50\nb,已死亡\n".as_bytes(), &[], &earlier).unwrap().rows;
+        assert_eq!([rows[0].1.is_ok(), rows[1].1.is_ok()], [true, false]);
+        let in_fen = Glossary::new("", &["金额(分)=amount".to_owned()]).unwrap();
+        let refused = read("人员编号,金额(分)\na,10000\n".as_bytes(), &[], &in_fen).unwrap_err();
+        assert!(refused.message().contains("not in yuan"), "{refused}");
     }
 
     #[test]

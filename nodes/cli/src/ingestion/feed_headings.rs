@@ -1,6 +1,6 @@
 //! Applies the import's vocabulary, questions and answers to the columns that a feed's declaration does not name.
 
-use formats::{FeedReading, FeedWords, Meaning};
+use formats::{FeedReading, FeedWords, Meaning, Unit};
 use recognition::{Conversion, Glossary, ListKind, Target, Unread};
 use registers::FeedSpec;
 use schema::table::Table;
@@ -26,6 +26,7 @@ pub(super) fn apply_answers(
             (reading.codes.entry(table.columns[at].name.to_owned()).or_default(), word, choice)
         } else {
             let column = choice.strip_prefix(&format!("{}.", table.name)).unwrap_or(choice);
+            check_unit(reading, heading, column)?;
             (&mut reading.headings, heading, if choice == "ignore" { "" } else { column })
         };
         if choice == Glossary::FORGET {
@@ -35,6 +36,23 @@ pub(super) fn apply_answers(
         }
     }
     reading.check(table)
+}
+
+/// A declared heading is read in the feed's unit for its column, whatever it says itself.
+fn check_unit(reading: &FeedReading, heading: &str, column: &str) -> Result<(), String> {
+    let read_as = match reading.units.get(column) {
+        Some(Unit::Known(unit)) => unit,
+        None if column.ends_with("_fen") => "分",
+        None if column == "income_pc" => "元",
+        _ => return Ok(()),
+    };
+    let is_yearly = column == "income_pc" && heading.contains('年') && !heading.contains('月');
+    if is_yearly || recognition::money_unit(heading).is_some_and(|it| it != read_as) {
+        return Err(format!(
+            "{heading} has another unit than this feed's {column}: state it under [units] of the feed file"
+        ));
+    }
+    Ok(())
 }
 
 pub(super) struct Undeclared {
@@ -116,8 +134,10 @@ impl Undeclared {
     }
 
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
-        self.recognised
-            .iter()
-            .map(|(at, column, _)| format!("{} is read as {column}", self.headings[*at]))
+        self.recognised.iter().map(|(at, column, _)| {
+            let heading = &self.headings[*at];
+            let is_yuan = column.ends_with("_fen") && recognition::money_unit(heading).is_none();
+            format!("{heading} is read as {column}{}", if is_yuan { ", from yuan" } else { "" })
+        })
     }
 }

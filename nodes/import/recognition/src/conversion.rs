@@ -18,6 +18,12 @@ pub enum Conversion {
     Flag(&'static str),
 }
 
+/// The unit of money that a heading names.
+pub fn money_unit(heading: &str) -> Option<&'static str> {
+    let is_fen = split_brackets(heading).1.split([':', '/']).any(|it| it == "分");
+    ["万元", "千元", "元"].into_iter().find(|it| heading.contains(it)).or(is_fen.then_some("分"))
+}
+
 impl PlannedColumn {
     pub fn conversion(&self) -> Conversion {
         Conversion::of(&self.heading, &self.target).unwrap_or(Conversion::Unchanged)

@@ -32,7 +32,11 @@ impl Glossary {
         let (mut all, given): (BTreeMap<_, _>, _) =
             (toml::from_str(stored)?, parse_answers(answers)?);
         all.extend(given.iter().map(|(subject, choice)| (scrub(subject), scrub(choice))));
-        all.retain(|_, choice| choice != Self::FORGET);
+        for (forgotten, _) in given.iter().filter(|it| it.1 == Self::FORGET) {
+            all.retain(|subject: &String, _| {
+                subject != forgotten && !subject.starts_with(&format!("{forgotten}:"))
+            });
+        }
         Ok(Self { all, given })
     }
 
@@ -42,6 +46,15 @@ impl Glossary {
 
     pub fn choice(&self, heading: &str) -> Option<&str> {
         self.all.get(heading.trim()).map(String::as_str)
+    }
+
+    /// Whether this request, and not an earlier one, has answered about a subject.
+    pub fn is_given(&self, subject: &str) -> bool {
+        self.given.iter().any(|it| it.0 == subject)
+    }
+
+    pub fn only_withdraws(&self) -> bool {
+        self.given.iter().all(|it| it.1 == Self::FORGET)
     }
 
     pub fn translate<'a>(&'a self, heading: &str, word: &'a str) -> &'a str {
@@ -65,7 +78,7 @@ impl Glossary {
     /// A note that names the earlier answers which apply to these headings.
     pub fn reminder(&self, headings: &[String]) -> Option<String> {
         let earlier = self.all.iter().filter(|(subject, _)| {
-            self.given.iter().all(|it| it.0 != **subject)
+            !self.is_given(subject)
                 && headings
                     .iter()
                     .any(|it| it == *subject || subject.starts_with(&format!("{it}:")))

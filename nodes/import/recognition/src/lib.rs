@@ -19,7 +19,7 @@ mod words;
 mod workbooks;
 
 pub use answers::{Options, Question};
-pub use conversion::Conversion;
+pub use conversion::{Conversion, money_unit};
 pub use glossary::{Glossary, parse_answers};
 pub use kinds::register_column;
 pub use payments::{PaymentColumn, PaymentList, means_closed_account};

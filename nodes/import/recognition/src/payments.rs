@@ -84,6 +84,20 @@ impl PaymentList {
             Self::Reply => "amount, state, reason, account, line, name, ignore",
         };
         for (heading, word, choice) in glossary.given(headings)? {
+            if choice == "amount" && crate::money_unit(heading).is_some_and(|it| it != "元") {
+                return Err(PlanError::Answer(format!(
+                    "{heading} is not in yuan: convert the column"
+                )));
+            }
+            if word.is_some()
+                && self == Self::Recipients
+                && choice != Glossary::FORGET
+                && crate::Standing::of(heading, choice).is_none()
+            {
+                return Err(PlanError::Answer(format!(
+                    "{choice} is no known state: write 正常 or 停发"
+                )));
+            }
             let is_valid = match word {
                 None => choices.split(", ").any(|it| it == choice),
                 Some(_) => self

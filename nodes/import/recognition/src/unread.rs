@@ -126,7 +126,7 @@ impl Unread {
     }
 
     /// Whether it could say that a listed resident has died or left.
-    fn could_end_residence(&self, cell: &str) -> bool {
+    pub fn could_end_residence(&self, cell: &str) -> bool {
         let standings = self.standings(cell);
         let is_marked =
             self.names_loss && !self.is_unrelated && !formats::is_nothing(cell) && cell != "0";

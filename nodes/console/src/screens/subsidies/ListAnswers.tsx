@@ -33,7 +33,7 @@ export function answersOf(values: Values): string[] {
 
 export function ListAnswers({ list, values }: { list: keyof typeof LISTS; values: Values }): ReactNode {
   const filled = filledRows(values);
-  const columns: Options = [["ignore", t("与发放无关，不读取", "Nothing that matters")], ...SHARED, ...LISTS[list].columns];
+  const columns: Options = [["ignore", t("不导入（与发放无关）", "Nothing that matters")], ...SHARED, ...LISTS[list].columns];
   return (
     <details open={filled.length > 0 || undefined}>
       <summary>{t("说明某一列或某个用词的含义", "Say what a column or a word means")}</summary>
