@@ -40,6 +40,7 @@ pub struct Fact {
     pub stale_after_days: Option<u16>,
     pub updated: Option<String>,
     pub known_from: Option<String>,
+    pub column_known_from: BTreeMap<String, String>,
     pub complete: bool,
     pub optional: Vec<String>,
     pub coverage: BTreeMap<String, String>,

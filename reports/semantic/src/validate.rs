@@ -84,9 +84,13 @@ impl Model {
             "`stale_after_days` needs `time`, `day` or `updated`",
         )?;
         Sources::new(self).add(name)?;
-        if let Some(sql) = &fact.known_from {
+        for sql in fact.known_from.iter().chain(fact.column_known_from.values()) {
             Sources::new(self).query(sql)?;
         }
+        require(
+            fact.column_known_from.keys().all(|it| fact.coverage.contains_key(it)),
+            "a column of `column_known_from` needs a `coverage`",
+        )?;
         for input in fact.required_inputs() {
             let is_fixed = tokens(input)?.iter().all(|token| token.class != Class::Parameter);
             require(is_fixed, "`inputs` take no parameters")?;

@@ -88,7 +88,9 @@ impl Model {
         for input in self.fact(fact)?.required_inputs() {
             tests.push(format!("EXISTS (SELECT 1 FROM {})", sources.query(input)?));
         }
-        if let Some(sql) = &self.fact(fact)?.known_from {
+        for sql in
+            self.fact(fact)?.known_from.iter().chain(self.fact(fact)?.column_known_from.values())
+        {
             tests.push(format!("({})::DATE IS NULL", sources.query(sql)?));
         }
         for sql in self.fact(fact)?.coverage.values() {

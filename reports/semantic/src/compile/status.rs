@@ -95,6 +95,12 @@ impl Compiler<'_> {
         operands(&mut scope, base)?;
         let coverage = self.coverage(base, &scope)?;
         cases.push((format!("{coverage} = 0"), "missing"));
+        for (fact, column, _) in &scope.needs {
+            if let Some(sql) = self.model.fact(fact)?.column_known_from.get(column) {
+                let first = format!("({})::DATE", self.sources.query(sql)?);
+                cases.push((format!("_last < {}", self.check(first)), "no_history"));
+            }
+        }
         dimensions(&mut scope, name, self.query)?;
         let always = if self.query.by_region { usize::MAX } else { scope.joins.len() };
         match &base.fact.region {
