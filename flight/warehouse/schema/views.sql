@@ -533,7 +533,10 @@ over AS (
     HAVING bool_and(coalesce("to" < hearth.civil.local_day(), false))),
 open AS (
 SELECT resident_key, 'visit' AS action, due::TIMESTAMP AS due, tier AS what, visit_id AS id
-FROM hearth.civil.visit WHERE done_ts IS NULL
+FROM hearth.civil.visit LEFT JOIN (
+    SELECT resident_key, hearth.civil.local_day(max(done_ts)) AS last_seen FROM hearth.civil.v_visit
+    WHERE met AND hearth.civil.local_day(done_ts) <= hearth.civil.local_day() GROUP BY resident_key) USING (resident_key)
+WHERE done_ts IS NULL AND coalesce(due > last_seen, true)
 UNION ALL
 SELECT resident_key, 'task', due::TIMESTAMP, kind, task_id
 FROM hearth.civil.task WHERE state = 'open' AND resident_key IS NOT NULL

@@ -37,7 +37,17 @@ pub(crate) fn of(state: &State, resident: &str, portrait: &Portrait) -> Vec<Next
 }
 
 fn visits(state: &State, rows: Vec<Vec<Cell>>) -> impl Iterator<Item = NextAction> {
-    let open = rows.into_iter().filter(|row| time("visit", row, "done_ts").is_none());
+    // A visit that met the person settles those that were planned up to its day.
+    let met = rows.iter().filter(|row| text("visit", row, "finding") != Some("not_at_home"));
+    let last_seen = met
+        .filter_map(|row| time("visit", row, "done_ts"))
+        .map(|it| state.zone().day(it) as i32)
+        .filter(|day| *day <= state.today())
+        .max();
+    let open = rows.into_iter().filter(move |row| {
+        time("visit", row, "done_ts").is_none()
+            && date("visit", row, "due").is_none_or(|due| Some(due) > last_seen)
+    });
     open.map(|row| NextAction {
         action: "visit".to_owned(),
         due_us: date("visit", &row, "due").map(|day| state.zone().day_start_us(day.into())),

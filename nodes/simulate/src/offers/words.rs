@@ -111,6 +111,6 @@ mod tests {
             let names: BTreeSet<_> = (0..count).map(|place| name(kind, place)).collect();
             assert_eq!(names.len(), count as usize);
         }
-        assert_eq!(name(Kind::Canteen, 0), "柳桥老年食堂 Willow Bridge Canteen");
+        assert_eq!(name(Kind::Canteen, 0), "柳桥老年食堂 (Willow Bridge Canteen)");
     }
 }

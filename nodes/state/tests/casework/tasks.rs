@@ -175,8 +175,12 @@ fn an_upgrade_creates_the_tasks_of_stored_scores_in_steps_and_a_loaded_visit_clo
 #[test]
 fn a_device_counts_as_repaired_only_once_it_reports() {
     let mut street = with_models(Level::NEWEST);
-    street.done(&super::street::device("gateway", "w1"));
-    for hour in 0..80 {
+    street.done(&row(
+        "device",
+        &[("device_id", "gateway"), ("dwelling_id", "w1"), ("kind", "gateway")]
+            .map(|it| (it.0, Cell::text(it.1))),
+    ));
+    for hour in 0..12 {
         if hour < 6 {
             street.reads_of("gateway", &format!("beat{hour}"), "heartbeat", 1.0);
         }

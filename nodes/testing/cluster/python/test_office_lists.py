@@ -164,6 +164,7 @@ def test_a_held_row_is_explained_in_chinese_and_the_answers_are_remembered(api):
     assisted = api.secure.sql("SELECT resident_key FROM resident JOIN household USING (household_id) "
                               "WHERE assist_class = 'tekun'")
     assert assisted == [{"resident_key": key(api, 13)}]
+    assert [measure_status(api, "tekun_people", ago) for ago in (0, 1)] == ["ok", "no_history"]
 
 
 def test_three_models_score_what_was_imported(api):
@@ -236,6 +237,10 @@ def test_a_take_over_and_a_banks_reply_remember_their_answers(api):
             answer("coded", lines, **more)
     assert answer("coded", lines, answers=columns) == "answered"
     assert outcomes(31) == ["granted"] and answer("again", send(api, "again")) == "answered"
+    for heading, cell in (("状态", "失败"), ("冲正标志", "Y"), ("实际入账", 0)):
+        with pytest.raises(grpc.RpcError, match=f"{heading} is not read"):
+            api("Subsidies/StepPayout", action="answer", batch_id="again",
+                answer=f"流水号,AMT,RC,{heading}\nagain-000001,100,S,{cell}")
     assert outcomes(32, answers=["年审标记=unknown"]) == ["skipped"]
 
 
@@ -249,6 +254,7 @@ def test_a_feed_has_the_imports_words_and_questions(api, tmp_path):
         api("Feeds/Push", spec=f'feed = "{table}"\nversion = 1\ndepartment = "公安"\ntable = "{table}"')
     assert "is read as income_pc" in load("household", "household_id,家庭年人均收入（元）", "fed,8400").stderr
     assert api.secure.sql("SELECT income_pc FROM household WHERE household_id = 'fed'") == [{"income_pc": 700}]
+    assert "[units]" in load("household", "household_id,进项(万元)", "fed,1", answers=["进项(万元)=income_pc"]).stderr
     rows = ("居民编号,性别,比对情形", "fed1,女,", "fed2,女,已故")
     stored = "SELECT status FROM resident WHERE resident_key = '{}'"
     held = load("resident", *rows).stderr
@@ -257,3 +263,13 @@ def test_a_feed_has_the_imports_words_and_questions(api, tmp_path):
     assert load("resident", *rows, answers=["比对情形=status", "比对情形:乙=moved"]).returncode == 0
     load("resident", rows[0], "fed3,女,乙")
     assert [api.secure.sql(stored.format(it))[0]["status"] for it in ("fed2", "fed3")] == ["deceased", "moved"]
+
+
+def test_a_later_visit_settles_a_missed_one_and_the_list_has_its_day(api):
+    resident, met = key(api, 16), datetime.now(UTC) - timedelta(40)
+    weekly = {"resident_key": resident, "tier": "weekly", "due": met.date() - timedelta(7)}
+    api.load(visit=[{"visit_id": "made", "done_ts": met, **weekly}, {"visit_id": "missed", "done_ts": None, **weekly}])
+    (due,) = (it for it in api("FieldWork/ListVisits").visits if it.person.resident_key == resident)
+    assert due.last_seen == f"{met + timedelta(hours=OFFSET):%F}"
+    assert "missed" not in str(api.secure.sql(f"SELECT actions FROM portrait('{resident}')"))
+    assert api.secure.sql("FROM v_next_actions WHERE id = 'missed'") == []

@@ -24,7 +24,7 @@ pub(super) async fn list(
     for region in regions(api, request)? {
         let given = [("region".to_owned(), region)].into();
         let (answer, [en, zh]) = figures::rows(api, REPORT, given).await?;
-        due.extend(visits(&answer, &request.grid_id));
+        due.extend(visits(&answer, &request.grid_id, &api.zone()));
         for (all, new) in [(&mut response.warnings, en), (&mut response.warnings_zh, zh)] {
             all.extend(new);
             all.sort();
@@ -68,10 +68,11 @@ fn regions(api: &Api, request: &ListVisitsRequest) -> Result<Vec<String>, Status
 }
 
 /// Each with the key of its resident.
-fn visits(answer: &Answer, grid: &str) -> Vec<(String, DueVisit)> {
+fn visits(answer: &Answer, grid: &str, zone: &schema::Zone) -> Vec<(String, DueVisit)> {
     let at = |name: &str| answer.columns.iter().position(|it| it.0 == name).unwrap_or(usize::MAX);
     let day = |row: &[Value], name: &str| match row.get(at(name)) {
         Some(Value::Date(days)) => day_text((*days).into()),
+        Some(Value::Time(at_us)) => day_text(zone.day(*at_us)),
         _ => String::new(),
     };
     let rows =
