@@ -116,6 +116,31 @@ def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
         return figures and figures + steal_note(before, processor_ticks())
 
 
+def without_goals(section: str) -> str:
+    """Goals are for whoever runs a benchmark, so the page leaves out their sentences and columns."""
+    section = re.sub(r"; the goal is \d+| ?\b(The goal|Goal)\b.*?\.(?=\s|$)", "", section)
+    lines = []
+    for is_table, block in groupby(section.split("\n"), key=lambda line: line.startswith("|")):
+        rows = [line.split("|") for line in block]
+        goals = {at for at, heading in enumerate(rows[0]) if is_table and heading.startswith(" goal")}
+        lines += ["|".join(cell for at, cell in enumerate(row) if at not in goals).strip() for row in rows]
+    return re.sub(r"\n{3,}", "\n\n", "\n".join(lines))
+
+
+def summary(sections: dict[str, str]) -> str:
+    """A row whose figures its section lacks is left out."""
+    lines = ["", "| Job | hearth | Peer or floor | Ratio |", "|---|--:|---|--:|"]
+    for row in tomllib.loads(Path(__file__).with_name("summary.toml").read_text("utf-8"))["rows"]:
+        title, _, text = sections.get(row["benchmark"], "").partition("\n")
+        text = text.partition(row.get("after", "\n"))[2]
+        ours, theirs = (re.search(row[key].replace("#", r"(\d[\d.]*)"), text) for key in ("ours", "theirs"))
+        if ours and theirs:
+            anchor = re.sub(r"[^\w ]", "", title.lower()).replace(" ", "-")
+            lines.append(f"| [{row['job']}](#{anchor}) | {ours[1]} {row['unit']} | {row['peer']}: {theirs[1]} "
+                         f"| {float(ours[1]) / float(theirs[1]):.3g} |")
+    return "\n".join([*lines, ""])
+
+
 def write_section(benchmarks: dict[str, Benchmark], name: str, commit: str, figures: str) -> None:
     """The other sections stay as they are, with the method by which they were measured."""
     _, *old = PAGE.read_text("utf-8").split("\n## ")
@@ -127,7 +152,8 @@ def write_section(benchmarks: dict[str, Benchmark], name: str, commit: str, figu
         figures or "**This benchmark failed**, so it has no figures.",
         f"Measured with a {benchmarks[name].build} build of commit {commit} on {machine()}.\n",
     ])
-    PAGE.write_text("\n## ".join([HEADER, *(sections[each] for each in benchmarks if each in sections)]), "utf-8")
+    ordered = (without_goals(sections[each]) for each in benchmarks if each in sections)
+    PAGE.write_text("\n## ".join([HEADER + summary(sections), *ordered]), "utf-8")
 
 
 def main() -> None:

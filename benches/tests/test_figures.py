@@ -124,3 +124,13 @@ def test_steal_time_is_reported_where_it_matters():
     steal_note = runpy.run_path(str(BENCHES / "figures.py"))["steal_note"]
     assert "withheld 25 %" in steal_note((1000, 900), (5000, 1900))
     assert steal_note((0, 0), (4000, 100)) == steal_note((0, 0), (100, 50)) == ""
+
+
+def test_the_page_opens_with_every_row_of_the_summary_and_has_no_goals():
+    top, _, details = (BENCHES.parent / PAGE).read_text("utf-8").partition("\n## ")
+    rows = tomllib.loads((BENCHES / "summary.toml").read_text("utf-8"))["rows"]
+    assert re.findall(r"^\| \[(.*?)\]", top, re.M) == [row["job"] for row in rows]
+    without_goals = runpy.run_path(BENCHES / "figures.py")["without_goals"]
+    printed = "It took 3 s; the goal is 2. Goal: 0.5 ms. Then more.\n\n| a | goal |\n|---|--:|\n| 1 | 2 |\n"
+    assert without_goals(printed) == "It took 3 s. Then more.\n\n| a |\n|---|\n| 1 |\n"
+    assert without_goals(details) == details
