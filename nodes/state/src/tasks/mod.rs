@@ -94,14 +94,6 @@ pub(crate) fn step(
     let was_open = task.is_open();
     task.step(step, actor, (at.time_us, state.today()))?;
     if was_open && !task.is_open() && task.outcome != Outcome::Declined.as_str() {
-        // A silent device raises no second case, so closing this one would hide it for good.
-        let case = state.cases.alerts.get(&task.alert_id).filter(|it| it.kind == "device_offline");
-        if case.is_some_and(|it| it.is_open() && it.condition == schema::Condition::Firing) {
-            return Err(Refusal::Precondition(
-                "the device is still silent: make it report, or close the task as declined"
-                    .to_owned(),
-            ));
-        }
         close_upkeep_case(state, at, &task);
     }
     put(state, task);

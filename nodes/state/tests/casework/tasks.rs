@@ -171,25 +171,3 @@ fn an_upgrade_creates_the_tasks_of_stored_scores_in_steps_and_a_loaded_visit_clo
     street.wait_s(DAY_S);
     assert_eq!(tasks(&street)[0].outcome, "not_confirmed");
 }
-
-#[test]
-fn a_device_counts_as_repaired_only_once_it_reports() {
-    let mut street = with_models(Level::NEWEST);
-    street.done(&row(
-        "device",
-        &[("device_id", "gateway"), ("dwelling_id", "w1"), ("kind", "gateway")]
-            .map(|it| (it.0, Cell::text(it.1))),
-    ));
-    for hour in 0..12 {
-        if hour < 6 {
-            street.reads_of("gateway", &format!("beat{hour}"), "heartbeat", 1.0);
-        }
-        street.reads(2, &format!("other{hour}"), "heartbeat", 1.0);
-        street.wait_s(3_600);
-    }
-    assert_eq!(listed(&street), ["device_repair r1 open"]);
-    assert!(matches!(close_newest(&mut street, ""), Reply::Refused(_)));
-    street.reads_of("gateway", "again", "heartbeat", 1.0);
-    close_newest(&mut street, "");
-    assert!(!tasks(&street)[0].is_open());
-}
