@@ -188,7 +188,7 @@ pub(crate) async fn first_value(remote: &Remote, sql: &str) -> anyhow::Result<St
 /// Three gas readings, one after the other, and the one alert that they make.
 async fn gas_leak(tour: &mut Tour, dwelling: &str) -> anyhow::Result<Alert> {
     let readings = tour.live.gas_leak(dwelling, now_us())?;
-    let mut begun = Instant::now();
+    let (mut begun, mut clean) = (Instant::now(), readings[2].clone());
     for reading in readings {
         begun = Instant::now();
         send(&tour.client, &mut vec![reading.into()], &mut tour.sent).await?;
@@ -198,6 +198,10 @@ async fn gas_leak(tour: &mut Tour, dwelling: &str) -> anyhow::Result<Alert> {
         "  gas      three readings open one case within {} ms; staff handle and close it",
         begun.elapsed().as_millis()
     );
+    // A closed case opens again while its detector still reports gas.
+    clean.event_id.push_str(":clean");
+    (clean.value, clean.event_time_us, clean.seq) = (0.0, now_us(), clean.seq + 1);
+    send(&tour.client, &mut vec![clean.into()], &mut tour.sent).await?;
     Ok(alert)
 }
 
