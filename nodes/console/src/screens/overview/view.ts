@@ -31,7 +31,7 @@ const orOwn = (region: string): string => region || (ownRegions()[0] ?? "");
 /** An answer without rows, whose figures all read as unknown. */
 function refused({ message }: ApiError): Api["Figures"] {
   const empty = { columns: [], rows: [], headings: [], facts: [], charts: [], districts: [], parameters: {} };
-  return { ...empty, title: "", dialect: "", protected: false, log_index: 0, left_out: 0, warnings: [message] };
+  return { ...empty, title: "", dialect: "", homes: [], protected: false, log_index: 0, left_out: 0, warnings: [message] };
 }
 
 /**
