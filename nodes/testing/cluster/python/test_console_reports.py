@@ -53,9 +53,10 @@ def test_an_analyst_finds_a_report_drills_down_exports_and_schedules_it(office, 
     browser.until(lambda: "until=2026-06-30" in browser.script("location.hash"), "the address has the day")
     expected = office.sql("SELECT region_name, elders_alone FROM planning.living_alone_places("
                           f"region := '{region}', level := 'community', until := '2026-06-30')")
-    expected = [(row["region_name"].partition(" (")[0], str(row["elders_alone"])) for row in expected]
+    expected = [(row["region_name"], str(row["elders_alone"])) for row in expected]
     assert expected
-    browser.until(lambda: [(row["地区"], row["独居老年人（人）"]) for row in table(browser)] == expected, expected)
+    shown = [(name.partition(" (")[0], count) for name, count in expected]
+    browser.until(lambda: [(row["地区"], row["独居老年人（人）"]) for row in table(browser)] == shown, shown)
     browser.check("reports-table")
 
     head, *rows = rows_of(browser.download("导出 CSV"))

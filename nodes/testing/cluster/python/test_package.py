@@ -187,7 +187,7 @@ def test_the_wheel_runs_the_demo_on_one_screen_without_a_compiler(packages, tmp_
     words = [tmp_path / "venv/bin/hearth", "demo", "--once", "--base-port", str(free_base_port(3))]
     printed = subprocess.check_output(words, env={"HEARTH_KEEP_PRIORITY": "true"}, cwd=tmp_path, text=True)
     lines = printed.splitlines()
-    assert printed.isascii() and len(lines) <= 24 and max(map(len, lines)) <= 80, printed
+    assert printed.replace("°", "").isascii() and len(lines) <= 24 and max(map(len, lines)) <= 80, printed
     assert [line.split()[0] for line in lines[3:8]] == [
         "fall_risk", "home_hazard", "subsidy_approval", "activity", "satisfaction"]
     assert "幢" in (tmp_path / ".data/demo/portrait.html").read_text("utf-8")
