@@ -38,6 +38,7 @@ from launcher import until
 from node import Node
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 from secure_cluster import PASSWORD, Secure, authority_file, secure_cluster
+from shim import build_shim
 from test_monitoring import SIGNS, expressions, prometheus_program
 from test_stream_scores import AT_ONCE, TEMPERATURE, alert, deploy
 
@@ -103,8 +104,7 @@ def turn(node, word, value):
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     folder = tmp_path_factory.mktemp("doctor")
-    shim = REPOSITORY / "nodes/testing/cluster/faults/disk_shim.c"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", folder / "shim.so", shim, "-ldl"], check=True)
+    build_shim(folder)
     with secure_cluster(folder, nodes=3, flags=("--bare",)) as secure:
         site = SimpleNamespace(secure=secure, folder=folder, api=Api(secure))
         secure.done("account", "set", "prometheus", "--program", "--role", "monitor")

@@ -9,14 +9,18 @@ import re
 import tarfile
 import time
 import tomllib
+from datetime import UTC, datetime
 
 import pyarrow
 import pytest
 from conftest import REPOSITORY, connect, free_base_port, hearth
 from node import Node
+from shim import DAY_S, shifted_clock
 from test_http import lines, post
 
 RELEASED = sorted(path.parent for path in (REPOSITORY / "nodes/testing/released").glob("*/answers.json"))
+# Shortly after the newest answers were recorded. Models read ages, so scores change with the month.
+START_S = datetime(2026, 12, 31, 6, tzinfo=UTC).timestamp()
 
 
 def unpacked(archive, folder):
@@ -73,10 +77,13 @@ def opened(request, tmp_path_factory):
     kit, way = request.param
     folder = tmp_path_factory.mktemp("released")
     unpacked(kit / "nodes.tar.zst", folder)
-    nodes = list(way(kit, folder))
+    nodes = []
     try:
-        for node in nodes:
-            node.start()
+        with pytest.MonkeyPatch.context() as patch:
+            shifted_clock(folder, patch)((START_S - time.time()) / DAY_S)
+            nodes = list(way(kit, folder))
+            for node in nodes:
+                node.start()
         for node in nodes:
             node.wait_ready()
         yield nodes, json.loads((kit / "answers.json").read_text(encoding="utf-8"))
@@ -138,19 +145,11 @@ def test_decisions_can_be_run_again(opened):
 def test_scores_are_as_they_were(opened):
     nodes, answers = opened
     for node in nodes:
-        # The model reads the age, and the answers are of December 2026.
-        with connect(node.flight) as connection, connection.cursor() as cursor:
-            cursor.execute("SELECT resident_key FROM v_person WHERE whole_years(born, local_day() + 1) > "
-                           "whole_years(born, DATE '2026-12-31')")
-            aged = {key for (key,) in cursor.fetchall()}
         for resident, was in answers["scores"].items():
             said = hearth("score", "subsidy_triage", resident, "--version", answers.get("version", "1"),
                           "--format", "json", address=node.grpc)
             found = json.loads(said.stdout)
-            if resident in aged:
-                assert found["score"] == pytest.approx(was["score"], abs=0.05), said
-            else:
-                assert {name: found[name] for name in was} == was, said
+            assert {name: found[name] for name in was} == was, said
 
 
 def test_a_backup_is_taken_before_the_upgrade_is_finished(opened, tmp_path):
@@ -164,7 +163,7 @@ def test_a_backup_is_taken_before_the_upgrade_is_finished(opened, tmp_path):
 def test_the_log_goes_on(opened):
     nodes, _ = opened
     event = {"event_id": "1", "device_id": "later-1", "kind": "motion", "value": 1, "source": "later",
-             "event_time_us": time.time_ns() // 1000}
+             "event_time_us": int(START_S * 1e6)}
     status, answer = post(nodes[0].http, lines(event), "application/x-ndjson")
     assert (status, answer["accepted"]) == (200, 1), answer
     for node in nodes:

@@ -1,12 +1,9 @@
 """Data past its period leaves every node, the lake, the bucket and the disk, except what is held or still needed."""
 
 import json
-import mmap
 import re
 import secrets
 import shutil
-import struct
-import subprocess
 import time
 import urllib.request
 from contextlib import contextmanager, suppress
@@ -17,11 +14,12 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 from adbc_driver_manager import OperationalError
 from api_client import EAST, POLICY, Api, load_district, sos
-from conftest import REPOSITORY, Dev, connect
+from conftest import Dev, connect
 from lakes import BUCKET, Nodes, store
 from launcher import until
 from node import Node
 from secure_cluster import secure_cluster
+from shim import shifted_clock
 from test_backups import backup, listed
 from test_bank_files import NEXT, NOW
 from test_cli import done
@@ -117,19 +115,6 @@ def loader(cluster):
                 cursor.adbc_ingest(table, pa.Table.from_pylist(rows), mode="append")
 
     return load
-
-
-def shifted_clock(folder, monkeypatch):
-    """Processes that start from now on have a wall clock that the returned function sets ahead by days."""
-    library, control = folder / "shim.so", folder / "control"
-    source = REPOSITORY / "nodes/testing/cluster/faults/disk_shim.c"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source, "-ldl"], check=True)
-    control.write_bytes(bytes(4096))
-    with control.open("r+b") as file:
-        words = mmap.mmap(file.fileno(), 0)
-    for name, value in {"LD_PRELOAD": library, "HEARTH_SHIM_CONTROL": control, "HEARTH_SHIM_PREFIX": folder}.items():
-        monkeypatch.setenv(name, str(value))
-    return lambda days: struct.pack_into("q", words, 3 * 8, days * DAY_US)
 
 
 @contextmanager
