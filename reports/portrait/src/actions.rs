@@ -37,13 +37,7 @@ pub(crate) fn of(state: &State, resident: &str, portrait: &Portrait) -> Vec<Next
 }
 
 fn visits(state: &State, rows: Vec<Vec<Cell>>) -> impl Iterator<Item = NextAction> {
-    // A visit that met the person settles those that were planned up to its day.
-    let met = rows.iter().filter(|row| text("visit", row, "finding") != Some("not_at_home"));
-    let last_seen = met
-        .filter_map(|row| time("visit", row, "done_ts"))
-        .map(|it| state.zone().day(it) as i32)
-        .filter(|day| *day <= state.today())
-        .max();
+    let last_seen = crate::visit_rule::last_seen(state, &rows);
     let open = rows.into_iter().filter(move |row| {
         time("visit", row, "done_ts").is_none()
             && date("visit", row, "due").is_none_or(|due| Some(due) > last_seen)

@@ -7,6 +7,18 @@ use warehouse::{NextAction, Portrait};
 
 const TIERS: [(&str, i32); 4] = [("daily", 1), ("weekly", 7), ("monthly", 30), ("quarterly", 90)];
 
+fn day_done(state: &State, visit: &Row) -> Option<i32> {
+    time("visit", visit, "done_ts")
+        .map(|it| state.zone().day(it) as i32)
+        .filter(|day| *day <= state.today())
+}
+
+/// The day of the last visit that met the person. It settles the visits that were planned up to then.
+pub(crate) fn last_seen(state: &State, visits: &[Row]) -> Option<i32> {
+    let met = visits.iter().filter(|row| text("visit", row, "finding") != Some("not_at_home"));
+    met.filter_map(|row| day_done(state, row)).max()
+}
+
 /// The routine visit that is due by today, unless it is one of the register's planned visits.
 pub(crate) fn due(
     state: &State,
@@ -30,18 +42,11 @@ pub(crate) fn due(
         .into_iter()
         .zip(by_rule)
         .find(|((tier, _), applies)| *applies || registered == Some(tier))?;
-    let done = |row: &Row| {
-        time("visit", row, "done_ts")
-            .map(|it| state.zone().day(it) as i32)
-            .filter(|day| *day <= today)
-    };
-    let last_seen = visits
+    let last_seen = last_seen(state, visits);
+    let planned = visits
         .iter()
-        .filter(|row| text("visit", row, "finding") != Some("not_at_home"))
-        .filter_map(done)
-        .max();
-    let planned =
-        visits.iter().filter(|row| done(row).is_none()).filter_map(|row| date("visit", row, "due"));
+        .filter(|row| day_done(state, row).is_none())
+        .filter_map(|row| date("visit", row, "due"));
     let planned = planned.filter(|day| Some(*day) > last_seen).min();
     let due = last_seen.map_or(planned.unwrap_or(today), |seen| seen + days);
     (due <= today && planned.is_none_or(|day| day > due)).then(|| NextAction {
