@@ -31,8 +31,10 @@ use std::time::{Duration, Instant};
 const PEOPLE: u32 = 2_000;
 /// Names that are on their way into the vault at once.
 const NAMES_AT_ONCE: usize = 32;
-/// One of these shows that a folder is an earlier demo's.
-const OWN_FOLDERS: [&str; 2] = ["cluster/node1", "bucket"];
+const MARKER: &str = ".hearth-demo";
+/// A folder with all paths of one of these is an earlier demo's. Released programs wrote no marker.
+const OWN_PATHS: [&[&str]; 3] =
+    [&[MARKER], &["cluster/node1", "district/SHA256SUMS"], &["bucket", "city/node1"]];
 const PAUSE: Duration = Duration::from_millis(100);
 /// How long an alert may take to show: far more than it does.
 const ALERT_WITHIN: Duration = Duration::from_secs(10);
@@ -62,6 +64,14 @@ pub(crate) struct DemoArgs {
     data: PathBuf,
 }
 
+impl DemoArgs {
+    /// A signal is the usual end, except of a tour that was to end by itself.
+    pub(super) fn interrupted(&self) -> anyhow::Result<()> {
+        anyhow::ensure!(!self.once, "the demo was stopped before its end");
+        Ok(())
+    }
+}
+
 /// The parts that every step of the tour uses.
 struct Tour {
     client: Client,
@@ -72,23 +82,24 @@ struct Tour {
 
 pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     if args.dir.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
-        if !OWN_FOLDERS.iter().any(|it| args.dir.join(it).is_dir()) {
+        if !OWN_PATHS.iter().any(|all| all.iter().all(|it| args.dir.join(it).exists())) {
             let advice =
                 "has other files than a demo's, which would be deleted: name another --dir";
             return Err(Failure::usage(format!("{} {advice}", args.dir.display())).into());
         }
         std::fs::remove_dir_all(&args.dir)?;
     }
+    std::fs::create_dir_all(&args.dir)?;
+    std::fs::write(args.dir.join(MARKER), "")?;
     if args.city {
         return Box::pin(demo_city::run(&args)).await;
     }
     println!("Starting three nodes with a simulated district of {PEOPLE} older people...");
-    std::fs::create_dir_all(args.dir.join(OWN_FOLDERS[0]))?;
     let dev = DevArgs::local(3, args.dir.join("cluster"), args.base_port);
     let cluster = DevCluster::start(&dev).await?;
     let outcome = tokio::select! {
         outcome = Box::pin(tour(&args, &cluster)) => outcome,
-        () = told_to_stop() => Ok(()),
+        () = told_to_stop() => args.interrupted(),
     };
     cluster.stop().await;
     outcome

@@ -49,7 +49,7 @@ pub(super) async fn run(args: &DemoArgs) -> anyhow::Result<()> {
     let told = told_to_stop();
     let outcome = tokio::select! {
         outcome = Box::pin(running.tour(args)) => outcome,
-        () = told => Ok(()),
+        () = told => args.interrupted(),
     };
     futures::future::join_all(running.clusters.into_iter().map(DevCluster::stop)).await;
     running.ballista.stop().await;

@@ -195,6 +195,7 @@ def test_the_wheel_runs_the_demo_on_one_screen_without_a_compiler(packages, tmp_
 
 def test_the_demo_deletes_no_folder_but_its_own(tmp_path):
     (tmp_path / "notes.txt").write_text("mine")
+    (tmp_path / "cluster/node1").mkdir(parents=True)
     assert "name another --dir" in hearth("demo", "--once", "--dir", tmp_path).stderr
     assert (tmp_path / "notes.txt").exists()
 
