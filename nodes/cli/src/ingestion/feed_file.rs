@@ -86,20 +86,18 @@ impl Iterator for TableRows {
             Ok(row) => row,
             Err(error) => return Some(Err(error)),
         };
+        // A database's export has these in columns of free text too.
+        if matches!(&self.source, Source::Sheet(sheet) if !sheet.is_workbook()) {
+            cells
+                .iter_mut()
+                .filter(|it| matches!(it.as_str(), "NULL" | "\\N"))
+                .for_each(String::clear);
+        }
         if let Err(reason) = self.undeclared.prepare(&mut cells) {
             return Some(Err(LineError { line, reason }));
         }
         let told = match &self.source {
-            Source::Sheet(sheet) => {
-                // A database's export has these in columns of free text too.
-                if !sheet.is_workbook() {
-                    cells
-                        .iter_mut()
-                        .filter(|it| matches!(it.as_str(), "NULL" | "\\N"))
-                        .for_each(String::clear);
-                }
-                self.columns.line(&cells, |text| sheet.number(text))
-            }
+            Source::Sheet(sheet) => self.columns.line(&cells, |text| sheet.number(text)),
             Source::Parquet(_) => self.columns.line(&cells, |_| None),
         };
         Some(told.map(|told| (line, told)).map_err(|reason| LineError { line, reason }))
