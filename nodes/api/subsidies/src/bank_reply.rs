@@ -328,8 +328,8 @@ pub(super) async fn lines(
 ) -> Result<Vec<BankLine>, Status> {
     let (form, batch): (AnswerForm, _) = (form("answer", &request.form)?, &request.batch_id);
     let given = if request.action == "answer" { request.answers.as_slice() } else { &[] };
-    let answers = ListAnswers::load(api, "reply".to_owned(), given)?;
-    let glossary = &answers.glossary;
+    let mut answers = ListAnswers::load(api, "reply".to_owned(), given)?;
+    let glossary = &answers.glossary.clone();
     let (mut rows, (payouts, _)) =
         (block_in_place(|| rows(&form, glossary, text, file))?, find(api, batch)?);
     let top: Vec<String> =

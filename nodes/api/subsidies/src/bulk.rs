@@ -104,7 +104,7 @@ async fn listed(
         let facts: Vec<_> = known.facts().own.iter().map(|it| it.name.clone()).collect();
         (facts, unlock(&api.replica, &state).map_err(from_vault)?)
     };
-    let answers = ListAnswers::load(api, format!("recipients/{policy}"), &request.answers)?;
+    let mut answers = ListAnswers::load(api, format!("recipients/{policy}"), &request.answers)?;
     let (bytes, glossary) = (request.table.clone(), answers.glossary.clone());
     let table = tokio::task::spawn_blocking(move || recipients::read(&bytes, &facts, &glossary))
         .await
