@@ -171,6 +171,9 @@ def test_a_supervisor_calls_on_providers_and_dormant_organisations(api, browser)
     found = api("Models/GetOutcomes", name="satisfaction", version="2").bands
     assert [(it.source, it.band, it.observed, it.outcomes) for it in found] == [
         ("rating", "poor", 1, 2), ("task", "poor", 1, 1)]
+    api("Privacy/Restrict", resident_key=FRAIL[2], reason="request")
+    assert [it.source for it in api("Models/GetOutcomes", name="satisfaction", version="2").bands] == ["rating"]
+    api("Privacy/Restrict", resident_key=FRAIL[2], reason="ended", lift=True)
 
 
 def test_a_technician_repairs_adds_and_moves_devices(api, browser):

@@ -8,6 +8,7 @@ use tonic::Status;
 
 const BY_BAND: &str = "SELECT source, band, count(*), count(*) FILTER (observed), avg(score), count(*) OVER () \
     FROM v_score_outcome WHERE model = $1 AND version = $2 AND entity NOT IN (SELECT resident_key FROM restriction) \
+    AND (source, id) NOT IN (SELECT (source, id) FROM v_outcome SEMI JOIN restriction USING (resident_key)) \
     GROUP BY source, band ORDER BY source, avg(score) DESC";
 const Z_95: f64 = 1.959_964;
 
