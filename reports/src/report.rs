@@ -36,6 +36,8 @@ pub struct Report {
     pub(crate) site_files: Vec<String>,
     /// Queries that each select a message if a filter's value names nothing.
     pub filter_checks: Vec<String>,
+    /// What the statuses of a generated report's measures depend on.
+    pub checks: Vec<semantic::Check>,
     /// The tables that it rests on, each with the columns and facts that are unknown without it.
     pub inputs: BTreeMap<String, Vec<String>>,
     /// What it says for those who get figures only. Without it they do not get the report.

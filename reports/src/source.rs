@@ -18,6 +18,7 @@ use std::fmt::Write;
 const DEFINITION_BYTES_MAX: usize = 64 * 1024;
 const PARAMETERS_MAX: usize = 24;
 const COLUMNS_MAX: usize = 64;
+const ABOUT_AND_ROWS: &str = "about LEFT JOIN \"rows\" ON true";
 
 /// SQL that several reports begin with, by the name that stands for it in braces.
 const SHARED: &[(&str, &str)] = &[
@@ -92,6 +93,26 @@ impl Report {
         definition.into_report(text).map_err(|reason| refused(&id, reason))
     }
 
+    /// Rewrites a generated statement: it takes the `known` values of its checks instead of computing them, and ends
+    /// with two more columns for each check, its value as text and its type.
+    pub fn with_checks(&self, sql: &str, known: &[Option<String>]) -> String {
+        let (mut sql, mut columns) = (sql.to_owned(), String::new());
+        for (check, value) in self.checks.iter().zip(known) {
+            if let Some(value) = value {
+                sql = sql.replace(&check.definition(&check.expression), &check.definition(value));
+            }
+            let _ = write!(
+                columns,
+                ", {0}::VARCHAR AS {0}_text, typeof({0}) AS {0}_type",
+                check.column
+            );
+        }
+        if let Some(at) = sql.rfind(&format!(" FROM {ABOUT_AND_ROWS}")) {
+            sql.replace_range(at..at + " FROM".len(), &format!("{columns} FROM _checks,"));
+        }
+        sql
+    }
+
     /// Checks a definition that the metrics layer wrote, which has limits of its own.
     pub(crate) fn generated(table: toml::Table) -> Result<Self, Error> {
         let text = table.to_string();
@@ -163,6 +184,7 @@ impl Definition {
             is_custom: false,
             site_files: Vec::new(),
             filter_checks: Vec::new(),
+            checks: Vec::new(),
         })
     }
 
@@ -212,7 +234,7 @@ impl Definition {
             (Some(about), false) => format!(
                 "WITH {with},\n\"rows\" AS (SELECT row_number() OVER () AS \"{MARK}\", * FROM (\n{sql}\n)),\n\
                  {about}\n\
-                 SELECT about.*, \"rows\".* FROM about LEFT JOIN \"rows\" ON true ORDER BY \"{MARK}\""
+                 SELECT about.*, \"rows\".* FROM {ABOUT_AND_ROWS} ORDER BY \"{MARK}\""
             ),
             (about, true) => paging::statement(&format!("{with}\n,"), sql, about.as_deref()),
         }

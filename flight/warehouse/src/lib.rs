@@ -27,6 +27,7 @@ mod sight;
 mod units;
 
 pub use cast::read_column;
+pub use database::subqueries::Subqueries;
 pub use database::{
     Answer, Bucket, Checked, Described, LakeTimes, List, Parameter, ParquetWriter, Place, Reader,
     Recording, RegisterRows, Relation, SQL_BYTES_MAX, Scratch, Sealed, Selection, Settings,

@@ -1,4 +1,4 @@
-//! The contents of a definition file. The README describes each key.
+//! The contents of a definition file. docs/reference/measures.md describes each key.
 
 use crate::Words;
 use serde::Deserialize;
@@ -41,6 +41,7 @@ pub struct Fact {
     pub updated: Option<String>,
     pub known_from: Option<String>,
     pub column_known_from: BTreeMap<String, String>,
+    pub partial_before: Option<String>,
     pub complete: bool,
     pub optional: Vec<String>,
     pub coverage: BTreeMap<String, String>,
@@ -49,6 +50,11 @@ pub struct Fact {
 }
 
 impl Fact {
+    /// The queries that each give a day from which something is known.
+    pub(crate) fn start_queries(&self) -> impl Iterator<Item = &String> {
+        self.known_from.iter().chain(self.column_known_from.values()).chain(&self.partial_before)
+    }
+
     pub(crate) fn has_spells(&self) -> bool {
         self.valid_from.is_some() || self.valid_until.is_some()
     }

@@ -1,4 +1,4 @@
-//! The metrics layer: facts, dimensions and measures, compiled to SQL. The README has the format.
+//! The metrics layer: facts, dimensions and measures, compiled to SQL. docs/reference/measures.md has the format.
 
 mod compile;
 mod definition;
@@ -13,7 +13,7 @@ mod scope;
 mod validate;
 mod words;
 
-pub use compile::{Column, Disclosure, Statement};
+pub use compile::{Check, Column, Disclosure, Statement};
 pub use definition::{
     Aggregate, Code, Dimension, Fact, Family, Format, Kind, Line, Measure, Shape,
 };

@@ -84,7 +84,7 @@ impl Model {
             "`stale_after_days` needs `time`, `day` or `updated`",
         )?;
         Sources::new(self).add(name)?;
-        for sql in fact.known_from.iter().chain(fact.column_known_from.values()) {
+        for sql in fact.start_queries() {
             Sources::new(self).query(sql)?;
         }
         require(

@@ -20,6 +20,7 @@ use super::{
     scan::{RegisterRows, Scan},
     scoped::{Touched, moment_of, scope, touched, trace, tree_of},
     shown::with_log_index,
+    subqueries::{Lookup, Subqueries},
 };
 use crate::{Error, Lineage, Sight, point_in_time::Apart};
 
@@ -109,6 +110,7 @@ impl Reader {
         params: Vec<Parameter>,
         rows_max: usize,
         today: Option<i64>,
+        subqueries: Option<Subqueries<'_>>,
     ) -> Result<Fetched, Error> {
         let pool = self.pool_for(sql);
         let results = &pool.results;
@@ -125,6 +127,30 @@ impl Reader {
             return Ok(Fetched { log_index: found.log_index.max(recorded), ..found });
         }
         let versions = key.as_ref().and_then(|key| results.versions(key));
+        let mut fetched = None;
+        if let Some((key, subqueries)) = key.as_ref().zip(subqueries) {
+            let lookup = Lookup::new(results, key, &subqueries.statements);
+            let sql = (subqueries.rewrite)(&lookup.values);
+            fetched =
+                lookup.finish(results, &self.collect(&sql, params.clone(), rows_max).await?)?;
+        }
+        let fetched = match fetched {
+            Some(fetched) => fetched,
+            None => self.collect(sql, params, rows_max).await?,
+        };
+        let rows: usize = fetched.batches.iter().map(arrow::array::RecordBatch::num_rows).sum();
+        if let Some((key, versions)) = key.zip(versions).filter(|_| rows <= rows_max) {
+            results.store(key, versions, &fetched);
+        }
+        Ok(fetched)
+    }
+
+    async fn collect(
+        &self,
+        sql: &str,
+        params: Vec<Parameter>,
+        rows_max: usize,
+    ) -> Result<Fetched, Error> {
         let statement = self.check(sql).await?;
         let mut answer = self.run(&statement, vec![params]).await?;
         let (mut batches, mut rows) = (Vec::new(), 0);
@@ -135,11 +161,7 @@ impl Reader {
             batches.push(batch);
         }
         let (schema, log_index) = (Arc::clone(&answer.schema), answer.log_index);
-        let fetched = Fetched { statement, schema, batches, log_index };
-        if let Some((key, versions)) = key.zip(versions).filter(|_| rows <= rows_max) {
-            results.store(key, versions, &fetched);
-        }
-        Ok(fetched)
+        Ok(Fetched { statement, schema, batches, log_index })
     }
 
     /// Runs a statement that was checked before, once for each set of parameters. All of them see one

@@ -70,7 +70,7 @@ pub(super) struct Key {
 }
 
 /// Tables with their versions.
-type Versions = BTreeMap<&'static str, u64>;
+pub(super) type Versions = BTreeMap<&'static str, u64>;
 
 #[derive(Debug)]
 struct Entry {
@@ -88,6 +88,10 @@ struct Stored {
 }
 
 impl Stored {
+    fn are_current(&self, versions: &Versions) -> bool {
+        versions.iter().all(|(table, at)| self.version(table) == *at)
+    }
+
     fn version(&self, table: &str) -> u64 {
         self.versions.get(table).copied().unwrap_or_default()
     }
@@ -138,12 +142,16 @@ impl Results {
         versions.values().all(|version| version % 2 == 0).then_some(versions)
     }
 
+    pub(super) fn are_current(&self, versions: &Versions) -> bool {
+        self.0.lock().are_current(versions)
+    }
+
     pub(super) fn store(&self, key: Key, versions: Versions, fetched: &Fetched) {
         let rows: usize = fetched.batches.iter().map(RecordBatch::get_array_memory_size).sum();
         // The checked statement has two more copies of the text.
-        let bytes = rows + 3 * key.sql.len();
+        let bytes = rows + key.sql.len() + 2 * fetched.statement.sql().len();
         let mut stored = self.0.lock();
-        if bytes > ENTRY_BYTES_MAX || versions.iter().any(|(it, at)| stored.version(it) != *at) {
+        if bytes > ENTRY_BYTES_MAX || !stored.are_current(&versions) {
             return;
         }
         stored.entries.retain(|entry| entry.key != key);

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 use warehouse::city::{DIALECT_KEY, Freshness};
 use warehouse::engine::Written;
-use warehouse::{Checked, Reader, Sight, Touched, wants_rows};
+use warehouse::{Checked, Reader, Sight, Subqueries, Touched, wants_rows};
 
 /// Parameters as their caller wrote them.
 pub(crate) type Given = BTreeMap<String, String>;
@@ -142,7 +142,13 @@ pub async fn run(
     }
     let params: Vec<Cell> = binding.values.iter().map(to_cell).collect();
     let (Statement { checked, dialect }, mut answer) = if wants_rows() {
-        fetch(api, &reader, &sql, params, !named.report.is_custom).await?
+        let report = &*named.report;
+        let rewrite = |known: &[Option<String>]| report.with_checks(&sql, known);
+        let statements: Vec<_> = report.checks.iter().map(|it| it.statement.as_str()).collect();
+        // A city's statements may be translated for another engine.
+        let is_shared = !statements.is_empty() && api.replica.warehouse().city().is_none();
+        let subqueries = is_shared.then_some(Subqueries { statements, rewrite: &rewrite });
+        fetch(api, &reader, &sql, params, !report.is_custom, subqueries).await?
     } else {
         describe(&reader, &sql, params).await?
     };
@@ -177,11 +183,12 @@ pub(super) async fn fetch(
     sql: &str,
     params: Vec<Cell>,
     is_shipped: bool,
+    subqueries: Option<Subqueries<'_>>,
 ) -> Result<(Statement, Answer), Status> {
     let now_us = replica::clock::now_us();
     let today = is_shipped.then(|| api.zone().day(now_us));
     let params = params.into_iter().map(Into::into).collect();
-    let fetched = reader.fetch(sql, params, ROWS_MAX, today).await?;
+    let fetched = reader.fetch(sql, params, ROWS_MAX, today, subqueries).await?;
     let answer = to_answer(&fetched.schema, &fetched.batches, fetched.log_index, now_us)
         .map_err(|error| Status::internal(error.to_string()))?;
     if answer.rows.len() > ROWS_MAX {
@@ -231,7 +238,7 @@ pub(super) async fn settle_region(
         return Ok(());
     }
     let reader = api.replica.warehouse().analytics();
-    let (_, known) = fetch(api, &reader, reports::REGIONS_SQL, Vec::new(), true).await?;
+    let (_, known) = fetch(api, &reader, reports::REGIONS_SQL, Vec::new(), true, None).await?;
     report.settle_region(given, &known).map_err(|error| refuse(&error))
 }
 

@@ -92,6 +92,6 @@ impl Checks<'_> {
         let sql = self.known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
         let sql = warehouse::write_out(&sql, &SavedNames(self.api), "").await?;
         let reader = self.api.replica.warehouse().analytics().seen_by(sight);
-        Ok(fetch(self.api, &reader, &sql, params, !self.report.is_custom).await?.1)
+        Ok(fetch(self.api, &reader, &sql, params, !self.report.is_custom, None).await?.1)
     }
 }

@@ -44,6 +44,23 @@ pub struct Statement {
     pub files: BTreeSet<String>,
     /// The tables that it requires.
     pub inputs: BTreeSet<String>,
+    pub checks: Vec<Check>,
+}
+
+/// A column of the one-row table `_checks`: a subquery over whole tables, on which a status depends.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Check {
+    pub column: String,
+    pub expression: String,
+    /// The same as a statement of its own.
+    pub statement: String,
+}
+
+impl Check {
+    /// Its text in `_checks`, where this expression computes it.
+    pub fn definition(&self, expression: &str) -> String {
+        format!("\n  {expression} AS {},", self.column)
+    }
 }
 
 struct Compiler<'a> {
@@ -53,7 +70,7 @@ struct Compiler<'a> {
     protects: bool,
     sources: Sources<'a>,
     tables: Vec<String>,
-    checks: Vec<String>,
+    checks: Vec<Check>,
 }
 
 impl Model {
@@ -108,6 +125,7 @@ impl<'a> Compiler<'a> {
             .filter_map(|it| it.split_whitespace().next());
         statement.inputs =
             tables.filter(|it| it.starts_with(char::is_alphabetic)).map(str::to_owned).collect();
+        statement.checks = self.checks;
         statement.with = [self.sources.tables, self.tables].concat().join(",\n");
         Ok(statement)
     }
@@ -180,9 +198,7 @@ impl<'a> Compiler<'a> {
             statuses.push(self.status(base)?);
         }
 
-        let checks = join(self.checks.iter().enumerate(), "", |(at, sql)| {
-            format!(",\n  {sql} AS _check_{at}")
-        });
+        let checks = join(&self.checks, "", |it| it.definition(&it.expression));
         let values = join(bases, ", ", |base| {
             join(self.parts(base), ", ", |part| {
                 let name = base.name;
@@ -197,7 +213,7 @@ impl<'a> Compiler<'a> {
             format!(" AND _measured.{key} IS NOT DISTINCT FROM _groups.{key}")
         });
         self.tables.push(format!(
-            "_checks AS (SELECT 1 AS _one{checks}),\n\
+            "_checks AS (SELECT{checks} 1 AS _one),\n\
              _state AS MATERIALIZED (SELECT _slots.*, {} FROM _slots, _checks),\n_groups AS ({}),\n\
              _cells AS (SELECT _state.*, _groups.*, {values} FROM _state CROSS JOIN _groups LEFT JOIN _measured \
              ON _measured._first = _state._first AND _measured._last = _state._last \

@@ -88,9 +88,7 @@ impl Model {
         for input in self.fact(fact)?.required_inputs() {
             tests.push(format!("EXISTS (SELECT 1 FROM {})", sources.query(input)?));
         }
-        for sql in
-            self.fact(fact)?.known_from.iter().chain(self.fact(fact)?.column_known_from.values())
-        {
+        for sql in self.fact(fact)?.start_queries() {
             tests.push(format!("({})::DATE IS NULL", sources.query(sql)?));
         }
         for sql in self.fact(fact)?.coverage.values() {

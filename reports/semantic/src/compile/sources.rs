@@ -80,6 +80,14 @@ impl<'a> Sources<'a> {
         Ok(out)
     }
 
+    /// A statement that selects one value, with only the facts that it needs.
+    pub(crate) fn select(&self, value: &str) -> String {
+        self.tables.iter().rev().fold(format!("SELECT {value}"), |sql, table| {
+            let is_read = table.split(' ').next().is_some_and(|name| sql.contains(name));
+            if is_read { format!("WITH {table} FROM ({sql})") } else { sql }
+        })
+    }
+
     /// A fact under its own name, for FROM.
     pub(crate) fn aliased(&mut self, name: &str) -> Result<String, String> {
         Ok(format!("{} AS \"{name}\"", self.add(name)?))

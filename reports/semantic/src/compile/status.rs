@@ -1,7 +1,7 @@
 //! Decides whether a measure is known in a window.
 
-use super::Compiler;
 use super::scan::{dimensions, operands};
+use super::{Check, Compiler};
 use crate::Words;
 use crate::lexer::join;
 use crate::model::{Base, Timing};
@@ -132,8 +132,12 @@ impl Compiler<'_> {
         let cases = join(cases, " ", |(test, status)| format!("WHEN {test} THEN '{status}'"));
         // The first row of a regular feed marks its start. That of a rare event does not.
         let is_regular = base.is_flow() && base.fact.stale_after_days.is_some();
-        let begins_late =
-            if is_regular { format!("(_first < {first_day}) IS TRUE") } else { "false".to_owned() };
+        let mut starts = Vec::from_iter(is_regular.then_some(first_day));
+        if let Some(sql) = &base.fact.partial_before {
+            let first = format!("({})::DATE", self.sources.query(sql)?);
+            starts.push(self.check(first));
+        }
+        let begins_late = join(starts, "", |day| format!("(_first < {day}) IS TRUE OR ")) + "false";
         Ok(format!(
             "CASE {cases} END AS \"{0}#status\", {begins_late} AS \"{0}#late\", {coverage} AS \"{0}#filled\"",
             base.name
@@ -198,11 +202,13 @@ impl Compiler<'_> {
     }
 
     /// The column of `_checks` that evaluates this subquery once.
-    fn check(&mut self, sql: String) -> String {
-        let at = self.checks.iter().position(|it| *it == sql).unwrap_or_else(|| {
-            self.checks.push(sql);
-            self.checks.len() - 1
-        });
-        format!("_check_{at}")
+    fn check(&mut self, expression: String) -> String {
+        if let Some(known) = self.checks.iter().find(|it| it.expression == expression) {
+            return known.column.clone();
+        }
+        let (column, statement) =
+            (format!("_check_{}", self.checks.len()), self.sources.select(&expression));
+        self.checks.push(Check { column: column.clone(), expression, statement });
+        column
     }
 }
