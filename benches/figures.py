@@ -39,6 +39,8 @@ class Benchmark:
     # A long run has a make target of its own, and `make bench` leaves it out.
     target: str = ""
     build: str = "release"
+    # One that only serves to tune a part prints its figures, and `make bench` leaves it out.
+    on_page: bool = True
     baselines: dict[str, list[str]] = field(default_factory=dict)
 
 
@@ -112,7 +114,9 @@ def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
                 output.append(line)
         if process.returncode:
             return ""
-        figures = criterion_table(Path(folder), benchmark.baselines) or markdown(output)
+        if table := criterion_table(Path(folder), benchmark.baselines):
+            print(table)
+        figures = table or markdown(output)
         return figures and figures + steal_note(before, processor_ticks())
 
 
@@ -173,7 +177,7 @@ def main() -> None:
     # For a script that measures one of its rows in main.rs.
     os.environ["HEARTH_BENCHES"] = shlex.join(options.rust)
     failed = []
-    for name in options.names or [name for name, benchmark in benchmarks.items() if not benchmark.target]:
+    for name in options.names or [name for name, each in benchmarks.items() if each.on_page and not each.target]:
         benchmark = benchmarks[name]
         print(f"\n== {name}: {benchmark.title}", flush=True)
         command = options.rust
@@ -182,7 +186,7 @@ def main() -> None:
         figures = measure(name, benchmark, command + options.args)
         if not figures:
             failed.append(name)
-        if not is_trial:
+        if benchmark.on_page and not is_trial:
             if source_commit() != commit:
                 sys.exit(f"the checkout changed while {name} ran, so its result is not stored")
             write_section(benchmarks, name, commit, figures)

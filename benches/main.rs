@@ -6,16 +6,12 @@
 mod apply;
 mod day;
 mod first_load;
-mod freeze;
 mod import;
 mod linkage;
-mod matching;
 mod memory;
 mod model_run;
 mod peers;
-mod policies;
 mod recall;
-mod record;
 mod restart;
 mod round_trip;
 mod serving;
@@ -25,7 +21,6 @@ mod stream;
 mod support;
 mod trees;
 mod vector_read;
-mod watch;
 
 #[expect(clippy::disallowed_methods, reason = "the environment selects the benchmark")]
 fn main() -> anyhow::Result<()> {
@@ -33,16 +28,12 @@ fn main() -> anyhow::Result<()> {
         "apply" => apply::main()?,
         "day" => day::main()?,
         "first_load" => first_load::main()?,
-        "freeze" => freeze::main()?,
         "import" => import::main()?,
         "linkage" => linkage::main()?,
-        "matching" => matching::main(),
         "memory" => memory::main()?,
         "model_run" => model_run::main(),
         "peers" => peers::main()?,
-        "policies" => policies::main(),
         "recall" => recall::main()?,
-        "record" => record::main()?,
         "round_trip" => round_trip::main()?,
         "serving" => serving::main()?,
         "soak" => soak::main()?,
@@ -50,7 +41,6 @@ fn main() -> anyhow::Result<()> {
         "stream" => stream::main()?,
         "trees" => trees::main()?,
         "vector_read" => vector_read::main(),
-        "watch" => watch::main(),
         other => anyhow::bail!("HEARTH_BENCH={other:?} names no benchmark: run `make bench`"),
     }
     Ok(())

@@ -77,9 +77,9 @@ impl Hearth {
             let calls = steady::run(&mut feed, pace, Instant::now() + HALF_RUN, append).await?;
             p99_ms.push(steady::quantiles(&calls)[1]);
         }
-        p99_ms.sort_by(f64::total_cmp);
+        let p99_ms = crate::support::latency::middle(p99_ms);
         Ok(format!(
-            "At half of the most, {:.0} k events/s, the runs have a p99 of {p99_ms:.0?} ms; the goal is {GOAL_HALF_P99_MS}.\n",
+            "At half of the most, {:.0} k events/s, the p99 is {p99_ms:.0} ms; the goal is {GOAL_HALF_P99_MS}.\n",
             most / 2_000.0
         ))
     }

@@ -15,7 +15,6 @@ use benches::Feed;
 use leader::Hearth;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
 
 const NODES: usize = 3;
 /// Of the systems that take many events at once.
@@ -41,9 +40,8 @@ pub(crate) fn main() -> anyhow::Result<()> {
     // Beside the program, so that the logs lie on the disk that is measured.
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let begun = Instant::now();
     let text = runtime.block_on(compare(folder.path()))?;
-    println!("{text}\nThis took {:.0} s.", begun.elapsed().as_secs_f64());
+    println!("{text}");
     Ok(())
 }
 
@@ -68,8 +66,8 @@ async fn compare(folder: &Path) -> anyhow::Result<String> {
         text += &said.unwrap_or_else(|error| format!("The turns are cut short: {error:#}.\n"));
     }
     Ok(format!(
-        "\nThe same events made durable on {NODES} nodes by one client on the same machine; least / \
-         middle / most of {REPETITIONS} runs\n\n{}\n{text}\
+        "\nThe same events made durable on {NODES} nodes by one client on the same machine; the \
+         median of {REPETITIONS} runs\n\n{}\n{text}\
          hearth checks, deduplicates and applies each event before it answers; etcd and NATS keep bytes.\n",
         table(&rows)
     ))
@@ -225,10 +223,12 @@ async fn in_turns<S: System>(
         hearth.settle().await?;
         let by_peer = turn(&mut peer, &mut theirs, their_load, folder).await?;
         let by_hearth = turn(&mut hearth, &mut ours, our_load, folder).await?;
-        turns.push(format!("{:.1} ({by_hearth:.0} by {by_peer:.0} k/s)", by_hearth / by_peer));
+        turns.push(by_hearth / by_peer);
     }
-    let turns = turns.join(", ");
-    Ok(format!("In turns, hearth takes {turns} times the events of {name}; the goal is {goal}.\n"))
+    let turns = crate::support::latency::middle(turns);
+    Ok(format!(
+        "In turns, hearth takes {turns:.1} times the events of {name}; the goal is {goal}.\n"
+    ))
 }
 
 /// Thousands of events a second in the last of some runs, beside what the others have left to do.

@@ -65,8 +65,7 @@ pub(super) async fn measure(table: &mut Table, folder: &Path) -> anyhow::Result<
         table.line(&format!("{what}, p99"), time, of(Run::p99_us), flush, flush_p99);
     }
     runs.sort_by_key(|run| run.lanes);
-    let shown = show(&runs);
-    table.add(&shown);
+    eprintln!("{}", show(&runs));
     Ok(())
 }
 

@@ -23,7 +23,7 @@ use rows::{MODEL, Rows, TOLERANCE, score_of};
 use serde_json::json;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use table::{Line, RATES, is_sustained};
 use tonic::transport::Endpoint;
 
@@ -58,9 +58,8 @@ pub(crate) fn main() -> anyhow::Result<()> {
     let plan = if words.iter().any(|word| word == "--quick") { QUICK } else { WHOLE };
     let folder = tempfile::tempdir()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let begun = Instant::now();
     let text = runtime.block_on(compare(folder.path(), plan))?;
-    println!("{text}\nThis took {:.0} s.", begun.elapsed().as_secs_f64());
+    println!("{text}");
     Ok(())
 }
 

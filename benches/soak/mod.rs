@@ -135,14 +135,12 @@ impl Soak {
         let minutes = log.len();
         let mut text = format!(
             "\n{homes} residents, {} devices, 20 k events/s for {minutes} minutes into three nodes\n\n\
-         | minute | killed | k events | append p50, p99, longest ms | leak reported p50, p99, longest ms | \
-         resident MB of each node |\n|--:|---|--:|---|---|---|\n",
+         | minutes | append p50, p99, longest ms | leak reported p50, p99, longest ms |\n|---|---|---|\n",
             homes * 3
         );
         for (minute, (killed, resident)) in log.iter().enumerate() {
             let from = begun + MINUTE * u32::try_from(minute)?;
-            let _ = writeln!(
-                text,
+            eprintln!(
                 "| {} | {killed} | {} | {} | {} | {resident:?} |",
                 minute + 1,
                 within(steady, from).count() * EVENTS / 1_000,
@@ -157,8 +155,7 @@ impl Soak {
                 minutes.map(|(minute, _)| begun + MINUTE * minute as u32).collect();
             let told = begins.iter().flat_map(|from| within(&leaks.told, *from));
             let appends = begins.iter().flat_map(|from| within(steady, *from));
-            let _ =
-                writeln!(text, "| all with {what} | | | {} | {} | |", shown(appends), shown(told));
+            let _ = writeln!(text, "| with {what} | {} | {} |", shown(appends), shown(told));
         }
         let most = |minutes: &[(String, [u64; NODES])]| {
             minutes.iter().flat_map(|(_, resident)| *resident).max().unwrap_or(0)
@@ -280,8 +277,7 @@ async fn check(
         begun.elapsed()
     );
     for (node, each) in nodes.visible().await? {
-        let _ = writeln!(
-            text,
+        eprintln!(
             "Until an event can be read at node {node}, from {}: p50 {} ms, p99 {} ms.",
             each.from,
             each.p50_us / 1_000,

@@ -149,9 +149,9 @@ pub(crate) fn table(rows: &[Row]) -> String {
             text,
             "| {system} | {durability} | {request} | {in_flight} | {} | {} | {} | {:.1} + {:.1} | \
              {:.0} % | {:.2}, {:.2} |",
-            spread(of(|run| run.events_per_second), rate),
-            spread(of(|run| run.p50_us), ms),
-            spread(of(|run| run.p99_us), ms),
+            rate(of(|run| run.events_per_second)[1]),
+            ms(of(|run| run.p50_us)[1]),
+            ms(of(|run| run.p99_us)[1]),
             of(|run| run.servers_us)[1],
             of(|run| run.client_us)[1],
             of(|run| run.others)[2] * 100.0,
@@ -160,10 +160,6 @@ pub(crate) fn table(rows: &[Row]) -> String {
         );
     }
     text
-}
-
-fn spread(figures: [f64; 3], show: fn(f64) -> String) -> String {
-    figures.map(show).join(" / ")
 }
 
 fn rate(per_second: f64) -> String {
