@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import socket
 import sys
 import time
 from collections.abc import Iterable, Iterator
@@ -29,6 +30,7 @@ service { name: "ServerReflection" method { name: "ServerReflectionInfo"
   output_type: ".grpc.reflection.v1.ServerReflectionResponse" server_streaming: true } }
 """
 WITHIN_S = 30
+PROBE_WITHIN_S = 2
 PUSHED_WITHIN_S = 120
 BACKFILL_POLL_S = 0.25
 CHUNK_BYTES = 1 << 20
@@ -50,6 +52,17 @@ def _answers(call: Iterable[Any]) -> Iterator[Any]:
     except grpc.RpcError as error:
         said = " ".join((error.details() or str(error.code())).split())
         raise Refused(said, error.code() is grpc.StatusCode.NOT_FOUND) from error
+
+
+def _requires_tls(address: str) -> bool:
+    """Asks the port itself, because gRPC reconnects until its deadline and hides the node's reason."""
+    host, _, port = address.rpartition(":")
+    try:
+        with socket.create_connection((host.strip("[]"), int(port)), PROBE_WITHIN_S) as probe:
+            probe.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+            return b"TLS only" in probe.recv(1024)
+    except (OSError, ValueError, OverflowError):
+        return False
 
 
 def sign_in(name: str, password: str, code: str = "", address: Optional[str] = None) -> None:
@@ -76,6 +89,8 @@ class Cluster:
             if self.login.authority:
                 trust = grpc.ssl_channel_credentials(self.login.authority.encode())
                 self._channel = grpc.secure_channel(address, trust, options=CHANNEL)
+            elif _requires_tls(address):
+                raise HearthError(f"{address} requires TLS: run `hearth login`, or set HEARTH_CA and HEARTH_TOKEN")
             else:
                 self._channel = grpc.insecure_channel(address, options=CHANNEL)
             try:

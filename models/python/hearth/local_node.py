@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from .errors import HearthError
+from .login import LOCAL_ADDRESSES
 
 PORTS_PER_NODE = 4
 # Below the range from which Linux takes the ports of outgoing connections.
@@ -63,6 +64,8 @@ def local(*, bare: bool = False) -> LocalNode:
             log.seek(0)
             raise HearthError(f"the node ended with status {status}: {log.read()[-1000:].strip()}")
         addresses = json.loads(ready)["nodes"][0]
+        LOCAL_ADDRESSES.add(addresses["grpc"])
+        resources.callback(LOCAL_ADDRESSES.discard, addresses["grpc"])
         node = LocalNode(addresses["grpc"], addresses["flight"], addresses["http"], resources.pop_all())
     atexit.register(node.stop)
     return node

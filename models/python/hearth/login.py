@@ -18,6 +18,8 @@ else:
     import tomli as tomllib
 
 ADDRESS = "127.0.0.1:7400"
+# The running nodes of `hearth.local()`, which take no TLS and no token.
+LOCAL_ADDRESSES: set[str] = set()
 
 
 def login_file() -> Path:
@@ -46,6 +48,8 @@ class Login:
         """From HEARTH_CA and HEARTH_TOKEN, else from `hearth login`, whose token goes to its own cluster only."""
         given = addresses or os.environ.get("HEARTH_ADDR", "")
         wanted = [each.strip().removeprefix("grpc://") for each in given.split(",") if each.strip()]
+        if wanted and set(wanted) <= LOCAL_ADDRESSES:
+            return cls(",".join(wanted))
         ca, token = os.environ.get("HEARTH_CA"), os.environ.get("HEARTH_TOKEN", "").strip()
         file = login_file()
         try:

@@ -9,6 +9,7 @@ import time
 import pytest
 from conftest import HEARTH, REPOSITORY
 from conftest import hearth as run
+from secure_cluster import secure_cluster
 
 sys.path.insert(0, str(REPOSITORY / "models/python"))
 import hearth
@@ -29,11 +30,17 @@ def is_listening(address):
 def test_two_nodes_run_side_by_side_and_leave_nothing_behind(tmp_path, monkeypatch):
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     with hearth.local() as full, hearth.local(bare=True) as bare:
+        monkeypatch.setenv("HEARTH_CA", "another-cluster.pem")
         with Cluster(full.grpc) as one, Cluster(bare.grpc) as other:
             assert one.versions("fall_risk") and not other.versions("fall_risk")
         bare.stop()
         assert is_listening(full.flight) and is_listening(full.http) and not is_listening(bare.grpc)
     assert not is_listening(full.grpc) and not list(tmp_path.iterdir())
+
+
+def test_a_forgotten_certificate_is_named(tmp_path):
+    with secure_cluster(tmp_path, flags=("--bare",)) as secure, pytest.raises(hearth.HearthError, match="HEARTH_CA"):
+        Cluster(secure.cluster.grpc[0])
 
 
 def test_a_node_ends_with_its_interpreter():
