@@ -76,9 +76,11 @@ export const staffName = (account: string): string => labels(session.me.colleagu
 
 const ACTOR = "hearth.actor";
 
+export const typedActor = (): string => localStorage.getItem(ACTOR) ?? "";
+
 /** The value for the `actor` and `author` fields of a write. Without sign-in it is the name typed into the top bar. */
 export function actor(): string {
-  return session.isSignedIn ? session.me.name : (localStorage.getItem(ACTOR) ?? "console");
+  return session.isSignedIn ? session.me.name : typedActor() || "console";
 }
 
 export function setActor(name: string): void {

@@ -4,7 +4,7 @@ import { Component, lazy, Suspense, useEffect, useRef, useState, type ReactNode 
 import { Button } from "react-bootstrap";
 import { Link, Redirect, useLocation } from "wouter";
 import { ApiError } from "../api/client";
-import { actor, appliesHere, can, chosenPurpose, purposeFor, session, setActor, signOut, staffName } from "../api/session";
+import { appliesHere, can, chosenPurpose, purposeFor, session, setActor, signOut, staffName, typedActor } from "../api/session";
 import { switchLanguage, t } from "../i18n";
 import { useStore } from "../store";
 import { ActionButton, Toast } from "../ui/actions";
@@ -76,7 +76,7 @@ function Account(): ReactNode {
   const leave = session.isExhibition ? t("退出展示模式", "Leave exhibition mode") : t("退出", "Sign out");
   if (!session.isSignedIn && !session.isExhibition) {
     const label = t("您的姓名（记入操作记录）", "Your name, for the history");
-    return <input className="form-control form-control-sm actor" aria-label={label} title={label} defaultValue={actor()} onChange={(event) => setActor(event.currentTarget.value)} />;
+    return <input className="form-control form-control-sm actor" aria-label={label} title={label} placeholder={t("您的姓名", "Your name")} defaultValue={typedActor()} onChange={(event) => setActor(event.currentTarget.value)} />;
   }
   return (
     <>
