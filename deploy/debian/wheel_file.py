@@ -9,7 +9,10 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-PACKAGE = Path(__file__).resolve().parents[2] / "models/python"
+REPOSITORY = Path(__file__).resolve().parents[2]
+PACKAGE = REPOSITORY / "models/python"
+# What the manual's examples read from a checkout.
+EXAMPLES = ("models/zoo", "deploy/examples", "deploy/notify", "nodes/api/proto")
 # The installer replaces the first line. Importing the package itself would take a second.
 LAUNCHER = """#!python
 import importlib.util
@@ -42,6 +45,9 @@ def build(native: Path, platform: str, out: Path, *, compress: bool) -> Path:
         shutil.copytree(native, tree / "hearth/native")
         info, tag = next(tree.glob("*.dist-info")), f"py3-none-{platform}"
         shutil.copyfile(Path(__file__).with_name("copyright"), info / "copyright")
+        sources = shutil.ignore_patterns("src", "tests", "*.rs", "Cargo.toml", "__pycache__")
+        for path in EXAMPLES:
+            shutil.copytree(REPOSITORY / path, info.with_suffix(".data") / "data/share/hearth" / path, ignore=sources)
         launcher = info.with_suffix(".data") / "scripts/hearth"
         launcher.parent.mkdir(parents=True)
         launcher.write_text(LAUNCHER)

@@ -184,6 +184,7 @@ def test_the_wheel_runs_the_demo_on_one_screen_without_a_compiler(packages, tmp_
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)
     subprocess.run([sys.executable, "-m", "pip", "--python", tmp_path / "venv/bin/python", "install", "--quiet",
                     "--no-deps", "--no-index", *packages.glob("*.whl")], check=True)
+    assert (tmp_path / "venv/share/hearth/deploy/examples/mapping.toml").exists()
     words = [tmp_path / "venv/bin/hearth", "demo", "--once", "--base-port", str(free_base_port(3))]
     printed = subprocess.check_output(words, env={"HEARTH_KEEP_PRIORITY": "true"}, cwd=tmp_path, text=True)
     lines = printed.splitlines()
