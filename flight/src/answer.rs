@@ -10,7 +10,7 @@ use std::{
 use arrow::{
     array::RecordBatch,
     datatypes::{Schema, SchemaRef},
-    ipc::writer::IpcWriteOptions,
+    ipc::writer::{EncodedData, IpcWriteOptions},
 };
 use arrow_flight::{
     FlightData, FlightDescriptor, FlightEndpoint, FlightInfo, IpcMessage, SchemaAsIpc, Ticket,
@@ -63,6 +63,11 @@ pub(super) fn info(
 
 pub(super) fn one_batch(batch: RecordBatch) -> Response<Boxed<FlightData>> {
     encoded(batch.schema(), stream::iter([Ok(batch)]))
+}
+
+/// An answer whose messages are encoded already.
+pub(super) fn ready(messages: Vec<EncodedData>) -> Response<Boxed<FlightData>> {
+    Response::new(stream::iter(messages).map(|message| Ok(message.into())).boxed())
 }
 
 /// The batches that a caller sends. A compressed one says by itself how much memory it takes, so none is read.

@@ -21,7 +21,7 @@ use warehouse::{CATALOG, Live, SCHEMA, Warehouse, export_history_to_peer, portra
 use super::{
     Operation,
     analyst::{Analyst, Boxed},
-    answer::{encoded, info, one_batch, schema_bytes},
+    answer::{encoded, info, one_batch, ready, schema_bytes},
     known, online, prepared,
     seen::note_whole,
     statement,
@@ -70,11 +70,11 @@ impl Front {
         metadata: &MetadataMap,
     ) -> Result<Response<Boxed<FlightData>>, Status> {
         let caller = self.analyst.admit(metadata, Operation::Portrait).await?;
-        let answer = statement::portrait(&self.analyst, &caller, key).await?;
-        if answer.found.is_none() {
+        let messages = statement::portrait(&self.analyst, &caller, key).await?;
+        if let [_only_the_schema] = messages.as_slice() {
             return Err(Status::not_found(format!("there is no resident {key}")));
         }
-        Ok(answer.respond())
+        Ok(ready(messages))
     }
 
     async fn rules_trial(

@@ -1,29 +1,6 @@
 //! The portrait without DuckDB: recognised in SQL, or asked for by a plain ticket.
 
-use crate::analyst::Boxed;
-use arrow_flight::FlightData;
-use futures::{StreamExt as _, stream};
-use tonic::Response;
 use warehouse::lexer::{Token, tokens};
-use warehouse::{Portrait, portrait_messages};
-
-pub(super) struct PortraitAnswer {
-    pub(super) found: Option<Portrait>,
-    pub(super) log_index: u64,
-}
-
-impl PortraitAnswer {
-    /// The schema is sent first, so that the client parses its 250 fields while the row is encoded.
-    pub(super) fn respond(self) -> Response<Boxed<FlightData>> {
-        let (schema, rows) = portrait_messages(self.found, self.log_index);
-        let rows = stream::once(async {
-            tokio::task::yield_now().await;
-            stream::iter(rows)
-        });
-        let messages = stream::iter([Ok(schema)]).chain(rows.flatten());
-        Response::new(messages.map(|message| Ok(message?.into())).boxed())
-    }
-}
 
 /// Whose portrait a statement asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]

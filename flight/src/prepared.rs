@@ -21,7 +21,7 @@ use super::{
     Operation,
     admit::Caller,
     analyst::{Analyst, Boxed},
-    answer::{info, one_batch, schema_bytes, wants_schema},
+    answer::{info, one_batch, ready, schema_bytes, wants_schema},
     bind::{PARAMETER_ROWS_MAX, parameter_rows},
     handles::{Bind, Prepared, with_bind},
     portrait::{Asked, asked},
@@ -179,12 +179,10 @@ pub(super) async fn get(
             let checked = analyst.check(&caller, &template.fill(&sets)?).await?;
             statement::rows(analyst, caller, &checked, vec![Vec::new()]).await
         }
-        Prepared::PortraitOf(key) => {
-            Ok(statement::portrait(analyst, &caller, &key).await?.respond())
-        }
+        Prepared::PortraitOf(key) => Ok(ready(statement::portrait(analyst, &caller, &key).await?)),
         Prepared::Portrait => match sets.first().map(Vec::as_slice) {
             Some([Parameter::Cell(Cell::Text(key))]) => {
-                Ok(statement::portrait(analyst, &caller, key).await?.respond())
+                Ok(ready(statement::portrait(analyst, &caller, key).await?))
             }
             _ => {
                 Err(Error::Query("portrait(?) takes one text, a resident's key".to_owned()).into())

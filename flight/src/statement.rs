@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Instant};
 
-use arrow::datatypes::SchemaRef;
+use arrow::{datatypes::SchemaRef, ipc::writer::EncodedData};
 use arrow_flight::{
     FlightData, FlightDescriptor, FlightInfo,
     sql::{CommandStatementQuery, ProstMessageExt, TicketStatementQuery},
@@ -10,15 +10,17 @@ use arrow_flight::{
 use futures::{StreamExt, stream};
 use prost::Message;
 use tonic::{Response, Status, metadata::MetadataMap};
-use warehouse::{Change, Checked, Error, Parameter, for_columns, portrait_schema};
+use warehouse::{
+    Change, Checked, Error, Parameter, for_columns, portrait_messages, portrait_schema,
+};
 
 use super::{
     Operation,
     admit::Caller,
     analyst::{Analyst, Boxed},
-    answer::{Noted, encoded, info, note, one_batch, wants_schema},
+    answer::{Noted, encoded, info, note, one_batch, ready, wants_schema},
     from_memory,
-    portrait::{Asked, PortraitAnswer, asked},
+    portrait::{Asked, asked},
     seen::{Sighting, portrait_seen, written_down},
     session,
 };
@@ -71,7 +73,7 @@ pub(super) async fn get(
         return Ok(one_batch(session::done()));
     }
     match asked(sql) {
-        Some(Asked::Key(key)) => Ok(portrait(analyst, &caller, &key).await?.respond()),
+        Some(Asked::Key(key)) => Ok(ready(portrait(analyst, &caller, &key).await?)),
         Some(Asked::Parameter) => {
             Err(Error::Query("the statement has 1 parameters, 0 were given".to_owned()).into())
         }
@@ -105,12 +107,12 @@ pub(super) async fn schema(
     Ok(described?.schema)
 }
 
-/// A portrait as SQL has it: the schema, and no row where there is nobody, or nobody whom the caller sees.
+/// The messages of a portrait as SQL has it: the schema, and no row where there is nobody, or nobody whom the caller sees.
 pub(super) async fn portrait(
     analyst: &Analyst,
     caller: &Caller,
     key: &str,
-) -> Result<PortraitAnswer, Error> {
+) -> Result<Vec<EncodedData>, Error> {
     let began = Instant::now();
     analyst.authorize(&caller.visitor, Operation::Portrait)?;
     if analyst.warehouse.city().is_some() {
@@ -131,6 +133,7 @@ pub(super) async fn portrait(
             analyst.live.note_seen(portrait_seen(caller, people)).await?;
         }
     }
+    let messages = portrait_messages(found.as_ref(), log_index)?;
     note(
         &analyst.warehouse,
         caller.visitor.name.clone(),
@@ -139,7 +142,7 @@ pub(super) async fn portrait(
         began,
         "done",
     );
-    Ok(PortraitAnswer { found, log_index })
+    Ok(messages)
 }
 
 /// Runs a statement once for each set of parameters; the answers follow each other.

@@ -147,14 +147,15 @@ pub fn portrait_batch(portrait: Option<&Portrait>, log_index: u64) -> Result<Rec
     Ok(read_record_batch(&arrow_data.into(), batch, schema, &HashMap::new(), None, &version)?)
 }
 
-/// The same as messages of Arrow's IPC format: the schema, and the row if there is one, which is encoded when it is taken.
+/// The same as messages of Arrow's IPC format: the schema, and the row if there is one.
 pub fn portrait_messages(
-    portrait: Option<Portrait>,
+    portrait: Option<&Portrait>,
     log_index: u64,
-) -> (EncodedData, impl Iterator<Item = Result<EncodedData, Error>>) {
-    let ipc_message = schema_message(log_index, portrait.as_ref().and_then(|it| it.hidden_above));
-    let rows = portrait.into_iter().map(|it| encode_row(SCHEMA.fields(), &row(&it)));
-    (EncodedData { ipc_message, arrow_data: Vec::new() }, rows)
+) -> Result<Vec<EncodedData>, Error> {
+    let row = portrait.map(|portrait| encode_row(SCHEMA.fields(), &row(portrait))).transpose()?;
+    let ipc_message = schema_message(log_index, portrait.and_then(|it| it.hidden_above));
+    let schema = EncodedData { ipc_message, arrow_data: Vec::new() };
+    Ok([schema].into_iter().chain(row).collect())
 }
 
 /// The schema is encoded once for each class and length of the log index, whose digits are then written into a copy.
@@ -325,8 +326,8 @@ mod tests {
     #[test]
     fn each_schema_message_has_its_own_log_index() {
         for index in [0, 7, 10, 99, 3, 1_234_567, u64::MAX] {
-            let (only, rows) = portrait_messages(None, index);
-            assert_eq!(rows.count(), 0);
+            let messages = portrait_messages(None, index).unwrap();
+            let [only] = messages.as_slice() else { panic!("nobody has no row") };
             let schema = root_as_message(&only.ipc_message).unwrap().header_as_schema().unwrap();
             assert_eq!(fb_to_schema(schema), *with_log_index(&SCHEMA, index));
         }
