@@ -30,7 +30,7 @@ BY_KEY = "SELECT * FROM resident WHERE resident_key = "
 COUNTS = """SELECT community, sex, left(birth_ym, 3) AS decade, count(*), avg(income_pc) FROM resident
     JOIN household USING (household_id) JOIN dwelling USING (dwelling_id) JOIN building USING (building_id)
     JOIN grid USING (grid_id) GROUP BY ALL"""
-ROUNDS = 21
+ROUNDS = 9
 ONE = pyarrow.table({"n": [1]})
 
 Call = Callable[[], object]

@@ -1,5 +1,5 @@
-//! Keeps the rows of the two population views in memory, because most reports start from one and computing it takes
-//! longer than the rest. They are dropped when a table below them changes, and are valid for one local day.
+//! Keeps the rows of the population and history views in memory, because most reports start from one and computing it
+//! takes longer than the rest. They are dropped when a table below them changes, and are valid for one local day.
 
 use std::sync::{
     Arc,
@@ -27,6 +27,8 @@ use crate::{Error, Sight};
 
 const TODAY: &str = "v_person";
 const ANY_DAY: &str = "v_residence";
+/// These search the history of registers, and are cached only for callers who see everything.
+const HISTORIES: [&str; 2] = ["v_status_history", "v_former_payment"];
 /// A larger register is computed for each statement.
 const RESIDENTS_MAX: i64 = 2_500_000;
 const THREADS_MAX: u64 = 8;
@@ -38,7 +40,8 @@ pub(super) fn is_named_in(sql: &str) -> bool {
 
 /// Whether a view is cached for this caller, who must see every row and column below it.
 pub(super) fn applies(view: &str, sight: &Sight, at_us: Option<i64>) -> bool {
-    [TODAY, ANY_DAY].contains(&view)
+    ([TODAY, ANY_DAY].contains(&view)
+        || HISTORIES.contains(&view) && sight.is_all() && !sight.hides_restricted)
         && at_us.is_none()
         && sight.regions.is_none()
         && sight.class >= Class::Personal
@@ -57,7 +60,7 @@ impl CachedView {
     /// `named` are the tables in the statement's own text.
     pub(super) fn new(name: String, filtered: Option<String>, named: &[String]) -> Self {
         // A report that names both reads only one. Today's lists must not wait for the history.
-        let may_fill = name == TODAY || !named.iter().any(|other| other == TODAY);
+        let may_fill = name != ANY_DAY || !named.iter().any(|other| other == TODAY);
         Self {
             sql: filtered.unwrap_or_else(|| format!("FROM hearth.civil.{name}")),
             name,
@@ -89,9 +92,7 @@ impl CachedView {
         }
         // Nobody waits for another statement, whose time limit is not theirs.
         let Some(_filling) = cache.filling.try_lock() else { return Ok(None) };
-        let batches = read(connection, &self.sql).map_err(|error| classify(&error))?;
-        let Some(schema) = batches.first().map(RecordBatch::schema) else { return Ok(None) };
-        let list = Arc::new(List { schema, batches });
+        let list = Arc::new(read(connection, &self.sql).map_err(|error| classify(&error))?);
         let rows = Arc::new(Rows { key, handle: hold(&list), _list: list });
         let mut kept = cache.kept.lock();
         if places.changes() == Some(changes) {
@@ -103,14 +104,14 @@ impl CachedView {
 }
 
 /// A batch for each of DuckDB's chunks.
-fn read(connection: &Connection, sql: &str) -> duckdb::Result<Vec<RecordBatch>> {
+fn read(connection: &Connection, sql: &str) -> duckdb::Result<List> {
     let mut statement = connection.prepare(sql)?;
-    drop(statement.stream_arrow([])?);
+    let schema = statement.stream_arrow([])?.get_schema();
     let mut batches = Vec::new();
     while let Some(chunk) = statement.step()? {
         batches.push(RecordBatch::from(&chunk));
     }
-    Ok(batches)
+    Ok(List { schema, batches })
 }
 
 /// The rows of one view. A statement holds them while it runs.

@@ -67,14 +67,15 @@ impl Drop for Changing<'_> {
     }
 }
 
-/// Whether a recording changes who lives where, or whom the cached views may show.
+/// Whether a recording changes who lives where, or what the cached views may show.
 pub(in crate::database) fn are_changed_by(recording: &Recording) -> bool {
-    const OTHERS: [&str; 6] =
-        ["region", "region_path", "death_case", "time_zone", "restriction", "forgotten"];
+    const OTHERS: [&str; 7] =
+        ["region", "region_path", "death_case", "time_zone", "restriction", "forgotten", "subsidy"];
     let rows = [&recording.deletes, &recording.upserts, &recording.appends];
     let tables = rows.into_iter().flatten().filter(|(_, rows)| !rows.is_empty());
     let mut tables = tables.map(|(table, _)| table).chain(&recording.replaces);
     !recording.erasures.is_empty()
+        || !recording.sweeps.is_empty()
         || tables.any(|table| {
             OTHERS.contains(&table.name) || PLACES.iter().any(|(name, ..)| *name == table.name)
         })
