@@ -75,7 +75,6 @@ pub(in crate::database) fn are_changed_by(recording: &Recording) -> bool {
     let tables = rows.into_iter().flatten().filter(|(_, rows)| !rows.is_empty());
     let mut tables = tables.map(|(table, _)| table).chain(&recording.replaces);
     !recording.erasures.is_empty()
-        || !recording.sweeps.is_empty()
         || tables.any(|table| {
             OTHERS.contains(&table.name) || PLACES.iter().any(|(name, ..)| *name == table.name)
         })
