@@ -182,8 +182,8 @@ test-install: native $(VENV)/.ready ## The main job by the Debian package, the w
 	@deploy/test-install $(PROFILE) $(abspath $(TARGET)) $(PYTEST) $(END_TO_END)/test_package.py
 
 .PHONY: test-aarch64
-test-aarch64: program $(VENV)/.ready ## The archive of `make package ARCH=aarch64` beside this program; needs qemu-user-binfmt
-	@QEMU_LD_PREFIX=$(CURDIR)/.native/tools/toolchain-aarch64/aarch64-conda-linux-gnu/sysroot \
+test-aarch64: program $(VENV)/.ready ## The archive of `make package ARCH=aarch64` beside this program, under qemu-user
+	@deploy/emulate .native/tools/toolchain-aarch64/aarch64-conda-linux-gnu/sysroot \
 		HEARTH_AARCH64=$$(echo $(abspath $(TARGET))/debian/*_arm64.tar.gz) $(PYTEST) $(END_TO_END)/test_aarch64.py
 
 test-ballista: program venv ## The lake's analyses and a city's reports on a scheduler and two executors of Ballista, which is compiled once
