@@ -206,9 +206,10 @@ def test_a_closed_months_payments_outlast_the_next_register_but_not_an_undo(api)
     register(3)
     api("Imports/Undo", id=register(2))
     register(1)
-    upload(api, "补贴发放.csv", ["补贴记录编号,身份证号,政策编号,金额,发放日期", f"g2,{number(15)},meals,50,{month(9)}-01",
+    upload(api, "补贴发放.csv", ["补贴记录编号,身份证号,政策编号,金额,发放日期",
+                                 f"g2,{number(15)},meals,50,{month(9)}-01",
                                  f"g3,{number(16)},meals,50,{month(1)}-01"])
-    assert measure_status(api, "benefits_paid", 9) == "partial", "a list of last payments lacks the others of that month"
+    assert measure_status(api, "benefits_paid", 9) == "partial", "a list of last payments lacks earlier ones"
     paid = api.secure.sql("SELECT period FROM v_payment WHERE policy_id = 'heating' ORDER BY 1")
     assert [it["period"] for it in paid] == [month(3), month(1)]
     with api.connect() as connection, connection.cursor() as cursor:
