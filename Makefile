@@ -281,7 +281,7 @@ benchmarks: native $(VENV)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready $(TREE_PEE
 	$(call step,cargo build --release)
 	@$(CARGO) build --release $(BENCHES) --bin hearth
 
-bench: benchmarks ## Run all benchmarks but soak, and write docs/figures.md; bench-NAME runs one
+bench: benchmarks ## Run the benchmarks of docs/figures.md but the long ones, and write it; bench-NAME runs one
 	@$(MEASURE) $(filter serving,$(MAKECMDGOALS))
 
 bench-%: benchmarks
