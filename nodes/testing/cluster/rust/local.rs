@@ -158,6 +158,8 @@ impl Process {
             .lines()
             .find(|line| line.strip_prefix(name).is_some_and(|rest| rest.starts_with(['{', ' '])));
         let value = line.and_then(|line| line.rsplit(' ').next());
+        // A counter with labels has no sample before its first count.
+        let value = value.or(text.contains(&format!("# TYPE {name} counter")).then_some("0"));
         value.unwrap_or_else(|| panic!("no metric {name} in\n{text}")).parse().unwrap()
     }
 }
