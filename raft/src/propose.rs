@@ -45,6 +45,7 @@ impl Proposer {
             if entry.is_empty() {
                 continue;
             }
+            self.forward.peers.commit_notices.set_busy(waiting.is_busy());
             let leader = *self.leader.borrow();
             match leader {
                 Some(id) if id == self.config.node_id => self.write(entry, permit).await,
@@ -90,11 +91,17 @@ impl Proposer {
             // If the core has died, its watcher tells the callers.
             return entry.fail(&Miss::NoLeader);
         }
+        let notices = self.forward.peers.commit_notices.clone();
         tokio::spawn(async move {
             let outcome = outcome.await;
             drop(permit);
             match outcome {
-                Ok(Ok(response)) => entry.succeed(response.log_id.index, response.data.0),
+                Ok(Ok(response)) => {
+                    if entry.urgency() == Urgency::Urgent {
+                        notices.flush(response.log_id.index);
+                    }
+                    entry.succeed(response.log_id.index, response.data.0);
+                }
                 // Another leader; what became of the entry is unknown, and a retry is safe.
                 Ok(Err(_)) | Err(_) => entry.fail(&Miss::NoLeader),
             }

@@ -19,6 +19,8 @@ const QUEUE_MAX_BYTES: usize = 256 << 20;
 const URGENT_RESERVE_BYTES: usize = 64 << 20;
 /// A longer pause between entries counts as this long.
 const GAP_MAX: Duration = Duration::from_millis(200);
+/// A log is busy while its entries usually follow each other sooner than this.
+const BUSY_GAP: Duration = Duration::from_millis(25);
 
 /// What became of the commands of one call.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -154,6 +156,10 @@ impl Waiting {
             return Some(group);
         }
         self.receive().await
+    }
+
+    pub(crate) fn is_busy(&self) -> bool {
+        self.mean_gap < BUSY_GAP
     }
 
     async fn receive(&mut self) -> Option<Group> {

@@ -161,6 +161,7 @@ fn spawn(
         roll: parts.roll.clone(),
         space: parts.space.clone(),
         queue: parts.queue.clone(),
+        commit_notices: parts.peers.commit_notices.clone(),
         blobs: parts.blobs.clone(),
         changes: parts.changes.clone(),
         incoming,

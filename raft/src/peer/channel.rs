@@ -11,6 +11,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Endpoint;
 use tonic::{Request, Status};
 
+use super::CommitNotices;
 use super::line::Line;
 use super::net;
 use super::proto::peer_client::PeerClient;
@@ -61,6 +62,7 @@ pub(crate) struct Peers {
     tls: Option<tls::Node>,
     /// By the node, its address in the membership, and lane.
     channels: Mutex<BTreeMap<(u64, String, Lane), Line>>,
+    pub(crate) commit_notices: CommitNotices,
 }
 
 impl Peers {
@@ -82,6 +84,7 @@ impl Peers {
             connect_timeout: Duration::from_millis(config.connect_timeout_ms),
             dial: config.dial.clone(),
             channels: Mutex::new(BTreeMap::new()),
+            commit_notices: CommitNotices::default(),
         })
     }
 

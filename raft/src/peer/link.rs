@@ -220,7 +220,9 @@ impl RaftNetworkV2<Types> for Link {
         match self.lane {
             // A heartbeat is a single question.
             Lane::Pulse => stream_append_sequential(self, input, option),
-            Lane::Append | Lane::Bulk | Lane::Call => Box::pin(append_stream(self, input)),
+            Lane::Append | Lane::Bulk | Lane::Call => {
+                Box::pin(append_stream(self, self.peers.commit_notices.coalesce(input)))
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 //! Talk between nodes.
 
 mod channel;
+mod commit_notice;
 mod frame;
 mod incoming;
 mod line;
@@ -13,6 +14,7 @@ mod server;
 mod stream;
 
 pub(crate) use channel::{Client, Lane, Peers};
+pub(crate) use commit_notice::CommitNotices;
 pub(crate) use frame::{Kind, meaning, open, pack, plain, unpack};
 pub(crate) use incoming::Incoming;
 pub(crate) use link::Links;

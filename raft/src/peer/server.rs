@@ -12,6 +12,7 @@ use tokio::sync::watch;
 use tonic::service::interceptor::InterceptedService;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::CommitNotices;
 use super::channel::{CONNECTION_WINDOW_BYTES, Peers, STREAM_WINDOW_BYTES, contact};
 use super::frame::{Kind, open, pack, plain, unpack};
 use super::incoming::Incoming;
@@ -54,6 +55,7 @@ pub(crate) struct Service {
     pub(crate) roll: Arc<Roll>,
     pub(crate) space: Arc<Space>,
     pub(crate) queue: Queue,
+    pub(crate) commit_notices: CommitNotices,
     pub(crate) blobs: Blobs,
     pub(crate) changes: Changes,
     pub(crate) incoming: Arc<Incoming>,
@@ -257,12 +259,14 @@ impl Peer for Service {
         let commands = Batch::from_bytes(body).open().map_err(Status::invalid_argument)?.commands;
         check_size(&commands, &self.config)?;
         let done = self.queue.submit(commands, urgency, true).await?;
+        self.commit_notices.flush(done.index);
         Ok(self.reply(pack(Kind::CommandsReply, &done)?))
     }
 
     async fn read_index(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let () = unpack(Kind::ReadIndex, request.into_inner())?;
         let index = read::confirm(&self.core).await?;
+        self.commit_notices.flush(index);
         Ok(self.reply(pack(Kind::ReadIndexReply, &index)?))
     }
 
