@@ -11,6 +11,7 @@ use features::{DeviceId, Store};
 use registers::Hung;
 use rules::{Novelty, Signal, is_replay, is_undated};
 use schema::event::NO_SIGNAL;
+use schema::table::Cell;
 use schema::{At, EntityKind, EventRef, EventRow, Kind, Quality, effective_time_us};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
@@ -196,7 +197,8 @@ impl State {
             }
         }
         if let Some(samples) = &event.samples {
-            super::samples::record(self, at, event, samples);
+            let dwelling = name_of(&self.features, &hangs).map_or(Cell::Null, Cell::text);
+            super::samples::record(self, at, event, samples, dwelling);
         } else if kind == Kind::Fall && event.value == 0.0 {
             super::samples::note_cancel(self, at, event);
         }

@@ -6,11 +6,13 @@
 //! finds is only what cannot change meanwhile: kinds, fingerprints, slots.
 
 use super::State;
+use super::attribution::is_body;
 use super::dedup::fingerprint;
 use schema::{EntityKind, EventRef, Kind};
 
 /// Events that are looked at together: enough to overlap their waits, few enough to stay in the cache.
-pub(super) const AHEAD: usize = 64;
+/// Each touches some 30 pages, and with more events the first pages would have left the TLB again.
+pub(super) const AHEAD: usize = 20;
 
 /// What is known of an event before its turn.
 #[derive(Clone, Copy, Debug)]
@@ -64,6 +66,9 @@ impl State {
         for (slot, _) in heard {
             conditions.prefetch_device(*slot);
         }
+        let bodies = heard.iter().filter(|(_, kind)| is_body(self, *kind)).map(|(slot, _)| *slot);
+        self.assignments.prefetch(bodies.clone());
+        conditions.kept().bodies.prefetch(bodies);
         self.features.prefetch_each(EntityKind::Device, heard);
         self.features.prefetch_keys(EntityKind::Dwelling, places.clone().map(|(home, ..)| home));
         residents.clear();

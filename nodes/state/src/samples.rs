@@ -17,7 +17,13 @@ pub(crate) fn advance(state: &mut State, at: At) {
 
 /// Keeps the samples of a new event in memory and writes its row of `sample_packet`.
 #[cold]
-pub(crate) fn record(state: &mut State, at: At, event: &EventRef<'_>, samples: &Samples) {
+pub(crate) fn record(
+    state: &mut State,
+    at: At,
+    event: &EventRef<'_>,
+    samples: &Samples,
+    dwelling: Cell,
+) {
     let Some(slot) = state.features.find(EntityKind::Device, event.device_id) else { return };
     let to_micros = |axis: f32| fixed::to_micros(f64::from(axis)).unwrap_or(0);
     let (values, _) = samples.values.as_chunks::<AXES>();
@@ -37,7 +43,7 @@ pub(crate) fn record(state: &mut State, at: At, event: &EventRef<'_>, samples: &
         Cell::text(event.source),
         Cell::text(event.event_id),
         Cell::text(event.device_id),
-        state.homes().dwelling_of_device(event.device_id).map_or(Cell::Null, Cell::text),
+        dwelling,
         Cell::Time(event.event_time_us),
         Cell::Int(samples.interval_us),
         Cell::Int(micros.len() as i64),

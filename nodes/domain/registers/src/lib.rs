@@ -36,6 +36,7 @@ mod shelf;
 mod site;
 #[cfg(test)]
 mod size_tests;
+mod slot_map;
 mod sources;
 mod stored;
 mod timeline;
@@ -59,6 +60,7 @@ pub use places::{Hung, Place, Places};
 pub use restore::{Runner, Task, restore_rows, run_in_turn};
 pub use rows::Rows;
 pub use site::change_site;
+pub use slot_map::SlotMap;
 pub use sources::{SourcePosition, SourceState, SourceStates};
 pub use stored::FrozenRows;
 pub use upkeep::derive_population_and_regions;

@@ -1,9 +1,8 @@
 //! Whose body a device measures: the wearer of a watch, or the sleeper on a mat.
 
-use crate::Homes;
+use crate::{Homes, SlotMap};
 use schema::table::Cell;
 use schema::{EntityKind, EntitySlots, civil, dictionary};
-use std::collections::HashMap;
 use std::sync::{Arc, LazyLock};
 
 static WEARABLE: LazyLock<Vec<String>> =
@@ -57,9 +56,13 @@ pub struct Assignment {
 
 /// Caches [`Assignment`]s by device slot until a row or the day changes. It is never stored.
 #[derive(Clone, Debug, Default)]
-pub struct Assignments(HashMap<u32, (Option<(u64, i32)>, Assignment)>);
+pub struct Assignments(SlotMap<((u64, i32), Assignment)>);
 
 impl Assignments {
+    pub fn prefetch(&self, devices: impl Iterator<Item = usize> + Clone) {
+        self.0.prefetch(devices);
+    }
+
     pub fn of_device(
         &mut self,
         slot: u32,
@@ -67,16 +70,17 @@ impl Assignments {
         homes: Homes<'_>,
         store: &mut dyn EntitySlots,
     ) -> &Assignment {
-        let version = Some((homes.rows.upkeep.wearer_changes, day));
-        let (cached, assignment) = self.0.entry(slot).or_default();
-        if std::mem::replace(cached, version) != version {
+        let version = (homes.rows.upkeep.wearer_changes, day);
+        if self.0.get(slot).is_none_or(|(cached, _)| *cached != version) {
             let device = store.key(EntityKind::Device, slot as usize);
             let room = homes.rows.text("device", device, "room").filter(|room| !room.is_empty());
             let (wearer, is_wearable) = (homes.wearer(device, day), homes.is_wearable(device));
             let wearer = wearer.and_then(|key| store.slot(EntityKind::Resident, key));
             let (wearer, room) = (wearer.map(|slot| slot as u32), room.map(Arc::from));
-            *assignment = Assignment { wearer, room, is_wearable };
+            self.0.insert(slot, (version, Assignment { wearer, room, is_wearable }));
         }
-        assignment
+        self.0
+            .get(slot)
+            .map_or(&Assignment { wearer: None, room: None, is_wearable: false }, |(_, it)| it)
     }
 }

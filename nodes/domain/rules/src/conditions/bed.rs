@@ -43,7 +43,7 @@ impl Conditions {
 
     fn set_bed(&mut self, subject: PlaceId, state: BedState) {
         if let Some(mat) = subject.as_body() {
-            if let Some(sensor) = self.kept.bodies.by_device.get_mut(&mat) {
+            if let Some(sensor) = self.kept.bodies.by_device.get_mut(mat) {
                 sensor.bed = state;
             }
         } else if let Some(home) = self.home_mut(subject.slot()) {
@@ -154,7 +154,7 @@ impl Conditions {
     /// Whether the sleeper of a bed is in another bed of theirs.
     fn sleeps_elsewhere(&self, home: u32, bed: PlaceId) -> bool {
         let bodies = &self.kept.bodies;
-        let sleeper = bed.as_body().and_then(|mat| bodies.by_device.get(&mat)?.wearer);
+        let sleeper = bed.as_body().and_then(|mat| bodies.by_device.get(mat)?.wearer);
         let mut theirs =
             bodies.of_home(home).filter(|(_, it)| sleeper.is_some() && it.wearer == sleeper);
         theirs.any(|(_, it)| it.bed.at(self.kept.now_us, self.plan.bed_word) == Bed::Taken)

@@ -5,8 +5,8 @@ use super::home::{Bed, BedState};
 use super::nights::OF_DEVICE;
 use super::plan::Test;
 use super::sight::{PlaceId, Sight};
-use imbl::{OrdMap, OrdSet};
-use registers::Assignment;
+use imbl::OrdSet;
+use registers::{Assignment, SlotMap};
 use schema::{Kind, Kinds, Subject};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -25,23 +25,27 @@ pub(super) struct BodySensor {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BodySensors {
-    pub(super) by_device: OrdMap<u32, BodySensor>,
+    pub(super) by_device: SlotMap<BodySensor>,
     /// Slots of a home and of a device in it.
     by_home: OrdSet<(u32, u32)>,
 }
 
 impl BodySensors {
     pub fn contains(&self, device: u32) -> bool {
-        self.by_device.contains_key(&device)
+        self.by_device.get(device).is_some()
+    }
+
+    pub fn prefetch(&self, devices: impl Iterator<Item = usize> + Clone) {
+        self.by_device.prefetch(devices);
     }
 
     pub(super) fn of_home(&self, home: u32) -> impl Iterator<Item = (u32, &BodySensor)> {
         let devices = self.by_home.range((home, 0)..=(home, u32::MAX));
-        devices.filter_map(|(_, device)| Some((*device, self.by_device.get(device)?)))
+        devices.filter_map(|(_, device)| Some((*device, self.by_device.get(*device)?)))
     }
 
     fn remove(&mut self, device: u32) -> Option<BodySensor> {
-        let sensor = self.by_device.remove(&device)?;
+        let sensor = self.by_device.remove(device)?;
         if let Some(home) = sensor.home {
             self.by_home.remove(&(home, device));
         }
@@ -70,7 +74,7 @@ pub enum Signal {
 /// Records whose a body reading is. Call it before [`Conditions::see`].
 pub fn assign(conditions: &mut Conditions, sight: &Sight<'_>, to: &Assignment) -> WearerChange {
     let (home, bit) = (sight.place.as_home(), 1_u128 << sight.kind.code());
-    if conditions.kept.bodies.by_device.get(&sight.device).is_some_and(|known| {
+    if conditions.kept.bodies.by_device.get(sight.device).is_some_and(|known| {
         (known.home, known.wearer, &known.room) == (home, to.wearer, &to.room)
             && known.wearers_kinds & bit != 0
     }) {
@@ -123,7 +127,7 @@ pub fn signal(conditions: &Conditions, sight: &Sight<'_>, assignment: &Assignmen
 /// The device that reports a sensor's bed, and that bed's state. It is the sensor itself, or else the best
 /// match in its home: the same sleeper, the same room, an occupied bed. It is never another person's.
 pub(super) fn paired_bed(conditions: &Conditions, device: u32, at_us: i64) -> Option<(u32, Bed)> {
-    let sensor = conditions.kept.bodies.by_device.get(&device)?;
+    let sensor = conditions.kept.bodies.by_device.get(device)?;
     let state = |it: &BodySensor| it.bed.at(at_us, conditions.plan.bed_word);
     if sensor.bed.is_known() {
         return Some((device, state(sensor)));
@@ -159,10 +163,10 @@ pub fn separate_bodies(conditions: &mut Conditions, kinds: &Kinds) {
 
 /// Drops what the rules have learned from the devices of an erased resident.
 pub fn erase_wearer(conditions: &mut Conditions, resident: u32) {
-    for (device, sensor) in &conditions.kept.bodies.by_device.clone() {
+    for (device, sensor) in conditions.kept.bodies.by_device.clone().iter() {
         if sensor.wearer == Some(resident) {
-            erase_body_sensor(conditions, *device);
-            conditions.kept.previous.erase(*device);
+            erase_body_sensor(conditions, device);
+            conditions.kept.previous.erase(device);
         }
     }
 }
