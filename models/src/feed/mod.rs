@@ -136,12 +136,15 @@ impl Block {
                 Data::Bytes(slots.map(text).collect::<Result<_, _>>()?)
             }
             &Self::Sequence(Sequence { steps, channels, channels_first, .. }) => {
-                let mut all = Vec::new();
+                let mut all = Vec::with_capacity(batch.count() * steps * channels);
                 for slot in slots {
                     match batch.payload(slot) {
                         Some(Payload::Sequence(samples)) if samples.len() == steps * channels => {
-                            let columns = if channels_first { channels } else { 1 };
-                            all.extend(transposed(samples, columns));
+                            if channels_first {
+                                all.extend(transposed(samples, channels));
+                            } else {
+                                all.extend_from_slice(samples);
+                            }
                         }
                         None if values[slot] == 0.0 => {
                             all.resize(all.len() + steps * channels, 0.0);
