@@ -18,7 +18,8 @@ const COMMANDS_IN_FLIGHT: usize = 16;
 const BACKGROUND_IN_FLIGHT: usize = 3 * SCORES_PER_COMMAND;
 /// How long scores that open no case may wait for a log entry that is written anyway.
 const SHARE_ENTRY_WITHIN: Duration = Duration::from_millis(25);
-const PRESSING_WITHIN: Duration = Duration::from_millis(8);
+/// The same for an emergency model: about the time that an entry of its own takes.
+const PRESSING_WITHIN: Duration = Duration::from_millis(2);
 /// The pause after a command has failed, before it is proposed again.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
