@@ -30,6 +30,17 @@ const BUSY_REQUESTS: usize = 5;
 const GATHER_BULK: Duration = Duration::from_secs(3);
 const BULK_PER_SECOND: i64 = 70_000;
 
+/// Shortens the pause on a steady stream so that it ends at this node's third of the second. Nodes that all wrote
+/// at once would slow down every majority.
+pub(crate) fn staggered(pause: Duration, node_id: u64, from_us: i64) -> Duration {
+    if pause != GATHER_BUSY {
+        return pause;
+    }
+    let period_us = pause.as_micros() as i64;
+    let turn_us = (node_id % 3) as i64 * period_us / 3;
+    Duration::from_micros((period_us - (from_us - turn_us).rem_euclid(period_us)) as u64)
+}
+
 /// Rows of one table.
 pub(crate) type Rows = (&'static Table, EncodedRows);
 /// Keys that went, each behind so many upserts of its table.
@@ -201,6 +212,13 @@ mod tests {
     use super::*;
     use schema::civil;
     use schema::table::Cell as Value;
+
+    #[test]
+    fn nodes_write_a_steady_stream_in_turns_and_none_waits_longer_for_it() {
+        let pauses = [1, 2, 3].map(|node| staggered(GATHER_BUSY, node, 7_000_000).as_millis());
+        assert_eq!(pauses, [333, 666, 1_000]);
+        assert_eq!(staggered(GATHER, 1, 7_000_000), GATHER);
+    }
 
     #[test]
     fn rows_gather_longer_while_many_come_and_not_at_all_while_some_wait() {

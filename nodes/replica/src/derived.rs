@@ -61,6 +61,7 @@ impl Derived {
             moved,
             history: history(Arc::clone(&peers), settings.way.clone()),
             written: Instant::now(),
+            node_id: settings.node.id,
             end,
         };
         // Weak: the recorder ends with its machine.

@@ -4,7 +4,8 @@
 //! After a snapshot from the leader the history in between is copied from a peer over Flight.
 
 use crate::backlog::{Backlog, Recorded, Waiting};
-use crate::batch::{Batch, GATHER, Rows};
+use crate::batch::{Batch, GATHER, Rows, staggered};
+use crate::clock;
 use crate::error::{End, Fatal};
 use crate::machine::Machine;
 use cases::Alert;
@@ -39,6 +40,7 @@ pub(crate) type History = Box<dyn Fn(u64, u64) -> Result<Vec<Rows>, String> + Se
 
 /// The recorder's side of the node.
 pub(crate) struct Recorder {
+    pub node_id: u64,
     pub warehouse: Arc<Warehouse>,
     pub backlog: Arc<Backlog>,
     /// Up to where all rows are in the warehouse.
@@ -61,7 +63,7 @@ impl Recorder {
             let (bytes, restored) = match first.recorded {
                 Recorded::Entry { index, changes } => {
                     let recorded = self.recorded.load(Ordering::Acquire);
-                    self.backlog.gather(recorded, self.written + pause);
+                    self.backlog.gather(recorded, self.next_transaction(pause));
                     let mut batch = Batch::default();
                     batch.bytes = first.bytes;
                     batch.take(recorded, index, changes);
@@ -88,6 +90,11 @@ impl Recorder {
                 self.catch_up(machine, index);
             }
         }
+    }
+
+    fn next_transaction(&self, pause: Duration) -> Instant {
+        let written_us = clock::now_us() - self.written.elapsed().as_micros() as i64;
+        self.written + staggered(pause, self.node_id, written_us)
     }
 
     /// Everything that waits, up to a bound, into one transaction.
@@ -281,6 +288,7 @@ mod tests {
         backlog.close();
         let before = warehouse.unfolded_bytes();
         let recorder = Recorder {
+            node_id: 1,
             warehouse: Arc::clone(&warehouse),
             backlog,
             recorded: Arc::default(),
