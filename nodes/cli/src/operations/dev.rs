@@ -148,6 +148,13 @@ impl DevCluster {
             let addresses = [&member.grpc, &member.flight, &member.raft, &member.http];
             addresses.into_iter().try_for_each(|address| check_free(address))?;
         }
+        if let Some(last) =
+            last_base_port(&dir).filter(|it| args.nodes > 1 && *it != args.base_port)
+        {
+            eprintln!(
+                "hearth: this folder last ran with --base-port {last}. Nodes find each other only at the ports of their first start: for other ports, use a new --dir"
+            );
+        }
         let program = std::env::current_exe()?;
         let keys = args.secure.then(|| DevKeys::of(&dir)).transpose()?;
         let login = keys.as_ref().map(|keys| keys.login(members.first())).transpose()?;
@@ -295,6 +302,12 @@ fn member(base_port: u16, id: u16) -> anyhow::Result<Member> {
         raft: address(2),
         http: address(3),
     })
+}
+
+fn last_base_port(dir: &Path) -> Option<u16> {
+    let text = std::fs::read_to_string(dir.join("node1/node.toml")).ok()?;
+    let config: Config = toml::from_str(&text).ok()?;
+    Some(config.cluster.members.first()?.grpc.parse::<SocketAddr>().ok()?.port())
 }
 
 pub(crate) fn check_free(address: &str) -> anyhow::Result<()> {

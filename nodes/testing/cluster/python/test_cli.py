@@ -7,6 +7,7 @@ import math
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import time
 import tomllib
@@ -245,6 +246,20 @@ def test_ports_in_use_are_told(cluster, tmp_path):
     port = cluster.grpc[0].rsplit(":", 1)[1]
     said = fails(hearth("dev", "--nodes", "1", "--base-port", port, "--dir", tmp_path), REFUSED)
     assert port in said and "--base-port" in said
+
+
+def test_a_folder_that_ran_on_other_ports_names_them(tmp_path):
+    first = Dev(tmp_path, "--bare")
+    try:
+        first.ready()
+    finally:
+        first.stop()
+    with socket.create_server(("127.0.0.1", first.base_port)):
+        second = Dev(tmp_path, "--bare")
+    try:
+        assert any(f"--base-port {first.base_port}" in line for line in second.process.stderr)
+    finally:
+        second.stop()
 
 
 def test_a_supervised_node_comes_back_by_itself(tmp_path):
