@@ -90,6 +90,14 @@ impl<T: Clone + Default> Paged<T> {
         }
     }
 
+    /// Appends defaults until there is an item at this position.
+    #[inline]
+    pub fn grow_to(&mut self, at: usize) {
+        while self.len <= at {
+            self.push(T::default());
+        }
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = &T> {
         let pages = self.sheaves.iter().flat_map(|sheaf| sheaf.iter());
         pages.flat_map(|page| page.iter()).take(self.len)

@@ -21,9 +21,7 @@ impl<T: Clone> SlotMap<T> {
     }
 
     pub fn insert(&mut self, slot: u32, value: T) {
-        while self.0.len() <= slot as usize {
-            self.0.push(None);
-        }
+        self.0.grow_to(slot as usize);
         if let Some(place) = self.0.get_mut(slot as usize) {
             *place = Some(Arc::new(value));
         }

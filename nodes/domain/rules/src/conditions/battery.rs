@@ -104,9 +104,7 @@ impl Conditions {
         if self.is_old(sight) {
             return;
         }
-        while self.kept.charges.len() <= slot {
-            self.kept.charges.push(Charge::default());
-        }
+        self.kept.charges.grow_to(slot);
         let Some(charge) = self.kept.charges.get_mut(slot) else { return };
         if !charge.see(sight.value, sight.at_us.min(sight.now_us)) {
             return;

@@ -25,9 +25,7 @@ impl Conditions {
         out: &mut Vec<Verdict>,
     ) -> bool {
         pauses::note_contact(self, sight, out);
-        while self.kept.devices.len() <= sight.device as usize {
-            self.kept.devices.push(Device::default());
-        }
+        self.kept.devices.grow_to(sight.device as usize);
         let Some(device) = self.kept.devices.get_mut(sight.device as usize) else { return false };
         let (seen, hash) = (tick::ceil(sight.at_us.min(sight.now_us)), hash_of(sight.source));
         let before = *device;

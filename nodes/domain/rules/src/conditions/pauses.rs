@@ -91,9 +91,7 @@ impl Pauses {
     }
 
     fn change(&mut self, home: u32, change: impl FnOnce(&mut Contact)) {
-        while self.contacts.len() <= home as usize {
-            self.contacts.push(Contact::default());
-        }
+        self.contacts.grow_to(home as usize);
         if let Some(contact) = self.contacts.get_mut(home as usize) {
             change(contact);
         }
