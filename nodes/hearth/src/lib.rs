@@ -24,3 +24,10 @@ mod startup;
 pub fn run(version: &'static str) -> i32 {
     cli::run(version, |args| Box::pin(serve::run(args)), startup::check)
 }
+
+/// Ends the process without running C++ static destructors. They free what another thread may still be using in
+/// ONNX Runtime or `DuckDB`, and the crash would replace the exit status that a supervisor acts on.
+pub fn exit(status: i32) -> ! {
+    drop(std::io::Write::flush(&mut std::io::stdout()));
+    signal_hook::low_level::exit(status)
+}

@@ -8,5 +8,5 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() {
     let version = concat!(env!("CARGO_PKG_VERSION"), " (", env!("HEARTH_BUILT_FROM"), ")");
-    std::process::exit(hearth::run(version));
+    hearth::exit(hearth::run(version));
 }

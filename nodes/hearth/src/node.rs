@@ -192,7 +192,7 @@ async fn step_aside(node: Arc<Node>) {
 
 /// Ends the process where a replica cannot go on.
 fn end(why: Fatal) -> ! {
-    std::process::exit(match why {
+    crate::exit(match why {
         Fatal::Log => exit::DAMAGED,
         Fatal::Warehouse => exit::CORE_DIED,
     })
