@@ -12,6 +12,7 @@ use crate::clock_poll::other_voters;
 use crate::config::Config;
 use crate::forward::Forward;
 use crate::log::Pending;
+use crate::peer::CommitNotices;
 use crate::queue::{Entry, Miss, Urgency, Waiting};
 use crate::space::{DiskState, Space};
 use crate::types::{Core, Types};
@@ -26,6 +27,7 @@ pub(crate) struct Proposer {
     pub(crate) config: Arc<Config>,
     pub(crate) leader: watch::Receiver<Option<u64>>,
     pub(crate) forward: Arc<Forward>,
+    pub(crate) commit_notices: CommitNotices,
     pub(crate) space: Arc<Space>,
     pub(crate) clock: Arc<LogClock>,
     pub(crate) pending: Pending,
@@ -45,7 +47,7 @@ impl Proposer {
             if entry.is_empty() {
                 continue;
             }
-            self.forward.peers.commit_notices.set_busy(waiting.is_busy());
+            self.commit_notices.set_busy(waiting.is_busy());
             let leader = *self.leader.borrow();
             match leader {
                 Some(id) if id == self.config.node_id => self.write(entry, permit).await,
@@ -91,7 +93,7 @@ impl Proposer {
             // If the core has died, its watcher tells the callers.
             return entry.fail(&Miss::NoLeader);
         }
-        let notices = self.forward.peers.commit_notices.clone();
+        let notices = self.commit_notices.clone();
         tokio::spawn(async move {
             let outcome = outcome.await;
             drop(permit);

@@ -150,6 +150,7 @@ fn spawn(
         config: parts.config.clone(),
         leader: parts.leader.clone(),
         forward: parts.forward.clone(),
+        commit_notices: parts.peers.commit_notices.clone(),
         space: parts.space.clone(),
         clock: parts.progress.clock.clone(),
         pending: pending.clone(),
