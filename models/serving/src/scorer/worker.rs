@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 /// While safety calls come in, other models rest so many times as long as they have run.
 const REST: u32 = 4;
-/// On a machine with few cores, a model that wakes together with an emergency model begins so much later: about
+/// On a machine with few cores, a slice begins so much later while an emergency model has work: about
 /// the time that the other takes to score a request and store the result.
 const EMERGENCY_HEAD_START: Duration = Duration::from_millis(2);
 const FEW_CORES: usize = 3;
@@ -50,9 +50,9 @@ impl Worker {
         while let Some(has_scored) = self.step() {
             if !has_scored {
                 self.progress.feed.wait();
-                if has_few_cores && self.should_yield() {
-                    std::thread::sleep(EMERGENCY_HEAD_START);
-                }
+            }
+            if has_few_cores && self.should_yield() {
+                std::thread::sleep(EMERGENCY_HEAD_START);
             }
         }
     }
