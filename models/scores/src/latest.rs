@@ -160,9 +160,15 @@ impl LatestScores {
         let model = self.models.entry(batch.model.clone()).or_default();
         let mut alerts = Vec::new();
         // A sequence model gives one score for each window of one read.
-        for read in
-            batch.scores.chunk_by(|a, b| a.read_index == b.read_index && a.entity == b.entity)
-        {
+        let reads =
+            batch.scores.chunk_by(|a, b| a.read_index == b.read_index && a.entity == b.entity);
+        let mut ahead = batch.scores.chunks(features::Store::ROWS_AHEAD);
+        for (done, read) in reads.enumerate() {
+            if done.is_multiple_of(features::Store::ROWS_AHEAD)
+                && let Some(next) = ahead.next()
+            {
+                model.scores.prefetch(next.iter().map(|score| score.entity.as_str()));
+            }
             let Some(last) = read.last() else { continue };
             let names = [&batch.model, &batch.version, &batch.model_sha256, batch.name(last.band)];
             let label = model.label(batch.entity_kind, names);

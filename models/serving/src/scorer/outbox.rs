@@ -135,12 +135,17 @@ impl Outbox {
     pub(super) fn add_regions(&mut self, host: &dyn Host, state: &dyn ScoringState) -> bool {
         let total: usize = self.closed.iter().map(|(batch, _)| batch.scores.len()).sum();
         let scores = self.closed.iter_mut().flat_map(|(batch, _)| &mut batch.scores);
-        for (done, score) in scores.skip(total - self.unplaced).enumerate() {
-            if done >= Store::ROWS_AHEAD && host.is_apply_waiting() {
+        let mut unplaced: Vec<_> = scores.skip(total - self.unplaced).collect();
+        for chunk in unplaced.chunks_mut(Store::ROWS_AHEAD) {
+            let keys = chunk.iter().map(|score| score.entity.as_str()).collect();
+            state.rows().homes().prefetch_places(self.kind.table_name(), keys);
+            for score in chunk {
+                score.region = state.region(self.kind, &score.entity).unwrap_or_default().into();
+                self.unplaced -= 1;
+            }
+            if host.is_apply_waiting() {
                 break;
             }
-            score.region = state.region(self.kind, &score.entity).unwrap_or_default().into();
-            self.unplaced -= 1;
         }
         total > 0
     }

@@ -1,7 +1,8 @@
 //! Who lives where, and which device hangs in which home: read off the register rows.
 
 use super::Rows;
-use schema::{Cells, civil};
+use crate::rows::place_of;
+use schema::{Cells, RowSource as _, civil};
 
 /// A look at the rows. What belongs to something comes in the order of its keys.
 #[derive(Clone, Copy, Debug)]
@@ -53,6 +54,20 @@ impl<'a> Homes<'a> {
     pub fn dwelling_of_resident(self, resident: &str) -> Option<&'a str> {
         let household = self.rows.text("resident", resident, "household_id")?;
         self.rows.text("household", household, "dwelling_id")
+    }
+
+    /// Loads the rows that lead from these rows to their buildings into the processor's cache, a table at a time.
+    pub fn prefetch_places(self, table: &str, mut keys: Vec<&'a str>) {
+        let path = [
+            ("resident", "household_id"),
+            ("household", "dwelling_id"),
+            ("dwelling", "building_id"),
+        ];
+        for (table, parent) in path.into_iter().skip_while(|(name, _)| *name != table) {
+            let Some(place) = place_of(table) else { return };
+            self.rows.prefetch(place, &keys);
+            keys = keys.into_iter().filter_map(|key| self.rows.text(table, key, parent)).collect();
+        }
     }
 
     pub fn residents_of_dwelling(self, dwelling: &str) -> Vec<&'a str> {
