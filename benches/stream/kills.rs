@@ -35,7 +35,7 @@ pub(super) async fn measure(district: &mut District, load: Load) -> anyhow::Resu
     let (_, (cases, scores)) = tokio::try_join!(steady, kills)?;
     let rate = load.events_per_second;
     println!(
-        "| after {KILLS} kills of the leader, a tenth of the district, {rate} events/s | median, s | longest, s |\n|---|--:|--:|"
+        "| after {KILLS} kills of the leader at {rate} events/s | median, s | longest, s |\n|---|--:|--:|"
     );
     for (name, took) in [("first alarm", cases), ("first stored score", scores)] {
         let taken = Taken::new(took, Duration::ZERO);

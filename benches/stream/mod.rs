@@ -58,11 +58,11 @@ pub(crate) async fn main() -> anyhow::Result<()> {
             "After its activation at {rate} events/s, `{ACTIVATED}` had scored {scored} residents within {took:.1?}.\n"
         );
     }
-    let files = simulate(folder, people / 10)?;
     if variants {
-        Box::pin(compare_variants(folder, &files)).await?;
+        Box::pin(compare_variants(folder, &simulate(folder, people / 10)?)).await?;
     }
     if kills {
+        let files = simulate(folder, people)?;
         let mut district = District::load(&folder.join("kills"), &["--supervise"], &files).await?;
         district.activate(LOW).await?;
         Box::pin(kills::measure(&mut district, LOW)).await?;
@@ -73,6 +73,9 @@ pub(crate) async fn main() -> anyhow::Result<()> {
 /// Writes a district's registers and gives their folder.
 fn simulate(folder: &Path, people: u32) -> anyhow::Result<String> {
     let files = format!("{}/district-{people}", folder.display());
+    if Path::new(&files).exists() {
+        return Ok(files);
+    }
     let mut command = Command::new(launcher::program());
     command.args(["simulate", "--days", "0", "--monitored", "0.5", "--out", &files]);
     let status = command.args(["--people", &people.to_string()]).stdout(Stdio::null()).status()?;
