@@ -1,11 +1,12 @@
 //! `[confirm]` of a manifest: a model of acceleration suspects an impact first, and confirms it by what follows.
 
-use features::{FeatureView, Sequence, Source};
+use features::{FeatureView, Payload, Sequence, Source};
 use serde::{Deserialize, Serialize};
 
-use crate::Manifest;
+use crate::{Golden, Manifest};
 
 const SILENT_MAX_S: u32 = 120;
+const GRAVITY: f64 = 9.806_65;
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -39,6 +40,33 @@ impl Confirm {
             return Err("confirm needs scoring.min_interval_s = 0".into());
         }
         Ok(())
+    }
+
+    /// Refuses a view that does not fit, and a `min_peak` that would skip a golden row which the model suspects.
+    /// Gives a warning if `min_peak` skips nothing.
+    pub fn check_inputs(
+        &self,
+        view: &FeatureView,
+        golden: Option<&Golden>,
+    ) -> Result<Option<String>, String> {
+        let (feature, _) = Self::sequence_of(view)
+            .ok_or("confirm needs a view with one sequence of acceleration and no aggregate")?;
+        let Some(min_peak) = self.min_peak else { return Ok(None) };
+        let rows = golden.into_iter().flat_map(|it| it.batch().rows().zip(it.scores()));
+        for (number, (row, score)) in (1..).zip(rows) {
+            let Some(Payload::Sequence(values)) = row.payload(feature) else { continue };
+            let magnitudes = values.as_chunks().0.iter().map(|[x, y, z]| x.hypot(*y).hypot(*z));
+            let peak = magnitudes.fold(0.0, f32::max);
+            if *score >= self.suspected_score && f64::from(peak) < min_peak {
+                return Err(format!(
+                    "confirm.min_peak = {min_peak} would skip golden row {number}, which scores {score:.2} \
+                     with a peak of {peak:.1} m/s²"
+                ));
+            }
+        }
+        Ok((min_peak < GRAVITY).then(|| {
+            format!("confirm.min_peak = {min_peak} m/s² is below gravity, so resting watches are scored too")
+        }))
     }
 
     /// The view's sequence and its position, if it is one of acceleration and the view aggregates nothing else.

@@ -3,7 +3,7 @@
 
 use crate::{Loaded, Models, Serving, ServingError, view_columns};
 use features::FeatureView;
-use models::{Batch, Confirm, Golden, Package, VIEW};
+use models::{Batch, Golden, Package, VIEW};
 use scores::Views;
 
 /// The first versions of the shipped models, by name, version and the SHA-256 of the model's file. Their view
@@ -45,12 +45,12 @@ pub fn of_view(
     let Some(view) = view? else {
         return Ok((None, Vec::new()));
     };
-    if manifest.confirm.is_some() && Confirm::sequence_of(&view).is_none() {
-        let problem = "confirm needs a view with one sequence of acceleration and no aggregate";
-        return Err(ServingError::Invalid(format!("manifest.toml: {problem}")));
-    }
+    let warning = manifest
+        .confirm
+        .map_or(Ok(None), |it| it.check_inputs(&view, package.golden().ok().flatten().as_ref()))
+        .map_err(|problem| ServingError::Invalid(format!("manifest.toml: {problem}")))?;
     let Err(error) = package.check_view(&view_columns(&*state, &view)) else {
-        return Ok((new, Vec::new()));
+        return Ok((new, Vec::from_iter(warning)));
     };
     let digests = package.digests();
     let this = (manifest.name.as_str(), manifest.version.as_str(), digests.model.as_str());

@@ -3,6 +3,7 @@
 import csv
 import json
 import os
+import shutil
 import signal
 import time
 
@@ -114,6 +115,15 @@ def test_a_wrong_clock_may_be_corrected_and_a_cancel_may_have_the_right_one(site
     send(site, {"c-cancels": [cancel(now_us())], "c-corrects": packets(fall[-20:], now_us() - SECOND)})
     until(lambda: "c-corrects" in cases(site), "the impact is a case", 40)
     assert "c-cancels" not in cases(site)
+
+
+@pytest.mark.parametrize(("peak", "status", "cause"), [("156", 3, "would skip golden row"), ("1.6", 0, "gravity")])
+def test_a_mistyped_trigger_is_noticed(site, zoo, tmp_path, peak, status, cause):
+    manifest = shutil.copytree(zoo / "fall_detect_2", tmp_path / "package") / "manifest.toml"
+    text = manifest.read_text("utf-8").replace('version = "2"', f'version = "{peak}"')
+    manifest.write_text(text.replace("min_peak = 15.6", f"min_peak = {peak}"), "utf-8")
+    pushed = site.run("model", "push", manifest.parent)
+    assert pushed.returncode == status and cause in pushed.stderr, pushed
 
 
 def test_silence_opens_a_case_after_a_wait_that_outlives_the_leader(site, fall):
