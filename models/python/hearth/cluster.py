@@ -46,12 +46,17 @@ class Refused(HearthError):
         self.is_unknown = is_unknown
 
 
+class UnavailableError(Refused):
+    """Another node may take the call."""
+
+
 def _answers(call: Iterable[Any]) -> Iterator[Any]:
     try:
         yield from call
     except grpc.RpcError as error:
         said = " ".join((error.details() or str(error.code())).split())
-        raise Refused(said, error.code() is grpc.StatusCode.NOT_FOUND) from error
+        kind = UnavailableError if error.code() is grpc.StatusCode.UNAVAILABLE else Refused
+        raise kind(said, error.code() is grpc.StatusCode.NOT_FOUND) from error
 
 
 def _requires_tls(address: str) -> bool:
@@ -100,7 +105,8 @@ class Cluster:
             except grpc.RpcError as error:
                 said = f"{address}: {error.details()}"
                 self._channel.close()
-        raise HearthError(f"no node answered at {addresses} ({said}); start one, or name others with address=")
+        advice = "start one, or name others with address="
+        raise UnavailableError(f"no node answered at {addresses} ({said}); {advice}", False)
 
     def __enter__(self) -> Cluster:
         return self
@@ -148,8 +154,10 @@ class Cluster:
     def subscribe(self, path: str, request: dict[str, Any]) -> Iterator[Any]:
         """Returns once the node has taken the request. The stream has no deadline."""
         call = self._call(path, [request], None)
-        call.initial_metadata()
-        return _answers(call)
+        answers = _answers(call)
+        if "hearth-from-log-index" not in dict(call.initial_metadata() or ()):
+            next(answers, None)  # Raises the refusal.
+        return answers
 
     def _call(self, path: str, requests: Iterable[dict[str, Any]], within_s: Optional[float]) -> Any:
         service, name = path.split("/")

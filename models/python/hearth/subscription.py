@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from typing import Any, Optional
 
-from .cluster import Cluster
+from .cluster import Cluster, UnavailableError
 from .errors import HearthError
+from .login import Login
 
 
 @contextmanager
@@ -21,5 +23,16 @@ def watch(model: str = "", *, address: Optional[str] = None, **request: Any) -> 
         # Protobuf would take each letter for an item.
         if isinstance(request.get(name), str):
             raise HearthError(f"{name} is a list: write {name}=[{request[name]!r}]")
-    with Cluster(address) as cluster:
-        yield cluster.subscribe("hearth.v1.Scores/Watch", {"model": model, **request})
+    login, refusals = Login.find(address), []
+    # Only the leader takes a provisional subscription.
+    for node in login.addresses.split(","):
+        with ExitStack() as stack:
+            try:
+                cluster = stack.enter_context(Cluster(login=replace(login, addresses=node)))
+                updates = cluster.subscribe("hearth.v1.Scores/Watch", {"model": model, **request})
+            except UnavailableError as error:
+                refusals.append(str(error))
+                continue
+            yield updates
+            return
+    raise HearthError("; ".join(dict.fromkeys(refusals)))

@@ -72,3 +72,10 @@ def test_a_subscription_begins_with_its_block_and_can_be_resumed(tmp_path):
         for wrong, cause in [({"model": "nothing"}, "nothing"), ({"bands": "high"}, "list"), ({"band": []}, "band")]:
             with pytest.raises(hearth.HearthError, match=cause), hearth.watch(**wrong, **asked) as updates:
                 next(updates)
+
+
+def test_a_provisional_subscription_finds_the_leader_at_any_address(cluster, district):
+    for first in range(len(cluster.grpc)):
+        address = ",".join(cluster.grpc[first:] + cluster.grpc[:first])
+        with hearth.watch(address=address, provisional=True, from_log_index=1) as updates:
+            assert next(updates).log_index > 0

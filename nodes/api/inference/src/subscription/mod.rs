@@ -171,7 +171,7 @@ impl Cursor {
             return Ok(());
         }
         Err(Status::unavailable(
-            "provisional scores come from the leader only: try the other nodes",
+            "provisional scores come from the leader only: give the addresses of all nodes",
         ))
     }
 
