@@ -149,7 +149,8 @@ impl Validator {
         }
         Said::Refused(match status.signal() {
             Some(SIGXCPU) => format!(
-                "its validation took more than {seconds} s of processor time and was stopped"
+                "its validation took more than {seconds} s of processor time and was stopped; \
+                 the limit is `seconds` in [models.validator]"
             ),
             Some(SIGKILL) => {
                 "its validation was killed by the system, most likely for want of memory".to_owned()
