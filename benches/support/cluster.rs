@@ -25,7 +25,7 @@ pub(crate) struct Cluster {
     pub(crate) grpc: String,
     flight: String,
     /// The gRPC addresses of all nodes, the leader's first.
-    addresses: Vec<String>,
+    pub(crate) addresses: Vec<String>,
     /// The processes of the nodes, the leader's first.
     pub(crate) pids: Vec<u32>,
     pub(crate) login: Login,
