@@ -25,7 +25,7 @@ const REPETITIONS: usize = 3;
 /// Until the flood is in full spate.
 const SPATE: Duration = Duration::from_secs(1);
 /// The model of the flood: a linear one of the zoo under another name, of the lowest priority.
-const MODEL: &str = "satisfaction";
+const MODEL: &str = "batch_model";
 const LIKE: &str = "subsidy_triage";
 
 /// Quiet and flooded in turn, so that both have the same machine.
