@@ -63,7 +63,10 @@ async fn measure(folder: &Path, minutes: u64) -> anyhow::Result<String> {
         let from = begun + MINUTE * u32::try_from(minute)?;
         let kill = (minute % 2 == 1).then_some(minute / 2);
         log.push(one_minute(&mut nodes, &leader_first, from, kill).await?);
-        anyhow::ensure!(!steady.is_finished() || from + MINUTE >= until, "the stream ended early");
+        if steady.is_finished() && from + MINUTE < until {
+            steady.await??;
+            anyhow::bail!("the stream ended early");
+        }
     }
     let (steady, different) = steady.await??;
     let leaks = leaks.await??;
