@@ -2,7 +2,7 @@
 
 use super::login::{ask, myself};
 use crate::args::Remote;
-use crate::terminal::output::{Failure, Format, print_rows, time_text};
+use crate::terminal::output::{Failure, Format, print_table, time_text};
 use crate::terminal::zone;
 use clap::{Args, Subcommand};
 use client::login::Login;
@@ -16,7 +16,6 @@ use proto::hearth::{
 };
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
-use serde_json::{Value, json};
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
@@ -232,11 +231,7 @@ fn show_secret(enrolled: &StepAccountResponse, format: Format) -> anyhow::Result
             eprintln!("\x1b[30;107m{line}\x1b[0m");
         }
     }
-    print_rows(
-        format,
-        &["secret", "uri"],
-        &[vec![json!(enrolled.totp_secret), json!(enrolled.totp_uri)]],
-    );
+    print_table!(format, enrolled => { secret: enrolled.totp_secret, uri: enrolled.totp_uri, });
     eprintln!("add it to your authenticator app, then run: hearth account totp confirm CODE");
     Ok(())
 }
@@ -319,44 +314,40 @@ async fn tokens(name: String, remote: &Remote) -> anyhow::Result<()> {
     if accounts.is_empty() {
         return Err(Failure::refused(format!("no account {name:?}")).into());
     }
-    let mut rows: Vec<Vec<Value>> = Vec::new();
-    for (account, passes) in &accounts {
-        for pass in passes {
-            let texts =
-                [&pass.id, account, &pass.kind, &pass.label, &pass.scope].map(|text| json!(text));
-            let times = [pass.made_us, pass.used_us, pass.ends_us].map(time_text);
-            rows.push(texts.into_iter().chain(times).collect());
-        }
-    }
-    print_rows(
-        remote.format,
-        &["id", "account", "kind", "label", "rights", "made", "used", "ends"],
-        &rows,
-    );
+    let passes = accounts.iter().flat_map(|(name, all)| all.iter().map(move |pass| (name, pass)));
+    print_table!(remote.format, for (account, pass) in passes => {
+        id: pass.id,
+        account: account,
+        kind: pass.kind,
+        label: pass.label,
+        rights: pass.scope,
+        made: time_text(pass.made_us),
+        used: time_text(pass.used_us),
+        ends: time_text(pass.ends_us),
+    });
     Ok(())
 }
 
 async fn list(roles: bool, remote: &Remote) -> anyhow::Result<()> {
     let listed = fetch(ListAccountsRequest { roles, name: String::new() }, remote).await?;
     if roles {
-        let headings = ["role", "title", "title_zh", "purpose", "class", "free_sql", "rights"];
-        let rows = listed.roles.iter().map(|role| {
-            vec![
-                json!(role.name),
-                json!(role.title),
-                json!(role.title_zh),
-                json!(role.purpose),
-                json!(role.class),
-                json!(role.free_sql),
-                json!(role.rights.join(" ")),
-            ]
+        print_table!(remote.format, for role in listed.roles.iter() => {
+            role: role.name,
+            title, title_zh, purpose, class, free_sql,
+            rights: role.rights.join(" "),
         });
-        print_rows(remote.format, &headings, &rows.collect::<Vec<_>>());
         return Ok(());
     }
-    let headings =
-        ["name", "kind", "title", "roles", "state", "used", "sign_ins", "tokens", "totp", "feeds"];
-    print_rows(remote.format, &headings, &rows(&listed));
+    print_table!(remote.format, for it in listed.accounts.iter() => {
+        name, kind, title,
+        roles: it.grants.iter().map(|it| zone::with_local_end(it)).collect::<Vec<_>>().join("; "),
+        state,
+        used: if it.used_us == 0 { String::new() } else { zone::text(it.used_us) },
+        sign_ins: it.passes.iter().filter(|pass| pass.kind == "sign-in").count(),
+        tokens: it.passes.iter().filter(|pass| pass.kind == "token").count(),
+        totp,
+        feeds: it.feeds.join(", "),
+    });
     if remote.format == Format::Table {
         for each in &listed.waiting {
             let at = zone::text(each.at_us);
@@ -364,31 +355,4 @@ async fn list(roles: bool, remote: &Remote) -> anyhow::Result<()> {
         }
     }
     Ok(())
-}
-
-fn rows(listed: &ListAccountsResponse) -> Vec<Vec<Value>> {
-    let row = |account: &proto::hearth::AccountEntry| {
-        let count = |kind: &str| account.passes.iter().filter(|pass| pass.kind == kind).count();
-        let used = if account.used_us == 0 { String::new() } else { zone::text(account.used_us) };
-        vec![
-            json!(account.name),
-            json!(account.kind),
-            json!(account.title),
-            json!(
-                account
-                    .grants
-                    .iter()
-                    .map(|it| zone::with_local_end(it))
-                    .collect::<Vec<_>>()
-                    .join("; ")
-            ),
-            json!(account.state),
-            json!(used),
-            json!(count("sign-in")),
-            json!(count("token")),
-            json!(account.totp),
-            json!(account.feeds.join(", ")),
-        ]
-    };
-    listed.accounts.iter().map(row).collect()
 }

@@ -2,12 +2,11 @@
 
 use super::rules_try::{self, TryArgs};
 use crate::args::Remote;
-use crate::terminal::output::{Failure, Format, print_rows, time_text};
+use crate::terminal::output::{Failure, Format, print_table, time_text};
 use clap::Subcommand;
 use client::rpc;
 use proto::hearth::{GetRulesRequest, PushRulesRequest, RuleSet, RulesHistoryRequest};
 use rules::Rules;
-use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
@@ -102,24 +101,14 @@ async fn push(file: &Path, actor: String, note: String, remote: &Remote) -> anyh
 async fn history(remote: &Remote) -> anyhow::Result<()> {
     let client = remote.client()?;
     let answer = rpc!(client, rules_client.history(RulesHistoryRequest {})).await?;
-    let rows: Vec<Vec<Value>> = answer
-        .sets
-        .iter()
-        .map(|set| {
-            vec![
-                json!(set.version),
-                time_text(set.at_us),
-                json!(set.actor),
-                json!(set.note),
-                json!(set.log_index),
-                json!(set.text.len()),
-            ]
-        })
-        .collect();
-    let headings = ["version", "in_force_from", "actor", "note", "log_index", "bytes"];
-    print_rows(remote.format, &headings, &rows);
+    print_table!(remote.format, for set in answer.sets.iter() => {
+        version,
+        in_force_from: time_text(set.at_us),
+        actor, note, log_index,
+        bytes: set.text.len(),
+    });
     if answer.is_full {
-        eprintln!("only the newest {} versions are kept", rows.len());
+        eprintln!("only the newest {} versions are kept", answer.sets.len());
     }
     Ok(())
 }

@@ -2,12 +2,11 @@
 //! restore.
 
 use crate::args::Remote;
-use crate::terminal::output::{Format, print_rows};
+use crate::terminal::output::{Format, print_table};
 use crate::terminal::zone;
 use clap::Args;
 use client::{Client, cluster_client};
 use proto::hearth::{GetNoticesHoldRequest, NoticesHold, ReleaseNoticesRequest};
-use serde_json::json;
 
 #[derive(Debug, Args)]
 pub(crate) struct ReleaseArgs {
@@ -74,18 +73,9 @@ pub(crate) async fn release(args: ReleaseArgs, remote: &Remote) -> anyhow::Resul
         print(if word.released_us > 0 { &word.notices_go } else { "" });
         return Ok(());
     }
-    let headings =
-        ["notices_go", "released_us", "released_by", "waiting", "sending", "people", "cases"];
-    let row = vec![
-        json!(word.notices_go),
-        json!(word.released_us),
-        json!(word.released_by),
-        json!(word.waiting),
-        json!(word.sending),
-        json!(word.people),
-        json!(word.cases),
-    ];
-    print_rows(remote.format, &headings, &[row]);
+    print_table!(remote.format, word => {
+        notices_go, released_us, released_by, waiting, sending, people, cases,
+    });
     Ok(())
 }
 

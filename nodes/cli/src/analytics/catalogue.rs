@@ -1,13 +1,12 @@
 //! `hearth report list`, `measures` and `duplicates`.
 
 use crate::args::Remote;
-use crate::terminal::output::{Format, print_rows};
+use crate::terminal::output::{Format, print_table};
 use clap::Args;
 use client::{Channel, reports_client};
 use proto::hearth::reports_client::ReportsClient;
-use proto::hearth::{FindDuplicatesRequest, MeasureEntry, ReportEntry, SearchCatalogueRequest};
+use proto::hearth::{FindDuplicatesRequest, ReportEntry, SearchCatalogueRequest};
 use reports::{Metrics, Search};
-use serde_json::Value;
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use tonic::{Response, Status};
@@ -51,15 +50,6 @@ pub(crate) fn warn(warnings: &[String]) {
     }
 }
 
-fn print<const N: usize>(
-    remote: &Remote,
-    headings: [&str; N],
-    rows: impl Iterator<Item = [String; N]>,
-) {
-    let rows: Vec<_> = rows.map(|row| row.map(Value::String).to_vec()).collect();
-    print_rows(remote.format, &headings, &rows);
-}
-
 pub(super) async fn list(request: SearchCatalogueRequest, remote: &Remote) -> anyhow::Result<()> {
     let client = remote.client()?;
     let mut is_online = client.login().token().is_some();
@@ -84,14 +74,12 @@ pub(super) async fn list(request: SearchCatalogueRequest, remote: &Remote) -> an
             "One report of each family. --family NAME lists the others, and --format csv all {count}."
         );
     }
-    let row = |it: ReportEntry| {
-        [it.id, it.domain, it.title_zh, it.title, it.parameters.join(" "), it.family]
-    };
-    print(
-        remote,
-        ["report", "domain", "title_zh", "title", "parameters", "family"],
-        found.into_iter().map(row),
-    );
+    print_table!(remote.format, for it in found.iter() => {
+        report: it.id,
+        domain, title_zh, title,
+        parameters: it.parameters.join(" "),
+        family,
+    });
     Ok(())
 }
 
@@ -128,19 +116,12 @@ pub(super) async fn measures(
     let found =
         call(remote, request, |mut client, it| async move { client.list_measures(it).await })
             .await?;
-    let row = |it: MeasureEntry| {
-        [
-            it.name,
-            it.title_zh,
-            it.title,
-            it.kind,
-            it.format,
-            it.codes.join(" "),
-            it.dimensions.join(" "),
-        ]
-    };
-    let headings = ["measure", "title_zh", "title", "kind", "format", "codes", "dimensions"];
-    print(remote, headings, found.measures.into_iter().map(row));
+    print_table!(remote.format, for it in found.measures.iter() => {
+        measure: it.name,
+        title_zh, title, kind, format,
+        codes: it.codes.join(" "),
+        dimensions: it.dimensions.join(" "),
+    });
     Ok(())
 }
 
@@ -149,10 +130,9 @@ pub(super) async fn duplicates(remote: &Remote) -> anyhow::Result<()> {
         client.find_duplicates(it).await
     })
     .await?;
-    print(
-        remote,
-        ["kind", "names"],
-        found.groups.into_iter().map(|it| [it.kind, it.names.join(" ")]),
-    );
+    print_table!(remote.format, for it in found.groups.iter() => {
+        kind,
+        names: it.names.join(" "),
+    });
     Ok(())
 }

@@ -4,7 +4,7 @@ use super::lake_ask::{self, AskArgs};
 use super::sql;
 use crate::args::Remote;
 use crate::exit;
-use crate::terminal::output::{Failure, print_rows};
+use crate::terminal::output::{Failure, print_rows, print_table};
 use crate::terminal::progress::Progress;
 use clap::Subcommand;
 use client::rpc;
@@ -71,14 +71,9 @@ async fn seal(month: String, remote: &Remote) -> anyhow::Result<()> {
     if months.is_empty() {
         eprintln!("no closed month has readings that are not sealed");
     }
-    let row = |(month, [files, rows, bytes]): (String, [u64; 3])| {
-        vec![json!(month), json!(files), json!(rows), json!(bytes)]
-    };
-    print_rows(
-        remote.format,
-        &["month", "files", "readings", "bytes"],
-        &months.into_iter().map(row).collect::<Vec<_>>(),
-    );
+    print_table!(remote.format, for (month, [files, rows, bytes]) in months.iter() => {
+        month: month, files: files, readings: rows, bytes: bytes,
+    });
     Ok(())
 }
 

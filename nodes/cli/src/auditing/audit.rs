@@ -5,7 +5,7 @@ use crate::args::Remote;
 use crate::auditing::export::{Checked, Checker, ExportFile, FileError, Header, read_file};
 use crate::exit;
 use crate::subsidies::letters;
-use crate::terminal::output::{Failure, Format, print_rows};
+use crate::terminal::output::{Failure, Format, print_table};
 use crate::terminal::zone::time_us;
 use clap::{Args, Subcommand};
 use client::rpc;
@@ -146,16 +146,12 @@ async fn head(client: &Client) -> Result<LedgerHead, ClientError> {
 }
 
 fn print_head(head: &LedgerHead, format: Format) {
-    let row = vec![
-        json!(head.seq),
-        json!(hex::encode(&head.hash)),
-        json!(head.reviews),
-        json!(head.outcomes),
-        json!(head.log_index),
-        json!(head.cluster_id),
-    ];
-    let headings = ["entries", "head", "reviews", "outcomes", "log_index", "cluster"];
-    print_rows(format, &headings, &[row]);
+    print_table!(format, head => {
+        entries: head.seq,
+        head: hex::encode(&head.hash),
+        reviews, outcomes, log_index,
+        cluster: head.cluster_id,
+    });
 }
 
 async fn decision(client: &Client, id: &str) -> Result<Decision, ClientError> {
@@ -378,17 +374,11 @@ fn file_failure(error: &FileError) -> Failure {
 }
 
 fn print_checked(all: &[(String, Checked)], format: Format) {
-    let rows: Vec<_> = all
-        .iter()
-        .map(|(name, checked)| {
-            vec![
-                json!(name),
-                json!(checked.entries),
-                json!(checked.left_out),
-                json!(checked.seq),
-                json!(hex::encode(&checked.head)),
-            ]
-        })
-        .collect();
-    print_rows(format, &["where", "entries", "left_out", "last", "head"], &rows);
+    print_table!(format, for (name, checked) in all.iter() => {
+        where: name,
+        entries: checked.entries,
+        left_out: checked.left_out,
+        last: checked.seq,
+        head: hex::encode(&checked.head),
+    });
 }

@@ -2,25 +2,9 @@
 
 use super::call;
 use crate::args::Remote;
-use crate::terminal::output::{print_rows, time_text};
+use crate::terminal::output::{print_table, time_text};
 use clap::{ArgGroup, Args, Subcommand};
 use proto::hearth::{ListTransfersRequest, StepTransferRequest, Transfer};
-use serde_json::json;
-
-const HEADINGS: [&str; 12] = [
-    "id",
-    "from",
-    "to",
-    "state",
-    "responsible",
-    "resident",
-    "who",
-    "note",
-    "grants",
-    "reason",
-    "changed",
-    "problem",
-];
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum HandoverCommand {
@@ -141,21 +125,14 @@ async fn list(remote: &Remote, id: String, all: bool) -> anyhow::Result<()> {
 }
 
 fn print(remote: &Remote, transfers: &[Transfer]) {
-    let row = |it: &Transfer| {
-        let grants = if it.hidden.is_empty() { it.grants.join(" ") } else { "(hidden)".to_owned() };
-        let responsible = if it.responsible.is_empty() { "(unconfirmed)" } else { &it.responsible };
-        let texts = [
-            &*it.id,
-            &it.from,
-            &it.to,
-            &it.state,
-            responsible,
-            &it.resident_key,
-            &it.who,
-            &it.note,
-        ];
-        let texts = texts.into_iter().chain([&*grants, &it.reason]).map(|text| json!(text));
-        texts.chain([time_text(it.changed_us), json!(it.problem)]).collect()
-    };
-    print_rows(remote.format, &HEADINGS, &transfers.iter().map(row).collect::<Vec<_>>());
+    print_table!(remote.format, for it in transfers.iter() => {
+        id, from, to, state,
+        responsible: if it.responsible.is_empty() { "(unconfirmed)" } else { &it.responsible },
+        resident: it.resident_key,
+        who, note,
+        grants: if it.hidden.is_empty() { it.grants.join(" ") } else { "(hidden)".to_owned() },
+        reason,
+        changed: time_text(it.changed_us),
+        problem,
+    });
 }

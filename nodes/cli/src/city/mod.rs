@@ -4,13 +4,12 @@ mod handover;
 mod offer;
 
 use crate::args::Remote;
-use crate::terminal::output::{Format, print_rows, time_text};
+use crate::terminal::output::{Format, print_table, time_text};
 use crate::terminal::progress::Progress;
 use clap::Subcommand;
 use client::{Channel, ClientError, city_client};
 use proto::hearth::city_client::CityClient;
-use proto::hearth::{DistrictStatus, GetCityStatusRequest, PublishRequest};
-use serde_json::{Value, json};
+use proto::hearth::{GetCityStatusRequest, PublishRequest};
 use std::time::{Duration, Instant};
 use tonic::{Response, Status};
 
@@ -74,22 +73,11 @@ pub(crate) async fn run(command: CityCommand, remote: &Remote) -> anyhow::Result
             patiently("publishing", published).await?.into_inner()
         }
     };
-    let row = |it: &DistrictStatus| {
-        let published = it.published_us.map_or(Value::Null, time_text);
-        let (files, bytes) = (json!(it.new_files), json!(it.new_bytes));
-        vec![
-            json!(it.district),
-            json!(it.state),
-            json!(it.log_index),
-            published,
-            files,
-            bytes,
-            json!(it.problem),
-        ]
-    };
-    let headings =
-        ["district", "state", "log_index", "published", "new_files", "new_bytes", "problem"];
-    print_rows(remote.format, &headings, &status.districts.iter().map(row).collect::<Vec<_>>());
+    print_table!(remote.format, for it in status.districts.iter() => {
+        district, state, log_index,
+        published: it.published_us.map(time_text),
+        new_files, new_bytes, problem,
+    });
     for warning in &status.warnings {
         eprintln!("warning: {}", Format::Table.cell(warning));
     }

@@ -5,7 +5,7 @@ use super::{call, patiently};
 use crate::analytics::pack;
 use crate::args::Remote;
 use crate::models::shipped;
-use crate::terminal::output::{print_rows, time_text};
+use crate::terminal::output::{print_table, time_text};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use client::{Client, city_client, reports_client, subsidies_client};
@@ -14,7 +14,6 @@ use proto::hearth::{
     CityOffer, InstallPackRequest, ListOffersRequest, PushOfferRequest, PushPolicyRequest,
     ReadOfferRequest, StepOfferRequest,
 };
-use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -210,28 +209,12 @@ fn save(offer: &CityOffer, content: Vec<u8>, folder: &Path) -> anyhow::Result<()
 }
 
 fn print(remote: &Remote, offers: &[CityOffer]) {
-    let mut rows = Vec::new();
-    for it in offers {
+    let answers = offers.iter().flat_map(|it| it.districts.iter().map(move |own| (it, own)));
+    print_table!(remote.format, for (it, own) in answers => {
+        id: it.id, kind: it.kind, name: it.name,
         // A policy's version is its hash.
-        let version = if it.version == it.sha256 { "" } else { &it.version };
-        for own in &it.districts {
-            let texts = [
-                &*it.id,
-                &it.kind,
-                &it.name,
-                version,
-                &own.district,
-                &own.state,
-                &own.reason,
-                &it.author,
-            ];
-            let more = [time_text(it.offered_us), json!(it.note), json!(it.sha256)];
-            rows.push(texts.into_iter().map(|text| json!(text)).chain(more).collect());
-        }
-    }
-    let headings = [
-        "id", "kind", "name", "version", "district", "state", "reason", "author", "offered",
-        "note", "sha256",
-    ];
-    print_rows(remote.format, &headings, &rows);
+        version: if it.version == it.sha256 { "" } else { &it.version },
+        district: own.district, state: own.state, reason: own.reason,
+        author: it.author, offered: time_text(it.offered_us), note: it.note, sha256: it.sha256,
+    });
 }

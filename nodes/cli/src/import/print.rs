@@ -2,7 +2,7 @@
 
 use crate::terminal::harmless::on_a_line;
 use crate::terminal::hidden::shown;
-use crate::terminal::output::{Format, print_rows, time_text};
+use crate::terminal::output::{Format, print_rows, print_table, time_text};
 use crate::terminal::zone::day_text;
 use proto::hearth::{ImportPlan, ImportReceipt, ImportedList};
 use recognition::{Plan, Target};
@@ -75,18 +75,12 @@ pub(super) fn plan(plan: &Plan, format: Format) {
 }
 
 pub(super) fn plan_list(plans: &[ImportPlan], format: Format) -> anyhow::Result<()> {
-    let mut rows = Vec::new();
-    for stored in plans {
-        let plan = Plan::from_toml(&stored.toml)?;
-        rows.push(cells(json!([
-            plan.name,
-            kind(&plan),
-            plan.title,
-            plan.department,
-            plan.snapshot
-        ])));
-    }
-    print_rows(format, &["name", "kind", "title", "department", "snapshot"], &rows);
+    let plans: Result<Vec<_>, _> = plans.iter().map(|it| Plan::from_toml(&it.toml)).collect();
+    print_table!(format, for plan in plans?.into_iter() => {
+        name,
+        kind: kind(&plan),
+        title, department, snapshot,
+    });
     Ok(())
 }
 

@@ -5,7 +5,7 @@ use super::feed_file::{Lines, Options, Part};
 use super::feed_receipt::{SnapshotArgs, print_absent};
 use super::key_warnings::KeyWarnings;
 use super::refused_lines::RefusedLines;
-use crate::terminal::output::{Failure, Format, print_rows};
+use crate::terminal::output::{Failure, Format, print_table};
 use crate::terminal::progress::Progress;
 use anyhow::Context as _;
 use clap::Args;
@@ -242,8 +242,7 @@ fn rows_of(file: &Path, options: &Options<'_>) -> u64 {
 async fn check(client: &Client, input: &mut Input<'_>, format: Format) -> anyhow::Result<()> {
     let (file, columns) = (input.file, input.lines.columns());
     if !columns.is_empty() {
-        let rows: Vec<_> = columns.iter().map(|(name, is)| vec![json!(name), json!(is)]).collect();
-        print_rows(format, &["column", "becomes"], &rows);
+        print_table!(format, for (name, is) in columns.iter() => { column: name, becomes: is, });
     }
     let (mut loaded, mut shown) = (Loaded::default(), 0);
     while let Some(part) = input.next_part(client).await? {

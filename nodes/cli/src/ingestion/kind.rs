@@ -1,7 +1,6 @@
 //! `hearth kind`: event kinds and the retention of raw samples.
 
 use crate::args::Remote;
-use crate::terminal::output::print_rows;
 use crate::terminal::output::print_table;
 use clap::Subcommand;
 use client::rpc;
@@ -9,7 +8,6 @@ use proto::hearth::{
     DeclareKindRequest, EventKind, KindList, ListKindsRequest, SetSampleRetentionRequest,
 };
 use schema::{DeclaredKind, Kinds, Subject};
-use serde_json::json;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum KindCommand {
@@ -59,8 +57,8 @@ pub(crate) async fn run(command: KindCommand, remote: &Remote) -> anyhow::Result
                 let set = rpc!(client, kinds_client.set_sample_retention(request));
                 set.await?;
             }
-            let seconds = list(remote).await?.sample_retention_s;
-            print_rows(remote.format, &["sample_retention_s"], &[vec![json!(seconds)]]);
+            let listed = list(remote).await?;
+            print_table!(remote.format, listed => { sample_retention_s, });
         }
     }
     Ok(())

@@ -11,22 +11,6 @@ use serde_json::json;
 use serving::UNMEASURED;
 use std::path::PathBuf;
 
-const HEADINGS: [&str; 13] = [
-    "entity",
-    "model",
-    "version",
-    "score",
-    "band",
-    "log_index",
-    "oldest_feature",
-    "missing",
-    "stale",
-    "model_sha256",
-    "decision_id",
-    "note",
-    "coverage",
-];
-
 #[derive(Debug, Args)]
 pub(crate) struct ScoreArgs {
     model: String,
@@ -95,22 +79,16 @@ pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
         println!("{}", messages::score(&answer));
         return Ok(());
     }
-    let row = vec![
-        json!(answer.entity),
-        json!(answer.model),
-        json!(answer.version),
-        json!(answer.score),
-        json!(answer.band),
-        json!(answer.log_index),
-        time_text(answer.oldest_feature_us),
-        json!(answer.missing_features.join(" ")),
-        json!(answer.stale_features.join(" ")),
-        json!(schema::hex::encode(&answer.model_sha256)),
-        json!(answer.decision_id),
-        json!(if answer.departed { "deceased or moved away" } else { "" }),
-        json!(answer.coverage),
-    ];
-    print_rows(args.remote.format, &HEADINGS, &[row]);
+    print_table!(args.remote.format, answer => {
+        entity, model, version, score, band, log_index,
+        oldest_feature: time_text(answer.oldest_feature_us),
+        missing: answer.missing_features.join(" "),
+        stale: answer.stale_features.join(" "),
+        model_sha256: schema::hex::encode(&answer.model_sha256),
+        decision_id,
+        note: if answer.departed { "deceased or moved away" } else { "" },
+        coverage,
+    });
     if (args.explain || args.readings) && !answer.hidden.is_empty() {
         eprintln!("explanation and readings are not shown: they need the data class sensitive");
         return Ok(());

@@ -4,18 +4,16 @@ use super::recover::may_be_missing;
 use super::status::print_status;
 use crate::args::Remote;
 use crate::operations::backup_files::{self, NewNode};
-use crate::terminal::output::{Failure, Format, print_rows};
+use crate::terminal::output::{Failure, Format, print_table};
 use client::rpc;
 use config::Config;
 use config::keys::keyring;
 use encryption::Keyring;
 use proto::hearth::SnapshotRequest;
 use replica::backup::{
-    Manifest, NodeReport, Progress, Survivor, read_backup, verify_backup,
-    verify_node as verify_folder,
+    Manifest, Progress, Survivor, read_backup, verify_backup, verify_node as verify_folder,
 };
 use schema::hex;
-use serde_json::json;
 use std::path::Path;
 use std::time::Duration;
 
@@ -102,68 +100,26 @@ pub(crate) async fn restore(dir: &Path, mut node: NewNode, format: Format) -> an
 
 pub(crate) fn verify_node(config: &Path, format: Format) -> anyhow::Result<()> {
     let config = Config::read(config)?;
-    let NodeReport {
-        snapshot_index,
-        state_sha256,
-        last_index,
-        log_records,
-        files,
-        files_missing,
-        recorded_index,
+    let report = verify_folder(&replica::Settings::stopped(&config)?, &Progress::default())?;
+    print_table!(format, report => {
+        node: config.node.id,
+        snapshot: report.snapshot_index,
+        last: report.last_index,
+        log_records, files, files_missing,
+        recorded: report.recorded_index,
         rows,
-    } = verify_folder(&replica::Settings::stopped(&config)?, &Progress::default())?;
-    let headings = [
-        "node",
-        "snapshot",
-        "last",
-        "log_records",
-        "files",
-        "files_missing",
-        "recorded",
-        "rows",
-        "state_sha256",
-    ];
-    let row = vec![
-        json!(config.node.id),
-        json!(snapshot_index),
-        json!(last_index),
-        json!(log_records),
-        json!(files),
-        json!(files_missing),
-        json!(recorded_index),
-        json!(rows),
-        json!(state_sha256.map(|sha256| hex::encode(&sha256))),
-    ];
-    print_rows(format, &headings, &[row]);
+        state_sha256: report.state_sha256.map(|sha256| hex::encode(&sha256)),
+    });
     Ok(())
 }
 
 fn print_backup(dir: &Path, manifest: &Manifest, format: Format) {
-    let headings = [
-        "backup",
-        "cluster",
-        "group",
-        "index",
-        "time",
-        "files",
-        "bytes",
-        "history_rows",
-        "agreed",
-        "state_hash",
-        "state_sha256",
-    ];
-    let row = vec![
-        json!(dir.display().to_string()),
-        json!(manifest.cluster),
-        json!(manifest.group),
-        json!(manifest.index),
-        json!(manifest.time),
-        json!(manifest.files.len()),
-        json!(manifest.bytes()),
-        json!(manifest.rows()),
-        json!(manifest.agreed),
-        json!(manifest.state_hash),
-        json!(manifest.state_sha256),
-    ];
-    print_rows(format, &headings, &[row]);
+    print_table!(format, manifest => {
+        backup: dir.display().to_string(),
+        cluster, group, index, time,
+        files: manifest.files.len(),
+        bytes: manifest.bytes(),
+        history_rows: manifest.rows(),
+        agreed, state_hash, state_sha256,
+    });
 }

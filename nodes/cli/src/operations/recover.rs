@@ -1,12 +1,11 @@
 //! `hearth cluster recover`: the last node of a cluster goes on as a new one.
 
 use crate::operations::backup_files::NewConfig;
-use crate::terminal::output::{Failure, Format, print_rows};
+use crate::terminal::output::{Failure, Format, print_table};
 use config::Config;
 use raft::StoppedNode;
 use replica::backup::{Progress, Survivor, finish_recovery, is_recovery_prepared};
 use schema::{hex, utc};
-use serde_json::json;
 use std::path::Path;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -91,17 +90,15 @@ async fn examine(config: &Config, format: Format) -> anyhow::Result<Survivor> {
         }
         lost.push(id.to_string());
     }
-    let row = vec![
-        json!(own),
-        json!(config.node.cluster_id),
-        json!(log.last.term),
-        json!(log.last.index),
-        json!(log.committed),
-        json!(utc::text(log.last.time_us)),
-        json!(lost.join(" ")),
-    ];
-    let headings = ["node", "cluster", "term", "last", "committed", "time", "lost_nodes"];
-    print_rows(format, &headings, &[row]);
+    print_table!(format, log => {
+        node: own,
+        cluster: config.node.cluster_id,
+        term: log.last.term,
+        last: log.last.index,
+        committed,
+        time: utc::text(log.last.time_us),
+        lost_nodes: lost.join(" "),
+    });
     if format == Format::Table {
         println!("{}", may_be_missing(log));
     } else {

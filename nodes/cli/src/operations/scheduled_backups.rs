@@ -2,7 +2,7 @@
 
 use super::backup_files::NewNode;
 use super::standby;
-use crate::terminal::output::{Failure, Format, print_rows};
+use crate::terminal::output::{Failure, Format, print_rows, print_table};
 use backups::{BackupName, Destination, Reached, Repository, Request, Restore, reachable_until_us};
 use clap::{Args, Subcommand};
 use config::Config;
@@ -326,6 +326,9 @@ fn warn_of_lake(manifest: &backups::Manifest) {
 }
 
 fn print_reached(repository: &Repository, at: raft::Position, format: Format) {
-    let row = vec![json!(repository.cluster()), json!(at.index), json!(utc::text(at.time_us))];
-    print_rows(format, &["cluster", "index", "time"], &[row]);
+    print_table!(format, at => {
+        cluster: repository.cluster(),
+        index,
+        time: utc::text(at.time_us),
+    });
 }

@@ -1,12 +1,11 @@
 //! `hearth absence`.
 
 use crate::args::Remote;
-use crate::terminal::output::{print_rows, time_text};
+use crate::terminal::output::{print_table, time_text};
 use crate::terminal::{paging, zone};
 use clap::{Args, Subcommand};
 use client::{Client, field_work_client};
 use proto::hearth::{EndAbsenceRequest, ListAbsencesRequest, PersonAbsence, RecordAbsenceRequest};
-use serde_json::json;
 
 #[derive(Debug, Args)]
 pub(crate) struct AbsenceArgs {
@@ -58,19 +57,12 @@ enum AbsenceCommand {
 
 pub(crate) async fn run(AbsenceArgs { command, remote }: AbsenceArgs) -> anyhow::Result<()> {
     let absences = Box::pin(call(&remote.client()?, command)).await?;
-    let row = |it: &PersonAbsence| {
-        let (from, until) = (time_text(it.from_us), time_text(it.until_us));
-        vec![
-            json!(it.resident_key),
-            json!(it.reason),
-            from,
-            until,
-            json!(it.actor),
-            json!(it.absence_id),
-        ]
-    };
-    let headings = ["resident_key", "reason", "from", "until", "actor", "absence_id"];
-    print_rows(remote.format, &headings, &absences.iter().map(row).collect::<Vec<_>>());
+    print_table!(remote.format, for it in absences.iter() => {
+        resident_key, reason,
+        from: time_text(it.from_us),
+        until: time_text(it.until_us),
+        actor, absence_id,
+    });
     Ok(())
 }
 

@@ -2,12 +2,11 @@
 
 use crate::terminal::hidden::shown;
 use crate::terminal::output::print_table;
-use crate::terminal::output::{Failure, Format, print_rows};
+use crate::terminal::output::{Failure, Format};
 use clap::Args;
 use client::rpc;
 use client::{Client, people_client};
 use proto::hearth::{CorrectRequest, RevealRequest, SetIdentityRequest};
-use serde_json::json;
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct SetArgs {
@@ -48,7 +47,7 @@ pub(super) async fn set(client: &Client, args: SetArgs, format: Format) -> anyho
     for warning in &response.warnings {
         eprintln!("warning: {warning}");
     }
-    print_rows(format, &["key", "log_index"], &[vec![json!(args.key), json!(response.log_index)]]);
+    print_table!(format, response => { key: args.key, log_index, });
     Ok(())
 }
 
@@ -61,7 +60,7 @@ pub(super) async fn reinstate(
     let values = [("resident.status".to_owned(), "living".to_owned())].into();
     let request = &CorrectRequest { resident_key: key.to_owned(), values, reason: why.to_owned() };
     let record = rpc!(client, people_client.correct(request.clone())).await?;
-    print_rows(format, &["key", "import"], &[vec![json!(key), json!(record.correction_id)]]);
+    print_table!(format, record => { key: key, import: record.correction_id, });
     Ok(())
 }
 

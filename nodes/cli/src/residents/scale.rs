@@ -2,7 +2,7 @@
 
 use crate::analytics::sql::failure;
 use crate::ingestion::refused_lines::RefusedLines;
-use crate::terminal::output::{Failure, Format, csv, print_rows, time_text};
+use crate::terminal::output::{Failure, Format, csv, print_rows, print_table, time_text};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use formats::cell::cell_of;
@@ -72,8 +72,13 @@ pub(crate) fn run(args: &ScaleArgs) -> anyhow::Result<()> {
     let language = if args.lang == "en" { Language::En } else { Language::Zh };
     match &args.command {
         ScaleCommand::List => {
-            let rows: Vec<_> = scales::all().iter().map(|scale| listed(scale, language)).collect();
-            print_rows(args.format, &["scale", "register", "title", "questions", "for"], &rows);
+            print_table!(args.format, for scale in scales::all().iter() => {
+                scale: scale.id,
+                register,
+                title: language.of(&scale.name),
+                questions: scale.questions().count(),
+                for: language.of(&scale.whom),
+            });
         }
         ScaleCommand::Show { id } => print!("{}", scales::find(id)?.sheet(language)),
         ScaleCommand::Score { id, answers, out } => {
@@ -93,16 +98,6 @@ pub(crate) fn run(args: &ScaleArgs) -> anyhow::Result<()> {
         }
     }
     Ok(())
-}
-
-fn listed(scale: &Scale, language: Language) -> Vec<Value> {
-    vec![
-        json!(scale.id),
-        json!(scale.register),
-        json!(language.of(&scale.name)),
-        json!(scale.questions().count()),
-        json!(language.of(&scale.whom)),
-    ]
 }
 
 /// The answers that were typed, and the files.

@@ -1,7 +1,7 @@
 //! `hearth task`.
 
 use crate::args::Remote;
-use crate::terminal::output::print_rows;
+use crate::terminal::output::print_table;
 use crate::terminal::paging;
 use clap::{Args, Subcommand};
 use client::{Client, rpc, tasks_client};
@@ -108,40 +108,15 @@ pub(crate) async fn run(args: TaskArgs) -> anyhow::Result<()> {
             return Ok(());
         }
     };
-    let row = |it: Task| {
-        let why = [it.note, it.reasons.join("; "), it.case_kind, it.why]
-            .into_iter()
-            .find(|it| !it.is_empty());
-        let who = it.person.map_or(it.organisation, |person| person.name);
-        [
-            it.task_id,
-            it.kind,
-            it.state,
-            it.due,
-            it.role,
-            it.assignee,
-            it.entity,
-            it.resident_key,
-            who,
-            it.outcome,
-            why.unwrap_or_default(),
-        ]
-        .map(Into::into)
-        .to_vec()
+    let why = |it: &Task| {
+        let texts = [&it.note, &it.reasons.join("; "), &it.case_kind, &it.why];
+        texts.into_iter().find(|it| !it.is_empty()).cloned().unwrap_or_default()
     };
-    let headings = [
-        "task_id",
-        "kind",
-        "state",
-        "due",
-        "role",
-        "assignee",
-        "entity",
-        "resident_key",
-        "who",
-        "outcome",
-        "why",
-    ];
-    print_rows(remote.format, &headings, &tasks.into_iter().map(row).collect::<Vec<_>>());
+    print_table!(remote.format, for it in tasks.iter() => {
+        task_id, kind, state, due, role, assignee, entity, resident_key,
+        who: it.person.as_ref().map_or(&it.organisation, |person| &person.name),
+        outcome,
+        why: why(it),
+    });
     Ok(())
 }

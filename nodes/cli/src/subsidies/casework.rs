@@ -4,14 +4,14 @@ use super::claim::send;
 use super::policy_texts::yuan;
 use crate::analytics::report::write;
 use crate::args::Remote;
-use crate::terminal::output::{Failure, print_rows};
+use crate::terminal::output::{Failure, print_rows, print_table};
 use clap::{Args, Subcommand};
 use client::subsidies_client;
 use proto::hearth::{
-    ClaimDetails, ClaimMonth, GetClaimRequest, GetPostingRequest, GrantManyRequest,
-    ReadDocumentRequest, StepClaimRequest,
+    ClaimDetails, GetClaimRequest, GetPostingRequest, GrantManyRequest, ReadDocumentRequest,
+    StepClaimRequest,
 };
-use serde_json::{Value, json};
+use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -239,34 +239,17 @@ async fn months(claim: &str, remote: &Remote) -> anyhow::Result<()> {
     if details.hidden.iter().any(|it| it == "months") {
         return Err(Failure::refused("your role does not see amounts").into());
     }
-    let row = |it: &ClaimMonth| -> Vec<Value> {
-        let fen = [
-            it.due_fen,
-            it.paid_fen,
-            it.in_batch_fen,
-            it.recovered_fen,
-            it.credit_fen,
-            it.owed_fen,
-            it.overpaid_fen,
-        ];
-        let head =
-            [json!(it.month), json!(it.resident), json!(it.ground), json!(it.policy_fen.map(yuan))];
-        head.into_iter().chain(fen.map(|fen| json!(yuan(fen)))).collect()
-    };
-    let headings = [
-        "month",
-        "resident",
-        "ground",
-        "policy",
-        "due",
-        "paid",
-        "in_batch",
-        "recovered",
-        "credit",
-        "owed",
-        "overpaid",
-    ];
-    print_rows(remote.format, &headings, &details.months.iter().map(row).collect::<Vec<_>>());
+    print_table!(remote.format, for it in details.months.iter() => {
+        month, resident, ground,
+        policy: it.policy_fen.map(yuan),
+        due: yuan(it.due_fen),
+        paid: yuan(it.paid_fen),
+        in_batch: yuan(it.in_batch_fen),
+        recovered: yuan(it.recovered_fen),
+        credit: yuan(it.credit_fen),
+        owed: yuan(it.owed_fen),
+        overpaid: yuan(it.overpaid_fen),
+    });
     Ok(())
 }
 
@@ -300,14 +283,11 @@ async fn grant_many(
         }
         request.resume = page.resume;
     };
-    let rows = outcomes.iter().map(|it| {
-        [&it.row, &it.resident, &it.claim_id, &it.outcome, &it.reason].map(|it| json!(it)).to_vec()
+    print_table!(remote.format, for it in outcomes.iter() => {
+        row, resident,
+        claim: it.claim_id,
+        outcome, reason,
     });
-    print_rows(
-        remote.format,
-        &["row", "resident", "claim", "outcome", "reason"],
-        &rows.collect::<Vec<_>>(),
-    );
     for note in notes {
         eprintln!("{note}");
     }

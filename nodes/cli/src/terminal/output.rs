@@ -99,14 +99,17 @@ fn is_closed_pipe(panic: &(dyn Any + Send)) -> bool {
     })
 }
 
-/// Prints a list by its columns. A column is a field of the item, or `heading: value`.
+/// Prints a list, or one item, by its columns. A column is a field of the item, or `heading: value`.
 macro_rules! print_table {
-    ($format:expr, for $item:ident in $items:expr => { $($column:ident $(: $value:expr)?,)* }) => {{
+    ($format:expr, for $item:tt in $items:expr => { $($column:ident $(: $value:expr)?,)* }) => {{
         let rows = $items.map(|$item| vec![$(print_table!(@cell $item $column $($value)?)),*]);
         $crate::terminal::output::print_rows($format, &[$(stringify!($column)),*], &rows.collect::<Vec<_>>())
     }};
-    (@cell $item:ident $column:ident) => { serde_json::json!($item.$column) };
-    (@cell $item:ident $column:ident $value:expr) => { serde_json::json!($value) };
+    ($format:expr, $item:ident => $columns:tt) => {
+        print_table!($format, for $item in std::iter::once(&$item) => $columns)
+    };
+    (@cell $item:tt $column:ident) => { serde_json::json!($item.$column) };
+    (@cell $item:tt $column:ident $value:expr) => { serde_json::json!($value) };
 }
 pub(crate) use print_table;
 

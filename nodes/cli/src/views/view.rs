@@ -1,7 +1,7 @@
 //! `hearth view`.
 
 use crate::args::Remote;
-use crate::terminal::output::{Failure, Format, print_rows};
+use crate::terminal::output::{Failure, Format, print_rows, print_table};
 use crate::views::backfill::progress_line;
 use clap::Subcommand;
 use client::rpc;
@@ -70,22 +70,14 @@ pub(crate) async fn run(command: ViewCommand, remote: &Remote) -> anyhow::Result
 }
 
 fn print_views(views: &[View], remote: &Remote) {
-    let headings =
-        ["view", "version", "entity", "state", "features", "models", "author", "fingerprint"];
-    let row = |view: &View| -> Vec<Value> {
-        let short: String = view.fingerprint.chars().take(12).collect();
-        vec![
-            json!(view.name),
-            json!(view.version),
-            json!(view.entity),
-            json!(view.state),
-            json!(view.features.len()),
-            json!(view.models.join(", ")),
-            json!(view.author),
-            json!(short),
-        ]
-    };
-    print_rows(remote.format, &headings, &views.iter().map(row).collect::<Vec<_>>());
+    print_table!(remote.format, for view in views.iter() => {
+        view: view.name,
+        version, entity, state,
+        features: view.features.len(),
+        models: view.models.join(", "),
+        author,
+        fingerprint: view.fingerprint.chars().take(12).collect::<String>(),
+    });
 }
 
 fn print_view(view: &View, format: Format) {
