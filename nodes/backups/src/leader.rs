@@ -170,11 +170,8 @@ impl Node {
     }
 
     pub(crate) fn confirm_leadership(&self) -> Result<()> {
-        self.wait(self.replica.raft().linearize())??;
-        if self.replica.raft().is_leader() {
-            return Ok(());
-        }
-        Err(BackupError::Unavailable(DEPOSED.to_owned()))
+        let index = self.wait(self.replica.confirm_leadership())??;
+        index.map(drop).ok_or_else(|| BackupError::Unavailable(DEPOSED.to_owned()))
     }
 
     pub(crate) fn read_file(&self, id: &Digest) -> Result<Vec<u8>> {

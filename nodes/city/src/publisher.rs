@@ -124,11 +124,8 @@ impl Publisher {
 
     /// The index that the log has committed, unless this node no longer leads.
     async fn confirm_leadership(&self) -> Result<u64> {
-        let index = self.replica.raft().linearize().await?;
-        if self.replica.raft().is_leader() {
-            return Ok(index);
-        }
-        Err(Error::Refused("this node no longer leads".to_owned()))
+        let index = self.replica.confirm_leadership().await?;
+        index.ok_or_else(|| Error::Refused("this node no longer leads".to_owned()))
     }
 
     async fn publish(&self, replaced: &mut Replaced) -> Result<Publication> {

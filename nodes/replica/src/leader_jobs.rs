@@ -18,6 +18,13 @@ impl Replica {
         leadership.wait_for(|leader| *leader == Some(self.id())).await.ok()?;
         Some(Tenure(self))
     }
+
+    /// Asks a majority, because a leader that is cut off does not know it yet. Returns the committed index,
+    /// or `None` if another node leads.
+    pub async fn confirm_leadership(&self) -> Result<Option<u64>, raft::Error> {
+        let index = self.raft().linearize().await?;
+        Ok(self.raft().is_leader().then_some(index))
+    }
 }
 
 impl Tenure<'_> {

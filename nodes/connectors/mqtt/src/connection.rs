@@ -8,9 +8,7 @@ use crate::{OpenSink, Sink};
 use bytes::BytesMut;
 use config::Mqtt;
 use futures::stream::{FuturesOrdered, StreamExt as _};
-use raft::ReadLevel;
 use replica::Replica;
-use replica::reading::reach_level;
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -92,9 +90,7 @@ async fn run(replica: Arc<Replica>, broker: Mqtt, figure: Arc<Figure>, open: Arc
     let mut complaint = Complaint::default();
     while replica.lead().await.is_some() {
         // A leader that was cut off does not know it yet; it would take the session from its successor.
-        if reach_level(&replica, ReadLevel::Linearizable).await.is_err()
-            || !replica.raft().is_leader()
-        {
+        if !matches!(replica.confirm_leadership().await, Ok(Some(_))) {
             tokio::time::sleep(PAUSE_MIN).await;
             continue;
         }
