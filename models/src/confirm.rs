@@ -1,12 +1,12 @@
 //! `[confirm]` of a manifest: a model of acceleration suspects an impact first, and confirms it by what follows.
 
 use features::{FeatureView, Payload, Sequence, Source};
+use schema::measure::GRAVITY;
 use serde::{Deserialize, Serialize};
 
 use crate::{Golden, Manifest};
 
 const SILENT_MAX_S: u32 = 120;
-const GRAVITY: f64 = 9.806_65;
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

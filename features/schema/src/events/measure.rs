@@ -207,9 +207,11 @@ const GAIT_SPEED: Measure = reading(GAIT_SPEED_UNITS, (0.0, 15.0));
 const STEPS_UNITS: &[Scale] =
     &[scale("1", (1.0, 0.0), "1", &["1", "/", "count", "counts", "step", "steps", "步", "次"])];
 const STEPS: Measure = reading(STEPS_UNITS, (0.0, f64::INFINITY));
+/// Standard gravity, in m/s².
+pub const GRAVITY: f64 = 9.806_65;
 const ACCELERATION_UNITS: &[Scale] = &[
     scale("m/s2", (1.0, 0.0), "m/s2", &["m/s2", "m/s^2", "ms-2", "m/s/s", "米/秒2"]),
-    scale("g", (9.806_65, 0.0), "m/s2", &["g"]),
+    scale("g", (GRAVITY, 0.0), "m/s2", &["g"]),
 ];
 /// The range is that of a sample's magnitude: about 200 g.
 const ACCELERATION: Measure = reading(ACCELERATION_UNITS, (0.0, 2_000.0));
