@@ -65,8 +65,7 @@ impl Scores {
         if self.all.is_some() {
             return;
         }
-        self.turns.grow_to(slot);
-        let Some(turn) = self.turns.get_mut(slot) else { return };
+        let Some(turn) = self.turns.get_or_grow(slot) else { return };
         if turn.moved_index == 0 {
             turn.due_us = if turn.scored_us == 0 { 0 } else { turn.scored_us + interval_us };
         }

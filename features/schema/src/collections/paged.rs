@@ -90,12 +90,13 @@ impl<T: Clone + Default> Paged<T> {
         }
     }
 
-    /// Appends defaults until there is an item at this position.
+    /// Appends defaults until there is an item at this position, and returns that.
     #[inline]
-    pub fn grow_to(&mut self, at: usize) {
+    pub fn get_or_grow(&mut self, at: usize) -> Option<&mut T> {
         while self.len <= at {
             self.push(T::default());
         }
+        self.get_mut(at)
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &T> {

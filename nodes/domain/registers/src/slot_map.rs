@@ -21,8 +21,7 @@ impl<T: Clone> SlotMap<T> {
     }
 
     pub fn insert(&mut self, slot: u32, value: T) {
-        self.0.grow_to(slot as usize);
-        if let Some(place) = self.0.get_mut(slot as usize) {
+        if let Some(place) = self.0.get_or_grow(slot as usize) {
             *place = Some(Arc::new(value));
         }
     }

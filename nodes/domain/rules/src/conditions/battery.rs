@@ -104,8 +104,7 @@ impl Conditions {
         if self.is_old(sight) {
             return;
         }
-        self.kept.charges.grow_to(slot);
-        let Some(charge) = self.kept.charges.get_mut(slot) else { return };
+        let Some(charge) = self.kept.charges.get_or_grow(slot) else { return };
         if !charge.see(sight.value, sight.at_us.min(sight.now_us)) {
             return;
         }

@@ -25,8 +25,9 @@ impl Conditions {
         out: &mut Vec<Verdict>,
     ) -> bool {
         pauses::note_contact(self, sight, out);
-        self.kept.devices.grow_to(sight.device as usize);
-        let Some(device) = self.kept.devices.get_mut(sight.device as usize) else { return false };
+        let Some(device) = self.kept.devices.get_or_grow(sight.device as usize) else {
+            return false;
+        };
         let (seen, hash) = (tick::ceil(sight.at_us.min(sight.now_us)), hash_of(sight.source));
         let before = *device;
         // Brought back by a recording it would be missed once more.

@@ -48,8 +48,7 @@ impl Flaps {
     }
 
     pub(super) fn insert(&mut self, key: Key, flap: Flap) {
-        self.buckets.grow_to(bucket_of(key.0));
-        let Some(bucket) = self.buckets.get_mut(bucket_of(key.0)) else { return };
+        let Some(bucket) = self.buckets.get_or_grow(bucket_of(key.0)) else { return };
         if let Some(known) = bucket.iter_mut().find(|each| each.0 == key) {
             known.1 = flap;
         } else {

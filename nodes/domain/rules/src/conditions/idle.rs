@@ -61,8 +61,7 @@ fn learn(plan: &Plan, home: &mut Home, (at, is_door): (u32, bool), told_us: [Opt
 
 impl Conditions {
     pub(super) fn home_mut(&mut self, slot: u32) -> Option<&mut Home> {
-        self.kept.homes.grow_to(slot as usize);
-        self.kept.homes.get_mut(slot as usize)
+        self.kept.homes.get_or_grow(slot as usize)
     }
 
     pub(super) fn home(&self, place: PlaceId) -> Option<&Home> {

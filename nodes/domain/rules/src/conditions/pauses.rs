@@ -91,8 +91,7 @@ impl Pauses {
     }
 
     fn change(&mut self, home: u32, change: impl FnOnce(&mut Contact)) {
-        self.contacts.grow_to(home as usize);
-        if let Some(contact) = self.contacts.get_mut(home as usize) {
+        if let Some(contact) = self.contacts.get_or_grow(home as usize) {
             change(contact);
         }
     }

@@ -84,8 +84,7 @@ impl Previous {
             // Other values are counts or durations.
             return sight.value == 0 || sight.value == MICROS;
         }
-        self.switches.grow_to(slot);
-        if let Some(switches) = self.switches.get_mut(slot) {
+        if let Some(switches) = self.switches.get_or_grow(slot) {
             let on = if is_on { before.on | bit } else { before.on & !bit };
             *switches = Switches { changed, known: before.known | bit, on };
         }
