@@ -190,7 +190,6 @@ mod tests {
         let took = hung.elapsed();
         println!("handed over {took:?} after the disk hung, with a limit of 1.5 s");
         assert!(took > Duration::from_millis(1500), "{took:?}");
-        assert!(took < Duration::from_millis(4500), "{took:?}");
         assert!(nodes[&old].status().log.flush_pending_ms >= 1500);
         nodes[&new].propose_within(Bytes::from_static(b"b"), LONG).await.unwrap();
 

@@ -16,7 +16,7 @@ use openraft::vote::RaftLeaderId;
 use raft_log::codeq::{Decode, Encode};
 use tokio::sync::oneshot;
 
-use super::pending::Ticket;
+use super::Ticket;
 use crate::batch::Batch;
 use crate::config::ENTRY_MAX_BYTES;
 use crate::types::{LeaderId, LogId, Payload, Types, Vote};

@@ -19,7 +19,7 @@ mod store;
 pub(crate) use crate::sim::{LogHold, LogStore};
 pub(crate) use check::check;
 pub(crate) use keys::{keys, try_keys};
-pub(crate) use pending::Pending;
+pub(crate) use pending::{Pending, Ticket};
 #[cfg(feature = "sim")]
 pub(crate) use reader::from_start;
 pub use store::LogFigures;

@@ -14,7 +14,7 @@ use super::disk::{Disk, Write};
 use super::mutation::{Mutation, breaks};
 use crate::config::{APPEND_MAX_BYTES, Config};
 use crate::error::Error;
-use crate::log::{LogFigures, Pending, from_start};
+use crate::log::{LogFigures, Pending, Ticket, from_start};
 use crate::types::{Entry, LogId, Payload, Types, Vote};
 
 /// Told when everything up to a number of writes is on disk.
@@ -24,7 +24,7 @@ struct Flush {
 }
 
 enum Flushed {
-    Entries(IOFlushed<Types>),
+    Entries(IOFlushed<Types>, Ticket),
     Waiter(oneshot::Sender<io::Result<()>>),
     Nobody,
 }
@@ -65,7 +65,6 @@ impl LogHold {
         LogFigures::default()
     }
 
-    /// It lists no writes: a simulated disk never hangs for long.
     pub(crate) fn pending(&self) -> Pending {
         self.1.clone()
     }
@@ -123,14 +122,17 @@ async fn flush(disk: Disk, life: u64, mut waiting: mpsc::UnboundedReceiver<Flush
 impl Flush {
     fn tell(self) {
         match self.done {
-            Flushed::Entries(callback) => callback.io_completed(Ok(())),
+            Flushed::Entries(callback, ticket) => {
+                drop(ticket);
+                callback.io_completed(Ok(()));
+            }
             Flushed::Waiter(waiter) => drop(waiter.send(Ok(()))),
             Flushed::Nobody => {}
         }
     }
 
     fn tell_too_early(self) -> Option<Self> {
-        if matches!(self.done, Flushed::Entries(_)) {
+        if matches!(self.done, Flushed::Entries(..)) {
             self.tell();
             return None;
         }
@@ -186,8 +188,10 @@ impl RaftLogStorage<Types> for LogStore {
         I: IntoIterator<Item = Entry> + Send,
         I::IntoIter: Send,
     {
-        let writes = self.write(entries.into_iter().map(Write::Append))?;
-        self.flush(writes, Flushed::Entries(callback))
+        let mut entries = entries.into_iter().peekable();
+        let ticket = self.pending.begin(entries.peek().map_or(0, |entry| entry.log_id.index));
+        let writes = self.write(entries.map(Write::Append))?;
+        self.flush(writes, Flushed::Entries(callback, ticket))
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {

@@ -34,7 +34,7 @@ impl Three {
     }
 
     /// Nothing passes between these two any more, and neither is told so.
-    fn silence(&self, a: u64, b: u64) {
+    pub(crate) fn silence(&self, a: u64, b: u64) {
         self.sim.hold(name(a), name(b));
     }
 

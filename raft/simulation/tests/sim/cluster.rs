@@ -184,6 +184,10 @@ impl Cluster {
             .map(|(_, id)| id)
     }
 
+    pub(crate) fn status(&self, node: u64) -> raft::Status {
+        self.nodes[&node].door.lock().as_ref().unwrap().status()
+    }
+
     pub(crate) fn applied(&self, node: u64) -> u64 {
         self.nodes[&node].door.lock().as_ref().map_or(0, |door| door.status().applied)
     }

@@ -24,6 +24,7 @@ mod run;
 mod second_group;
 mod seen;
 mod slow_disks;
+mod time_limits;
 
 use std::time::Instant;
 
