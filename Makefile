@@ -102,12 +102,23 @@ FILES := $(END_TO_END)
 TARGETS := $(ALL)
 WORKERS := 2
 BASE := HEAD
-PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(VENV)/bin/python -m pytest -q -rsfE \
+PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(AT_TIME) $(VENV)/bin/python -m pytest -q -rsfE \
 	--tb=short --timeout 900 --durations 20 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
 SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --test sim
 export PATH := $(PATH):$(CURDIR)/.native/tools/cargo-nextest/bin:$(CURDIR)/.native/tools/cargo-deny/bin
 
 .PHONY: check compile program test-doc test-ci test-structure test-python-package lint-format lint-js lint-deps cargo-deny advisories
+
+# CLOCK="2026-12-31 23:59:55 +08" starts each Rust test, and each run of pytest, at that time.
+ifdef CLOCK
+AT_TIME := $(CURDIR)/.ci/at-time
+export HEARTH_TEST_CLOCK := $(CLOCK)
+export CARGO_TARGET_$(shell rustc --print host-tuple | tr a-z- A-Z_)_RUNNER := $(AT_TIME)
+native $(VENV)/.ready: | .native/shim.so
+endif
+
+.native/shim.so: nodes/testing/cluster/faults/disk_shim.c
+	@mkdir -p $(@D) && cc -shared -fPIC -O2 -o $@ $< -ldl
 
 # The program under test has glibc's allocator, whose cache for each thread is too small for DuckDB.
 test-rust test-python: export GLIBC_TUNABLES := glibc.malloc.tcache_count=512
@@ -165,6 +176,12 @@ faults-long: program $(VENV)/.ready ## The same for half an hour, then 200 kills
 test-python: program venv $(CONSOLE_MODULES) ## Python clients and the manual against real clusters; FILES names some test files
 	$(call step,pytest $(FILES))
 	@$(PYTEST) -n $(WORKERS) --dist loadgroup --no-loadscope-reorder $(FILES)
+
+.PHONY: time-limits
+time-limits: export HEARTH_TIME_LIMITS := on
+time-limits: ## The promised reaction times, by the wall clock; needs an idle machine
+	@$(MAKE) --no-print-directory test-rust ARGS="--profile time-limits --run-ignored all"
+	@$(MAKE) --no-print-directory test-python WORKERS=0 FILES="$$(grep -il '^from launcher.*time_limit' $(END_TO_END)/test_*.py | xargs)"
 
 test-python-package: $(VENV)/.ready ## The tests of the Python package
 	$(call step,pytest models/python/tests)

@@ -1,10 +1,14 @@
 /* Loaded before libc into one node (LD_PRELOAD): a disk that hangs, fails once or is full, and a wall
  * clock that is off. What it does stands in a mapped control file, see shim.rs for the words. Only
- * files below a prefix are touched. */
+ * files below a prefix are touched.
+ *
+ * HEARTH_SHIM_OFFSET_S also shifts the clock, and with it the times of files and the deadlines of waits. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -15,6 +19,7 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/uio.h>
+#include <threads.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -27,8 +32,11 @@ enum { EVERYTHING, RAFT_ONLY, OTHERS_ONLY, LOG_ONLY };
 static _Atomic int64_t nothing[WORDS];
 static _Atomic int64_t *control = nothing;
 static const char *prefix = NULL;
+static int64_t offset_s = 0;
 
 __attribute__((constructor)) static void begin(void) {
+  const char *offset = getenv("HEARTH_SHIM_OFFSET_S");
+  if (offset) offset_s = atoll(offset);
   const char *file = getenv("HEARTH_SHIM_CONTROL");
   prefix = getenv("HEARTH_SHIM_PREFIX");
   if (!file || !prefix) return;
@@ -127,7 +135,7 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
   static int (*real)(clockid_t, struct timespec *) = NULL;
   if (!real) *(void **)&real = dlsym(RTLD_NEXT, "clock_gettime");
   int done = real ? real(clock, now) : (int)syscall(SYS_clock_gettime, clock, now);
-  int64_t off = control[CLOCK_US];
+  int64_t off = control[CLOCK_US] + offset_s * 1000000;
   if (done == 0 && off && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) {
     int64_t us = now->tv_sec * 1000000LL + now->tv_nsec / 1000 + off;
     now->tv_sec = us / 1000000;
@@ -143,4 +151,43 @@ int gettimeofday(struct timeval *now, void *zone) {
   now->tv_sec = fine.tv_sec;
   now->tv_usec = fine.tv_nsec / 1000;
   return done;
+}
+
+time_t time(time_t *seconds) {
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  return seconds ? *seconds = now.tv_sec : now.tv_sec;
+}
+
+/* The kernel knows only the real time. */
+static struct timespec unshifted(struct timespec at) {
+  at.tv_sec -= offset_s;
+  return at;
+}
+
+int sem_timedwait(sem_t *semaphore, const struct timespec *deadline) {
+  struct timespec real = unshifted(*deadline);
+  return sem_clockwait(semaphore, CLOCK_REALTIME, &real);
+}
+
+int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *deadline) {
+  /* A condition variable does not reveal its clock, but no machine has been up for thirty years. */
+  if (deadline->tv_sec < 1000000000) return pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, deadline);
+  struct timespec real = unshifted(*deadline);
+  return pthread_cond_clockwait(condition, mutex, CLOCK_REALTIME, &real);
+}
+
+int cnd_timedwait(cnd_t *condition, mtx_t *mutex, const struct timespec *deadline) {
+  int error = pthread_cond_timedwait((pthread_cond_t *)condition, (pthread_mutex_t *)mutex, deadline);
+  return error == 0 ? thrd_success : error == ETIMEDOUT ? thrd_timedout : thrd_error;
+}
+
+int statx(int folder, const char *path, int flags, unsigned mask, struct statx *facts) {
+  int done = (int)syscall(SYS_statx, folder, path, flags, mask, facts);
+  if (done == 0) facts->stx_mtime.tv_sec += offset_s;
+  return done;
+}
+
+int futimens(int fd, const struct timespec times[2]) {
+  return (int)syscall(SYS_utimensat, fd, NULL, times ? (struct timespec[]){times[0], unshifted(times[1])} : NULL, 0);
 }

@@ -16,8 +16,7 @@ import pyarrow.parquet as parquet
 import pytest
 import tritonclient.grpc as triton
 from launcher import STOP_WITHIN_S, stop
-from scheduling import (UNTIL_GROUP_ENDS, own_share, pytest_collection_modifyitems, pytest_runtest_protocol,
-                        pytest_runtest_teardown)
+from scheduling import UNTIL_GROUP_ENDS, own_share, pytest_collection_modifyitems, pytest_runtest_teardown
 from tritonclient.grpc import service_pb2_grpc
 
 REPOSITORY = Path(__file__).resolve().parents[4]

@@ -1,11 +1,19 @@
 """Starts, stops and waits for the processes of a test."""
 
+import os
 import signal
 import subprocess
 import time
 
+TIME_LIMITS = "HEARTH_TIME_LIMITS" in os.environ
+PATIENCE_S = 60
 PAUSE_S = 0.05
 STOP_WITHIN_S = 30
+
+
+def time_limit(promised_s):
+    """A promised reaction time. Only `make time-limits` enforces it, because other tests share the processors."""
+    return promised_s if TIME_LIMITS else PATIENCE_S
 
 
 def spawn(args, log, **settings):
@@ -24,7 +32,7 @@ def stop(process, how=signal.SIGTERM):
         return process.wait()
 
 
-def until(condition, what="the condition holds", within_s=60, why=lambda: "", ignoring=()):
+def until(condition, what="the condition holds", within_s=PATIENCE_S, why=lambda: "", ignoring=()):
     """Returns the first true value of `condition`. An exception of `ignoring` counts as false."""
     begun = time.monotonic()
     while True:

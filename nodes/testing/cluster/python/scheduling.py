@@ -1,6 +1,5 @@
 """Decides which tests may run side by side under pytest-xdist."""
 
-import fcntl
 import os
 from collections import defaultdict
 from contextlib import ExitStack
@@ -33,20 +32,3 @@ def pytest_runtest_teardown(item, nextitem):
     # Without xdist, the tests of a group do not follow each other.
     if "PYTEST_XDIST_WORKER" in os.environ and group != following:
         UNTIL_GROUP_ENDS[group].close()
-
-
-@pytest.hookimpl(wrapper=True, tryfirst=True)
-def pytest_runtest_protocol(item):
-    """Holds a readers-writer lock around each test. The wait for it does not count towards the test's timeout."""
-    if WORKERS == 1:
-        return (yield)
-    shared = os.path.dirname(item.config.option.basetemp)
-    with open(f"{shared}/running.lock", "w") as running:
-        # Without this queue, the other workers' tests could overtake a waiting `alone` test for ever.
-        with open(f"{shared}/queue.lock", "w") as queue:
-            fcntl.flock(queue, fcntl.LOCK_EX)
-            fcntl.flock(running, fcntl.LOCK_EX if item.get_closest_marker("alone") else fcntl.LOCK_SH)
-        try:
-            return (yield)
-        finally:
-            fcntl.flock(running, fcntl.LOCK_UN)

@@ -11,7 +11,7 @@ import pytest
 from api_client import EAST, WEST, Api, field, load_district, sos
 from conftest import REPOSITORY
 from google.protobuf import message_factory
-from launcher import until
+from launcher import time_limit, until
 from secure_cluster import PASSWORD, authority_file, secure_cluster, token_of
 from test_provider import Browser
 
@@ -20,7 +20,7 @@ from hearth.login import Login
 
 ROSTER = 'level = 2\nregion = "{}"\nversion = 1\n[[shifts]]\nname = "a"\npeople = ["li"]'
 # The promise is one second; the rest is for a loaded machine.
-REVOKED_WITHIN_S = 3
+REVOKED_WITHIN_S = time_limit(3)
 
 
 @pytest.fixture(scope="module")

@@ -4,17 +4,15 @@ import os
 import signal
 import time
 
-import pytest
 from api_client import Api, load_district
 from browser import raise_alarms, rpc
-from launcher import until
+from launcher import time_limit, until
 from secure_cluster import secure_cluster
 
 # Five seconds are promised; the rest is for a busy machine.
-RED_WITHIN_S = 10
+RED_WITHIN_S = time_limit(10)
 
 
-@pytest.mark.alone
 def test_the_page_goes_on_at_another_node_and_says_when_no_alarm_can_arrive(tmp_path, browser):
     with secure_cluster(tmp_path, nodes=3, flags=("--bare",)) as secure:
         load_district(Api(secure), 4, 0)

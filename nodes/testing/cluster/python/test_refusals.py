@@ -5,16 +5,16 @@ import time
 import grpc
 import pytest
 from conftest import hearth
+from launcher import time_limit
 from tensors import CALL_WITHIN_S, entities, refused
 
 REFUSED = 3
-AT_ONCE_S = 3
+AT_ONCE_S = time_limit(3)
 
 
 @pytest.mark.parametrize("words", [
     ("no_such_model" * 2_000, "x"), ("fall_risk", "nobody" * 4_000), ("fall_risk", "张 三" * 9_000)],
     ids=["model", "resident", "spaces"])
-@pytest.mark.alone
 def test_a_long_name_is_refused_in_one_short_line(address, district, words):
     begun = time.monotonic()
     ended = hearth("score", *words, address=address)
@@ -24,7 +24,6 @@ def test_a_long_name_is_refused_in_one_short_line(address, district, words):
     assert "\n" not in said and "h2" not in said and len(said) < 400, said
 
 
-@pytest.mark.alone
 def test_a_version_that_is_not_active_is_refused_at_once(run, district, zoo, tmp_path):
     package = tmp_path / "package"
     package.mkdir()

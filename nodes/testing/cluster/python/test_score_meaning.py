@@ -130,7 +130,6 @@ def test_a_score_of_somebody_who_is_gone_is_marked(secure, grpc_client):
         assert answer.get_response().parameters["departed_rows"].string_param == "1,2"
 
 
-@pytest.mark.alone
 def test_a_passed_deadline_is_called_so(secure, grpc_client):
     inputs = [tensor("features", np.zeros((1, 5), np.float32), "FP32")]
     for _ in range(20):

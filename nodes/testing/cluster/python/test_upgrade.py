@@ -246,7 +246,6 @@ def cluster(tmp_path, older, notices):
 
 # The driver's word on a statement whose node went away.
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
-@pytest.mark.alone
 def test_an_upgrade_node_by_node_and_one_back(cluster, older, notices, capsys):
     residents, devices = (
         [row[0] for row in sql(cluster.nodes[0], f"SELECT {key} FROM {table}")]

@@ -1,7 +1,7 @@
 //! The relatives' feed: what consent allows, and not a second longer.
 
 use crate::gather::reading;
-use crate::local::Cluster;
+use crate::local::{Cluster, time_limit};
 use crate::people::{relate, settle};
 use client::alerts_client;
 use proto::hearth::{ActRequest, FamilyFeedRequest, FamilyUpdate};
@@ -65,7 +65,7 @@ async fn a_relative_sees_what_consent_allows_and_stops_seeing_it_within_a_second
     };
     let ((), (ended, took)) = tokio::join!(withdrawal, feed_end);
     assert_eq!(ended.unwrap_err().code(), Code::PermissionDenied);
-    assert!(took <= STOPS_WITHIN, "the feed went on for {took:?}");
+    assert!(took <= time_limit(STOPS_WITHIN), "the feed went on for {took:?}");
     assert_eq!(follow("daughter").await.unwrap_err().code(), Code::PermissionDenied);
     act("dispatch").await;
     // The other feed goes on.

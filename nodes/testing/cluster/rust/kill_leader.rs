@@ -1,6 +1,6 @@
 //! The leader is killed, again and again, while events stream in.
 
-use crate::local::{Cluster, within};
+use crate::local::{Cluster, time_limit, within};
 use crate::stream::{Told, append, bidirectional};
 use crate::tables::{event_counts, number};
 use std::collections::BTreeMap;
@@ -33,12 +33,13 @@ async fn the_stream_goes_on_and_every_event_counts_once() {
         let leader = cluster.leader().await;
         cluster.nodes[leader].kill();
         let killed = Instant::now();
-        let gap = within(GOES_ON_WITHIN, "an acknowledged write after the kill", async || {
+        let limit = time_limit(GOES_ON_WITHIN);
+        let gap = within(limit, "an acknowledged write after the kill", async || {
             told.first_after(killed)
         })
         .await;
         println!("killed node {}: first write after {gap:?}", cluster.nodes[leader].id);
-        assert!(gap < GOES_ON_WITHIN, "{gap:?}");
+        assert!(gap < limit, "{gap:?}");
         gaps.push(gap);
         cluster.nodes[leader].start();
         cluster.nodes[leader].wait_up().await;

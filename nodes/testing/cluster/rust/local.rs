@@ -18,6 +18,12 @@ use tonic::transport::{Channel, Endpoint};
 pub(crate) const PATIENCE: Duration = Duration::from_secs(40);
 const PAUSE: Duration = Duration::from_millis(25);
 
+/// A promised reaction time. Only `make time-limits` enforces it, because other tests share the processors.
+#[expect(clippy::disallowed_methods, reason = "the edge of a test")]
+pub(crate) fn time_limit(promised: Duration) -> Duration {
+    if std::env::var("HEARTH_TIME_LIMITS").is_ok() { promised } else { PATIENCE }
+}
+
 /// Asks again until there is an answer; fails with what was waited for.
 pub(crate) async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
     within(PATIENCE, what, &mut ask).await

@@ -1,6 +1,6 @@
 //! Whoever is left without a majority says so at every door within five seconds, and nobody else does.
 
-use crate::local::{Cluster, Process, Shape, hearth, within};
+use crate::local::{Cluster, Process, Shape, hearth, time_limit, within};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -26,7 +26,7 @@ async fn says_so(cluster: &Cluster, at: usize, gone: &[usize]) {
     let lost = Instant::now();
     let lost_us = replica::clock::now_us();
     let node = &cluster.nodes[at];
-    let said = within(BOUND, "it is not ready", async || {
+    let said = within(time_limit(BOUND), "it is not ready", async || {
         let (code, said) = node.get("/readyz").await;
         let knows_who = node.metric("hearth_peers_down").await == 2;
         (code == 503 && knows_who).then_some(said)
@@ -48,7 +48,7 @@ async fn says_so(cluster: &Cluster, at: usize, gone: &[usize]) {
     let since_us = known["majority_lost_us"].as_i64().unwrap();
     assert!((since_us - lost_us).abs() < 2_000_000, "{since_us} against {lost_us}");
     assert_eq!(known["leader_id"], 0);
-    assert!(lost.elapsed() < BOUND, "{:?}", lost.elapsed());
+    assert!(lost.elapsed() < time_limit(BOUND), "{:?}", lost.elapsed());
 
     // By its own address, and by those of all, of whom only this one answers.
     for addresses in [node.member.grpc.clone(), cluster.addresses()] {
@@ -79,7 +79,7 @@ async fn ready(cluster: &Cluster, at: usize) {
 /// A node that has just come back is told by the other what it has missed.
 async fn names_the_missing(node: &Process, missing: u64) {
     let name = format!("alerts come in, but not all is well: node {missing} is down since ");
-    within(BOUND, "the missing node is named", async || {
+    within(time_limit(BOUND), "the missing node is named", async || {
         let (code, first, all) = status(&node.member.grpc).await;
         assert_eq!(code, Some(0), "{all}");
         (first.starts_with(&name) && first.ends_with("entries behind")).then_some(())

@@ -1,7 +1,7 @@
 //! Events from a real broker, while brokers and leaders are killed: nothing lost, nothing doubled.
 
 use crate::gather::SECOND_US;
-use crate::local::{Cluster, Process, Shape, eventually, within};
+use crate::local::{Cluster, Process, Shape, eventually, time_limit, within};
 use crate::mosquitto::{Mosquitto, publish_batch};
 use crate::tables::{event_counts, number, rows};
 use config::Mqtt;
@@ -231,7 +231,7 @@ async fn a_broker_that_comes_back_without_its_memory_is_found_at_once() {
         (node.metric("hearth_mqtt_connections_total").await == 2).then_some(())
     })
     .await;
-    assert!(back.elapsed() < Duration::from_millis(1_500), "{:?}", back.elapsed());
+    assert!(back.elapsed() < time_limit(Duration::from_millis(1_500)), "{:?}", back.elapsed());
     assert_eq!(node.metric("hearth_mqtt_new_sessions_total").await, 2);
     let log = node.log();
     assert!(log.contains("forgotten our session"), "{log}");

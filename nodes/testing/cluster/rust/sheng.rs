@@ -2,7 +2,7 @@
 //! replaced pipe, and to be seen wherever people look.
 
 use crate::gather::reading;
-use crate::local::{Cluster, Process, Shape, eventually};
+use crate::local::{Cluster, Process, Shape, eventually, time_limit};
 use crate::notifier::Notifier;
 use crate::people::{place, relate, settle};
 use crate::tables::rows;
@@ -70,7 +70,7 @@ async fn three_gas_readings_end_with_a_replaced_pipe() {
     let told = watched.message().await.unwrap().unwrap();
     let took = begun.elapsed();
     println!("third reading sent to alert seen on a follower: {took:?}");
-    assert!(took <= TOLD_WITHIN, "the alert took {took:?}");
+    assert!(took <= time_limit(TOLD_WITHIN), "the alert took {took:?}");
     assert_eq!(
         (told.kind.as_str(), told.level, told.work.as_str()),
         ("gas_leak", 3, "l1_notified")

@@ -1,7 +1,7 @@
 //! Timers across elections: the leader is killed again and again around the times at which they are due.
 
 use crate::gather::reading;
-use crate::local::{Cluster, Process, within};
+use crate::local::{Cluster, Process, time_limit, within};
 use crate::people::settle;
 use crate::tables::rows;
 use client::alerts_client;
@@ -122,7 +122,8 @@ async fn each_timer_fires_once_and_within_a_second_while_leaders_are_killed() {
                 .map(|(_, until)| *until)
                 .fold(due_us, i64::max);
             let over_us = time(2) - from_us;
-            assert!(over_us <= SECOND_US, "{row:?} is {late_us} us late, gaps {gaps:?}");
+            let limit_us = time_limit(Duration::from_secs(1)).as_micros() as i64;
+            assert!(over_us <= limit_us, "{row:?} is {late_us} us late, gaps {gaps:?}");
             worst_us = (worst_us.0.max(late_us), worst_us.1.max(over_us));
         }
     }
