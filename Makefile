@@ -102,20 +102,20 @@ FILES := $(END_TO_END)
 TARGETS := $(ALL)
 WORKERS := 2
 BASE := HEAD
-PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(AT_TIME) $(VENV)/bin/python -m pytest -q -rsfE \
-	--tb=short --timeout 900 --durations 20 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
+PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(AT_TIME) --same-day $(VENV)/bin/python -m pytest \
+	-q -rsfE --tb=short --timeout 900 --durations 20 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
 SIMULATE := RUST_BACKTRACE=0 $(CLIPPY) test $(ALL) --features simulation/sim --test sim
 export PATH := $(PATH):$(CURDIR)/.native/tools/cargo-nextest/bin:$(CURDIR)/.native/tools/cargo-deny/bin
 
 .PHONY: check compile program test-doc test-ci test-structure test-python-package lint-format lint-js lint-deps cargo-deny advisories
 
-# CLOCK="2026-12-31 23:59:55 +08" starts each Rust test, and each run of pytest, at that time.
-ifdef CLOCK
+# CLOCK="2026-12-31 23:59:55 +08" starts the tests at that time.
 AT_TIME := $(CURDIR)/.ci/at-time
-export HEARTH_TEST_CLOCK := $(CLOCK)
+ifdef CLOCK
 export CARGO_TARGET_$(shell rustc --print host-tuple | tr a-z- A-Z_)_RUNNER := $(AT_TIME)
-native $(VENV)/.ready: | .native/shim.so
+native: .native/shim.so
 endif
+$(VENV)/.ready: | .native/shim.so
 
 .native/shim.so: nodes/testing/cluster/faults/disk_shim.c
 	@mkdir -p $(@D) && cc -shared -fPIC -O2 -o $@ $< -ldl

@@ -2,7 +2,7 @@
  * clock that is off. What it does stands in a mapped control file, see shim.rs for the words. Only
  * files below a prefix are touched.
  *
- * HEARTH_SHIM_OFFSET_S also shifts the clock, and with it the times of files and the deadlines of waits. */
+ * CLOCK_OFFSET_S also shifts the clock, and with it the times of files and the deadlines of waits. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -35,7 +35,7 @@ static const char *prefix = NULL;
 static int64_t offset_s = 0;
 
 __attribute__((constructor)) static void begin(void) {
-  const char *offset = getenv("HEARTH_SHIM_OFFSET_S");
+  const char *offset = getenv("CLOCK_OFFSET_S");
   if (offset) offset_s = atoll(offset);
   const char *file = getenv("HEARTH_SHIM_CONTROL");
   prefix = getenv("HEARTH_SHIM_PREFIX");

@@ -81,8 +81,8 @@ class Services(Machines):
 
     def environment(self, node):
         login = self.folder / "login.toml"
-        inherited = {} if self.usr else {name: os.environ[name] for name in ("LD_LIBRARY_PATH", "ORT_DYLIB_PATH")
-                                         if name in os.environ}
+        names = ["LD_PRELOAD", "CLOCK_OFFSET_S", *([] if self.usr else ["LD_LIBRARY_PATH", "ORT_DYLIB_PATH"])]
+        inherited = {name: os.environ[name] for name in names if name in os.environ}
         return inherited | {"PATH": f"{self.root(node)}/usr/bin:{os.environ['PATH']}", "HOME": str(self.root(node)),
                             "HEARTH_LOGIN": str(login),
                             **({} if login.exists() else {"HEARTH_ADDR": f"127.0.0.1:{self.port(node)}"})}

@@ -1,12 +1,15 @@
 """The fault suite's library, which gives a process a failing disk or another wall clock."""
 
 import mmap
+import os
 import struct
 import subprocess
 
 from conftest import REPOSITORY
 
 DAY_S = 86_400
+# How far .ci/at-time has shifted the clock of the whole run.
+OFFSET_S = int(os.environ.get("CLOCK_OFFSET_S", "0"))
 
 
 def build_shim(folder):

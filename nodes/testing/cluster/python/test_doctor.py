@@ -38,7 +38,7 @@ from launcher import until
 from node import Node
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 from secure_cluster import PASSWORD, Secure, authority_file, secure_cluster
-from shim import build_shim
+from shim import OFFSET_S, build_shim
 from test_monitoring import SIGNS, expressions, prometheus_program
 from test_stream_scores import AT_ONCE, TEMPERATURE, alert, deploy
 
@@ -282,7 +282,8 @@ def test_prometheus_scrapes_by_the_shipped_file_and_answers_every_query_of_the_d
             query = expressions()["Age of the last backup, log archive and trial restore A"]
             ages = get("query", query=query)["result"]
             assert {each["metric"]["task"] for each in ages} == {"backup", "archive", "verify"}
-            assert all(float(each["value"][1]) < 600 for each in ages)
+            # Prometheus keeps the real clock.
+            assert all(float(each["value"][1]) + OFFSET_S < 600 for each in ages)
             rules = [rule for group in get("rules")["groups"] for rule in group["rules"]]
             assert {rule["name"] for rule in rules} == set(SIGNS)
             assert not [rule for rule in rules if rule["health"] == "err" or rule["state"] == "firing"]
