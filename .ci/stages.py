@@ -17,8 +17,8 @@ from xml.etree import ElementTree
 COMPILING = ["lint-format", "compile"]
 BESIDE_COMPILING = ["venv", "lint-python", "lint-js", "test-console-bundle", "lint-deps", "test-structure", "test-ci",
                     "test-python-package"]
-TESTING = ["test-rust", "test-doc", "faults", "test-python"]
-# The simulation has its own clock, so it can run at low priority while clusters wait.
+TESTING = ["faults", "test-rust", "test-doc", "test-python"]
+# The simulation has its own clock, so it can run at low priority while the fault suite waits.
 BESIDE_TESTING = ["sim"]
 
 NEXTEST_REPORT = Path("target/nextest/default/junit.xml")

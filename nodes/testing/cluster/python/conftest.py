@@ -134,11 +134,10 @@ class District:
 @pytest.fixture(scope="session")
 def cluster(tmp_path_factory):
     dev = Dev(tmp_path_factory.mktemp("cluster"))
-    try:
+    with UNTIL_GROUP_ENDS["cluster"] as running:
+        running.callback(dev.stop)
         yield dev.ready()
-    finally:
-        ended = dev.stop()
-    assert ended == 0, f"hearth dev ended with {ended}"
+    assert dev.process.returncode == 0, f"hearth dev ended with {dev.process.returncode}"
 
 
 @pytest.fixture(scope="session")
