@@ -109,7 +109,8 @@ actions! {
         "confirm" => [reason proposal_number],
         "attach" => [reason day resident document_name document],
         "detach" => [reason day document_name],
-        "refuse" "object" "resume" "annul" "recalculate" => [reason],
+        "refuse" "object" => [reason],
+        "resume" "annul" "recalculate" => [reason] refuses [month],
         "deliver" "accept" "check" "visit" "post" "challenge" "sustain" "dismiss" "review" "proof_of_life"
             "reject" => [reason day],
     }
@@ -133,7 +134,7 @@ actions! {
         "vouch" => [batch_id word reason] refuses [policy_id resident],
         "reconcile" => [batch_id form release release_file statement statement_file case_id],
         "hold" => [policy_id resident month reason] refuses [fen to_month],
-        "release" => [policy_id resident reason] refuses [fen],
+        "release" => [policy_id resident reason] refuses [fen month],
         "give_back" => [policy_id resident year reason] refuses [fen],
         "payee" => [policy_id resident payee reason] refuses [to_month],
         "canteen" => [form],

@@ -75,6 +75,9 @@ pub(super) async fn step_all(
 }
 
 pub(super) fn month_of(text: &str) -> Result<Month, Status> {
+    if text.is_empty() {
+        return Err(Status::invalid_argument("this needs a month, such as 2027-03"));
+    }
     Month::parse(text)
         .ok_or_else(|| Status::invalid_argument(format!("{text:?} is no month: write 2027-03")))
 }

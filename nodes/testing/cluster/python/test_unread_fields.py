@@ -26,6 +26,13 @@ def test_a_field_is_honoured_refused_or_warned_of(tmp_path):
         assert "nothing was ever due" in withdraw("--policy", "heatng")
         assert withdraw("--policy", "heating") == ""
         refused("cancel takes no resident", step, api, "cancel", "b", resident="r00")
+        refused("release takes no month", step, api, "release", resident="r00", policy_id="heating", month="2099-01")
+        for action in ("resume", "annul", "recalculate"):
+            ended = office.run("claim", "do", action, "heating", "--month", "2099-01", "--why", "later")
+            assert ended.returncode and f"{action} takes no month" in ended.stderr
+        assert "needs a month" in office.run("claim", "do", "stop", "heating", "--why", "moved").stderr
+        assert "no recovery" in office.run("payout", "recover", "drop", "r1", "--why", "wrong").stderr
+        assert "without --record" in office.run("score", "fall_risk", "r00", "--reviewer", "wang").stderr
         assert policies() == ["old_age"]
         assert withdraw("--year", "2026") == "warning: withdraw ignores year\n"
         assert policies() == []

@@ -160,7 +160,7 @@ impl Payouts {
         let own = self.claims.get(id);
         let live = own.filter(|it| it.state != ClaimState::Dropped);
         let claim = live.or_else(|| self.claims.get(alias()?.0.as_str())).or(own).cloned();
-        claim.ok_or_else(|| Refusal::NotFound(format!("there is no claim {id:?}")))
+        claim.ok_or_else(|| Refusal::NotFound(format!("there is no recovery {id:?}")))
     }
 
     fn keep(&mut self, to: &mut Writer<'_>, mut claim: Claim, told: &Told<'_>) -> Done {
