@@ -90,13 +90,20 @@ def ignored_tests() -> list[tuple[str, str]]:
     return re.findall(r'#\[ignore = "(.*?)"\].*?fn (\w+)', found.stdout, re.S)
 
 
+def all_skips(stages: list[Stage]) -> Iterator[str]:
+    for reason, name in ignored_tests():
+        if not any(f"test {name} ..." in stage.log for stage in stages):
+            yield f"{name}: ignored: {reason}"
+    yield from dict.fromkeys(line for stage in stages for line in stage.skips())
+
+
 def check_skips(stages: list[Stage]) -> Stage:
     """Fails for a skip that `allowed-skips` does not list."""
     allowed = re.findall(r"^[^#\n].*", Path(__file__).with_name("allowed-skips").read_text(), re.M)
     # The public data sets cannot be fetched, so their tests are required only where the data is.
     if not Path(os.environ.get("HEARTH_DATA", "../shared/data")).is_dir():
         allowed.append("HEARTH_DATA")
-    others = [line for stage in stages for line in stage.skips() if not re.search("|".join(allowed), line)]
+    others = [line for line in all_skips(stages) if not re.search("|".join(allowed), line)]
     return Stage("allowed-skips", not others, 0, "".join(f"not allowed in CI: {line}\n" for line in others), [])
 
 
@@ -106,12 +113,7 @@ def summarize(stages: list[Stage]) -> None:
              for stage in stages for it in stage.cases]
     for seconds, name in sorted(timed, reverse=True)[:SLOWEST_SHOWN]:
         print(f"{seconds:4.0f} s  {name}")
-    print("\n== skipped")
-    for reason, name in ignored_tests():
-        if not any(f"test {name} ..." in stage.log for stage in stages):
-            print(f"{name}: ignored: {reason}")
-    for line in dict.fromkeys(line for stage in stages for line in stage.skips()):
-        print(line)
+    print("\n== skipped", *all_skips(stages), sep="\n")
     failures = [failure for stage in stages for failure in stage.failures()]
     for name, message in failures:
         half = max(100, FAILURES_CHARS_MAX // max(len(failures), 4) // 2)

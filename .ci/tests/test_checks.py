@@ -90,6 +90,13 @@ def test_an_unlisted_skip_fails_ci(run, monkeypatch, reason, data, status):
     assert run("stages.py", "logs", {"Makefile": f".DEFAULT: ; @echo 'SKIPPED {reason}'\n"}).returncode == status
 
 
+@pytest.mark.parametrize(("reason", "status"), [("it fails now and then", 1), ("a measurement", 0)])
+def test_an_unlisted_ignored_rust_test_fails_ci(run, monkeypatch, reason, status):
+    monkeypatch.setenv("CI", "true")
+    files = {"Makefile": ".DEFAULT: ; @true\n", "a.rs": f'#[ignore = "{reason}"]\nfn speed() {{}}'}
+    assert run("stages.py", "logs", files).returncode == status
+
+
 def test_check_selects_what_a_change_touches(monkeypatch):
     monkeypatch.chdir(ROOT)
     assert changed.plan(["models/README.md"]) == [["test-structure"]]
