@@ -121,7 +121,8 @@ $(VENV)/.ready: | .native/shim.so
 	@mkdir -p $(@D) && cc -shared -fPIC -O2 -o $@ $< -ldl
 
 # The program under test has glibc's allocator, whose cache for each thread is too small for DuckDB.
-test-rust test-python: export GLIBC_TUNABLES := glibc.malloc.tcache_count=512
+# Huge pages spare its many short processes most page faults.
+test-rust test-python: export GLIBC_TUNABLES := glibc.malloc.tcache_count=512:glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216
 
 test: native ## Everything that CI runs
 	@$(PYTHON) .ci/stages.py $(LOGS)
@@ -181,7 +182,7 @@ test-python: program venv $(CONSOLE_MODULES) ## Python clients and the manual ag
 time-limits: export HEARTH_TIME_LIMITS := on
 time-limits: ## The promised reaction times, by the wall clock; needs an idle machine
 	@$(MAKE) --no-print-directory test-rust ARGS="--profile time-limits --run-ignored all"
-	@$(MAKE) --no-print-directory test-python WORKERS=0 FILES="$$(grep -il '^from launcher.*time_limit' $(END_TO_END)/test_*.py | xargs)"
+	@$(MAKE) --no-print-directory test-python WORKERS=0 FILES="$$(grep -lwE 'time_limit|TIME_LIMITS' $(END_TO_END)/test_*.py | xargs)"
 
 test-python-package: $(VENV)/.ready ## The tests of the Python package
 	$(call step,pytest models/python/tests)
