@@ -36,6 +36,8 @@ else
 export ORT_DYLIB_PATH ?= $(NATIVE)/libonnxruntime.1.31.1.dylib
 export DYLD_FALLBACK_LIBRARY_PATH := $(LD_LIBRARY_PATH)
 endif
+# Tests and benchmarks also load ONNX Runtime themselves.
+export ORT_DISABLE_TELEMETRY := 1
 # Without cached bytecode, each of the tests' Python processes would compile pandas and scikit-learn again.
 unexport PYTHONDONTWRITEBYTECODE
 export PYTHONPYCACHEPREFIX := $(CURDIR)/.native/pycache

@@ -4,6 +4,11 @@
 know: ordinal, satisfaction, scorecard, activity and survival.
 """
 
+import os
+
+# Unless this is set when it is imported, ONNX Runtime collects usage data for its maker.
+os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
+
 from . import activity, linfa, ordinal, satisfaction, scorecard, survival
 from .cluster import sign_in
 from .errors import HearthError

@@ -176,6 +176,12 @@ def run(folder, *words):
     return subprocess.run(command, cwd=folder, env=where, capture_output=True, text=True, encoding="utf-8")
 
 
+def test_the_package_turns_off_the_telemetry_of_onnx_runtime(tmp_path):
+    environment = {"PYTHONPATH": str(Path(__file__).parents[1]), "HOME": str(tmp_path)}
+    subprocess.run([sys.executable, "-c", "import hearth, onnxruntime"], env=environment, check=True)
+    assert list(tmp_path.rglob("*")) == []
+
+
 def test_the_command_reads_a_file_and_writes_the_page(tmp_path):
     frame = pandas.DataFrame({"score": SCORES, "fell": TRUTH, "street": np.where(SCORES > 0.3, "007", "")})
     frame.to_csv(tmp_path / "people.csv", index=False)
