@@ -430,6 +430,7 @@ def test_a_receiver_that_does_not_listen_and_half_a_rotation_of_keys_are_found(s
         start(node)
         assert [each["node"] for each in finds(site, "notices", "channel webhook is unreachable")] == [3]
     finds(site, "keys", "nodes 1 and 3 hold different keys")
+    keys.chmod(0o600)
     for text in ((site.folder / "cluster.pem").read_text(), "no keys"):
         keys.write_text(text)
         assert [each["node"] for each in finds(site, "keys", "could not start from its key file")] == [3]
