@@ -478,7 +478,8 @@ LEFT JOIN (SELECT DISTINCT purpose, model FROM hearth.civil.model_assignment) a 
 WHERE o.source <> 'task' AND o.purpose = coalesce(a.purpose, s.model)
   AND (o.source IN ('decision', 'rating') OR s.ts <= o.ts + INTERVAL 5 SECOND)
 QUALIFY row_number() OVER (PARTITION BY s.model, o.source, o.id
-    ORDER BY CASE WHEN o.source IN ('decision', 'rating') THEN s.log_index ELSE -s.log_index END) = 1
+    ORDER BY CASE WHEN o.source IN ('decision', 'rating') THEN s.log_index ELSE -s.log_index END,
+             CASE WHEN o.source IN ('decision', 'rating') THEN s.seq ELSE -s.seq END) = 1
 UNION ALL
 -- The id of a model's own case has the log index of its score.
 SELECT s.model, s.version, 'case', c.alert_id, s.entity, s.ts, s.score, s.band, c.closed_as = 'handled'
@@ -492,7 +493,7 @@ QUALIFY row_number() OVER (PARTITION BY c.alert_id
 CREATE OR REPLACE VIEW hearth.civil.v_indicators AS
 SELECT resident_key, model AS name, p AS "value", band, model, ver AS version, coverage FROM (
     SELECT * FROM hearth.civil.risk_score
-    QUALIFY row_number() OVER (PARTITION BY resident_key, model ORDER BY log_index DESC) = 1)
+    QUALIFY row_number() OVER (PARTITION BY resident_key, model ORDER BY log_index DESC, ts DESC) = 1)
 UNION ALL
 SELECT r.resident_key, 'hardship', h.idx, h.verified_state, NULL, NULL, NULL
 FROM hearth.civil.resident r JOIN hearth.civil.hardship h USING (household_id)

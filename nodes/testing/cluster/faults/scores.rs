@@ -127,7 +127,7 @@ impl Scores {
             ));
         }
         let agreeing = format!(
-            "SELECT count(*) FROM (SELECT entity, arg_max(score, log_index) AS stored FROM score GROUP BY entity) \
+            "SELECT count(*) FROM (SELECT entity, arg_max(score, (log_index, seq)) AS stored FROM score GROUP BY entity) \
              JOIN (VALUES {}) fresh(entity, score) USING (entity) WHERE abs(stored - score) < 1e-6",
             fresh.join(", ")
         );

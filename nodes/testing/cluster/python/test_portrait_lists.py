@@ -42,7 +42,7 @@ def differences(api):
                        if it.resident_key}
     listed["claims"] = {(it.resident, it.state.replace("waiting", "review"), it.amount_fen * (it.state == "granted"))
                         for it in every(api, "Subsidies/ListClaims", "claims")}
-    scores = api.secure.sql("""SELECT resident_key, model, arg_max(band, log_index) AS band FROM score
+    scores = api.secure.sql("""SELECT resident_key, model, arg_max(band, (log_index, seq)) AS band FROM score
         JOIN v_population ON entity IN (resident_key, dwelling_id) WHERE lives_here GROUP BY ALL""")
     listed["scores"] = {tuple(row.values()) for row in scores}
     report = api("Reports/Query", report_id="visits-due", parameters={"a_day": "50"})

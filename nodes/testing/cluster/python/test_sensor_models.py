@@ -96,7 +96,8 @@ def test_fall_risk_rises_with_each_new_fact_and_version_2_stays(site):
 
 def test_fall_risk_counts_a_fall_once_for_its_wearer_until_it_is_dismissed(site):
     def stored(key):
-        rows = site.sql(f"FROM score WHERE model = 'fall_risk' AND entity = '{key}' ORDER BY log_index DESC LIMIT 1")
+        rows = site.sql(f"FROM score WHERE model = 'fall_risk' AND entity = '{key}' "
+                        "ORDER BY log_index DESC, seq DESC LIMIT 1")
         return rows and rows[0]["band"]
 
     add_homes(site, ["wife"], kind="wear")

@@ -32,7 +32,7 @@ pub(super) fn has_high_risk(district: &District, resident: &str, today: i32) -> 
             && text(row, "model").unwrap().starts_with("fall")
             && number(row, "ts").unwrap() < midnight(today + 1)
     });
-    let last = own.max_by_key(|row| number(row, "log_index"));
+    let last = own.max_by_key(|row| (number(row, "log_index"), number(row, "ts")));
     last.is_some_and(|row| text(row, "band") == Some("high"))
 }
 

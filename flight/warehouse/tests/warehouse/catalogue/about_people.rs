@@ -229,7 +229,7 @@ pub(super) fn falls(district: &District, asked: &Asked) -> Found {
                 && text(row, "model").unwrap().starts_with(asked.text("model"))
                 && number(row, "ts").unwrap() < midnight(today + 1)
         });
-        let last = own.max_by_key(|row| number(row, "log_index"));
+        let last = own.max_by_key(|row| (number(row, "log_index"), number(row, "ts")));
         let band = last.map_or(Some("not_scored"), |row| text(row, "band"));
         unknown += usize::from(band == Some("unknown"));
         groups.entry((person.home.community.as_deref(), band)).or_default().push((person, last));

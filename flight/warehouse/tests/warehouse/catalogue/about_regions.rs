@@ -242,7 +242,7 @@ pub(super) fn reach(district: &District, asked: &Asked) -> Found {
                 && text(row, "model").unwrap().starts_with(asked.text("model"))
                 && number(row, "ts").unwrap() < midnight(today + 1)
         });
-        let last = own.max_by_key(|row| number(row, "log_index"));
+        let last = own.max_by_key(|row| (number(row, "log_index"), number(row, "ts")));
         latest.extend(last);
         scores.extend(last.map(|row| (real(row, "p").unwrap(), person.key.as_str())));
     }

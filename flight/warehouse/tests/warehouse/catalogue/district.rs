@@ -313,8 +313,11 @@ impl District {
             ];
             self.add("subsidy", grant);
             let ts = dice.time(&[TODAY - 300, TODAY - 1, TODAY, TODAY + 1]);
+            let key = dice.key("r", PEOPLE);
+            let earlier = self.0.get("risk_score").into_iter().flatten();
+            let repeats = earlier.filter(|it| it["resident_key"] == key && it["ts"] == ts).count();
             let score = [
-                ("resident_key", dice.key("r", PEOPLE)),
+                ("resident_key", key),
                 ("model", dice.word(&["fall_risk", "fall_risk", "hardship"])),
                 ("ver", Cell::text("1")),
                 ("ts", ts),
@@ -324,7 +327,8 @@ impl District {
                     "coverage",
                     if at % 5 == 0 { Cell::Null } else { Cell::Real((at % 5) as f64 / 4.0) },
                 ),
-                ("log_index", Cell::Int(at)),
+                // A person's scores of different times can share an entry of the log.
+                ("log_index", Cell::Int(repeats as i64)),
             ];
             self.add("risk_score", score);
         }

@@ -13,7 +13,7 @@ met AS (
 risks AS (
     SELECT count(*), count(*) FILTER (band = 'unknown'), count(*) FILTER (band IN ('high', 'very_high')),
            count(*) FILTER (band IN ('high', 'very_high') AND resident_key IN (FROM met))
-    FROM (SELECT resident_key, arg_max(band, log_index) AS band FROM risk_score WHERE model = $3::VARCHAR GROUP BY resident_key)
+    FROM (SELECT resident_key, arg_max(band, (log_index, ts)) AS band FROM risk_score WHERE model = $3::VARCHAR GROUP BY resident_key)
     SEMI JOIN people USING (resident_key)),
 tasks AS (
     SELECT count(*) FILTER (state = 'open'), count(*) FILTER (state = 'open' AND due < local_day()),
