@@ -142,9 +142,11 @@ def people(api):
     api("Subsidies/ListClaims")
     api("Access/ReadAccessLog")
     for call in sorted(call for call in DECLARED if "/StepClaim " in call):
+        action = call.split()[1]
+        month = "" if action in ("resume", "annul", "recalculate") else "2026-01"
         # The claim was refused, so most steps fail, but only after the rights and the region were checked.
         with suppress(grpc.RpcError):
-            api("Subsidies/StepClaim", action=call.split()[1], claim_id="claim00", month="2026-01", day="2026-01-01")
+            api("Subsidies/StepClaim", action=action, claim_id="claim00", month=month, day="2026-01-01")
 
 
 def models(api):
