@@ -183,7 +183,7 @@ test-python: program venv $(CONSOLE_MODULES) ## Python clients and the manual ag
 .PHONY: time-limits
 time-limits: export HEARTH_TIME_LIMITS := on
 time-limits: ## The promised reaction times, by the wall clock; needs an idle machine
-	@$(MAKE) --no-print-directory test-rust ARGS="--profile time-limits --run-ignored all"
+	@$(MAKE) --no-print-directory test-rust ARGS="--profile time-limits"
 	@$(MAKE) --no-print-directory test-python WORKERS=0 FILES="$$(grep -lwE 'time_limit|TIME_LIMITS' $(END_TO_END)/test_*.py | xargs)"
 
 test-python-package: $(VENV)/.ready ## The tests of the Python package

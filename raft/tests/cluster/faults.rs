@@ -73,9 +73,11 @@ async fn a_failed_state_machine_is_reported_and_stops_the_node() {
     let node = start(settings(&dir, 1)).await.unwrap();
     node.raft.bootstrap([(1, node.member())].into()).await.unwrap();
     node.raft.propose(Bytes::from_static(b"a/1")).await.unwrap();
+    let asked = Instant::now();
     let refused = node.raft.propose(Bytes::from_static(b"panic")).await.unwrap_err();
     assert!(matches!(refused, Error::Fatal(_)), "{refused}");
     assert!(!refused.is_retryable());
+    assert!(asked.elapsed() < Duration::from_secs(5), "it is known at once");
     let why = tokio::time::timeout(LONG, node.raft.failed()).await.unwrap();
     assert!(why.contains("state machine"), "{why}");
     let after = node.raft.propose(Bytes::from_static(b"a/2")).await.unwrap_err();

@@ -1,5 +1,5 @@
-//! Who is left without a majority says so and takes it back, and every node says the same of every other.
-//! The simulation checks how soon.
+//! Who is left without a majority says so within five seconds and takes it back as soon, and every node
+//! says the same of every other.
 
 use std::time::{Duration, Instant};
 
@@ -9,6 +9,8 @@ use raft::{Role, Standing, Status};
 use crate::nodes::{Group, eventually, settings, start};
 
 const BOUND: Duration = Duration::from_secs(5);
+/// An election on a busy machine; it is known as soon as it is over.
+const BACK: Duration = Duration::from_secs(10);
 
 /// No majority, no leader, and so many members that are down.
 fn says_lost(status: &Status, down: usize) -> bool {
@@ -23,9 +25,13 @@ fn says_led(status: &Status) -> bool {
     status.leader_id.is_some() && status.majority_lost_us == 0
 }
 
-/// Waits until every node that runs says so.
-async fn all_say(group: &Group, what: &str, says: impl Fn(&Status) -> bool) {
+/// Waits until every node that runs says so, and gives how long that took.
+async fn all_say(group: &Group, what: &str, says: impl Fn(&Status) -> bool) -> Duration {
+    let begun = Instant::now();
     eventually(what, || group.nodes.values().all(|node| says(&node.raft.status()))).await;
+    let took = begun.elapsed();
+    println!("{what}: after {took:?}");
+    took
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -42,10 +48,12 @@ async fn a_leader_and_a_follower_that_are_left_alone_both_say_so() {
             group.stop(*id).await;
         }
         let says = |status: &Status| says_lost(status, 2);
-        all_say(&group, "the one that is left says so", says).await;
+        let took = all_say(&group, "the one that is left says so", says).await;
+        assert!(took < BOUND, "{took:?}");
 
         group.restart(gone[0]).await;
-        all_say(&group, "two of three go on", says_led).await;
+        let took = all_say(&group, "two of three go on", says_led).await;
+        assert!(took < BACK, "{took:?}");
         group.shutdown().await;
     }
 }
@@ -66,9 +74,11 @@ async fn the_smaller_half_says_so_though_its_leader_answers() {
     for id in &others[..3] {
         group.stop(*id).await;
     }
-    all_say(&group, "two of five say so", |status| says_lost(status, 3)).await;
+    let took = all_say(&group, "two of five say so", |status| says_lost(status, 3)).await;
+    assert!(took < BOUND, "{took:?}");
     group.restart(others[0]).await;
-    all_say(&group, "three of five go on", says_led).await;
+    let took = all_say(&group, "three of five go on", says_led).await;
+    assert!(took < BACK, "{took:?}");
     group.shutdown().await;
 }
 

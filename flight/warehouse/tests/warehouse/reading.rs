@@ -312,7 +312,6 @@ async fn a_statement_that_is_nested_too_deep_is_refused_and_ends_nobody() {
 }
 
 #[tokio::test]
-#[ignore = "a time limit: `make time-limits`"]
 async fn who_asks_for_what_takes_long_to_plan_is_told_in_time() {
     let folder = tempfile::tempdir().unwrap();
     let limits = Settings { query_time_max: Duration::from_millis(100), ..settings() };

@@ -328,8 +328,10 @@ mod tests {
             tokio::task::yield_now().await;
         }
         // A hundred before it at five hundred a second take longer than a millisecond.
+        let begun = Instant::now();
         let error = admission.enter(Priority::Batch, in_ms(1)).await.unwrap_err();
         assert!(matches!(error, Refused::TooLate { .. } | Refused::Expired), "{error}");
+        assert!(begun.elapsed() < Duration::from_secs(1));
         for each in flood {
             each.abort();
         }

@@ -13,7 +13,6 @@ import pyarrow as pa
 import pyarrow.flight as fl
 import pytest
 from conftest import NODES, connect
-from launcher import time_limit
 
 
 @pytest.fixture(scope="module")
@@ -117,7 +116,7 @@ def test_portrait_in_one_call(cluster, district, key):
         begun = time.perf_counter()
         client.do_get(fl.Ticket(f"portrait:{key}"), signed_in).read_all()
         took.append(time.perf_counter() - begun)
-    assert sorted(took)[25] < time_limit(0.2), f"{sorted(took)[25] * 1_000:.1f} ms"
+    assert sorted(took)[25] < 0.2, f"{sorted(took)[25] * 1_000:.1f} ms"
     for wrong in (b"\xff\x00nonsense", b"portrait", b""):
         with pytest.raises(pa.ArrowException):
             client.do_get(fl.Ticket(wrong), signed_in).read_all()
@@ -368,7 +367,7 @@ def test_a_long_query_can_be_cancelled(connection):
         cursor.adbc_cancel()
     begun = time.monotonic()
     assert rows(connection, "SELECT 1").num_rows == 1
-    assert time.monotonic() - begun < time_limit(5)
+    assert time.monotonic() - begun < 5
 
 
 def test_messages_say_nothing_of_the_inside(connection):

@@ -14,7 +14,6 @@ import tomllib
 
 import pytest
 from conftest import HEARTH, REPOSITORY, Dev, hearth
-from launcher import time_limit
 
 DONE, USAGE, REFUSED, UNAVAILABLE, DAMAGED = 0, 2, 3, 4, 5
 
@@ -65,13 +64,13 @@ def test_a_scale_is_scored_without_a_cluster():
 def test_a_wrong_address_is_told_within_seconds():
     begun = time.monotonic()
     said = fails(hearth("status", "--addr", "127.0.0.1:1,127.0.0.1:2"), UNAVAILABLE)
-    assert "127.0.0.1:1" in said and time.monotonic() - begun < time_limit(10), time.monotonic() - begun
+    assert "127.0.0.1:1" in said and time.monotonic() - begun < 10, time.monotonic() - begun
 
 
 def test_one_good_address_is_enough(address):
     begun = time.monotonic()
     done(hearth("status", address=f"127.0.0.1:1,{address}"))
-    assert time.monotonic() - begun < time_limit(10)
+    assert time.monotonic() - begun < 10
 
 
 def test_lists_as_json_and_csv(run, district):

@@ -1,7 +1,7 @@
 //! Inference by entity: what is missing or stale, how new the state is, who goes first, and the limits.
 
 use crate::gather::reading;
-use crate::local::{Cluster, Process, Shape, time_limit};
+use crate::local::{Cluster, Process, Shape};
 use crate::models::{ready_everywhere, score, zoo};
 use crate::people::settle;
 use client::scores_client;
@@ -255,7 +255,7 @@ async fn a_call_waits_for_its_index_and_no_longer_than_its_deadline() {
     let late = scores_client(node.channel()).score(request).await.unwrap_err();
     assert!(matches!(late.code(), Code::DeadlineExceeded | Code::Cancelled), "{late:?}");
     // Ten seconds is what a call without a deadline waits.
-    assert!(begun.elapsed() < time_limit(Duration::from_secs(9)), "{:?}", begun.elapsed());
+    assert!(begun.elapsed() < Duration::from_secs(9), "{:?}", begun.elapsed());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

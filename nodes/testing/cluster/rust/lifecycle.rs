@@ -1,6 +1,6 @@
 //! A version from its push to its retirement, as people and the log see it.
 
-use crate::local::{Cluster, Process, eventually, time_limit};
+use crate::local::{Cluster, Process, eventually};
 use crate::models::{infer, known, ready_everywhere, score, ship, zoo};
 use crate::people::settle;
 use crate::tables::{number, rows};
@@ -254,7 +254,7 @@ async fn back_and_out(cluster: &Cluster) {
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(3), "{said}");
     assert!(said.starts_with("hearth: model fall_risk is switched off by wang"), "{said}");
-    assert!(asked.elapsed() < time_limit(Duration::from_secs(5)), "{:?}", asked.elapsed());
+    assert!(asked.elapsed() < Duration::from_secs(5), "{:?}", asked.elapsed());
     model(cluster, &["revive", "fall_risk"]).await;
     model(cluster, &["retire", "fall_risk", "3"]).await;
     for node in &cluster.nodes {

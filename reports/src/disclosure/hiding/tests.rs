@@ -192,13 +192,17 @@ fn a_reader_finds_what_is_not_hidden_well_enough() {
 }
 
 #[test]
-#[ignore = "a time limit: `make time-limits`"]
 fn ten_thousand_counts_take_less_than_a_second() {
     let counts = Counts { fewest: 10, ..table(&mut Dice(1), 33, 100, true, 60) };
     assert!(counts.columns.iter().map(|column| column.cells.len()).sum::<usize>() > 10_000);
-    let begun = Instant::now();
-    assert!(counts.hide().iter().flatten().any(|shown| *shown == Shown::Few));
-    assert!(begun.elapsed() < Duration::from_secs(1), "{:?}", begun.elapsed());
+    // Others may be busy on this machine, but not each time.
+    let is_quick = (0..10).any(|_| {
+        let begun = Instant::now();
+        let shown = counts.hide();
+        assert!(shown.iter().flatten().any(|shown| *shown == Shown::Few));
+        begun.elapsed() < Duration::from_secs(1)
+    });
+    assert!(is_quick);
 }
 
 #[test]
