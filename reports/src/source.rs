@@ -36,6 +36,8 @@ const SHARED: &[(&str, &str)] = &[
     ("{able}", include_str!("../catalogue/shared/able.sql")),
     ("{hazard}", include_str!("../catalogue/shared/hazard.sql")),
     ("{policy_names}", include_str!("../catalogue/shared/policy_names.sql")),
+    ("{fall_band}", include_str!("../catalogue/shared/fall_band.sql")),
+    ("{fall_score}", include_str!("../catalogue/shared/fall_score.sql")),
     ("{assigned}", include_str!("../catalogue/shared/assigned.sql")),
     ("{person}", include_str!("../catalogue/shared/person.sql")),
     ("{place}", include_str!("../catalogue/shared/place.sql")),

@@ -1,13 +1,7 @@
 {owed},
 {hazard},
 alarmed AS (SELECT DISTINCT dwelling_id FROM hazard WHERE is_open),
-fall AS (
-  SELECT resident_key, arg_max(band, (log_index, ts)) AS band
-  FROM risk_score
-  LEFT JOIN {assigned} a ON purpose = 'fall_risk' AND starts_with(resident_key, key_prefix)
-  WHERE model = coalesce(assigned, 'fall_risk') AND ts < utc_time($on_day::DATE + 1)
-  GROUP BY resident_key
-),
+{fall_band},
 tasked AS (
   SELECT resident_key, min(due) AS task_due, max(urgency) AS task_urgency FROM task
   WHERE action = 'visit' AND opened_ts < utc_time($on_day::DATE + 1)
