@@ -71,8 +71,13 @@ pub(super) async fn approve_or_seal(
             }
             Some(_) if batch.state != BatchState::Approved => {
                 let state = batch.state.as_str();
+                let advice = if batch.is_open() {
+                    "approve it first"
+                } else {
+                    "it cannot be sealed in this form"
+                };
                 return Err(Status::failed_precondition(format!(
-                    "batch {id} is {state}: it cannot be sealed in this form"
+                    "batch {id} is {state}: {advice}"
                 )));
             }
             _ => {}

@@ -75,10 +75,15 @@ pub(super) async fn step_all(
 }
 
 pub(super) fn month_of(text: &str) -> Result<Month, Status> {
+    parse_month(text, Month::parse)
+}
+
+/// Policies and payouts each have a type for months.
+pub(super) fn parse_month<M>(text: &str, parse: fn(&str) -> Option<M>) -> Result<M, Status> {
     if text.is_empty() {
         return Err(Status::invalid_argument("this needs a month, such as 2027-03"));
     }
-    Month::parse(text)
+    parse(text)
         .ok_or_else(|| Status::invalid_argument(format!("{text:?} is no month: write 2027-03")))
 }
 

@@ -1,5 +1,6 @@
 //! Letters about decisions: one, or those of a month as a PDF.
 
+use crate::claims::month_of;
 use crate::papers::{office, person};
 use crate::{Parts, SubsidiesApi, decisions};
 use access::Seen;
@@ -8,7 +9,7 @@ use authorization::status::{denied, from_vault};
 use claims::{Assessor as _, Calendar, Deadlines, Letter, Office, Paper};
 use handlers::stored_rows::benefit_entries;
 use ledger::{BenefitRecord, Entry};
-use policies::{Date, Month, Policy};
+use policies::{Date, Policy};
 use portrait::LetterFile;
 use proto::hearth::{FilePart, GetPaperRequest, PrintLettersRequest};
 use replica::identities::identity_of;
@@ -153,9 +154,7 @@ async fn decided_in(
     api: &SubsidiesApi,
     request: &PrintLettersRequest,
 ) -> Result<(Vec<Entry>, u64), Status> {
-    let month = Month::parse(&request.month).ok_or_else(|| {
-        Status::invalid_argument(format!("{:?} is no month: write 2027-03", request.month))
-    })?;
+    let month = month_of(&request.month)?;
     let rest = format!(
         "WHERE seq > ? AND recorded_ts BETWEEN ? AND ? AND ? IN ('', policy_id) ORDER BY seq LIMIT {QUERY_ROWS}"
     );

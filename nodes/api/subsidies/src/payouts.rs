@@ -74,13 +74,13 @@ pub(super) async fn catch_up(api: &SubsidiesApi) -> Result<(), Status> {
     reached.map(drop).map_err(|error| authorization::status::from_raft(&error))
 }
 
+fn month(text: &str) -> Result<Month, Status> {
+    crate::claims::parse_month(text, |text| text.parse().ok())
+}
+
 /// Money that was paid and is wanted back. Nothing is collected while an objection is open.
 fn recovery(api: &SubsidiesApi, request: StepPayoutRequest) -> Result<RecoveryStep, Status> {
     let StepPayoutRequest { recovery_id: claim, actor, reason, policy_id, resident, .. } = request;
-    let month = |text: &str| {
-        let said = || Status::invalid_argument(format!("{text:?} is no month: write 2027-03"));
-        text.parse::<Month>().map_err(|_| said())
-    };
     let state = api.replica.machine().read();
     let known = state.subsidies().payouts.claim(&claim);
     let of = known.as_ref().map_or("", |known| known.resident.as_str());
@@ -162,11 +162,7 @@ pub(super) async fn take(api: &SubsidiesApi, step: PayoutStep) -> Result<Done, S
 fn read(request: StepPayoutRequest) -> Result<PayoutStep, Status> {
     let StepPayoutRequest { batch_id: batch, actor, reason, policy_id: policy, resident, .. } =
         request;
-    let month = || {
-        request.month.parse::<Month>().map_err(|_| {
-            Status::invalid_argument(format!("{:?} is no month: write 2027-03", request.month))
-        })
-    };
+    let month = || month(&request.month);
     let year = || {
         u16::try_from(request.year)
             .map_err(|_| Status::invalid_argument(format!("{} is no year", request.year)))

@@ -1,6 +1,7 @@
 //! A proposed policy tried on everybody of the district, some thousands at a time: whoever writes to the log does
 //! not wait for it.
 
+use crate::claims::month_of;
 use crate::{Parts, SubsidiesApi};
 use access::Seen;
 use authorization::caller::current;
@@ -23,9 +24,7 @@ pub(super) async fn start(
     api: &Arc<SubsidiesApi>,
     request: &TryPolicyRequest,
 ) -> Result<Parts<TryPolicyResponse>, Status> {
-    let month = Month::parse(&request.month).ok_or_else(|| {
-        Status::invalid_argument(format!("{:?} is no month: write 2027-01", request.month))
-    })?;
+    let month = month_of(&request.month)?;
     let proposal = {
         let state = api.replica.machine().read();
         Proposal::new(&state.subsidies().entitlements, &request.text).map_err(from_refusal)?
