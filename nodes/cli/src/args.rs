@@ -4,6 +4,7 @@ use crate::accounts::{account, login};
 use crate::alerts::{alert, rules};
 use crate::analytics::{lake, pack, report, sql};
 use crate::auditing::audit;
+use crate::ignored_options::{self, with_option_names};
 use crate::ingestion::{dead_letters, events, feed, kind};
 use crate::models::validate::{self, ValidateArgs};
 use crate::models::{model, score, train};
@@ -290,7 +291,9 @@ fn check_arguments(matches: &clap::ArgMatches) -> Result<(), String> {
 }
 
 fn parse(version: &'static str) -> Result<Cli, clap::Error> {
-    let matches = Cli::command().version(version).try_get_matches()?;
+    let mut command = Cli::command().version(version);
+    let matches = command.try_get_matches_from_mut(std::env::args_os())?;
+    ignored_options::remember(&command, &matches);
     check_arguments(&matches)
         .map_err(|why| clap::Error::raw(clap::error::ErrorKind::ValueValidation, why))?;
     Cli::from_arg_matches(&matches)
@@ -303,7 +306,7 @@ pub fn run(version: &'static str, serve: RunNode, check: CheckStart) -> i32 {
         Err(error) => return crate::usage::say(&error),
     };
     crate::terminal::paging::limit_refusals(cli.show_refused);
-    proto::on_warning(|warning| eprintln!("warning: {warning}"));
+    proto::on_warning(|warning| eprintln!("warning: {}", with_option_names(warning)));
     if let Command::ValidateModel(args) = &cli.command {
         return validate::run(args);
     }
@@ -324,7 +327,7 @@ pub fn run(version: &'static str, serve: RunNode, check: CheckStart) -> i32 {
         None => crate::exit::DONE,
         Some(Ok(code)) => code,
         Some(Err(error)) => {
-            eprintln!("hearth: {}", one_line(&error));
+            eprintln!("hearth: {}", with_option_names(&one_line(&error)));
             exit_code(&error)
         }
     }

@@ -75,6 +75,7 @@ impl Remote {
         let there = kept.as_ref().map(|kept| kept.addresses.join(","));
         let addresses = self.addr.clone().or(there).unwrap_or_else(|| USUAL_ADDRESS.to_owned());
         let login = if let Some(kept) = &kept {
+            crate::ignored_options::warn_of_other_actor(&kept.name);
             kept.login()?
         } else {
             Login::new(ca.as_deref(), self.token.as_deref().unwrap_or_default())?

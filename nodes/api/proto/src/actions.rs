@@ -27,7 +27,12 @@ macro_rules! actions {
                 };
                 return judge(action, &[$((stringify!($field), is_set($field))),*], read, refused);
             })*
-            Ok(None)
+            match request.downcast_ref() {
+                Some(hearth::ScoreRequest { record: false, reviewer, .. }) => {
+                    judge("a score that is not recorded", &[("reviewer", is_set(reviewer))], &[], &[])
+                }
+                _ => Ok(None),
+            }
         }
 
         #[cfg(test)]
@@ -55,6 +60,17 @@ fn judge(
         return Err(Status::invalid_argument(format!("{action} takes no {name}: leave it out")));
     }
     Ok((!unread.is_empty()).then(|| format!("{action} ignores {}", unread.join(", "))))
+}
+
+/// Renames the fields in a warning or refusal of this module. Any other message stays as it is.
+pub fn rename_unread_fields(message: &str, rename: impl Fn(&str) -> String) -> String {
+    let renamed =
+        [(" ignores ", ""), (" takes no ", ": leave it out")].iter().find_map(|(verb, end)| {
+            let (action, fields) = message.strip_suffix(*end)?.split_once(*verb)?;
+            let fields: Vec<_> = fields.split(", ").map(&rename).collect();
+            Some(format!("{action}{verb}{}{end}", fields.join(", ")))
+        });
+    renamed.unwrap_or_else(|| message.to_owned())
 }
 
 /// Safeguards: their sender relies on a check.
@@ -154,6 +170,20 @@ actions! {
 #[cfg(test)]
 mod tests {
     use prost::Message as _;
+
+    #[test]
+    fn a_reviewer_is_warned_of_unless_the_score_is_recorded() {
+        let warning = |record, reviewer: &str| {
+            let reviewer = reviewer.to_owned();
+            super::check(&crate::hearth::ScoreRequest { record, reviewer, ..Default::default() })
+                .unwrap()
+        };
+        assert_eq!(
+            warning(false, "wang").unwrap(),
+            "a score that is not recorded ignores reviewer"
+        );
+        assert_eq!((warning(true, "wang"), warning(false, "")), (None, None));
+    }
 
     #[test]
     fn every_request_with_an_action_is_declared() {

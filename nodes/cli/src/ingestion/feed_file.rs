@@ -129,6 +129,26 @@ impl Lines {
         Ok(Self { rows, reading, kept: None })
     }
 
+    /// The options that were given and that this kind of file has no use for.
+    pub(crate) fn unused_options(&self, options: &Options<'_>) -> Vec<&'static str> {
+        let source = match &self.rows {
+            Rows::Table(table) => Some(&table.source),
+            Rows::Other(_) => None,
+        };
+        let is_workbook = matches!(source, Some(Source::Sheet(sheet)) if sheet.is_workbook());
+        let is_binary = is_workbook || matches!(source, Some(Source::Parquet(_)));
+        let (is_json, Told { time, day, seq, deleted }) = (source.is_none(), options.told);
+        let unused = [
+            ("--sheet", options.sheet.is_some() && !is_workbook),
+            ("--encoding", options.encoding.is_some() && is_binary),
+            ("--time", time.is_some() && is_json),
+            ("--day", day.is_some() && is_json),
+            ("--seq", seq.is_some() && is_json),
+            ("--deleted", deleted.is_some() && is_json),
+        ];
+        unused.iter().filter(|it| it.1).map(|it| it.0).collect()
+    }
+
     /// Each heading of a table with what it becomes; nothing where a file has no headings of its own.
     pub(crate) fn columns(&self) -> Vec<(String, String)> {
         match &self.rows {

@@ -104,6 +104,9 @@ pub(crate) async fn load(client: &Client, args: &LoadArgs, format: Format) -> an
     let file =
         if args.file == Path::new("-") { Path::new("/dev/stdin") } else { args.file.as_path() };
     let lines = Lines::open(file, &options)?;
+    for option in lines.unused_options(&options) {
+        eprintln!("warning: {option} is ignored: it does not apply to this kind of file");
+    }
     let is_answered = lines.reading != feed.reading;
     let reading = if is_answered { lines.reading.to_toml() } else { feed.status.reading.clone() };
     if is_answered && !args.check {

@@ -57,9 +57,6 @@ pub(crate) struct ScoreArgs {
 }
 
 pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
-    if !args.reviewer.is_empty() && !args.record {
-        eprintln!("warning: --reviewer has no effect without --record");
-    }
     if let (Some(file), Some(out)) = (&args.file, &args.out) {
         let model = format!("{}@{}", args.model, args.version);
         return super::score_file::run(&args.remote, model.trim_end_matches('@'), file, out).await;

@@ -1,5 +1,7 @@
 """No field of a request with an action is accepted and then ignored."""
 
+import re
+
 from api_client import POLICY, Api, load_district
 from secure_cluster import secure_cluster
 from test_bank_files import NOW, refused, step
@@ -29,10 +31,26 @@ def test_a_field_is_honoured_refused_or_warned_of(tmp_path):
         refused("release takes no month", step, api, "release", resident="r00", policy_id="heating", month="2099-01")
         for action in ("resume", "annul", "recalculate"):
             ended = office.run("claim", "do", action, "heating", "--month", "2099-01", "--why", "later")
-            assert ended.returncode and f"{action} takes no month" in ended.stderr
+            assert ended.returncode and f"{action} takes no --month" in ended.stderr
         assert "needs a month" in office.run("claim", "do", "stop", "heating", "--why", "moved").stderr
         assert "no recovery" in office.run("payout", "recover", "drop", "r1", "--why", "wrong").stderr
-        assert "without --record" in office.run("score", "fall_risk", "r00", "--reviewer", "wang").stderr
+        assert "takes no --yuan" in office.run("payout", "recover", "drop", "r1", "--yuan", "5").stderr
+        assert "--by is ignored: you are signed in as" in withdraw("--policy", "heatng", "--by", "wang")
+        refused("is drafted: approve it first", step, api, "seal", "b")
+        refused("needs a month", step, api, "draft", "c")
         assert policies() == ["old_age"]
-        assert withdraw("--year", "2026") == "warning: withdraw ignores year\n"
+        assert withdraw("--year", "2026") == "warning: withdraw ignores --year\n"
         assert policies() == []
+        assert "warning" not in office.run("audit", "who-saw", "--by", "second").stderr
+
+        feed = tmp_path / "feed.toml"
+        feed.write_text('feed = "places"\nversion = 1\ndepartment = "civil"\ntable = "region"\n')
+        office.done("feed", "push", feed)
+        for name, rows, ignored in [
+            ("a.csv", "code12,name\n330108000000,river\n", ["--sheet"]),
+            ("a.ndjson", '{"time": "2026-01-01T00:00:00Z", "row": {"code12": "330108000000", "name": "river"}}',
+             ["--sheet", "--day"]),
+        ]:
+            (tmp_path / name).write_text(rows)
+            ended = office.run("feed", "load", "places", tmp_path / name, "--sheet", "all", "--day", "2026-11-30")
+            assert (ended.returncode, re.findall(r"warning: (\S+) is ignored", ended.stderr)) == (0, ignored), ended

@@ -1,0 +1,66 @@
+//! Says which options of the command line had no effect, by the names that the user typed.
+
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command};
+use std::sync::{Once, OnceLock};
+
+/// Fields of requests whose option has another name.
+const RENAMED: [(&str, &str); 4] =
+    [("fen", "yuan"), ("amount_fen", "yuan"), ("reason", "why"), ("word", "how")];
+
+struct TypedOption {
+    name: String,
+    /// The value, if the option says who acts.
+    actor: Option<String>,
+}
+
+static TYPED: OnceLock<Vec<TypedOption>> = OnceLock::new();
+
+/// Keeps the options that were typed. Defaults and environment variables cause no warning.
+pub(crate) fn remember(command: &Command, matches: &ArgMatches) {
+    let levels = std::iter::successors(Some((command, matches)), |&(command, matches)| {
+        let (name, inner) = matches.subcommand()?;
+        Some((command.find_subcommand(name)?, inner))
+    });
+    let typed = levels.flat_map(|(command, matches)| {
+        matches.ids().filter_map(move |id| {
+            let arg = command.get_arguments().find(|it| it.get_id() == id)?;
+            matches.value_source(id.as_str()).filter(|it| *it == ValueSource::CommandLine)?;
+            let value = matches.try_get_one::<String>(id.as_str()).ok().flatten();
+            let actor = value.filter(|_| names_actor(arg)).cloned();
+            Some(TypedOption { name: arg.get_long()?.to_owned(), actor })
+        })
+    });
+    TYPED.get_or_init(|| typed.collect());
+}
+
+/// A `--by` without a default filters or groups a list.
+fn names_actor(arg: &Arg) -> bool {
+    arg.get_env().is_some_and(|it| it == "USER")
+        || matches!(arg.get_long(), Some("by" | "actor")) && !arg.get_default_values().is_empty()
+}
+
+fn typed() -> &'static [TypedOption] {
+    TYPED.get().map_or(&[], Vec::as_slice)
+}
+
+/// The cluster records the person who is signed in, whoever an option names.
+pub(crate) fn warn_of_other_actor(account: &str) {
+    static WARNED: Once = Once::new();
+    let is_other = |actor: &str| !["", account].contains(&actor.trim());
+    if let Some(option) = typed().iter().find(|it| it.actor.as_deref().is_some_and(is_other)) {
+        WARNED.call_once(|| {
+            eprintln!("warning: --{} is ignored: you are signed in as {account}", option.name);
+        });
+    }
+}
+
+/// Puts the typed options in place of the fields that a node's warning or refusal names.
+pub(crate) fn with_option_names(message: &str) -> String {
+    proto::rename_unread_fields(message, |field| {
+        let renamed = RENAMED.iter().find(|it| it.0 == field).map(|it| it.1);
+        let plain = field.trim_end_matches("_id").replace('_', "-");
+        let option = typed().iter().find(|it| it.name == plain || Some(&*it.name) == renamed);
+        option.map_or_else(|| field.to_owned(), |it| format!("--{}", it.name))
+    })
+}
