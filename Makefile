@@ -36,7 +36,7 @@ else
 export ORT_DYLIB_PATH ?= $(NATIVE)/libonnxruntime.1.31.1.dylib
 export DYLD_FALLBACK_LIBRARY_PATH := $(LD_LIBRARY_PATH)
 endif
-# Tests and benchmarks also load ONNX Runtime themselves.
+# Python tests and benchmarks load ONNX Runtime themselves.
 export ORT_DISABLE_TELEMETRY := 1
 # Without cached bytecode, each of the tests' Python processes would compile pandas and scikit-learn again.
 unexport PYTHONDONTWRITEBYTECODE
@@ -117,10 +117,10 @@ ifdef CLOCK
 export CARGO_TARGET_$(shell rustc --print host-tuple | tr a-z- A-Z_)_RUNNER := $(AT_TIME)
 native: .native/shim.so
 endif
-$(VENV)/.ready: | .native/shim.so
+program $(VENV)/.ready: | .native/shim.so
 
 .native/shim.so: nodes/testing/cluster/faults/disk_shim.c
-	@mkdir -p $(@D) && cc -shared -fPIC -O2 -o $@ $< -ldl
+	@mkdir -p $(@D) && cc -shared -fPIC -O2 -Wall -Werror -o $@ $< -ldl
 
 # The program under test has glibc's allocator, whose cache for each thread is too small for DuckDB.
 # Huge pages spare its many short processes most page faults.

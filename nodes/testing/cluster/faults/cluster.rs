@@ -63,7 +63,7 @@ impl Cluster {
         volume::sweep();
         let prefix = format!("{}{}-", volume::FOLDER, std::process::id());
         let dir = tempfile::Builder::new().prefix(&prefix).tempdir().unwrap();
-        let shim = shim::compile(dir.path());
+        let shim = shim::library();
         let members: Vec<_> =
             (1..=count).map(|id| launcher::member(id, ground.ports(id))).collect();
         let targets: BTreeMap<u64, SocketAddr> =

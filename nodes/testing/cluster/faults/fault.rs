@@ -142,7 +142,9 @@ impl Fault {
             Self::ShortLeader | Self::FilledLeader if cluster.nodes[0].volume.is_none() => {
                 Some("no file systems of their own")
             }
-            _ if needs_shim && cluster.nodes[0].control.is_none() => Some("no C compiler"),
+            _ if needs_shim && cluster.nodes[0].control.is_none() => {
+                Some("no shim: run `make faults`")
+            }
             _ => None,
         }
     }

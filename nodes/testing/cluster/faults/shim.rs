@@ -3,9 +3,7 @@
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/faults/disk_shim.c");
 /// Number of words in the control file, as in the shim.
 const WORDS: u64 = 14;
 
@@ -40,17 +38,9 @@ enum Word {
     SlowMs = 13,
 }
 
-/// Compiles the shim; none where there is no C compiler or no LD_PRELOAD.
-pub(crate) fn compile(into: &Path) -> Option<PathBuf> {
-    let library = into.join("disk_shim.so");
-    let mut compiler = Command::new("cc");
-    compiler.args(["-shared", "-fPIC", "-O2", "-Wall", "-Werror", "-o"]);
-    let output = compiler.arg(&library).arg(SOURCE).arg("-ldl").output().ok()?;
-    if !output.status.success() {
-        println!("the shim does not compile: {}", String::from_utf8_lossy(&output.stderr));
-        return None;
-    }
-    Some(library)
+/// The library, if `make faults` has built it.
+pub(crate) fn library() -> Option<PathBuf> {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../.native/shim.so").canonicalize().ok()
 }
 
 /// The control file of one node.

@@ -3,27 +3,21 @@
 import mmap
 import os
 import struct
-import subprocess
 
 from conftest import REPOSITORY
 
 DAY_S = 86_400
 # How far .ci/at-time has shifted the clock of the whole run.
 OFFSET_S = int(os.environ.get("CLOCK_OFFSET_S", "0"))
-
-
-def build_shim(folder):
-    source = REPOSITORY / "nodes/testing/cluster/faults/disk_shim.c"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", folder / "shim.so", source, "-ldl"], check=True)
-    return folder / "shim.so"
+LIBRARY = REPOSITORY / ".native/shim.so"
 
 
 def shifted_clock(folder, monkeypatch):
     """Processes that start from now on have a wall clock that the returned function sets ahead by days."""
-    library, control = build_shim(folder), folder / "control"
+    control = folder / "control"
     control.write_bytes(bytes(4096))
     with control.open("r+b") as file:
         words = mmap.mmap(file.fileno(), 0)
-    for name, value in {"LD_PRELOAD": library, "HEARTH_SHIM_CONTROL": control, "HEARTH_SHIM_PREFIX": folder}.items():
+    for name, value in {"LD_PRELOAD": LIBRARY, "HEARTH_SHIM_CONTROL": control, "HEARTH_SHIM_PREFIX": folder}.items():
         monkeypatch.setenv(name, str(value))
     return lambda days: struct.pack_into("q", words, 3 * 8, round(days * DAY_S * 1e6))

@@ -38,7 +38,7 @@ from launcher import until
 from node import Node
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 from secure_cluster import PASSWORD, Secure, authority_file, secure_cluster
-from shim import OFFSET_S, build_shim
+from shim import LIBRARY, OFFSET_S
 from test_monitoring import SIGNS, expressions, prometheus_program
 from test_stream_scores import AT_ONCE, TEMPERATURE, alert, deploy
 
@@ -89,7 +89,7 @@ def start(node):
     """With a disk and a clock that `turn` controls."""
     control = node.config.with_name("control")
     control.write_bytes(bytes(8 * WORDS))
-    shim = {"LD_PRELOAD": str(node.config.parent.parent / "shim.so"), "HEARTH_SHIM_CONTROL": str(control),
+    shim = {"LD_PRELOAD": str(LIBRARY), "HEARTH_SHIM_CONTROL": str(control),
             "HEARTH_SHIM_PREFIX": str(node.config.parent)}
     with mock.patch.dict(os.environ, shim):
         node.start()
@@ -104,7 +104,6 @@ def turn(node, word, value):
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     folder = tmp_path_factory.mktemp("doctor")
-    build_shim(folder)
     with secure_cluster(folder, nodes=3, flags=("--bare",)) as secure:
         site = SimpleNamespace(secure=secure, folder=folder, api=Api(secure))
         secure.done("account", "set", "prometheus", "--program", "--role", "monitor")
