@@ -15,11 +15,10 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 COMPILING = ["lint-format", "compile"]
-BESIDE_COMPILING = ["venv", "lint-python", "lint-js", "test-console-bundle", "lint-deps", "test-structure", "test-ci",
-                    "test-python-package"]
+BESIDE_COMPILING = ["venv", "test-console-bundle", "lint-deps", "test-structure", "test-ci", "test-python-package"]
 TESTING = ["faults", "test-rust", "test-doc", "test-python"]
-# The simulation has its own clock, so it can run at low priority while the fault suite waits.
-BESIDE_TESTING = ["sim"]
+# These run at low priority, on the processor time that tests leave while they wait. The simulation has its own clock.
+BESIDE_TESTING = ["sim", "lint-python", "lint-js"]
 
 NEXTEST_REPORT = Path("target/nextest/default/junit.xml")
 CLOSING_LINE = re.compile(r"^(?:test result: | +Summary \[|\d+ (?:passed|failed|skipped|error).* in \d).*", re.M)
