@@ -8,7 +8,7 @@ from test_bank_files import NOW, refused, step
 
 
 def test_a_field_is_honoured_refused_or_warned_of(tmp_path):
-    with secure_cluster(tmp_path, flags=("--bare",)) as office:
+    with secure_cluster(tmp_path) as office:
         api = Api(office)
         load_district(api, 1, 0)
         second = api.account("second", "owner")
@@ -34,6 +34,7 @@ def test_a_field_is_honoured_refused_or_warned_of(tmp_path):
             assert ended.returncode and f"{action} takes no --month" in ended.stderr
         assert "needs a month" in office.run("claim", "do", "stop", "heating", "--why", "moved").stderr
         assert "no recovery" in office.run("payout", "recover", "drop", "r1", "--why", "wrong").stderr
+        assert "ignores --reviewer" in office.run("score", "fall_risk", "r00", "--reviewer", "wang").stderr
         assert "takes no --yuan" in office.run("payout", "recover", "drop", "r1", "--yuan", "5").stderr
         assert "--by is ignored: you are signed in as" in withdraw("--policy", "heatng", "--by", "wang")
         refused("is drafted: approve it first", step, api, "seal", "b")
