@@ -15,12 +15,10 @@ pub struct File {
     pub bytes: Vec<u8>,
     /// Rows after those in the file.
     pub left_out: u64,
-    /// The warnings that its format has no place for, as values of [`WARNING_HEADER`].
+    /// The warnings that its format has no place for, as values of a response header.
     pub warnings: Vec<String>,
 }
 
-/// The header of HTTP and gRPC responses that is repeated for each of a file's warnings.
-pub const WARNING_HEADER: &str = "hearth-warning";
 const WARNINGS_MAX: usize = 10;
 const WARNING_BYTES_MAX: usize = 400;
 

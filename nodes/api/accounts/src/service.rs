@@ -234,7 +234,7 @@ impl Access for AccessService {
         let parts: Vec<_> = std::iter::once(name).chain(parts).map(Ok).collect();
         let mut response = Response::new(stream::iter(parts).boxed());
         for value in file.warnings.iter().filter_map(|text| text.parse().ok()) {
-            response.metadata_mut().append(reports::query::WARNING_HEADER, value);
+            response.metadata_mut().append(proto::WARNING_HEADER, value);
         }
         Ok(response)
     }

@@ -5,8 +5,8 @@ use crate::hearth;
 use std::any::Any;
 use tonic::Status;
 
-/// Names the fields of the request that had no effect.
-pub(crate) const WARNING_HEADER: &str = "hearth-warning";
+/// A response header, once for each warning: fields of the request that had no effect, or a report's warnings.
+pub const WARNING_HEADER: &str = "hearth-warning";
 
 fn is_set<T: Default + PartialEq>(value: &T) -> bool {
     *value != T::default()

@@ -14,7 +14,7 @@ use axum::{Json, Router};
 use handlers::http::Refused;
 use handlers::paging;
 use proto::hearth::SearchCatalogueRequest;
-use reports::query::{File, WARNING_HEADER};
+use reports::query::File;
 use std::sync::Arc;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
@@ -106,7 +106,7 @@ async fn metrics(State(api): Shared, headers: HeaderMap, pairs: Pairs) -> Reply 
 
 fn respond(File { name, content_type, bytes, left_out, warnings }: File) -> Response {
     let mut headers = vec![(paging::LEFT_OUT, left_out.to_string())];
-    headers.extend(warnings.into_iter().map(|text| (WARNING_HEADER, text)));
+    headers.extend(warnings.into_iter().map(|text| (proto::WARNING_HEADER, text)));
     // A CSV file has no place for a note, so a browser saves it under a name that says it.
     if let Some(stem) = name.strip_suffix(".csv").filter(|_| left_out > 0) {
         let saved = format!("attachment; filename=\"{stem}-{left_out}-rows-left-out.csv\"");

@@ -205,7 +205,7 @@ pub(crate) async fn render(
             let request = request.clone();
             async move {
                 let answer = access_client(channel).render_report(request).await?;
-                let values = answer.metadata().get_all(query::WARNING_HEADER);
+                let values = answer.metadata().get_all(proto::WARNING_HEADER);
                 let warnings: Vec<String> =
                     values.iter().filter_map(|it| it.to_str().ok()).map(str::to_owned).collect();
                 answer.into_inner().try_collect::<Vec<_>>().await.map(|parts| (warnings, parts))
