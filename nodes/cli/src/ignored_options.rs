@@ -1,7 +1,7 @@
 //! Says which options of the command line had no effect, by the names that the user typed.
 
 use clap::parser::ValueSource;
-use clap::{Arg, ArgMatches, Command};
+use clap::{Arg, ArgMatches, Command, ValueHint};
 use std::sync::{Once, OnceLock};
 
 /// Fields of requests whose option has another name.
@@ -27,17 +27,32 @@ pub(crate) fn remember(command: &Command, matches: &ArgMatches) {
             let arg = command.get_arguments().find(|it| it.get_id() == id)?;
             matches.value_source(id.as_str()).filter(|it| *it == ValueSource::CommandLine)?;
             let value = matches.try_get_one::<String>(id.as_str()).ok().flatten();
-            let actor = value.filter(|_| names_actor(arg)).cloned();
+            let actor = value.filter(|_| arg.get_value_hint() == ValueHint::Username).cloned();
             Some(TypedOption { name: arg.get_long()?.to_owned(), actor })
         })
     });
     TYPED.get_or_init(|| typed.collect());
 }
 
-/// A `--by` without a default filters or groups a list.
-fn names_actor(arg: &Arg) -> bool {
-    arg.get_env().is_some_and(|it| it == "USER")
-        || matches!(arg.get_long(), Some("by" | "actor")) && !arg.get_default_values().is_empty()
+/// Declares, in `#[arg(...)]`, an option that says who acts and that a person's sign-in overrides.
+pub(crate) trait ActorOption {
+    /// Empty unless it is typed.
+    fn actor(self) -> Self;
+    /// Defaults to `$USER`, and without that to `fallback`.
+    fn actor_or_user(self, fallback: &'static str) -> Self;
+}
+
+impl ActorOption for Arg {
+    fn actor(self) -> Self {
+        self.required(false)
+            .value_hint(ValueHint::Username)
+            .default_value("")
+            .hide_default_value(true)
+    }
+
+    fn actor_or_user(self, fallback: &'static str) -> Self {
+        self.required(false).value_hint(ValueHint::Username).env("USER").default_value(fallback)
+    }
 }
 
 fn typed() -> &'static [TypedOption] {

@@ -1,6 +1,7 @@
 //! `hearth alert`.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::hidden::shown;
 use crate::terminal::output::print_table;
 use crate::terminal::output::{Format, time_text};
@@ -65,7 +66,7 @@ pub(crate) struct ActArgs {
     alert_id: String,
     action: String,
     /// Who acts
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     actor: String,
     /// The actor's role in the case; by default the role that the case has recorded.
     #[arg(long, default_value = "")]

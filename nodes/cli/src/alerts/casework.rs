@@ -1,6 +1,7 @@
 //! `hearth alert linkage` and `hearth alert roster`.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
 use anyhow::Context as _;
 use clap::Subcommand;
@@ -17,7 +18,7 @@ pub(crate) enum LinkageCommand {
     Set {
         file: PathBuf,
         /// Who changes it
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         actor: String,
     },
 }
@@ -36,7 +37,7 @@ pub(crate) enum RosterCommand {
     Set {
         file: PathBuf,
         /// Who changes it
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         actor: String,
     },
 }

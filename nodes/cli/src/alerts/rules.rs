@@ -2,6 +2,7 @@
 
 use super::rules_try::{self, TryArgs};
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::{Failure, Format, print_table, time_text};
 use clap::Subcommand;
 use client::rpc;
@@ -27,7 +28,7 @@ pub(crate) enum RulesCommand {
     Push {
         file: PathBuf,
         /// Who pushes
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         actor: String,
         /// The reason, which is recorded in the history.
         #[arg(long, default_value = "")]

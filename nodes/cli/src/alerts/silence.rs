@@ -1,6 +1,7 @@
 //! `hearth alert silence`, `unsilence` and `silences`.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
 use crate::terminal::output::{Failure, time_text};
 use clap::Args;
@@ -28,7 +29,7 @@ pub(crate) struct SilenceArgs {
     #[arg(long)]
     test: bool,
     /// Who silences it
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     actor: String,
     /// A repeat with the same id while the silence is on changes nothing
     #[arg(long, default_value = "")]
@@ -42,7 +43,7 @@ pub(crate) struct UnsilenceArgs {
     #[arg(long, default_value = "")]
     why: String,
     /// Who ends it
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     actor: String,
 }
 

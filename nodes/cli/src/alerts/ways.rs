@@ -2,6 +2,7 @@
 //! restore.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::{Format, print_table};
 use crate::terminal::zone;
 use clap::Args;
@@ -17,7 +18,7 @@ pub(crate) struct ReleaseArgs {
     #[arg(long, conflicts_with = "only_new")]
     dry_run: bool,
     /// Who releases them
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     actor: String,
 }
 

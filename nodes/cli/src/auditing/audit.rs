@@ -4,6 +4,7 @@ use super::who_saw;
 use crate::args::Remote;
 use crate::auditing::export::{Checked, Checker, ExportFile, FileError, Header, read_file};
 use crate::exit;
+use crate::ignored_options::ActorOption as _;
 use crate::subsidies::letters;
 use crate::terminal::output::{Failure, Format, print_table};
 use crate::terminal::zone::time_us;
@@ -48,7 +49,7 @@ pub(crate) enum AuditCommand {
         #[arg(long)]
         verdict: String,
         /// Who has looked at it
-        #[arg(long, env = "USER", default_value = "")]
+        #[arg(long, actor_or_user = "")]
         reviewer: String,
         /// The reason for the verdict
         #[arg(long)]

@@ -2,6 +2,7 @@
 
 use super::call;
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::{print_table, time_text};
 use clap::{ArgGroup, Args, Subcommand};
 use proto::hearth::{ListTransfersRequest, StepTransferRequest, Transfer};
@@ -64,7 +65,7 @@ pub(crate) struct Ending {
 #[derive(Debug, Args)]
 pub(crate) struct Actor {
     /// Who acts, on a cluster without sign-in
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     pub(super) actor: String,
 }
 

@@ -1,6 +1,7 @@
 //! `hearth kind`: event kinds and the retention of raw samples.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
 use clap::Subcommand;
 use client::rpc;
@@ -27,7 +28,7 @@ pub(crate) enum KindCommand {
         #[arg(long)]
         body: bool,
         /// Who declares it
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         actor: String,
     },
     /// Lists the event kinds that the cluster accepts

@@ -1,6 +1,7 @@
 //! `hearth site`: columns and tables of the site's own.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_rows;
 use clap::{Args, Subcommand};
 use client::feeds_client;
@@ -66,7 +67,7 @@ pub(crate) struct Common {
     #[arg(long)]
     title: Option<String>,
     /// Who declares it
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     actor: String,
 }
 

@@ -3,6 +3,7 @@
 use super::model_report::{self, ReportArgs};
 use super::model_show;
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::models::shipped;
 use crate::terminal::output::{Failure, print_rows};
 use clap::Subcommand;
@@ -18,7 +19,7 @@ pub(crate) enum ModelCommand {
     Push {
         path: PathBuf,
         /// Who pushes
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         author: String,
         /// Name of a bare .onnx file or an MLflow folder
         #[arg(long)]
@@ -124,7 +125,7 @@ pub(crate) enum ModelCommand {
 #[derive(Debug, clap::Args)]
 pub(crate) struct By {
     /// Who acts
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     actor: String,
     /// The reason, which is recorded in the history.
     #[arg(long, default_value = "")]

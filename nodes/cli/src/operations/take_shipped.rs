@@ -2,6 +2,7 @@
 
 use super::shipped_survey::{Item, Offer, RULES, Standing, survey};
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::models::shipped;
 use crate::terminal::output::{Failure, print_rows};
 use client::{Client, ClientError, rules_client};
@@ -23,7 +24,7 @@ pub(crate) struct TakeArgs {
     #[arg(long, requires = "names")]
     replace: bool,
     /// Who acts
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     actor: String,
 }
 

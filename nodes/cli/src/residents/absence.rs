@@ -1,6 +1,7 @@
 //! `hearth absence`.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::{print_table, time_text};
 use crate::terminal::{paging, zone};
 use clap::{Args, Subcommand};
@@ -31,7 +32,7 @@ enum AbsenceCommand {
         #[arg(long, default_value = "other")]
         reason: String,
         /// Who records it, on a cluster without sign-in
-        #[arg(long, env = "USER", default_value = "")]
+        #[arg(long, actor_or_user = "")]
         actor: String,
     },
     /// Records that a resident is back, so that monitoring resumes now
@@ -42,7 +43,7 @@ enum AbsenceCommand {
         #[arg(long)]
         id: Option<String>,
         /// Who records it, on a cluster without sign-in
-        #[arg(long, env = "USER", default_value = "")]
+        #[arg(long, actor_or_user = "")]
         actor: String,
     },
     /// Lists current and planned absences, those that end soonest first

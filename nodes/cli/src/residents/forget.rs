@@ -2,6 +2,7 @@
 
 use crate::analytics::report::read_list;
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::Failure;
 use clap::Args;
 use client::rpc;
@@ -18,7 +19,7 @@ pub(crate) struct ForgetArgs {
     #[arg(long)]
     reason: String,
     /// Who orders the erasure
-    #[arg(long, env = "USER", default_value = "")]
+    #[arg(long, actor_or_user = "")]
     actor: String,
     /// Also accepts keys that are in no register
     #[arg(long)]

@@ -2,6 +2,7 @@
 
 use super::{identity, person_export};
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::harmless::on_a_line;
 use crate::terminal::output::print_table;
 use crate::terminal::output::{Failure, Format, print_rows, time_text};
@@ -73,7 +74,7 @@ pub(crate) struct RequestArgs {
     #[arg(long, default_value = "the person's request")]
     reason: String,
     /// Who orders it, on a cluster without sign-in
-    #[arg(long, env = "USER", default_value = "")]
+    #[arg(long, actor_or_user = "")]
     actor: String,
     /// Does not ask for confirmation
     #[arg(long)]

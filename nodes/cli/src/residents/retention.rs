@@ -2,6 +2,7 @@
 
 use super::person::{WITHIN, confirm};
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
 use crate::terminal::output::{Format, print_rows, time_text};
 use clap::{ArgGroup, Args, Subcommand};
@@ -72,7 +73,7 @@ pub(crate) enum RetentionCommand {
 #[derive(Debug, Args)]
 pub(crate) struct Actor {
     /// Who orders it, on a cluster without sign-in
-    #[arg(long, env = "USER", default_value = "")]
+    #[arg(long, actor_or_user = "")]
     actor: String,
 }
 

@@ -1,6 +1,7 @@
 //! `hearth task`.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
 use crate::terminal::paging;
 use clap::{Args, Subcommand};
@@ -15,7 +16,7 @@ pub(crate) struct TaskArgs {
     #[command(subcommand)]
     command: TaskCommand,
     /// Who works, on a cluster without sign-in
-    #[arg(long, global = true, env = "USER", default_value = "")]
+    #[arg(long, global = true, actor_or_user = "")]
     actor: String,
     #[command(flatten)]
     remote: Remote,

@@ -4,6 +4,7 @@ use super::claim::send;
 use super::policy_texts::yuan;
 use crate::analytics::report::write;
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::{Failure, print_rows, print_table};
 use clap::{Args, Subcommand};
 use client::subsidies_client;
@@ -34,7 +35,7 @@ pub(crate) enum CaseworkCommand {
         #[arg(long)]
         resident: Option<String>,
         /// Who records it
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         by: String,
     },
     /// Destroys a stored document
@@ -73,7 +74,7 @@ pub(crate) enum CaseworkCommand {
 #[derive(Debug, Args)]
 pub(crate) struct Signed {
     /// The person who decides; not needed after `hearth login`
-    #[arg(long, default_value = "", hide_default_value = true)]
+    #[arg(long, actor())]
     by: String,
     /// Why, in plain words
     #[arg(long)]

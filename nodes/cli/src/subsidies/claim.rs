@@ -2,6 +2,7 @@
 
 use super::policy_texts::yuan;
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::hidden::shown;
 use crate::terminal::output::print_table;
 use crate::terminal::output::{Failure, Format};
@@ -32,7 +33,7 @@ pub(crate) enum ClaimCommand {
         #[command(flatten)]
         told: ToldArgs,
         /// Who records it
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         by: String,
     },
     /// Adds facts and papers to an application
@@ -41,7 +42,7 @@ pub(crate) enum ClaimCommand {
         #[command(flatten)]
         told: ToldArgs,
         /// Who records it
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         by: String,
     },
     /// Records a step or a decision in an application
@@ -89,7 +90,7 @@ pub(crate) struct StepArgs {
     step: String,
     claim: String,
     /// The person who decides; not needed after `hearth login`
-    #[arg(long, default_value = "", hide_default_value = true)]
+    #[arg(long, actor())]
     by: String,
     /// Why, in plain words
     #[arg(long, default_value = "")]

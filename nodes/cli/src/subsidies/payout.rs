@@ -5,6 +5,7 @@ use super::claim::fen;
 use super::payout_lists::{ListArgs, list, print, review};
 use super::policy_texts::yuan;
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::{Failure, Format};
 use clap::{Args, Subcommand};
 use client::Client;
@@ -170,7 +171,7 @@ pub(crate) enum PayoutCommand {
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Said {
     /// Who does it
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     by: String,
     /// The reason
     #[arg(long, default_value = "")]

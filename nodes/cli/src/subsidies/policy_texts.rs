@@ -1,6 +1,7 @@
 //! `hearth policy` on a cluster: texts that are pushed and approved, who matches them, and what one would cost.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::residents::portrait;
 use crate::terminal::hidden::shown;
 use crate::terminal::output::print_table;
@@ -23,7 +24,7 @@ pub(crate) enum TextCommand {
         #[arg(required = true)]
         files: Vec<PathBuf>,
         /// Who wrote them
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         author: String,
     },
     /// Approves the pending text, which takes effect.
@@ -61,7 +62,7 @@ pub(crate) struct ChangeArgs {
     #[arg(long, default_value = "")]
     digest: String,
     /// Who acts; not needed after `hearth login`. The approver must not be the author
-    #[arg(long, default_value = "", hide_default_value = true)]
+    #[arg(long, actor())]
     actor: String,
     /// The reason
     #[arg(long, default_value = "")]

@@ -1,6 +1,7 @@
 //! `hearth settings`: the district's code, holidays and time zone.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
 use crate::terminal::output::time_text;
 use anyhow::Context as _;
@@ -48,7 +49,7 @@ pub(crate) enum SettingsCommand {
 #[derive(Debug, Args)]
 pub(crate) struct SettingActor {
     /// Who sets it
-    #[arg(long, env = "USER", default_value = "operator")]
+    #[arg(long, actor_or_user = "operator")]
     actor: String,
 }
 

@@ -1,6 +1,7 @@
 //! `hearth view`.
 
 use crate::args::Remote;
+use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::{Failure, Format, print_rows, print_table};
 use crate::views::backfill::progress_line;
 use clap::Subcommand;
@@ -15,7 +16,7 @@ pub(crate) enum ViewCommand {
     Push {
         file: PathBuf,
         /// Who pushes
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         author: String,
     },
     /// Lists the versions of all views, or of one
@@ -31,7 +32,7 @@ pub(crate) enum ViewCommand {
         name: String,
         version: u32,
         /// Who acts
-        #[arg(long, env = "USER", default_value = "operator")]
+        #[arg(long, actor_or_user = "operator")]
         actor: String,
     },
 }

@@ -43,6 +43,8 @@ def test_a_field_is_honoured_refused_or_warned_of(tmp_path):
         assert withdraw("--year", "2026") == "warning: withdraw ignores --year\n"
         assert policies() == []
         assert "warning" not in office.run("audit", "who-saw", "--by", "second").stderr
+        outcome = ("audit", "outcome", "--entity", "r00", "--model", "fall_risk", "--observed", "1")
+        assert "warning" not in office.run(*outcome, "--source", "hospital").stderr
 
         feed = tmp_path / "feed.toml"
         feed.write_text('feed = "places"\nversion = 1\ndepartment = "civil"\ntable = "region"\n')
