@@ -19,7 +19,7 @@ macro_rules! actions {
         $($($action:literal)+ => [$($read:ident)*] $(refuses [$($refused:ident)*])?,)*
     })*) => {
         /// Returns the warning for a request of any type. An unknown action is left to its handler.
-        pub(crate) fn check(request: &dyn Any) -> Result<Option<String>, Status> {
+        pub fn check(request: &dyn Any) -> Result<Option<String>, Status> {
             $(if let Some(hearth::$request { action, $($common: _,)* $($field,)* }) = request.downcast_ref() {
                 let (read, refused): (&[&str], &[&str]) = match action.as_str() {
                     $($($action)|+ => (&[$(name!($read)),*], &[$($(name!($refused)),*)?]),)*
@@ -27,6 +27,10 @@ macro_rules! actions {
                 };
                 return judge(action, &[$((stringify!($field), is_set($field))),*], read, refused);
             })*
+            if let Some(hearth::RecordOutcomeRequest { decision_id, scored_us, .. }) = request.downcast_ref() {
+                let fields = [("scored_us", is_set(decision_id) && is_set(scored_us))];
+                return judge("the outcome of a decision", &fields, &[], &[]);
+            }
             match request.downcast_ref() {
                 Some(hearth::ScoreRequest { record: false, reviewer, .. }) => {
                     judge("a score that is not recorded", &[("reviewer", is_set(reviewer))], &[], &[])
@@ -62,6 +66,17 @@ fn judge(
     Ok((!unread.is_empty()).then(|| format!("{action} ignores {}", unread.join(", "))))
 }
 
+/// Refuses a request that names a record by its id and describes another one. Each field comes with the value that
+/// was sent and the record's own. An empty value contradicts nothing.
+pub fn check_same_record(id: &str, fields: &[(&str, &str, &str)]) -> Result<(), Status> {
+    match fields.iter().find(|(_, sent, own)| !sent.is_empty() && !own.is_empty() && sent != own) {
+        Some((field, ..)) => {
+            Err(Status::invalid_argument(format!("{id:?} belongs to another {field}: check both")))
+        }
+        None => Ok(()),
+    }
+}
+
 /// Renames the fields in a warning or refusal of this module. Any other message stays as it is.
 pub fn rename_unread_fields(message: &str, rename: impl Fn(&str) -> String) -> String {
     let renamed =
@@ -77,10 +92,12 @@ pub fn rename_unread_fields(message: &str, rename: impl Fn(&str) -> String) -> S
 const NEVER_IGNORED: [&str; 3] = ["seen", "at_bank", "not_at_bank"];
 
 actions! {
-    ActRequest [alert_id actor note outcome action_id actor_role assignee reference happened_us] [silence_s into] {
-        "silence" => [silence_s],
-        "merge" => [into],
-        "ack" "dispatch" "depart" "arrive" "feedback" "verify" "close" "reopen" "reassign" "escalate" "inform" => [],
+    ActRequest [alert_id actor note outcome action_id actor_role reference happened_us] [assignee silence_s into] {
+        "silence" => [assignee silence_s],
+        "merge" => [assignee into],
+        "ack" "dispatch" "depart" "arrive" "feedback" "verify" "close" "reassign" => [assignee],
+        // The case would wait for somebody who was not notified.
+        "reopen" "escalate" "inform" => [] refuses [assignee],
     }
     ChangeMembershipRequest [member] [replaces] {
         "replace" => [replaces],
@@ -126,7 +143,7 @@ actions! {
         "attach" => [reason day resident document_name document],
         "detach" => [reason day document_name],
         "refuse" "object" => [reason],
-        "resume" "annul" "recalculate" => [reason] refuses [month],
+        "resume" "annul" "recalculate" => [reason] refuses [month amount_fen],
         "deliver" "accept" "check" "visit" "post" "challenge" "sustain" "dismiss" "review" "proof_of_life"
             "reject" => [reason day],
     }
@@ -155,9 +172,9 @@ actions! {
         "payee" => [policy_id resident payee reason] refuses [to_month],
         "canteen" => [form],
         "propose" => [recovery_id policy_id resident month to_month fen reason],
-        "take_up" => [recovery_id fen],
-        "collect" => [recovery_id word turn fen month],
-        "write_off" "drop" => [recovery_id reason] refuses [fen],
+        "take_up" => [recovery_id policy_id resident fen],
+        "collect" => [recovery_id policy_id resident word turn fen month],
+        "write_off" "drop" => [recovery_id policy_id resident reason] refuses [fen month to_month],
         "confirm_restore" => [at_bank not_at_bank reason],
     }
     StepTransferRequest [actor] [id resident_key to note household_id dwelling_id reason] {

@@ -11,7 +11,7 @@ pub mod reflect;
 mod sent;
 mod unary;
 
-pub use actions::{WARNING_HEADER, rename_unread_fields};
+pub use actions::{WARNING_HEADER, check as check_fields, check_same_record, rename_unread_fields};
 pub use generated::{calls, feast, feast_server, hearth, inference, sent_events};
 pub use permit::{Permit, Policy};
 pub use sent::SentEvents;

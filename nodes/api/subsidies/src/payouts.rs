@@ -85,6 +85,14 @@ fn recovery(api: &SubsidiesApi, request: StepPayoutRequest) -> Result<RecoverySt
     let known = state.subsidies().payouts.claim(&claim);
     let of = known.as_ref().map_or("", |known| known.resident.as_str());
     let claims = &state.subsidies().claims;
+    if let Some(known) = known.as_ref().ok().filter(|_| request.action != "propose") {
+        let merges = &state.registers().imports;
+        let fields = [
+            ("resident", merges.survivor(&resident), merges.survivor(of)),
+            ("policy", &policy_id, state.subsidies().payouts.policy_name(known.policy)),
+        ];
+        proto::check_same_record(&claim, &fields)?;
+    }
     let objection_open = claims.ever_of(of).any(|claim| claim.open_objection().is_some());
     Ok(match request.action.as_str() {
         "propose" => RecoveryStep::Propose {

@@ -125,8 +125,10 @@ def recover(office):
     refused("cannot be offset", step, li, "collect", recovery_id=decision, **offset)
     step(li, "propose", recovery_id="own", resident="r00", **months)
     step(li, "take_up", recovery_id="own", fen=5_000)
-    for _ in range(2):
-        step(li, "collect", recovery_id="own", **offset)
+    refused("another resident", step, li, "collect", recovery_id="own", resident="r02", **offset)
+    refused("another policy", step, wang, "write_off", recovery_id="own", policy_id="heating")
+    for same in ({}, {"resident": "r00", "policy_id": "old_age"}):
+        step(li, "collect", recovery_id="own", **offset, **same)
     debts = li("Subsidies/ListBatches", recoveries=True).recoveries
     assert {it.recovery_id: it.left_fen for it in debts} == {decision: 10_000, "own": 6_950}
     refused("another person", step, li, "write_off", recovery_id="own")

@@ -91,12 +91,14 @@ async fn silences(
 }
 
 async fn act_on_alert(State(api): State<Arc<Api>>, permit: Permitted, body: Bytes) -> Reply {
-    let Ok(asked) = serde_json::from_slice::<BTreeMap<String, String>>(&body) else {
+    const WARNINGS_MAX: usize = 10;
+    let Ok(mut asked) = serde_json::from_slice::<BTreeMap<String, String>>(&body) else {
         let said = "send a JSON object of texts: alert_id, action, actor, note, outcome, action_id";
         return Err(Status::invalid_argument(said).into());
     };
-    let field = |name: &str| asked.get(name).cloned().unwrap_or_default();
-    let number = |name: &str| field(name).parse::<u64>().unwrap_or_default();
+    let happened_us = take_number::<u64>(&mut asked, "happened_us") as i64;
+    let silence_s = take_number(&mut asked, "silence_s");
+    let mut field = |name: &str| asked.remove(name).unwrap_or_default();
     let request = ActRequest {
         alert_id: field("alert_id"),
         action: field("action"),
@@ -107,14 +109,32 @@ async fn act_on_alert(State(api): State<Arc<Api>>, permit: Permitted, body: Byte
         actor_role: field("actor_role"),
         assignee: field("assignee"),
         reference: field("reference"),
-        happened_us: number("happened_us") as i64,
-        silence_s: number("silence_s") as u32,
+        happened_us,
+        silence_s,
         into: field("into"),
     };
+    let unread = asked.iter().filter(|(_, value)| !value.is_empty()).take(WARNINGS_MAX);
+    let unread = unread.map(|(name, _)| {
+        format!(
+            "{:.64} is ignored: it is unknown, or not a whole number",
+            name.escape_default().to_string()
+        )
+    });
+    let warnings = proto::check_fields(&request)?.into_iter().chain(unread);
+    let headers: Vec<_> = warnings.map(|text| (proto::WARNING_HEADER, text)).collect();
     let mut alert = act(&api, request).await?;
     permit.release(&mut alert).await?;
     let listed = open_cases::with_place(&api.replica.machine().read(), alert);
-    Ok(axum::Json(listed.to_json()).into_response())
+    Ok((axum::response::AppendHeaders(headers), axum::Json(listed.to_json())).into_response())
+}
+
+/// Removes the field if it is a number. Any other value stays, to be warned of.
+fn take_number<T: std::str::FromStr + Default>(
+    fields: &mut BTreeMap<String, String>,
+    name: &str,
+) -> T {
+    let number = fields.get(name).and_then(|text| text.parse().ok());
+    number.inspect(|_| drop(fields.remove(name))).unwrap_or_default()
 }
 
 async fn people(State(api): State<Arc<Api>>, permit: Permitted, Path(key): Path<String>) -> Reply {

@@ -144,9 +144,17 @@ async fn newest_scores(
     Ok(found.collect())
 }
 
-async fn of_decision(inference: &Inference, id: &str) -> Result<ObservedRecord, Status> {
-    let (entry, _) = find(inference, id).await?;
+async fn of_decision(inference: &Inference, request: &Request) -> Result<ObservedRecord, Status> {
+    let (entry, _) = find(inference, &request.decision_id).await?;
     let decision = entry.decision().ok_or_else(|| Status::not_found("no such decision"))?;
+    let state = inference.replica.machine().read();
+    let merges = &state.registers().imports;
+    let fields = [
+        ("entity", merges.survivor(&request.entity), merges.survivor(&decision.entity)),
+        ("model", &request.model, &decision.model),
+        ("version", &request.version, &decision.version),
+    ];
+    proto::check_same_record(&request.decision_id, &fields)?;
     Ok(ObservedRecord {
         decision_id: decision.decision_id.clone(),
         entity: decision.entity.clone(),
@@ -167,7 +175,7 @@ async fn write(
         request.clone();
     let score = match score {
         Some(score) => score,
-        None if !decision_id.is_empty() => of_decision(inference, &decision_id).await?,
+        None if !decision_id.is_empty() => of_decision(inference, request).await?,
         None => {
             return Err(Status::not_found(format!(
                 "no score of {entity:?} by model {model:?} is known by then; one of features that were sent, \
