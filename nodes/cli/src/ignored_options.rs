@@ -5,8 +5,15 @@ use clap::{Arg, ArgMatches, Command, ValueHint};
 use std::sync::{Once, OnceLock};
 
 /// Fields of requests whose option has another name.
-const RENAMED: [(&str, &str); 4] =
-    [("fen", "yuan"), ("amount_fen", "yuan"), ("reason", "why"), ("word", "how")];
+const RENAMED: [(&str, &str); 7] = [
+    ("fen", "yuan"),
+    ("amount_fen", "yuan"),
+    ("reason", "why"),
+    ("word", "how"),
+    ("silence_s", "minutes"),
+    ("assignee", "to"),
+    ("scored_us", "at"),
+];
 
 struct TypedOption {
     name: String,
@@ -59,14 +66,23 @@ fn typed() -> &'static [TypedOption] {
     TYPED.get().map_or(&[], Vec::as_slice)
 }
 
+pub(crate) fn is_typed(option: &str) -> bool {
+    typed().iter().any(|it| it.name == option)
+}
+
+/// Warns of an option without effect, if it was typed.
+pub(crate) fn warn(option: &str, why: &str) {
+    if is_typed(option) {
+        eprintln!("warning: --{option} is ignored: {why}");
+    }
+}
+
 /// The cluster records the person who is signed in, whoever an option names.
 pub(crate) fn warn_of_other_actor(account: &str) {
     static WARNED: Once = Once::new();
     let is_other = |actor: &str| !["", account].contains(&actor.trim());
     if let Some(option) = typed().iter().find(|it| it.actor.as_deref().is_some_and(is_other)) {
-        WARNED.call_once(|| {
-            eprintln!("warning: --{} is ignored: you are signed in as {account}", option.name);
-        });
+        WARNED.call_once(|| warn(&option.name, &format!("you are signed in as {account}")));
     }
 }
 

@@ -267,6 +267,9 @@ async fn reset(
 
 async fn token(args: TokenArgs, remote: &Remote) -> anyhow::Result<()> {
     let TokenArgs { name, label, rights, days, networks } = args;
+    if days == 0 {
+        crate::ignored_options::warn("days", "0 gives the default lifetime");
+    }
     let request =
         IssueTokenRequest { name, label, rights, days, networks, ..IssueTokenRequest::default() };
     let issued = rpc!(remote.client()?, access_client.issue_token(request)).await?;

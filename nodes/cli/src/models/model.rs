@@ -3,7 +3,7 @@
 use super::model_report::{self, ReportArgs};
 use super::model_show;
 use crate::args::Remote;
-use crate::ignored_options::ActorOption as _;
+use crate::ignored_options::{self, ActorOption as _};
 use crate::models::shipped;
 use crate::terminal::output::{Failure, print_rows};
 use clap::Subcommand;
@@ -223,8 +223,20 @@ fn read_package(
         let Some(signature) = signature else { return Ok(package) };
         return Ok(package.with_file(models::SIGNATURE, signature).map_err(refused)?);
     }
+    ignored_options::warn("python", "this is not an MLflow folder");
     if path.is_dir() {
-        return Ok(Package::read_dir(path).map_err(refused)?);
+        let package = Package::read_dir(path).map_err(refused)?;
+        let own = package.manifest();
+        if name.is_some_and(|name| name != own.name)
+            || (ignored_options::is_typed("version") && version != own.version)
+        {
+            let why = format!(
+                "this package is {} {}: change its manifest.toml instead of giving --name or --version",
+                own.name, own.version
+            );
+            return Err(Failure::usage(why).into());
+        }
+        return Ok(package);
     }
     let bytes = std::fs::read(path)
         .map_err(|error| Failure::refused(format!("{}: {error}", path.display())))?;

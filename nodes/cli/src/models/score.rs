@@ -58,6 +58,9 @@ pub(crate) struct ScoreArgs {
 
 pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
     if let (Some(file), Some(out)) = (&args.file, &args.out) {
+        if args.remote.format == Format::Json {
+            crate::ignored_options::warn("format", "--out decides the format of the rows");
+        }
         let model = format!("{}@{}", args.model, args.version);
         return super::score_file::run(&args.remote, model.trim_end_matches('@'), file, out).await;
     }

@@ -122,6 +122,7 @@ pub(crate) async fn run(command: PaperCommand, remote: &Remote) -> anyhow::Resul
             (GetPaperRequest { household_id, year, office, telephone, ..empty }, html)
         }
     };
+    crate::ignored_options::warn("format", "this is printed as text, or as HTML with --html");
     let paper = rpc!(remote.client()?, subsidies_client.get_paper(request)).await?;
     print!("{}", if html { paper.html } else { paper.text });
     Ok(())

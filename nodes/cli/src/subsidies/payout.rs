@@ -5,7 +5,7 @@ use super::claim::fen;
 use super::payout_lists::{ListArgs, list, print, review};
 use super::policy_texts::yuan;
 use crate::args::Remote;
-use crate::ignored_options::ActorOption as _;
+use crate::ignored_options::{self, ActorOption as _};
 use crate::terminal::output::{Failure, Format};
 use clap::{Args, Subcommand};
 use client::Client;
@@ -289,15 +289,28 @@ fn request(action: &str, batch: String, said: Said) -> StepPayoutRequest {
 }
 
 fn recover(args: RecoverArgs) -> Result<StepPayoutRequest, Failure> {
+    let fen = fen(&args.yuan)?;
+    // The request cannot tell zero from no amount.
+    if fen == 0 && ignored_options::is_typed("yuan") {
+        match args.step.as_str() {
+            "propose" => ignored_options::warn("yuan", "0 proposes all that was paid"),
+            "write_off" => return Err(Failure::usage("write_off takes no --yuan: leave it out")),
+            _ => {}
+        }
+    }
     Ok(StepPayoutRequest {
         recovery_id: args.recovery,
         resident: args.resident,
         policy_id: args.policy,
         month: args.month,
         to_month: args.to_month,
-        fen: fen(&args.yuan)?,
+        fen,
         turn: args.turn,
-        word: if args.step != "collect" && args.how == "repaid" { String::new() } else { args.how },
+        word: if args.step == "collect" || ignored_options::is_typed("how") {
+            args.how
+        } else {
+            String::new()
+        },
         ..request(&args.step, String::new(), args.said)
     })
 }

@@ -216,6 +216,9 @@ async fn matches(client: &Client, args: MatchArgs, remote: &Remote) -> anyhow::R
         });
         return Ok(());
     }
+    if found.is_empty() && !request.policy_id.is_empty() {
+        eprintln!("warning: {:?} gave no result: see `hearth policy list`", request.policy_id);
+    }
     // What somebody has no claim to at all is long, and seldom asked for.
     let is_asked = |one: &&PolicyMatch| !request.policy_id.is_empty() || one.state != "none";
     print_table!(remote.format, for one in found.iter().filter(is_asked) => {

@@ -189,7 +189,10 @@ def test_push_of_a_folder_and_of_a_file(run, district, zoo, fixtures, tmp_path):
     manifest = package / "manifest.toml"
     text = manifest.read_text(encoding="utf-8")
     manifest.write_text(text.replace('version = "4"', 'version = "5"', 1), encoding="utf-8")
-    pushed = json.loads(done(run("model", "push", package, "--format", "json")))
+    for other in (("--name", "other"), ("--version", "1")):
+        ended = run("model", "push", package, *other)
+        assert ended.returncode and "this package is fall_risk 5" in ended.stderr
+    pushed = json.loads(done(run("model", "push", package, "--name", "fall_risk", "--format", "json")))
     assert (pushed[0]["model"], pushed[0]["version"], pushed[0]["state"]) == ("fall_risk", "5", "validated")
     done(run("model", "push", fixtures / "regressor.onnx", "--name", "bare_file", "--version", "1"))
     done(run("model", "approve", "bare_file", "1"))
