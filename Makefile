@@ -120,7 +120,7 @@ endif
 program $(VENV)/.ready: | .native/shim.so
 
 .native/shim.so: nodes/testing/cluster/faults/disk_shim.c
-	@mkdir -p $(@D) && cc -shared -fPIC -O2 -Wall -o $@ $< -ldl
+	@mkdir -p $(@D) && cc -shared -fPIC -O2 -Wall $(if $(CI),-Werror) -o $@ $< -ldl
 
 # The program under test has glibc's allocator, whose cache for each thread is too small for DuckDB.
 # Huge pages spare its many short processes most page faults.
