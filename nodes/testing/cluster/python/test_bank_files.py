@@ -127,7 +127,7 @@ def recover(office):
     step(li, "take_up", recovery_id="own", fen=5_000)
     refused("another resident", step, li, "collect", recovery_id="own", resident="r02", **offset)
     refused("another policy", step, wang, "write_off", recovery_id="own", policy_id="heating")
-    for same in ({}, {"resident": "r00", "policy_id": "old_age"}):
+    for same in ({}, {}, {"resident": "r00", "policy_id": "old_age"}):
         step(li, "collect", recovery_id="own", **offset, **same)
     debts = li("Subsidies/ListBatches", recoveries=True).recoveries
     assert {it.recovery_id: it.left_fen for it in debts} == {decision: 10_000, "own": 6_950}
