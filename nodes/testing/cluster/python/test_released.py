@@ -19,8 +19,9 @@ from shim import DAY_S, shifted_clock
 from test_http import lines, post
 
 RELEASED = sorted(path.parent for path in (REPOSITORY / "nodes/testing/released").glob("*/answers.json"))
-# Shortly after the newest answers were recorded. Models read ages, so scores change with the month.
-START_S = datetime(2026, 12, 31, 6, tzinfo=UTC).timestamp()
+# Shortly after a release's answers were recorded. Models read ages, so scores change with the month.
+START = dict.fromkeys(["a796ad9", "5e8836c", "4d47a23b"], datetime(2026, 12, 31, 6, tzinfo=UTC))
+START["e0ef926e"] = datetime(2027, 1, 2, 8, tzinfo=UTC)
 
 
 def unpacked(archive, folder):
@@ -77,16 +78,16 @@ def opened(request, tmp_path_factory):
     kit, way = request.param
     folder = tmp_path_factory.mktemp("released")
     unpacked(kit / "nodes.tar.zst", folder)
-    nodes = []
+    nodes, start_s = [], START[kit.name].timestamp()
     try:
         with pytest.MonkeyPatch.context() as patch:
-            shifted_clock(folder, patch)((START_S - time.time()) / DAY_S)
+            shifted_clock(folder, patch)((start_s - time.time()) / DAY_S)
             nodes = list(way(kit, folder))
             for node in nodes:
                 node.start()
         for node in nodes:
             node.wait_ready()
-        yield nodes, json.loads((kit / "answers.json").read_text(encoding="utf-8"))
+        yield nodes, json.loads((kit / "answers.json").read_text(encoding="utf-8")) | {"start_s": start_s}
     finally:
         for node in nodes:
             node.stop()
@@ -161,9 +162,9 @@ def test_a_backup_is_taken_before_the_upgrade_is_finished(opened, tmp_path):
 
 
 def test_the_log_goes_on(opened):
-    nodes, _ = opened
+    nodes, answers = opened
     event = {"event_id": "1", "device_id": "later-1", "kind": "motion", "value": 1, "source": "later",
-             "event_time_us": int(START_S * 1e6)}
+             "event_time_us": int(answers["start_s"] * 1e6)}
     status, answer = post(nodes[0].http, lines(event), "application/x-ndjson")
     assert (status, answer["accepted"]) == (200, 1), answer
     for node in nodes:
