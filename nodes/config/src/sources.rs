@@ -157,11 +157,7 @@ impl Sources {
                 .and(checked)
                 .map_err(|why| format!("source {name}: {why}"))?;
         }
-        require(names.len() <= SOURCES_MAX, &format!("there are more than {SOURCES_MAX} sources"))?;
-        require(
-            cfg!(feature = "connectors") || names.len() == self.folder.len(),
-            "this program was built without database and Kafka clients: use `make build`, or cargo's `--features hearth/connectors`",
-        )
+        require(names.len() <= SOURCES_MAX, &format!("there are more than {SOURCES_MAX} sources"))
     }
 }
 

@@ -9,6 +9,9 @@ use s3::S3;
 use std::fmt::Display;
 use std::sync::Arc;
 
+const NO_CONNECTORS: &str = "this program was built without database and Kafka clients: use `make connectors`, \
+    or cargo's `--features hearth/connectors`";
+
 pub(crate) struct Parts {
     pub(crate) provider: Option<server::Provider>,
     pub(crate) channels: Channels,
@@ -109,6 +112,10 @@ pub(crate) async fn follow_data_keys(config: Config, replica: Arc<replica::Repli
 
 fn server_config(config: &Config) -> Result<server::Config, String> {
     let Config { listen, limits, security, outbox, mqtt, sources, .. } = config.clone();
+    let needs_connectors = !sources.database.is_empty() || !sources.kafka.is_empty();
+    if needs_connectors && !cfg!(feature = "connectors") {
+        return Err(NO_CONNECTORS.to_owned());
+    }
     let mut report_buckets = Vec::new();
     for delivery in &outbox.reports {
         let key = format!("outbox.reports {}: bucket", delivery.name);
