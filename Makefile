@@ -146,7 +146,7 @@ docs: program $(VENV)/.ready ## Generate the reference pages of the manual from 
 	@$(VENV)/bin/python .ci/reference.py $(HEARTH) docs/reference
 
 test-manual: program venv ## The manual's code blocks, links and generated pages; ARGS="-k PAGE" runs one page
-	@$(PYTEST) $(END_TO_END)/test_manual.py $(END_TO_END)/test_documents.py
+	@$(PYTEST) $(END_TO_END)/manual/test_manual.py $(END_TO_END)/manual/test_documents.py
 
 test-rust: program ## The Rust tests; ARGS names some of them
 	$(call step,cargo nextest)
@@ -184,7 +184,7 @@ test-python: program venv $(CONSOLE_MODULES) ## Python clients and the manual ag
 time-limits: export HEARTH_TIME_LIMITS := on
 time-limits: ## The promised reaction times, by the wall clock; needs an idle machine
 	@$(MAKE) --no-print-directory test-rust ARGS="--profile time-limits"
-	@$(MAKE) --no-print-directory test-python WORKERS=0 FILES="$$(grep -lwE 'time_limit|TIME_LIMITS' $(END_TO_END)/test_*.py | xargs)"
+	@$(MAKE) --no-print-directory test-python WORKERS=0 FILES="$$(grep -lwE 'time_limit|TIME_LIMITS' $(END_TO_END)/*/test_*.py | xargs)"
 
 test-python-package: $(VENV)/.ready ## The tests of the Python package
 	$(call step,pytest models/python/tests)
@@ -192,39 +192,38 @@ test-python-package: $(VENV)/.ready ## The tests of the Python package
 
 .PHONY: test-conversions
 test-conversions: program venv ## Every kind of fitted model against its library; writes the manual's table of them
-	@$(VENV)/bin/python $(END_TO_END)/conversion_cases.py
-	@HEARTH_CONVERSIONS=all $(PYTEST) $(END_TO_END)/test_conversions.py
+	@$(VENV)/bin/python $(END_TO_END)/support/conversion_cases.py
+	@HEARTH_CONVERSIONS=all $(PYTEST) $(END_TO_END)/models/test_conversions.py
 
 .PHONY: test-install
 PROFILE := release
 test-install: HEARTH := $(if $(filter dev,$(PROFILE)),$(HEARTH),$(HEARTH_RELEASE))
 test-install: native $(VENV)/.ready ## The main job by the Debian package, the wheel and `cargo install --git`; PROFILE=dev is quicker
-	@deploy/test-install $(PROFILE) $(abspath $(TARGET)) $(PYTEST) $(END_TO_END)/test_package.py
+	@deploy/test-install $(PROFILE) $(abspath $(TARGET)) $(PYTEST) $(END_TO_END)/operations/test_package.py
 
 .PHONY: test-aarch64
 test-aarch64: program $(VENV)/.ready ## The archive of `make package ARCH=aarch64` beside this program, under qemu-user
 	@deploy/emulate .native/tools/toolchain-aarch64/aarch64-conda-linux-gnu/sysroot \
-		HEARTH_AARCH64=$$(echo $(abspath $(TARGET))/debian/*_arm64.tar.gz) $(PYTEST) $(END_TO_END)/test_aarch64.py
+		HEARTH_AARCH64=$$(echo $(abspath $(TARGET))/debian/*_arm64.tar.gz) $(PYTEST) $(END_TO_END)/operations/test_aarch64.py
 
 test-ballista: program venv ## The lake's analyses and a city's reports on a scheduler and two executors of Ballista, which is compiled once
 	@deploy/ballista/build
-	@HEARTH_BALLISTA=all $(PYTEST) $(END_TO_END)/test_lake_engines.py $(END_TO_END)/test_city_engine.py $(END_TO_END)/test_city_demo.py
+	@HEARTH_BALLISTA=all $(PYTEST) $(END_TO_END)/lake/test_lake_engines.py $(END_TO_END)/city/test_city_engine.py $(END_TO_END)/city/test_city_demo.py
 
 test-superset: program $(VENV)/.ready $(SUPERSET)/.ready ## Superset from PyPI browses the tables and draws a chart
 	@$(SUPERSET)/bin/python -m pip install --quiet --no-deps --editable models/python
-	@HEARTH_SUPERSET=$(SUPERSET)/bin/superset $(PYTEST) $(END_TO_END)/test_superset.py
+	@HEARTH_SUPERSET=$(SUPERSET)/bin/superset $(PYTEST) $(END_TO_END)/sql/test_superset.py
 
 older: native ## The program of COMMIT, for test-python to upgrade from
 	@deploy/native/older $(COMMIT) $(abspath $(TARGET))
 
 upgrade: older program venv ## The rolling upgrade from COMMIT and back, under load; and the data of every release
-	@HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/test_upgrade*.py $(END_TO_END)/test_released*.py \
-		$(END_TO_END)/test_identity.py
+	@HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/releases $(END_TO_END)/replication/test_identity.py
 
 .PHONY: drills
 drills: COMMIT := 5e8836c
 drills: older program venv ## The manual's emergency procedures under load: acknowledged against stored events
-	@HEARTH_DRILLS=all HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/test_drills.py
+	@HEARTH_DRILLS=all HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/backups/test_drills.py
 
 sim: native ## Clusters on simulated network, disk and clock; HEARTH_SEED=7 replays one seed
 	$(call step,$(or $(HEARTH_SIM_SEEDS),24) simulated clusters)

@@ -114,7 +114,7 @@ def desk(driver: Any, connection: HTTPConnection, origin: str) -> None:
 
 
 def main(program: str, people: str = os.environ.get("HEARTH_PEOPLE", ELDERS)) -> None:
-    sys.path.insert(0, "nodes/testing/cluster/python")
+    sys.path[:0] = ["nodes/testing/cluster/python", "nodes/testing/cluster/python/support"]
     chromium = importlib.import_module("browser").chromium
     with (district_node(program, int(people), YEAR_DAYS, live=True) as (connection, _),
           tempfile.TemporaryDirectory() as folder, chromium(Path(folder)) as browser):

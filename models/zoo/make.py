@@ -10,7 +10,8 @@ import tempfile
 from pathlib import Path
 
 ZOO = Path(__file__).resolve().parent
-sys.path[:0] = [str(ZOO.parent / "python"), str(ZOO.parents[1] / "nodes/testing/cluster/python")]
+TESTS = ZOO.parents[1] / "nodes/testing/cluster/python"
+sys.path[:0] = [str(ZOO.parent / "python"), str(TESTS), str(TESTS / "support")]
 
 from conftest import Dev, hearth  # noqa: E402
 

@@ -6,6 +6,7 @@ import queue
 import random
 import socket
 import subprocess
+import sys
 import threading
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +19,9 @@ import tritonclient.grpc as triton
 from launcher import STOP_WITHIN_S, stop
 from scheduling import UNTIL_GROUP_ENDS, own_share, pytest_collection_modifyitems, pytest_runtest_teardown
 from tritonclient.grpc import service_pb2_grpc
+
+# Assertions in the shared modules show their values, as those in tests do.
+pytest.register_assert_rewrite(*{path.stem for path in Path(__file__).parent.glob("support/*.py")} - sys.modules.keys())
 
 REPOSITORY = Path(__file__).resolve().parents[4]
 HEARTH = Path(os.environ.get("HEARTH_BIN", REPOSITORY / "target/debug/hearth")).resolve()

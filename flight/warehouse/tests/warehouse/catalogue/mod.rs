@@ -34,13 +34,13 @@ use district::{District, NOW_US};
 const PAGES: &str = "HEARTH_PAGES";
 /// Holds the reports that search or foresee against a simulated district, which has places and a year of days.
 const SIMULATED: &str = concat!(
-    include_str!("../../../../../nodes/testing/cluster/python/test_analyses.py"),
-    include_str!("../../../../../nodes/testing/cluster/python/test_projections.py"),
-    include_str!("../../../../../nodes/testing/cluster/python/test_oversight.py")
+    include_str!("../../../../../nodes/testing/cluster/python/planning/test_analyses.py"),
+    include_str!("../../../../../nodes/testing/cluster/python/planning/test_projections.py"),
+    include_str!("../../../../../nodes/testing/cluster/python/planning/test_oversight.py")
 );
 
 /// Runs the reports that only a city can answer.
-const IN_A_CITY: &str = include_str!("../../../../../nodes/testing/cluster/python/test_across.py");
+const IN_A_CITY: &str = include_str!("../../../../../nodes/testing/cluster/python/city/test_across.py");
 
 /// A report as it was asked, for the loops: the settled parameters by name.
 pub(super) struct Asked(BTreeMap<String, Value>);

@@ -1,0 +1,162 @@
+"""An office goes on for a while, and is then restored to a moment before that."""
+
+import json
+import shutil
+from contextlib import contextmanager
+
+import pytest
+from api_client import POLICY, Api, load_district
+from command_results import done
+from conftest import hearth
+from machines import Machines
+from payout_steps import NEXT, NOW, file, refused, step
+from scheduled_backups import archived, backup, configure, empty_machine
+
+
+class Office:
+    def __init__(self, site):
+        self.site, self.cli, self.config = site, site.at(1), site.dir(1) / "node.toml"
+        self.cli.cluster.nodes[0]["flight"] = f"127.0.0.1:{site.port(1) + 1}"
+        self.api = Api(self.cli)
+        load_district(self.api, 8, 0)
+        self.second = self.api.account("second", "owner")
+        digest = self.api("Subsidies/PushPolicy", text=POLICY).digest
+        self.second("Subsidies/ChangePolicy", action="approve", policy_id="old_age", digest=digest)
+        self.grant("r00")
+        self.grant("r01")
+
+    def grant(self, key):
+        self.api("Subsidies/StepClaim", action="open", claim_id=key, resident=key, policy_id="old_age")
+        self.second("Subsidies/StepClaim", action="grant", claim_id=key, reason="checked")
+
+    def seal(self, batch, month=NOW):
+        step(self.api, "draft", batch, month=month)
+        step(self.second, "approve", batch, over_budget="no budget yet")
+        step(self.api, "seal", batch)
+
+    def pay(self, batch):
+        self.seal(batch)
+        step(self.api, "send", batch)
+
+    def answer(self, batch, *words):
+        lines = [f"{batch}-{at:06},100.00,{word}" for at, word in enumerate(words, 1)]
+        assert step(self.api, "answer", batch, answer="\n".join(["流水号,金额,状态", *lines])).taken == len(words)
+
+    def restore(self, *words):
+        """Returns the statement."""
+        self.site.kill(*self.site.running)
+        folder = self.config.parent
+        empty_machine(self.site, 1, {name: (folder / name).read_bytes() for name in ("node.toml", "cluster.pem")})
+        ran = hearth(*words, "--config", self.config, "--new-cluster-id", "again", address="127.0.0.1:1")
+        done(ran)
+        statement = (folder / "restore-statement.txt").read_text()
+        assert statement in ran.stderr
+        self.site.start(1)
+        self.site.ready(1)
+        self.api, self.second = Api(self.cli), Api(self.cli, self.second.login)
+        return statement
+
+
+@contextmanager
+def running(folder):
+    (folder / "backups").mkdir()
+    with Machines(folder) as site:
+        site.found()
+        configure(site, 1, f'[backup]\ndir = "{folder}/backups"\nlog_seconds = 1\nverify_every_seconds = 0')
+        site.ready(1)
+        yield Office(site)
+
+
+def test_nothing_is_paid_twice_and_nobody_is_left_unpaid(tmp_path):
+    with running(tmp_path) as office:
+        step(office.api, "draft", "first", month=NOW)
+        moment = archived(office.config)
+        office.pay("first")
+        office.answer("first", "paid", "returned")
+        office.grant("r02")
+        office.pay("retry")
+        office.seal("unsent", NEXT)
+        sent, before = file(office.api, "retry"), list(office.api("Subsidies/ListBatches").batches)
+        archived(office.config)
+
+        statement = office.restore("backup", "restore", "--at", moment)
+        assert f"batch retry of {NOW} was sent: 2 lines, 200.00 yuan" in statement
+        assert "steps of applications and grants, stops included: 2" in statement
+        assert "payouts are held" in office.cli.run("doctor").stdout
+        api = office.api
+        refused("first, retry, unsent", step, api, "draft", "again", month=NOW)
+        refused("since a restore", step, office.second, "approve", "first", over_budget="x")
+        refused("--at-bank unsent", step, api, "confirm_restore", at_bank=["first", "retry"])
+        refused("has answered", step, api, "confirm_restore", not_at_bank=["first", "retry", "unsent"])
+        refused("no seal of batch other", step, api, "confirm_restore", at_bank=["other"])
+        office.cli.done("payout", "confirm-restore", "--at-bank", "first,retry", "--not-at-bank", "unsent",
+                        "--why", "call")
+
+        assert list(map(str, api("Subsidies/ListBatches").batches)) == list(map(str, before[:2]))
+        assert file(api, "retry") == sent
+        office.grant("r02")
+        refused("nothing is due", step, api, "draft", "again", month=NOW)
+        office.answer("retry", "paid", "paid")
+        assert step(api, "draft", "next", month=NEXT).batch.fen == 30_000
+        balances = {it.account: it.fen for it in api("Subsidies/ListBatches").accounts}
+        assert balances == {"paid": 30_000, f"budget old_age {NOW[:4]}": -30_000}
+        refused("no restore waits", step, api, "confirm_restore")
+
+
+@pytest.mark.parametrize("has_gap", [False, True])
+def test_withdrawn_rights_stay_withdrawn(tmp_path, has_gap):
+    with running(tmp_path) as office:
+        api, cli = office.api, office.cli
+        staff = {name: api.account(name, "duty_officer", program=True)
+                 for name in ("gone", "shut", "ended", "less", "same")}
+        cli.done("retention", "set", "scores", "30d")
+        moment = archived(office.config)
+        segments = set(tmp_path.glob("backups/*/log/*[0-9]"))
+        cli.done("account", "remove", "gone")
+        cli.done("account", "lock", "shut")
+        cli.done("account", "end", staff["ended"].token.split("_")[1])
+        cli.done("account", "set", "less", "--program", "--role", "monitor")
+        staff["late"] = api.account("late", "duty_officer", program=True)
+        api("Privacy/Erase", resident_key="r03", reason="request")
+        api("Privacy/Restrict", resident_key="r04", reason="request")
+        api("People/Forget", keys=["r05"], reason="request")
+        api("Privacy/PlaceHold", resident_key="r06", reason="order 7")
+        api.load(relation=[{"resident_key": "r07", "other_key": "son07", "kind": "child", "consent": False}])
+        cli.done("retention", "set", "scores", "forever")
+        office.pay("first")
+        sent = file(api, "first")
+        archived(office.config)
+        if has_gap:
+            done(backup("now", config=office.config))
+            office.site.kill(1)
+            for segment in set(tmp_path.glob("backups/*/log/*[0-9]")) - segments:
+                segment.unlink()
+
+        statement = office.restore("backup", "restore", "--at", moment)
+        api = office.api
+        assert ("NOT READ" in statement) == has_gap
+        assert all(word in statement for word in ("gone", "shut", "less", "late", "r03", "r04", "r05", "r06", "son07"))
+        assert [name for name, it in staff.items() if cli.get("/v1/alerts", it.token)[0] == 200] == ["same"]
+        names = {it["resident_key"]: it.get("name_mask") for it in cli.sql("FROM resident")}
+        assert not {"r03", "r04"} & set(names) and names["r05"] is None and names["r06"]
+        refused("legal hold", api, "Privacy/Erase", resident_key="r06", reason="request")
+        assert cli.sql("SELECT other_key FROM relation WHERE NOT consent") == [{"other_key": "son07"}]
+        periods = json.loads(cli.done("retention", "show", "--format", "json"))["periods"]
+        assert {it["keep"] for it in periods} == {"forever"}
+        log = cli.sql("FROM access_log ORDER BY seq")
+        assert [it["hash"] for it in log[:-1]] == [it["previous_hash"] for it in log[1:]]
+        assert "carried over: account gone stays removed" in [it["detail"] for it in log]
+        assert has_gap or ("owner", "remove") in [(it["who"], it["action"]) for it in log]
+        step(api, "confirm_restore", at_bank=["first"])
+        assert file(api, "first") == sent
+
+
+def test_a_whole_backup_knows_no_later_batch_and_still_holds_payouts(tmp_path):
+    with running(tmp_path) as office:
+        keys = shutil.copy(office.config.with_name("cluster.pem"), tmp_path)
+        office.cli.done("cluster", "backup", "--out", tmp_path / "whole", "--keys", keys)
+        assert "lost and unknown" in office.restore("cluster", "restore", tmp_path / "whole")
+        assert "confirm-restore" in office.cli.run("payout", "list").stderr
+        refused("since a restore", office.pay, "first")
+        step(office.api, "confirm_restore")
+        office.pay("first")

@@ -1,0 +1,132 @@
+"""What a released program stored opens in this one, as nodes and as a backup, and gives the same answers.
+
+The data and what they answered then are in `nodes/testing/released`, a folder for each commit."""
+
+import hashlib
+import itertools
+import json
+import re
+import time
+from datetime import UTC, datetime
+
+import pytest
+from conftest import REPOSITORY, connect, free_base_port, hearth
+from node import Node
+from plain_http import lines, post
+from released_data import check_tables, moved, stored_nodes, unpacked, with_addresses
+from shim import DAY_S, shifted_clock
+
+RELEASED = sorted(path.parent for path in (REPOSITORY / "nodes/testing/released").glob("*/answers.json"))
+# Shortly after a release's answers were recorded. Models read ages, so scores change with the month.
+START = dict.fromkeys(["a796ad9", "5e8836c", "4d47a23b"], datetime(2026, 12, 31, 6, tzinfo=UTC))
+START["e0ef926e"] = datetime(2027, 1, 2, 8, tzinfo=UTC)
+
+
+def restored_nodes(kit, folder):
+    """A new cluster on new ports, each node from the same backup."""
+    unpacked(kit / "backup.tar.zst", folder)
+    base_port = free_base_port(3)
+    for stored in sorted(folder.glob("node*/node.toml")):
+        home = folder / f"new-{stored.parent.name}"
+        text, moves = moved(stored.read_text(encoding="utf-8"), folder, base_port)
+        text = with_addresses(text, moves).replace(str(stored.parent), str(home))
+        text = re.sub("^cluster_id = .*", 'cluster_id = "restored"', text, flags=re.MULTILINE)
+        config = folder / f"{home.name}.toml"
+        config.write_text(text, encoding="utf-8")
+        done = hearth("cluster", "restore", folder / "backup", "--config", config)
+        assert done.returncode == 0, done.stderr
+        yield Node(config)
+
+
+@pytest.fixture(scope="module", params=itertools.product(RELEASED, (stored_nodes, restored_nodes)),
+                ids=lambda each: f"{each[0].name}-{each[1].__name__}")
+def opened(request, tmp_path_factory):
+    kit, way = request.param
+    folder = tmp_path_factory.mktemp("released")
+    unpacked(kit / "nodes.tar.zst", folder)
+    nodes, start_s = [], START[kit.name].timestamp()
+    try:
+        with pytest.MonkeyPatch.context() as patch:
+            shifted_clock(folder, patch)((start_s - time.time()) / DAY_S)
+            nodes = list(way(kit, folder))
+            for node in nodes:
+                node.start()
+        for node in nodes:
+            node.wait_ready()
+        yield nodes, json.loads((kit / "answers.json").read_text(encoding="utf-8")) | {"start_s": start_s}
+    finally:
+        for node in nodes:
+            node.stop()
+
+
+def test_every_table_has_its_rows(opened):
+    nodes, answers = opened
+    for node in nodes:
+        with connect(node.flight, {"hearth-read": "linearizable"}) as connection, connection.cursor() as cursor:
+            check_tables(cursor, answers)
+
+
+def test_decisions_can_be_run_again(opened):
+    nodes, answers = opened
+    for node in nodes:
+        said = [hearth("audit", "verify", "--only", address=node.grpc)]
+        said += [hearth("audit", "replay", decision, address=node.grpc) for decision in answers["decisions"]]
+        assert [each.returncode for each in said] == [0] * len(said), said
+        assert all(json.loads(each.stdout)["identical"] for each in said[1:])
+
+
+def test_scores_are_as_they_were(opened):
+    nodes, answers = opened
+    for node in nodes:
+        for resident, was in answers["scores"].items():
+            said = hearth("score", "subsidy_triage", resident, "--version", answers.get("version", "1"),
+                          "--format", "json", address=node.grpc)
+            found = json.loads(said.stdout)
+            assert {name: found[name] for name in was} == was, said
+
+
+def test_a_backup_is_taken_before_the_upgrade_is_finished(opened, tmp_path):
+    nodes, _ = opened
+    if not nodes[0].config.name.startswith("new-"):
+        pytest.skip("stored nodes announce their old Flight addresses")
+    taken = hearth("cluster", "backup", "--out", tmp_path / "backup", "--open", address=nodes[0].grpc)
+    assert taken.returncode == 0, taken.stderr
+
+
+def test_the_log_goes_on(opened):
+    nodes, answers = opened
+    event = {"event_id": "1", "device_id": "later-1", "kind": "motion", "value": 1, "source": "later",
+             "event_time_us": int(answers["start_s"] * 1e6)}
+    status, answer = post(nodes[0].http, lines(event), "application/x-ndjson")
+    assert (status, answer["accepted"]) == (200, 1), answer
+    for node in nodes:
+        with connect(node.flight, {"hearth-read": "linearizable"}) as connection, connection.cursor() as cursor:
+            cursor.execute("SELECT count(*) FROM sensor_event WHERE source = 'later'")
+            assert cursor.fetchone() == (1,)
+
+
+def test_a_batch_that_was_sent_keeps_its_file_and_is_not_paid_again(opened, tmp_path):
+    nodes, answers = opened
+    addresses = ",".join(node.grpc for node in nodes)
+
+    def done(*words):
+        said = hearth(*words, "--format", "json", address=addresses)
+        assert said.returncode == 0, said.stderr
+        return said.stdout
+
+    batches = json.loads(done("payout", "list"))
+    assert len(batches) == ("payout_batch" in answers["tables"])
+    for batch in batches:
+        done("cluster", "finish-upgrade")
+        if nodes[0].config.name.startswith("new-"):
+            done("payout", "confirm-restore", "--why", "asked the bank", "--by", "li")
+        name, answer = batch["batch"], tmp_path / "answer.csv"
+        titles, *rows = sent = done("payout", "file", name).splitlines()
+        assert hashlib.sha256("\r\n".join([*sent, ""]).encode()).hexdigest() == batch["sha256"]
+        answer.write_text("\n".join([f"{titles},状态,原因", *(f"{row},成功," for row in rows)]), "utf-8")
+        done("payout", "answer", name, answer)
+        done("payout", "reconcile", name, "--release", answer, "--statement", answer, "--by", "li")
+        done("payout", "do", "close", name, "--by", "li")
+        assert done("payout", "file", name).splitlines() == sent
+        again = hearth("payout", "draft", "again", "--month", batch["month"], "--by", "li", address=addresses)
+        assert "nothing is due" in again.stderr

@@ -1,0 +1,26 @@
+"""Reads and writes rows over Flight SQL."""
+
+import adbc_driver_flightsql.dbapi as flightsql
+import pyarrow as pa
+from secure_cluster import TLS_ROOTS, token_of
+
+
+def rows(connection, sql, parameters=None):
+    with connection.cursor() as cursor:
+        cursor.execute(sql, parameters)
+        return cursor.fetch_arrow_table()
+
+
+def ingest(secure, table, data):
+    bearer = {"adbc.flight.sql.authorization_header": f"Bearer {token_of(secure.owner)}", TLS_ROOTS: secure.authority}
+    address = f"grpc+tls://{secure.cluster.flight[0]}"
+    with flightsql.connect(address, db_kwargs=bearer, autocommit=True) as connection, connection.cursor() as cursor:
+        cursor.adbc_ingest(table, data, mode="append")
+
+
+def load(secure, table, rows):
+    ingest(secure, table, pa.Table.from_struct_array(pa.array(rows)))
+
+
+def upsert(secure, table, **columns):
+    ingest(secure, table, pa.table(columns))

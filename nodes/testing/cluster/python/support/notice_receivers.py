@@ -1,0 +1,92 @@
+"""Stand-ins on loopback for the providers and webhooks that receive notices."""
+
+import base64
+import hmac
+import json
+import time
+from hashlib import sha256
+from http.server import BaseHTTPRequestHandler
+from urllib.parse import parse_qsl, quote, urlencode, urlsplit
+
+from standardwebhooks import Webhook
+
+SECRET, TOKEN, HOOK_KEY = "SECdummy+secret", "dummy-token", "whsec_" + "A" * 32
+
+
+def mac(key, message):
+    return hmac.digest(key.encode(), message.encode(), "sha256")
+
+
+class Providers(BaseHTTPRequestHandler):
+    """Also the proxy, which serves a tunnel itself and connects to nothing."""
+
+    tunnel = False
+
+    def do_CONNECT(self):
+        assert self.headers["proxy-authorization"] == "Basic " + base64.b64encode(b"hearth:dummy").decode()
+        self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+        self.tunnel, self.close_connection = True, False
+
+    def do_POST(self):
+        url = urlsplit(self.path)
+        name, query = url.path[1:] or "aliyun", dict(parse_qsl(url.query))
+        self.raw = self.rfile.read(int(self.headers.get("content-length", 0)))
+        assert self.tunnel == (name != "webhook")
+        answer, text = getattr(self, name)(query, json.loads(self.raw or "{}"))
+        if text:
+            self.server.taken[name].append(text)
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps(answer).encode())
+
+    def do_GET(self):
+        self.do_POST()
+
+    def wecom(self, query, body):
+        assert (query["key"], body["msgtype"]) == (TOKEN, "text")
+        if self.server.broken:
+            return {"errcode": 93000, "errmsg": f"{self.path} {body}"}, None
+        return {"errcode": 0}, f"{body['text']['mentioned_mobile_list']} {body['text']['content']}"
+
+    def dingtalk(self, query, body):
+        assert base64.b64decode(query["sign"]) == mac(SECRET, f"{query['timestamp']}\n{SECRET}")
+        assert abs(int(query["timestamp"]) / 1000 - time.time()) < 3600
+        return {"errcode": 0}, f"{body['at']['atMobiles']} {body['text']['content']}"
+
+    def feishu(self, _, body):
+        assert base64.b64decode(body["sign"]) == mac(f"{body['timestamp']}\n{SECRET}", "")
+        assert abs(int(body["timestamp"]) - time.time()) < 3600
+        return {"code": 0}, body["content"]["text"]
+
+    def sms(self, _, body):
+        assert self.headers["x-sign"] == mac(SECRET, f"{body['at']}{body['to']}{body['text']}").hex()
+        return {"result": {"code": "OK"}}, f"{body['to']} {body['text']}"
+
+    def aliyun(self, query, _):
+        proof = dict(part.split("=") for part in self.headers["authorization"].split()[1].split(","))
+        lines = "".join(f"{name}:{self.headers[name]}\n" for name in proof["SignedHeaders"].split(";"))
+        request = [self.command, "/", urlencode(sorted(query.items()), quote_via=quote), lines, proof["SignedHeaders"],
+                   sha256(self.raw).hexdigest()]
+        signed = "ACS3-HMAC-SHA256\n" + sha256("\n".join(request).encode()).hexdigest()
+        assert proof["Signature"] == mac(SECRET, signed).hex()
+        return {"Code": "OK"}, f"{query['PhoneNumbers']} {json.loads(query['TemplateParam'])['name']}"
+
+    def blocked(self, query, _):
+        assert (self.command, query["key"]) == ("GET", SECRET)
+        return -4, query["to"]
+
+    def webhook(self, _, body):
+        Webhook(HOOK_KEY).verify(self.raw, dict(self.headers))
+        assert "/" not in body["notice_id"] == self.headers["idempotency-key"]
+        return {}, body
+
+
+class Receiver(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.server.notices.put(json.loads(self.rfile.read(int(self.headers["content-length"]))))
+        self.send_response(self.server.status)
+        self.send_header("content-length", "0")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass

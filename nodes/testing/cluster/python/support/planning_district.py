@@ -1,0 +1,81 @@
+"""A node with a large simulated district, and ways to ask it for reports and rows."""
+
+import csv
+import io
+from contextlib import contextmanager
+from datetime import datetime, timedelta, timezone
+
+import pytest
+from command_results import done
+from conftest import Dev, connect, hearth
+from pyarrow import parquet
+
+PEOPLE, SEED = 3_000, 11
+LOADED_WITHIN_S = 280
+TODAY = datetime.now(timezone(timedelta(hours=8))).date()
+
+
+class Office:
+    """A node with a district, and how to ask it."""
+
+    def __init__(self, folder, cluster):
+        self.folder, self.address, self.flight = folder, cluster.grpc[0], cluster.flight[0]
+
+    def table(self, name, part="tables"):
+        return parquet.read_table(self.folder / part / f"{name}.parquet").to_pylist()
+
+    def truth(self, name):
+        return self.table(name, "truth")
+
+    def ask(self, report, **given):
+        params = [word for name, value in given.items() for word in ("--param", f"{name}={value}")]
+        text = done(hearth("report", "render", report, *params, "--as", "csv", "--language", "en", "--out", "-",
+                           address=self.address))
+        return list(csv.DictReader(io.StringIO(text.lstrip("\ufeff"))))
+
+
+@contextmanager
+def loaded(folder, *words, only=None):
+    """A node with a district that is simulated by these words; with all its tables, or only some."""
+    dev = Dev(folder / "nodes", "--bare", nodes=1)
+    try:
+        cluster = dev.ready()
+        district = folder / "district"
+        done(hearth("simulate", "--days", 0, "--seed", SEED, *words, "--out", district))
+        for table in (district / "tables").iterdir():
+            if only and table.stem not in only:
+                table.unlink()
+        done(hearth("load", district, address=cluster.grpc[0], within_s=LOADED_WITHIN_S))
+        yield Office(district, cluster)
+    finally:
+        dev.stop()
+
+
+@pytest.fixture(scope="module")
+def office(tmp_path_factory):
+    with loaded(tmp_path_factory.mktemp("planning"), "--people", PEOPLE) as office:
+        yield office
+
+
+@pytest.fixture(scope="module")
+def living(office):
+    """The homes of those who live by the registers: their keys and buildings."""
+    buildings = {row["dwelling_id"]: row["building_id"] for row in office.table("dwelling")}
+    homes = {row["household_id"]: buildings[row["dwelling_id"]] for row in office.table("household")}
+    dead = {row["resident_key"] for row in office.table("death_case")}
+    return {row["resident_key"]: homes[row["household_id"]] for row in office.table("resident")
+            if row["death_date"] is None and row["status"] != "deceased" and row["resident_key"] not in dead}
+
+
+def asking(flight):
+    with connect(flight) as connection:
+        def rows(query, *parameters):
+            with connection.cursor() as cursor:
+                cursor.execute(query, parameters or None)
+                return cursor.fetch_arrow_table().to_pylist()
+        yield rows
+
+
+@pytest.fixture(scope="module")
+def ask(office):
+    yield from asking(office.flight)

@@ -1,0 +1,4 @@
+mod parity;
+mod request_values;
+mod samples;
+mod views;

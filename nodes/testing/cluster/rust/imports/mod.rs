@@ -1,0 +1,2 @@
+mod feed_readings;
+mod feeds;

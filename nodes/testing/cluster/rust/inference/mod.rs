@@ -1,0 +1,2 @@
+mod by_entity;
+mod ledger;

@@ -1,0 +1,4 @@
+mod activations;
+mod distribution;
+mod hostile;
+mod lifecycle;

@@ -1,0 +1,2 @@
+mod bad_start;
+mod shipped_config;

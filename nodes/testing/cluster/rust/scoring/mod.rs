@@ -1,0 +1,2 @@
+mod everybody;
+mod measured;

@@ -1,0 +1,15 @@
+pub(crate) mod consistency;
+pub(crate) mod deadlines;
+pub(crate) mod gather;
+pub(crate) mod local;
+pub(crate) mod model_calls;
+pub(crate) mod model_versions;
+pub(crate) mod mosquitto;
+pub(crate) mod notifier;
+pub(crate) mod people;
+pub(crate) mod raw_http;
+pub(crate) mod receiver;
+pub(crate) mod stream;
+pub(crate) mod subscriptions;
+pub(crate) mod tables;
+pub(crate) mod turn;
