@@ -40,7 +40,8 @@ const SIMULATED: &str = concat!(
 );
 
 /// Runs the reports that only a city can answer.
-const IN_A_CITY: &str = include_str!("../../../../../nodes/testing/cluster/python/city/test_across.py");
+const IN_A_CITY: &str =
+    include_str!("../../../../../nodes/testing/cluster/python/city/test_across.py");
 
 /// A report as it was asked, for the loops: the settled parameters by name.
 pub(super) struct Asked(BTreeMap<String, Value>);

@@ -1,6 +1,7 @@
 """Repeats a recorded request with another token, and decodes all that comes back."""
 
 import http.client
+import re
 import ssl
 import struct
 import threading

@@ -18,6 +18,7 @@ use std::io::Write as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+use tokio::io::AsyncReadExt as _;
 use tokio::task::JoinHandle;
 use tonic::codegen::Service as _;
 use tonic::{Code, Status};
