@@ -44,6 +44,7 @@ mod scoring_policy;
 mod signature;
 mod tensor;
 mod tree;
+mod unavailable;
 mod validation;
 mod view_fit;
 mod wire;

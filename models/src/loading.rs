@@ -6,6 +6,7 @@ use crate::explain::occlusion;
 use crate::feed::Feed;
 use crate::manifest::{Format, Manifest};
 use crate::signature::CheckedModel;
+use crate::unavailable::Unavailable;
 use crate::{
     Background, Batch, Binding, Digests, Error, Explainer, Explanation, Golden, Layout, LinfaModel,
     Model, OnnxModel, Package, Runtime, Signature, Tensor,
@@ -31,6 +32,23 @@ pub struct Loaded {
 }
 
 impl Loaded {
+    /// A version whose load failed: every run returns the error.
+    pub fn unavailable(manifest: Manifest, digests: Digests, error: Error) -> Self {
+        let model: Arc<dyn Model> = Arc::new(Unavailable(error));
+        Self {
+            explainer: Arc::new(Explainer::new(model.as_ref(), Batch::numbers(&[], 0))),
+            layout: manifest.layout(),
+            signature: Signature::default(),
+            binding: Binding::default(),
+            unchecked: Arc::clone(&model),
+            feed: None,
+            typical: None,
+            manifest,
+            model,
+            digests,
+        }
+    }
+
     /// Rows of features as the inputs of the model's own file.
     pub fn inputs_of(&self, batch: Batch<'_>) -> Result<Vec<Tensor>, Error> {
         let none = || Error::NoScore("the model takes no rows of numbers".into());

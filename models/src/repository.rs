@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::package::{SUMS, write_durably};
-use crate::{Digests, Error, Loaded, Manifest, Package, Runtime, load_package};
+use crate::{Digests, Error, Manifest, Package};
 use registry::check_name;
 
 #[derive(Clone, Debug)]
@@ -75,17 +75,6 @@ impl Repository {
             Err(error) => (place.clone(), error.to_string()),
         };
         Err(Error::Damaged { file: broken.0.display().to_string(), reason: broken.1 })
-    }
-
-    /// Checks the digests, then loads.
-    pub fn load(
-        &self,
-        runtime: &Runtime,
-        name: &str,
-        version: &str,
-        expected: &Digests,
-    ) -> Result<Loaded, Error> {
-        load_package(runtime, &self.read(name, version, expected)?)
     }
 
     fn place(&self, name: &str, version: &str) -> Result<PathBuf, Error> {

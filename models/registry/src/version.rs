@@ -44,7 +44,7 @@ impl Status {
         }
     }
 
-    /// Whether a node keeps it in memory; what is being validated is loaded before it can be approved,
+    /// Whether a node keeps it ready; what is being validated is unpacked before it can be approved,
     /// so that no later step waits for a file.
     pub fn is_live(self) -> bool {
         !matches!(self, Self::Retired | Self::Refused)

@@ -74,7 +74,7 @@ pub async fn version_of(
 pub fn replay(loaded: &Loaded, record: &DecisionRecord) -> Result<Replayed, ServingError> {
     let mut rows = FeatureRows::default();
     for (at, reading) in record.features.iter().enumerate() {
-        let parse = |cell| loaded.package.layout.type_of(at).parse_cell(cell)?.1;
+        let parse = |cell| loaded.lazy.layout.type_of(at).parse_cell(cell)?.1;
         rows.push_value((reading.value, reading.payload.as_deref().and_then(parse)));
     }
     let row = Batch::of(&rows, 1);

@@ -1,11 +1,13 @@
 //! Keeps what is in memory in step with the replicated registry: fetches, validates and loads what may
 //! come to answer, says so in the log, and lets go of what was retired.
 //!
-//! A version is loaded before its node says that it is ready, so that no later step waits for a file.
+//! A version is validated and unpacked before its node says that it is ready, so that no later step waits for a
+//! file. Its model is loaded then too, unless `is_preloaded` leaves that to the first call.
 
 use crate::Serving;
 use crate::{Loaded, ServingError};
-use models::{Outcome, Package, Verdict};
+use models::{Outcome, Package, Status, Verdict};
+use registry::Registry;
 use scores::{ModelRecord, ModelReport};
 use serving_host::{Error as HostError, Write};
 use std::collections::BTreeSet;
@@ -18,6 +20,11 @@ use tokio::task::JoinSet;
 const RETRY: Duration = Duration::from_millis(500);
 /// A node says its verdict again for so long; after that the registry is looked at anew.
 const REPORT_ATTEMPTS: usize = 20;
+
+/// How long a version serves before it is loaded unasked. A new cluster activates each old version for a moment.
+const PRELOAD_AFTER: Duration = Duration::from_secs(1);
+/// The author of the versions that the program pushes itself.
+pub const SHIPPED_AUTHOR: &str = "hearth";
 
 type Key = (String, String);
 
@@ -63,6 +70,7 @@ pub(crate) async fn follow_registry(serving: Arc<Serving>) {
                 }
                 seen = None;
             }
+            () = serving.models.load_failed.notified() => seen = None,
             changed = applied.changed() => if changed.is_err() { return },
         }
     }
@@ -82,9 +90,13 @@ fn look(serving: &Serving, seen: Option<u64>) -> Work {
             continue;
         };
         let loaded = models.in_memory(&record.name, &record.version);
-        let is_same = loaded
-            .as_ref()
-            .is_some_and(|loaded| loaded.digests().package == record.digests.package);
+        let running = loaded.as_ref().and_then(|loaded| loaded.lazy.get());
+        let is_intact = running.is_none_or(|it| it.failure.is_none());
+        let needs_load = running.is_none() && is_preloaded(&state.scoring().registry, record);
+        let is_same = is_intact
+            && loaded
+                .as_ref()
+                .is_some_and(|loaded| loaded.digests().package == record.digests.package);
         if !known.status.is_live() || (loaded.is_some() && !is_same) {
             if loaded.is_some() || models.failure(&record.name, &record.version).is_some() {
                 work.let_go.push((record.name.clone(), record.version.clone()));
@@ -99,12 +111,22 @@ fn look(serving: &Serving, seen: Option<u64>) -> Work {
                 || (own.outcome == Outcome::Ready && own.checked_by == own_word)
         });
         let is_rejected = own.is_some_and(|own| own.outcome == Outcome::Refused);
-        if is_rejected || (is_same && is_told) {
+        if is_rejected || (is_same && is_told && !needs_load) {
             continue;
         }
         work.take_in.push((Arc::clone(record), own.cloned()));
     }
     work
+}
+
+/// Whether a version is loaded before anybody asks for it: it serves, or a user has pushed it to serve next.
+fn is_preloaded(registry: &Registry, record: &ModelRecord) -> bool {
+    registry.version(&record.name, &record.version).is_ok_and(|known| {
+        let is_newer =
+            registry.active(&record.name).is_none_or(|it| it.pushed_us <= known.pushed_us);
+        matches!(known.status, Status::Shadow | Status::Canary | Status::Active)
+            || (is_newer && known.author != SHIPPED_AUTHOR)
+    })
 }
 
 /// An error where it should be tried again.
@@ -165,14 +187,33 @@ async fn look_and_load(
         Some(known) => known.clone(),
         None => models.validate(record.blob, package.clone()).await,
     };
-    if verdict.outcome == Outcome::Ready && !models.is_loaded(&record.name, &record.version) {
-        let loaded = Arc::new(load(serving, package).await?);
+    if verdict.outcome != Outcome::Ready {
+        return Ok(verdict);
+    }
+    if let Some(loaded) = models.in_memory(&record.name, &record.version) {
+        if known.is_some() {
+            tokio::time::sleep(PRELOAD_AFTER).await;
+            preload(serving, record, loaded).await?;
+        }
+    } else {
+        let loaded = Arc::new(unpack(serving, package).await?);
+        preload(serving, record, Arc::clone(&loaded)).await?;
         let key = (record.name.clone(), record.version.clone());
         models.loaded.write().insert(key, loaded);
         models.loads.fetch_add(1, Ordering::Release);
-        tracing::info!(model = record.name, version = record.version, "loaded");
     }
     Ok(verdict)
+}
+
+async fn preload(
+    serving: &Serving,
+    record: &ModelRecord,
+    loaded: Arc<Loaded>,
+) -> Result<(), ServingError> {
+    if !is_preloaded(&serving.host.state().scoring().registry, record) {
+        return Ok(());
+    }
+    blocking(move || loaded.ensure_running()).await
 }
 
 /// A package by its content address, loaded.
@@ -180,10 +221,11 @@ pub(crate) async fn bring_in(
     serving: &Arc<Serving>,
     blob: &[u8; 32],
 ) -> Result<Loaded, ServingError> {
-    load(serving, serving.host.package(*blob).await?).await
+    let loaded = unpack(serving, serving.host.package(*blob).await?).await?;
+    blocking(move || loaded.ensure_running().map(|()| loaded)).await
 }
 
-async fn load(serving: &Arc<Serving>, bytes: bytes::Bytes) -> Result<Loaded, ServingError> {
+async fn unpack(serving: &Arc<Serving>, bytes: bytes::Bytes) -> Result<Loaded, ServingError> {
     let serving = Arc::clone(serving);
     let work = move || {
         let package = Package::from_bytes(&bytes)?;
@@ -197,8 +239,14 @@ async fn load(serving: &Arc<Serving>, bytes: bytes::Bytes) -> Result<Loaded, Ser
             };
             bound.or_else(fits).cloned()
         };
-        serving.models.load(&package, view)
+        serving.models.unpack(&package, view)
     };
+    blocking(work).await
+}
+
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, ServingError> + Send + 'static,
+) -> Result<T, ServingError> {
     tokio::task::spawn_blocking(work)
         .await
         .unwrap_or_else(|error| Err(ServingError::Failed(error.to_string())))

@@ -20,6 +20,7 @@ mod error;
 mod exposition;
 mod follow;
 mod gaps;
+mod lazy_model;
 mod loaded;
 #[cfg(test)]
 mod memory_host;
@@ -46,6 +47,7 @@ pub use archive::Replayed;
 pub use archive::{replay, version_of};
 pub use error::ServingError;
 pub use exposition::expose;
+pub use follow::SHIPPED_AUTHOR;
 pub use loaded::Loaded;
 pub use models::Models;
 pub use reasons::{NOT_MEASURED, reasons};

@@ -1,8 +1,9 @@
 //! One version of one model in memory.
 
+use crate::lazy_model::LazyModel;
 use crate::watch::Counter;
 use crate::wording::{Phrase, Wording};
-use crate::{NOT_MEASURED, RowRules, Runs};
+use crate::{NOT_MEASURED, RowRules, Runs, ServingError};
 use features::{FeatureRows, FeatureView};
 use models::{
     Batch, Binding, Digests, Explainer, Explanation, Loaded as Package, Manifest, Method, Model,
@@ -11,49 +12,62 @@ use models::{
 use std::borrow::Cow;
 use std::sync::Arc;
 
-/// One version of one model, ready to answer.
+/// One version of one model, ready to answer. What needs the model itself loads it, if nothing has yet.
 #[derive(Debug)]
 pub struct Loaded {
-    pub(crate) package: Package,
+    pub(crate) lazy: LazyModel,
     pub(crate) view: Option<Arc<FeatureView>>,
     pub(crate) sha256: [u8; 32],
     pub(crate) sha256_hex: String,
     pub(crate) rules: RowRules,
     pub(crate) wording: Wording,
-    pub(crate) watch: Counter,
     pub runs: Runs,
 }
 
 impl Loaded {
+    pub(crate) fn package(&self) -> &Package {
+        &self.lazy.get_or_load().package
+    }
+
+    /// Loads the model unless that is done, and returns the cause if it cannot be loaded.
+    pub fn ensure_running(&self) -> Result<(), ServingError> {
+        self.lazy.get_or_load().failure.clone().map_or(Ok(()), |error| Err(error.into()))
+    }
+
+    /// The signature as the package states it, which is known without the model.
+    pub fn declared_signature(&self) -> &models::Signature {
+        &self.lazy.declared_signature
+    }
+
     pub fn name(&self) -> &str {
-        &self.package.manifest.name
+        &self.lazy.manifest.name
     }
 
     pub fn version(&self) -> &str {
-        &self.package.manifest.version
+        &self.lazy.manifest.version
     }
 
     pub fn manifest(&self) -> &Manifest {
-        &self.package.manifest
+        &self.lazy.manifest
     }
 
     /// Rows of features as the inputs of the model's own file.
     pub fn inputs_of(&self, batch: Batch<'_>) -> Result<Vec<Tensor>, models::Error> {
-        self.package.inputs_of(batch)
+        self.package().inputs_of(batch)
     }
 
     /// The rows of features that inputs of the model's own file hold.
     pub fn rows_of(&self, inputs: &[Tensor]) -> Option<FeatureRows> {
-        self.package.rows_of(inputs)
+        self.package().rows_of(inputs)
     }
 
     pub fn signature(&self) -> &models::Signature {
-        &self.package.signature
+        &self.package().signature
     }
 
     /// Which columns of the signature fill each input of the model's own file.
     pub fn binding(&self) -> &Binding {
-        &self.package.binding
+        &self.package().binding
     }
 
     /// Whether the input `features` means the model's features, and not an input that its file happens to name so.
@@ -78,20 +92,20 @@ impl Loaded {
 
     /// Whether it reads texts or sequences of a view.
     pub fn has_payloads(&self) -> bool {
-        self.package.layout.has_payloads()
+        self.lazy.layout.has_payloads()
     }
 
     pub fn model(&self) -> &Arc<dyn Model> {
-        &self.package.model
+        &self.package().model
     }
 
     pub fn digests(&self) -> &Digests {
-        &self.package.digests
+        &self.lazy.digests
     }
 
     /// What each feature of a row added to its score.
     pub fn explain(&self, row: Batch<'_>) -> Result<Explanation, models::Error> {
-        self.package.explain(row)
+        self.package().explain(row)
     }
 
     /// One of the reasons of a score in words. Every place that shows a reason takes them from here.
@@ -113,13 +127,13 @@ impl Loaded {
 
     /// Whether an explanation costs little beside the row's other work: exact ones do.
     pub fn explains_exactly(&self) -> bool {
-        let method = Explainer::method(&self.package.explainer);
+        let method = Explainer::method(&self.package().explainer);
         matches!(method, Some(Method::Linear | Method::TreeShap))
     }
 
     /// The space in which base and contributions of an explanation add up to the score.
     pub fn link(&self) -> &'static str {
-        self.package.explainer.link(self.package.model.as_ref()).as_str()
+        self.package().explainer.link(self.package().model.as_ref()).as_str()
     }
 
     pub fn sha256(&self) -> [u8; 32] {
@@ -128,7 +142,7 @@ impl Loaded {
 
     /// What is counted of its scores.
     pub fn watch(&self) -> &Counter {
-        &self.watch
+        &self.lazy.get_or_load().watch
     }
 
     pub fn sha256_hex(&self) -> &str {

@@ -1,9 +1,10 @@
 //! The models of a node, and scores by entity.
 
 use crate::archive::Archive;
+use crate::lazy_model::{LazyModel, Loader};
 use crate::rows::no_view;
 use crate::validator::Validator;
-use crate::watch::{self, Counter, Groups};
+use crate::watch::Groups;
 use crate::wording::Wording;
 use crate::{Loaded, Row, RowRules, Runs, Scored, ServingError, Shadows};
 use bytes::Bytes;
@@ -20,6 +21,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Instant;
+use tokio::sync::Notify;
 
 /// The models of this node.
 #[derive(Debug)]
@@ -31,6 +33,8 @@ pub struct Models {
     pub(crate) loads: AtomicU64,
     /// Why a version of the registry is not loaded here.
     pub(crate) failed: RwLock<BTreeMap<(String, String), String>>,
+    /// Wakes the task that follows the registry, which unpacks the failed version again.
+    pub(crate) load_failed: Arc<Notify>,
     pub(crate) archive: Mutex<Archive>,
     groups: Groups,
     pub(crate) validator: Validator,
@@ -65,6 +69,7 @@ impl Models {
             loaded: RwLock::default(),
             loads: AtomicU64::new(0),
             failed: RwLock::default(),
+            load_failed: Arc::default(),
             archive: Mutex::default(),
             groups,
             validator: Validator::new(library, limits),
@@ -250,7 +255,7 @@ impl Models {
         Ok(Some(Arc::clone(view)))
     }
 
-    pub(crate) fn load(
+    pub(crate) fn unpack(
         &self,
         package: &models::Package,
         view: Option<Arc<FeatureView>>,
@@ -267,24 +272,20 @@ impl Models {
             }
         }
         repository.store(package)?;
-        let digests = package.digests();
-        let files = package;
-        let package =
-            repository.load(self.runtime()?, &manifest.name, &manifest.version, &digests)?;
-        let sha256 = schema::hex::decode32(&package.digests.model).unwrap_or_default();
-        let rules = view.as_ref().map(|view| RowRules::of(&package.manifest, view));
-        let (sha256_hex, rules) = (package.digests.model.clone(), rules.unwrap_or_default());
-        let watch = watch_of(files, &package);
-        let wording = view.as_deref().map(Wording::of).unwrap_or_default();
+        let loader = Loader {
+            repository: repository.clone(),
+            runtime: self.runtime()?.clone(),
+            on_failure: Arc::clone(&self.load_failed),
+        };
+        let lazy = LazyModel::new(package, loader);
         Ok(Loaded {
-            package,
-            view,
-            sha256,
-            sha256_hex,
-            rules,
-            wording,
-            watch,
+            sha256: schema::hex::decode32(&lazy.digests.model).unwrap_or_default(),
+            sha256_hex: lazy.digests.model.clone(),
+            rules: view.as_ref().map(|view| RowRules::of(manifest, view)).unwrap_or_default(),
+            wording: view.as_deref().map(Wording::of).unwrap_or_default(),
             runs: Runs::default(),
+            lazy,
+            view,
         })
     }
 
@@ -310,13 +311,6 @@ impl Models {
         read.take(DOCUMENT_BYTES_MAX).read_to_end(&mut bytes).ok()?;
         Some(String::from_utf8_lossy(&bytes).into_owned())
     }
-}
-
-/// What its scores are counted by.
-fn watch_of(files: &models::Package, loaded: &models::Loaded) -> Counter {
-    let reference = watch::of_package(files, loaded.model.as_ref());
-    let manifest = &loaded.manifest;
-    Counter::new(&manifest.features, watch::selected_min(manifest), reference)
 }
 
 /// A model reads a view's features by name and order.

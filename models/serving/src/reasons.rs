@@ -18,9 +18,9 @@ pub fn reasons(model: &Loaded, (row, statuses): (Batch<'_>, &[Status])) -> Vec<(
 /// What each value of each row added to the row's score; `None` if any row cannot be explained.
 pub(crate) fn effects(model: &Loaded, rows: Batch<'_>) -> Option<Vec<f64>> {
     let effects = if model.explains_exactly() {
-        model.package.explainer.contributions(model.model().as_ref(), rows).ok()
+        model.package().explainer.contributions(model.model().as_ref(), rows).ok()
     } else {
-        model.package.estimate_effects(rows)
+        model.package().estimate_effects(rows)
     };
     effects.filter(|effects| effects.len() == rows.values().len())
 }

@@ -12,7 +12,7 @@ fn a_changed_file_is_named_and_not_used() {
     let repository = Repository::open(directory.path()).unwrap();
     repository.store(&package).unwrap();
     repository.store(&package).unwrap();
-    let load = || repository.load(&runtime(), "fall_risk", "2", &digests);
+    let load = || models::load_package(&runtime(), &repository.read("fall_risk", "2", &digests)?);
     let loaded = load().unwrap();
     assert_eq!(loaded.digests, digests);
     assert!(loaded.model.has_score());

@@ -17,7 +17,7 @@ pub fn expose(serving: &Serving, scrape: &mut Scrape, smallest_group: u64) {
     for ((model, version), seen) in &versions {
         of_version(scrape, model, version, seen, smallest_group);
         if let Some(loaded) = serving.models.in_memory(model, version) {
-            let skipped = loaded.watch().skipped() as f64;
+            let skipped = loaded.lazy.get().map_or(0, |it| it.watch.skipped()) as f64;
             scrape.float("hearth_model_scores_skipped_total", &[model, version], skipped);
         }
     }

@@ -40,7 +40,7 @@ fn delta(
     loaded: &Arc<Loaded>,
     proposed: &mut BTreeSet<(String, String)>,
 ) -> Option<WatchDelta> {
-    let counter = loaded.watch();
+    let counter = &loaded.lazy.get()?.watch;
     let key = (loaded.name().to_owned(), loaded.version().to_owned());
     let known = {
         let state = serving.host.state();

@@ -55,7 +55,7 @@ pub async fn not_compared(
     version: &str,
 ) -> Result<Option<String>, String> {
     if let Some(loaded) = serving.models.in_memory(model, version) {
-        return Ok(loaded.signature().not_compared.clone());
+        return Ok(loaded.declared_signature().not_compared.clone());
     }
     Ok(package_of(serving, model, version).await?.and_then(|it| it.signature().ok()?.not_compared))
 }

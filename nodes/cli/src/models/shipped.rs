@@ -6,6 +6,7 @@ use models::{Manifest, Package};
 use proto::hearth::{
     ChangeModelRequest, ListModelsRequest, ModelChange, ModelVersion, PushRequest,
 };
+use serving::SHIPPED_AUTHOR as AUTHOR;
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +15,6 @@ use std::time::Duration;
 const CHUNK_BYTES: usize = 1 << 20;
 /// A large file is tried in a process of its own before it is taken, also where the machine is busy.
 const PUSHED_WITHIN: Duration = Duration::from_mins(2);
-const AUTHOR: &str = "hearth";
 const READY_WITHIN: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(50);
 
@@ -75,34 +75,39 @@ pub(crate) async fn push_all(client: &Client) -> anyhow::Result<()> {
 }
 
 async fn install(client: &Client, versions: &[Files]) -> anyhow::Result<()> {
+    // All are pushed first, so that no older version is active for long enough to be loaded.
+    let mut all = Vec::new();
     for (at, files) in versions.iter().enumerate() {
         let package = packed(files)?;
-        let pushed = match push_unless_approved(client, &package).await {
-            Ok(pushed) => pushed,
+        match push_unless_approved(client, &package).await {
+            Ok(pushed) => all.push((at, pushed)),
             // An upgrade is not finished yet, or the site has taken the name.
             Err(error) if matches!(error.downcast_ref(), Some(ClientError::Refused(_))) => {
                 let Manifest { name, version, .. } = package.manifest();
                 eprintln!("hearth: the shipped model {name} {version} is not served: {error}");
-                continue;
             }
             Err(error) => return Err(error),
-        };
+        }
+    }
+    for (at, pushed) in &all {
         let (state, is_newest) = (pushed.state.as_str(), at + 1 == versions.len());
         if state == "validated" {
-            change(client, &pushed, "approve", AUTHOR).await?;
+            change(client, pushed, "approve", AUTHOR).await?;
         }
         // An older version is active once, so that a rollback returns to it.
         if state == "validated" || (state == "approved" && is_newest) {
             match decided(client, &pushed.name).await? {
-                None => change(client, &pushed, "activate", AUTHOR).await?,
+                None => change(client, pushed, "activate", AUTHOR).await?,
                 Some(who) => eprintln!(
                     "hearth: {} {} is there; what answers stays as {who} has left it: `hearth model activate {} {}`",
                     pushed.name, pushed.version, pushed.name, pushed.version
                 ),
             }
         }
-        if !matches!(state, "retired" | "refused") {
-            wait_ready(client, &pushed).await?;
+    }
+    for (_, pushed) in &all {
+        if !matches!(pushed.state.as_str(), "retired" | "refused") {
+            wait_ready(client, pushed).await?;
         }
     }
     Ok(())
@@ -184,7 +189,7 @@ pub(crate) async fn change(
     Ok(())
 }
 
-/// Waits until every node has the model in memory.
+/// Waits until every node has the model ready.
 async fn wait_ready(client: &Client, model: &ModelVersion) -> anyhow::Result<()> {
     let begun = tokio::time::Instant::now();
     for node in client.each() {

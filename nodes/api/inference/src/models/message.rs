@@ -26,7 +26,7 @@ pub(super) fn describe(
     let [card, manifest_text, view_text, signature_text] =
         [CARD, "manifest.toml", models::VIEW, models::SIGNATURE].map(read);
     let loaded = models.in_memory(name, version);
-    let signature = loaded.as_ref().map(|it| it.signature());
+    let signature = loaded.as_ref().map(|it| it.declared_signature());
     let manifest = manifest_text.as_ref().and_then(|text| Manifest::parse(text).ok());
     let card = with_applies(card, manifest.as_ref());
     let (intended_use, titles) =

@@ -202,7 +202,10 @@ pub(crate) async fn register(
     judged(inference, &name, &version).await?;
     let pushed = describe(inference, &name, &version, Detail::Line)
         .ok_or_else(|| Status::unavailable("registered; this node is still catching up"))?;
-    if let Some(loaded) = inference.serving.models.in_memory(&name, &version) {
+    // These notes would load the model, and the program does not read them when it pushes its own.
+    if pushed.author != serving::SHIPPED_AUTHOR
+        && let Some(loaded) = inference.serving.models.in_memory(&name, &version)
+    {
         notes.extend(push_check::of_score(&loaded, golden.as_ref()));
         notes.extend(push_check::of_defaults(&inference.serving, &loaded));
     }

@@ -42,6 +42,7 @@ pub(super) async fn run(
         inference.serving.models.route(&*inference.replica.machine().read(), name, version);
     let routed = routed.map_err(|error| from_serving(&error))?;
     let loaded = routed.stable();
+    loaded.ensure_running().map_err(|error| from_serving(&error))?;
     let priority = ask.priority(loaded.manifest().priority);
     let _permit = match inference.serving.admission.enter(priority, ask.deadline).await {
         Ok(permit) => permit,
