@@ -1,140 +1,127 @@
-"""Runs every stage of `make test`, also after a failure, and ends with skips, times, failures and test counts.
+"""Runs make targets within a time limit, and sums up their tests. As a program it is `make test`: stages.py LOGS"""
 
-A stage is a target of the Makefile. Usage: stages.py LOG_FOLDER
-"""
-
+import contextlib
+import math
 import os
 import re
+import shutil
+import signal
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
 
-COMPILING = ["lint-format", "compile"]
-BESIDE_COMPILING = ["venv", "test-console-bundle", "lint-deps", "test-structure", "test-ci", "test-python-package"]
-TESTING = ["faults", "test-rust", "test-doc", "test-python"]
-# These run at low priority, on the processor time that tests leave while they wait. The simulation has its own clock.
-BESIDE_TESTING = ["sim", "lint-python", "lint-js"]
-
-NEXTEST_REPORT = Path("target/nextest/default/junit.xml")
 CLOSING_LINE = re.compile(r"^(?:test result: | +Summary \[|\d+ (?:passed|failed|skipped|error).* in \d).*", re.M)
 SKIP_LINE = re.compile(r"^(?:skipped:|left out:|SKIPPED) .*", re.M)
-FAILURES_CHARS_MAX = 12_000
-SLOWEST_SHOWN = 20
+FAILURE_LINE = re.compile(r"^(?:failed: | +(?:FAIL|SIG\w+|TIMEOUT) \[|test .* FAILED$|[.s]*F[.sF]*(?: +\[|$))", re.M)
+FAILURES_CHARS_MAX, SLOWEST_SHOWN, STOP_WITHIN_S = 12_000, 10, 15
 
 
 @dataclass
 class Stage:
     name: str
-    passed: bool
+    outcome: str
     seconds: float
     log: str
     cases: list[ElementTree.Element]
 
-    def skips(self) -> Iterator[str]:
-        yield from SKIP_LINE.findall(self.log)
-        for case in self.cases:
-            yield from (f"{case.get('name')}: {line}" for line in SKIP_LINE.findall(case.findtext("system-err", "")))
+    def outcome_of(self, file: str) -> str:
+        return "ok" if f"finished: {file}\n" in self.log and f"failed: {file}" not in self.log else self.outcome
 
     def failures(self) -> list[tuple[str, str]]:
         """Each failed test with its message, or the stage's log where no test report explains the failure."""
-        tests = [
-            (f"{case.get('classname')} {case.get('name')}", problem.text or " ".join(problem.attrib.values()))
-            for case in self.cases
-            for problem in case
-            if problem.tag in ("failure", "error")
-        ]
+        tests = [(f"{case.get('classname')} {case.get('name')}", problem.text or " ".join(problem.attrib.values()))
+                 for case in self.cases for problem in case if problem.tag in ("failure", "error")]
         first_error = re.search(r"^error|^thread .* panicked", self.log, re.M)
-        log = CLOSING_LINE.sub("", self.log[first_error.start() if first_error else 0 :])
-        return [] if self.passed else tests or [(self.name, log)]
+        return tests or [(self.name, CLOSING_LINE.sub("", self.log[first_error.start() if first_error else 0 :]))]
 
 
-def run(name: str, logs: Path, niceness: int = 0, live: bool = True) -> Stage:
-    log, report = logs / f"{name}.log", NEXTEST_REPORT if name == "test-rust" else logs / f"{name}.xml"
-    report.unlink(missing_ok=True)
-    start = time.monotonic()
-    command = ["nice", "-n", str(niceness), "make", "--no-print-directory", name]
-    # A file, not a pipe: a process that a failed test leaves behind would keep a pipe open.
-    with log.open("w") as writer, log.open(errors="replace") as reader:
-        make = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=writer, stderr=writer)
-        while make.poll() is None:
-            if live:
-                print(CLOSING_LINE.sub("", reader.read()), end="", flush=True)
-            time.sleep(0.05)
-        print(CLOSING_LINE.sub("", reader.read()), end="", flush=True)
-    try:
-        cases = list(ElementTree.parse(report).iter("testcase"))
-    except (FileNotFoundError, ElementTree.ParseError):
-        cases = []
-    return Stage(name, make.returncode == 0, time.monotonic() - start, log.read_text(errors="replace"), cases)
+class Runner:
+    def __init__(self, logs: Path) -> None:
+        self.logs, self.start, self.limit_s = logs, time.monotonic(), math.inf
+        self.stages: list[Stage] = []
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            signal.signal(number, lambda *_: setattr(self, "limit_s", 0))
 
+    def elapsed(self) -> float:
+        return time.monotonic() - self.start
 
-def side_by_side(foreground: list[str], background: list[str], logs: Path, niceness: int) -> list[Stage]:
-    with ThreadPoolExecutor(1) as pool:
-        others = pool.map(lambda name: run(name, logs, niceness, live=False), background)
-        try:
-            return [*(run(name, logs) for name in foreground), *others]
-        finally:
-            pool.shutdown(cancel_futures=True)
+    def left_s(self) -> float:
+        return self.limit_s - self.elapsed()
 
+    def run(self, name: str, arguments: list[str], background: bool = False, may_defer: bool = False) -> Stage:
+        folder, start = self.logs / re.sub(r"\W", "-", name), self.elapsed()
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.mkdir(parents=True)
+        command = ["nice", "-n", "10" if background else "0", "make", "-s", f"LOGS={folder}", *arguments]
+        print(f"\n== {time.strftime('%T')}  {name}", flush=True)
+        # A file, not a pipe: a process that a failed test leaves behind would keep a pipe open.
+        with (folder / "log").open("w") as writer, (folder / "log").open(errors="replace") as reader:
+            make = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=writer, stderr=writer, process_group=0)
+            while (status := make.poll()) is None and self.left_s() > 0:
+                time.sleep(0.05)
+                print("" if background else CLOSING_LINE.sub("", reader.read()), end="", flush=True)
+        # Read before the signals, so that the tests which they interrupt do not count as failures.
+        log, outcome = (folder / "log").read_text(errors="replace"), "ok" if status == 0 else "FAILED"
+        if status is None:
+            outcome = "deferred" if may_defer and not FAILURE_LINE.search(log) else "FAILED"
+            log += "\ndid not finish in time"
+        for number in (signal.SIGINT, signal.SIGKILL):
+            with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
+                os.killpg(make.pid, number)
+                make.wait(STOP_WITHIN_S)
+        self.stages.append(stage := Stage(name, outcome, self.elapsed() - start, log, []))
+        with contextlib.suppress(ElementTree.ParseError):
+            stage.cases += [case for it in folder.rglob("*.xml") for case in ElementTree.parse(it).iter("testcase")]
+        return stage
 
-def ignored_tests() -> list[tuple[str, str]]:
-    """The reason and name of each ignored Rust test, from the source: nextest does not print reasons."""
-    command = ["git", "grep", "--untracked", "-hA3", r"#\[ignore", "--", "*.rs"]
-    found = subprocess.run(command, capture_output=True, text=True, check=False)
-    return re.findall(r'#\[ignore = "(.*?)"\].*?fn (\w+)', found.stdout, re.S)
+    def side_by_side(self, foreground: list[str], background: list[str]) -> bool:
+        """The background targets get the processor time that the others leave. All run, also after a failure."""
+        with ThreadPoolExecutor(1) as pool:
+            others = pool.map(lambda name: self.run(name, [name], background=True), background)
+            return {it.outcome for it in [*(self.run(name, [name]) for name in foreground), *others]} == {"ok"}
 
+    def skips(self) -> list[str]:
+        rust = [f"{case.get('name')}: {line}" for stage in self.stages for case in stage.cases
+                for line in SKIP_LINE.findall(case.findtext("system-err", ""))]
+        return sorted({*rust, *(line for stage in self.stages for line in SKIP_LINE.findall(stage.log))})
 
-def all_skips(stages: list[Stage]) -> Iterator[str]:
-    for reason, name in ignored_tests():
-        if not any(f"test {name} ..." in stage.log for stage in stages):
-            yield f"{name}: ignored: {reason}"
-    yield from dict.fromkeys(line for stage in stages for line in stage.skips())
+    def check_skips(self) -> list[str]:
+        """Fails CI for a skip that `allowed-skips` lacks. Returns the ignored tests, whose reasons nextest omits."""
+        allowed = re.findall(r"^[^#\n].*", Path(__file__).with_name("allowed-skips").read_text(), re.M)
+        # The public data sets cannot be fetched, so their tests are required only where the data is.
+        allowed += [] if Path(os.environ.get("HEARTH_DATA", "../shared/data")).is_dir() else ["HEARTH_DATA"]
+        source = subprocess.getoutput(r"git grep --untracked -hA3 '#\[ignore' -- '*.rs'")
+        ignored = [f"{it[1]}: ignored: {it[0]}" for it in re.findall(r'#\[ignore = "(.*?)"\].*?fn (\w+)', source, re.S)]
+        others = [f"not allowed in CI: {it}" for it in ignored + self.skips() if not re.search("|".join(allowed), it)]
+        if others and os.environ.get("CI") == "true":
+            self.stages.append(Stage("allowed-skips", "FAILED", 0, "\n".join(others), []))
+        return ignored
 
-
-def check_skips(stages: list[Stage]) -> Stage:
-    """Fails for a skip that `allowed-skips` does not list."""
-    allowed = re.findall(r"^[^#\n].*", Path(__file__).with_name("allowed-skips").read_text(), re.M)
-    # The public data sets cannot be fetched, so their tests are required only where the data is.
-    if not Path(os.environ.get("HEARTH_DATA", "../shared/data")).is_dir():
-        allowed.append("HEARTH_DATA")
-    others = [line for line in all_skips(stages) if not re.search("|".join(allowed), line)]
-    return Stage("allowed-skips", not others, 0, "".join(f"not allowed in CI: {line}\n" for line in others), [])
-
-
-def summarize(stages: list[Stage]) -> None:
-    print("\n== slowest tests")
-    timed = [(float(it.get("time", 0)), f"{it.get('classname')} {it.get('name')}")
-             for stage in stages for it in stage.cases]
-    for seconds, name in sorted(timed, reverse=True)[:SLOWEST_SHOWN]:
-        print(f"{seconds:4.0f} s  {name}")
-    print("\n== skipped", *all_skips(stages), sep="\n")
-    failures = [failure for stage in stages for failure in stage.failures()]
-    for name, message in failures:
-        half = max(100, FAILURES_CHARS_MAX // max(len(failures), 4) // 2)
-        print(f"\n== failed: {name}")
-        print(message if len(message) <= 2 * half else f"{message[:half]}\n[...]\n{message[-half:]}")
-    print()
-    for stage in stages:
-        outcome = "ok" if stage.passed else "FAILED"
-        print(f"== {stage.name}: {outcome}, {stage.seconds:.0f} s", *CLOSING_LINE.findall(stage.log), sep="\n")
-
-
-def main(logs: Path) -> bool:
-    logs.mkdir(parents=True, exist_ok=True)
-    start = time.monotonic()
-    stages = side_by_side(COMPILING, BESIDE_COMPILING, logs, 0) + side_by_side(TESTING, BESIDE_TESTING, logs, 15)
-    if os.environ.get("CI") == "true":
-        stages.append(check_skips(stages))
-    summarize(stages)
-    failed = ", ".join(stage.name for stage in stages if not stage.passed)
-    print(f"== {(time.monotonic() - start) / 60:.1f} minutes;", f"failed: {failed}" if failed else "every stage passed")
-    return not failed
+    def summarize(self, *notes: str) -> bool:
+        timed = sorted(((float(it.get("time", 0)), f"{it.get('classname')} {it.get('name')}")
+                        for stage in self.stages for it in stage.cases), reverse=True)
+        print("\n== slowest tests", *(f"{seconds:4.0f} s  {name}" for seconds, name in timed[:SLOWEST_SHOWN]), sep="\n")
+        print("\n== skipped", *self.skips(), "", sep="\n")
+        failures = [failure for stage in self.stages if stage.outcome == "FAILED" for failure in stage.failures()]
+        for name, text in failures:
+            half = max(100, FAILURES_CHARS_MAX // max(len(failures), 4) // 2)
+            print(f"== failed: {name}\n", text if len(text) <= 2 * half else f"{text[:half]}\n[...]\n{text[-half:]}")
+        for it in self.stages:
+            print(f"== {it.name}: {it.outcome}, {it.seconds:.0f} s", *CLOSING_LINE.findall(it.log), sep="\n")
+        closing = " ".join(line for stage in self.stages for line in CLOSING_LINE.findall(stage.log))
+        passed = sum(map(int, re.findall(r"(\d+) passed", closing)))
+        failed = [it.name for it in self.stages if it.outcome == "FAILED"] + ([] if self.limit_s else ["interrupted"])
+        print(*notes, f"{passed} passed, {len(failures)} failed, {len(self.skips())} skipped", sep="\n")
+        print(f"== {self.elapsed() / 60:.1f} minutes;", f"failed: {', '.join(failed)}" if failed else "no stage failed")
+        return not failed
 
 
 if __name__ == "__main__":
-    sys.exit(not main(Path(sys.argv[1])))
+    runner = Runner(Path(sys.argv[1]))
+    if runner.side_by_side(["build", "compile-core"], ["venv"]):
+        runner.side_by_side(["test-core", "test-quick"], [])
+    sys.exit(not runner.summarize("These were the core and the main job. `make test-all` runs every test."))

@@ -109,6 +109,19 @@ def test_one_crate_reuses_the_dependencies_of_the_workspace():
         refuse(f"{name} needs {it}: run `cargo hakari generate`" for it in built("-p", name) - shared)
 
 
+def test_the_demo_compiles_what_the_tests_use():
+    def built(edges):
+        tree = output("cargo", "tree", "--workspace", "--no-default-features", edges, "--prefix=none", "-f{p}|{f}")
+        features = {}
+        for package, listed in re.findall(r"^(.*)\|(\S*)", tree, re.M):
+            features.setdefault(package, set()).update(re.findall("[^,]+", listed))
+        return features
+
+    demo, tests = built("-eno-dev"), built("-enormal,build,dev")
+    refuse(f"the tests compile {it} again: run `cargo hakari generate`" for it in demo if demo[it] != tests[it])
+    refuse(f"the tests compile {it}" for it in tests if re.match("rdkafka|openssl-s|tikv-jemalloc", it))
+
+
 def test_the_code_map_lists_every_crate_and_what_it_uses():
     listed = {quoted(row[0])[0].rstrip("/"): set(quoted(row[-1])) for row in rows("ARCHITECTURE.md", "Code map")}
     refuse(f"{path} does not exist" for path in listed if not (ROOT / path).exists())

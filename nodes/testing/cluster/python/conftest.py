@@ -17,7 +17,8 @@ import pyarrow.parquet as parquet
 import pytest
 import tritonclient.grpc as triton
 from launcher import STOP_WITHIN_S, stop
-from scheduling import UNTIL_GROUP_ENDS, own_share, pytest_collection_modifyitems, pytest_runtest_teardown
+from scheduling import UNTIL_GROUP_ENDS, own_share
+from scheduling import pytest_collection_modifyitems, pytest_runtest_logreport, pytest_runtest_teardown
 from tritonclient.grpc import service_pb2_grpc
 
 # Assertions in the shared modules show their values, as those in tests do.
@@ -227,6 +228,15 @@ def city(tmp_path_factory):
 
     with UNTIL_GROUP_ENDS["city"] as running:
         yield running.enter_context(simulated_city(tmp_path_factory.mktemp("city")))
+
+
+@pytest.fixture(scope="session")
+def planned_district(tmp_path_factory):
+    """One node with a large simulated district, for tests that only read."""
+    from planning_district import PEOPLE, loaded
+
+    with UNTIL_GROUP_ENDS["planned_district"] as running:
+        yield running.enter_context(loaded(tmp_path_factory.mktemp("planning"), "--people", PEOPLE))
 
 
 @pytest.fixture(scope="module")

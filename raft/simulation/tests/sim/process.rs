@@ -15,7 +15,7 @@ pub(crate) const MUTATION: &str = "HEARTH_SIM_MUTATION";
 pub(crate) const QUIET: &str = "HEARTH_SIM_QUIET";
 /// What a run came to stands on the line that begins so.
 pub(crate) const OUTCOME: &str = "outcome: ";
-/// A seed takes seconds of processor time, but `make test` runs it at low priority beside other tests.
+/// A seed takes seconds of processor time, but the machine may be busy.
 const SEED_TIMEOUT: Duration = Duration::from_mins(30);
 const POLL: Duration = Duration::from_millis(10);
 /// Seeds run side by side.

@@ -18,6 +18,8 @@ from api_client import EAST, FLIGHT, RIGHTS, ROLES, WEST, Api, Sample, fields
 from api_scenarios import DECLARED, offered, run_scenarios, without_action
 from sign_in_methods import provider, secure  # noqa: F401
 
+pytestmark = pytest.mark.always
+
 # These change only the caller's own session, receipt or saved queries. Emergency access is meant for other regions.
 OWN = re.compile(r"sign-in|sign-out|SignIn|Handshake|DoAction|DoPut (query|statement)|DoExchange|BreakGlass|totp_enrol"
                  r"|BeginLoad|SavePage|Schedule$")

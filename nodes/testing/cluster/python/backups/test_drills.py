@@ -1,6 +1,6 @@
 """Each emergency, handled by the manual's lines on three packaged machines while a gateway keeps sending.
 
-`make drills` runs all of them with the default settings. `make test` runs a selection with a quicker log archive.
+`make drills` runs all of them with the default settings. `make check` runs a selection with a quicker log archive.
 """
 
 import json

@@ -15,7 +15,7 @@ WITHIN_S = 120
 @pytest.fixture(scope="module")
 def said(cluster, residents):
     if not PYTHON.exists():
-        pytest.skip(f"{PYTHON} is not there: run `make venv`")
+        pytest.skip(f"{PYTHON} is not there: run `make venv-all`")
     asked = json.dumps({"http": cluster.http[0], "residents": [residents[0], residents[1], "nobody"]})
     ran = subprocess.run([PYTHON, "-W", "ignore", CLIENT, cluster.grpc[0]], input=asked, capture_output=True,
                          text=True, timeout=WITHIN_S, check=False)

@@ -14,6 +14,8 @@ from tensors import CALL_WITHIN_S, entities, features, golden, outputs, refused,
 from tritonclient.grpc import service_pb2
 from tritonclient.utils import InferenceServerException
 
+pytestmark = pytest.mark.quick
+
 MODELS = {"fall_risk": 16, "subsidy_triage": 9}
 
 

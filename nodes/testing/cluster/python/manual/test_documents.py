@@ -1,4 +1,4 @@
-"""The manual is fresh and linked. test_manual.py runs its code."""
+"""The manual is fresh and linked."""
 
 import re
 import subprocess

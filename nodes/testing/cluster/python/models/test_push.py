@@ -13,6 +13,8 @@ from tensors import CALL_WITHIN_S, entities, golden, outputs, tensor
 
 import hearth
 
+pytestmark = pytest.mark.quick
+
 DRAW = np.random.default_rng(5)
 WHOLE = DRAW.normal(size=(600, 4))
 Y = np.where(WHOLE[:, 0] + WHOLE[:, 1] ** 2 > 0.5, "fell", "well")

@@ -13,12 +13,7 @@ import pytest
 from command_results import done
 from conftest import connect, hearth
 from launcher import until
-from planning_district import (  # noqa: F401
-    TODAY,
-    ask,  # noqa: F401
-    living,
-    office,
-)
+from planning_district import PEOPLE, TODAY, ask, living, loaded  # noqa: F401
 from sklearn.metrics import roc_auc_score
 
 SEED = 4
@@ -26,6 +21,12 @@ WORKERS, GAMING = 200, 6
 UNITS = {"water": 0.95, "roads": 0.8, "parks": 0.8, "housing": 0.5}
 SPAN = "since := '2026-03-01', until := '2026-03-31'"
 Ask = Callable[..., list[dict]]
+
+
+@pytest.fixture(scope="module")
+def office(tmp_path_factory):
+    with loaded(tmp_path_factory.mktemp("planning"), "--people", PEOPLE) as office:
+        yield office
 
 
 def load(flight: str, table: str, rows: list[dict]) -> None:

@@ -16,6 +16,8 @@ from plain_http import lines, post
 from released_data import check_tables, moved, stored_nodes, unpacked, with_addresses
 from shim import DAY_S, shifted_clock
 
+pytestmark = pytest.mark.always
+
 RELEASED = sorted(path.parent for path in (REPOSITORY / "nodes/testing/released").glob("*/answers.json"))
 # Shortly after a release's answers were recorded. Models read ages, so scores change with the month.
 START = dict.fromkeys(["a796ad9", "5e8836c", "4d47a23b"], datetime(2026, 12, 31, 6, tzinfo=UTC))

@@ -17,6 +17,8 @@ from released_data import check_tables, moved, unpacked, with_addresses
 from released_site import ANSWERS, CREDENTIALS, KIT, from_folder, opened_site, sign_in
 from secure_cluster import authority_file, token_of
 
+pytestmark = pytest.mark.always
+
 
 def from_backup(folder):
     unpacked(KIT / "backup.tar.zst", folder)

@@ -5,7 +5,10 @@ import json
 import re
 from http.client import HTTPConnection
 
+import pytest
 from conftest import REPOSITORY, Dev, hearth
+
+pytestmark = pytest.mark.always
 
 RELEASED = {file.parent.name: set(gzip.decompress(file.read_bytes()).decode().splitlines())
             for file in REPOSITORY.glob("nodes/testing/released/*/interfaces.txt.gz")}

@@ -20,6 +20,8 @@ from onnx import helper
 from secure_cluster import secure_cluster, token_of
 from stream_models import AT_ONCE, TEMPERATURE, alert, deploy
 
+pytestmark = pytest.mark.quick
+
 NORTH, SOUTH = "990101001001", "990101002001"
 HOMES = 12
 

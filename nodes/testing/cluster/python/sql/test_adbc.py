@@ -15,6 +15,8 @@ import pytest
 from conftest import NODES, connect
 from flight_sql import rows
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture(scope="module")
 def connection(cluster, district):

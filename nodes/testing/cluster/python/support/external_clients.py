@@ -14,7 +14,7 @@ WITHIN_S = 120
 
 def ask(program, address, rows, resident, **more):
     if not PYTHON.exists():
-        pytest.skip(f"{PYTHON} is not there: run `make venv`")
+        pytest.skip(f"{PYTHON} is not there: run `make venv-all`")
     asked = json.dumps({"rows": rows.astype(float).tolist(), "resident": resident, **more})
     ran = subprocess.run([PYTHON, "-W", "ignore", CLIENTS / program, address], input=asked, capture_output=True,
                          text=True, timeout=WITHIN_S, check=False)

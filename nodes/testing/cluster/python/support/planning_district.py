@@ -52,9 +52,8 @@ def loaded(folder, *words, only=None):
 
 
 @pytest.fixture(scope="module")
-def office(tmp_path_factory):
-    with loaded(tmp_path_factory.mktemp("planning"), "--people", PEOPLE) as office:
-        yield office
+def office(planned_district):
+    return planned_district
 
 
 @pytest.fixture(scope="module")
