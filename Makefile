@@ -138,7 +138,7 @@ compile-core: native
 test-core: override ARGS += --profile quick
 test-core: test-rust
 
-test-quick: VENV := .native/venv
+test-quick: VENV := $(CURDIR)/.native/venv
 test-quick: program venv
 	@$(PYTEST) $(PARALLEL) $(call marked,quick)
 

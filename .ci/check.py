@@ -22,13 +22,14 @@ LINTERS = ["lint-format", "lint-python", "lint-js", "lint-deps", "test-console-b
 UNTRACKED = "git ls-files -o --exclude-standard"
 
 
-def by_urgency(suites: list[Suite], record: dict[str, Any], base: str) -> list[Suite]:
+def by_urgency(suites: list[Suite], record: dict[str, Any], base: str, tree: str) -> list[Suite]:
     """Failed suites, those of the newest changes (pages last), then the longest unrun. Marks changed ones as due."""
     commits = ["--max-count=30"] if not base else [f"{base}..HEAD"]
     log = subprocess.check_output(["git", "log", "--name-only", "--no-renames", "--format=%x00", *commits], text=True)
     changes = (subprocess.getoutput(f"git diff --name-only --no-renames HEAD; {UNTRACKED}") + log).split("\0")
     paths = [((path.endswith(".md"), age), path) for age, text in enumerate(changes) for path in text.split()]
     rank = {suite: age for age, path in sorted(paths, reverse=True) for suite in affected_by(path, suites)}
+    rank = {suite: age for suite, age in rank.items() if record[suite.name].get("tree") != tree}
     for suite in rank:
         record[suite.name].update(passed_at=-1, cut_after_s=0)
     # Machines without a record start at another subject for each commit.
@@ -44,8 +45,8 @@ def main(options: argparse.Namespace) -> bool:
     tree = subprocess.getoutput(f"(git rev-parse HEAD; git diff HEAD; {UNTRACKED} -z | xargs -0r cat) | sha256sum")
     head, green = subprocess.getoutput("git rev-parse HEAD"), record["last run"].get("green", "")
     base = options.base or subprocess.getoutput(f"git rev-parse --quiet --verify '{green}^{{commit}}'")
-    suites = [it for it in all_suites(options.all) if it.subject in (options.subjects or SUBJECTS)]
-    suites = by_urgency([it for it in suites if not options.all or record[it.name].get("tree") != tree], record, base)
+    suites = by_urgency(list(all_suites(options.all, options.subjects)), record, base, tree)
+    suites = [it for it in suites if not options.all or record[it.name].get("tree") != tree]
     runner.start -= options.spent
     runner.limit_s = math.inf if options.all else options.minutes * 60 or COLD_S
     if not options.subjects and not (options.all and record["last run"].get("tree") == tree):

@@ -39,9 +39,10 @@ class Suite:
         }.get(self.kind, shlex.split(self.kind))
 
 
-def all_suites(for_release: bool) -> Iterator[Suite]:
-    """Leaves out the Python files that the fixed part of the gate runs."""
-    for subject, table in SUBJECTS.items():
+def all_suites(for_release: bool, only: list[str] | None = None) -> Iterator[Suite]:
+    """Everything of the subjects in `only`, or else all that the fixed part of the gate does not run."""
+    for subject in dict.fromkeys(only or SUBJECTS):
+        table = SUBJECTS[subject]
         for name, crate in CRATES.items():
             has_tests = any(target["test"] and "required-features" not in target for target in crate.package["targets"])
             if has_tests and subject_of(f"{crate.folder}/Cargo.toml") == subject:
@@ -49,7 +50,7 @@ def all_suites(for_release: bool) -> Iterator[Suite]:
         if (ROOT / END_TO_END / "rust" / subject).is_dir():
             yield Suite(subject, "rust", f"{END_TO_END}/rust/{subject}/")
         for path in sorted(ROOT.glob(f"{END_TO_END}/python/{subject}/test_*.py")):
-            if not RUNS_EVERY_TIME.search(read(path)):
+            if only or not RUNS_EVERY_TIME.search(read(path)):
                 yield Suite(subject, "python", str(path.relative_to(ROOT)))
         for target in [*table.get("make", []), *(table.get("release", []) if for_release else [])]:
             yield Suite(subject, target, f"make {target}")
