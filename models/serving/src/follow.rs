@@ -239,7 +239,7 @@ async fn unpack(serving: &Arc<Serving>, bytes: bytes::Bytes) -> Result<Loaded, S
             };
             bound.or_else(fits).cloned()
         };
-        serving.models.unpack(&package, view)
+        serving.models.unpack(package, view)
     };
     blocking(work).await
 }

@@ -1,7 +1,8 @@
-//! A stored package whose model is loaded at its first use.
+//! A package whose model is loaded at its first use.
 
 use crate::watch::{self, Counter};
-use models::{Digests, Layout, Manifest, Package, Repository, Runtime, Signature};
+use models::{Digests, Layout, Manifest, Package, Runtime, Signature};
+use parking_lot::Mutex;
 use std::sync::{Arc, OnceLock};
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::Notify;
@@ -12,15 +13,11 @@ pub(crate) struct LazyModel {
     pub(crate) digests: Digests,
     pub(crate) layout: Layout,
     pub(crate) declared_signature: Signature,
-    loader: Loader,
+    /// Kept until the load, so that a file that is damaged on disk meanwhile fails no call.
+    files: Mutex<Option<Package>>,
+    runtime: Runtime,
+    on_failure: Arc<Notify>,
     running: OnceLock<RunningModel>,
-}
-
-#[derive(Debug)]
-pub(crate) struct Loader {
-    pub(crate) repository: Repository,
-    pub(crate) runtime: Runtime,
-    pub(crate) on_failure: Arc<Notify>,
 }
 
 #[derive(Debug)]
@@ -32,13 +29,15 @@ pub(crate) struct RunningModel {
 }
 
 impl LazyModel {
-    pub(crate) fn new(package: &Package, loader: Loader) -> Self {
+    pub(crate) fn new(package: Package, runtime: Runtime, on_failure: Arc<Notify>) -> Self {
         Self {
             manifest: package.manifest().clone(),
             digests: package.digests(),
             layout: package.layout(),
             declared_signature: package.signature().unwrap_or_default(),
-            loader,
+            files: Mutex::new(Some(package)),
+            runtime,
+            on_failure,
             running: OnceLock::new(),
         }
     }
@@ -56,18 +55,20 @@ impl LazyModel {
                 _ => load(),
             };
             if running.failure.is_some() {
-                self.loader.on_failure.notify_one();
+                self.on_failure.notify_one();
             }
             running
         })
     }
 
     fn load(&self) -> RunningModel {
-        let Self { manifest, digests, loader, .. } = self;
+        let Self { manifest, digests, runtime, .. } = self;
         let Manifest { name, version, features, .. } = manifest;
         let counter = |reference| Counter::new(features, watch::selected_min(manifest), reference);
-        let loaded = loader.repository.read(name, version, digests).and_then(|files| {
-            let package = models::load_package(&loader.runtime, &files)?;
+        let interrupted = || models::Error::Run("an earlier load was interrupted".to_owned());
+        let files = self.files.lock().take().ok_or_else(interrupted);
+        let loaded = files.and_then(|files| {
+            let package = models::load_package(runtime, &files)?;
             let watch = counter(watch::of_package(&files, package.model.as_ref()));
             tracing::info!(model = name, version, "loaded");
             Ok(RunningModel { package, watch, failure: None })
@@ -77,5 +78,24 @@ impl LazyModel {
             watch: counter(None),
             failure: Some(error),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_failed_load_answers_with_its_cause_and_asks_for_another_attempt() {
+        let package = Package::read_dir(std::path::Path::new("../zoo/home_hazard")).unwrap();
+        let package = package.with_file("model.linfa", "no model".to_owned()).unwrap();
+        let runtime = Runtime::load(&crate::native::onnxruntime(None)).unwrap();
+        let on_failure = Arc::new(Notify::new());
+        let lazy = LazyModel::new(package, runtime, Arc::clone(&on_failure));
+        assert!(lazy.get().is_none());
+        let running = lazy.get_or_load();
+        let error = running.package.model.score(&[0.0], 1).unwrap_err();
+        assert_eq!(error.to_string(), running.failure.as_ref().unwrap().to_string());
+        tokio::time::timeout(std::time::Duration::ZERO, on_failure.notified()).await.unwrap();
     }
 }

@@ -1,7 +1,7 @@
 //! The models of a node, and scores by entity.
 
 use crate::archive::Archive;
-use crate::lazy_model::{LazyModel, Loader};
+use crate::lazy_model::LazyModel;
 use crate::rows::no_view;
 use crate::validator::Validator;
 use crate::watch::Groups;
@@ -257,31 +257,26 @@ impl Models {
 
     pub(crate) fn unpack(
         &self,
-        package: &models::Package,
+        package: models::Package,
         view: Option<Arc<FeatureView>>,
     ) -> Result<Loaded, ServingError> {
         let repository =
             self.repository.as_ref().map_err(|error| ServingError::from(error.clone()))?;
         let manifest = package.manifest();
         match &view {
-            Some(view) => check_view(manifest, view).and_then(|()| check_types(package, view))?,
+            Some(view) => check_view(manifest, view).and_then(|()| check_types(&package, view))?,
             None if manifest.view.is_empty() => {}
             None => {
                 let said = format!("no version of view {} has its features", manifest.view);
                 return Err(ServingError::Invalid(said));
             }
         }
-        repository.store(package)?;
-        let loader = Loader {
-            repository: repository.clone(),
-            runtime: self.runtime()?.clone(),
-            on_failure: Arc::clone(&self.load_failed),
-        };
-        let lazy = LazyModel::new(package, loader);
+        repository.store(&package)?;
+        let lazy = LazyModel::new(package, self.runtime()?.clone(), Arc::clone(&self.load_failed));
         Ok(Loaded {
             sha256: schema::hex::decode32(&lazy.digests.model).unwrap_or_default(),
             sha256_hex: lazy.digests.model.clone(),
-            rules: view.as_ref().map(|view| RowRules::of(manifest, view)).unwrap_or_default(),
+            rules: view.as_ref().map(|view| RowRules::of(&lazy.manifest, view)).unwrap_or_default(),
             wording: view.as_deref().map(Wording::of).unwrap_or_default(),
             runs: Runs::default(),
             lazy,

@@ -205,8 +205,10 @@ pub(crate) async fn compare_shadows(serving: Arc<Serving>) {
 
 fn compare(serving: &Serving, answered: &Answered) -> Compared {
     let Answered { shadow, active, scores, took, .. } = answered;
+    // A load must not count as the time of the shadow.
+    let running = shadow.ensure_running();
     let begun = Instant::now();
-    let outcome = run(serving, answered);
+    let outcome = running.and_then(|()| run(serving, answered));
     let shadow_ns = begun.elapsed().as_nanos() as u64;
     if let Err(error) = &outcome {
         let (model, version) = (shadow.name(), shadow.version());

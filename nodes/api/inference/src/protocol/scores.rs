@@ -64,6 +64,8 @@ impl ScoresService {
             let row = models.read_row(&*state, &loaded, (entity, sent.row(0)));
             (routed, loaded, row.map_err(|error| from_serving(&error))?, sent)
         };
+        // A load must not count as the time of this score.
+        loaded.ensure_running().map_err(|error| from_serving(&error))?;
         let begun = Instant::now();
         let scored =
             models.score_row(&loaded, row, explain).map_err(|error| from_serving(&error))?;

@@ -11,7 +11,6 @@ from conftest import Dev, hearth
 from launcher import until
 from node import Node
 from tensors import features, golden
-from tritonclient.utils import InferenceServerException
 
 
 @pytest.fixture(scope="module")
@@ -68,10 +67,7 @@ def test_a_rollback_answers_at_once_or_is_loaded_unasked(node, zoo):
     until(lambda: ("activity", "1") in loaded(node), "the version that serves is loaded")
 
 
-def test_a_file_that_was_damaged_before_its_load_is_named_and_replaced(node, zoo):
+def test_a_file_that_was_damaged_before_its_load_fails_no_call(node, zoo):
     [file] = node.config.parent.rglob("models/subsidy_triage/2/model.onnx")
     file.write_bytes(b"damaged")
-    call = (node, zoo, "subsidy_triage", "subsidy_triage", "2")
-    with pytest.raises(InferenceServerException, match="subsidy_triage/2"):
-        scores_as_trained(*call)
-    until(lambda: scores_as_trained(*call), "it is unpacked again", ignoring=InferenceServerException)
+    assert scores_as_trained(node, zoo, "subsidy_triage", "subsidy_triage", "2")
