@@ -49,7 +49,7 @@ SAVED: dict[str, Callable[[Table], bytes]] = {
 
 @pytest.fixture(scope="module")
 def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    dev = Dev(tmp_path_factory.mktemp("office"), nodes=1)
+    dev = Dev(tmp_path_factory.mktemp("office"), "--bare", nodes=1)
     try:
         yield dev.ready()
     finally:

@@ -31,7 +31,7 @@ pytestmark = pytest.mark.filterwarnings("ignore")
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    dev = Dev(tmp_path_factory.mktemp("conversions"), nodes=1)
+    dev = Dev(tmp_path_factory.mktemp("conversions"), "--bare", nodes=1)
     try:
         yield dev.ready()
     finally:

@@ -42,7 +42,7 @@ def test_windows_are_sent_by_grpc_and_http(cluster, address, shape):
 
 
 def test_a_data_scientist_serves_a_sequence_in_either_order(tmp_path, monkeypatch):
-    with secure_cluster(tmp_path) as secure:
+    with secure_cluster(tmp_path, flags=("--bare",)) as secure:
         sam = secure.person("sam", "data_scientist")
         monkeypatch.setenv("HEARTH_LOGIN", str(sam))
         (tmp_path / "view.toml").write_text(VIEW, "utf-8")
