@@ -13,13 +13,11 @@ AUTO_ETS := $(CURDIR)/.native/rivals/forecast
 SPLINK := $(CURDIR)/.native/rivals/linkage
 TREE_PEERS := $(CURDIR)/.native/rivals/trees
 TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
-# The one place that says where the program is.
 HEARTH := $(abspath $(TARGET))/debug/hearth
 HEARTH_RELEASE := $(abspath $(TARGET))/release/hearth
 CARGO := cargo
 # Demo, tutorials and tests share one build, without jemalloc and Kafka, which take minutes to compile.
-LEAN = --no-default-features $(FEATURES)
-BUILD = $(CARGO) build --workspace --bin hearth $(LEAN)
+BUILD = $(CARGO) build --workspace --bin hearth --no-default-features $(FEATURES)
 PYTHON := python3
 CONSOLE := nodes/console
 CONSOLE_MODULES := $(CONSOLE)/node_modules/.package-lock.json
@@ -96,10 +94,9 @@ endif
 LOGS := $(abspath $(TARGET))/test-logs
 END_TO_END := nodes/testing/cluster/python
 FILES := $(END_TO_END)
-CORE := features flight flight-wire models raft registry schema scores serving warehouse
 WORKERS := 2
 PARALLEL = -n $(WORKERS) --dist loadgroup --no-loadscope-reorder
-TARGETS = $(or $(CRATES:%=--package %),--workspace) $(LEAN)
+TARGETS = $(or $(CRATES:%=--package %),--workspace) --no-default-features
 marked = $(shell grep -lx 'pytestmark = pytest.mark.$(1)' $(END_TO_END)/*/test_*.py) -m $(1)
 PYTEST = HEARTH_BIN=$(HEARTH) OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 $(AT_TIME) --same-day $(VENV)/bin/python -m pytest \
 	-q -rsfE --tb=short --timeout 900 -p no:cacheprovider --junitxml $(LOGS)/$@.xml $(ARGS)
@@ -126,12 +123,12 @@ check: ## The gate of CI: `make test`, linters, then what changed, for 30 minute
 test-all: ## Every test, before a release; run it again to resume
 check test-all:
 	@$(PYTHON) .ci/check.py $(LOGS) $(if $(filter test-all,$@),--all) --subjects $(SUBJECTS) \
-		$(BASE:%=--base %) $(MINUTES:%=--minutes %) $(SPENT:%=--spent %)
+		$(if $(ARGS)$(CRATES),$(error $@ selects tests by SUBJECTS only)) $(BASE:%=--base %) $(MINUTES:%=--minutes %) $(SPENT:%=--spent %)
 
 program: build .native/shim.so
 	@$(BUILD) --quiet --example event_kinds
 
-compile-core test-core: CRATES := $(CORE)
+compile-core test-core: CRATES := features flight flight-wire models raft registry schema scores serving warehouse
 compile-core: native
 	@$(CARGO) test $(TARGETS) --tests --no-run
 
@@ -256,9 +253,7 @@ test-console-bundle: $(CONSOLE_MODULES)
 	@unpacked() { (cd "$$1" && ls && gzip -dc -- *); }; \
 		cmp <(unpacked $(CONSOLE)/dist) <(unpacked $(TARGET)/console) || { echo 'run `make console`'; exit 1; }
 
-cargo-deny:
-	@.ci/tool cargo-deny 0.19.0
-
+cargo-deny: ; @.ci/tool cargo-deny 0.19.0
 lint-deps: cargo-deny ## Licences, banned and duplicate crates; advisories once `make advisories` has fetched them
 	@$(CARGO) deny check --hide-inclusion-graph licenses bans sources
 	@if compgen -G "$${CARGO_HOME:-$$HOME/.cargo}/advisory-dbs/*/crates" >/dev/null; then \

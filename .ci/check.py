@@ -4,6 +4,7 @@ import argparse
 import itertools
 import json
 import math
+import re
 import subprocess
 import sys
 import time
@@ -11,7 +12,7 @@ from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-from stages import Runner
+from stages import Runner, forbidden
 
 sys.path.append(str(Path(__file__).parents[1] / "nodes/testing/structure"))
 from subjects import SUBJECTS, Suite, affected_by, all_suites
@@ -20,6 +21,7 @@ from subjects import SUBJECTS, Suite, affected_by, all_suites
 WARM_S, COLD_S, COLD_AFTER_S = 29.5 * 60, 74.5 * 60, 10 * 60
 LINTERS = ["lint-format", "lint-python", "lint-js", "lint-deps", "test-console-bundle", "test-structure"]
 UNTRACKED = "git ls-files -o --exclude-standard"
+FINGERPRINT = f"(echo $CLOCK; git rev-parse HEAD; git diff HEAD; {UNTRACKED} -z | xargs -0r cat) | sha256sum"
 
 
 def by_urgency(suites: list[Suite], record: dict[str, Any], base: str, tree: str) -> list[Suite]:
@@ -30,8 +32,8 @@ def by_urgency(suites: list[Suite], record: dict[str, Any], base: str, tree: str
     paths = [((path.endswith(".md"), age), path) for age, text in enumerate(changes) for path in text.split()]
     rank = {suite: age for age, path in sorted(paths, reverse=True) for suite in affected_by(path, suites)}
     rank = {suite: age for suite, age in rank.items() if record[suite.name].get("tree") != tree}
-    for suite in rank:
-        record[suite.name].update(passed_at=-1, cut_after_s=0)
+    for suite in (it for it in rank if record[it.name].get("changed_in") != tree):
+        record[suite.name].update(changed_in=tree, passed_at=-1, cut_after_s=0)
     # Machines without a record start at another subject for each commit.
     first = int(subprocess.getoutput("git rev-list --count HEAD"))
     return sorted(suites, key=lambda it: (
@@ -40,11 +42,13 @@ def by_urgency(suites: list[Suite], record: dict[str, Any], base: str, tree: str
 
 
 def main(options: argparse.Namespace) -> bool:
-    runner, file = Runner(options.logs), options.logs.with_name("test-record.json")
-    record: dict[str, Any] = defaultdict(dict, json.loads(file.read_text()) if file.exists() else {})
-    tree = subprocess.getoutput(f"(git rev-parse HEAD; git diff HEAD; {UNTRACKED} -z | xargs -0r cat) | sha256sum")
-    head, green = subprocess.getoutput("git rev-parse HEAD"), record["last run"].get("green", "")
-    base = options.base or subprocess.getoutput(f"git rev-parse --quiet --verify '{green}^{{commit}}'")
+    runner, file = Runner(options.logs, grace_s=20), options.logs.with_name("test-record.json")
+    record: dict[str, Any] = defaultdict(dict, json.loads((file.exists() and file.read_text()) or "{}"))
+    tree, head = subprocess.getoutput(FINGERPRINT), subprocess.getoutput("git rev-parse HEAD")
+    green = record["last run"].get("green", "")
+    base = subprocess.getoutput(f"git rev-parse --quiet --verify '{options.base or green}^{{commit}}'")
+    if (options.base and not base) or options.minutes < 0:
+        sys.exit("BASE must name a commit, and MINUTES must be positive")
     suites = by_urgency(list(all_suites(options.all, options.subjects)), record, base, tree)
     suites = [it for it in suites if not options.all or record[it.name].get("tree") != tree]
     runner.start -= options.spent
@@ -56,7 +60,7 @@ def main(options: argparse.Namespace) -> bool:
         if runner.limit_s == COLD_S and runner.elapsed() < COLD_AFTER_S:
             runner.limit_s = WARM_S
         record["last run"]["tree"] = runner.side_by_side(["test", "test-always"], LINTERS) and compiled and tree
-    deferred = []
+    deferred, unproven = [], []
     for (subject, kind), group in itertools.groupby(suites, lambda it: (it.subject, it.kind)):
         names = [suite.name for suite in group]
         # A shard that was cut off gives way once if even less time is left, so that it cannot block all others.
@@ -68,8 +72,14 @@ def main(options: argparse.Namespace) -> bool:
                     outcome, record[name] | {"cut_after_s": 0 if "ok" in outcomes.values() else stage.seconds})
             names = [name for name in names if outcomes[name] == "deferred"]
             save(record, file)
+        unproven += [name for name in names if record[name].get("failed")]
         deferred += [f"deferred: {subject} {kind}: {' '.join(Path(it).stem for it in names)}"] if names else []
-    passed = runner.summarize(*runner.check_skips(), *deferred, f"{len(deferred)} shards deferred to the next run")
+    # nextest does not print why a test is ignored.
+    source = subprocess.getoutput(r"git grep --untracked -hA3 '#\[ignore' -- '*.rs'")
+    ignored = [f"{it[1]}: ignored: {it[0]}" for it in re.findall(r'#\[ignore = "(.*?)"\].*?fn (\w+)', source, re.S)]
+    runner.fail("ignored tests", forbidden(ignored))
+    runner.fail("failed before, and not run to the end since", unproven)
+    passed = runner.summarize(*ignored, *deferred, f"{len(deferred)} shards deferred; {file} has what passed before")
     record["last run"]["green"] = head if passed and not options.subjects else green
     save(record, file)
     return passed

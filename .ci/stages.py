@@ -17,7 +17,8 @@ from xml.etree import ElementTree
 CLOSING_LINE = re.compile(r"^(?:test result: | +Summary \[|\d+ (?:passed|failed|skipped|error).* in \d).*", re.M)
 SKIP_LINE = re.compile(r"^(?:skipped:|left out:|SKIPPED) .*", re.M)
 FAILURE_LINE = re.compile(r"^(?:failed: | +(?:FAIL|SIG\w+|TIMEOUT) \[|test .* FAILED$|[.s]*F[.sF]*(?: +\[|$))", re.M)
-FAILURES_CHARS_MAX, SLOWEST_SHOWN, STOP_WITHIN_S = 12_000, 10, 15
+FAILURES_CHARS_MAX, SLOWEST_SHOWN = 12_000, 10
+IS_CI = os.environ.get("CI") == "true"
 
 
 @dataclass
@@ -29,7 +30,14 @@ class Stage:
     cases: list[ElementTree.Element]
 
     def outcome_of(self, file: str) -> str:
-        return "ok" if f"finished: {file}\n" in self.log and f"failed: {file}" not in self.log else self.outcome
+        """A Python file has its own outcome, unless the stage failed for a reason that names no file."""
+        if self.outcome != "deferred" and "\nfailed: " not in self.log:
+            return self.outcome
+        return "FAILED" if f"failed: {file}" in self.log else "ok" if f"finished: {file}\n" in self.log else "deferred"
+
+    def skips(self) -> list[str]:
+        return SKIP_LINE.findall(self.log) + [f"{case.get('name')}: {line}" for case in self.cases
+                                              for line in SKIP_LINE.findall(case.findtext("system-err", ""))]
 
     def failures(self) -> list[tuple[str, str]]:
         """Each failed test with its message, or the stage's log where no test report explains the failure."""
@@ -39,9 +47,16 @@ class Stage:
         return tests or [(self.name, CLOSING_LINE.sub("", self.log[first_error.start() if first_error else 0 :]))]
 
 
+def forbidden(skips: list[str]) -> list[str]:
+    allowed = re.findall(r"^[^#\n].*", Path(__file__).with_name("allowed-skips").read_text(), re.M)
+    # The public data sets cannot be fetched, so their tests are required only where the data is.
+    allowed += [] if Path(os.environ.get("HEARTH_DATA", "../shared/data")).is_dir() else ["HEARTH_DATA"]
+    return [f"not allowed in CI: {it}" for it in skips if IS_CI and not re.search("|".join(allowed), it)]
+
+
 class Runner:
-    def __init__(self, logs: Path) -> None:
-        self.logs, self.start, self.limit_s = logs, time.monotonic(), math.inf
+    def __init__(self, logs: Path, grace_s: int) -> None:
+        self.logs, self.grace_s, self.start, self.limit_s = logs, grace_s, time.monotonic(), math.inf
         self.stages: list[Stage] = []
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, lambda *_: setattr(self, "limit_s", 0))
@@ -68,14 +83,16 @@ class Runner:
         log, outcome = (folder / "log").read_text(errors="replace"), "ok" if status == 0 else "FAILED"
         if status is None:
             outcome = "deferred" if may_defer and not FAILURE_LINE.search(log) else "FAILED"
-            log += "\ndid not finish in time"
+            log += "\ndid not finish in time" if self.limit_s else "\nwas interrupted"
         for number in (signal.SIGINT, signal.SIGKILL):
             with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
                 os.killpg(make.pid, number)
-                make.wait(STOP_WITHIN_S)
+                make.wait(self.grace_s)
         self.stages.append(stage := Stage(name, outcome, self.elapsed() - start, log, []))
         with contextlib.suppress(ElementTree.ParseError):
             stage.cases += [case for it in folder.rglob("*.xml") for case in ElementTree.parse(it).iter("testcase")]
+        if problems := forbidden(stage.skips()):
+            stage.outcome, stage.log = "FAILED", "\n".join([log, *problems])
         return stage
 
     def side_by_side(self, foreground: list[str], background: list[str]) -> bool:
@@ -84,28 +101,14 @@ class Runner:
             others = pool.map(lambda name: self.run(name, [name], background=True), background)
             return {it.outcome for it in [*(self.run(name, [name]) for name in foreground), *others]} == {"ok"}
 
-    def skips(self) -> list[str]:
-        rust = [f"{case.get('name')}: {line}" for stage in self.stages for case in stage.cases
-                for line in SKIP_LINE.findall(case.findtext("system-err", ""))]
-        return sorted({*rust, *(line for stage in self.stages for line in SKIP_LINE.findall(stage.log))})
-
-    def check_skips(self) -> list[str]:
-        """Fails CI for a skip that `allowed-skips` lacks. Returns the ignored tests, whose reasons nextest omits."""
-        allowed = re.findall(r"^[^#\n].*", Path(__file__).with_name("allowed-skips").read_text(), re.M)
-        # The public data sets cannot be fetched, so their tests are required only where the data is.
-        allowed += [] if Path(os.environ.get("HEARTH_DATA", "../shared/data")).is_dir() else ["HEARTH_DATA"]
-        source = subprocess.getoutput(r"git grep --untracked -hA3 '#\[ignore' -- '*.rs'")
-        ignored = [f"{it[1]}: ignored: {it[0]}" for it in re.findall(r'#\[ignore = "(.*?)"\].*?fn (\w+)', source, re.S)]
-        others = [f"not allowed in CI: {it}" for it in ignored + self.skips() if not re.search("|".join(allowed), it)]
-        if others and os.environ.get("CI") == "true":
-            self.stages.append(Stage("allowed-skips", "FAILED", 0, "\n".join(others), []))
-        return ignored
+    def fail(self, name: str, problems: list[str]) -> None:
+        self.stages += [Stage(name, "FAILED", 0, "\n".join(problems), [])] if problems else []
 
     def summarize(self, *notes: str) -> bool:
         timed = sorted(((float(it.get("time", 0)), f"{it.get('classname')} {it.get('name')}")
                         for stage in self.stages for it in stage.cases), reverse=True)
         print("\n== slowest tests", *(f"{seconds:4.0f} s  {name}" for seconds, name in timed[:SLOWEST_SHOWN]), sep="\n")
-        print("\n== skipped", *self.skips(), "", sep="\n")
+        print("\n== skipped", *(skips := sorted({it for stage in self.stages for it in stage.skips()})), "", sep="\n")
         failures = [failure for stage in self.stages if stage.outcome == "FAILED" for failure in stage.failures()]
         for name, text in failures:
             half = max(100, FAILURES_CHARS_MAX // max(len(failures), 4) // 2)
@@ -115,13 +118,13 @@ class Runner:
         closing = " ".join(line for stage in self.stages for line in CLOSING_LINE.findall(stage.log))
         passed = sum(map(int, re.findall(r"(\d+) passed", closing)))
         failed = [it.name for it in self.stages if it.outcome == "FAILED"] + ([] if self.limit_s else ["interrupted"])
-        print(*notes, f"{passed} passed, {len(failures)} failed, {len(self.skips())} skipped", sep="\n")
+        print(*notes, f"{passed} passed, {len(failures)} failed, {len(skips)} skipped", sep="\n")
         print(f"== {self.elapsed() / 60:.1f} minutes;", f"failed: {', '.join(failed)}" if failed else "no stage failed")
         return not failed
 
 
 if __name__ == "__main__":
-    runner = Runner(Path(sys.argv[1]))
+    runner = Runner(Path(sys.argv[1]), grace_s=10)
     if runner.side_by_side(["build", "compile-core"], ["venv"]):
         runner.side_by_side(["test-core", "test-quick"], [])
     sys.exit(not runner.summarize("These were the core and the main job. `make test-all` runs every test."))

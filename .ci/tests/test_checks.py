@@ -106,7 +106,8 @@ def test_changes_run_first_and_what_is_cut_off_is_resumed(run):
     assert "ran upgrade" in resumed and "ran " not in run("check.py", "target/logs --all", {}).stdout
 
 
-@pytest.mark.parametrize("rule", ["test-always: ; @sleep 600", "test-python: ; @echo 'failed: a'; sleep 600"])
+@pytest.mark.parametrize("rule", ["test: ; @sleep 99", r"test-python: ; @printf '\nfailed: %s' $(FILES); sleep 99"])
 def test_the_time_limit_hides_no_failure(run, rule):
     ended = run("check.py", "target/logs --minutes 0.2", {"Makefile": PASSING + rule})
     assert ended.returncode == 1 and "did not finish in time" in ended.stdout
+    assert run("check.py", "target/logs --minutes 0.2", {"Makefile": PASSING + rule.replace("failed", "")}).returncode

@@ -25,7 +25,8 @@ def test_the_table_names_only_what_exists():
 
 
 def test_end_to_end_tests_stand_in_the_folder_of_a_subject():
-    tests = [path for path, code in END_TO_END_CODE.items() if re.search(r"^def test_|^#\[(tokio::)?test", code, re.M)]
+    has_test = re.compile(r"^ *((async )?def test_|#\[(tokio::)?test)", re.M)
+    tests = [path for path, code in END_TO_END_CODE.items() if has_test.search(code)]
     place = rf"{END_TO_END}/\w+/({'|'.join(SUBJECTS)})/(test_\w+\.py|\w+\.rs)"
     assert [path for path in tests if not re.fullmatch(place, path)] == []
 

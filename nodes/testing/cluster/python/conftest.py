@@ -18,7 +18,7 @@ import pytest
 import tritonclient.grpc as triton
 from launcher import STOP_WITHIN_S, stop
 from scheduling import UNTIL_GROUP_ENDS, own_share
-from scheduling import pytest_collection_modifyitems, pytest_runtest_logreport, pytest_runtest_teardown
+from scheduling import pytest_collection_modifyitems, pytest_collectreport, pytest_runtest_logreport, pytest_runtest_teardown
 from tritonclient.grpc import service_pb2_grpc
 
 # Assertions in the shared modules show their values, as those in tests do.

@@ -46,3 +46,7 @@ def pytest_runtest_logreport(report):
         print(f"\nfailed: {FOLDER}/{report.nodeid}", flush=True)
     if report.when == "teardown" and LAST_OF_FILE in report.user_properties:
         print(f"\nfinished: {FOLDER}/{report.fspath}", flush=True)
+
+
+def pytest_collectreport(report):
+    pytest_runtest_logreport(report)
