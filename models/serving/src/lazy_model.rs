@@ -89,7 +89,7 @@ mod tests {
     async fn a_failed_load_answers_with_its_cause_and_asks_for_another_attempt() {
         let package = Package::read_dir(std::path::Path::new("../zoo/home_hazard")).unwrap();
         let package = package.with_file("model.linfa", "no model".to_owned()).unwrap();
-        let runtime = Runtime::load(&crate::native::onnxruntime(None)).unwrap();
+        let runtime = Runtime::load(crate::native::onnxruntime(None)).unwrap();
         let on_failure = Arc::new(Notify::new());
         let lazy = LazyModel::new(package, runtime, Arc::clone(&on_failure));
         assert!(lazy.get().is_none());
