@@ -2,10 +2,12 @@
 
 import hashlib
 import json
+import os
+import subprocess
 import time
 
 import pytest
-from conftest import READY_WITHIN_S, REPOSITORY, Cluster, free_base_port, hearth
+from conftest import HEARTH, READY_WITHIN_S, REPOSITORY, Cluster, free_base_port, hearth
 from launcher import until
 from node import Node
 from released_data import moved, unpacked, with_addresses
@@ -104,7 +106,10 @@ def test_the_vault_reveals_and_finds_the_same_people(site):
 
 
 def test_the_bank_file_and_the_documents_are_unchanged(site, tmp_path):
-    assert sha256(site.done("payout", "file", "b-1").replace("\n", "\r\n").encode()) == ANSWERS["bank_file"]
+    # The bank's file is not in UTF-8.
+    command = [HEARTH, "payout", "file", "b-1", "--addr", site.cluster.grpc[0]]
+    written = subprocess.check_output(command, env=os.environ | {"HEARTH_LOGIN": str(site.owner)})
+    assert sha256(written) == ANSWERS["bank_file"]
     for name, digest in ANSWERS["documents"].items():
         site.done("claim", "document", "a-1", name, "--out", tmp_path / name)
         assert sha256((tmp_path / name).read_bytes()) == digest
