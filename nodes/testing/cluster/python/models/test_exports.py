@@ -160,8 +160,8 @@ def with_a_loop():
 
 
 def with_a_looping_tree():
-    from skl2onnx import to_onnx
     from sklearn.tree import DecisionTreeRegressor
+    from skl2onnx import to_onnx
 
     model = to_onnx(DecisionTreeRegressor(max_depth=2).fit(X, Y), X[:1])
     for attribute in model.graph.node[0].attribute:
