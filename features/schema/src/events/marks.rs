@@ -26,7 +26,7 @@ pub enum Delivery {
     Identified,
     /// The message has no id, and is not known to have been sent before.
     First,
-    /// The broker has tried to deliver it before.
+    /// It may be a retry: the broker has flagged it, or it has only a counter.
     Again,
     Retained,
 }

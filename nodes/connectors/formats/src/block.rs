@@ -59,6 +59,8 @@ pub(super) struct Spot<'a> {
     pub(super) is_message: bool,
     /// What the mapping's `message_id` has read.
     pub(super) message_id: Option<&'a str>,
+    /// The message's id may be a device's counter, which starts again, so it needs a clock beside it.
+    pub(super) may_be_counter: bool,
     /// The block's number, if the mapping has several.
     pub(super) block: Option<usize>,
     /// The index or name of a list's element.

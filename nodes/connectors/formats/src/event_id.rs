@@ -57,7 +57,11 @@ impl Identity {
         let Receipt { mut delivery, record, is_retained, .. } = spot.receipt;
         let time = if has_time { event.event_time_us } else { 0 }.to_le_bytes();
         let device = event.device_id.as_bytes();
-        let transport = spot.message_id.or(record.filter(|_| !has_time));
+        let has_counter = !has_time && delivery.is_some() && spot.may_be_counter;
+        if has_counter && !is_retained {
+            delivery = Some(Delivery::Again);
+        }
+        let transport = spot.message_id.filter(|_| !has_counter).or(record.filter(|_| !has_time));
         let is_reading = has_time && event.event_time_us != 0 && !spot.is_joined;
         event.event_id = match (self, transport) {
             (Self::Field(field), _) => {

@@ -7,6 +7,7 @@ use super::mapping::{Layout, Mapping, MappingError};
 use super::place::{Field, Place};
 use super::profiles::Sender;
 use super::row::Row;
+use super::signature::Signature;
 use super::topic::Topic;
 use schema::calendar::MINUTE_US;
 use schema::{Event, Kind, marks};
@@ -137,6 +138,9 @@ impl Mapping {
             is_lenient,
             is_message: true,
             message_id: message_id.as_deref(),
+            // A platform that signs its messages also numbers them itself.
+            may_be_counter: layout.sender.signature == Signature::Token
+                && message_id.as_ref().is_some_and(|it| it.parse::<u32>().is_ok()),
             ..Spot::default()
         };
         let mut outcomes = self.made_of(&row, spot);
@@ -177,14 +181,21 @@ fn prefer_alarms(outcomes: &mut [Outcome]) {
     }
 }
 
-/// The first names in a payload, the innermost first, since those are the product's.
-fn field_names(payload: Option<&Value>) -> Vec<&str> {
+/// The first names in a payload, the innermost first, since those are the product's. Brackets mark what is no single value.
+fn field_names(payload: Option<&Value>) -> Vec<String> {
     let (mut level, mut names) = (Vec::from_iter(payload), Vec::new());
     while !level.is_empty() {
         let fields = level.iter().filter_map(|it| it.as_object()).flatten();
-        names.splice(..0, fields.clone().take(12).map(|(name, _)| name.as_str()));
+        names.splice(
+            ..0,
+            fields.clone().take(12).map(|(name, value)| match value {
+                Value::Object(_) => format!("{name}{{}}"),
+                Value::Array(_) => format!("{name}[]"),
+                _ => name.clone(),
+            }),
+        );
         level = fields.map(|it| it.1).chain(level.iter().filter_map(|it| it.get(0))).collect();
     }
     let mut seen = std::collections::BTreeSet::new();
-    names.into_iter().filter(|it| seen.insert(*it)).take(12).collect()
+    names.into_iter().filter(|it| seen.insert(it.clone())).take(12).collect()
 }

@@ -160,10 +160,20 @@ impl Place {
             Self::Frame { place, field } => field.read(&place.read(row, line)?).ok()?.into(),
             Self::Before { place, ending } => {
                 let text = place.read(row, line)?;
-                match text.strip_suffix(ending.as_str())? {
+                // Home Assistant adds `_2` to the second entity of a name.
+                let unnumbered = || text.trim_end_matches(|it: char| it.is_ascii_digit());
+                let (start, number) = match text.strip_suffix(ending.as_str()) {
+                    Some(start) => (start, ""),
+                    None if ending.starts_with('/') || text.ends_with('_') => return None,
+                    None => {
+                        let name = unnumbered().strip_suffix('_')?;
+                        (name.strip_suffix(ending.as_str())?, text.get(name.len()..)?)
+                    }
+                };
+                match start {
                     "" => text,
-                    start if ending.starts_with('/') => start.to_owned().into(),
-                    start => start.strip_suffix(['_', '-', '/', '.'])?.to_owned().into(),
+                    _ if ending.starts_with('/') => start.to_owned().into(),
+                    _ => [start.strip_suffix(['_', '-', '/', '.'])?, number].concat().into(),
                 }
             }
             Self::Pointer(pointer) => row.pointer(pointer)?,

@@ -159,3 +159,16 @@ fn the_id_of_a_push_tells_a_retry_from_a_new_press_whatever_the_clocks_say() {
     assert_eq!(event_id("1", 0), event_id("1", 5_000));
     assert_ne!(event_id("1", 0), event_id("2", 0));
 }
+
+#[test]
+fn a_counter_identifies_no_message_that_has_no_clock() {
+    let mapping = Mapping::parse(
+        "format = 'message'\nsource = 's'\nmessage_id.pointer = '/id'\n[[event]]\ndevice_id = 'd'\n\
+         kind = 'sos'\nevent_time = 'received'",
+    );
+    let mapping = mapping.unwrap();
+    for (id, delivery) in [("7", Delivery::Again), ("1798900001000", Delivery::Identified)] {
+        let events = read(&mapping, "t", &format!(r#"{{"id":{id}}}"#)).unwrap();
+        assert_eq!(events[0].attributes[marks::DELIVERY], delivery.as_str());
+    }
+}

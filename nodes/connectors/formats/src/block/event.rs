@@ -76,6 +76,9 @@ impl Block {
             event.attributes.extend(text.map(|text| (name.clone(), text)));
         }
         event.device_id = match self.device_id.text(row, line) {
+            Ok(None) if spot.is_message => {
+                return Err("device_id: the message names no device".to_owned());
+            }
             Ok(None) => return Err(NO_DEVICE.to_owned()),
             found => need("device_id", found)?,
         };
