@@ -114,6 +114,7 @@ impl State {
         self.settle_registers(at);
         self.write_cases(|cases| cases.fire_timers(at));
         self.watch_time(at);
+        self.raise_overdue_alarms(at);
         self.scoring.settle_models(at, &mut self.changes);
         self.saved.fire_timers(at, &mut self.changes);
         let mut link = Link::behind(&self.hash, at.index, self.level);

@@ -245,6 +245,25 @@ impl State {
         doubt
     }
 
+    /// Shows the rules each alarm that has lasted too long for the self-test that its device reported.
+    pub(crate) fn raise_overdue_alarms(&mut self, at: At) {
+        let at_us = self.clock_us;
+        while let Some(event) = self.monitor.conditions.states_mut().take_overdue_alarm(at_us) {
+            let event = &EventRef::from(&event);
+            let Some(kind) = self.monitor.conditions.plan().kinds.find(event.kind) else {
+                continue;
+            };
+            let received = Received { event, kind, device: None, at_us, is_live: true };
+            let (_, Some(from)) = self.locate(&received) else { continue };
+            let registers = Directory { rows: &self.registers.rows, store: &self.features };
+            let conditions = &mut self.monitor.conditions;
+            rules::novelty(conditions, from.device, kind, event, registers);
+            let reason = "the device reported a self-test before it".to_owned();
+            conditions.previous_mut().note_doubt(from.device, event.event_id, reason);
+            self.watch_event(at, (event, kind, at_us), from);
+        }
+    }
+
     /// Says which dwelling an event came from, and the slots that rules know it by.
     fn locate(&mut self, received: &Received<'_>) -> (Hangs, Option<SeenFrom>) {
         let Self { features, registers, places, .. } = self;

@@ -148,6 +148,24 @@ fn a_cached_test_flag_explains_one_alarm_also_when_that_is_retained() {
 }
 
 #[test]
+fn an_alarm_that_begins_under_a_test_flag_opens_a_case_if_it_lasts() {
+    for (kind, value, case) in [("smoke", 1.0, "smoke"), ("gas", 25.0, "gas_leak")] {
+        for ends in [false, true] {
+            let mut street = home(&Rules::initial(), "other");
+            for value in [0.0, value].into_iter().chain(ends.then_some(0.0)) {
+                send(&mut street, kind, value, &[BRIDGE, TEST]);
+            }
+            assert_eq!(street.count(), 0);
+            street.wait(2 * MINUTE_US);
+            assert_eq!(open(&street, case), usize::from(!ends), "{kind} {ends}");
+            send(&mut street, kind, 0.0, &[BRIDGE, TEST]);
+            street.wait(HOUR_US);
+            assert_eq!(street.condition(case), (!ends).then_some(Condition::Cleared), "{kind}");
+        }
+    }
+}
+
+#[test]
 fn two_sensors_of_a_device_neither_hide_nor_clear_each_other() {
     let mut street = home(&Rules::initial(), "other");
     let sensor = |name| [BRIDGE, (marks::STATE, marks::CACHED), (marks::SENSOR, name)];

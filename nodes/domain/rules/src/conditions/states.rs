@@ -9,11 +9,13 @@ use super::sight::PlaceId;
 use imbl::OrdMap;
 use registers::Directory;
 use schema::calendar::MINUTE_US;
-use schema::{EntityKind, EventRef, Kind, Paged, effective_time_us, marks};
+use schema::{EntityKind, Event, EventRef, Kind, Paged, effective_time_us, marks};
 use serde::{Deserialize, Serialize};
 
 /// A bridge that reports a test for longer has cached the flag, which must not hide a fire.
 const SELF_TEST_MAX_US: i64 = 5 * MINUTE_US;
+/// An alarm that begins under an earlier test flag is real if it lasts this long.
+const TEST_ALARM_MAX_US: i64 = MINUTE_US;
 /// Sensors of one device and kind that are remembered to be on.
 const SENSORS_MAX: usize = 16;
 
@@ -31,6 +33,8 @@ pub struct DeviceStates {
     pub last_messages: Paged<(u64, i64)>,
     /// By device slot and kind: the self-test that its events are marked with.
     tests: OrdMap<(u32, u8), SelfTest>,
+    /// By device slot and kind: an alarm that began under an earlier test flag, with the time at which it counts.
+    deferred: OrdMap<(u32, u8), Event>,
     /// By device slot and kind: the named sensors whose alarm is on.
     sensors_on: OrdMap<(u32, u8), Vec<String>>,
     pub faults: DataFaults,
@@ -84,6 +88,7 @@ impl DeviceStates {
     ) -> bool {
         let is_marked = event.has(marks::SELF_TEST);
         if is_marked && event.has(marks::ONLY_CHANGES) {
+            let was_flagged = self.tests.get(&key).is_some_and(|it| !it.is_sounding);
             let test = self
                 .tests
                 .entry(key)
@@ -93,12 +98,24 @@ impl DeviceStates {
             }
             test.is_sounding =
                 is_on && (now_us < test.until_us || (test.is_sounding && super::is_replay(event)));
+            if !test.is_sounding {
+                self.deferred.remove(&key);
+            } else if was_flagged && !super::is_replay(event) {
+                self.deferred.insert(key, deferred_alarm(event, now_us + TEST_ALARM_MAX_US));
+            }
             return test.is_sounding;
         }
         if !self.tests.is_empty() {
             self.tests.remove(&key);
+            self.deferred.remove(&key);
         }
         is_marked && is_on
+    }
+
+    /// Removes an alarm that has lasted too long to be a self-test.
+    pub fn take_overdue_alarm(&mut self, now_us: i64) -> Option<Event> {
+        let key = *self.deferred.iter().find(|(_, it)| it.event_time_us <= now_us)?.0;
+        self.deferred.remove(&key)
     }
 
     pub(super) fn erase(&mut self, device: u32) {
@@ -107,9 +124,26 @@ impl DeviceStates {
         }
         for kind in 0..Kind::CODES as u8 {
             self.tests.remove(&(device, kind));
+            self.deferred.remove(&(device, kind));
             self.sensors_on.remove(&(device, kind));
         }
         self.faults.erase(device);
+    }
+}
+
+/// The event without its test flag, as it counts at `at_us`.
+fn deferred_alarm(event: &EventRef<'_>, at_us: i64) -> Event {
+    let kept = [marks::STATE, marks::ONLY_CHANGES, marks::SENSOR];
+    let attributes = event.attributes.iter().filter(|(name, _)| kept.contains(name));
+    Event {
+        source: event.source.to_owned(),
+        event_id: event.event_id.to_owned(),
+        device_id: event.device_id.to_owned(),
+        kind: event.kind.to_owned(),
+        value: event.value,
+        event_time_us: at_us,
+        attributes: attributes.map(|it| (it.0.to_owned(), it.1.to_owned())).collect(),
+        ..Event::default()
     }
 }
 
