@@ -141,6 +141,16 @@ impl Sources {
         databases.chain(folders).chain(self.kafka.iter().map(|source| &source.name))
     }
 
+    /// The section of the configuration that a source is in.
+    pub fn transport_of(&self, name: &str) -> Option<&'static str> {
+        let is_in = [
+            ("database", self.database.iter().any(|it| it.name == name)),
+            ("folder", self.folder.iter().any(|it| it.name == name)),
+            ("kafka", self.kafka.iter().any(|it| it.name == name)),
+        ];
+        is_in.into_iter().find_map(|(transport, is_in)| is_in.then_some(transport))
+    }
+
     pub fn check(&self) -> Result<(), String> {
         let mut dirs = BTreeSet::new();
         let folders = self.folder.iter().map(|folder| {

@@ -225,13 +225,13 @@ impl Intake {
             tracing::error!(?reply, "the log answered something else");
             return;
         };
-        let newest_us =
-            events.iter().map(|it| it.event_time_us).max().filter(|_| counts.accepted > 0);
+        let now_us = self.api.replica.raft().now_us();
+        let lag_us = events.iter().map(|it| now_us.saturating_sub(it.event_time_us)).min();
+        let lag_us = lag_us.filter(|us| counts.accepted > 0 && *us < state::UNSET_CLOCK_US);
         self.figure.count(SourceProgress {
             stored: counts.accepted.into(),
             duplicates: counts.duplicates.into(),
-            lag_ms: newest_us
-                .map(|us| (self.api.replica.raft().now_us() - us).max(0) as u64 / 1_000),
+            lag_ms: lag_us.map(|us| us.max(0) as u64 / 1_000),
             ..SourceProgress::default()
         });
         self.api.replica.metrics().ingested(&counts);

@@ -190,13 +190,16 @@ pub(crate) async fn receive(
             }
         }
     };
-    intake.figure.count(SourceProgress {
-        wrong_signatures: (answer.status() == StatusCode::UNAUTHORIZED).into(),
-        over_limit: [StatusCode::PAYLOAD_TOO_LARGE, StatusCode::TOO_MANY_REQUESTS]
-            .contains(&answer.status())
-            .into(),
-        ..SourceProgress::default()
-    });
+    let none = SourceProgress::default();
+    match answer.status() {
+        StatusCode::UNAUTHORIZED => {
+            intake.figure.count(SourceProgress { wrong_signatures: 1, ..none });
+        }
+        StatusCode::PAYLOAD_TOO_LARGE | StatusCode::TOO_MANY_REQUESTS => {
+            intake.figure.count(SourceProgress { over_limit: 1, ..none });
+        }
+        _ => {}
+    }
     answer
 }
 

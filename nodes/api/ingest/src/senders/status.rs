@@ -6,7 +6,6 @@ use mqtt::Figure;
 use proto::hearth::{SourcePartition, SourceStatus};
 use registers::{SourceProgress, SourceState};
 use state::{Command, Level, State};
-use std::iter::{repeat, repeat_n};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -32,15 +31,9 @@ pub(super) fn configured(api: &IngestApi) -> impl Iterator<Item = Entry> {
         is_added: false,
         error: None,
     };
-    let config::Sources { database, folder, kafka } = &api.configured;
-    let transports = repeat_n("database", database.len())
-        .chain(repeat_n("folder", folder.len()))
-        .chain(repeat_n("kafka", kafka.len()));
-    let sources = api
-        .sources
-        .iter()
-        .zip(transports.chain(repeat("report")))
-        .map(move |(it, transport)| entry(&it.intake, transport));
+    let sources = api.sources.iter().map(move |it| {
+        entry(&it.intake, api.configured.transport_of(&it.intake.name).unwrap_or("report"))
+    });
     // A configuration may give a broker and a source the same name.
     sources.chain(api.mqtt.iter().map(move |figure| match entry(figure, "mqtt") {
         it if api.configured.names().any(|name| *name == it.name) => {
