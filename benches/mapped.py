@@ -6,17 +6,16 @@ usage: mapped.py HEARTH   prints a table; `make bench-mapped` runs it
 import base64
 import hashlib
 import http.client
+import importlib
 import json
-import os
 import socket
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -52,21 +51,6 @@ def message(sender: str, number: int) -> tuple[str, bytes]:
             body = {"event_id": f"{number:024}", "source": "bench", "device_id": device, "kind": "battery",
                     "value": value, "event_time_us": ms * 1000}
     return topic, json.dumps(body).encode()
-
-
-@contextmanager
-def mosquitto(folder: Path) -> Iterator[int]:
-    subprocess.run(["deploy/peers/fetch-mosquitto"], check=True)
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
-    file = folder / "mosquitto.conf"
-    file.write_text(f"listener {port} 127.0.0.1\nallow_anonymous true\nlog_dest none\nmax_queued_messages 0\n")
-    libraries = ":".join(map(str, Path(".native/peers").glob("usr/lib/*-linux-gnu")))
-    with subprocess.Popen(["mosquitto", "-c", file], env=os.environ | {"LD_LIBRARY_PATH": libraries}) as process:
-        try:
-            yield port
-        finally:
-            process.kill()
 
 
 def publish(port: int, messages: list[tuple[str, bytes]]) -> None:
@@ -115,7 +99,10 @@ def measure(program: str, node: dict[str, Any], port: int) -> dict[tuple[str, st
 
 
 def main(program: str) -> None:
-    with tempfile.TemporaryDirectory() as tmp, mosquitto(Path(tmp)) as port, node_in(program, Path(tmp), ()) as node:
+    sys.path[:0] = ["nodes/testing/cluster/python", "nodes/testing/cluster/python/support"]
+    mosquitto = importlib.import_module("mosquitto").mosquitto
+    with tempfile.TemporaryDirectory() as tmp, mosquitto(Path(tmp)) as broker, node_in(program, Path(tmp), ()) as node:
+        port = broker.port
         for sender in SENDERS["MQTT"]:
             profile = [] if sender == "json" else ["--profile", sender]
             run(program, node, "source", "add", sender, *profile, f"--mqtt=127.0.0.1:{port}", f"--topic={sender}/#")

@@ -37,7 +37,8 @@ class Mosquitto:
 @contextmanager
 def mosquitto(folder: Path) -> Iterator[Mosquitto]:
     broker, file = Mosquitto(free_base_port(1), with_mosquitto()), folder / "mosquitto.conf"
-    file.write_text(f"listener {broker.port} 127.0.0.1\nallow_anonymous true\nlog_dest none\nuser {getpass.getuser()}")
+    file.write_text(f"listener {broker.port} 127.0.0.1\nallow_anonymous true\nlog_dest none\n"
+                    f"max_queued_messages 0\nuser {getpass.getuser()}")
     with subprocess.Popen(["mosquitto", "-c", file], env=broker.environment) as process:
         try:
             until(lambda: socket.create_connection(("127.0.0.1", broker.port)), ignoring=OSError).close()
