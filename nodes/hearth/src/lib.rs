@@ -22,6 +22,9 @@ mod startup;
 
 /// Runs the command line and returns the exit status.
 pub fn run(version: &'static str) -> i32 {
+    if let Some(status) = server::child_jobs::serve() {
+        return status;
+    }
     cli::run(version, |args| Box::pin(serve::run(args)), startup::check)
 }
 
@@ -29,5 +32,6 @@ pub fn run(version: &'static str) -> i32 {
 /// ONNX Runtime or `DuckDB`, and the crash would replace the exit status that a supervisor acts on.
 pub fn exit(status: i32) -> ! {
     drop(std::io::Write::flush(&mut std::io::stdout()));
+    metrics::in_flight::close();
     signal_hook::low_level::exit(status)
 }

@@ -33,6 +33,56 @@ pub fn memory() -> Option<Usage> {
     Some(Usage { used, limit: (used + available).min(cgroup_limit().unwrap_or(u64::MAX)) })
 }
 
+/// What this process may still take, leaving a tenth of its limit for the stream. Unlimited where it is unknown.
+pub fn spare_memory() -> u64 {
+    memory().map_or(u64::MAX, |Usage { used, limit }| (limit - limit / 10).saturating_sub(used))
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct ChildUsage {
+    /// Resident, without the pages of programs and libraries.
+    pub anonymous_bytes: u64,
+    pub processor_ticks: u64,
+}
+
+pub fn of_child(id: u32) -> Option<ChildUsage> {
+    let read = |file| read_to_string(format!("/proc/{id}/{file}")).ok();
+    let (status, stat) = (read("status")?, read("stat")?);
+    // The user and system times are the 12th and 13th field behind the program's name.
+    let times = stat.rsplit_once(") ")?.1.split(' ').skip(11).take(2);
+    Some(ChildUsage {
+        anonymous_bytes: number(&status, "RssAnon:")? << 10,
+        processor_ticks: times.filter_map(|it| it.parse::<u64>().ok()).sum(),
+    })
+}
+
+/// Measures how much anonymous memory this process takes from a moment on. Zero where it is unknown.
+#[derive(Clone, Copy, Debug)]
+pub struct MemoryGauge {
+    start_bytes: u64,
+}
+
+impl MemoryGauge {
+    /// Resets the process's peak, so only the newest gauge has a true one.
+    pub fn start() -> Self {
+        drop(std::fs::write("/proc/self/clear_refs", "5"));
+        Self { start_bytes: status_bytes("RssAnon:") }
+    }
+
+    pub fn bytes(self) -> u64 {
+        status_bytes("RssAnon:").saturating_sub(self.start_bytes)
+    }
+
+    pub fn peak_bytes(self) -> u64 {
+        status_bytes("VmHWM:").saturating_sub(status_bytes("RssFile:") + self.start_bytes)
+    }
+}
+
+fn status_bytes(label: &str) -> u64 {
+    let status = read_to_string("/proc/self/status").unwrap_or_default();
+    number(&status, label).unwrap_or(0) << 10
+}
+
 fn cgroup_limit() -> Option<u64> {
     let groups = read_to_string("/proc/self/cgroup").ok()?;
     let own = groups.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default();

@@ -17,6 +17,7 @@ pub mod http;
 pub mod json;
 pub mod limits;
 pub mod message_head;
+pub mod office_files;
 pub mod paging;
 pub mod query;
 pub mod sent;

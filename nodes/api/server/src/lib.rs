@@ -9,6 +9,7 @@
     )
 )]
 
+pub mod child_jobs;
 mod cockpit;
 mod compression;
 mod doors;

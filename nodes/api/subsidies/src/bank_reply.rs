@@ -1,6 +1,7 @@
 //! Reads a bank's reply. Rows without hearth's reference are matched by account, or else by their number.
 
 use crate::SubsidiesApi;
+use crate::bank_sheet::{ROWS_MAX, ReadBankReply, Row};
 use crate::batch_review::{find, sealed_lines, sealed_payee};
 use crate::list_answers::ListAnswers;
 use crate::payouts::form;
@@ -14,12 +15,9 @@ use std::collections::{BTreeMap, HashMap};
 use tokio::task::block_in_place;
 use tonic::Status;
 
-/// With its line in the file; `None` if a quote does not end.
-type Row = (usize, Option<Vec<String>>);
 /// Rows among which the headings are looked for.
 const TOP_ROWS: usize = 10;
 const REVERSALS: [&str; 3] = ["冲正", "撤销", "止付"];
-const ROWS_MAX: usize = 4_000_000;
 
 fn invalid(error: impl std::fmt::Display) -> Status {
     Status::invalid_argument(error.to_string())
@@ -58,28 +56,9 @@ fn rows(
     let rows = if file.is_empty() {
         form.rows(text).take(ROWS_MAX + 1).collect()
     } else {
-        sheet_rows(form, glossary, file)?
+        ReadBankReply::read(form, glossary, file)?
     };
     if rows.len() > ROWS_MAX { Err(too_large()) } else { Ok(rows) }
-}
-
-fn sheet_rows(form: &AnswerForm, glossary: &Glossary, file: &[u8]) -> Result<Vec<Row>, Status> {
-    let is_heading = &|cell: &str| {
-        [&form.reference, &form.amount, &form.state].iter().any(|it| *it == cell)
-            || PaymentList::Reply.column(cell).is_some()
-            || glossary.choice(cell).is_some()
-    };
-    let opening = formats::Opening { encoding: None, sheet: None, is_heading };
-    let mut sheet = formats::Sheet::read("the answer", file, &opening).map_err(invalid)?;
-    // Otherwise the line of totals is left out.
-    sheet.keep_verbatim(vec![0]);
-    let above = sheet.above().iter().map(|it| it.split('\t').map(str::to_owned).collect());
-    let mut rows: Vec<_> = (1..).zip(above.chain([sheet.headings().to_vec()]).map(Some)).collect();
-    for row in sheet.take(ROWS_MAX) {
-        let (line, cells) = row.map_err(invalid)?;
-        rows.push((line as usize, Some(cells)));
-    }
-    Ok(rows)
 }
 
 /// A sealed line, with its payee if the vault still has the same account.

@@ -3,8 +3,8 @@
 
 use crate::claims::{month_of, step_all, today};
 use crate::list_answers::ListAnswers;
-use crate::recipients::Recipient;
-use crate::{SubsidiesApi, recipients, unexpected};
+use crate::recipients::{ReadRecipients, Recipient};
+use crate::{SubsidiesApi, unexpected};
 use authorization::caller::{acting, current, sees};
 use authorization::status::{from_raft, from_refusal, from_vault};
 use claims::{CaseStep, Circumstances as _, ClaimStep, Grant, Progress, Said};
@@ -105,8 +105,9 @@ async fn listed(
         (facts, unlock(&api.replica, &state).map_err(from_vault)?)
     };
     let mut answers = ListAnswers::load(api, format!("recipients/{policy}"), &request.answers)?;
-    let (bytes, glossary) = (request.table.clone(), answers.glossary.clone());
-    let table = tokio::task::spawn_blocking(move || recipients::read(&bytes, &facts, &glossary))
+    let (bytes, job) =
+        (request.table.clone(), ReadRecipients { facts, answers: answers.glossary.clone() });
+    let table = tokio::task::spawn_blocking(move || handlers::office_files::read(&job, &[&bytes]))
         .await
         .map_err(|_| unexpected())??;
     if !request.dry_run {

@@ -11,6 +11,7 @@
 
 mod bank_file;
 mod bank_reply;
+mod bank_sheet;
 mod batch_review;
 mod bulk;
 mod claims;
@@ -52,7 +53,9 @@ use std::sync::Arc;
 use tokio_stream::Stream;
 use tonic::{Request, Response, Status};
 
+pub use bank_sheet::ReadBankReply;
 pub use context::SubsidiesApi;
+pub use recipients::ReadRecipients;
 
 /// A list of the largest size, and the rest of its request.
 pub const REQUEST_BYTES_MAX: usize = recognition::FILE_BYTES_MAX + (1 << 20);

@@ -7,12 +7,13 @@ use recognition::{
     FILE_BYTES_MAX, Glossary, PaymentColumn as Column, PaymentList, Standing, Unread,
 };
 use schema::identity::{CitizenNumber, scrub};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use tonic::Status;
 
 const ROWS_MAX: usize = 200_000;
 
-#[derive(Debug, Default, PartialEq)]
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Recipient {
     pub(super) key: String,
     pub(super) document: String,
@@ -22,8 +23,25 @@ pub(super) struct Recipient {
     pub(super) facts: Vec<(String, String)>,
 }
 
-#[derive(Debug, Default)]
-pub(super) struct Table {
+/// Reads the table in a child process.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ReadRecipients {
+    pub(super) facts: Vec<String>,
+    pub(super) answers: Glossary,
+}
+
+impl jobs::Job for ReadRecipients {
+    const NAME: &'static str = "read-recipients";
+    type Output = Result<Table, String>;
+
+    fn run(self, mut files: Vec<Vec<u8>>) -> Self::Output {
+        let table = read(&files.pop().unwrap_or_default(), &self.facts, &self.answers);
+        table.map_err(|it| it.message().to_owned())
+    }
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Table {
     /// Each with its sheet and line.
     pub(super) rows: Vec<(String, Result<Recipient, String>)>,
     pub(super) notes: Vec<String>,
@@ -77,7 +95,7 @@ impl<'a> Columns<'a> {
 }
 
 /// Reads every sheet. `facts` are the names of the policy's facts.
-pub(super) fn read(bytes: &[u8], facts: &[String], answers: &Glossary) -> Result<Table, Status> {
+fn read(bytes: &[u8], facts: &[String], answers: &Glossary) -> Result<Table, Status> {
     let file = "the table";
     let too_large = || SheetError::TooLarge {
         file: file.to_owned(),

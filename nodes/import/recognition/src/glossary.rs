@@ -17,7 +17,7 @@ pub fn parse_answers(answers: &[String]) -> Result<Vec<(String, String)>, PlanEr
 }
 
 /// `HEADING=CHOICE` and `HEADING:WORD=WORD`, of this request and of earlier ones.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub struct Glossary {
     all: BTreeMap<String, String>,
     given: Vec<(String, String)>,

@@ -21,7 +21,7 @@ const REMARK_LETTERS: usize = 8;
 
 pub type ReadError = SheetError;
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, serde::Serialize, serde::Deserialize)]
 pub struct Contents {
     pub tables: Vec<SourceTable>,
     /// One line for each file or sheet that is no table.
@@ -143,8 +143,7 @@ fn fill(
             Ok((line, cells)) => (line, cells, None),
             Err(error) => (error.line, sheet.take_refused(), Some(error.reason)),
         };
-        let texts = cells.iter().chain(&reason).map(|text| size_of::<String>() + text.len());
-        *memory = memory.checked_sub(size_of::<RejectedRow>() + texts.sum::<usize>())?;
+        *memory = memory.checked_sub(crate::table::row_bytes(cells.iter().chain(&reason)))?;
         if is_no_record(&cells, &is_ignored) {
             remarks.push(line);
         } else if let Some(reason) = reason {

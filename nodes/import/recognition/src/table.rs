@@ -1,9 +1,10 @@
 //! A list as text, wherever it came from.
 
 use crate::words::WORDS;
+use serde::{Deserialize, Serialize};
 
 /// One sheet, text file, query result or batch of messages. Its cells hold identifiers in clear: never log it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SourceTable {
     pub file: String,
     /// Empty unless the file is a workbook. It may be the name of the rows' street or community.
@@ -22,19 +23,23 @@ pub struct SourceTable {
     pub notes: Vec<String>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SourceRow {
     pub line: u64,
     /// One for each heading, trimmed.
     pub cells: Vec<String>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RejectedRow {
     pub line: u64,
     /// Empty if the row could not be split into cells.
     pub cells: Vec<String>,
     pub reason: String,
+}
+
+pub(crate) fn row_bytes<'a>(texts: impl Iterator<Item = &'a String>) -> usize {
+    size_of::<RejectedRow>() + texts.map(|text| size_of::<String>() + text.len()).sum::<usize>()
 }
 
 /// The first columns of a workbook of rejected rows: the reason, and the line in the original.
@@ -44,6 +49,12 @@ pub(crate) const REJECTION_MARK: &str = "（退回修改）";
 const TITLE_LETTERS_MAX: usize = 100;
 
 impl SourceTable {
+    /// About how much memory its rows take.
+    pub fn bytes(&self) -> usize {
+        let rows = self.rows.iter().map(|it| row_bytes(it.cells.iter()));
+        rows.chain(self.rejected.iter().map(|it| row_bytes(it.cells.iter()))).sum()
+    }
+
     /// Whether it is a workbook of rejected rows that comes back, and so only a part of its list.
     pub fn is_correction(&self) -> bool {
         self.headings.iter().any(|heading| REJECTION_HEADINGS.contains(&heading.as_str()))

@@ -7,7 +7,7 @@ use super::{commit, internal, invalid, receipt};
 use crate::IngestApi;
 use crate::feeds::code_titles;
 use authorization::api::now;
-use authorization::caller::{check_sees, current, region_of};
+use authorization::caller::{check_does_casework, check_sees, current, region_of};
 use authorization::enforcement::require_column;
 use authorization::residents::open;
 use handlers::query::cell;
@@ -15,6 +15,9 @@ use proto::hearth::{CorrectRequest, ImportReceipt, RecordField, ResidentRecord};
 use registers::feeds::bit;
 use registers::imports::{CORRECTION, Header, Kind, List, Operation, Outcome, Step};
 use registers::{FeedRow, FeedSpec, ToldRow};
+use replica::masking::Masker;
+use schema::identity::TextKind;
+use schema::personal::ROW_TEXTS;
 use schema::table::{Cell, ColumnType, Table, encode_row};
 use schema::{Class, civil, dictionary};
 use serde_json::Value;
@@ -214,6 +217,7 @@ fn operations(
 ) -> Result<Vec<Operation>, Status> {
     let resident = request.resident_key.as_str();
     check_sees(state, resident)?;
+    check_does_casework(state, &current())?;
     if !state.rows().has("resident", resident.as_bytes()) {
         return Err(Status::not_found(format!("no resident \"{resident:.64}\"")));
     }
@@ -294,9 +298,16 @@ async fn store(
 pub async fn set_row(
     api: &IngestApi,
     [table, key]: [&str; 2],
-    values: Vec<(&str, Cell)>,
+    mut values: Vec<(&str, Cell)>,
     about: [&str; 2],
 ) -> Result<(), Status> {
+    for (column, cell) in &mut values {
+        if let Cell::Text(text) = cell
+            && ROW_TEXTS.contains(&(table, *column))
+        {
+            *text = Masker::new(&api.replica).text(TextKind::Prose, text);
+        }
+    }
     let (table, now_us) = (handlers::stored_rows::table(table)?, now(api));
     let operations = row_writes(&api.replica.machine().read(), (table, key), values, now_us)?;
     store(api, operations, about, now_us).await?;

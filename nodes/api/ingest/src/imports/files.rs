@@ -4,7 +4,7 @@ use super::base::Base;
 use super::commit::{Progress, run};
 use super::draft::Draft;
 use super::lists::Planned;
-use super::{Imported, invalid, lists};
+use super::{Imported, invalid, lists, reading};
 use crate::IngestApi;
 use access::Area;
 use proto::hearth::{ImportColumn, ImportOptions, ImportPlan, ImportQuestion, ImportResponse};
@@ -41,7 +41,7 @@ pub(super) async fn import_asking(
 ) -> Result<Option<Imported>, Status> {
     let (files, tables) = match input {
         Input::Files(files) => (files, Vec::new()),
-        Input::Tables(tables) => (Vec::new(), tables),
+        Input::Tables(tables) => reading::check_memory(&tables).map(|()| (Vec::new(), tables))?,
     };
     let is_check = options.check;
     let mut job = Job { files, tables, options, progress: progress.clone(), ..Job::default() };
@@ -119,10 +119,9 @@ impl Job {
     }
 
     fn read(&mut self, site: &Site) -> Result<(), Status> {
-        for (name, bytes) in std::mem::take(&mut self.files) {
-            let contents = recognition::read(&name, &bytes, site).map_err(invalid)?;
-            self.tables.extend(contents.tables);
-            self.skipped.extend(contents.skipped);
+        if !self.files.is_empty() {
+            let contents = reading::read(&std::mem::take(&mut self.files), site)?;
+            (self.tables, self.skipped) = (contents.tables, contents.skipped);
         }
         if self.tables.len() > TABLES_MAX {
             return Err(invalid(format!("an import has at most {TABLES_MAX} sheets")));

@@ -11,11 +11,13 @@ mod draft;
 mod files;
 mod lists;
 pub mod load;
+mod reading;
 mod receipt;
 mod review;
 mod service;
 
 pub(crate) use files::{Input, import};
+pub use reading::ReadTables;
 pub use service::{ImportsService, detached, template};
 
 /// The bytes of all files of one import.

@@ -10,7 +10,9 @@ use schema::calendar::{Day, days_in_month};
 pub struct Date(i32);
 
 /// A month, counted from the year 0.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
+)]
 pub struct Month(i32);
 
 impl Month {

@@ -1,0 +1,20 @@
+//! The jobs that a node starts this program for.
+
+use ingest_api::imports::ReadTables;
+use jobs::Job;
+use serving::validator::ValidateModel;
+use subsidies_api::{ReadBankReply, ReadRecipients};
+
+/// Returns the exit status if this process was started for a job.
+pub fn serve() -> Option<i32> {
+    let mut arguments = std::env::args_os().skip(1);
+    arguments.next().filter(|it| it == jobs::COMMAND)?;
+    let outcome = match arguments.next()?.to_str()? {
+        ValidateModel::NAME => jobs::serve::<ValidateModel>(),
+        ReadTables::NAME => jobs::serve::<ReadTables>(),
+        ReadRecipients::NAME => jobs::serve::<ReadRecipients>(),
+        ReadBankReply::NAME => jobs::serve::<ReadBankReply>(),
+        _ => return None,
+    };
+    Some(i32::from(outcome.is_err()))
+}
