@@ -21,6 +21,7 @@ mod error;
 mod evaluator;
 mod explain;
 mod feed;
+mod footprint;
 #[cfg(test)]
 mod garbage;
 mod golden;
@@ -58,6 +59,7 @@ pub use demands::{FeatureDemand, Priority, UnknownPriority};
 pub use digest::sha256_hex;
 pub use error::Error;
 pub use explain::{Explainer, Explanation, Link, Method, Structure};
+pub use footprint::Footprint;
 pub use golden::Golden;
 pub use graph::ignored_transform;
 pub use layout::Layout;
@@ -65,7 +67,7 @@ pub use linfa::{
     Family, LinfaModel, Measure, Scorecard, Settings, Table, Target, Trees, fit, fit_logistic,
     lack_of_skill, measure,
 };
-pub use loading::{Loaded, load_package};
+pub use loading::{Loaded, load_package, work_name};
 pub use manifest::{Alert, Band, Format, GoldenRule, Input, Manifest, Missing, Output, Reason};
 pub use mlflow::{is_mlflow_folder, read_mlflow_onnx};
 pub use model::{Model, TensorSpec};
@@ -78,7 +80,7 @@ pub use scoring_policy::ScoringPolicy;
 pub use signature::{Acceptance, Binding, Category, Column, ColumnType, SIGNATURE, Signature};
 pub use tensor::{Data, Datatype, TENSOR_BYTES_MAX, TENSOR_ELEMENTS_MAX, Tensor};
 pub use tree::{Forest, Tree, TreeNode, round_down};
-pub use validation::{Validation, asks_for_memory, validate};
+pub use validation::{Validation, validate};
 pub use view_fit::ViewColumn;
 
 pub use registry::{

@@ -100,6 +100,11 @@ impl Loaded {
     }
 }
 
+/// How the record of running work names a version.
+pub fn work_name(model: &str, version: &str) -> String {
+    format!("the model {model} {version}")
+}
+
 /// From a package in memory to a running model.
 pub fn load_package(runtime: &Runtime, package: &Package) -> Result<Loaded, Error> {
     load_strictly(runtime, package).or_else(|error| {
@@ -178,7 +183,7 @@ fn open(
     let manifest = package.manifest();
     Ok(match manifest.format {
         Format::Onnx => {
-            let name = format!("the model {} {}", manifest.name, manifest.version);
+            let name = work_name(&manifest.name, &manifest.version);
             let _named = metrics::in_flight::Work::begin(&name);
             let mut model = OnnxModel::load_with(runtime, package.model_bytes(), layout, golden)?;
             model.runs = metrics::in_flight::Frequent::new(name);

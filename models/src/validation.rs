@@ -7,13 +7,16 @@ use crate::manifest::Format;
 use crate::onnx::RUN_ROWS;
 use crate::operators;
 use crate::{
-    Batch, Data, Datatype, Digests, Error, Layout, Loaded, Model, Package, Runtime, Tensor,
-    TensorSpec,
+    Batch, Data, Datatype, Digests, Error, Footprint, Layout, Loaded, Model, Package, Runtime,
+    Tensor, TensorSpec,
 };
 use features::{FeatureRows, Payload, ValueType};
+use metrics::process::MemoryGauge;
 
 /// Rows of one request that a model has to bear.
 const BATCH_ROWS: usize = 4096;
+/// Smaller batches come first, because a runtime may refuse a huge one without trying it.
+const SMALLER_BATCHES: [usize; 3] = [8, 64, 512];
 /// Elements of one made-up tensor.
 const ELEMENTS_MAX: usize = 1 << 20;
 /// Rows of which the median time is told.
@@ -33,10 +36,12 @@ pub struct Validation {
     pub golden_distance: f64,
     /// Median time of one row, where the model has a score.
     pub row_ns: u64,
+    pub footprint: Footprint,
 }
 
 /// Operators, schema and golden rows; then values and batches that a caller could send.
 pub fn validate(runtime: &Runtime, package: &Package) -> Result<Validation, Error> {
+    let gauge = MemoryGauge::start();
     if package.manifest().format == Format::Onnx {
         crate::graph::prepare(package.model_bytes())?;
         operators::check(package.model_bytes())?;
@@ -49,7 +54,12 @@ pub fn validate(runtime: &Runtime, package: &Package) -> Result<Validation, Erro
         golden_distance = golden.check(model.as_ref(), manifest.golden.tolerance)?;
     }
     package.checked_background()?;
-    probe(model.as_ref(), &layout)?;
+    let mut footprint = Footprint {
+        loaded_bytes: gauge.bytes(),
+        load_bytes: gauge.peak_bytes(),
+        ..Footprint::default()
+    };
+    probe(model.as_ref(), &layout, &mut footprint)?;
     Ok(Validation {
         digests,
         inputs: model.inputs().to_vec(),
@@ -58,20 +68,15 @@ pub fn validate(runtime: &Runtime, package: &Package) -> Result<Validation, Erro
         golden_rows,
         golden_distance,
         row_ns: row_ns(model.as_ref(), &layout),
+        footprint,
     })
 }
 
 /// A model may refuse a value; it may not take more than the process has.
-fn probe(model: &dyn Model, layout: &Layout) -> Result<(), Error> {
-    let bear = |outcome: Result<(), Error>| match outcome {
-        Err(error) if asks_for_memory(&error.to_string()) => Err(Error::Model(format!(
-            "the model asks for more memory than a validation may have: {error}"
-        ))),
-        _ => Ok(()),
-    };
+fn probe(model: &dyn Model, layout: &Layout, footprint: &mut Footprint) -> Result<(), Error> {
     for value in PROBES {
         if let Some(inputs) = made_up(model.inputs(), 1, value) {
-            bear(model.infer(&inputs, &[]).map(drop))?;
+            succeeds(model.infer(&inputs, &[]).map(drop))?;
         }
     }
     if layout.tokenizer.is_some() {
@@ -80,28 +85,55 @@ fn probe(model: &dyn Model, layout: &Layout) -> Result<(), Error> {
         for input in inputs.iter_mut().filter(|it| it.datatype == Datatype::Bytes) {
             input.data = Data::Bytes(vec!["a ".repeat(features::TEXT_CHARS_MAX).into_bytes()]);
         }
-        return model.infer(&inputs, &[]).map(drop).map_err(|error| {
+        let (gauge, begun) = (MemoryGauge::start(), Instant::now());
+        let outcome = model.infer(&inputs, &[]);
+        (footprint.batch_rows, footprint.batch_ms) = (1, begun.elapsed().as_millis() as u64);
+        footprint.batch_bytes = gauge.peak_bytes();
+        return outcome.map(drop).map_err(|error| {
             Error::Model(format!("a long text fails; set the truncation of tokenizer.json to the model's length: {error}"))
         });
     }
     let width = model.features();
-    if model.has_score() && width > 0 {
-        let is_table = model.inputs().iter().all(|spec| spec.shape.len() <= 2);
-        let most = if is_table && !layout.has_payloads() { BATCH_ROWS } else { RUN_ROWS };
-        let count = most.min(ELEMENTS_MAX / width).max(1);
-        let rows = made_up_rows(layout, (count, width), |at| (at % 97) as f32 - 48.0);
-        bear(model.score_batch(Batch::of(&rows, count)).map(drop))?;
-    } else if let Some(inputs) = made_up(model.inputs(), BATCH_ROWS, 1.0) {
-        bear(model.infer(&inputs, &[]).map(drop))?;
+    let is_scored = model.has_score() && width > 0;
+    let is_table =
+        model.inputs().iter().all(|spec| spec.shape.len() <= 2) && !layout.has_payloads();
+    let most = if is_table || !is_scored { BATCH_ROWS } else { RUN_ROWS };
+    let most = if is_scored { most.min(ELEMENTS_MAX / width).max(1) } else { most };
+    let gauge = MemoryGauge::start();
+    for count in SMALLER_BATCHES.into_iter().filter(|it| *it < most).chain([most]) {
+        let begun;
+        let outcome = if is_scored {
+            let rows = made_up_rows(layout, (count, width), |at| (at % 97) as f32 - 48.0);
+            begun = Instant::now();
+            model.score_batch(Batch::of(&rows, count)).map(drop)
+        } else {
+            let Some(inputs) = made_up(model.inputs(), count, 1.0) else { break };
+            begun = Instant::now();
+            model.infer(&inputs, &[]).map(drop)
+        };
+        if succeeds(outcome)? {
+            (footprint.batch_rows, footprint.batch_ms) =
+                (count as u64, begun.elapsed().as_millis() as u64);
+            footprint.batch_bytes = gauge.peak_bytes();
+        } else if footprint.batch_rows > 0 && gauge.peak_bytes() > Footprint::LIGHT_BYTES {
+            return Err(Error::Model(format!(
+                "the model takes {} MiB of memory for {} rows, and fails for {count}: check the shapes inside it",
+                gauge.peak_bytes() >> 20,
+                footprint.batch_rows
+            )));
+        }
     }
     Ok(())
 }
 
-/// ONNX Runtime and the C++ library say it in these words.
-pub fn asks_for_memory(said: &str) -> bool {
-    ["bad_alloc", "bad allocation", "Failed to allocate memory", "memory allocation of"]
-        .iter()
-        .any(|words| said.contains(words))
+/// Whether a run succeeded. It is an error only if it failed for want of memory.
+fn succeeds(outcome: Result<(), Error>) -> Result<bool, Error> {
+    match outcome {
+        Err(error) if jobs::is_out_of_memory(&error.to_string()) => Err(Error::Model(format!(
+            "the model asks for more memory than a validation may have: {error}"
+        ))),
+        outcome => Ok(outcome.is_ok()),
+    }
 }
 
 fn made_up(specs: &[TensorSpec], rows: usize, value: f64) -> Option<Vec<Tensor>> {

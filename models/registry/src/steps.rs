@@ -174,6 +174,14 @@ impl Registry {
         Ok(())
     }
 
+    /// The same, but always in the history, where a node that has blamed a version for its death looks.
+    pub fn revive_and_note(&mut self, name: &str, by: &By<'_>) -> Result<(), Error> {
+        let entry = self.entry_mut(name)?;
+        entry.killed = None;
+        entry.note("", "revive", "", "", by);
+        Ok(())
+    }
+
     fn pass_gates(
         &self,
         name: &str,

@@ -158,6 +158,7 @@ impl Scoring {
         &mut self,
         at: At,
         step: &ModelStep,
+        notes_every_revival: bool,
         changes: &mut Changes,
     ) -> Result<(), Refusal> {
         let ModelStep { name, version, action, actor, reason, share, forced, four_eyes, gates } =
@@ -179,6 +180,7 @@ impl Scoring {
             ModelAction::Retire => registry.retire(name, version, &by),
             ModelAction::Rollback => registry.rollback(name, &by).map(drop),
             ModelAction::Kill => registry.kill(name, &by),
+            ModelAction::Revive if notes_every_revival => registry.revive_and_note(name, &by),
             ModelAction::Revive => registry.revive(name, &by),
         };
         self.write_changes(at, name, before, changes);

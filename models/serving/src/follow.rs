@@ -5,8 +5,9 @@
 //! file. Its model is loaded then too, unless `is_preloaded` leaves that to the first call.
 
 use crate::Serving;
-use crate::{Loaded, ServingError};
-use models::{Outcome, Package, Status, Verdict};
+use crate::validator::Finding;
+use crate::{Loaded, ServingError, memory};
+use models::{Footprint, Outcome, Package, Status, Verdict};
 use registry::Registry;
 use scores::{ModelRecord, ModelReport};
 use serving_host::{Error as HostError, Write};
@@ -18,6 +19,8 @@ use tokio::task::JoinSet;
 
 /// Pause before what failed is tried again.
 const RETRY: Duration = Duration::from_millis(500);
+/// The same after a validation, as a multiple of its time.
+const RETRY_BY_VALIDATION: u32 = 10;
 /// A node says its verdict again for so long; after that the registry is looked at anew.
 const REPORT_ATTEMPTS: usize = 20;
 
@@ -92,7 +95,8 @@ fn look(serving: &Serving, seen: Option<u64>) -> Work {
         let loaded = models.in_memory(&record.name, &record.version);
         let running = loaded.as_ref().and_then(|loaded| loaded.lazy.get());
         let is_intact = running.is_none_or(|it| it.failure.is_none());
-        let needs_load = running.is_none() && is_preloaded(&state.scoring().registry, record);
+        let needs_load =
+            running.is_none() && is_preloaded(serving, &state.scoring().registry, record);
         let is_same = is_intact
             && loaded
                 .as_ref()
@@ -114,19 +118,46 @@ fn look(serving: &Serving, seen: Option<u64>) -> Work {
         if is_rejected || (is_same && is_told && !needs_load) {
             continue;
         }
-        work.take_in.push((Arc::clone(record), own.cloned()));
+        // What serves is validated first.
+        let place = if known.status == Status::Active { 0 } else { work.take_in.len() };
+        work.take_in.insert(place, (Arc::clone(record), own.cloned()));
     }
     work
 }
 
-/// Whether a version is loaded before anybody asks for it: it serves, or a user has pushed it to serve next.
-fn is_preloaded(registry: &Registry, record: &ModelRecord) -> bool {
+/// Whether a version is loaded before anybody asks for it: it serves, or it is small and a user has pushed it to
+/// serve next.
+fn is_preloaded(serving: &Serving, registry: &Registry, record: &ModelRecord) -> bool {
+    let is_light = || {
+        let measured = serving.models.measured(&record.blob).zip(serving.models.runtime().ok());
+        measured.is_some_and(|(trial, runtime)| memory::is_light(&trial.footprint, runtime))
+    };
     registry.version(&record.name, &record.version).is_ok_and(|known| {
         let is_newer =
             registry.active(&record.name).is_none_or(|it| it.pushed_us <= known.pushed_us);
         matches!(known.status, Status::Shadow | Status::Canary | Status::Active)
-            || (is_newer && known.author != SHIPPED_AUTHOR)
+            || (is_newer && known.author != SHIPPED_AUTHOR && is_light())
     })
+}
+
+/// Refuses a user's version that has ended this node, until somebody revives its model.
+fn check_blame(serving: &Serving, name: &str, version: &str) -> Result<(), String> {
+    let (is_shipped, revived_us) = {
+        let state = serving.host.state();
+        let registry = &state.scoring().registry;
+        let revivals = registry.changes(name, 0).filter(|it| it.action == "revive");
+        let is_shipped =
+            registry.version(name, version).is_ok_and(|it| it.author == SHIPPED_AUTHOR);
+        (is_shipped, revivals.map(|it| it.at_us).max())
+    };
+    if is_shipped || !serving.models.trials.is_blamed(&models::work_name(name, version), revived_us)
+    {
+        return Ok(());
+    }
+    Err(format!(
+        "this node died while it loaded or ran this version, so it is not loaded again: retire it, or run \
+         `hearth model revive {name}`"
+    ))
 }
 
 /// An error where it should be tried again.
@@ -158,7 +189,11 @@ async fn take_in(
         report(serving, record, verdict.clone()).await?;
     }
     match verdict.outcome {
-        Outcome::Unable => Err(ServingError::NotReady { said: verdict.said }),
+        Outcome::Unable => {
+            tokio::time::sleep(Duration::from_millis(verdict.took_ms.into()) * RETRY_BY_VALIDATION)
+                .await;
+            Err(ServingError::NotReady { said: verdict.said })
+        }
         Outcome::Ready | Outcome::Refused => Ok(()),
     }
 }
@@ -178,31 +213,53 @@ async fn look_and_load(
     own: Option<&Verdict>,
 ) -> Result<Verdict, ServingError> {
     let models = &serving.models;
+    let in_memory = models.in_memory(&record.name, &record.version);
+    if let Err(why) = check_blame(serving, &record.name, &record.version)
+        .and_then(|()| check_memory(serving, record))
+    {
+        return Ok(models.validator.trial(Finding::Unable(why)).verdict);
+    }
     // Brings it to this node, whatever is known of it.
     let package = serving.host.package(record.blob).await?;
-    let own_word = models.validator.checked_by();
-    // Found good by this program and library before; a restart need not look again.
-    let known = own.filter(|own| own.outcome == Outcome::Ready && own.checked_by == own_word);
-    let verdict = match known {
-        Some(known) => known.clone(),
-        None => models.validate(record.blob, package.clone()).await,
+    let mut trial = models.validate(record.blob, package.clone()).await;
+    // A version that people have approved is not given up because one node is short of memory.
+    let is_approved = {
+        let state = serving.host.state();
+        let known = state.scoring().registry.version(&record.name, &record.version);
+        known.is_ok_and(|it| it.status.answers())
     };
-    if verdict.outcome != Outcome::Ready {
-        return Ok(verdict);
+    if trial.lacked_memory && is_approved {
+        trial.verdict.outcome = Outcome::Unable;
     }
-    if let Some(loaded) = models.in_memory(&record.name, &record.version) {
-        if known.is_some() {
+    if trial.verdict.outcome != Outcome::Ready {
+        return Ok(trial.verdict);
+    }
+    if let Some(loaded) = in_memory {
+        if own.is_some_and(|own| {
+            own.outcome == Outcome::Ready && own.checked_by == trial.verdict.checked_by
+        }) {
             tokio::time::sleep(PRELOAD_AFTER).await;
             preload(serving, record, loaded).await?;
         }
     } else {
-        let loaded = Arc::new(unpack(serving, package).await?);
+        let loaded = Arc::new(unpack(serving, package, trial.footprint).await?);
         preload(serving, record, Arc::clone(&loaded)).await?;
         let key = (record.name.clone(), record.version.clone());
         models.loaded.write().insert(key, loaded);
         models.loads.fetch_add(1, Ordering::Release);
     }
-    Ok(verdict)
+    Ok(trial.verdict)
+}
+
+/// Spares a version that cannot be loaded the unpacking at every attempt.
+fn check_memory(serving: &Serving, record: &ModelRecord) -> Result<(), String> {
+    let models = &serving.models;
+    let is_due = models.in_memory(&record.name, &record.version).is_none()
+        && is_preloaded(serving, &serving.host.state().scoring().registry, record);
+    match models.measured(&record.blob).zip(models.runtime().ok()).filter(|_| is_due) {
+        Some((trial, runtime)) => memory::check_load(&trial.footprint, runtime),
+        None => Ok(()),
+    }
 }
 
 async fn preload(
@@ -210,7 +267,7 @@ async fn preload(
     record: &ModelRecord,
     loaded: Arc<Loaded>,
 ) -> Result<(), ServingError> {
-    if !is_preloaded(&serving.host.state().scoring().registry, record) {
+    if !is_preloaded(serving, &serving.host.state().scoring().registry, record) {
         return Ok(());
     }
     blocking(move || loaded.ensure_running()).await
@@ -221,11 +278,22 @@ pub(crate) async fn bring_in(
     serving: &Arc<Serving>,
     blob: &[u8; 32],
 ) -> Result<Loaded, ServingError> {
-    let loaded = unpack(serving, serving.host.package(*blob).await?).await?;
+    let package = serving.host.package(*blob).await?;
+    let trial = serving.models.validate(*blob, package.clone()).await;
+    if trial.verdict.outcome != Outcome::Ready {
+        return Err(ServingError::NotReady { said: trial.verdict.said });
+    }
+    let loaded = unpack(serving, package, trial.footprint).await?;
+    check_blame(serving, loaded.name(), loaded.version())
+        .map_err(|said| ServingError::NotReady { said })?;
     blocking(move || loaded.ensure_running().map(|()| loaded)).await
 }
 
-async fn unpack(serving: &Arc<Serving>, bytes: bytes::Bytes) -> Result<Loaded, ServingError> {
+pub(crate) async fn unpack(
+    serving: &Arc<Serving>,
+    bytes: bytes::Bytes,
+    footprint: Footprint,
+) -> Result<Loaded, ServingError> {
     let serving = Arc::clone(serving);
     let work = move || {
         let package = Package::from_bytes(&bytes)?;
@@ -239,7 +307,7 @@ async fn unpack(serving: &Arc<Serving>, bytes: bytes::Bytes) -> Result<Loaded, S
             };
             bound.or_else(fits).cloned()
         };
-        serving.models.unpack(package, view)
+        serving.models.unpack(package, footprint, view)
     };
     blocking(work).await
 }

@@ -1,7 +1,7 @@
 //! A package whose model is loaded at its first use.
 
 use crate::watch::{self, Counter};
-use models::{Digests, Layout, Manifest, Package, Runtime, Signature};
+use models::{Digests, Footprint, Layout, Manifest, Package, Runtime, Signature};
 use parking_lot::Mutex;
 use std::sync::{Arc, OnceLock};
 use tokio::runtime::{Handle, RuntimeFlavor};
@@ -13,6 +13,7 @@ pub(crate) struct LazyModel {
     pub(crate) digests: Digests,
     pub(crate) layout: Layout,
     pub(crate) declared_signature: Signature,
+    pub(crate) footprint: Footprint,
     /// Kept until the load, so that a file that is damaged on disk meanwhile fails no call.
     files: Mutex<Option<Package>>,
     runtime: Runtime,
@@ -29,12 +30,18 @@ pub(crate) struct RunningModel {
 }
 
 impl LazyModel {
-    pub(crate) fn new(package: Package, runtime: Runtime, on_failure: Arc<Notify>) -> Self {
+    pub(crate) fn new(
+        package: Package,
+        footprint: Footprint,
+        runtime: Runtime,
+        on_failure: Arc<Notify>,
+    ) -> Self {
         Self {
             manifest: package.manifest().clone(),
             digests: package.digests(),
             layout: package.layout(),
             declared_signature: package.signature().unwrap_or_default(),
+            footprint,
             files: Mutex::new(Some(package)),
             runtime,
             on_failure,
@@ -68,7 +75,8 @@ impl LazyModel {
         let interrupted = || models::Error::Run("an earlier load was interrupted".to_owned());
         let files = self.files.lock().take().ok_or_else(interrupted);
         let loaded = files.and_then(|files| {
-            let package = models::load_package(runtime, &files)?;
+            let load = || models::load_package(runtime, &files);
+            let package = crate::memory::admit_load(manifest, &self.footprint, runtime, load)?;
             let watch = counter(watch::of_package(&files, package.model.as_ref()));
             tracing::info!(model = name, version, "loaded");
             Ok(RunningModel { package, watch, failure: None })
@@ -91,7 +99,7 @@ mod tests {
         let package = package.with_file("model.linfa", "no model".to_owned()).unwrap();
         let runtime = Runtime::load(crate::native::onnxruntime(None)).unwrap();
         let on_failure = Arc::new(Notify::new());
-        let lazy = LazyModel::new(package, runtime, Arc::clone(&on_failure));
+        let lazy = LazyModel::new(package, Footprint::default(), runtime, Arc::clone(&on_failure));
         assert!(lazy.get().is_none());
         let running = lazy.get_or_load();
         let error = running.package.model.score(&[0.0], 1).unwrap_err();

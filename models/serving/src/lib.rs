@@ -22,6 +22,7 @@ mod follow;
 mod gaps;
 mod lazy_model;
 mod loaded;
+mod memory;
 #[cfg(test)]
 mod memory_host;
 mod models;
@@ -37,6 +38,7 @@ mod scorer;
 mod sent;
 mod serving;
 mod shadow;
+mod trials;
 pub mod validator;
 mod view_columns;
 pub mod watch;

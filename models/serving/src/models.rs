@@ -3,14 +3,15 @@
 use crate::archive::Archive;
 use crate::lazy_model::LazyModel;
 use crate::rows::no_view;
-use crate::validator::Validator;
+use crate::trials::Trials;
+use crate::validator::{Finding, Trial, Validator};
 use crate::watch::Groups;
 use crate::wording::Wording;
 use crate::{Loaded, Row, RowRules, Runs, Scored, ServingError, Shadows};
 use bytes::Bytes;
 use config::ValidatorLimits;
 use features::{Asked, FeatureVector, FeatureView};
-use models::{Batch, Manifest, Outcome, Repository, Runtime, Verdict};
+use models::{Batch, Footprint, Manifest, Outcome, Repository, Runtime};
 use parking_lot::{Mutex, RwLock};
 use schema::EntityKind;
 use scores::ScoringState;
@@ -38,15 +39,12 @@ pub struct Models {
     pub(crate) archive: Mutex<Archive>,
     groups: Groups,
     pub(crate) validator: Validator,
-    /// What this node has found, by package: who took a push need not look again.
-    verdicts: Mutex<BTreeMap<[u8; 32], Verdict>>,
+    pub(crate) trials: Trials,
     pub shadows: Shadows,
 }
 
 /// The longest document that is shown, in bytes; the package has it whole.
 const DOCUMENT_BYTES_MAX: u64 = 64 * 1024;
-/// Verdicts kept for a short while.
-const VERDICTS_MAX: usize = 256;
 
 impl Models {
     /// Never fails: what is missing is said by every call that needs it, and the rest goes on.
@@ -73,7 +71,7 @@ impl Models {
             archive: Mutex::default(),
             groups,
             validator: Validator::new(library, limits),
-            verdicts: Mutex::default(),
+            trials: Trials::open(folder),
             shadows: Shadows::default(),
         }
     }
@@ -197,32 +195,25 @@ impl Models {
 
     /// Checks a package as it would be served, in a process of its own; called before it is let into
     /// the registry, and by every node for itself. An error is about this node.
-    pub async fn validate(&self, blob: [u8; 32], package: Bytes) -> Verdict {
-        let known = self.verdicts.lock().get(&blob).cloned();
-        if let Some(known) = known {
+    pub async fn validate(&self, blob: [u8; 32], package: Bytes) -> Trial {
+        if let Some(known) = self.measured(&blob) {
             return known;
         }
-        let verdict = match self.runtime() {
+        let trial = match self.runtime() {
             Ok(_) => self.validator.validate(package).await,
-            Err(error) => Verdict {
-                outcome: Outcome::Unable,
-                said: error.to_string(),
-                checked_by: self.validator.checked_by(),
-                golden_rows: 0,
-                took_ms: 0,
-                row_ns: 0,
-                at_us: 0,
-            },
+            Err(error) => self.validator.trial(Finding::Unable(error.to_string())),
         };
         // A refusal is looked at again: the machine may have been busy.
-        if verdict.outcome == Outcome::Ready {
-            let mut verdicts = self.verdicts.lock();
-            if verdicts.len() >= VERDICTS_MAX {
-                verdicts.clear();
-            }
-            verdicts.insert(blob, verdict.clone());
+        if trial.verdict.outcome == Outcome::Ready {
+            self.trials.keep(&blob, trial.clone());
         }
-        verdict
+        trial
+    }
+
+    /// The trial that a package has passed with this program and library.
+    pub fn measured(&self, blob: &[u8; 32]) -> Option<Trial> {
+        let is_current = |it: &Trial| it.verdict.checked_by == self.validator.checked_by();
+        self.trials.get(blob).filter(|it| self.runtime.is_ok() && is_current(it))
     }
 
     /// The view that the manifest names, with just its features: the one that comes with the package, or
@@ -259,6 +250,7 @@ impl Models {
     pub(crate) fn unpack(
         &self,
         package: models::Package,
+        footprint: Footprint,
         view: Option<Arc<FeatureView>>,
     ) -> Result<Loaded, ServingError> {
         let repository =
@@ -273,7 +265,12 @@ impl Models {
             }
         }
         repository.store(&package)?;
-        let lazy = LazyModel::new(package, self.runtime()?.clone(), Arc::clone(&self.load_failed));
+        let lazy = LazyModel::new(
+            package,
+            footprint,
+            self.runtime()?.clone(),
+            Arc::clone(&self.load_failed),
+        );
         Ok(Loaded {
             sha256: schema::hex::decode32(&lazy.digests.model).unwrap_or_default(),
             sha256_hex: lazy.digests.model.clone(),

@@ -3,8 +3,9 @@
 
 use crate::{Loaded, Models, Serving, ServingError, view_columns};
 use features::FeatureView;
-use models::{Batch, Golden, Package, VIEW};
-use scores::Views;
+use models::{Batch, Footprint, Golden, Package, VIEW};
+use scores::{ModelRecord, Views};
+use std::sync::Arc;
 
 /// The first versions of the shipped models, by name, version and the SHA-256 of the model's file. Their view
 /// gives them another scale than they were made with. Clusters run them, scripts push them, and decisions are
@@ -107,7 +108,7 @@ fn of_nan_defaults(loaded: &Loaded, view: &FeatureView) -> Option<String> {
 }
 
 /// Where the model will read a default although a value was measured.
-pub fn of_defaults(serving: &Serving, loaded: &Loaded) -> Vec<String> {
+fn of_defaults(serving: &Serving, loaded: &Loaded) -> Vec<String> {
     let Some(view) = loaded.view() else { return Vec::new() };
     let mut notes = Vec::new();
     let expiring = loaded.rules().replaced_when_old(view);
@@ -136,19 +137,44 @@ pub fn of_defaults(serving: &Serving, loaded: &Loaded) -> Vec<String> {
 
 /// Refuses a model with a view whose score would be a guess. It runs the file, so validate that first.
 #[macros::boxed]
-pub async fn of_meaning(serving: &Serving, package: Package) -> Result<(), ServingError> {
+pub async fn of_meaning(
+    serving: &Serving,
+    package: Package,
+    footprint: Footprint,
+) -> Result<(), ServingError> {
     if package.manifest().is_bare() || !package.leaves_score_open() {
         return Ok(());
     }
     let runtime = serving.models.runtime()?.clone();
-    let check =
-        tokio::task::spawn_blocking(move || models::check_score_meaning(&runtime, &package));
+    let check = tokio::task::spawn_blocking(move || {
+        let check = || models::check_score_meaning(&runtime, &package);
+        crate::memory::admit_load(package.manifest(), &footprint, &runtime, check)
+    });
     let checked = check.await.map_err(|error| ServingError::Failed(error.to_string()))?;
     checked.map_err(|error| ServingError::Invalid(error.to_string()))
 }
 
+/// The notes that need the running model. A large one does not stay in memory for them.
+#[macros::boxed]
+pub async fn of_running(
+    serving: &Arc<Serving>,
+    record: &ModelRecord,
+    golden: Option<&Golden>,
+) -> Vec<String> {
+    let Some(mut loaded) = serving.models.in_memory(&record.name, &record.version) else {
+        return Vec::new();
+    };
+    if !loaded.is_running() {
+        match crate::follow::bring_in(serving, &record.blob).await {
+            Ok(apart) => loaded = Arc::new(apart),
+            Err(error) => return vec![error.to_string()],
+        }
+    }
+    of_score(&loaded, golden).into_iter().chain(of_defaults(serving, &loaded)).collect()
+}
+
 /// What whoever approves a model should know of its score.
-pub fn of_score(loaded: &Loaded, golden: Option<&Golden>) -> Option<String> {
+fn of_score(loaded: &Loaded, golden: Option<&Golden>) -> Option<String> {
     let model = loaded.model();
     if let Some(why) = model.why_no_score() {
         return Some(format!("no score: {why}"));

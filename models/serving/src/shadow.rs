@@ -239,6 +239,7 @@ fn compare(serving: &Serving, answered: &Answered) -> Compared {
 /// The scores of the version in shadow for what the active one was asked.
 fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError> {
     let Answered { shadow, active, asked, scores, .. } = answered;
+    shadow.admit_rows(scores.len())?;
     let (values, entities, sent) = match asked {
         Asked::Inputs(inputs) => {
             let wanted = ["score".to_owned()];

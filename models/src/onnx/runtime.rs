@@ -64,6 +64,10 @@ impl Runtime {
         Self { sessions: 1, ..self }
     }
 
+    pub fn sessions(&self) -> usize {
+        self.sessions
+    }
+
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -79,6 +79,7 @@ impl Node {
             }
         };
         let replica = Arc::new(replica);
+        record_running_work(&dir);
         let serving =
             Serving::open(Arc::clone(&replica) as _, serving::Settings::from_config(&config));
         let serving = Arc::new(serving.map_err(NodeError::Start)?);
@@ -207,5 +208,12 @@ fn exit_code_of(error: &replica::Error) -> i32 {
         ) => exit::DAMAGED,
         replica::Error::Raft(_) | replica::Error::Warehouse(_) => exit::UNAVAILABLE,
         replica::Error::Start(_) => exit::REFUSED,
+    }
+}
+
+/// It comes before the models, which ask what the last process died in.
+fn record_running_work(dir: &Path) {
+    if let Err(error) = metrics::in_flight::open(dir) {
+        tracing::warn!(%error, "running statements and models cannot be recorded");
     }
 }

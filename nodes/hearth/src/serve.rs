@@ -32,9 +32,6 @@ async fn serve(file: &Path, rebuilds: bool, invites: bool) -> anyhow::Result<i32
     }
     let node = Box::pin(start(config, rebuilds)).await?;
     crate::logging::support::keep_in(&node.config().node.dir);
-    if let Err(error) = in_flight::open(&node.config().node.dir) {
-        tracing::warn!(%error, "running statements and models cannot be recorded");
-    }
     for (running, _) in in_flight::interrupted() {
         tracing::warn!(running, "the last process of this node died while this was running");
     }
@@ -63,7 +60,7 @@ async fn serve(file: &Path, rebuilds: bool, invites: bool) -> anyhow::Result<i32
         () = told => exit::DONE,
         () = parent_gone() => exit::DONE,
     };
-    in_flight::close(&node.config().node.dir);
+    in_flight::close();
     if code == exit::DONE {
         node.replica.leave().await;
         servers.stop().await;

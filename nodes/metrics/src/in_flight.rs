@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
@@ -19,6 +19,7 @@ const SLOTS: usize = 256;
 const LINGER: Duration = Duration::from_secs(1);
 
 struct Journal {
+    path: PathBuf,
     file: File,
     free: Mutex<Vec<usize>>,
     lingering: Mutex<Vec<Arc<Work>>>,
@@ -35,6 +36,7 @@ pub fn open(dir: &Path) -> std::io::Result<()> {
     let texts =
         texts.filter(|it| !it.is_empty()).map(|it| String::from_utf8_lossy(it).into_owned());
     let journal = Journal {
+        path: dir.join(FILE),
         file: File::create(dir.join(FILE))?,
         free: Mutex::new((0..SLOTS).rev().collect()),
         lingering: Mutex::default(),
@@ -51,8 +53,8 @@ pub fn open(dir: &Path) -> std::io::Result<()> {
 }
 
 /// The process ends by its own decision, so nothing that still runs is to blame.
-pub fn close(dir: &Path) {
-    drop(std::fs::remove_file(dir.join(FILE)));
+pub fn close() {
+    drop(JOURNAL.get().map(|it| std::fs::remove_file(&it.path)));
 }
 
 /// What ran when the last process died, and how long ago this one found that.

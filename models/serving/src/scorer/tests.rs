@@ -58,7 +58,12 @@ async fn open(dir: &Path) -> (Arc<MemoryHost>, Arc<Serving>) {
         waiting_inferences: 1,
     };
     let serving = Arc::new(Serving::open(Arc::clone(&host) as _, settings).unwrap());
-    let loaded = Arc::new(follow::bring_in(&serving, &[0; 32]).await.unwrap());
+    let loaded = Arc::new(
+        follow::unpack(&serving, package.to_bytes().into(), models::Footprint::default())
+            .await
+            .unwrap(),
+    );
+    loaded.ensure_running().unwrap();
     serving.models.loaded.write().insert((MODEL.to_owned(), "1".to_owned()), loaded);
     (host, serving)
 }

@@ -13,4 +13,3 @@ pub(crate) mod train;
 mod train_package;
 mod train_table;
 mod train_view;
-pub(crate) mod validate;

@@ -103,6 +103,7 @@ fn print_version(model: &ModelVersion) {
         ("intended use", &model.intended_use),
         ("gates", &model.gates),
         ("compared", &model.compared),
+        ("measured", &model.measured),
         ("features", &model.features.join(", ")),
     ] {
         if !text.is_empty() {

@@ -20,7 +20,6 @@ pub(super) fn describe(
     detail: Detail,
 ) -> Option<ModelVersion> {
     let models = &inference.serving.models;
-    let ready = models.is_loaded(name, version);
     // Files are read while nobody waits for the state.
     let read = |file| (detail == Detail::Whole).then(|| models.document(name, version, file))?;
     let [card, manifest_text, view_text, signature_text] =
@@ -49,7 +48,7 @@ pub(super) fn describe(
         registered_us: known.pushed_us,
         changed_us: known.changed_us,
         features: record.features.clone(),
-        ready,
+        ready: loaded.is_some(),
         log_index: state.applied(),
         share: u32::from(known.share),
         killed: state.scoring().registry.killed(name).map(killed).unwrap_or_default(),
@@ -71,6 +70,10 @@ pub(super) fn describe(
             .map(|it| it.as_str().to_owned())
             .collect(),
         view_text: view_text.unwrap_or_default(),
+        measured: models
+            .measured(&record.blob)
+            .map(|it| it.footprint.to_string())
+            .unwrap_or_default(),
         shadow: (!known.compared.is_empty()).then(|| shadow(&known.compared)),
         backfill: crate::views::backfill::of_model(&state, name, version),
         ..ModelVersion::default()
@@ -78,7 +81,7 @@ pub(super) fn describe(
     message.notes.extend(
         message.feeds.iter().filter_map(|it| lacking_band(it, loaded.as_ref()?.manifest())),
     );
-    if !ready && known.status.is_live() {
+    if !message.ready && known.status.is_live() {
         let failure = models.failure(name, version);
         message.reason = failure.unwrap_or_else(|| "on its way to this node".to_owned());
     }
