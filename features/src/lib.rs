@@ -31,7 +31,7 @@ pub use sequences::{
 };
 pub use store::codec::{CodecError, FrozenStore};
 pub use store::reading::{Asked, Override, RowBatch};
-pub use store::{Store, backfill};
+pub use store::{Store, backfill, estimate};
 pub use views::builtin;
 pub use views::chronicle::{RowSelection, RowsColumn, reads_numbers};
 pub use views::clock::follows_cluster_zone;

@@ -4,6 +4,7 @@
 mod aggregates;
 mod batches;
 mod changing_views;
+mod estimate;
 mod home_hazard;
 mod late_views;
 mod oracle;

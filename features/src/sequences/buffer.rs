@@ -21,7 +21,7 @@ use schema::{At, EntityKind, Kind, Kinds, Refusal, fixed};
 const BACKLOG_US: i64 = 5 * MINUTE_US;
 const BACKLOG_BYTES_MAX: usize = 32 << 20;
 /// Of one entity and kind.
-const TAIL_BYTES_MAX: usize = 2 << 20;
+pub(crate) const TAIL_BYTES_MAX: usize = 2 << 20;
 const RETENTION_DEFAULT_S: u32 = 86_400;
 const RETENTION_MAX_S: u32 = 30 * 86_400;
 const SECOND_US: i64 = 1_000_000;
@@ -167,6 +167,11 @@ impl SampleBuffer {
                 self.is_filled(signal(view.entity(), kind), sequence.reach_us())
             })
         })
+    }
+
+    /// How far back the views in force need a kind.
+    pub(crate) fn reach_us(&self, entity: EntityKind, kind: Kind) -> i64 {
+        self.needs.get(&signal(entity, kind)).map_or(0, |need| need.reach_us)
     }
 
     pub(super) fn is_filled(&self, signal: Signal, reach_us: i64) -> bool {

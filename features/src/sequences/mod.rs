@@ -12,7 +12,9 @@ mod stream;
 pub use backfill::RecordedSample;
 pub(crate) use backfill::SequenceHistory;
 pub use buffer::SampleBuffer;
+pub(crate) use buffer::TAIL_BYTES_MAX;
 pub use marks::{Cancel, HistoryMark, SampleMarks};
+pub(crate) use packet::READING_BYTES;
 pub use stream::{Delivery, SampleStream};
 
 use crate::views::view::{FeatureDef, FeatureError, FeatureView, Source};

@@ -7,6 +7,8 @@ use schema::samples::AXES;
 
 /// What a packet and its index entries take beside the values, roughly.
 const OVERHEAD_BYTES: usize = 256;
+/// A packet of one reading.
+pub(crate) const READING_BYTES: usize = OVERHEAD_BYTES + size_of::<[f32; 3]>();
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sample {

@@ -4,6 +4,7 @@ pub(crate) mod ahead;
 pub mod backfill;
 pub mod codec;
 pub(crate) mod demands;
+pub mod estimate;
 pub(crate) mod lookahead;
 pub(crate) mod reading;
 pub(crate) mod roster;

@@ -74,11 +74,12 @@ impl Views for ViewsService {
         let kinds = self.inference.replica.machine().event_check().kinds;
         view.check_kinds(&kinds, std::iter::empty())
             .map_err(|error| Status::invalid_argument(error.to_string()))?;
+        let memory = super::budget::check(&self.inference, &view).await?.text;
         let command = super::exact_rows::push_command(&self.inference, text, author).await?;
         self.change(&command, view.name(), view.version()).await?;
         let deadline = Some(Instant::now() + SHORT_BACKFILL);
         backfill::wait(&self.inference, deadline, |state| backfill::of_view(state, &view)).await;
-        self.find(view.name(), view.version()).map(Response::new)
+        Ok(Response::new(View { memory, ..self.find(view.name(), view.version())? }))
     }
 
     async fn list(
@@ -175,6 +176,7 @@ fn message(state: &State, KnownView { record, view }: &KnownView, whole: bool) -
         features: features.collect(),
         request: view.request().iter().map(|value| value.name.clone()).collect(),
         backfill: backfill::of_view(state, view).filter(|_| !record.retired),
+        memory: String::new(),
         text: if whole { record.text.clone() } else { String::new() },
     }
 }
