@@ -145,7 +145,10 @@ impl Analyst {
 
     /// The warehouse as a caller sees it.
     pub(super) fn reader(&self, caller: &Caller) -> Reader {
-        self.reader.seen_by(&caller.visitor.sight).on_engine(warehouse::engine::Written::ForEngine)
+        self.reader
+            .seen_by(&caller.visitor.sight)
+            .for_caller(&caller.visitor.name)
+            .on_engine(warehouse::engine::Written::ForEngine)
     }
 
     /// A statement that was prepared before, with the rights that its caller has now, today's date and the views of

@@ -31,6 +31,11 @@ pub struct Settings {
     pub data_keys: Option<Keyring>,
 }
 
+fn disk_reserve_bytes(configured_mib: Option<u64>) -> u64 {
+    configured_mib
+        .map_or(raft::Config::default().disk_reserve_bytes, |mib| mib.saturating_mul(1 << 20))
+}
+
 impl Settings {
     /// What the member of the district is started with.
     pub fn from_config(config: &Config, keys: &Keys) -> Result<Self, String> {
@@ -46,6 +51,7 @@ impl Settings {
                 threads: if threads == 0 { usual.threads } else { threads },
                 query_time_max: Duration::from_millis(config.limits.query_ms),
                 lake_dir: config.lake.dir.clone(),
+                disk_reserve_bytes: disk_reserve_bytes(config.raft.disk_reserve_mib),
                 ..usual
             },
             visible_goal: Duration::from_millis(config.watch.visible_goal_ms),
@@ -79,7 +85,6 @@ impl Settings {
     /// A node that began anew runs under another id than the configured one.
     pub fn raft(&self, id: u64) -> raft::Config {
         let usual = raft::Config::default();
-        let reserve = self.raft.disk_reserve_mib.map(|mib| mib.saturating_mul(1 << 20));
         let own = self.cluster.members.iter().find(|member| member.id == self.node.id);
         raft::Config {
             node_id: id,
@@ -97,7 +102,7 @@ impl Settings {
             snapshot_bytes_per_s: self.raft.snapshot_mib_per_s << 20,
             keep_entries: self.raft.keep_entries,
             flush_stall_ms: self.raft.flush_stall_ms,
-            disk_reserve_bytes: reserve.unwrap_or(usual.disk_reserve_bytes),
+            disk_reserve_bytes: disk_reserve_bytes(self.raft.disk_reserve_mib),
             dial: self.raft.dial.clone(),
             contact: own.map(|own| own.grpc.clone()).unwrap_or_default(),
             empty_log_waits: true,

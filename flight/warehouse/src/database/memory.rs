@@ -2,11 +2,14 @@
 //! aggregates such as `median` and `mode`.
 
 use super::lexer::Token;
+use super::pool::Pool;
 use super::scoped::tree_of;
+use super::spill::SpillWatch;
 use crate::Error;
 use duckdb::Connection;
 use metrics::process::{Usage, memory};
 use serde_json::Value;
+use std::sync::Arc;
 use std::time::Duration;
 
 const LOOK_EVERY: Duration = Duration::from_millis(20);
@@ -42,17 +45,21 @@ pub(super) fn too_much(why: &str) -> Error {
     Error::TooMuch(format!("the query needs too much memory; narrow it down ({why})"))
 }
 
-/// Returns when the process has grown so far that the running query must stop. `budget` is DuckDB's limit.
-pub(super) async fn until_exhausted(budget: u64) {
-    let mut least = u64::MAX;
+/// Returns when the running query must stop, because the process or its spilled files have grown too far.
+pub(super) async fn until_exhausted(pool: Arc<Pool>) -> Error {
+    let (budget, mut least, mut spill) =
+        (pool.settings.memory_bytes_max, u64::MAX, SpillWatch::default());
     loop {
         tokio::time::sleep(LOOK_EVERY).await;
+        if spill.nears_reserve(&pool.file, pool.settings.disk_reserve_bytes) {
+            return too_much("the disk has no space for the rest");
+        }
         let Some(Usage { used, limit }) = memory() else { continue };
         least = least.min(used);
         let (growth, left) = (used - least, limit.saturating_sub(used));
         // A growing vector doubles in one step, which nothing can interrupt.
         if (growth > budget && 2 * growth > left) || (growth > GROWTH_MIN && left < limit / 10) {
-            return;
+            return too_much("the node would run out of it");
         }
     }
 }

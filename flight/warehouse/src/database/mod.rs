@@ -43,6 +43,7 @@ mod scoped;
 mod scratch;
 mod shown;
 mod shrink;
+mod spill;
 pub(crate) mod subqueries;
 mod watch_sources;
 mod zone;

@@ -49,6 +49,8 @@ const CHECKPOINT_THRESHOLD: &str = "256MB";
 pub struct Settings {
     pub memory_bytes_max: u64,
     pub spill_bytes_max: u64,
+    /// No query spills into this much of the free disk space.
+    pub disk_reserve_bytes: u64,
     pub threads: usize,
     /// How many queries run at once; four times as many may wait for their turn.
     pub queries_max: usize,
@@ -65,6 +67,7 @@ impl Default for Settings {
         Self {
             memory_bytes_max: 2 << 30,
             spill_bytes_max: 16 << 30,
+            disk_reserve_bytes: 0,
             threads: std::thread::available_parallelism().map_or(2, usize::from),
             queries_max: 16,
             queue_time_max: Duration::from_secs(10),
@@ -127,11 +130,7 @@ impl Warehouse {
         paths::check(&lake_dir)?;
         let allowed = [lake_dir.display().to_string(), paths::pattern(&lake_dir)];
         let allowed = allowed.map(|folder| literal(&format!("{folder}/"))).join(", ");
-        connection
-            .execute_batch(&format!(
-                "SET allowed_directories = [{allowed}]; SET enable_external_access = false"
-            ))
-            .map_err(|error| classify(&error))?;
+        confine(&connection, &allowed, &settings).map_err(|error| classify(&error))?;
         layout::prepare(&connection, file).map_err(|error| classify(&error))??;
         let live = LiveTables::register(&connection).map_err(|error| classify(&error))?;
         let local_time = LocalTime::register(&connection).map_err(|error| classify(&error))?;
@@ -152,7 +151,14 @@ impl Warehouse {
         let root = connection.try_clone().map_err(|error| classify(&error))?;
         let writer = Writer::new(connection).map_err(|error| classify(&error))?;
         let recorded = Arc::new(AtomicU64::new(writer.recorded_index()));
-        let pool = Pool::new(root, settings, Arc::clone(&recorded), world, Arc::clone(&hold));
+        let pool = Pool::new(
+            file.to_owned(),
+            root,
+            settings,
+            Arc::clone(&recorded),
+            world,
+            Arc::clone(&hold),
+        );
         pool.reload_cutoffs()?;
         let reader = Reader::new(Arc::new(pool));
         Ok(Self {
@@ -353,6 +359,15 @@ impl Warehouse {
     }
 }
 
+fn confine(connection: &Connection, folders: &str, settings: &Settings) -> duckdb::Result<()> {
+    // DuckDB ignores the limit of temporary files among the options of opening.
+    connection.execute_batch(&format!(
+        "SET max_temp_directory_size = '{}B'; SET allowed_directories = [{folders}]; \
+         SET enable_external_access = false",
+        settings.spill_bytes_max
+    ))
+}
+
 fn config(settings: &Settings) -> duckdb::Result<Config> {
     Config::default()
         .enable_autoload_extension(false)?
@@ -360,7 +375,6 @@ fn config(settings: &Settings) -> duckdb::Result<Config> {
         .with("checkpoint_threshold", CHECKPOINT_THRESHOLD)?
         .with("preserve_insertion_order", "true")?
         .with("max_expression_depth", NESTING_MAX.to_string())?
-        .with("max_temp_directory_size", format!("{}B", settings.spill_bytes_max))?
         .max_memory(&format!("{}B", settings.memory_bytes_max))?
         .threads(i64::try_from(settings.threads.max(1)).unwrap_or(1))
 }

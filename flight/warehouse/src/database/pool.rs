@@ -1,9 +1,10 @@
 //! Connections for readers: as many as may query at once, with a bounded queue before them.
 
 use std::{
-    collections::VecDeque,
+    collections::{BTreeMap, VecDeque},
+    path::PathBuf,
     sync::{
-        Arc, OnceLock,
+        Arc, OnceLock, Weak,
         atomic::{AtomicU64, AtomicUsize, Ordering},
     },
     time::Duration,
@@ -33,9 +34,12 @@ const FILL_WAIT_MAX: Duration = Duration::from_secs(5);
 const FILL_POLL: Duration = Duration::from_millis(20);
 
 pub(super) struct Pool {
+    pub(super) file: PathBuf,
     root: Mutex<Connection>,
     idle: Mutex<Vec<Connection>>,
     places: Arc<Semaphore>,
+    /// By caller: the places that they may still take.
+    shares: Mutex<BTreeMap<String, Weak<Semaphore>>>,
     waiting: AtomicUsize,
     notes: Mutex<VecDeque<Vec<Cell>>>,
     pub(super) settings: Settings,
@@ -64,11 +68,17 @@ impl std::fmt::Debug for Pool {
 pub(super) struct Borrowed {
     connection: Option<Connection>,
     pool: Arc<Pool>,
-    _place: OwnedSemaphorePermit,
+    _place: Place,
+}
+
+/// The right to run a query, and what it takes of its caller's share.
+pub(super) struct Place {
+    _permits: [Option<OwnedSemaphorePermit>; 2],
 }
 
 impl Pool {
     pub(super) fn new(
+        file: PathBuf,
         root: Connection,
         settings: Settings,
         recorded: Arc<AtomicU64>,
@@ -76,9 +86,11 @@ impl Pool {
         hold: Arc<Hold>,
     ) -> Self {
         Self {
+            file,
             root: Mutex::new(root),
             idle: Mutex::default(),
             places: Arc::new(Semaphore::new(settings.queries_max.max(1))),
+            shares: Mutex::default(),
             waiting: AtomicUsize::new(0),
             notes: Mutex::default(),
             settings,
@@ -135,9 +147,37 @@ impl Pool {
         Ok(())
     }
 
-    /// Waits for a place, as long as the settings say.
-    pub(super) async fn place(&self) -> Result<OwnedSemaphorePermit, Error> {
-        if let Ok(place) = Arc::clone(&self.places).try_acquire_owned() {
+    /// Waits for a place, as long as the settings say. One caller may have three quarters of them.
+    pub(super) async fn place(&self, caller: Option<&str>) -> Result<Place, Error> {
+        let most = self.settings.queries_max;
+        let share = match caller {
+            Some(name) => {
+                let most = (most * 3 / 4).max(1);
+                Some(self.acquire(self.share_of(name, most), most, "of your queries").await?)
+            }
+            None => None,
+        };
+        let place = self.acquire(Arc::clone(&self.places), most, "queries").await?;
+        Ok(Place { _permits: [share, Some(place)] })
+    }
+
+    fn share_of(&self, caller: &str, places: usize) -> Arc<Semaphore> {
+        let mut shares = self.shares.lock();
+        shares.retain(|_, it| it.strong_count() > 0);
+        shares.get(caller).and_then(Weak::upgrade).unwrap_or_else(|| {
+            let share = Arc::new(Semaphore::new(places));
+            shares.insert(caller.to_owned(), Arc::downgrade(&share));
+            share
+        })
+    }
+
+    async fn acquire(
+        &self,
+        places: Arc<Semaphore>,
+        count: usize,
+        what: &str,
+    ) -> Result<OwnedSemaphorePermit, Error> {
+        if let Ok(place) = Arc::clone(&places).try_acquire_owned() {
             return Ok(place);
         }
         let most = self.settings.queries_max * WAITING_PER_PLACE;
@@ -146,19 +186,18 @@ impl Pool {
             return Err(Error::TooMuch(format!("{most} queries wait already; try again later")));
         }
         let limit = self.settings.queue_time_max;
-        match tokio::time::timeout(limit, Arc::clone(&self.places).acquire_owned()).await {
+        match tokio::time::timeout(limit, places.acquire_owned()).await {
             Ok(Ok(place)) => Ok(place),
             Ok(Err(_)) => Err(Error::Unavailable("the warehouse is closing".to_owned())),
             Err(_) => Err(Error::TooMuch(format!(
-                "{} queries are running and none ended within {} s; try again later",
-                self.settings.queries_max,
+                "{count} {what} are running and none ended within {} s; try again later",
                 limit.as_secs()
             ))),
         }
     }
 
     /// A connection for the holder of a place. Blocks for a moment where none is idle.
-    pub(super) fn borrow(self: &Arc<Self>, place: OwnedSemaphorePermit) -> Result<Borrowed, Error> {
+    pub(super) fn borrow(self: &Arc<Self>, place: Place) -> Result<Borrowed, Error> {
         let idle = self.idle.lock().pop();
         let connection = idle.map_or_else(|| self.apart(), Ok)?;
         Ok(Borrowed { connection: Some(connection), pool: Arc::clone(self), _place: place })

@@ -116,14 +116,18 @@ struct Run {
 }
 
 /// Starts a query and returns once its first rows are there, or its error.
-pub(super) async fn query(pool: &Arc<Pool>, task: Task) -> Result<Answer, Error> {
-    let (head, batches, failure) = start(pool, task).await?;
+pub(super) async fn query(
+    pool: &Arc<Pool>,
+    caller: Option<&str>,
+    task: Task,
+) -> Result<Answer, Error> {
+    let (head, batches, failure) = start(pool, caller, task).await?;
     Ok(Answer { schema: head.schema, log_index: head.log_index, batches, failure })
 }
 
 /// A statement's columns and parameters. The values decide types that the text leaves open.
 pub(super) async fn describe(pool: &Arc<Pool>, task: Task) -> Result<Described, Error> {
-    let (head, ..) = start(pool, task).await?;
+    let (head, ..) = start(pool, None, task).await?;
     let parameters = head.parameter_types.len();
     Ok(Described { schema: head.schema, parameters, parameter_types: head.parameter_types })
 }
@@ -131,8 +135,8 @@ pub(super) async fn describe(pool: &Arc<Pool>, task: Task) -> Result<Described, 
 type Started = (Head, mpsc::Receiver<RecordBatch>, Failure);
 
 #[macros::boxed]
-async fn start(pool: &Arc<Pool>, task: Task) -> Result<Started, Error> {
-    let place = pool.place().await?;
+async fn start(pool: &Arc<Pool>, caller: Option<&str>, task: Task) -> Result<Started, Error> {
+    let place = pool.place(caller).await?;
     let query_time_max = pool.settings.query_time_max;
     let deadline = Instant::now() + query_time_max;
     let (head_sender, head) = oneshot::channel();
@@ -141,13 +145,9 @@ async fn start(pool: &Arc<Pool>, task: Task) -> Result<Started, Error> {
     let exceeded = Failure::default();
     let failure = Arc::new(Mutex::new(Some(Error::Internal("the query ended early".to_owned()))));
     let (over_sender, over) = oneshot::channel::<()>();
-    let budget = pool.settings.memory_bytes_max;
+    let exhausted = memory::until_exhausted(Arc::clone(pool));
     let limit = async move {
-        let ended = tokio::time::timeout_at(deadline, memory::until_exhausted(budget)).await;
-        ended.map_or_else(
-            |_| late(query_time_max),
-            |()| memory::too_much("the node would run out of it"),
-        )
+        tokio::time::timeout_at(deadline, exhausted).await.unwrap_or_else(|_| late(query_time_max))
     };
     let watchdog =
         tokio::spawn(watch(interrupt, batch_sender.clone(), limit, Arc::clone(&exceeded), over));

@@ -43,11 +43,13 @@ pub struct Reader {
     sight: Option<Arc<Sight>>,
     /// Set if its statements go to the engine, where the node has one.
     written: Option<Written>,
+    /// Whose share of the places its queries take. The node's own take none.
+    caller: Option<Arc<str>>,
 }
 
 impl Reader {
     pub(super) fn new(pool: Arc<Pool>) -> Self {
-        Self { pool, own: None, sight: None, written: None }
+        Self { pool, own: None, sight: None, written: None, caller: None }
     }
 
     /// The reader of a city's database, with the warehouse of its cluster.
@@ -79,6 +81,12 @@ impl Reader {
         Self { sight, ..self.clone() }
     }
 
+    /// The same reader whose queries leave places for other callers.
+    #[must_use]
+    pub fn for_caller(self, name: &str) -> Self {
+        Self { caller: Some(name.into()), ..self }
+    }
+
     /// The same reader whose statements run on the city's engine, if this node has one.
     #[must_use]
     pub fn on_engine(self, written: Written) -> Self {
@@ -97,7 +105,7 @@ impl Reader {
             Some(known) => Task::Run(known, vec![params]),
             None => Task::Check(sql.to_owned(), params),
         };
-        query(&self.pool, task).await
+        query(&self.pool, self.caller.as_deref(), task).await
     }
 
     /// The rows of a statement; it stops once there are more than `rows_max`.
@@ -187,7 +195,7 @@ impl Reader {
         };
         let pool = self.pool_for(statement.sql());
         pool.wait_filled().await?;
-        query(pool, task).await
+        query(pool, self.caller.as_deref(), task).await
     }
 
     /// Gives rows from the node's memory as the answer to `FROM table`, within the limits of any query.
@@ -199,7 +207,12 @@ impl Reader {
     ) -> Result<Answer, Error> {
         let schema = self.describe(&format!("FROM {}", table.name)).await?.schema;
         let schema = with_log_index(&schema, log_index);
-        query(&self.pool, Task::Scan(Scan { table, rows, schema, log_index })).await
+        query(
+            &self.pool,
+            self.caller.as_deref(),
+            Task::Scan(Scan { table, rows, schema, log_index }),
+        )
+        .await
     }
 
     /// Finds out whether a text is one statement that reads.
@@ -344,7 +357,7 @@ async fn parse<T: Send + 'static>(
     pool: &Arc<Pool>,
     work: impl FnOnce(&Pool, &duckdb::Connection) -> Result<T, Error> + Send + 'static,
 ) -> Result<T, Error> {
-    let place = pool.place().await?;
+    let place = pool.place(None).await?;
     let pool = Arc::clone(pool);
     let parsing = spawn_deep(move || {
         let borrowed = pool.borrow(place)?;

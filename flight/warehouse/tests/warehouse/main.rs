@@ -10,6 +10,7 @@ mod catalogue;
 mod folder;
 mod garbage;
 mod lake;
+mod limits;
 mod past;
 mod quoting;
 mod reading;

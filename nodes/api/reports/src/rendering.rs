@@ -128,8 +128,13 @@ pub async fn run(
         bind(api, named, given, at_us).await?;
     let sql = named.report.sql_for(plan.audience);
     let sql = known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
-    let reader =
-        api.replica.warehouse().analytics().seen_by(&plan.sight).on_engine(Written::ForDuckDb);
+    let reader = api
+        .replica
+        .warehouse()
+        .analytics()
+        .seen_by(&plan.sight)
+        .for_caller(&current().name)
+        .on_engine(Written::ForDuckDb);
     let sql = warehouse::write_out(&sql, &SavedNames(api), "").await?;
     for (kind, [en, zh]) in api.replica.warehouse().retention_warnings(&sql, known_us.is_some()) {
         let (input, message) = (kind.to_string(), reports::Words { zh, en });

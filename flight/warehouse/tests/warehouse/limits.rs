@@ -1,0 +1,39 @@
+//! What one caller and one query may take.
+
+use crate::folder::*;
+use std::time::Duration;
+use warehouse::{Error, Settings, WAREHOUSE_FILE, Warehouse};
+
+const SORT: &str = "SELECT md5(range::VARCHAR) AS a FROM range(6000000) ORDER BY a";
+
+#[tokio::test]
+async fn one_caller_leaves_places_for_the_others() {
+    let folder = tempfile::tempdir().unwrap();
+    let limits = Settings { queue_time_max: Duration::from_millis(50), ..settings() };
+    let warehouse = Warehouse::open(&folder.path().join(WAREHOUSE_FILE), limits).unwrap();
+    let (reader, mut unread) = (warehouse.reader().for_caller("li"), Vec::new());
+    let refusal = loop {
+        match reader.query("FROM range(100000000)", Vec::new()).await {
+            Ok(answer) => unread.push(answer),
+            Err(error) => break error.to_string(),
+        }
+    };
+    assert!(unread.len() == 3 && refusal.contains("3 of your queries"), "{refusal}");
+    warehouse.reader().for_caller("wang").query("SELECT 1", Vec::new()).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_sort_spills_neither_past_its_limit_nor_into_the_reserve() {
+    let small = Settings { memory_bytes_max: 64 << 20, ..settings() };
+    for (limits, cause) in [
+        (Settings { spill_bytes_max: 8 << 20, ..small.clone() }, "max_temp_directory_size"),
+        (Settings { disk_reserve_bytes: u64::MAX, ..small }, "the disk has no space"),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let warehouse = Warehouse::open(&folder.path().join(WAREHOUSE_FILE), limits).unwrap();
+        let sorted = async { warehouse.reader().query(SORT, Vec::new()).await?.collect().await };
+        let error = sorted.await.map(drop).unwrap_err();
+        assert!(matches!(&error, Error::TooMuch(why) if why.contains(cause)), "{error}");
+        assert_eq!(number(&warehouse, "SELECT sum(range)::BIGINT FROM range(5)").await, 10);
+    }
+}
