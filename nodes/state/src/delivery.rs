@@ -6,7 +6,7 @@ use super::{Level, State};
 use schema::calendar::MINUTE_US;
 use schema::event::REPLAY;
 use schema::marks::{self, Delivery};
-use schema::{EntityKind, EventRef, Kind, fixed};
+use schema::{EventRef, Kind, fixed};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// An equal message within this time is a publisher's retry, or comes through a second broker.
@@ -41,7 +41,7 @@ pub(crate) fn identify(
 ) -> Option<Identity> {
     let delivery = Delivery::of(event)
         .filter(|it| *it != Delivery::Identified && state.level >= Level::DEVICES)?;
-    let device = device.or_else(|| state.features.slot(EntityKind::Device, event.device_id))?;
+    let device = device.or_else(|| super::unknown_devices::slot(state, event, kind))?;
     let is_retained = delivery == Delivery::Retained;
     let number = if event.has(marks::RECEIVED) && !is_retained {
         first_receipt_us(state, event, device, delivery)? as u64

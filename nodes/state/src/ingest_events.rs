@@ -7,6 +7,7 @@ use super::doubts::{self, Compared, Doubt};
 use super::findings::SeenFrom;
 use super::lookahead::{AHEAD, Coming};
 use super::{Level, Recent, Reply, State, Touch};
+use crate::unknown_devices::slot as device_slot;
 use features::{DeviceId, Store};
 use registers::{Directory, Hung};
 use rules::{Novelty, Signal, is_replay, is_undated};
@@ -149,8 +150,7 @@ impl State {
         if !event.attributes.is_empty()
             && event.samples.is_none()
             && self.level >= Level::INTEGRITY
-            && let Some(slot) =
-                device.or_else(|| self.features.slot(EntityKind::Device, event.device_id))
+            && let Some(slot) = device.or_else(|| device_slot(self, event, kind))
         {
             let registers = Directory { rows: &self.registers.rows, store: &self.features };
             novelty =
@@ -266,9 +266,9 @@ impl State {
 
     /// Says which dwelling an event came from, and the slots that rules know it by.
     fn locate(&mut self, received: &Received<'_>) -> (Hangs, Option<SeenFrom>) {
+        let slot = received.device.or_else(|| device_slot(self, received.event, received.kind));
         let Self { features, registers, places, .. } = self;
         let (device, homes) = (received.event.device_id, registers.homes());
-        let slot = received.device.or_else(|| features.slot(EntityKind::Device, device));
         let from = |home| slot.map(|slot| SeenFrom { device: slot as u32, home });
         if features.takes(received.at_us, received.event.value)
             && let Some(slot) = slot

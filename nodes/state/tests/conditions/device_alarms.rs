@@ -272,3 +272,21 @@ fn nothing_of_this_happens_before_all_nodes_know_it() {
         Command::PushRules(rules::RulePush::new(&Rules::suggested(), "li", "").into()).encode();
     assert!(!Level::ATTRIBUTION.allows(&push) && Level::DEVICES.allows(&push));
 }
+
+#[test]
+fn unknown_device_ids_are_bounded_and_their_alarms_still_open_cases() {
+    let mut street = home(&Rules::initial(), "other");
+    let ids: Vec<_> = (0..state::UNKNOWN_DEVICES_MAX + 5_000).map(|it| format!("x{it}")).collect();
+    for part in ids.chunks(5_000) {
+        let events = part.iter().map(|id| street.event(id, "light", 1.0, street.now_us)).collect();
+        street.apply(&Command::IngestEvents { events });
+    }
+    assert_eq!(state::unknown_devices(&street.state), state::UNKNOWN_DEVICES_MAX);
+    assert_eq!(street.state.events_total(), ids.len() as u64);
+    street.device("late", "door", "w0");
+    let readings = [("late", "door", 1.0), ("y1", "gas", 40.0), ("y2", "sos", 1.0)];
+    let events = readings.map(|(id, kind, value)| street.event(id, kind, value, street.now_us));
+    street.apply(&Command::IngestEvents { events: events.into() });
+    assert_eq!((open(&street, "gas_leak"), open(&street, "sos")), (1, 1));
+    assert!(street.state.features().find(schema::EntityKind::Device, "late").is_some());
+}

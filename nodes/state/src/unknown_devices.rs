@@ -1,0 +1,28 @@
+//! Bounds the memory of device ids that no register knows.
+
+use super::{Level, State};
+use schema::{EntityKind, EventRef, Kind};
+
+/// Past this many, a further unknown id gets features and rules only with its first alarm. Its events are still
+/// recorded.
+pub const UNKNOWN_DEVICES_MAX: usize = 200_000;
+
+/// About how many ids are in memory that are not in the register of devices.
+pub fn unknown_devices(state: &State) -> usize {
+    state.features.entity_count(EntityKind::Device).saturating_sub(state.rows().count("device"))
+}
+
+/// The slot of an event's device, which is made if the bound allows it.
+pub(crate) fn slot(state: &mut State, event: &EventRef<'_>, kind: Kind) -> Option<usize> {
+    let plan = state.monitor.conditions.plan();
+    let is_admitted = state.level < Level::DEVICES
+        || unknown_devices(state) < UNKNOWN_DEVICES_MAX
+        || plan.is_alarm(kind, event.value)
+        || (kind.device_alarm().is_some() && event.value > 0.0)
+        || state.rows().has("device", event.device_id.as_bytes());
+    if is_admitted {
+        state.features.slot(EntityKind::Device, event.device_id)
+    } else {
+        state.features.find(EntityKind::Device, event.device_id)
+    }
+}

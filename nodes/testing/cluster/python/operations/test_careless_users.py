@@ -1,0 +1,195 @@
+"""No user's file ends a node. Three nodes have a memory cap, and a gas leak comes every second meanwhile."""
+
+import json
+import os
+import re
+import resource
+import signal
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import onnx
+import pytest
+from api_client import Api, load_district
+from cities import Member
+from command_results import REFUSED
+from launcher import until
+from node import Node
+from office_lists import name, number
+from secure_cluster import secure_cluster, token_of
+from sensor_events import SECOND, event, now_us, send
+
+SPARE_BYTES = 500 << 20
+MODEL = '<ir_version: 8, opset_import: ["": 17]> m (float[N, 16] x) => (float[N, 1] y) '
+
+
+def memory(pid, label):
+    return int(re.search(rf"{label}:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) << 10
+
+
+def children(node):
+    """The jobs that have limited themselves."""
+    tasks = Path(f"/proc/{node.process.pid}/task").glob("*/children")
+    pids = [int(pid) for it in tasks for pid in it.read_text().split()]
+    return [it for it in pids if re.search(r"Max file size +0 ", Path(f"/proc/{it}/limits").read_text())]
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    with secure_cluster(tmp_path_factory.mktemp("careless"), nodes=3, flags=("--bare",)) as secure:
+        load_district(Api(secure), 3, 0)
+    site = Member(secure.cluster, secure.folder, [Node(secure.folder / f"node{at}/node.toml") for at in (1, 2, 3)])
+    try:
+        site.start()
+        yield site
+    finally:
+        site.stop()
+
+
+@pytest.fixture
+def capped(site):
+    """The kernel does not enforce this kind of cap, which needs no privileges. So the peak is compared with it."""
+    pids, leaks, ended = [it.process.pid for it in site.nodes], [], threading.Event()
+    caps = [memory(pid, "VmRSS") + SPARE_BYTES for pid in pids]
+    for pid, cap in zip(pids, caps, strict=True):
+        resource.prlimit(pid, resource.RLIMIT_RSS, (cap, resource.RLIM_INFINITY))
+
+    def leak():
+        while not leaks or not ended.wait(1):
+            leaks.append(f"gas{time.time_ns()}")
+            send(site, [event(leaks[-1], "gas", now_us(), value=40)])
+
+    term = Api(site)("Cluster/Status").term
+    with ThreadPoolExecutor() as pool:
+        leaking = pool.submit(leak)
+        yield site
+        ended.set()
+        leaking.result()
+    assert all(memory(pid, "VmHWM") < cap for pid, cap in zip(pids, caps, strict=True))
+    assert Api(site)("Cluster/Status").term == term
+    cases = Api(site)("Alerts/List", limit=500).alerts
+    assert set(leaks) <= {device for it in cases if it.kind == "gas_leak" for device in it.devices}
+
+
+def refused(site, *words):
+    ran = site.run(*words)
+    assert ran.returncode == REFUSED, ran
+    return ran.stderr
+
+
+def model_file(folder, body):
+    onnx.save(onnx.parser.parse_model(MODEL + body), folder / "model.onnx")
+    return folder / "model.onnx"
+
+
+def widened(times):
+    """It takes 64 bytes a row, so many times."""
+    return f"<int64[2] times = {{1, {times}}}> {{ wide = Tile(x, times) y = ReduceMean <axes = [1]> (wide) }}"
+
+
+def activate(site, file, model):
+    site.done("model", "push", file, "--name", model, "--version", "1")
+    officer = Api(site).account(f"officer_{model}", "model_officer")
+    for action in ("approve", "activate"):
+        officer("Models/Change", name=model, version="1", action=action)
+
+
+def infer(site, model, rows):
+    tensor = {"name": "x", "datatype": "FP32", "shape": [rows, 16], "data": [1] * (16 * rows)}
+    return site.get(f"/v2/models/{model}/infer", token_of(site.owner), {"inputs": [tensor]})
+
+
+def roster(folder, count):
+    lines = (f"{name(at)},{number(at)},199{at:08},柳岸苑{at}室\n" for at in range(count))
+    (folder / "roster.csv").write_text("姓名,身份证号,联系电话,住址\n" + "".join(lines), "utf-8")
+    return folder / "roster.csv"
+
+
+@pytest.mark.parametrize("times", [20_000, 500_000, 20_000_000])
+def test_a_model_with_a_wrong_shape_is_refused(capped, tmp_path, times):
+    assert "memory" in refused(capped, "model", "push", model_file(tmp_path, widened(times)), "--name", "wide")
+
+
+def test_a_model_is_measured_and_a_call_that_the_node_has_no_memory_for_is_refused(capped, tmp_path):
+    activate(capped, model_file(tmp_path, widened(500)), "broad")
+    measured = re.search(r"measured: .* a batch of 4096 takes (\d+) MiB", capped.done("model", "show", "broad"))
+    assert 110 <= int(measured[1]) <= 160
+    assert infer(capped, "broad", 4096)[0] == 200
+    pid = capped.nodes[0].process.pid
+    resource.prlimit(pid, resource.RLIMIT_RSS, (memory(pid, "VmRSS"), resource.RLIM_INFINITY))
+    status, text = infer(capped, "broad", 4096)
+    assert status == 400 and "send at most" in text, text
+    assert infer(capped, "broad", 1000)[0] == 200
+
+
+def test_a_workbook_that_would_fill_the_memory_is_refused(capped, tmp_path):
+    assert "this import needs about" in refused(capped, "import", roster(tmp_path, 160_000), "--check")
+
+
+def test_a_view_is_estimated_by_recorded_events_and_refused_past_the_budget(capped, tmp_path):
+    def view(seconds):
+        feature = f'name = "all", aggregate = "sequence", kind = "heart_rate", rate_hz = 0.01, seconds = {seconds}'
+        (tmp_path / "pulse.toml").write_text(f'name = "p"\nentity = "device"\nversion = 1\nfeature = [{{{feature}}}]')
+        return tmp_path / "pulse.toml"
+
+    now = now_us()
+    for minutes in range(0, 60, 10):
+        send(capped, [event(f"watch{watch}", "heart_rate", now - minute * 60 * SECOND, value=70 + minute % 9)
+                      for watch in range(1000) for minute in range(minutes, minutes + 10)])
+    capped.wait_recorded()
+    estimate = re.search(r"adds about (\d+) MiB .* the last day's events", refused(capped, "view", "push", view(86400)))
+    # A day's sequence keeps two days of readings, at 268 bytes each.
+    assert 650 <= int(estimate[1]) <= 820
+    assert "adds about" in capped.done("view", "push", view(5400))
+    passed = json.loads(capped.run("doctor", "--format", "json").stdout)["passed"]
+    assert any(re.search(r"registers \d+, feature windows \d+, sequences [1-9]", it["summary"]) for it in passed)
+
+
+@pytest.mark.parametrize(("how", "cause"), [(signal.SIGKILL, "was killed"), (signal.SIGSTOP, "made no progress")])
+def test_a_killed_or_frozen_child_fails_only_its_request(capped, tmp_path, how, cause):
+    with ThreadPoolExecutor() as pool:
+        ran = pool.submit(capped.run, "import", roster(tmp_path, 160_000), "--check")
+        [child] = until(lambda: [it for node in capped.nodes for it in children(node)], ignoring=OSError)
+        os.kill(child, how)
+        assert cause in ran.result().stderr
+    assert not Path(f"/proc/{child}").exists()
+    assert "reading the file" not in capped.run("import", roster(tmp_path, 3), "--check").stderr
+
+
+def test_a_child_is_expendable_and_ends_with_its_node(site, tmp_path):
+    with ThreadPoolExecutor() as pool:
+        pool.submit(site.run, "import", roster(tmp_path, 160_000), "--check")
+        [(node, child)] = until(lambda: [(node, it) for node in site.nodes for it in children(node)], ignoring=OSError)
+        os.kill(child, signal.SIGSTOP)
+        assert Path(f"/proc/{child}/oom_score_adj").read_text() == "1000\n"
+        node.stop(signal.SIGKILL)
+        until(lambda: not Path(f"/proc/{child}/exe").exists(), "the child has ended")
+    site.stop()
+    site.start()
+
+
+def test_a_version_in_whose_load_a_node_died_waits_until_it_is_revived(site, tmp_path):
+    table = "<int64[1] size = {30000000}> { all = ConstantOfShape(size) most = ReduceMax <axes = [1]> (x)"
+    activate(site, model_file(tmp_path, table + " at = Cast <to = 7> (most) y = Gather(all, at) }"), "large")
+    node = site.nodes[0]
+
+    def dies_while_loading():
+        node.stop()
+        node.start()
+        record, deadline = node.config.with_name("in-flight"), time.monotonic() + 20
+        while time.monotonic() < deadline:
+            if record.exists() and b"the load of the model large 1" in record.read_bytes():
+                node.stop(signal.SIGKILL)
+                return b"the load of the model large 1" in record.read_bytes()
+        return False
+
+    until(dies_while_loading)
+    for _ in range(2):
+        node.stop()
+        node.start()
+        until(lambda: "hearth model revive large" in infer(site, "large", 1)[1], ignoring=OSError)
+    send(site, [event("d00", "sos", now_us())])
+    site.done("model", "revive", "large")
+    until(lambda: infer(site, "large", 1)[0] == 200)
