@@ -34,8 +34,19 @@ PROBE_WITHIN_S = 2
 PUSHED_WITHIN_S = 120
 BACKFILL_POLL_S = 0.25
 CHUNK_BYTES = 1 << 20
-# A node is called in the network of the cluster, which proxies do not reach; answers may be long.
-CHANNEL = [("grpc.enable_http_proxy", 0), ("grpc.max_receive_message_length", 64 << 20)]
+START_HEADER = "hearth-from-log-index"
+# A frozen or unplugged node closes no connection. During a call it is pinged after this much silence.
+PING_AFTER_S = 4
+PING_TIMEOUT_S = 8
+CHANNEL = [
+    # A node is called in the network of the cluster, which proxies do not reach; answers may be long.
+    ("grpc.enable_http_proxy", 0), ("grpc.max_receive_message_length", 64 << 20),
+    ("grpc.keepalive_time_ms", PING_AFTER_S * 1000), ("grpc.http2.max_pings_without_data", 0),
+    # Which of these two counts depends on the version of grpcio.
+    ("grpc.keepalive_timeout_ms", PING_TIMEOUT_S * 1000), ("grpc.http2.ping_timeout_ms", PING_TIMEOUT_S * 1000),
+]
+
+Headers = Iterable[tuple[str, str]]
 
 
 class Refused(HearthError):
@@ -57,6 +68,17 @@ def _answers(call: Iterable[Any]) -> Iterator[Any]:
         said = " ".join((error.details() or str(error.code())).split())
         kind = UnavailableError if error.code() is grpc.StatusCode.UNAVAILABLE else Refused
         raise kind(said, error.code() is grpc.StatusCode.NOT_FOUND) from error
+
+
+class Stream(Iterator[Any]):
+    """The answers of a call, and the headers that came before them."""
+
+    def __init__(self, call: Any) -> None:
+        self.headers: dict[str, str] = dict(call.initial_metadata() or ())
+        self._answers = _answers(call)
+
+    def __next__(self) -> Any:
+        return next(self._answers)
 
 
 def _requires_tls(address: str) -> bool:
@@ -151,15 +173,15 @@ class Cluster:
     def call(self, path: str, requests: Iterable[dict[str, Any]], within_s: float = WITHIN_S) -> Any:
         return next(_answers(self._call(path, requests, within_s)))
 
-    def subscribe(self, path: str, request: dict[str, Any]) -> Iterator[Any]:
+    def subscribe(self, path: str, request: dict[str, Any], headers: Headers = ()) -> Stream:
         """Returns once the node has taken the request. The stream has no deadline."""
-        call = self._call(path, [request], None)
-        answers = _answers(call)
-        if "hearth-from-log-index" not in dict(call.initial_metadata() or ()):
-            next(answers, None)  # Raises the refusal.
-        return answers
+        stream = Stream(self._call(path, [request], None, headers))
+        if START_HEADER not in stream.headers:
+            next(stream, None)  # Raises the refusal.
+        return stream
 
-    def _call(self, path: str, requests: Iterable[dict[str, Any]], within_s: Optional[float]) -> Any:
+    def _call(self, path: str, requests: Iterable[dict[str, Any]], within_s: Optional[float],
+              headers: Headers = ()) -> Any:
         service, name = path.split("/")
         method = self._pool.FindServiceByName(service).methods_by_name[name]
         asked = message_factory.GetMessageClass(method.input_type)
@@ -171,10 +193,10 @@ class Cluster:
             messages = [asked(**request) for request in requests]
         except (TypeError, ValueError) as error:
             raise Refused(f"{name}: {error}", False) from error
-        return call(iter(messages), timeout=within_s, metadata=metadata)
+        return call(iter(messages), timeout=within_s, metadata=[*metadata, *headers])
 
     def _learn(self, symbol: str) -> None:
         path = "grpc.reflection.v1.ServerReflection/ServerReflectionInfo"
-        for answer in self._call(path, [{"file_containing_symbol": symbol}], WITHIN_S):
+        for answer in self._call(path, [{"file_containing_symbol": symbol}], PING_AFTER_S + PING_TIMEOUT_S):
             for file in answer.file_descriptor_response.file_descriptor_proto:
                 self._pool.AddSerializedFile(file)

@@ -27,6 +27,8 @@ use proto::hearth::views_client::ViewsClient;
 use proto::hearth::{AppendRequest, AppendResponse, Event, Member, StatusRequest, StatusResponse};
 use std::error::Error as _;
 use std::future::Future;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
@@ -94,6 +96,8 @@ impl ClientError {
 pub struct Client {
     addresses: Vec<String>,
     channels: Vec<Channel>,
+    /// Calls begin at the node that answered last, so only one of them waits for a frozen node.
+    preferred: Arc<AtomicUsize>,
     login: Login,
 }
 
@@ -137,7 +141,7 @@ impl Client {
         if channels.is_empty() {
             return Err(ClientError::Address(addresses.join(",")));
         }
-        Ok(Self { addresses, channels, login: login.clone() })
+        Ok(Self { addresses, channels, preferred: Arc::default(), login: login.clone() })
     }
 
     /// Calls any node, the next one where one is away, until the deadline. Every call is idempotent.
@@ -185,13 +189,20 @@ impl Client {
         let begun = Instant::now();
         let mut last = String::new();
         let mut reached = false;
-        for channel in self.channels.iter().cycle() {
+        let nodes = self.channels.iter().enumerate().cycle();
+        for (tried, (node, channel)) in
+            nodes.skip(self.preferred.load(Ordering::Relaxed)).enumerate()
+        {
             let left = deadline.saturating_sub(begun.elapsed());
-            if left.is_zero() || (!reached && begun.elapsed() > NOBODY_WITHIN) {
+            let is_hopeless = !reached && tried >= self.channels.len();
+            if left.is_zero() || (is_hopeless && begun.elapsed() > NOBODY_WITHIN) {
                 break;
             }
             match tokio::time::timeout(left, call(channel.clone())).await {
-                Ok(Ok(answer)) => return Ok(answer),
+                Ok(Ok(answer)) => {
+                    self.preferred.store(node, Ordering::Relaxed);
+                    return Ok(answer);
+                }
                 // How the transport reports a port's INADEQUATE_SECURITY.
                 Ok(Err(status))
                     if status.code() == Code::PermissionDenied
@@ -204,7 +215,7 @@ impl Client {
                 Ok(Err(status)) if is_passing(&status) => {
                     // What a node said came over the wire; what the transport says has its error inside.
                     reached |= status.source().is_none();
-                    status.message().clone_into(&mut last);
+                    last = cause(&status);
                 }
                 Ok(Err(status)) => return Err(ClientError::Refused(Box::new(status))),
                 Err(_) => "no answer".clone_into(&mut last),
@@ -212,6 +223,12 @@ impl Client {
             tokio::time::sleep(PAUSE).await;
         }
         Err(self.unavailable(last, begun))
+    }
+
+    /// A client with its own preference, which begins `skipped` nodes behind this one's.
+    fn skipping(&self, skipped: usize) -> Self {
+        let node = (self.preferred.load(Ordering::Relaxed) + skipped) % self.channels.len();
+        Self { preferred: Arc::new(node.into()), ..self.clone() }
     }
 
     fn unavailable(&self, last: String, begun: Instant) -> ClientError {
@@ -234,6 +251,7 @@ impl Client {
         pairs.map(|(address, channel)| Self {
             addresses: vec![address.clone()],
             channels: vec![channel.clone()],
+            preferred: Arc::default(),
             login: self.login.clone(),
         })
     }
@@ -321,6 +339,12 @@ pub async fn status_of(channel: Channel) -> Result<StatusResponse, Status> {
 /// True where a node says that its answer stays until a person changes something.
 fn is_final(status: &Status) -> bool {
     status.metadata().contains_key(FINAL)
+}
+
+/// The transport calls an unanswered ping just "http2 error".
+fn cause(status: &Status) -> String {
+    let is_silent = status.source().is_some() && status.message() == "http2 error";
+    if is_silent { "no answer" } else { status.message() }.to_owned()
 }
 
 /// True where another node, or the same one later, may answer.

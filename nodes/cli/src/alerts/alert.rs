@@ -4,10 +4,11 @@ use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::hidden::shown;
 use crate::terminal::output::print_table;
-use crate::terminal::output::{Format, time_text};
+use crate::terminal::output::{Format, time_text, warn_of_break};
 use crate::terminal::paging;
 use clap::{Args, Subcommand};
 use client::rpc;
+use client::subscriber::{Cases, Subscriber};
 use client::{Client, alerts_client};
 use proto::hearth::{
     ActRequest, Alert, FamilyFeedRequest, ListAlertsRequest, ListNoticesRequest, WatchAlertsRequest,
@@ -96,24 +97,17 @@ pub(crate) struct ActArgs {
 }
 
 async fn watch(client: &Client, request: WatchAlertsRequest) -> anyhow::Result<()> {
-    let response = client
-        .call(|channel| {
-            let request = request.clone();
-            async move { alerts_client(channel).watch(request).await }
-        })
-        .await?;
-    let from = response.metadata().get("hearth-from-log-index");
-    let from = from.and_then(|index| index.to_str().ok()?.parse::<u64>().ok());
-    if let Some(from) = from.filter(|from| *from < request.from_log_index) {
+    let asked = request.from_log_index;
+    let mut subscriber = Subscriber::open(client, Cases::from(request)).await?;
+    let from = subscriber.subscription().request.from_log_index;
+    if from < asked {
         eprintln!(
             "this cluster was restored, and the position may belong to another history: cases follow from log index {from}"
         );
     }
-    let mut stream = response.into_inner();
-    while let Some(alert) = stream.message().await? {
-        println!("{}", messages::alert(&alert));
+    loop {
+        println!("{}", messages::alert(&subscriber.next_reporting(warn_of_break).await?));
     }
-    Ok(())
 }
 
 pub(crate) async fn run(command: AlertCommand, remote: &Remote) -> anyhow::Result<()> {
@@ -236,25 +230,17 @@ async fn notices(
 }
 
 async fn family(client: &Client, relative_key: String) -> anyhow::Result<()> {
-    let request = FamilyFeedRequest { relative_key };
-    let mut stream = rpc!(client, alerts_client.family_feed(request)).await?;
+    let mut subscriber = Subscriber::open(client, FamilyFeedRequest { relative_key }).await?;
     loop {
-        match stream.message().await {
-            Ok(Some(update)) => println!(
-                "{}",
-                json!({
-                    "alert_id": update.alert_id, "resident_key": update.resident_key,
-                    "kind": update.kind, "level": update.level, "state": update.state,
-                    "at": crate::terminal::zone::text(update.at_us), "log_index": update.log_index,
-                })
-            ),
-            Ok(None) => return Ok(()),
-            Err(status) => {
-                return Err(
-                    crate::terminal::output::Failure::refused(status.message().to_owned()).into()
-                );
-            }
-        }
+        let update = subscriber.next_reporting(warn_of_break).await?;
+        println!(
+            "{}",
+            json!({
+                "alert_id": update.alert_id, "resident_key": update.resident_key,
+                "kind": update.kind, "level": update.level, "state": update.state,
+                "at": crate::terminal::zone::text(update.at_us), "log_index": update.log_index,
+            })
+        );
     }
 }
 

@@ -1,7 +1,7 @@
 //! `hearth model watch`.
 
 use crate::args::Remote;
-use crate::terminal::output::{Failure, Format};
+use crate::terminal::output::{Failure, Format, warn_of_break};
 use client::subscriber::Subscriber;
 use proto::hearth::{ScoreUpdate, WatchScoresRequest};
 use std::io::Write as _;
@@ -49,7 +49,7 @@ pub(crate) async fn run(args: WatchArgs, remote: &Remote) -> anyhow::Result<()> 
     };
     let mut subscriber = Subscriber::open(&remote.client()?, request).await?;
     for _ in 0..args.count.unwrap_or(u64::MAX) {
-        let score = subscriber.next().await?;
+        let score = subscriber.next_reporting(warn_of_break).await?;
         let text = if remote.format == Format::Json {
             proto::json::score_update(&score).to_string()
         } else {

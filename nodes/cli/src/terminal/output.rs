@@ -174,6 +174,11 @@ pub(crate) fn time_text(us: i64) -> Value {
     if us == 0 { Value::Null } else { Value::String(crate::terminal::zone::text(us)) }
 }
 
+/// For a subscription that is about to resume.
+pub(crate) fn warn_of_break(cause: &str) {
+    eprintln!("warning: the subscription is interrupted: {cause}");
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

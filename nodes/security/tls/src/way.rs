@@ -4,6 +4,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use rustls::ClientConfig;
@@ -19,6 +20,10 @@ use crate::peers::{client, node_name};
 use crate::renewed::Renewed;
 use crate::stream::Stream;
 use crate::trust::Trust;
+
+/// A frozen or unplugged node closes no connection. During a call it is pinged after this much silence.
+const PING_AFTER: Duration = Duration::from_secs(4);
+const PING_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// In plain text, unless somebody says otherwise.
 #[derive(Clone, Debug, Default)]
@@ -50,11 +55,15 @@ impl Way {
         Ok(Self(Kind::Node(Arc::new(configs), mode)))
     }
 
-    /// An endpoint for `host:port`.
+    /// An endpoint for `host:port`. Its calls fail when the node has been silent for 12 seconds.
     pub fn endpoint(&self, address: &str) -> Result<Endpoint, Error> {
         let scheme = if matches!(self.0, Kind::Plain) { "http" } else { "https" };
-        let endpoint = Endpoint::from_shared(format!("{scheme}://{address}"));
-        endpoint.map_err(|_| Error::Unusable(format!("{address:?} is no address: write host:port")))
+        let endpoint = Endpoint::from_shared(format!("{scheme}://{address}"))
+            .map_err(|_| Error::Unusable(format!("{address:?} is no address: write host:port")))?;
+        Ok(endpoint
+            .connect_timeout(PING_AFTER + PING_TIMEOUT)
+            .http2_keep_alive_interval(PING_AFTER)
+            .keep_alive_timeout(PING_TIMEOUT))
     }
 
     /// Connects when it is first used.
