@@ -18,26 +18,38 @@ pub(crate) struct Upload<'a> {
     repository: &'a Repository,
     pub(crate) present: BTreeSet<String>,
     pub(crate) added_bytes: u64,
+    /// Ends the names of copies. It is the same in each attempt at a backup, so failures do not fill the bucket.
+    pub(crate) copy_number: i64,
 }
 
 impl<'a> Upload<'a> {
     pub(crate) fn new(repository: &'a Repository, present: BTreeSet<String>) -> Self {
-        Self { repository, present, added_bytes: 0 }
+        Self { repository, present, added_bytes: 0, copy_number: 0 }
     }
 
     /// Gives the object's name.
     pub(crate) fn put(&mut self, content: &[u8]) -> Result<String> {
-        let name = self.repository.name_of(&Sha256::digest(content).into())?;
-        if !self.present.contains(&name) {
-            self.added_bytes += self.repository.put(DATA, &name, content)?;
-            self.present.insert(name.clone());
+        let sha256 = Sha256::digest(content).into();
+        if let Some(name) = self.find(&sha256)? {
+            return Ok(name);
         }
+        let mut name = self.repository.name_of(&sha256)?;
+        let mut bytes = self.repository.put(DATA, &name, content)?;
+        if bytes.is_none() {
+            // A write-once bucket does not replace the object, which may be damaged, so it gets a copy.
+            name = format!("{name}-{}", self.copy_number);
+            bytes = self.repository.put(DATA, &name, content)?;
+        }
+        self.added_bytes += bytes.unwrap_or(0);
+        self.present.insert(name.clone());
         Ok(name)
     }
 
-    /// The name of the object with this content, if it is there.
+    /// The name of the newest copy of this content, if there is one.
     pub(crate) fn find(&self, sha256: &Digest) -> Result<Option<String>> {
-        Ok(Some(self.repository.name_of(sha256)?).filter(|name| self.present.contains(name)))
+        let name = self.repository.name_of(sha256)?;
+        let copies = self.present.range(name.clone()..).take_while(|it| it.starts_with(&name));
+        Ok(copies.last().cloned())
     }
 
     /// Cuts a stream where its content says, so that an insertion changes only the chunks around it.

@@ -21,7 +21,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use warehouse::Bucket;
 
-/// Has one object, named by the time of the last trial restore that succeeded.
+/// Its newest object is named by the time of the last trial restore that succeeded.
 const VERIFIED: &str = "verified";
 /// In the node's folder, during a trial restore.
 const SCRATCH: &str = "trial-restore";
@@ -306,13 +306,14 @@ impl Node {
             bytes: manifest.added_bytes,
             agreed: manifest.agreed,
         };
-        *newest = Some((name, manifest));
+        let (_, manifest) = newest.insert((name, manifest));
         self.wait(list_backup(&self.replica, listed))?;
+        let locked = repository.renew_locks(name, manifest);
         if self.replica.metrics().backups.lock().verify_error.is_some() {
-            return Ok(());
+            return locked;
         }
         let since_us = name.time_us - i64::from(self.schedule.keep_days) * DAY_US;
-        repository.prune(since_us, || self.confirm_leadership())
+        locked.and(repository.prune(since_us, || self.confirm_leadership()))
     }
 
     fn verify(&self, name: BackupName) -> Result<()> {
@@ -334,6 +335,6 @@ impl Node {
         let (now_us, earlier) = (self.replica.raft().now_us(), repository.list(VERIFIED, "")?);
         repository.put(VERIFIED, &now_us.to_string(), &[])?;
         self.update(|status| status.verified_us = Some(now_us));
-        earlier.iter().try_for_each(|name| repository.delete(VERIFIED, name))
+        earlier.iter().try_for_each(|name| repository.delete(VERIFIED, name).map(drop))
     }
 }

@@ -9,12 +9,14 @@ mod chunks;
 mod leader;
 mod manifest;
 mod mirror;
+mod protection;
 mod prune;
 mod repository;
 mod request;
 mod restore;
 mod rollback;
 mod take;
+mod versions;
 
 pub use archive::reachable_until_us;
 pub use leader::run;

@@ -51,6 +51,9 @@ pub struct Manifest {
     pub(crate) lake: Vec<(LakeFile, Option<String>)>,
     /// The time of the last backup that read all history.
     pub full_us: i64,
+    /// A write-once bucket has got every object of this backup since then.
+    #[serde(default)]
+    pub(crate) renewed_us: i64,
     /// Changes with every erasure, after which older pieces must not be reused.
     pub(crate) erasures: [u64; 2],
     pub added_bytes: u64,

@@ -39,6 +39,6 @@ impl Repository {
             }
             surplus.extend(present.into_iter().filter(|_| is_whole).map(|name| (*folder, name)));
         }
-        surplus.iter().rev().try_for_each(|(folder, name)| copy.delete(folder, name))
+        surplus.iter().rev().try_for_each(|(folder, name)| copy.delete(folder, name).map(drop))
     }
 }

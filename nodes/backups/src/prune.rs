@@ -13,9 +13,18 @@ impl Repository {
     pub(crate) fn prune(&self, since_us: i64, confirm: impl Fn() -> Result<()>) -> Result<()> {
         let backups = self.backups()?;
         let first = backups.iter().rposition(|backup| backup.time_us <= since_us).unwrap_or(0);
-        let (old, kept) = backups.split_at(first);
+        let mut deleted = 0;
+        // A backup that a write-once bucket retains keeps all that it needs.
+        for name in &backups[..first] {
+            confirm()?;
+            if !self.delete(BACKUPS, &name.to_string())? {
+                break;
+            }
+            deleted += 1;
+        }
+        let kept = &backups[deleted..];
         let Some(oldest) = kept.first() else { return Ok(()) };
-        let mut garbage: Vec<_> = old.iter().map(|name| (BACKUPS, name.to_string())).collect();
+        let mut garbage = Vec::new();
         let needed_from = behind(oldest.index);
         for folder in [LOG, FILES] {
             let names = self.list(folder, "")?.into_iter();
@@ -42,8 +51,9 @@ impl Repository {
         }
         for some in garbage.chunks(16) {
             confirm()?;
-            some.iter().try_for_each(|(folder, name)| self.delete(folder, name))?;
+            some.iter().try_for_each(|(folder, name)| self.delete(folder, name).map(drop))?;
         }
+        self.prune_requests()?;
         self.store.remove_old_drafts();
         Ok(())
     }

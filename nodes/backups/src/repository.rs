@@ -1,6 +1,7 @@
 //! The objects of one cluster in a destination, compressed and encrypted.
 
 use crate::Result;
+use crate::versions::Versions;
 use config::Backup as Schedule;
 use encryption::{Error, FrameSealer, Keyring};
 use replica::backup::BackupError;
@@ -29,6 +30,7 @@ pub struct Destination {
     store: Store,
     /// Data keys or backup keys; none with `backup.unencrypted`.
     keys: Option<Keyring>,
+    versions: Option<Versions>,
 }
 
 impl Destination {
@@ -46,18 +48,37 @@ impl Destination {
                            a command --keys FILE; or set backup.unencrypted";
             return Err(BackupError::Refused(message.to_owned()));
         }
-        Ok(Some(Self { store, keys: keys.filter(|_| !schedule.unencrypted).cloned() }))
+        Ok(Some(Self {
+            store,
+            keys: keys.filter(|_| !schedule.unencrypted).cloned(),
+            versions: None,
+        }))
     }
 
     /// A local folder with the same keys.
     #[must_use]
     pub fn in_folder(&self, dir: PathBuf) -> Self {
-        Self { store: Store::Folder(dir), keys: self.keys.clone() }
+        Self { store: Store::Folder(dir), keys: self.keys.clone(), versions: None }
+    }
+
+    /// For restores: also reads the objects that deletions have hidden in a bucket with versioning.
+    /// With `as_of_us`, nothing counts that happened to the bucket later.
+    pub fn with_versions(self, as_of_us: Option<i64>) -> Result<Self> {
+        let versions = Versions::open(&self.store, CLUSTERS, as_of_us)?;
+        Ok(Self { versions, ..self })
+    }
+
+    /// What to say when there is nothing to restore.
+    pub fn no_backup(&self) -> BackupError {
+        no_backup(&self.store, self.versions.as_ref())
     }
 
     /// The folder names of the clusters that have backups here.
     pub fn clusters(&self) -> Result<Vec<String>> {
-        Ok(self.store.list(CLUSTERS, "")?)
+        match &self.versions {
+            Some(versions) => versions.list(&self.store, CLUSTERS, "", i64::MIN),
+            None => Ok(self.store.list(CLUSTERS, "")?),
+        }
     }
 
     /// The number of the key that encrypts now; 0 for none.
@@ -72,9 +93,20 @@ impl Destination {
             store: self.store.clone(),
             cluster: cluster_id.replace(|c| !is_safe(c), "_").replace("..", "__"),
             keys: self.keys.as_ref().map(Keyring::backup_keys),
+            versions: self.versions.clone(),
             cancelled: Arc::default(),
         }
     }
+}
+
+fn no_backup(store: &Store, versions: Option<&Versions>) -> BackupError {
+    let advice = match (store, versions) {
+        (Store::Bucket(_), None) => {
+            "; if they were deleted from a bucket with versioning, use a key that may list and read versions"
+        }
+        _ => "",
+    };
+    BackupError::Refused(format!("the destination has no backup yet{advice}"))
 }
 
 #[derive(Clone, Debug)]
@@ -82,6 +114,7 @@ pub struct Repository {
     pub(crate) store: Store,
     cluster: String,
     keys: Option<Keyring>,
+    pub(crate) versions: Option<Versions>,
     /// Makes every further call fail.
     pub(crate) cancelled: Arc<AtomicBool>,
 }
@@ -94,11 +127,29 @@ impl Repository {
 
     /// An empty one with the same keys, in a local folder.
     pub(crate) fn cache_in(&self, dir: PathBuf) -> Self {
-        Self { store: Store::Folder(dir), ..self.clone() }
+        Self { store: Store::Folder(dir), ..self.current() }
+    }
+
+    /// The same without earlier versions of objects.
+    pub(crate) fn current(&self) -> Self {
+        Self { versions: None, ..self.clone() }
+    }
+
+    /// What to say when there is nothing to restore.
+    pub fn no_backup(&self) -> BackupError {
+        no_backup(&self.store, self.versions.as_ref())
+    }
+
+    /// The path of its entry in the list of clusters.
+    pub(crate) fn registration(&self) -> String {
+        format!("{CLUSTERS}/{}", self.cluster)
     }
 
     pub(crate) fn register(&self) -> Result<()> {
-        Ok(self.store.put(&format!("{CLUSTERS}/{}", self.cluster), Vec::new())?)
+        if !self.store.list(CLUSTERS, "")?.contains(&self.cluster) {
+            self.store.put_unless_immutable(&self.registration(), Vec::new())?;
+        }
+        Ok(())
     }
 
     pub(crate) fn key(&self) -> u32 {
@@ -132,13 +183,13 @@ impl Repository {
         BackupError::damaged(&Path::new(&self.cluster).join(folder).join(name), None, what)
     }
 
-    /// Gives the stored size. The object decrypts only under this name.
-    pub(crate) fn put(&self, folder: &str, name: &str, content: &[u8]) -> Result<u64> {
+    /// Gives the stored size, or none if a write-once bucket keeps an earlier object of this name.
+    /// The object decrypts only under this name.
+    pub(crate) fn put(&self, folder: &str, name: &str, content: &[u8]) -> Result<Option<u64>> {
         let path = self.path(folder, name)?;
         let object = self.encode(&path, content).map_err(BackupError::io(Path::new(&path)))?;
         let bytes = object.len() as u64;
-        self.store.put(&path, object)?;
-        Ok(bytes)
+        Ok(self.store.put_unless_immutable(&path, object)?.then_some(bytes))
     }
 
     fn encode(&self, path: &str, content: &[u8]) -> io::Result<Vec<u8>> {
@@ -158,7 +209,10 @@ impl Repository {
 
     pub(crate) fn get(&self, folder: &str, name: &str) -> Result<Vec<u8>> {
         let path = self.path(folder, name)?;
-        let object = self.store.get(&path)?;
+        let object = match &self.versions {
+            Some(versions) => versions.get(&self.store, &path)?,
+            None => self.store.get(&path)?,
+        };
         let refused = |why: &str| Err(BackupError::Refused(format!("{path} {why}")));
         let packed = match (object.split_first(), &self.keys) {
             (Some((&PLAIN, packed)), None) => packed.to_vec(),
@@ -189,12 +243,17 @@ impl Repository {
         Ok(content)
     }
 
-    pub(crate) fn delete(&self, folder: &str, name: &str) -> Result<()> {
-        Ok(self.store.delete(&self.path(folder, name)?)?)
+    /// False while a write-once bucket retains the object.
+    pub(crate) fn delete(&self, folder: &str, name: &str) -> Result<bool> {
+        Ok(self.store.delete_unless_immutable(&self.path(folder, name)?)?)
     }
 
     pub(crate) fn list(&self, folder: &str, after: &str) -> Result<Vec<String>> {
-        Ok(self.store.list(&self.path(folder, "")?, after)?)
+        let folder = self.path(folder, "")?;
+        match &self.versions {
+            Some(it) => it.list(&self.store, &folder, after, self.last_written_us(it)?),
+            None => Ok(self.store.list(&folder, after)?),
+        }
     }
 }
 
@@ -210,7 +269,7 @@ pub(crate) mod tests {
 
     pub(crate) fn repository(dir: &Path, key: Option<u8>) -> Repository {
         let keys = key.map(|byte| Keyring::new([(1, [byte; 32])], 1).unwrap());
-        Destination { store: Store::Folder(dir.to_owned()), keys }.repository("c")
+        Destination { store: Store::Folder(dir.to_owned()), keys, versions: None }.repository("c")
     }
 
     #[test]

@@ -47,7 +47,7 @@ impl Restore {
         let mut end = ends.max().unwrap_or(0);
         if let Some(cluster) = shared_by {
             let name = format!("{}-{:x}", self.at.index, schema::hash_of(cluster.as_bytes()));
-            end = agree_on_end(repository, &name, end)?;
+            end = agree_on_end(&repository.current(), &name, end)?;
         }
         if end <= self.at.index {
             return Ok(());

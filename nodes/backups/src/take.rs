@@ -24,7 +24,7 @@ const RECORDED_WITHIN: Duration = Duration::from_mins(2);
 /// What a backup may take over from the repository.
 #[derive(Clone, Copy)]
 pub(crate) enum Reuse<'a> {
-    /// Everything is written again, because something there is damaged.
+    /// Everything is written again, because something there is damaged or its protection is ending.
     Nothing,
     Objects,
     /// Also the history of this backup, unless that has changed.
@@ -37,11 +37,14 @@ impl Node {
         repository: &Repository,
         reuse: Reuse<'_>,
     ) -> Result<(BackupName, Manifest)> {
+        let age_max_us = i64::from(self.schedule.full_every_days) * DAY_US;
+        let (reuse, renewed_us) = self.renew(repository, reuse, age_max_us)?;
         let present = match reuse {
             Reuse::Nothing => BTreeSet::new(),
             _ => repository.list(DATA, "")?.into_iter().collect(),
         };
         let mut upload = Upload::new(repository, present);
+        upload.copy_number = repository.backups()?.last().map_or(0, |newest| newest.time_us);
         let (replica, warehouse) = (&self.replica, self.replica.warehouse());
         let (erasures, moved) = (self.erasures(), warehouse.moved_files()?);
         let StateCopy { at, files, frozen, .. } =
@@ -62,7 +65,6 @@ impl Node {
             _ => None,
         };
         let base = base.filter(|(old_name, old)| {
-            let age_max_us = i64::from(self.schedule.full_every_days) * DAY_US;
             (old_name.key, old.erasures) == (name.key, erasures)
                 && old.lake.iter().map(|(file, _)| file).eq(&moved)
                 && name.time_us - old.full_us < age_max_us
@@ -92,6 +94,7 @@ impl Node {
             history,
             lake: self.put_lake(&mut upload, moved)?,
             full_us: base.map_or(name.time_us, |(_, old)| old.full_us),
+            renewed_us,
             erasures,
             added_bytes: upload.added_bytes,
         };
@@ -99,6 +102,23 @@ impl Node {
         self.confirm_leadership()?;
         repository.put_manifest(name, &manifest)?;
         Ok((name, manifest))
+    }
+
+    /// Reuses nothing once a write-once bucket's objects are too old. Also gives the manifest's `renewed_us`.
+    fn renew<'a>(
+        &self,
+        repository: &Repository,
+        reuse: Reuse<'a>,
+        age_max_us: i64,
+    ) -> Result<(Reuse<'a>, i64)> {
+        let now_us = self.replica.raft().now_us();
+        Ok(match reuse {
+            Reuse::History(_, old) if now_us - old.renewed_us < age_max_us => {
+                (reuse, old.renewed_us)
+            }
+            _ if repository.is_write_once()? => (Reuse::Nothing, now_us),
+            _ => (reuse, now_us),
+        })
     }
 
     fn erasures(&self) -> [u64; 2] {

@@ -29,7 +29,7 @@ pub(crate) struct BackupArgs {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Lists the backups, and the moments that a restore can reach from each
-    List(Origin),
+    List(Reading),
     /// Has the leader take a backup now, and waits for it
     Now {
         #[command(flatten)]
@@ -39,7 +39,7 @@ enum Command {
         full: bool,
     },
     /// Restores the newest backup and the log after it on trial, in the folder for temporary files (TMPDIR)
-    Verify(Origin),
+    Verify(Reading),
     /// Makes the data folder of one node of a new cluster, as of the newest archived entry or an earlier moment
     Restore {
         #[command(flatten)]
@@ -47,6 +47,8 @@ enum Command {
         /// The moment, with its offset from UTC: 2026-11-22T03:15:00+08:00
         #[arg(long, value_name = "TIME", value_parser = parse_time)]
         at: Option<i64>,
+        #[command(flatten)]
+        versions: Versions,
     },
     /// Restores into the data folder, and follows the log archive until it is promoted
     Standby(NodeArgs),
@@ -71,6 +73,21 @@ pub(super) struct Origin {
     cluster: Option<String>,
 }
 
+#[derive(Clone, Copy, Debug, Args)]
+struct Versions {
+    /// Reads a bucket with versioning as it was at this time, before its objects were overwritten
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    bucket_as_of: Option<i64>,
+}
+
+#[derive(Debug, Args)]
+struct Reading {
+    #[command(flatten)]
+    origin: Origin,
+    #[command(flatten)]
+    versions: Versions,
+}
+
 #[derive(Debug, Args)]
 struct NodeArgs {
     #[command(flatten)]
@@ -91,13 +108,14 @@ fn parse_time(text: &str) -> Result<i64, &'static str> {
 pub(crate) async fn run(args: BackupArgs) -> anyhow::Result<()> {
     let format = args.format;
     match args.command {
-        Command::List(origin) => blocking(|| list(&origin.open()?, 0, format)),
+        Command::List(reading) => blocking(|| list(&reading.open()?, 0, format)),
         Command::Now { origin, full } => blocking(|| take_now(&origin, full, format)),
-        Command::Verify(origin) => blocking(|| verify(&origin, format)),
+        Command::Verify(reading) => blocking(|| verify(&reading.open()?, format)),
         Command::Promote { config } => standby::promote(&config),
         Command::Standby(node) => Box::pin(make_node(&node, format, standby::follow)).await,
-        Command::Restore { node, at } => {
-            Box::pin(make_node(&node, format, move |from, node| restore(from, node, at))).await
+        Command::Restore { node, at, versions } => {
+            Box::pin(make_node(&node, format, move |from, node| restore(from, versions, node, at)))
+                .await
         }
     }
 }
@@ -132,14 +150,17 @@ impl Origin {
         let why = match destination.clusters()?.as_slice() {
             all if all.iter().any(|name| name == named.cluster()) => return Ok(named),
             [only] if self.cluster.is_none() => return Ok(destination.repository(only)),
-            [] => "no backup yet".to_owned(),
+            [] => return Err(destination.no_backup().into()),
             all => format!("backups of {}: choose one with --cluster", all.join(", ")),
         };
         Err(Failure::refused(format!("the destination has {why}")).into())
     }
+}
 
+impl Reading {
     fn open(&self) -> anyhow::Result<Repository> {
-        self.select(&self.destination(self.keyring()?.as_ref())?)
+        let destination = self.origin.destination(self.origin.keyring()?.as_ref())?;
+        self.origin.select(&destination.with_versions(self.versions.bucket_as_of)?)
     }
 }
 
@@ -193,16 +214,17 @@ fn take_now(origin: &Origin, full: bool, format: Format) -> anyhow::Result<()> {
     list(&repository, asked_us, format)
 }
 
-fn verify(origin: &Origin, format: Format) -> anyhow::Result<()> {
-    let repository = origin.open()?;
-    let (name, scratch) = (choose(&repository, None)?, tempfile::tempdir()?);
-    let at = backups::verify(&repository, name, scratch.path(), &warehouse::Settings::default()).inspect_err(|error| {
- if matches!(error, BackupError::Damaged { .. }) {
-   eprintln!("hearth backup now --full writes a new backup; a restore with --at uses an earlier one");
- }
-})?;
+fn verify(repository: &Repository, format: Format) -> anyhow::Result<()> {
+    let (name, scratch) = (choose(repository, None)?, tempfile::tempdir()?);
+    let at = backups::verify(repository, name, scratch.path(), &warehouse::Settings::default());
+    if matches!(at, Err(BackupError::Damaged { .. })) {
+        eprintln!(
+            "hearth backup now --full writes a new backup; a restore with --at uses an earlier one"
+        );
+    }
+    let at = at?;
     warn_of_lake(&repository.manifest(name)?);
-    print_reached(&repository, at, format);
+    print_reached(repository, at, format);
     eprintln!("the trial restore has succeeded");
     Ok(())
 }
@@ -210,7 +232,7 @@ fn verify(origin: &Origin, format: Format) -> anyhow::Result<()> {
 /// The newest backup from which the archive leads to a moment.
 fn choose(repository: &Repository, at_us: Option<i64>) -> Result<BackupName, BackupError> {
     let backups = repository.backups()?;
-    let none = || BackupError::Refused("the destination has no backup yet".to_owned());
+    let none = || repository.no_backup();
     let Some(at_us) = at_us else {
         let newest = *backups.last().ok_or_else(none)?;
         let readable = backups.iter().rfind(|backup| repository.has_key(backup.key));
@@ -266,18 +288,20 @@ pub(super) fn load(
 
 fn restore(
     origin: &Origin,
+    versions: Versions,
     node: &NewNode,
     at_us: Option<i64>,
 ) -> anyhow::Result<(Repository, Claimed, Restore)> {
-    let (from, target) =
-        (origin.select(&origin.destination(node.keyring.as_ref())?)?, node.target());
+    let destination = origin.destination(node.keyring.as_ref())?;
+    let destination = destination.with_versions(versions.bucket_as_of)?;
+    let (from, target) = (origin.select(&destination)?, node.target());
     if at_us.is_none() && target.settings.cluster.members.len() > 1 {
         return Err(Failure::usage(
             "give --new-cluster-id NAME to restore this node alone; or give every node the same --at, such as `reaches` of hearth backup list",
         )
         .into());
     }
-    refuse_superseded(origin, &from, node)?;
+    refuse_superseded(origin, &destination, &from, node)?;
     let name = choose(&from, at_us)?;
     let claimed = target.claim(from.manifest(name)?.source())?;
     let replayed = load(&from, name, &target).and_then(|mut restore| {
@@ -299,8 +323,12 @@ fn restore(
 }
 
 /// An old configuration names a cluster that an earlier restore has replaced.
-fn refuse_superseded(origin: &Origin, from: &Repository, node: &NewNode) -> anyhow::Result<()> {
-    let destination = origin.destination(node.keyring.as_ref())?;
+fn refuse_superseded(
+    origin: &Origin,
+    destination: &Destination,
+    from: &Repository,
+    node: &NewNode,
+) -> anyhow::Result<()> {
     let new = destination.repository(&node.config.node.cluster_id);
     let newest = |of: &Repository| Ok::<_, BackupError>(of.backups()?.last().map(|it| it.time_us));
     for other in destination.clusters()?.iter().filter(|name| *name != from.cluster()) {
@@ -326,6 +354,11 @@ fn warn_of_lake(manifest: &backups::Manifest) {
 }
 
 fn print_reached(repository: &Repository, at: raft::Position, format: Format) {
+    if repository.has_read_deleted() {
+        eprintln!(
+            "warning: objects that were deleted from the bucket were read from their versions"
+        );
+    }
     print_table!(format, at => {
         cluster: repository.cluster(),
         index,

@@ -14,6 +14,8 @@ pub(super) enum Failure {
     Transport(String),
     #[error("truncates its listing, and pages neither by token nor by marker")]
     TruncatedListing,
+    #[error("gives an unreadable {0}")]
+    Unreadable(&'static str),
     #[error("answered {status} {code}{}{message}", separator(.message))]
     Response { status: u16, code: String, message: String },
 }
@@ -37,27 +39,43 @@ impl Failure {
     pub(super) fn fault(&self) -> FileFault {
         match self {
             Self::Response { status: 404, .. } => FileFault::Absent,
+            // Asking again does not implement a call.
+            Self::Response { status: 501, .. } => FileFault::Forbidden,
             Self::Response { status, code, .. }
                 if matches!(status, 408 | 429 | 500..) || code == "RequestTimeout" =>
             {
                 FileFault::Unreachable
             }
             // A wrong region and an expired token come as 301 or 400.
-            Self::Response { .. } | Self::Credential(_) | Self::TruncatedListing => {
-                FileFault::Forbidden
-            }
+            Self::Response { .. }
+            | Self::Credential(_)
+            | Self::TruncatedListing
+            | Self::Unreadable(_) => FileFault::Forbidden,
             Self::Transport(_) => FileFault::Unreachable,
         }
     }
 }
 
-/// The text after an XML tag, on one line.
+/// The text after an XML tag.
+pub(super) fn text(body: &str, tag: &str) -> Option<String> {
+    const ENTITIES: [(&str, &str); 7] = [
+        ("&apos;", "'"),
+        ("&#39;", "'"),
+        ("&quot;", "\""),
+        ("&#34;", "\""),
+        ("&lt;", "<"),
+        ("&gt;", ">"),
+        ("&amp;", "&"),
+    ];
+    let text = body.split_once(tag)?.1.split_once('<')?.0.to_owned();
+    Some(ENTITIES.into_iter().fold(text, |text, (entity, plain)| text.replace(entity, plain)))
+}
+
+/// The same, shortened and on one line.
 fn element(body: &str, tag: &str) -> Option<String> {
-    let (text, _) = body.split_once(tag)?.1.split_once('<')?;
+    let text = text(body, tag)?;
     let chars = text.trim().chars().take(ELEMENT_CHARS_MAX);
-    let line: String = chars.map(|c| if c.is_control() { ' ' } else { c }).collect();
-    let entities = [("&apos;", "'"), ("&#39;", "'"), ("&quot;", "\""), ("&amp;", "&")];
-    Some(entities.into_iter().fold(line, |line, (entity, plain)| line.replace(entity, plain)))
+    Some(chars.map(|c| if c.is_control() { ' ' } else { c }).collect())
 }
 
 #[cfg(test)]

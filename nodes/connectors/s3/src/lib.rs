@@ -2,11 +2,16 @@
 
 mod crypto;
 mod failure;
+mod lock;
 mod marker;
+mod raw;
 mod store;
 mod transport;
+mod versions;
 
+pub use lock::Lock;
 pub use store::{OBJECT_BYTES_MAX, Store, StoreError};
+pub use versions::Version;
 
 use self::failure::Failure;
 use self::transport::Transport;
@@ -84,12 +89,7 @@ impl S3 {
         send: impl FnOnce(AmazonS3, Key) -> F,
     ) -> Result<T, Failure> {
         let config = &self.config;
-        let credential =
-            read_credential(&self.setting, &config.key_file).map_err(Failure::Credential)?;
-        let AwsCredential { key_id, secret_key, token } = &credential;
-        let (key_id, secret_key, token) = (key_id.clone(), secret_key.clone(), token.clone());
-        let signer = (AwsCredential { key_id, secret_key, token }, config.region.clone());
-        let transport = Transport::new(self.agent.clone(), signer, body_max);
+        let (credential, transport) = self.transport(body_max)?;
         let builder = AmazonS3Builder::new()
             .with_endpoint(self.endpoint.as_str())
             .with_bucket_name(config.name.as_str())
@@ -109,6 +109,22 @@ impl S3 {
         result.map_err(|error| {
             transport.take_failure().unwrap_or_else(|| Failure::Transport(error.to_string()))
         })
+    }
+
+    fn transport(&self, body_max: u64) -> Result<(AwsCredential, Transport), Failure> {
+        let credential =
+            read_credential(&self.setting, &self.config.key_file).map_err(Failure::Credential)?;
+        let AwsCredential { key_id, secret_key, token } = &credential;
+        let (key_id, secret_key, token) = (key_id.clone(), secret_key.clone(), token.clone());
+        let signer = (AwsCredential { key_id, secret_key, token }, self.config.region.clone());
+        Ok((credential, Transport::new(self.agent.clone(), signer, body_max)))
+    }
+
+    fn remove(&self, path: &str) -> Result<(), Failure> {
+        match self.request(path, 0, |store, key| async move { store.delete(&key).await }) {
+            Err(failure) if failure.fault() != FileFault::Absent => Err(failure),
+            _ => Ok(()),
+        }
     }
 
     fn download(&self, path: &str, bytes_max: u64) -> Result<Vec<u8>, FileError> {
@@ -161,10 +177,7 @@ impl warehouse::Bucket for S3 {
     }
 
     fn delete(&self, path: &str) -> Result<(), FileError> {
-        match self.request(path, 0, |store, key| async move { store.delete(&key).await }) {
-            Err(failure) if failure.fault() != FileFault::Absent => Err(self.error(path, &failure)),
-            _ => Ok(()),
-        }
+        self.remove(path).map_err(|failure| self.error(path, &failure))
     }
 }
 

@@ -1,6 +1,7 @@
 //! A folder or a bucket, as named objects that appear atomically.
 
-use crate::S3;
+use crate::failure::Failure;
+use crate::{Lock, S3, Version};
 use config::BucketConfig;
 use encryption::{private_file, private_folder};
 use replica::backup::BackupError;
@@ -87,6 +88,50 @@ impl Store {
         }
     }
 
+    /// [`Self::put`], but false if the object exists and a write-once bucket refuses to replace it.
+    pub fn put_unless_immutable(&self, path: &str, content: Vec<u8>) -> Result<bool> {
+        match (self.put(path, content), self) {
+            (Err(error), Self::Bucket(bucket))
+                if error.is_refusal() && bucket.size(path).is_ok() =>
+            {
+                Ok(false)
+            }
+            (outcome, _) => outcome.map(|()| true),
+        }
+    }
+
+    /// [`Self::delete`], but false while a write-once bucket retains the object.
+    pub fn delete_unless_immutable(&self, path: &str) -> Result<bool> {
+        let Self::Bucket(bucket) = self else { return self.delete(path).map(|()| true) };
+        match bucket.remove(path) {
+            Err(Failure::Response { status: 409, .. }) => Ok(false),
+            outcome => outcome.map(|()| true).map_err(of_request(bucket, path)),
+        }
+    }
+
+    /// None without Object Lock, or if the key may not read retention periods.
+    pub fn lock(&self, path: &str) -> Result<Option<Lock>> {
+        let Self::Bucket(bucket) = self else { return Ok(None) };
+        bucket.lock(path).map_err(of_request(bucket, path))
+    }
+
+    /// Locks an object for at least as long as `lock` lasts.
+    pub fn extend_lock(&self, path: &str, lock: &Lock) -> Result<()> {
+        let Self::Bucket(bucket) = self else { return Ok(()) };
+        bucket.extend_lock(path, lock).map_err(of_request(bucket, path))
+    }
+
+    /// Of the objects in a folder whose names start with `start` and sort behind `after`: by name, the oldest first.
+    pub fn versions(&self, folder: &str, start: &str, after: &str) -> Result<Vec<Version>> {
+        let Self::Bucket(bucket) = self else { return Ok(Vec::new()) };
+        bucket.versions(folder, start, after).map_err(of_request(bucket, folder))
+    }
+
+    pub fn get_version(&self, path: &str, id: &str) -> Result<Vec<u8>> {
+        let Self::Bucket(bucket) = self else { return Err(StoreError::Absent(path.into())) };
+        bucket.download_version(path, id).map_err(of_request(bucket, path))
+    }
+
     /// The names in a folder that sort behind `after`, in order.
     pub fn list(&self, folder: &str, after: &str) -> Result<Vec<String>> {
         let dir = match self {
@@ -145,7 +190,16 @@ fn of_bucket(path: &str) -> impl FnOnce(FileError) -> StoreError {
     move |error| StoreError::Bucket { path: path.into(), error }
 }
 
+fn of_request(bucket: &S3, path: &str) -> impl FnOnce(Failure) -> StoreError {
+    move |failure| of_bucket(path)(bucket.error(path, &failure))
+}
+
 impl StoreError {
+    /// Whether a bucket has answered that it does not allow or know the request.
+    pub fn is_refusal(&self) -> bool {
+        matches!(self, Self::Bucket { error, .. } if error.fault == FileFault::Forbidden)
+    }
+
     fn io(path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |source| Self::Io { path: path.to_owned(), source }
     }

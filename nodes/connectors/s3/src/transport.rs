@@ -50,7 +50,7 @@ impl Transport {
         self.failure.lock().take()
     }
 
-    /// Adds the checksum that Object Lock demands, or pages by marker, and signs again.
+    /// Adds the checksum that Object Lock demands, or pages by marker, and signs what is changed or unsigned.
     fn amend(&self, mut head: Parts, content: &Bytes) -> object_store::Result<Parts> {
         if head.method == Method::PUT
             && let Ok(sum) = HeaderValue::try_from(STANDARD.encode(Md5::digest(content)))
@@ -58,7 +58,7 @@ impl Transport {
             head.headers.insert("content-md5", sum);
         } else if let Some(uri) = marker::by_marker(&head.uri) {
             head.uri = uri;
-        } else {
+        } else if head.headers.contains_key(header::AUTHORIZATION) {
             return Ok(head);
         }
         head.headers.remove(header::AUTHORIZATION);
@@ -68,7 +68,11 @@ impl Transport {
         Ok(request.into_parts().0)
     }
 
-    fn exchange(&self, head: Parts, content: &Bytes) -> Result<Response<Vec<u8>>, Failure> {
+    pub(super) fn exchange(
+        &self,
+        head: Parts,
+        content: &Bytes,
+    ) -> Result<Response<Vec<u8>>, Failure> {
         let is_listing = head.uri.query().is_some_and(|query| query.contains("list-type="));
         let head = self.amend(head, content).map_err(|why| Failure::Credential(why.to_string()))?;
         let mut response =

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from conda_programs import fetched
 from conftest import HEARTH, REPOSITORY, hearth
 from machines import Machines, event, until
 from services import wait_for_voters
@@ -31,16 +32,6 @@ EVERYTHING = MONITORED | {
     "extraVolumes": [{"name": "x", "emptyDir": {}}], "extraVolumeMounts": [{"name": "x", "mountPath": "/x"}],
     "service": {"type": "LoadBalancer", "annotations": {"a": "b"}}, "networkPolicy": {"clients": []},
 }
-
-
-@functools.cache
-def fetched(program, package):
-    found = subprocess.run([REPOSITORY / "deploy/peers/fetch-conda", program, package], capture_output=True, text=True,
-                           check=False)
-    if found.returncode == 3:
-        pytest.skip(found.stderr.strip())
-    assert found.returncode == 0, found.stderr
-    return found.stdout.strip()
 
 
 def helm(*words, values):
