@@ -1,12 +1,11 @@
 //! What can be typed.
 
 use crate::accounts::{account, login};
-use crate::alerts::{alert, rules};
+use crate::alerts::{alert, protection, rules};
 use crate::analytics::{lake, pack, report, sql};
 use crate::auditing::audit;
 use crate::ignored_options::{self, with_option_names};
 use crate::ingestion::{dead_letters, events, feed, kind};
-use crate::models::validate::{self, ValidateArgs};
 use crate::models::{model, score, train};
 use crate::operations::{cluster, config_check, dev, found, keys, status};
 pub(crate) use crate::remote::Remote;
@@ -177,9 +176,6 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Looks at one package within limits; nodes start it for themselves
-    #[command(hide = true)]
-    ValidateModel(ValidateArgs),
     /// Trains a model with linfa on the result of a query, evaluates it and writes a package.
     Train(train::TrainArgs),
     /// Scores one entity, or the rows of a file
@@ -255,6 +251,13 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Shows which dangers are covered, and acknowledges those that are not.
+    Protection {
+        #[command(subcommand)]
+        command: protection::ProtectionCommand,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// The district's own code and its holidays: show, set, load
     Settings {
         #[command(subcommand)]
@@ -314,9 +317,6 @@ pub fn run(version: &'static str, serve: RunNode, check: CheckStart) -> i32 {
     };
     crate::terminal::paging::limit_refusals(cli.show_refused);
     proto::on_warning(|warning| eprintln!("warning: {}", with_option_names(warning)));
-    if let Command::ValidateModel(args) = &cli.command {
-        return validate::run(args);
-    }
     if matches!(cli.command, Command::Serve { .. } | Command::New(_) | Command::Join(_)) {
         serving::native::without_telemetry();
     }
@@ -405,7 +405,6 @@ async fn dispatch(
         Command::Kind { command, remote } => kind::run(command, &remote).await?,
         Command::View { command, remote } => view::run(command, &remote).await?,
         // Ran before there was a runtime.
-        Command::ValidateModel(_) => {}
         Command::Train(args) => train::run(args).await?,
         Command::Score(args) => score::run(args).await?,
         Command::Audit { command, remote } => audit::run(command, &remote).await?,
@@ -423,6 +422,7 @@ async fn dispatch(
         Command::Scale(args) => scale::run(&args)?,
         Command::Alert { command, remote } => alert::run(command, &remote).await?,
         Command::Rules { command, remote } => rules::run(command, &remote).await?,
+        Command::Protection { command, remote } => protection::run(command, &remote).await?,
         Command::Settings { command, remote } => settings::run(command, &remote).await?,
         Command::Policy { command, remote } => policy::run(command, &remote).await?,
         Command::Claim { command, remote } => claim::run(command, &remote).await?,

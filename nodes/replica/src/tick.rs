@@ -23,6 +23,14 @@ fn wanted_rules<'a>(configured: Option<&'a Rules>, known: &Rules) -> Option<&'a 
     is_new.then_some(wanted)
 }
 
+impl Replica {
+    /// Whether the rules of this node's configuration are about to replace those in force.
+    pub fn has_newer_rules(&self) -> bool {
+        let configured = self.settings().rules.as_ref();
+        wanted_rules(configured, &self.machine().read().monitor().rules).is_some()
+    }
+}
+
 pub(crate) async fn tick(replica: Arc<Replica>) {
     while let Some(tenure) = replica.lead().await {
         let mut pause = TIMER_LOOK;

@@ -222,6 +222,14 @@ impl State {
                 self.registers.sources.add_progress(name, *progress);
                 Reply::Done
             }
+            Command::NoteCovered(covers) => {
+                crate::protection::remember(self, at, covers, None);
+                Reply::Done
+            }
+            Command::AcknowledgeUncovered { covers, actor } => {
+                crate::protection::remember(self, at, covers, Some(actor));
+                Reply::Done
+            }
             Command::BeginSilence(wanted) => {
                 self.write_cases(|cases| cases.begin_silence(at, &wanted)).into()
             }
@@ -243,7 +251,9 @@ impl State {
             }
             Command::PushModel(push) => self.scoring.push_model(at, *push, changes).into(),
             Command::ReportModel(report) => self.scoring.report_model(at, *report, changes).into(),
-            Command::StepModel(step) => self.scoring.step_model(at, &step, changes).into(),
+            Command::StepModel(step) => {
+                self.scoring.step_model(at, &step, self.level >= Level::DEVICES, changes).into()
+            }
             Command::AssignModel { purpose, model, actor, reason } => {
                 self.scoring.assign(at, purpose, [&model, &actor, &reason], changes).into()
             }
@@ -350,7 +360,10 @@ impl State {
             Command::SealMonth(seal) => privacy::seal_month(self, at, &seal).into(),
             Command::Restrict { key, lift, actor, reason } => {
                 self.subsidies.entitlements.look_at(&key, &self.registers.rows);
-                self.write_registers(at, |it| it.restrict(&key, lift, [&actor, &reason])).into()
+                let done =
+                    self.write_registers(at, |it| it.restrict(&key, lift, [&actor, &reason]));
+                crate::tasks::pass_to_housemates(self, &key);
+                done.into()
             }
             Command::ChangeSite { change, actor } => {
                 let allowed = self.scoring.views.allow(&change);

@@ -179,6 +179,10 @@ commands! {
     DEVICES ONCE SetSender { name: String, sealed: Option<Vec<u8>> },
     /// What one node has counted of a source since its last report.
     DEVICES ONCE RecordSourceProgress { name: String, progress: Box<registers::SourceProgress> },
+    /// These covers are in force, which ends the acknowledgement of their loss.
+    DEVICES REPEATABLE NoteCovered(Vec<crate::protection::Cover>),
+    /// Somebody accepts that these covers are missing.
+    DEVICES ONCE AcknowledgeUncovered { covers: Vec<crate::protection::Cover>, actor: String },
 }
 
 /// What a command answers.

@@ -27,6 +27,8 @@ pub struct Desk {
     /// By the id of an open case.
     #[serde(skip)]
     pub positions: OrdMap<String, crate::positions::Position>,
+    #[serde(skip)]
+    pub covers: crate::protection::Remembered,
 }
 
 /// A copy of the state that a node has sent to its end.

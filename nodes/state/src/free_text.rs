@@ -95,6 +95,8 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::RecordSource { .. }
         | C::SetSender { .. }
         | C::RecordSourceProgress { .. }
+        | C::NoteCovered(_)
+        | C::AcknowledgeUncovered { .. }
         | C::StepVault(_)
         | C::SetRules(_)
         | C::RegisterModel(_)

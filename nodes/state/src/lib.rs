@@ -39,6 +39,7 @@ mod parts;
 mod pauses;
 pub mod positions;
 mod privacy;
+pub mod protection;
 mod reading;
 mod recent;
 mod replayed;
@@ -54,6 +55,7 @@ mod subsidies;
 pub mod tasks;
 #[cfg(test)]
 mod tests;
+mod unknown_devices;
 
 pub use apply::State;
 pub use checks::{Checks, Digest, Divergence};
@@ -73,3 +75,4 @@ pub use snapshot::FrozenState;
 pub use subsidies::casework::{CASE_STEPS_MAX, files as stored_files, rehearse};
 pub use subsidies::standing::{claim_standing, next_list};
 pub use subsidies::{Answers, SetBy, SettingChange, Settings, Subsidies, claim_month};
+pub use unknown_devices::{UNKNOWN_DEVICES_MAX, unknown_devices};

@@ -3,7 +3,7 @@
 use crate::audit::AuditLog;
 use replica::Replica;
 use state::{Command, Reply};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use tonic::Status;
 
 #[derive(Debug)]
@@ -15,6 +15,8 @@ pub struct Api {
     pub smallest_group: i64,
     /// The cluster has no sign-in.
     pub is_open: bool,
+    /// Set once all handlers exist, before a port opens.
+    pub reviewer: OnceLock<Weak<dyn crate::protection::Reviewer>>,
 }
 
 impl Api {

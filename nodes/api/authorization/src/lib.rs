@@ -16,6 +16,7 @@ pub mod caller;
 pub mod deadline;
 pub mod enforcement;
 pub mod person_scope;
+pub mod protection;
 pub mod reading;
 pub mod residents;
 pub mod status;

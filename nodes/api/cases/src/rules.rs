@@ -2,6 +2,7 @@
 
 use authorization::Api;
 use authorization::caller::acting;
+use authorization::protection::Reviewed;
 use authorization::reading::reach;
 use handlers::backtest::{HANDLED_S, WARM_UP_US};
 use handlers::paging;
@@ -61,6 +62,7 @@ impl Rules for RulesService {
     }
 
     async fn push(&self, request: Request<PushRulesRequest>) -> Result<Response<RuleSet>, Status> {
+        reach(&self.0.replica, request.metadata(), ReadLevel::Linearizable).await?;
         let mut request = request.into_inner();
         request.actor = acting(&request.actor);
         if request.actor.is_empty() {
@@ -75,8 +77,12 @@ impl Rules for RulesService {
         let kinds = self.0.replica.machine().event_check().kinds;
         rules.check_kinds(&kinds).map_err(Status::invalid_argument)?;
         let push = RulePush::new(&rules, &request.actor, &request.note);
-        let command = Command::PushRules(Box::new(push));
-        let (index, reply) = self.0.commit(&command).await?;
+        let change = Reviewed::new(&self.0, Command::PushRules(Box::new(push)))?;
+        let uncovered = change.uncovered();
+        if change.must_ask(request.ask_first) {
+            return Ok(Response::new(RuleSet { uncovered, ..self.in_force() }));
+        }
+        let (index, reply) = change.commit(&self.0).await?;
         match reply {
             Reply::Done => Ok(Response::new(RuleSet {
                 version: rules.version,
@@ -85,6 +91,7 @@ impl Rules for RulesService {
                 note: request.note,
                 at_us: 0,
                 log_index: index,
+                uncovered,
             })),
             _ => Err(Status::internal("the log answered something else than that it is done")),
         }
@@ -158,5 +165,6 @@ fn message(version: &RuleVersion) -> RuleSet {
         note: version.note.clone(),
         at_us: version.at_us,
         log_index: version.log_index,
+        uncovered: Vec::new(),
     }
 }

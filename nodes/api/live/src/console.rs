@@ -84,7 +84,7 @@ impl Subscription {
 
     async fn next(&mut self) -> Result<Vec<Event>, Status> {
         self.wait().await;
-        let (mut alerts, status) = self.read();
+        let (mut alerts, mut status) = self.read();
         let mut events = Vec::new();
         if status.sees_cases && (self.sent.is_none() || !alerts.is_empty()) {
             self.permit.release_all(&mut alerts).await?;
@@ -102,6 +102,7 @@ impl Subscription {
         self.sent = self.sent.max(Some(status.applied_index)).filter(|_| status.sees_cases);
         if Instant::now() >= self.status_due {
             self.status_due = Instant::now() + STATUS_EVERY;
+            status.uncovered = operations_api::protection::unacknowledged(&self.api);
             events.push(Event::default().event("status").data(to_json("LiveStatus", &status)?));
         }
         Ok(events)

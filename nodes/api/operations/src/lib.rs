@@ -3,6 +3,7 @@
 pub mod cluster;
 mod context;
 pub mod monitoring;
+pub mod protection;
 pub mod scrape;
 
 pub use context::OperationsApi;

@@ -58,6 +58,7 @@ impl Doors {
             limits: config.limits.clone(),
             smallest_group: reports::SMALLEST_GROUP.into(),
             is_open: !config.security.sign_in,
+            reviewer: std::sync::OnceLock::new(),
         });
         let (api, capacity) = (|| Arc::clone(&shared), Arc::new(Limits::new(&config.limits)));
         let guard = Guard::new(config.security.clone(), provider, keys);
@@ -109,6 +110,8 @@ impl Doors {
             inference,
             ingest,
         });
+        let reviewer = Arc::downgrade(&doors.operations);
+        shared.reviewer.get_or_init(|| reviewer);
         let mut tasks = doors.spawn_tasks();
         tasks.push(tokio::spawn(dead_letters::record(Arc::clone(&doors.ingest), waiting)));
         (doors, tasks)
@@ -129,6 +132,8 @@ impl Doors {
         tasks.push(tokio::spawn(served::run(Arc::clone(&self.inference))));
         tasks.push(tokio::spawn(monitoring::report_peers(Arc::clone(operations))));
         tasks.push(tokio::spawn(monitoring::sample(Arc::clone(operations))));
+        let remember = operations_api::protection::remember(Arc::clone(operations));
+        tasks.push(tokio::spawn(within(anybody(), remember)));
         if let Some(exporter) = config.traces.clone() {
             tasks.push(tokio::spawn(monitoring::traces::export(Arc::clone(operations), exporter)));
         }

@@ -3,6 +3,7 @@
 pub(crate) mod alert;
 mod alert_list;
 pub(crate) mod casework;
+pub(crate) mod protection;
 pub(crate) mod rules;
 mod rules_try;
 mod silence;

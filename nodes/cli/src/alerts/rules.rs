@@ -1,11 +1,12 @@
 //! `hearth rules`.
 
+use super::protection::Confirmation;
 use super::rules_try::{self, TryArgs};
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::{Failure, Format, print_table, time_text};
 use clap::Subcommand;
-use client::rpc;
+use client::{Client, rpc};
 use proto::hearth::{GetRulesRequest, PushRulesRequest, RuleSet, RulesHistoryRequest};
 use rules::Rules;
 use std::path::{Path, PathBuf};
@@ -33,6 +34,8 @@ pub(crate) enum RulesCommand {
         /// The reason, which is recorded in the history.
         #[arg(long, default_value = "")]
         note: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
     /// Lists the pushed rule sets, newest first
     History,
@@ -55,7 +58,13 @@ pub(crate) async fn run(command: RulesCommand, remote: &Remote) -> anyhow::Resul
             }
             Ok(())
         }
-        RulesCommand::Push { file, actor, note } => push(&file, actor, note, remote).await,
+        RulesCommand::Push { file, actor, note, confirmation } => {
+            let text = read(&file)?.to_text();
+            let request = PushRulesRequest { text, actor, note, ask_first: false };
+            let set = push(&remote.client()?, &request, confirmation).await?;
+            println!("version {} is in force from log index {} on", set.version, set.log_index);
+            Ok(())
+        }
         RulesCommand::History => history(remote).await,
         RulesCommand::Try(args) => rules_try::run(args, remote).await,
     }
@@ -90,13 +99,16 @@ fn show(rules: &Rules, remote: &Remote) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn push(file: &Path, actor: String, note: String, remote: &Remote) -> anyhow::Result<()> {
-    let text = read(file)?.to_text();
-    let client = remote.client()?;
-    let request = PushRulesRequest { text, actor, note };
-    let set = rpc!(client, rules_client.push(request)).await?;
-    println!("version {} is in force from log index {} on", set.version, set.log_index);
-    Ok(())
+pub(crate) async fn push(
+    client: &Client,
+    request: &PushRulesRequest,
+    confirmation: Confirmation,
+) -> anyhow::Result<RuleSet> {
+    let send = |ask_first| async move {
+        let request = PushRulesRequest { ask_first, ..request.clone() };
+        rpc!(client, rules_client.push(request)).await
+    };
+    confirmation.change(send, |it| &it.uncovered).await
 }
 
 async fn history(remote: &Remote) -> anyhow::Result<()> {

@@ -6,12 +6,12 @@ use crate::terminal::harmless::on_a_line;
 use crate::terminal::output::{Failure, Format};
 use crate::terminal::paging::refusals_limit;
 use crate::terminal::progress::Progress;
+use crate::terminal::question::is_interactive;
 use anyhow::Context as _;
 use clap::Args;
 use client::{Client, ClientError, imports_client};
 use proto::hearth::{ImportOptions, ImportPlan, ImportQuestion, ImportReceipt, ImportRequest};
 use serde_json::json;
-use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
 const CHUNK_BYTES: usize = 1 << 20;
@@ -195,10 +195,6 @@ async fn send(
         outcome.show_plans(format);
     }
     Ok(outcome)
-}
-
-fn is_interactive() -> bool {
-    std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
 }
 
 fn prompt(text: &str) -> anyhow::Result<String> {

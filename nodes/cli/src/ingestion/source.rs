@@ -1,13 +1,14 @@
 //! `hearth source`: connects device platforms and brokers, and shows how every source fares.
 
+use crate::alerts::protection::Confirmation;
 use crate::args::Remote;
 use crate::terminal::output::{Format, print_table};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use client::rpc;
 use proto::hearth::{
-    ListSourcesRequest, MessagePreview, PreviewMessageRequest, SetSourceRequest, SourceDetail,
-    SourceRequest, SourceSettings, SourceStatus,
+    ListSourcesRequest, MessagePreview, PreviewMessageRequest, RemoveSourceRequest,
+    SetSourceRequest, SourceDetail, SourceRequest, SourceSettings, SourceStatus,
 };
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -20,7 +21,11 @@ pub(crate) enum SourceCommand {
     /// Changes a source, and keeps whatever is not given
     Update(Connection),
     /// Disconnects a source that was added
-    Remove { name: String },
+    Remove {
+        name: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
     /// Lists the sources with their states and counts
     List,
     /// Shows a source's settings, its partitions, and the last messages that were not understood
@@ -79,6 +84,8 @@ pub(crate) struct Connection {
     /// A limit or a setting of the transport, such as rate_per_s=500; repeat it for each
     #[arg(long = "option", value_name = "KEY=VALUE")]
     options: Vec<String>,
+    #[command(flatten)]
+    confirmation: Confirmation,
 }
 
 impl Reading {
@@ -106,9 +113,13 @@ pub(crate) async fn run(command: SourceCommand, remote: &Remote) -> anyhow::Resu
     match command {
         SourceCommand::Add(connection) => set(connection, false, remote).await?,
         SourceCommand::Update(connection) => set(connection, true, remote).await?,
-        SourceCommand::Remove { name } => {
-            let request = SourceRequest { name };
-            print_sources(&rpc!(client, sources_client.remove(request)).await?.sources, format);
+        SourceCommand::Remove { name, confirmation } => {
+            let (client, name) = (&client, &name);
+            let send = |ask_first| async move {
+                let request = RemoveSourceRequest { name: name.clone(), ask_first };
+                rpc!(client, sources_client.remove(request)).await
+            };
+            print_sources(&confirmation.change(send, |it| &it.uncovered).await?.sources, format);
         }
         SourceCommand::List => print_sources(
             &rpc!(client, sources_client.list(ListSourcesRequest {})).await?.sources,
@@ -150,17 +161,20 @@ pub(crate) async fn run(command: SourceCommand, remote: &Remote) -> anyhow::Resu
 }
 
 async fn set(connection: Connection, update: bool, remote: &Remote) -> anyhow::Result<()> {
-    let Connection { name, reading, mqtt, kafka, topics, secret, broker_ca, options } = connection;
+    let Connection { name, reading, mqtt, kafka, topics, secret, broker_ca, options, confirmation } =
+        connection;
     let broker =
         mqtt.map(|it| ("mqtt".to_owned(), it)).or_else(|| kafka.map(|it| ("kafka".to_owned(), it)));
     let ((transport, address), ca) = (broker.unwrap_or_default(), text_of(broker_ca.as_deref())?);
     let settings =
         Some(SourceSettings { transport, address, topics, options, ca, ..reading.settings()? });
-    let (client, request) = (
-        remote.client()?,
-        SetSourceRequest { name, settings, secret: secret.unwrap_or_default(), update },
-    );
-    let set = rpc!(client, sources_client.set(request)).await?;
+    let (client, secret) = (&remote.client()?, secret.unwrap_or_default());
+    let request = &SetSourceRequest { name, settings, secret, update, ask_first: false };
+    let send = |ask_first| async move {
+        let request = SetSourceRequest { ask_first, ..request.clone() };
+        rpc!(client, sources_client.set(request)).await
+    };
+    let set = confirmation.change(send, |it| &it.uncovered).await?;
     if !set.path.is_empty() {
         print_table!(remote.format, set => { name: request.name, path, secret, });
         eprintln!(

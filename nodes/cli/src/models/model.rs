@@ -2,12 +2,13 @@
 
 use super::model_report::{self, ReportArgs};
 use super::model_show;
+use crate::alerts::protection::Confirmation;
 use crate::args::Remote;
 use crate::ignored_options::{self, ActorOption as _};
 use crate::models::shipped;
 use crate::terminal::output::{Failure, print_rows};
 use clap::Subcommand;
-use client::rpc;
+use client::{Client, rpc};
 use models::Package;
 use proto::hearth::{ChangeModelRequest, ListModelsRequest, ModelVersion};
 use std::path::PathBuf;
@@ -130,13 +131,15 @@ pub(crate) struct By {
     /// The reason, which is recorded in the history.
     #[arg(long, default_value = "")]
     reason: String,
+    #[command(flatten)]
+    confirmation: Confirmation,
 }
 
 fn request(
     action: &str,
     name: String,
     version: String,
-    By { actor, reason }: By,
+    By { actor, reason, confirmation }: By,
 ) -> ChangeModelRequest {
     ChangeModelRequest {
         name,
@@ -144,6 +147,7 @@ fn request(
         action: action.to_owned(),
         actor,
         reason,
+        ask_first: !confirmation.yes,
         ..Default::default()
     }
 }
@@ -188,7 +192,8 @@ pub(crate) async fn run(command: ModelCommand, remote: &Remote) -> anyhow::Resul
             request("revive", name, String::new(), by)
         }
     };
-    change(step, remote).await
+    print_models(&[change(&remote.client()?, &step).await?], remote);
+    Ok(())
 }
 
 /// What is missing is said beside the result; a cluster that insists refuses it.
@@ -255,12 +260,17 @@ async fn ask(
     Ok(answer.models)
 }
 
-async fn change(request: ChangeModelRequest, remote: &Remote) -> anyhow::Result<()> {
-    let client = remote.client()?;
-    crate::views::backfill::wait_before(&client, &request).await;
-    let changed = rpc!(client, models_client.change(request)).await?;
-    print_models(&[changed], remote);
-    Ok(())
+/// The request's `ask_first` holds only at a terminal.
+pub(crate) async fn change(
+    client: &Client,
+    request: &ChangeModelRequest,
+) -> anyhow::Result<ModelVersion> {
+    crate::views::backfill::wait_before(client, request).await;
+    let send = |ask_first| async move {
+        let request = ChangeModelRequest { ask_first, ..request.clone() };
+        rpc!(client, models_client.change(request)).await
+    };
+    Confirmation { yes: !request.ask_first }.change(send, |it| &it.uncovered).await
 }
 
 fn print_models(models: &[ModelVersion], remote: &Remote) {

@@ -175,7 +175,11 @@ pub(crate) async fn change(
     action: &str,
     actor: &str,
 ) -> anyhow::Result<()> {
-    let request = ChangeModelRequest {
+    super::model::change(client, &step(model, action, actor)).await.map(drop)
+}
+
+pub(crate) fn step(model: &ModelVersion, action: &str, actor: &str) -> ChangeModelRequest {
+    ChangeModelRequest {
         name: model.name.clone(),
         version: model.version.clone(),
         action: action.to_owned(),
@@ -183,10 +187,7 @@ pub(crate) async fn change(
         // Everybody, in the one step that has a share.
         share: if action == "shadow" { 100 } else { 0 },
         ..ChangeModelRequest::default()
-    };
-    crate::views::backfill::wait_before(client, &request).await;
-    rpc!(client, models_client.change(request)).await?;
-    Ok(())
+    }
 }
 
 /// Waits until every node has the model ready.

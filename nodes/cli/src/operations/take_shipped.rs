@@ -1,12 +1,13 @@
 //! `hearth cluster take-shipped`: brings a cluster to the models and rules that come with this program.
 
 use super::shipped_survey::{Item, Offer, RULES, Standing, survey};
+use crate::alerts::protection::Confirmation;
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::models::shipped;
 use crate::terminal::output::{Failure, print_rows};
-use client::{Client, ClientError, rules_client};
-use proto::hearth::PushRulesRequest;
+use client::{Client, ClientError};
+use proto::hearth::{ChangeModelRequest, PushRulesRequest};
 use serde_json::json;
 use tonic::Code;
 
@@ -26,6 +27,8 @@ pub(crate) struct TakeArgs {
     /// Who acts
     #[arg(long, actor_or_user = "operator")]
     actor: String,
+    #[command(flatten)]
+    confirmation: Confirmation,
 }
 
 const FAILED: &str = "failed";
@@ -79,7 +82,7 @@ async fn settle(client: &Client, item: &Item, args: &TakeArgs) -> (&'static str,
     }
     let mut step =
         if name == RULES { "push them (duty_manager)" } else { "push it (data_scientist)" };
-    let Err(error) = take(client, &item.offer, &args.actor, &mut step).await else {
+    let Err(error) = take(client, &item.offer, args, &mut step).await else {
         return ("taken", item.content.clone());
     };
     match error.downcast_ref() {
@@ -94,20 +97,22 @@ async fn settle(client: &Client, item: &Item, args: &TakeArgs) -> (&'static str,
 }
 
 /// Does the steps that are left. After a failure, `step` says which one it was and whose role it is.
-async fn take(client: &Client, offer: &Offer, actor: &str, step: &mut &str) -> anyhow::Result<()> {
+async fn take(
+    client: &Client,
+    offer: &Offer,
+    args: &TakeArgs,
+    step: &mut &str,
+) -> anyhow::Result<()> {
+    let TakeArgs { actor, confirmation, .. } = args;
     match offer {
         Offer::Rules(rules) => {
             let request = PushRulesRequest {
                 text: rules.to_text(),
-                actor: actor.to_owned(),
+                actor: actor.clone(),
                 note: "the suggested set".to_owned(),
+                ask_first: false,
             };
-            let pushed = client.call(|channel| {
-                let request = request.clone();
-                async move { rules_client(channel).push(request).await }
-            });
-            pushed.await?;
-            Ok(())
+            crate::alerts::rules::push(client, &request, *confirmation).await.map(drop)
         }
         Offer::Model { package, held } => {
             let version = match held {
@@ -120,7 +125,9 @@ async fn take(client: &Client, offer: &Offer, actor: &str, step: &mut &str) -> a
             if version.state == "validated" {
                 shipped::change(client, &version, "approve", actor).await?;
             }
-            shipped::change(client, &version, "activate", actor).await
+            let activate = shipped::step(&version, "activate", actor);
+            let request = ChangeModelRequest { ask_first: !confirmation.yes, ..activate };
+            crate::models::model::change(client, &request).await.map(drop)
         }
     }
 }

@@ -5,8 +5,9 @@ use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::harmless::on_a_line;
 use crate::terminal::output::print_table;
-use crate::terminal::output::{Failure, Format, print_rows, time_text};
+use crate::terminal::output::{Format, print_rows, time_text};
 use crate::terminal::paging;
+use crate::terminal::question::confirm;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use client::{Client, ClientError, privacy_client};
@@ -16,7 +17,6 @@ use proto::hearth::{
 use schema::personal::Erasure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -142,19 +142,6 @@ async fn send(
         }
     });
     call.await
-}
-
-pub(super) fn confirm() -> anyhow::Result<()> {
-    if !std::io::stdin().is_terminal() {
-        return Err(Failure::usage("nothing was changed: confirm with --yes").into());
-    }
-    eprint!("Go ahead? [y/N] ");
-    let mut answer = String::new();
-    std::io::stdin().read_line(&mut answer)?;
-    if matches!(answer.trim().to_lowercase().as_str(), "y" | "yes" | "是") {
-        return Ok(());
-    }
-    Err(Failure::refused("nothing was changed").into())
 }
 
 fn print_receipt(receipt: &PersonReceipt, verb: &str, format: Format) {

@@ -1,10 +1,11 @@
 //! `hearth retention`.
 
-use super::person::{WITHIN, confirm};
+use super::person::WITHIN;
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
 use crate::terminal::output::{Format, print_rows, time_text};
+use crate::terminal::question::confirm;
 use clap::{ArgGroup, Args, Subcommand};
 use client::rpc;
 use client::{Client, ClientError, privacy_client};

@@ -5,4 +5,5 @@ pub(crate) mod hidden;
 pub(crate) mod output;
 pub(crate) mod paging;
 pub(crate) mod progress;
+pub(crate) mod question;
 pub(crate) mod zone;

@@ -206,6 +206,12 @@ impl Block {
         Err(MappingError::Layout { path: path.to_owned(), reason: reason.to_owned() })
     }
 
+    /// `None` if a message may name any kind.
+    pub(super) fn kinds(&self) -> Option<impl Iterator<Item = &str>> {
+        let is_fixed = matches!(self.kind.place, Place::Constant(_)) || !self.kind.map.is_empty();
+        is_fixed.then(|| self.kind.possible())
+    }
+
     pub(super) fn is_timed_on_receipt(&self) -> bool {
         self.event_time.contains(&When::Received)
     }

@@ -274,6 +274,12 @@ impl Mapping {
         matches!(self.layout, Layout::Message(_))
     }
 
+    /// The kinds of events that it names; `None` if a message may name any.
+    pub fn kinds(&self) -> Option<Vec<String>> {
+        let each: Option<Vec<_>> = self.blocks.iter().map(Block::kinds).collect();
+        Some(each?.into_iter().flatten().map(str::to_owned).collect())
+    }
+
     /// What each block made of one line; the error is about all of it.
     pub(super) fn events(&self, spot: Spot<'_>) -> Result<Vec<Outcome>, String> {
         let row = self.row(spot.text)?;

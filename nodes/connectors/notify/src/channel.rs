@@ -104,6 +104,16 @@ impl Channel {
         Ok(Self { kind, rate, reveals: reveal, roles, regions, ..Self::new(&name, transport) })
     }
 
+    /// Empty for all roles, and `None` for none. A robot reaches only staff.
+    pub(crate) fn reached_roles(&self) -> Option<Vec<String>> {
+        if self.kind != "robot" {
+            return Some(self.roles.clone());
+        }
+        let mut staff = cases::OFFICIAL.map(str::to_owned).to_vec();
+        staff.retain(|it| self.roles.is_empty() || self.roles.contains(it));
+        (!staff.is_empty()).then_some(staff)
+    }
+
     pub(crate) fn takes(
         &self,
         state: &State,

@@ -8,6 +8,7 @@ use parking_lot::{Mutex, RwLock};
 use replica::Replica;
 use replica::identities::{Vault, unlock};
 use serde::{Deserialize, Serialize};
+use state::{Command, DeskStep};
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -118,6 +119,13 @@ impl Channels {
         })
     }
 
+    fn open_sealed(&self, vault: &Vault, sealed: &[u8]) -> Result<Channel, String> {
+        let stored =
+            vault.decrypt(CONTEXT, sealed).ok().and_then(|it| serde_json::from_slice(&it).ok());
+        let channel = self.open_stored(&stored.ok_or("it is damaged")?)?;
+        Ok(Channel { sealed: Some(sealed.to_vec()), ..channel })
+    }
+
     /// Opens the stored channels that are new, and drops those that were replaced or removed.
     pub(crate) fn follow(&self, replica: &Replica) {
         let mut followed = self.followed.lock();
@@ -138,15 +146,8 @@ impl Channels {
             if open.iter().any(|it| it.sealed.as_ref() == Some(sealed)) {
                 continue;
             }
-            let stored =
-                vault.decrypt(CONTEXT, sealed).ok().and_then(|it| serde_json::from_slice(&it).ok());
-            match stored
-                .ok_or_else(|| "it is damaged".to_owned())
-                .and_then(|it| self.open_stored(&it))
-            {
-                Ok(channel) => {
-                    open.push(Arc::new(Channel { sealed: Some(sealed.clone()), ..channel }));
-                }
+            match self.open_sealed(&vault, sealed) {
+                Ok(channel) => open.push(Arc::new(channel)),
                 Err(error) => {
                     tracing::error!(error, "this node cannot use a stored notice channel");
                 }
@@ -154,6 +155,22 @@ impl Channels {
         }
         *self.open.write() = open;
     }
+}
+
+/// The roles and the regions that each channel reaches after a command. An empty list stands for all.
+pub fn audiences(notifier: &Notifier, change: Option<&Command>) -> Vec<[Vec<String>; 2]> {
+    let Notifier { channels, replica, .. } = notifier;
+    channels.follow(replica);
+    let mut all = channels.all();
+    if let Some(Command::StepDesk(step)) = change
+        && let DeskStep::SetChannel { name, sealed } = &**step
+    {
+        all.retain(|it| it.name != *name);
+        let vault = unlock(replica, &replica.machine().read()).ok().flatten();
+        let new = vault.zip(sealed.as_ref());
+        all.extend(new.and_then(|(vault, it)| channels.open_sealed(&vault, it).ok().map(Arc::new)));
+    }
+    all.iter().filter_map(|it| Some([it.reached_roles()?, it.regions.clone()])).collect()
 }
 
 /// Checks a channel as the configuration's are checked, and encrypts it for the log.

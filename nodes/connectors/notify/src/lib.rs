@@ -28,7 +28,7 @@ mod timing;
 mod transport;
 mod webhook;
 
-pub use channels::{Channels, seal_channel};
+pub use channels::{Channels, audiences, seal_channel};
 pub use edition::Edition;
 pub use expose::expose;
 pub use hold::{Hold, begin as hold_from_now_on};

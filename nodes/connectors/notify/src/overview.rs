@@ -39,6 +39,7 @@ pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
         notices_go: notices_go(notifier).to_owned(),
         node_id: notifier.replica.id(),
         is_leader: notifier.replica.raft().is_leader(),
+        uncovered: Vec::new(),
     }
 }
 

@@ -49,10 +49,18 @@ impl Triage {
     }
 
     pub fn category(&self, alert: &Alert) -> Category {
-        if alert.once.iter().chain([&alert.kind]).any(|kind| DANGERS.contains(&kind.as_str())) {
+        if alert.once.iter().any(|kind| DANGERS.contains(&kind.as_str())) {
             return Category::Danger;
         }
-        let (kind, is_critical) = (alert.kind.as_str(), alert.severity == Severity::Critical);
+        self.category_of(&alert.kind, alert.severity, alert.model == RULES)
+    }
+
+    /// The category of a new case.
+    pub fn category_of(&self, kind: &str, severity: Severity, is_by_rule: bool) -> Category {
+        if DANGERS.contains(&kind) {
+            return Category::Danger;
+        }
+        let is_critical = severity == Severity::Critical;
         let is_of_device = DEVICES.contains(&kind)
             || kind.starts_with(DEVICE_PREFIX)
             || self.device_kinds.contains(kind);
@@ -62,7 +70,7 @@ impl Triage {
         // The rules make a fault critical when it has swallowed an alarm.
         let is_of_people = kind == FAULT || !(is_of_device || kind == OUTAGE);
         // A rule reports what is happening, whereas a model's finding may be a risk over months.
-        let is_acute = is_critical || (alert.severity == Severity::Major && alert.model == RULES);
+        let is_acute = is_critical || (severity == Severity::Major && is_by_rule);
         if is_of_people && is_acute { Category::Danger } else { Category::Other }
     }
 

@@ -17,7 +17,7 @@ mod set;
 pub use conditions::{
     Comparison, Conditions, Found, Kept, Novelty, Pause, PlaceId, Plan, Previous, Sight, Signal,
     Spot, Trial, Verdict, WearerChange, What, body_sensors, check_data, erase_home, is_replay,
-    is_undated, novelty, pauses,
+    is_undated, novelty, of_device_alarms, pauses,
 };
 pub use set::{
     AlertRule, BedExit, DANGER_CLASS, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay,

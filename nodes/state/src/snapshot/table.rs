@@ -145,6 +145,7 @@ const TABLE: &[Entry] = &[
     section!("case_positions" DEVICES Tagged desk.positions),
     section!("senders" DEVICES Tagged sources.senders),
     section!("source_progress" DEVICES Tagged sources.progress),
+    section!("covers" DEVICES Tagged desk.covers),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

@@ -2,7 +2,7 @@
 
 pub mod rows;
 
-use crate::caller::{current, sees, unseen};
+use crate::caller::{check_does_casework, current, sees, unseen};
 use crate::enforcement::mark_refused;
 use crate::status::{from_raft, from_refusal};
 use access::{AccessStep, Area, Caller};
@@ -19,9 +19,22 @@ use std::collections::BTreeSet;
 use tonic::Status;
 
 /// Proposes a command as the current caller. Returns its log index and its reply, unless that is a refusal.
-#[macros::boxed]
 pub async fn commit(replica: &Replica, command: &Command) -> Result<(u64, Reply), Status> {
+    if state::protection::can_uncover(command) {
+        return Err(Status::internal("this change has not been reviewed for what it uncovers"));
+    }
+    commit_reviewed(replica, command).await
+}
+
+#[macros::boxed]
+pub(crate) async fn commit_reviewed(
+    replica: &Replica,
+    command: &Command,
+) -> Result<(u64, Reply), Status> {
     check(&replica.machine().read(), &current(), command)?;
+    if is_casework(command) {
+        check_does_casework(&replica.machine().read(), &current())?;
+    }
     if replica.warehouse().city().is_some() && loads_registers(command) {
         let message = "a city shows what its districts publish: load this into the district";
         return Err(Status::failed_precondition(message));
@@ -42,6 +55,13 @@ pub async fn commit(replica: &Replica, command: &Command) -> Result<(u64, Reply)
         (_, Reply::Refused(refusal)) => Err(from_refusal(refusal)),
         committed => Ok(committed),
     }
+}
+
+fn is_casework(command: &Command) -> bool {
+    matches!(command, Command::StepDesk(step) if matches!(
+        **step,
+        DeskStep::Absence { .. } | DeskStep::AddRecord { .. } | DeskStep::AddVisit { .. }
+    ))
 }
 
 fn loads_registers(command: &Command) -> bool {
@@ -154,6 +174,8 @@ impl<'a> Scope<'a> {
             | Command::SetListAnswers { .. }
             | Command::SetSender { .. }
             | Command::RecordSourceProgress { .. }
+            | Command::NoteCovered(_)
+            | Command::AcknowledgeUncovered { .. }
             | Command::ChangeSite { .. }
             | Command::StepPack(_)
             | Command::SetSampleRetention { .. }

@@ -6,6 +6,7 @@ use crate::Inference;
 use crate::errors::from_serving;
 use crate::views::{backfill, exact_rows::push_command};
 use authorization::caller::acting;
+use authorization::protection::Reviewed;
 use authorization::reading::reach;
 use authorization::status::from_raft;
 use bytes::Bytes;
@@ -13,10 +14,11 @@ use models::{CARD, Outcome, Package, Status as Stage};
 use proto::hearth::models_server::Models;
 use proto::hearth::{
     BacktestRequest, ChangeModelRequest, GetOutcomesRequest, ListModelsRequest, ListModelsResponse,
-    ModelOutcomes, ModelVersion, PushRequest,
+    ModelOutcomes, ModelVersion, PushRequest, Uncovered,
 };
 use raft::ReadLevel;
 use scores::{ModelAction, ModelPush, ModelRecord, ModelStep, Purpose};
+use serving::validator::Trial;
 use serving::{ServingError, push_check};
 use sha2::{Digest as _, Sha256};
 use state::{Command, Level};
@@ -109,9 +111,12 @@ impl Models for ModelsService {
         let deadline = authorization::deadline::of(request.metadata());
         let request = request.into_inner();
         let (name, version) = (request.name.clone(), request.version.clone());
-        match ModelAction::parse(&request.action) {
+        let uncovered = match ModelAction::parse(&request.action) {
             Some(action) => step(&self.inference, request, action, deadline).await?,
-            None if request.action == "assign" => assign(&self.inference, request).await?,
+            None if request.action == "assign" => {
+                assign(&self.inference, request).await?;
+                Vec::new()
+            }
             None => {
                 let known = ModelAction::WORDS.join(", ");
                 return Err(Status::invalid_argument(format!(
@@ -119,7 +124,7 @@ impl Models for ModelsService {
                     request.action
                 )));
             }
-        }
+        };
         let version = match version.as_str() {
             "" => self
                 .inference
@@ -134,7 +139,8 @@ impl Models for ModelsService {
         };
         let found =
             version.and_then(|version| describe(&self.inference, &name, &version, Detail::Line));
-        Ok(Response::new(found.unwrap_or(ModelVersion { name, ..ModelVersion::default() })))
+        let found = found.unwrap_or(ModelVersion { name, ..ModelVersion::default() });
+        Ok(Response::new(ModelVersion { uncovered, ..found }))
     }
 }
 
@@ -179,11 +185,13 @@ pub(crate) async fn register(
     let golden = package.golden().ok().flatten();
     notes.extend(push_check::of_ignored(&package));
     check_space(inference, &record)?;
+    notes.extend(estimate_view(inference, new_view.as_deref(), &record.author).await?);
     if let Some(required) = required {
         let known = inference.replica.until_level(|level| level >= required).await;
         known.map_err(|error| from_raft(&error))?;
     }
-    let verdict = inference.serving.models.validate(blob, bytes.clone()).await;
+    let Trial { verdict, footprint, .. } =
+        inference.serving.models.validate(blob, bytes.clone()).await;
     match verdict.outcome {
         Outcome::Ready => {}
         Outcome::Refused => return Err(Status::invalid_argument(verdict.said)),
@@ -191,25 +199,37 @@ pub(crate) async fn register(
             return Err(from_serving(&ServingError::NotReady { said: verdict.said }));
         }
     }
-    let meaning = Box::pin(push_check::of_meaning(&inference.serving, package)).await;
+    let meaning = Box::pin(push_check::of_meaning(&inference.serving, package, footprint)).await;
     meaning.map_err(|error| from_serving(&error))?;
     inference.replica.raft().put_blob(bytes).await.map_err(|error| from_raft(&error))?;
     if let Some(text) = new_view {
         // The model is bound to it when it is pushed.
         propose(inference, &push_command(inference, text, record.author.clone()).await?).await?;
     }
-    propose(inference, &Command::PushModel(Box::new(ModelPush { record, gates }))).await?;
+    propose(inference, &Command::PushModel(Box::new(ModelPush { record: record.clone(), gates })))
+        .await?;
     judged(inference, &name, &version).await?;
     let pushed = describe(inference, &name, &version, Detail::Line)
         .ok_or_else(|| Status::unavailable("registered; this node is still catching up"))?;
     // These notes would load the model, and the program does not read them when it pushes its own.
-    if pushed.author != serving::SHIPPED_AUTHOR
-        && let Some(loaded) = inference.serving.models.in_memory(&name, &version)
-    {
-        notes.extend(push_check::of_score(&loaded, golden.as_ref()));
-        notes.extend(push_check::of_defaults(&inference.serving, &loaded));
+    if pushed.author != serving::SHIPPED_AUTHOR {
+        notes.extend(push_check::of_running(&inference.serving, &record, golden.as_ref()).await);
     }
     Ok(ModelVersion { notes, ..pushed })
+}
+
+/// The shipped models' views are part of a node's documented size.
+async fn estimate_view(
+    inference: &Inference,
+    text: Option<&str>,
+    author: &str,
+) -> Result<Option<String>, Status> {
+    let text = text.filter(|_| author != serving::SHIPPED_AUTHOR);
+    let Some(view) = text.and_then(|it| features::FeatureView::parse(it).ok()) else {
+        return Ok(None);
+    };
+    let estimate = crate::views::budget::check(inference, &view).await?;
+    Ok(estimate.is_large.then_some(estimate.text))
 }
 
 fn check_card(inference: &Inference, package: &Package) -> Result<(), Status> {
@@ -309,7 +329,7 @@ pub(crate) async fn change(
     version: &str,
     action: ModelAction,
     actor: &str,
-) -> Result<(), Status> {
+) -> Result<Vec<Uncovered>, Status> {
     let request = ChangeModelRequest {
         name: name.to_owned(),
         version: version.to_owned(),
@@ -351,13 +371,13 @@ async fn step(
     request: ChangeModelRequest,
     action: ModelAction,
     deadline: Option<Instant>,
-) -> Result<(), Status> {
+) -> Result<Vec<Uncovered>, Status> {
     let ChangeModelRequest { name, version, actor, mut reason, share, force, .. } = request;
     let actor = checked_actor(&actor, &reason)?;
+    // A follower may not have applied the push, or the step before this one.
+    let current = replica::reading::reach_by(&inference.replica, ReadLevel::Linearizable, deadline);
+    current.await.map_err(|error| from_raft(&error))?;
     if action == ModelAction::Approve {
-        let current =
-            replica::reading::reach_by(&inference.replica, ReadLevel::Linearizable, deadline);
-        current.await.map_err(|error| from_raft(&error))?;
         match serving::watch::not_compared(&inference.serving, &name, &version)
             .await
             .map_err(Status::unavailable)?
@@ -374,10 +394,6 @@ async fn step(
         }
     }
     if action == ModelAction::Activate || share > 0 {
-        // A follower may not have applied the push yet.
-        let current =
-            replica::reading::reach_by(&inference.replica, ReadLevel::Linearizable, deadline);
-        current.await.map_err(|error| from_raft(&error))?;
         backfill::before_serving(inference, (&name, &version), force, deadline).await?;
     }
     // A rollback asks nobody, and `force` says that somebody knows.
@@ -396,7 +412,11 @@ async fn step(
         four_eyes: config.four_eyes,
         gates: config.gates,
     };
-    propose(inference, &Command::StepModel(Box::new(step))).await
+    let change = Reviewed::new(inference, Command::StepModel(Box::new(step)))?;
+    if !change.must_ask(request.ask_first) {
+        change.commit(inference).await?;
+    }
+    Ok(change.uncovered())
 }
 
 /// Skill and the gates of what was watched are checked here, by this node's figures; those of the shadow in the log.

@@ -4,7 +4,7 @@ use super::body::Posted;
 use super::{Model, told};
 use crate::{Inference, InferenceService};
 use axum::extract::{Path, Request, State};
-use axum::http::StatusCode;
+use axum::http::HeaderMap;
 use axum::response::Response;
 use axum::routing::{get, post};
 use axum::{Extension, Json, Router};
@@ -83,14 +83,14 @@ async fn load(
     Extension(service): Service,
     Path(of): Path<Model>,
     request: Request,
-) -> Result<StatusCode, Response> {
+) -> Result<HeaderMap, Response> {
     let request = RepositoryModelLoadRequest {
         repository_name: String::new(),
         model_name: of.model,
         parameters: parameters(request, &api).await?,
     };
     let answer = service.repository_model_load(tonic::Request::new(request)).await;
-    answer.map(|_| StatusCode::OK).map_err(|status| refuse(&status))
+    answer.map(|it| it.into_parts().0.into_headers()).map_err(|status| refuse(&status))
 }
 
 async fn unload(
@@ -98,12 +98,12 @@ async fn unload(
     Extension(service): Service,
     Path(of): Path<Model>,
     request: Request,
-) -> Result<StatusCode, Response> {
+) -> Result<HeaderMap, Response> {
     let request = RepositoryModelUnloadRequest {
         repository_name: String::new(),
         model_name: of.model,
         parameters: parameters(request, &api).await?,
     };
     let answer = service.repository_model_unload(tonic::Request::new(request)).await;
-    answer.map(|_| StatusCode::OK).map_err(|status| refuse(&status))
+    answer.map(|it| it.into_parts().0.into_headers()).map_err(|status| refuse(&status))
 }

@@ -47,8 +47,7 @@ impl ModelRepositoryService for MlServerRepository {
         let RepositoryModelLoadRequest { repository_name, model_name } = request.into_inner();
         let parameters = HashMap::new();
         let load = triton::RepositoryModelLoadRequest { repository_name, model_name, parameters };
-        repository::load(&self.inference, load).await?;
-        Ok(Response::new(RepositoryModelLoadResponse {}))
+        Ok(repository::load(&self.inference, load).await?.map(|_| RepositoryModelLoadResponse {}))
     }
 
     async fn repository_model_unload(
@@ -59,7 +58,8 @@ impl ModelRepositoryService for MlServerRepository {
         let parameters = HashMap::new();
         let unload =
             triton::RepositoryModelUnloadRequest { repository_name, model_name, parameters };
-        repository::unload(&self.inference, unload).await?;
-        Ok(Response::new(RepositoryModelUnloadResponse {}))
+        Ok(repository::unload(&self.inference, unload)
+            .await?
+            .map(|_| RepositoryModelUnloadResponse {}))
     }
 }

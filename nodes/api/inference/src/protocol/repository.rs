@@ -5,6 +5,8 @@ use crate::Inference;
 use crate::models::service::{change, register};
 use formats::model_config;
 use models::{Format, Package, Status as Stage};
+use proto::WARNING_HEADER;
+use proto::hearth::Uncovered;
 use proto::inference::model_repository_parameter::ParameterChoice;
 use proto::inference::repository_index_response::ModelIndex;
 use proto::inference::{
@@ -15,7 +17,7 @@ use scores::ModelAction;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tonic::Status;
+use tonic::{Response, Status};
 
 /// Who acts where the protocol names nobody.
 const ACTOR: &str = "repository";
@@ -65,7 +67,7 @@ fn name_of(repository_name: String, model_name: String) -> Result<String, Status
 pub(super) async fn load(
     inference: &Arc<Inference>,
     request: RepositoryModelLoadRequest,
-) -> Result<RepositoryModelLoadResponse, Status> {
+) -> Result<Response<RepositoryModelLoadResponse>, Status> {
     let name = name_of(request.repository_name, request.model_name)?;
     let parameters: BTreeMap<_, _> = request.parameters.into_iter().collect();
     let chosen = chosen(&name, parameters.get("config"), rows_max(inference))?;
@@ -95,9 +97,19 @@ pub(super) async fn load(
         Some(version) => version,
         None => newest(inference, &name)?,
     };
-    take_up(inference, &name, &version).await?;
+    let uncovered = take_up(inference, &name, &version).await?;
     wait_loaded(inference, &name, &version).await?;
-    Ok(RepositoryModelLoadResponse { model_name: name, is_loaded: true })
+    Ok(warned(RepositoryModelLoadResponse { model_name: name, is_loaded: true }, &uncovered))
+}
+
+/// The protocol's messages have no field for what a change uncovers.
+fn warned<T>(message: T, uncovered: &[Uncovered]) -> Response<T> {
+    let mut response = Response::new(message);
+    let warnings = uncovered.iter().map(|it| format!("uncovered: {}", it.summary.escape_default()));
+    for warning in warnings.filter_map(|it| it.parse().ok()) {
+        response.metadata_mut().append(WARNING_HEADER, warning);
+    }
+    response
 }
 
 /// The version that the call's configuration names, if it has one and that names one.
@@ -166,7 +178,11 @@ fn newest(inference: &Inference, name: &str) -> Result<String, Status> {
 }
 
 /// An open cluster lets a valid model answer at once, as Triton does.
-async fn take_up(inference: &Inference, name: &str, version: &str) -> Result<(), Status> {
+async fn take_up(
+    inference: &Inference,
+    name: &str,
+    version: &str,
+) -> Result<Vec<Uncovered>, Status> {
     let (stage, killed) = {
         let state = inference.replica.machine().read();
         let known = state
@@ -203,7 +219,7 @@ async fn wait_loaded(inference: &Inference, name: &str, version: &str) -> Result
 pub(super) async fn unload(
     inference: &Arc<Inference>,
     request: RepositoryModelUnloadRequest,
-) -> Result<RepositoryModelUnloadResponse, Status> {
+) -> Result<Response<RepositoryModelUnloadResponse>, Status> {
     let name = name_of(request.repository_name, request.model_name)?;
     for (key, parameter) in request.parameters.into_iter().collect::<BTreeMap<_, _>>() {
         // No model is made of others here, so none depends on this one.
@@ -215,6 +231,6 @@ pub(super) async fn unload(
             return Err(Status::invalid_argument(said));
         }
     }
-    change(inference, &name, "", ModelAction::Kill, ACTOR).await?;
-    Ok(RepositoryModelUnloadResponse { model_name: name, is_unloaded: true })
+    let uncovered = change(inference, &name, "", ModelAction::Kill, ACTOR).await?;
+    Ok(warned(RepositoryModelUnloadResponse { model_name: name, is_unloaded: true }, &uncovered))
 }

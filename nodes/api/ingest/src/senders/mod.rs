@@ -1,11 +1,13 @@
 //! Sources that are added by a call: every node runs what the replicated state lists.
 
+mod delivered;
 mod preview;
 pub(crate) mod push;
 mod service;
 mod settings;
 pub mod status;
 
+pub use delivered::delivered;
 pub use service::SourcesService;
 
 use crate::IngestApi;
@@ -14,8 +16,9 @@ use formats::payload::Reader;
 use parking_lot::Mutex;
 use settings::{Settings, Transport};
 use sources::Counters;
+use state::protection::Delivered;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::task::JoinHandle;
 
@@ -23,6 +26,8 @@ const FOLLOW_EVERY: Duration = Duration::from_millis(250);
 
 pub struct Senders {
     running: Mutex<BTreeMap<String, Arc<Running>>>,
+    /// What the sources of the configuration deliver.
+    configured: OnceLock<Vec<(String, Delivered)>>,
     /// Whether the cluster was restored and may be a drill, which must not take the live cluster's MQTT sessions.
     is_held: Box<dyn Fn() -> bool + Send + Sync>,
 }
@@ -57,7 +62,7 @@ impl Drop for Opened {
 
 impl Senders {
     pub fn new(is_held: impl Fn() -> bool + Send + Sync + 'static) -> Self {
-        Self { running: Mutex::default(), is_held: Box::new(is_held) }
+        Self { running: Mutex::default(), configured: OnceLock::new(), is_held: Box::new(is_held) }
     }
 
     fn all(&self) -> Vec<Arc<Running>> {

@@ -3,10 +3,12 @@
 use super::settings::{Settings, Transport};
 use super::{follow, preview, status};
 use crate::IngestApi;
-use authorization::api::carry_out;
+use authorization::protection::Reviewed;
 use authorization::status::from_raft;
 use proto::hearth::sources_server::Sources;
-use proto::hearth::{SetSourceRequest, SetSourceResponse, SourceDetail, SourceList, SourceProfile};
+use proto::hearth::{
+    SetSourceRequest, SetSourceResponse, SourceDetail, SourceList, SourceProfile, Uncovered,
+};
 use replica::identities::unlock_or_create;
 use state::Command;
 use std::sync::{Arc, LazyLock};
@@ -36,7 +38,9 @@ impl Sources for SourcesService {
     handlers::forward! {
         sources(api, request);
         set after Linearizable => set(api, request).await,
-        remove => commit(api, request.name, None).await.map(|()| list(api)),
+        remove after Linearizable => commit(api, request.name, None, request.ask_first)
+            .await
+            .map(|uncovered| SourceList { uncovered, ..list(api) }),
         list after Linearizable => Ok(list(api)),
         get after Linearizable => get(api, &request.name),
         preview after Linearizable => preview::preview(api, request).await,
@@ -44,7 +48,7 @@ impl Sources for SourcesService {
 }
 
 async fn set(api: &Arc<IngestApi>, request: SetSourceRequest) -> Result<SetSourceResponse, Status> {
-    let SetSourceRequest { name, settings: given, secret, update } = request;
+    let SetSourceRequest { name, settings: given, secret, update, ask_first } = request;
     if api.replica.warehouse().city().is_some() {
         return Err(Status::failed_precondition(schema::EventError::AtCity.to_string()));
     }
@@ -71,28 +75,33 @@ async fn set(api: &Arc<IngestApi>, request: SetSourceRequest) -> Result<SetSourc
         response.path = endpoint.path(&name);
     }
     let vault = unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
-    commit(api, name, Some(settings.seal(&vault).map_err(Status::internal)?)).await?;
+    let sealed = settings.seal(&vault).map_err(Status::internal)?;
+    response.uncovered = commit(api, name, Some(sealed), ask_first).await?;
     Ok(response)
 }
 
-async fn commit(api: &Arc<IngestApi>, name: String, sealed: Option<Vec<u8>>) -> Result<(), Status> {
+async fn commit(
+    api: &Arc<IngestApi>,
+    name: String,
+    sealed: Option<Vec<u8>>,
+    ask_first: bool,
+) -> Result<Vec<Uncovered>, Status> {
     outgoing::check_name(&name).map_err(Status::invalid_argument)?;
-    api.audit
-        .record_people(
-            (if sealed.is_some() { "set_source" } else { "remove_source" }, &name),
-            Vec::new(),
-        )
-        .await?;
-    carry_out(api, &Command::SetSender { name, sealed }).await?;
-    follow(api);
-    Ok(())
+    let action = if sealed.is_some() { "set_source" } else { "remove_source" };
+    let change = Reviewed::new(api, Command::SetSender { name: name.clone(), sealed })?;
+    if !change.must_ask(ask_first) {
+        api.audit.record_people((action, &name), Vec::new()).await?;
+        change.commit(api).await?;
+        follow(api);
+    }
+    Ok(change.uncovered())
 }
 
 fn list(api: &Arc<IngestApi>) -> SourceList {
     follow(api);
     let mut sources = status::all(api, &api.replica.machine().read());
     sources.retain(|it| it.transport != "report");
-    SourceList { sources, profiles: PROFILES.clone() }
+    SourceList { sources, profiles: PROFILES.clone(), uncovered: Vec::new() }
 }
 
 fn get(api: &Arc<IngestApi>, name: &str) -> Result<SourceDetail, Status> {

@@ -49,17 +49,15 @@ impl Transport {
 
 impl Settings {
     pub(super) fn stored(api: &IngestApi, name: &str) -> Result<Self, String> {
-        let state = api.replica.machine().read();
-        let sender = state
-            .registers()
-            .sources
-            .senders
-            .get(name)
-            .ok_or_else(|| format!("no source {name:?} was added"))?;
-        let vault = unlock(&api.replica, &state)
+        let sender = api.replica.machine().read().registers().sources.senders.get(name).cloned();
+        Self::unseal(api, &sender.ok_or_else(|| format!("no source {name:?} was added"))?.sealed)
+    }
+
+    pub(super) fn unseal(api: &IngestApi, sealed: &[u8]) -> Result<Self, String> {
+        let vault = unlock(&api.replica, &api.replica.machine().read())
             .map_err(|it| it.to_string())?
             .ok_or("there is no vault")?;
-        let bytes = vault.decrypt(CONTEXT, &sender.sealed).map_err(|it| it.to_string())?;
+        let bytes = vault.decrypt(CONTEXT, sealed).map_err(|it| it.to_string())?;
         serde_json::from_slice(&bytes).map_err(|_| "its settings are damaged".to_owned())
     }
 

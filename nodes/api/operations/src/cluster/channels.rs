@@ -1,17 +1,18 @@
 //! Sets up a notice channel for all nodes.
 
 use crate::OperationsApi;
+use authorization::protection::Reviewed;
 use authorization::status::from_raft;
 use proto::hearth::{ListChannelsResponse, SetChannelRequest};
 use replica::identities::unlock_or_create;
-use state::DeskStep;
+use state::{Command, DeskStep};
 use tonic::Status;
 
 pub(super) async fn set(
     api: &OperationsApi,
     request: SetChannelRequest,
 ) -> Result<ListChannelsResponse, Status> {
-    let name = request.name.clone();
+    let (name, ask_first) = (request.name.clone(), request.ask_first);
     let sealed = if request.settings.is_empty() {
         if !api.replica.machine().read().desk().channels.contains_key(&name) {
             return Err(Status::not_found("no channel of this name was set up here"));
@@ -24,7 +25,12 @@ pub(super) async fn set(
                 .map_err(Status::invalid_argument)?,
         )
     };
-    api.audit.record_people(("set_channel", &name), Vec::new()).await?;
-    handlers::sent::commit(api, DeskStep::SetChannel { name, sealed }).await?;
-    Ok(notify::list_channels(&api.notifier))
+    let step = DeskStep::SetChannel { name: name.clone(), sealed };
+    let change = Reviewed::new(api, Command::StepDesk(Box::new(step)))?;
+    if !change.must_ask(ask_first) {
+        api.audit.record_people(("set_channel", &name), Vec::new()).await?;
+        change.commit(api).await?;
+    }
+    let listed = notify::list_channels(&api.notifier);
+    Ok(ListChannelsResponse { uncovered: change.uncovered(), ..listed })
 }

@@ -119,6 +119,8 @@ impl Cluster for ClusterService {
         status => Ok(status(api)),
         list_keys => keys::list(api, request.with_needs).await,
         set_channel after Linearizable => super::channels::set(api, request).await,
+        get_protection after Linearizable => Ok(crate::protection::get(api)),
+        acknowledge_uncovered after Linearizable => crate::protection::acknowledge(api, request).await,
         list_channels => Ok(notify::list_channels(&api.notifier)),
     }
 

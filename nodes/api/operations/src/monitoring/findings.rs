@@ -27,7 +27,9 @@ const CONNECT_WITHIN: Duration = Duration::from_secs(2);
 pub(super) fn of_node(api: &OperationsApi, facts: &Facts) -> Vec<Finding> {
     let zone = api.zone();
     let mut all = vec![clock(facts), disk(facts, &zone), flush(facts)];
-    all.push(usage("memory", facts.memory, (20, " MiB"), MEMORY_ADVICE));
+    let mut memory = usage("memory", facts.memory, (20, " MiB"), MEMORY_ADVICE);
+    memory.summary = format!("{} ({})", memory.summary, super::memory::by_owner(api, facts.memory));
+    all.push(memory);
     all.push(usage("descriptors", facts.descriptors, (0, ""), DESCRIPTORS_ADVICE));
     all.extend(certificates(facts, &zone));
     all.extend(backups(facts, &zone));
@@ -43,10 +45,12 @@ pub(super) fn of_node(api: &OperationsApi, facts: &Facts) -> Vec<Finding> {
         all.extend(tokens(facts, &zone));
         all.extend(waiting_notices(api, facts));
         all.extend(super::scoring::findings(api));
+        all.extend(crate::protection::findings(api));
         all.extend(security(api));
         all.extend(held_payouts(api));
         all.extend(feeds(api));
         all.extend(brokers(api));
+        all.extend(super::memory::of_unknown_devices(api));
     }
     all
 }

@@ -7,7 +7,7 @@ use schema::{Kind, Severity, dictionary};
 const STANDING_S: u32 = 60;
 
 /// A rule for each device alarm that the set does not name, as grave as the set's rules for the same case.
-pub(super) fn of_device_alarms(rules: &Rules) -> impl Iterator<Item = AlertRule> {
+pub fn of_device_alarms(rules: &Rules) -> impl Iterator<Item = AlertRule> {
     let unnamed = Kind::device_alarms()
         .filter(|(_, it)| rules.alerts.iter().all(|rule| rule.kind != it.name));
     unnamed.map(|(_, alarm)| {

@@ -68,6 +68,12 @@ def test_every_table_has_its_rows(opened):
             check_tables(cursor, answers)
 
 
+def test_an_upgrade_uncovers_no_danger(opened):
+    nodes, _ = opened
+    listed = json.loads(hearth("protection", "list", "--format", "json", address=nodes[0].grpc).stdout)
+    assert {it["state"] for it in listed} == {"covered"}, listed
+
+
 def test_decisions_can_be_run_again(opened):
     nodes, answers = opened
     for node in nodes:

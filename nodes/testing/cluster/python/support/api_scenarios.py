@@ -47,6 +47,8 @@ def events_and_feeds(api, _):
     assert api("Sources/Get", name="hall").settings.transport == "http" and api("Sources/List").profiles
     api("Sources/Set", name="spare")
     assert [source.name for source in api("Sources/Remove", name="spare").sources] == ["hall"]
+    assert [it.danger for it in api("Cluster/GetProtection").uncovered] == ["any_alarm"]
+    assert api("Cluster/AcknowledgeUncovered", dangers=["any_alarm"]).uncovered[0].acknowledged_by == "owner"
     api("Kinds/Declare", name="noise", unit="dB", min=0, max=140)
     assert api("Kinds/SetSampleRetention", seconds=600).sample_retention_s == 600
     assert "noise" in [kind.name for kind in api("Kinds/List").kinds]

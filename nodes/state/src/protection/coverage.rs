@@ -1,0 +1,215 @@
+//! The covers that follow from rules, models, sources and channels, and those that are missing.
+
+use super::{ANY_ALARM, Cover, Means, Remembered};
+use crate::{Command, State};
+use cases::{Category, Triage};
+use registry::{Outcome, Version};
+use rules::{Rules, When};
+use schema::{At, Changes, Kind, Severity};
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+/// In the place of a danger, for channels.
+const NOTICES: &str = "notices";
+
+static BUILT_IN: LazyLock<Rules> = LazyLock::new(Rules::default);
+
+/// Every cluster needs these, even one whose rules lacked them before it remembered any.
+static ESSENTIAL: LazyLock<Vec<Cover>> = LazyLock::new(|| {
+    let mut covers = of_rules(&BUILT_IN);
+    covers.retain(|it| BUILT_IN.maintenance.hazards.contains(&it.danger));
+    covers
+});
+
+/// The kinds of events that a source can deliver.
+#[derive(Clone, Debug)]
+pub enum Delivered {
+    Any,
+    Only(Vec<String>),
+    /// This node cannot read its settings.
+    Unknown,
+}
+
+/// The covers that are in force, beside those that are expected.
+#[derive(Debug)]
+pub struct Coverage {
+    in_force: BTreeSet<Cover>,
+    expected: Remembered,
+    /// Kinds of events with a danger that they show.
+    signs: BTreeSet<(String, String)>,
+}
+
+impl Coverage {
+    pub fn new(state: &State, rules: &Rules) -> Self {
+        let mut expected = state.desk.covers.clone();
+        for cover in ESSENTIAL.iter().filter(|it| !state.desk.covers.contains_key(*it)) {
+            expected.insert(cover.clone(), None);
+        }
+        // A source goes on delivering the signs of a danger whose rule is gone.
+        let mut watched = [of_rules(&BUILT_IN), of_rules(&state.monitor.rules)].concat();
+        watched.extend(expected.keys().filter(|it| it.means == Means::Rule).cloned());
+        let readings = watched.iter().map(|it| (&it.limits, &it.danger));
+        let movement = BUILT_IN.inactivity.iter().take(1).map(|it| (&it.kinds, &it.alert));
+        let signs = readings.chain(movement).flat_map(|(kinds, danger)| {
+            kinds.iter().map(move |kind| (kind.clone(), danger.clone()))
+        });
+        let impacts = (Kind::Acceleration.as_str().to_owned(), "fall".to_owned());
+        let signs = signs.chain([impacts]).collect();
+        Self { in_force: of_rules(rules).into_iter().collect(), expected, signs }
+    }
+
+    /// `alerts` has the kind and severity of the case that each serving version opens, or is `None` while this node
+    /// lacks a package.
+    pub fn add_model(&mut self, name: &str, alerts: Option<Vec<Option<(String, String)>>>) {
+        let Some(alerts) = alerts else { return self.assume(Means::Model, name) };
+        // A model's major case is not shown as danger, but a site that loses it must know.
+        let is_grave = |(kind, severity): &(String, String)| {
+            Severity::parse(severity).is_some_and(|it| is_danger(&Triage::default(), kind, it))
+        };
+        let mut dangers = alerts.into_iter().map(|it| it.filter(is_grave).map(|it| it.0));
+        if let Some(Some(danger)) = dangers.next()
+            && dangers.all(|it| it.as_ref() == Some(&danger))
+        {
+            self.in_force.insert(cover(&danger, Means::Model, [name]));
+        }
+    }
+
+    pub fn add_source(&mut self, name: &str, delivered: &Delivered) {
+        match delivered {
+            Delivered::Unknown => self.assume(Means::Source, name),
+            Delivered::Any => self.in_force.extend([cover(ANY_ALARM, Means::Source, [name])]),
+            Delivered::Only(kinds) => {
+                let signs = self.signs.iter().filter(|(kind, _)| kinds.contains(kind));
+                self.in_force.extend(signs.map(|(_, danger)| cover(danger, Means::Source, [name])));
+            }
+        }
+    }
+
+    /// An empty list stands for all.
+    pub fn add_channel(&mut self, roles: &[String], regions: &[String]) {
+        fn each(list: &[String]) -> impl Iterator<Item = Option<&str>> {
+            list.iter().map(|it| Some(it.as_str())).chain(list.is_empty().then_some(None))
+        }
+        for role in each(roles) {
+            let limits = each(regions).map(|region| role.into_iter().chain(region));
+            self.in_force.extend(limits.map(|it| cover(NOTICES, Means::Channel, it)));
+        }
+    }
+
+    /// A node that has just started must neither warn nor let an acknowledgement lapse.
+    fn assume(&mut self, means: Means, name: &str) {
+        let own = self.expected.iter().filter(|(cover, acknowledgement)| {
+            cover.means == means && cover.limits == [name] && acknowledgement.is_none()
+        });
+        self.in_force.extend(own.map(|it| it.0.clone()));
+    }
+
+    pub fn has(&self, wanted: &Cover) -> bool {
+        // A rule for the day and one for the night add up.
+        let is_covered_by = |time: &str| {
+            let mut part = wanted.clone();
+            part.limits.extend((wanted.means == Means::Rule).then(|| time.to_owned()));
+            self.in_force.iter().any(|it| it.includes(&part))
+        };
+        self.in_force.contains(wanted) || (is_covered_by("day") && is_covered_by("night"))
+    }
+
+    /// What is in force, and what is expected and included in that.
+    pub fn covered(&self) -> BTreeSet<Cover> {
+        self.expected.keys().filter(|it| self.has(it)).chain(&self.in_force).cloned().collect()
+    }
+
+    pub fn missing(&self) -> Remembered {
+        self.expected.clone().into_iter().filter(|(cover, _)| !self.has(cover)).collect()
+    }
+}
+
+fn cover<'a>(danger: &str, means: Means, limits: impl IntoIterator<Item = &'a str>) -> Cover {
+    let limits = limits.into_iter().map(str::to_owned).collect();
+    Cover { danger: danger.to_owned(), means, limits }
+}
+
+fn is_danger(triage: &Triage, kind: &str, severity: Severity) -> bool {
+    triage.category_of(kind, severity, true) == Category::Danger
+}
+
+fn of_rules(rules: &Rules) -> Vec<Cover> {
+    let triage = Triage::new(rules.alerts.iter().map(|it| (it.kind.as_str(), it.alert.as_str())));
+    let mut covers = Vec::new();
+    let mut add = |alert: &str, severity: Severity, kinds: &[&str], when: When| {
+        let time = match when {
+            When::Always => None,
+            When::InBed => Some("in_bed"),
+            When::NotOutOfBed => Some("not_out_of_bed"),
+            When::Day => Some("day"),
+            When::Night => Some("night"),
+        };
+        if is_danger(&triage, alert, severity) {
+            covers.push(cover(alert, Means::Rule, kinds.iter().copied().chain(time)));
+        }
+    };
+    for rule in rules.alerts.iter().cloned().chain(rules::of_device_alarms(rules)) {
+        let measure = rule.kind.parse().ok().map(|kind: Kind| kind.measure());
+        let range = measure.map(|it| if it.is_signal { (0.0, 1.0) } else { it.range });
+        let is_reachable = range.is_none_or(|(least, most)| {
+            if rule.below { rule.threshold >= least } else { rule.threshold <= most }
+        });
+        if is_reachable {
+            add(&rule.alert, rule.severity, &[&rule.kind], rule.when);
+        }
+    }
+    for rule in &rules.together {
+        let kinds: Vec<&str> = rule.parts.iter().map(|it| it.kind.as_str()).collect();
+        for needed in kinds.chunks(if rule.need == 1 { 1 } else { kinds.len().max(1) }) {
+            add(&rule.alert, rule.severity, needed, When::Always);
+        }
+    }
+    for rule in &rules.nights {
+        add(&rule.alert, rule.severity, &[&rule.kind], When::Night);
+    }
+    for rule in &rules.inactivity {
+        add(&rule.alert, rule.severity, &[rules::PRESENCE], When::Always);
+    }
+    for rule in &rules.outings {
+        add(&rule.alert, rule.severity, &["door"], rule.when);
+    }
+    if let Some(rule) = &rules.bed_exit {
+        add(&rule.alert, rule.severity, &["bed"], When::Night);
+    }
+    covers
+}
+
+/// The rules that are in force after a command.
+pub fn rules_after(state: &State, change: Option<&Command>) -> Rules {
+    let pushed = match change {
+        Some(Command::PushRules(push)) => Rules::parse(&push.text).ok(),
+        _ => None,
+    };
+    pushed.unwrap_or_else(|| state.monitor.rules.clone())
+}
+
+/// The models that score after a command, each with its active version and its canary. Only the leader scores.
+pub fn serving_after(
+    state: &State,
+    change: Option<&Command>,
+    leader: Option<u64>,
+) -> Vec<(String, Vec<String>)> {
+    let changed = if let Some(Command::StepModel(step)) = change {
+        let at = At { index: state.applied, term: 0, time_us: state.clock_us };
+        let mut scoring = state.scoring.clone();
+        scoring.step_model(at, step, true, &mut Changes::default()).ok().map(|()| scoring.registry)
+    } else {
+        None
+    };
+    let registry = changed.as_ref().unwrap_or(&state.scoring.registry);
+    let can_run = |version: &&Version| {
+        let verdict = leader.and_then(|it| version.verdicts.get(&it));
+        verdict.is_none_or(|it| it.outcome == Outcome::Ready)
+    };
+    let serving = registry.names().filter_map(|name| {
+        let route = registry.route(name).ok().filter(|it| can_run(&it.active))?;
+        let versions = [Some(route.active), route.canary].into_iter().flatten();
+        Some((name.to_owned(), versions.map(|it| it.version.clone()).collect()))
+    });
+    serving.collect()
+}

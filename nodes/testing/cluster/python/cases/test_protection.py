@@ -1,0 +1,223 @@
+"""A change that uncovers a danger names it and asks first, and the warning stays until somebody deals with it."""
+
+import json
+import os
+import pty
+import subprocess
+
+import grpc
+import pytest
+from api_client import EAST, WEST, Api
+from conftest import COMMAND_WITHIN_S, HEARTH, Dev, hearth
+from launcher import until
+from node import Node
+from secure_cluster import secure_cluster, token_of
+
+COLD = {"alert": "cold_home", "severity": "minor", "level": 1, "kind": "temperature", "threshold": 10, "below": True,
+        "count": 3, "within_s": 3600}
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    with secure_cluster(tmp_path_factory.mktemp("protection"), nodes=3) as secure:
+        yield secure
+
+
+@pytest.fixture(scope="module")
+def api(site):
+    return Api(site)
+
+
+@pytest.fixture
+def rules(api):
+    """The set in force, which comes back after the test."""
+    first = json.loads(api("Rules/Get").text)
+    yield first
+    api("Rules/Push", text=following(api, first))
+    assert not api("Cluster/GetProtection").uncovered
+
+
+def following(api, rules):
+    return json.dumps(rules | {"version": api("Rules/Get").version + 1})
+
+
+def without(rules, *kinds):
+    return rules | {"alerts": [it for it in rules["alerts"] if it["kind"] not in kinds]}
+
+
+def lost(answer):
+    return {(it.danger, it.means): list(it.lost) for it in answer.uncovered}
+
+
+def findings(site, among="findings"):
+    found = json.loads(site.run("doctor", "--format", "json").stdout)[among]
+    return [it for it in found if it["check"] == "protection"]
+
+
+def warned_of(site):
+    return {it["summary"].partition(":")[0] for it in findings(site)}
+
+
+def at_a_terminal(site, typed, *words):
+    keyboard, terminal = pty.openpty()
+    os.write(keyboard, typed.encode())
+    ended = subprocess.run([HEARTH, *map(str, words)], env={**os.environ, "HEARTH_LOGIN": str(site.owner)}, check=False,
+                           stdin=terminal, stderr=terminal, stdout=subprocess.PIPE, timeout=COMMAND_WITHIN_S)
+    os.write(terminal, b"<end>")
+    shown = b""
+    while b"<end>" not in shown:
+        shown += os.read(keyboard, 1 << 16)
+    os.close(keyboard)
+    os.close(terminal)
+    return ended.returncode, shown.decode()
+
+
+def test_a_new_cluster_warns_of_nothing(site, api):
+    protection = api("Cluster/GetProtection")
+    assert {"gas_leak", "smoke", "sos", "fall", "inactivity"} <= set(protection.covered) and not protection.uncovered
+    assert not findings(site) and len(findings(site, "passed")) == 1
+
+
+def test_a_script_that_pushes_one_rule_is_told_what_it_has_switched_off(site, api, rules, tmp_path):
+    file = tmp_path / "cold.json"
+    file.write_text(following(api, rules | {"alerts": [COLD], "together": [], "inactivity": []}))
+    pushed = site.run("rules", "push", file)
+    assert pushed.returncode == 0 and "is in force" in pushed.stdout
+    assert "gas_leak: no rule opens a case from gas\n" in pushed.stderr
+    assert {"gas_leak", "carbon_monoxide", "smoke", "sos", "fall", "inactivity", "heart_low"} <= warned_of(site)
+    assert not api("Rules/Push", text=following(api, json.loads(file.read_text()))).uncovered, "nothing more is lost"
+    assert "gas_leak" in warned_of(site)
+
+
+def test_a_terminal_asks_first(site, api, rules, tmp_path):
+    file, version = tmp_path / "rules.json", api("Rules/Get").version
+    file.write_text(following(api, without(rules, "gas")))
+    code, shown = at_a_terminal(site, "\n", "rules", "push", file)
+    assert code == 3 and "gas_leak" in shown and "Go ahead?" in shown
+    assert api("Rules/Get").version == version and not warned_of(site)
+    assert at_a_terminal(site, "y\n", "rules", "push", file)[0] == 0 and warned_of(site) == {"gas_leak"}
+    file.write_text(following(api, without(rules, "gas", "co")))
+    code, shown = at_a_terminal(site, "", "rules", "push", file, "--yes")
+    assert code == 0 and "carbon_monoxide" in shown and "Go ahead?" not in shown
+    file.write_text(following(api, rules))
+    assert at_a_terminal(site, "", "rules", "push", file) == (0, "<end>")
+    assert at_a_terminal(site, "n\n", "model", "kill", "fall_detect")[0] == 3 and not warned_of(site)
+
+
+def test_what_counts_as_a_loss_of_a_rule(api, rules):
+    def changed(kind, *changes):
+        own = [it | change for it in rules["alerts"] if it["kind"] == kind for change in changes]
+        return rules | {"alerts": without(rules, kind)["alerts"] + own}
+
+    gas = {("gas_leak", "rule"): ["gas"]}
+    for new, expected in [
+        (without(rules, "gas"), gas),
+        (changed("gas", {"when": "night"}), gas),
+        (changed("gas", {"alert": "gas_trace", "severity": "minor"}), gas),
+        (changed("sos", {"threshold": 2}), {("sos", "rule"): ["sos"]}),
+        (without(rules, "help"), {("sos", "rule"): ["help"]}),
+        (changed("gas", {"when": "night"}, {"when": "day"}), {}),
+        (rules | {"together": []}, {}),
+        (without(rules, "water", "tamper"), {}),
+    ]:
+        version = api("Rules/Get").version
+        assert lost(api("Rules/Push", text=following(api, new), ask_first=True)) == expected
+        assert api("Rules/Get").version == version + (not expected)
+        api("Rules/Push", text=following(api, rules))
+
+
+def test_an_acknowledgement_names_its_danger_and_lapses(site, api, rules):
+    manager, officer = api.account("li", "duty_manager"), api.account("wu", "duty_officer")
+    api("Rules/Push", text=following(api, without(rules, "gas", "help")))
+    assert officer.secure.run("protection", "acknowledge", "gas_leak", login=officer.login).returncode == 3
+    for dangers in ([], ["smoke"], ["gas_leak", "gas"]):
+        with pytest.raises(grpc.RpcError, match="is not an uncovered danger"):
+            manager("Cluster/AcknowledgeUncovered", dangers=dangers)
+    assert warned_of(site) == {"gas_leak", "sos"}
+    assert "acknowledged" in site.done("protection", "acknowledge", "sos", login=manager.login)
+    assert warned_of(site) == {"gas_leak"}
+    assert "acknowledged by li" in findings(site, "passed")[0]["detail"]
+    for node in range(3):
+        _, text = site.get("/v1/rpc/Cluster/GetProtection", token_of(site.owner), {}, node)
+        assert [it["acknowledged_by"] for it in json.loads(text)["uncovered"]] == ["", "li"]
+    entries = api("Access/ReadAccessLog", name="li").entries
+    assert [it.object for it in entries if it.action == "acknowledge_uncovered"] == ["sos"]
+
+    api("Rules/Push", text=following(api, without(rules, "help", "sos")))
+    assert [it["summary"] for it in findings(site)] == ["sos: no rule opens a case from sos"]
+    api("Rules/Push", text=following(api, rules))
+    api("Rules/Push", text=following(api, without(rules, "help")))
+    assert warned_of(site) == {"sos"}
+
+
+def test_a_safety_model_is_not_stopped_in_silence(site, api):
+    falls = {("fall", "model"): ["fall_detect"]}
+    active = next(it for it in api("Models/List", name="fall_detect").models if it.state == "active")
+    for step in ({"action": "kill"}, {"action": "retire", "version": active.version}):
+        assert lost(api("Models/Change", name="fall_detect", ask_first=True, **step)) == falls
+    assert not warned_of(site)
+    assert not api("Models/Change", name="fall_risk", action="kill").uncovered, "its case is minor"
+    assert "fall: no model" in site.run("model", "kill", "fall_detect").stderr and warned_of(site) == {"fall"}
+    assert not api("Models/Change", name="fall_detect", action="revive").uncovered and not warned_of(site)
+    _, headers = api.http("POST /v2/repository/models/{model}/unload", {}, model="fall_detect")
+    assert "fall: no model" in headers["hearth-warning"] and warned_of(site) == {"fall"}
+    api("Models/Change", name="fall_detect", action="revive")
+    assert not api("Models/Change", name="fall_detect", action="rollback").uncovered, "the older one alerts too"
+
+
+def test_a_source_takes_the_dangers_of_its_mapping_with_it(site, api):
+    add = ("source", "add", "telecom", "--profile", "ctwing", "--property", "g=gas.alarm", "--property", "s=smoke")
+    site.done(*add)
+    site.done("source", "add", "other", *add[3:])
+    narrowed = site.run("source", "update", "telecom", "--property", "s=[]")
+    assert "smoke: nothing of it arrives from source telecom" in narrowed.stderr and "gas" not in narrowed.stderr
+    assert lost(api("Sources/Remove", name="telecom", ask_first=True)) == {("gas_leak", "source"): ["telecom"]}
+    assert "gas_leak" in site.run("source", "remove", "telecom").stderr and warned_of(site) == {"gas_leak", "smoke"}
+    site.done(*add)
+    assert not warned_of(site)
+
+
+def test_a_channel_is_lost_only_for_those_whom_no_other_reaches(site, api):
+    def set_up(name, ask_first=False, **limits):
+        settings = json.dumps({"robot": {"service": "wecom", "url_file": "url"}} | limits)
+        secrets = {"url": f"https://{site.cluster.http[0]}/robot"}
+        return lost(api("Cluster/SetChannel", name=name, settings=settings, secrets=secrets, ask_first=ask_first))
+
+    assert not set_up("duty", roles=["centre"]) and not set_up("spare", roles=["centre"], regions=[EAST, WEST])
+    assert not api("Cluster/SetChannel", name="spare").uncovered
+    centre = {("notices", "channel"): ["centre"]}
+    assert set_up("duty", ask_first=True, roles=["centre"], regions=[EAST]) == centre and not warned_of(site)
+    assert lost(api("Cluster/SetChannel", name="duty")) == centre and warned_of(site) == {"notices"}
+    assert not set_up("all")
+    until(lambda: not warned_of(site), "another channel has taken over", 30)
+
+
+def test_a_webhook_that_leaves_the_configuration_is_missed_after_a_restart(tmp_path):
+    def restarted():
+        node.stop()
+        node.start()
+        node.wait_ready()
+        listed = json.loads(hearth("protection", "list", "--format", "json", address=node.grpc).stdout)
+        return {it["danger"]: it["state"] for it in listed if it["state"] != "covered"}
+
+    dev = Dev(tmp_path, "--bare", nodes=1)
+    dev.ready()
+    dev.stop()
+    node = Node(tmp_path / "node1/node.toml")
+    bare, secret = node.config.read_text("utf-8"), tmp_path / "notify.key"
+    secret.write_text("whsec_" + "a" * 32)
+    secret.chmod(0o600)
+    outbox = f'[outbox]\nwebhook = "http://{node.http}/notices"\nsecret_file = "{secret}"\n'
+    node.config.write_text(bare.replace("[outbox]\n", outbox) if "[outbox]" in bare else bare + outbox, "utf-8")
+    try:
+        assert restarted() == {}
+        # The leader notes what is covered every second, and an idle log has two entries a second.
+        index = node.status()["applied_index"]
+        until(lambda: node.status()["applied_index"] > index + 8, "the webhook is noted", 60)
+        node.config.write_text(bare, "utf-8")
+        assert restarted() == {"notices": "uncovered"}
+        assert hearth("protection", "acknowledge", "notices", address=node.grpc).returncode == 0
+        assert hearth("cluster", "snapshot", address=node.grpc).returncode == 0
+        assert restarted() == {"notices": "acknowledged"}
+    finally:
+        node.stop()
