@@ -16,6 +16,7 @@ import { PurposeChoice, TakePurpose } from "./Purpose";
 import { screens, startScreen } from "./screens";
 
 const AlarmBar = lazy(() => import("../screens/desk/AlarmBar"));
+const Uncovered = lazy(() => import("../screens/desk/Uncovered"));
 const OutboxBar = lazy(() => import("../screens/field/OutboxBar"));
 /** After the first screen, the others are fetched too, so that they open when the page's own node has failed. */
 const PREFETCH_AFTER_MS = 3000;
@@ -137,6 +138,7 @@ export function Shell(): ReactNode {
       <aside className="notices" aria-label={t("预警与连接状态", "Alarms and connection")}>
         <ConnectionBanner />
         {purposeFor("see_cases") !== undefined && <Suspense fallback={null}><AlarmBar /></Suspense>}
+        <Suspense fallback={null}><Uncovered /></Suspense>
         {purposeFor("work_on_cases") !== undefined && <Suspense fallback={null}><OutboxBar /></Suspense>}
         <Toast />
       </aside>

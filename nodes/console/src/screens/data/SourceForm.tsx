@@ -2,6 +2,7 @@
 
 import { useState, type ReactNode } from "react";
 import { rpc, type Api } from "../../api/client";
+import { askFirst } from "../../api/protection";
 import { t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { dateTime, duration, number } from "../../ui/format";
@@ -132,7 +133,7 @@ export function SourceForm({ profiles, name, before }: { profiles: Profile[]; na
   const lists = before && { properties: before.properties.join("\n"), topics: before.topics.join("\n"), options: before.options.join("\n") };
   const initial = before && lists ? { ...BLANK, ...before, ...lists, name: name ?? "" } : BLANK;
   async function submit(values: typeof BLANK): Promise<void> {
-    setAddress(await rpc("Sources/Set", { name: values.name, settings: settingsOf(values, profiles, before), secret: values.secret, update: Boolean(before) }));
+    setAddress(await askFirst("Sources/Set", { name: values.name, settings: settingsOf(values, profiles, before), secret: values.secret, update: Boolean(before) }));
   }
   return (
     <>

@@ -2,7 +2,8 @@
 
 import type { ReactNode } from "react";
 import { Link, useLocation } from "wouter";
-import { rpc, type Api } from "../../api/client";
+import type { Api } from "../../api/client";
+import { askFirst } from "../../api/protection";
 import { useRpc } from "../../api/queries";
 import { labels, t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
@@ -64,7 +65,7 @@ export function Source({ name }: { name: string }): ReactNode {
   const profiles = useRpc("Sources/List", {}).data?.profiles ?? [];
   const [, go] = useLocation();
   async function remove(): Promise<void> {
-    await rpc("Sources/Remove", { name });
+    await askFirst("Sources/Remove", { name });
     go("/data/sources");
   }
   const unread = t("最近无法读取的消息", "The last messages that were not understood");

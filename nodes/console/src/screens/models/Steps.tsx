@@ -2,7 +2,7 @@
 
 import { useState, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
-import { rpc } from "../../api/client";
+import { askFirst } from "../../api/protection";
 import { actor } from "../../api/session";
 import { t } from "../../i18n";
 import { Field, Form, useDraft } from "../../ui/forms";
@@ -117,7 +117,7 @@ function StepForm({ step, of, active, onDone }: Props & { onDone: () => void }):
   const isUncompared = action === "approve" && of.not_compared !== "";
   async function submit(values: typeof draft.values): Promise<void> {
     const isTicked = override[0] !== "";
-    await rpc("Models/Change", {
+    await askFirst("Models/Change", {
       name: of.name,
       version,
       action,

@@ -63,6 +63,7 @@ export const actionLabel = labels({
   set_source: t("接入或修改数据源", "Added or changed a source"),
   remove_source: t("删除数据源", "Removed a source"),
   set_channel: t("设置通知渠道", "Set up a channel"),
+  acknowledge_uncovered: t("接受险情失去防护", "Acknowledged an uncovered danger"),
   set_task_rules: t("修改任务规则", "Changed the task rules"),
   record_absence: t("登记离家", "Recorded an absence"),
   end_absence: t("结束离家", "Ended an absence"),

@@ -4,6 +4,7 @@ import { useState, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { Link } from "wouter";
 import { rpc, type Api } from "../../../api/client";
+import { askFirst } from "../../../api/protection";
 import { usePages, useRpc } from "../../../api/queries";
 import { actor, can, staffName } from "../../../api/session";
 import { labels, t } from "../../../i18n";
@@ -181,7 +182,7 @@ function ChannelList({ list }: { list: Api["ListChannelsResponse"] }): ReactNode
                   {t("测试", "Test")}
                 </Button>
                 {it.is_stored && (
-                  <ActionButton size="sm" variant="secondary" run={() => rpc("Cluster/SetChannel", { name: it.name })} confirm={t("此渠道待发的通知不再发出。", "Its waiting notices are not sent.")}>
+                  <ActionButton size="sm" variant="secondary" run={() => askFirst("Cluster/SetChannel", { name: it.name })} confirm={t("此渠道待发的通知不再发出。", "Its waiting notices are not sent.")}>
                     {t("删除", "Remove")}
                   </ActionButton>
                 )}

@@ -1,7 +1,7 @@
 /** Sets up a chat robot, a mail server or Aliyun's SMS for all nodes. */
 
 import type { ReactNode } from "react";
-import { rpc } from "../../../api/client";
+import { askFirst } from "../../../api/protection";
 import { t } from "../../../i18n";
 import { FormButton } from "../../../ui/FormButton";
 import { Field } from "../../../ui/forms";
@@ -54,7 +54,7 @@ function fieldsOf(kind: string): ReactNode {
 export function NewChannel(): ReactNode {
   function submit(values: typeof BLANK): Promise<unknown> {
     const [settings, secrets] = channelOf(values);
-    return rpc("Cluster/SetChannel", { name: values.name, settings: JSON.stringify(settings), secrets });
+    return askFirst("Cluster/SetChannel", { name: values.name, settings: JSON.stringify(settings), secrets });
   }
   const help = t("小写字母、数字或连字符。同名的渠道会被替换。保存后，待发的通知随即发出。", "Small letters, digits or hyphens. It replaces a channel of that name, and waiting notices go out at once.");
   return (

@@ -3,6 +3,7 @@
 import { useState, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { rpc, type Api } from "../../../api/client";
+import { askFirst } from "../../../api/protection";
 import { useRpc } from "../../../api/queries";
 import { actor, staffName } from "../../../api/session";
 import { t } from "../../../i18n";
@@ -112,7 +113,7 @@ function RulesForm({ set, kinds }: { set: Api["RuleSet"]; kinds: Api["EventKind"
         edit={edit}
         spec={spec}
         title={t(`预警规则（版本 ${set.version}）`, `Alert rules (version ${set.version})`)}
-        save={(text, note) => rpc("Rules/Push", { text, note, actor: actor() })}
+        save={(text, note) => askFirst("Rules/Push", { text, note, actor: actor() })}
         aside={<History edit={edit} spec={spec} />}
       >
         <div>
