@@ -5,7 +5,7 @@ use crate::civil;
 use crate::encoding::cell_ref::CellRef;
 use crate::encoding::encoded_rows::EncodedRows;
 use crate::events::event_columns::{EventColumns, EventRow};
-use crate::personal::Erasure;
+use crate::personal::{ErasedTexts, Erasure};
 use crate::retention::Sweep;
 use crate::table::{Cell, Mode, Table};
 use serde::{Deserialize, Serialize};
@@ -64,8 +64,8 @@ pub enum Change {
     },
     /// Rows of `sensor_event`.
     Events(Box<EventColumns>),
-    /// What the tables have recorded of a person is gone; if true, also the texts of the records that are kept.
-    Erase(Box<Erasure>, bool),
+    /// What the tables have recorded of a person is gone, with these texts of the rows that are kept.
+    Erase(Box<Erasure>, ErasedTexts),
     /// Rows are past retention: all sweeps of the state, of which some are new.
     Expire(Vec<Sweep>),
 }
@@ -188,8 +188,8 @@ impl Changes {
         self.list.push(Change::BeginHistory { table, log_index, time_us });
     }
 
-    pub fn erase(&mut self, erasure: Erasure, with_texts: bool) {
-        self.list.push(Change::Erase(Box::new(erasure), with_texts));
+    pub fn erase(&mut self, erasure: Erasure, texts: ErasedTexts) {
+        self.list.push(Change::Erase(Box::new(erasure), texts));
     }
 
     pub fn expire(&mut self, sweeps: Vec<Sweep>) {

@@ -64,7 +64,7 @@ pub(crate) struct Batch {
     event_rows: usize,
     samples_before_us: Option<i64>,
     erasures: Vec<schema::personal::Erasure>,
-    erases_texts: bool,
+    erases_texts: schema::personal::ErasedTexts,
     sweeps: Vec<schema::retention::Sweep>,
 }
 
@@ -143,8 +143,8 @@ impl Batch {
                     self.samples_before_us = Some(before_us);
                     continue;
                 }
-                Change::Erase(erasure, with_texts) => {
-                    self.erases_texts = with_texts;
+                Change::Erase(erasure, texts) => {
+                    self.erases_texts = texts;
                     self.erasures.push(*erasure);
                     continue;
                 }

@@ -216,7 +216,7 @@ pub(crate) fn add_current(recording: &mut Recording, state: &State) {
     replace_tables(recording, state, |_| true);
     let erasures = state.erasures().all().filter(|it| it.log_index <= recording.through);
     recording.erasures = erasures.cloned().collect();
-    recording.erases_texts = state.level() >= state::Level::ATTRIBUTION;
+    recording.erases_texts = state.erased_texts();
     let sweeps = state.retention().sweeps.iter().filter(|it| it.log_index <= recording.through);
     recording.sweeps = sweeps.cloned().collect();
 }

@@ -3,7 +3,7 @@
 use crate::{Command, Level, State};
 use registers::check_request;
 use schema::lake::{LakeFile, Seal};
-use schema::personal::Erasure;
+use schema::personal::{ErasedTexts, Erasure};
 use schema::retention::DataKind;
 use schema::{At, EntityKind, Refusal};
 use std::collections::BTreeSet;
@@ -68,9 +68,13 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     entities.extend(["resident", "health_summary"].map(|table| (table, key.to_owned())));
     entities.extend(dwellings.iter().map(|it| ("dwelling", it.clone())));
     entities.extend(measuring.iter().map(|it| ("device", it.clone())));
-    let with_texts = state.level >= Level::ATTRIBUTION;
-    if with_texts {
+    let texts = state.erased_texts();
+    if texts >= ErasedTexts::OfRecords {
         crate::free_text::erase(state, key);
+    }
+    // Before the wearer goes, or the history would get a version with the texts that no longer leads to the person.
+    if texts >= ErasedTexts::OfDevices {
+        state.write_registers(at, |it| it.erase_device_texts(&measuring));
     }
     entities.extend(state.write_registers(at, |it| it.erase(&erasure, &measuring)));
     erase_entities(state, &entities);
@@ -105,7 +109,7 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
         let (actor, reason) = (erasure.actor.clone(), erasure.reason.clone());
         erase(state, at, Erasure { key, actor, reason, ..Erasure::default() })?;
     }
-    state.changes.erase(erasure, with_texts);
+    state.changes.erase(erasure, texts);
     Ok(())
 }
 

@@ -9,6 +9,7 @@ use ledger::Ledger;
 use registers::{Erasures, Homes, Registers, Rows};
 use rules::Monitor;
 use schema::EntityKind;
+use schema::personal::ErasedTexts;
 use schema::retention::{HeldPerson, Sweep};
 use scores::Scoring;
 use std::collections::BTreeSet;
@@ -215,6 +216,15 @@ impl State {
 
     pub fn erasures(&self) -> &Erasures {
         &self.registers.forgotten.erasures
+    }
+
+    /// What an erasure blanks at the agreed level.
+    pub fn erased_texts(&self) -> ErasedTexts {
+        match self.level {
+            level if level >= Level::DEVICES => ErasedTexts::OfDevices,
+            level if level >= Level::ATTRIBUTION => ErasedTexts::OfRecords,
+            _ => ErasedTexts::None,
+        }
     }
 
     pub fn has_restrictions(&self) -> bool {

@@ -34,6 +34,8 @@ pub enum Link {
     SharedHome,
     /// History that names the person as a device's wearer.
     Wearing,
+    /// History of the devices in a home that the person had alone.
+    OwnDevices,
     /// Rows of any dwelling in which the person lived.
     Dwelling,
     /// Rows of the cases that were filed under the person.
@@ -63,7 +65,7 @@ pub enum Fate {
     Erase,
     /// These columns lose their text.
     Blank(&'static [&'static str]),
-    /// The row of a device stays, without its wearer.
+    /// The row of a device stays, without its wearer and its [`DEVICE_TEXTS`].
     Unlink,
     /// The ledger entry is replaced by a row of `erased_entry`.
     Digest,
@@ -129,6 +131,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("decision", NO_BENEFIT, Fate::Digest),
     ("device", Link::Person(&[crate::civil::WEARER]), Fate::Unlink),
     ("register_history", Link::Wearing, Fate::Unlink),
+    ("register_history", Link::OwnDevices, Fate::Blank(&DEVICE_TEXTS)),
     ("silence", Link::OwnHome("key"), Fate::Blank(&["reason"])),
     mention("silence", &["reason"]),
     mention("alert", &CASE_TEXTS),
@@ -195,9 +198,31 @@ pub const KEPT_TEXTS: &[(&str, &str)] = &[
     ("decision_review", "reason"),
 ];
 
-/// The free texts of register rows, which are erased with their rows.
-pub const ROW_TEXTS: &[(&str, &str)] =
-    &[("visit", "finding"), ("service_record", "comment"), ("tag", "reason")];
+/// The free texts of register rows, which are erased with their rows. A device stays, and loses its [`DEVICE_TEXTS`].
+pub const ROW_TEXTS: &[(&str, &str)] = &[
+    ("visit", "finding"),
+    ("service_record", "comment"),
+    ("tag", "reason"),
+    ("device", DEVICE_TEXTS[0]),
+    ("device", DEVICE_TEXTS[1]),
+    // Codes, for which a sender may use other words. Alarms depend on them, so they are only masked.
+    ("device", "kind"),
+    ("device", "health"),
+];
+
+/// The columns that an erasure empties in the devices that the person wore or had alone.
+pub const DEVICE_TEXTS: [&str; 2] = ["model", "room"];
+
+/// Which texts an erasure blanks in rows that stay. It depends on the level, and each includes those before it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum ErasedTexts {
+    #[default]
+    None,
+    /// [`KEPT_TEXTS`].
+    OfRecords,
+    /// [`DEVICE_TEXTS`].
+    OfDevices,
+}
 
 /// Passes a row's [`ROW_TEXTS`] through `mask`, and returns whether that changed any.
 pub fn mask_row_texts(table: &Table, row: &mut [Cell], mut mask: impl FnMut(&mut String)) -> bool {

@@ -49,8 +49,8 @@ pub struct Recording {
     pub samples_before_us: Option<i64>,
     /// Those that were carried out before are skipped.
     pub erasures: Vec<schema::personal::Erasure>,
-    /// They also blank [`schema::personal::KEPT_TEXTS`].
-    pub erases_texts: bool,
+    /// What they blank in rows that stay.
+    pub erases_texts: schema::personal::ErasedTexts,
     /// All sweeps of the state, or none. Those that were carried out before are skipped.
     pub sweeps: Vec<schema::retention::Sweep>,
 }

@@ -2,6 +2,7 @@
 //! here; it holds for the task that answers.
 
 use access::{Caller, CallerKind};
+use cases::tasks::TaskAction;
 use state::State;
 use std::sync::{Arc, LazyLock};
 use tonic::Status;
@@ -60,6 +61,27 @@ pub fn check_sees(state: &State, resident: &str) -> Result<(), Status> {
         return Ok(());
     }
     Err(unseen(&caller))
+}
+
+/// Whether all of a caller's roles only look after devices. That is the role `technician`, and any role of the site's
+/// own to which the task rules give repairs, unless they give it other tasks too.
+pub fn is_technician(state: &State, caller: &Caller) -> bool {
+    let only_repairs = |role: &String| {
+        let tasks = || state.desk().tasks.rules.rules.iter().filter(|rule| rule.role == *role);
+        !state.access().roles().is_built_in(role)
+            && (role == "technician" || tasks().next().is_some())
+            && tasks().all(|rule| rule.action == Some(TaskAction::Repair))
+    };
+    !caller.roles.is_empty() && caller.roles.iter().all(only_repairs)
+}
+
+/// Technicians have the right `work_on_cases` for their repairs. It does not let them do casework.
+pub fn check_does_casework(state: &State, caller: &Caller) -> Result<(), Status> {
+    if is_technician(state, caller) { Err(work_of_another_role()) } else { Ok(()) }
+}
+
+pub fn work_of_another_role() -> Status {
+    Status::failed_precondition("this is the work of another role")
 }
 
 pub(crate) fn unseen(caller: &Caller) -> Status {

@@ -191,6 +191,18 @@ impl Evacuations {
         Ok(())
     }
 
+    /// For a restore to the entry `index`: takes over the evacuations that are open in `later` and have changed since,
+    /// and returns their ids. One that had to end before them, since it shares a building, stays ended.
+    pub fn carry_over(&mut self, later: &Self, index: u64) -> Vec<String> {
+        let changed = || later.iter().filter(|(_, it)| it.log_index > index);
+        let open: Vec<_> = changed().filter(|(_, it)| it.is_open()).collect();
+        let is_covered = |building| open.iter().any(|(_, it)| it.buildings.contains(building));
+        for (id, evacuation) in changed().filter(|(_, it)| it.buildings.iter().any(is_covered)) {
+            self.0.insert(id.to_owned(), Evacuation { log_index: index, ..evacuation.clone() });
+        }
+        open.iter().map(|(id, _)| (*id).to_owned()).collect()
+    }
+
     /// Takes a person off every roll.
     pub fn erase(&mut self, key: &str) {
         for (id, mut evacuation) in self.0.clone() {

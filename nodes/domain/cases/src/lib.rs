@@ -37,6 +37,7 @@ mod moment;
 mod notices;
 mod outbox;
 mod raise;
+mod restore;
 mod rosters;
 mod rows;
 mod silences;
@@ -63,6 +64,7 @@ pub use moment::{Minute, Moment};
 pub use notices::{Delivery, Routing};
 pub use outbox::{Notice, NoticeState, Outbox, WAITING_MAX};
 pub use raise::{Actor, EVERYBODY, Hazard, MACHINE, RULES, Raise};
+pub use restore::carry_over;
 pub use rosters::{Absence, Roster, Rosters, Shift};
 pub use silences::{PlaceSilence, PlaceSilences, Scope, SilenceMode, SilenceWanted};
 pub use steps::{Action, CaseStep, possible};
@@ -77,7 +79,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default)]
 pub struct Cases {
     pub alerts: Alerts,
-    /// Cases that were ever made.
+    /// The running number in the id of the latest case.
     pub alerts_total: u64,
     pub casework: Casework,
     /// The highest level hears every few minutes of a critical case that nobody has in hand.

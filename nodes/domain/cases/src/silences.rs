@@ -77,8 +77,8 @@ pub struct PlaceSilences {
     by_id: OrdMap<String, Arc<PlaceSilence>>,
     by_place: OrdMap<(Scope, String), Vector<String>>,
     due: OrdSet<(i64, String)>,
-    /// How many there ever were.
-    total: u64,
+    /// The running number in the id of the latest silence.
+    pub total: u64,
     /// Those that silenced hazards until lately, by when that ended.
     past: OrdMap<(i64, String), Arc<PlaceSilence>>,
 }

@@ -1,9 +1,10 @@
 //! Restricted and erased people in the registers.
 
 use crate::Writer;
+use crate::feeds::Standing;
 use crate::forgotten::check_reason;
 use imbl::{OrdMap, OrdSet};
-use schema::personal::{Erasure, Fate, Link, RULES, mentions};
+use schema::personal::{DEVICE_TEXTS, Erasure, Fate, Link, RULES, mentions};
 use schema::table::{Cell, Mode, Table};
 use schema::{Refusal, civil, is_entity_key};
 use serde::{Deserialize, Serialize};
@@ -135,13 +136,38 @@ impl Writer<'_> {
                     device.row[table.position(column)?] = Cell::Null;
                 }
             }
-            let behind =
-                if device.stamps.is_empty() { Vec::new() } else { device.behind().ok()? };
-            self.announce_row(table, &before);
-            self.registers.rows.put(table, &device.row, &key, Some(&behind)).ok()?;
-            self.learn_row(table, &device.row);
-            self.changes.upsert(table, &device.row);
+            self.replace_device(table, &before, &device)?;
         }
+        Some(())
+    }
+
+    /// Empties the free texts of devices, with the values that other feeds gave and those that an undo would restore.
+    pub fn erase_device_texts(&mut self, devices: &[String]) {
+        let Some(table) = civil::table("device") else { return };
+        for id in devices {
+            let Some(before) = self.registers.rows.standing(table, id.as_bytes()) else { continue };
+            let mut device = before.clone();
+            DEVICE_TEXTS.iter().filter_map(|it| table.position(it)).for_each(|at| device.blank(at));
+            if device != before {
+                self.replace_device(table, &before.row, &device);
+            }
+        }
+        let ids = devices.iter().map(String::as_str);
+        self.registers.imports.purge(ids, crate::imports::Purge::DeviceTexts);
+    }
+
+    fn replace_device(
+        &mut self,
+        table: &'static Table,
+        before: &[Cell],
+        device: &Standing,
+    ) -> Option<()> {
+        let key = table.key_of(before).ok()?;
+        let behind = if device.stamps.is_empty() { Vec::new() } else { device.behind().ok()? };
+        self.announce_row(table, before);
+        self.registers.rows.put(table, &device.row, &key, Some(&behind)).ok()?;
+        self.learn_row(table, &device.row);
+        self.changes.upsert(table, &device.row);
         Some(())
     }
 

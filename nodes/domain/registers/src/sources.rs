@@ -139,24 +139,6 @@ impl SourceStates {
         }
     }
 
-    /// A restore must not bring back a secret that was withdrawn. Returns a line for each such sender.
-    pub fn carry_over(&mut self, later: &Self) -> Vec<String> {
-        let changed = self
-            .senders
-            .clone()
-            .into_iter()
-            .filter(|(name, it)| later.senders.get(name) != Some(it));
-        let lines = changed.map(|(name, old)| {
-            self.senders.remove(&name);
-            let Some(new) = later.senders.get(&name) else {
-                return format!("source {name} stays removed");
-            };
-            self.senders.insert(name.clone(), Sender { sealed: new.sealed.clone(), ..old });
-            format!("source {name} keeps its newer settings")
-        });
-        lines.collect()
-    }
-
     pub fn set_sender(
         &mut self,
         at: At,

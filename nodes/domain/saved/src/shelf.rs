@@ -132,6 +132,11 @@ impl Shelf {
         all.filter(|(_, saved)| by.may_name(saved))
     }
 
+    /// The names of the reports that are sent on a schedule.
+    pub fn scheduled(&self) -> impl Iterator<Item = &str> {
+        self.kept.iter().filter(|(_, it)| it.pushed.schedule.is_some()).map(|it| it.0.as_str())
+    }
+
     /// The presets of one account, by name.
     pub fn presets<'a>(
         &'a self,

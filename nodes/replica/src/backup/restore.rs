@@ -16,7 +16,7 @@ use encryption::{Keyring, private_folder};
 use schema::personal::Erasure;
 use schema::{At, civil};
 use state::State;
-use state::rollback::{Statement, hold_payouts};
+use state::rollback::{Statement, hold_payouts, skip_ids};
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read as _;
@@ -143,7 +143,7 @@ impl Target<'_> {
     }
 }
 
-/// Holds the payouts, and stores what is known of the time after the state.
+/// Holds the payouts, skips ids, and stores what is known of the time after the state.
 pub(super) fn write_statement(
     dir: &Path,
     mut lines: Vec<String>,
@@ -153,6 +153,7 @@ pub(super) fn write_statement(
     lines.insert(lines.len().min(1), unknown.to_owned());
     lines.insert(0, format!("the data is that of {}", schema::utc::text(state.clock_us())));
     lines.extend(hold_payouts(state));
+    skip_ids(state);
     let (text, file) = (lines.join("\n") + "\n", dir.join(STATEMENT_FILE));
     std::fs::write(&file, &text).map_err(BackupError::io(&file))?;
     Ok(text)

@@ -32,7 +32,7 @@ pub(crate) struct Emergencies {
     waiting: OrdMap<u64, Arc<Emergency>>,
     /// Who may look at whom, until when and why. An auditor's look does not end it.
     glasses: OrdMap<(String, String), (i64, String)>,
-    count: u64,
+    pub(crate) count: u64,
 }
 
 impl Emergencies {

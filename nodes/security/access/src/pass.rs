@@ -147,7 +147,7 @@ pub(crate) struct Passes {
     /// Account and id.
     of_account: OrdSet<(String, String)>,
     /// Sign-ins that there ever were.
-    count: u64,
+    pub(crate) count: u64,
 }
 
 impl Passes {

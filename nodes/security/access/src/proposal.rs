@@ -20,7 +20,7 @@ pub struct Proposal {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Proposals {
     pub(crate) waiting: OrdMap<u64, Arc<Proposal>>,
-    count: u64,
+    pub(crate) count: u64,
 }
 
 impl Proposals {

@@ -34,6 +34,10 @@ pub fn carry_over_withdrawals(restored: &mut Access, later: &Access) -> Vec<Stri
         lines.push("the later sign-in settings".to_owned());
     }
     restored.gone.clone_from(&later.gone);
+    // The audit log goes on naming sign-ins, proposals and emergency accesses by their numbers.
+    restored.passes.count = later.passes.count;
+    restored.proposals.count = later.proposals.count;
+    restored.emergencies.count = later.emergencies.count;
     if restored.joins != later.joins {
         restored.joins = crate::joins::Joins::default();
     }

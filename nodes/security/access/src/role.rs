@@ -101,6 +101,10 @@ impl Roles {
         self.built_in().get(name).or_else(|| self.own.get(name).map(Arc::as_ref))
     }
 
+    pub fn is_built_in(&self, name: &str) -> bool {
+        self.built_in().contains_key(name)
+    }
+
     /// Those of the program first.
     pub fn all(&self) -> impl Iterator<Item = &Role> {
         self.built_in().values().chain(self.own.values().map(Arc::as_ref))
@@ -141,7 +145,7 @@ impl Roles {
     }
 
     fn is_own(&self, name: &str) -> Result<(), Refusal> {
-        if self.built_in().contains_key(name) {
+        if self.is_built_in(name) {
             return check::refuse(format!(
                 "role {name} comes with the program and stays as it is: make one of another name"
             ));

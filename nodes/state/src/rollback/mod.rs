@@ -1,6 +1,8 @@
 //! A restore to a moment replays the rest of the log on a copy of the state. Comparing the two shows what must not be
 //! undone, whatever commands led to it.
 
+mod monitored;
+mod protection;
 mod treatment;
 
 use crate::city::Stage;
@@ -17,6 +19,8 @@ use treatment::Treatment;
 const ACTOR: &str = "hearth";
 /// Its word in the audit log.
 const ACTION: &str = "restore";
+/// Far more cases, silences or tasks than a district has between two backups.
+const IDS_SKIPPED: u64 = 1_000_000;
 
 /// The log beyond a restored moment.
 #[derive(Debug)]
@@ -40,6 +44,20 @@ pub struct Statement {
 pub fn hold_payouts(state: &mut State) -> Option<String> {
     let hold = &mut state.subsidies.payouts.restore_hold;
     (state.level >= Level::SUBSIDIES).then(|| hold.get_or_insert_default().explain())
+}
+
+/// Leaves out the ids that may have been given in a part of the log that is lost. A telephone that was offline may
+/// still send a step for one of them.
+pub fn skip_ids(state: &mut State) {
+    for counter in counters(state) {
+        *counter += IDS_SKIPPED;
+    }
+}
+
+/// The running numbers of cases, silences and tasks.
+fn counters(state: &mut State) -> [&mut u64; 3] {
+    let State { cases, desk, .. } = state;
+    [&mut cases.alerts_total, &mut cases.casework.silences.total, &mut desk.tasks.created]
 }
 
 impl Rollback {
@@ -126,18 +144,26 @@ impl Rollback {
 
     pub fn finish(mut self, restored: &mut State) -> Result<Statement, Refusal> {
         let until_us = self.later.clock_us;
+        for (own, later) in counters(restored).into_iter().zip(counters(&mut self.later)) {
+            *own = *later;
+        }
         let mut carried = self.carry_over_registers(restored)?;
+        restored.registers.imports.list_as_undone(&self.later.registers.imports, self.moment.index);
+        let mut personal = protection::carry_over(restored, &self.later, self.moment)?;
+        personal.extend(monitored::undone_changes(restored, &self.later));
         let erasures = self.later.erasures().all().filter(|it| it.log_index > self.moment.index);
         let erasures: Vec<Erasure> = erasures.cloned().collect();
         carried.extend(erasures.iter().map(|it| format!("{} stays erased", it.key)));
         carried.extend(restored.retention.carry_over(&self.later.retention));
-        carried.extend(restored.registers.sources.carry_over(&self.later.registers.sources));
+        carried.extend(protection::carry_over_connections(restored, &self.later));
         carried.extend(access::carry_over_withdrawals(&mut restored.access, &self.later.access));
 
         let mut lines = vec![format!("the archive was read up to {}", utc::text(until_us))];
         lines.append(&mut self.lines);
         lines.extend(carried.iter().map(|it| format!("carried over: {it}")));
         lines.extend(self.left_to_people(restored));
+        lines.extend(monitored::undone_settings(restored, &self.later));
+        let counts_start = lines.len();
         lines.extend(
             self.counts.iter().map(|([how, what], count)| format!("{how}: {what}: {count}")),
         );
@@ -148,6 +174,8 @@ impl Rollback {
         for line in lines.iter().filter(|_| !self.later.access.is_empty()) {
             self.audit(restored, until_us, Seen { detail: line.clone(), ..entry.clone() });
         }
+        // These stay out of the audit log, which no erasure reaches.
+        lines.splice(counts_start..counts_start, personal);
         restored.subsidies.payouts.restore_hold = Some(self.hold);
         Ok(Statement { lines, erasures })
     }
@@ -196,8 +224,7 @@ impl Rollback {
         for row in withdrawn_consents(restored, later).unwrap_or_default() {
             let [resident, contact] = [0, 1].map(|at| row[at].as_text().unwrap_or_default());
             lines.push(format!("the consent of {resident} for {contact} stays withdrawn"));
-            let row = encode_row(&row).map_err(|error| Refusal::Invalid(error.to_string()))?;
-            commands.push(Command::UpsertRows { table: "relation".to_owned(), rows: vec![row] });
+            commands.push(upsert("relation", &row)?);
         }
         for key in
             later.registers.forgotten.keys().filter(|it| !restored.registers.forgotten.has(it))
@@ -211,21 +238,31 @@ impl Rollback {
             });
             lines.push(format!("{key} stays forgotten"));
         }
-        // These commands passed the holds of their own time.
-        let holds = std::mem::take(&mut restored.retention.holds);
-        for command in commands {
-            let reply = restored
-                .apply(self.moment, &[command.encode()])
-                .and_then(|it| Reply::decode(&it.concat()));
-            if let Reply::Refused(refusal) =
-                reply.map_err(|error| Refusal::Invalid(error.to_string()))?
-            {
-                return Err(refusal);
-            }
-        }
-        restored.retention.holds = holds;
+        apply_all(restored, self.moment, commands)?;
         Ok(lines)
     }
+}
+
+fn upsert(table: &str, row: &[Cell]) -> Result<Command, Refusal> {
+    let row = encode_row(row).map_err(|error| Refusal::Invalid(error.to_string()))?;
+    Ok(Command::UpsertRows { table: table.to_owned(), rows: vec![row] })
+}
+
+/// Applies commands as a part of the restored state's last entry.
+fn apply_all(restored: &mut State, moment: At, commands: Vec<Command>) -> Result<(), Refusal> {
+    // These commands passed the holds of their own time.
+    let holds = std::mem::take(&mut restored.retention.holds);
+    for command in commands {
+        let reply =
+            restored.apply(moment, &[command.encode()]).and_then(|it| Reply::decode(&it.concat()));
+        if let Reply::Refused(refusal) =
+            reply.map_err(|error| Refusal::Invalid(error.to_string()))?
+        {
+            return Err(refusal);
+        }
+    }
+    restored.retention.holds = holds;
+    Ok(())
 }
 
 /// The later rows of the relations that had consent and have lost it.

@@ -1,9 +1,19 @@
 //! What a restore does about each command that the log has beyond the restored moment.
 
-use crate::city::CityStep;
-use crate::{Command, RetentionStep};
+// A new command or step does not compile until it has chosen.
+#![deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
+
+use crate::city::{CityStep, TransferStep};
+use crate::{Command, DeskStep, RetentionStep, SettingChange};
 use access::AccessStep;
-use payouts::PayoutStep;
+use cases::EvacuationStep;
+use cases::tasks::TaskStep;
+use claims::{CaseStep, ClaimStep};
+use payouts::{PayoutStep, RecoveryStep};
+use registers::AbsenceStep;
+use registers::identities::VaultStep;
+use registers::imports::Step as ImportStep;
+use saved::SavedStep;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Treatment {
@@ -11,7 +21,7 @@ pub(super) enum Treatment {
     Undone(&'static str),
     /// It has withdrawn a right or disclosed data, so its result stays. The statement names each.
     CarriedOver,
-    /// What it grants is undone and counted; what it withdraws is carried over.
+    /// It is undone and counted, except for what withdraws a right or protects somebody. The statement names that.
     Narrowed(&'static str),
     /// It may have reached the outside, so more of its kind waits for a person.
     Held(&'static str),
@@ -21,9 +31,13 @@ pub(super) enum Treatment {
 
 use Treatment::{CarriedOver, Held, Narrowed, Undone, Upkeep};
 
-/// There is no wildcard, so a new command or step does not compile until it has chosen.
+const CASES: Treatment = Narrowed("steps of cases and silences");
+const CLAIMS: Treatment = Undone("steps of applications and grants, stops included");
+const ROWS: Treatment = Narrowed("writes of imports, corrections and feeds");
+const RULES: Treatment = Undone("changes of alert rules, task rules, escalation and rosters");
+const SAVED: Treatment = Undone("changes of saved views and reports");
+
 #[expect(clippy::too_many_lines, reason = "one line for each command")]
-#[deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
 pub(super) fn of(command: &Command) -> Treatment {
     use Command as C;
     match command {
@@ -34,6 +48,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::Forget { .. }
         | C::Restrict { lift: false, .. }
         | C::NoteSeen(_)
+        | C::StepVault(VaultStep::Create(_))
         | C::AgreeOn(_) => CarriedOver,
         C::Restrict { lift: true, .. } => Undone("lifted restrictions"),
         C::StepRetention { step, .. } => match **step {
@@ -44,25 +59,35 @@ pub(super) fn of(command: &Command) -> Treatment {
         },
         C::RecordDeliveries(_) => Held("deliveries of notices"),
         C::StepCity { step, .. } => match **step {
-            CityStep::Transfer { .. } => Undone("steps of handovers between districts"),
+            CityStep::Transfer {
+                step:
+                    TransferStep::Open(_)
+                    | TransferStep::Accept { .. }
+                    | TransferStep::Decline(_)
+                    | TransferStep::Withdraw(_)
+                    | TransferStep::Follow { .. }
+                    | TransferStep::Arrive(_),
+                ..
+            } => Undone("steps of handovers between districts"),
             CityStep::Answer { .. } => Undone("answers to the city's offers"),
             CityStep::RequestPublication
             | CityStep::RecordPublication { .. }
             | CityStep::RecordProblem { .. } => Upkeep,
         },
         C::IngestEvents { .. } | C::IngestSamples { .. } => Undone("events"),
-        C::UpsertRows { .. } | C::TellRows { .. } | C::StepImport(_) => {
-            Narrowed("writes of imports, corrections and feeds")
-        }
+        C::UpsertRows { .. } | C::TellRows { .. } => ROWS,
+        C::StepImport(step) => match **step {
+            ImportStep::Begin { .. } | ImportStep::Write { .. } | ImportStep::Undo { .. } => ROWS,
+        },
         C::SetSender { .. } => Narrowed("changes of senders"),
-        C::StepVault(_) => Undone("changes of the identity vault"),
-        C::StepCase(_) | C::BeginSilence(_) | C::EndSilence { .. } => {
-            Undone("steps of cases and silences")
+        C::StepVault(VaultStep::Rewrap(_) | VaultStep::Set { .. }) => {
+            Undone("changes of the identity vault")
         }
-        C::StepDesk(_) => Undone("calls, visits, absences and other records of the console"),
-        C::StepClaim(_) | C::StepCasework(_) => {
-            Undone("steps of applications and grants, stops included")
-        }
+        C::StepCase(_) | C::BeginSilence(_) | C::EndSilence { .. } => CASES,
+        C::StepDesk(step) => of_desk(step),
+        C::StepClaim(step) => of_claim(step),
+        C::StepCasework(steps) => steps.first().map_or(Upkeep, of_casework),
+        C::AcknowledgeUncovered { .. } => Undone("acknowledgements of uncovered dangers"),
         C::DecideMeal(_) => Undone("meals"),
         C::PushPolicy { .. } | C::ApprovePolicy { .. } | C::WithdrawPolicy { .. } => {
             Undone("changes of policies")
@@ -76,10 +101,11 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::RecordReview(_)
         | C::RecordOutcome { .. }
         | C::RecordNamedOutcome { .. } => Undone("decisions, reviews and outcomes"),
-        C::SetLinkage { .. } | C::SetRoster { .. } | C::PushRules(_) => {
-            Undone("changes of alert rules, escalation and rosters")
-        }
-        C::StepSaved { .. } | C::StepPack(_) => Undone("changes of saved views and reports"),
+        C::SetLinkage { .. } | C::SetRoster { .. } | C::PushRules(_) => RULES,
+        C::StepSaved { step, .. } => match **step {
+            SavedStep::Push { .. } | SavedStep::Rename { .. } | SavedStep::Drop { .. } => SAVED,
+        },
+        C::StepPack(_) => SAVED,
         C::DeclareFeed(_)
         | C::SetFeedReading { .. }
         | C::DeclareKind(_)
@@ -87,7 +113,11 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::SetListAnswers { .. }
         | C::SetSampleRetention { .. }
         | C::SetCanteenRules { .. }
-        | C::ChangeSetting { .. }
+        | C::ChangeSetting {
+            change:
+                SettingChange::District { .. } | SettingChange::Holidays(_) | SettingChange::Zone(_),
+            ..
+        }
         | C::ChangeSite { .. } => Undone("changes of feeds, columns and settings"),
         C::Tick
         | C::CheckState { .. }
@@ -105,6 +135,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::RewriteLake { .. }
         | C::RecordSource { .. }
         | C::RecordSourceProgress { .. }
+        | C::NoteCovered(_)
         | C::RouteNotices(_) => Upkeep,
         C::SetRules(never)
         | C::RegisterModel(never)
@@ -112,6 +143,60 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::ActOnAlert(never)
         | C::IngestRows(never)
         | C::FeedRows(never) => match *never {},
+    }
+}
+
+fn of_desk(step: &DeskStep) -> Treatment {
+    use {DeskStep as D, EvacuationStep as E, TaskStep as T};
+    match step {
+        D::LogCall { .. } | D::Drill { .. } => CASES,
+        D::HandOver(_) | D::AcceptHandover { .. } => Undone("steps of shift handovers"),
+        D::AddRecord { .. } | D::AddVisit { .. } => Narrowed("visits and assessments"),
+        D::Evacuate { step: E::Start { .. } | E::Mark { .. } | E::End { .. }, .. } => {
+            Narrowed("steps of evacuations")
+        }
+        D::Absence { step: AbsenceStep::Record { .. } | AbsenceStep::End { .. }, .. } => {
+            Narrowed("changes of absences")
+        }
+        D::Task { step: T::Take | T::Release | T::Postpone | T::Close { .. }, .. } => {
+            Narrowed("steps of tasks")
+        }
+        D::SetTaskRules(_) => RULES,
+        D::SetChannel { .. } => Narrowed("changes of channels"),
+        D::SavePage { .. } => SAVED,
+        D::NoteBackup(_) => Upkeep,
+    }
+}
+
+fn of_casework(step: &CaseStep) -> Treatment {
+    use CaseStep as S;
+    match step {
+        S::Claim(step) | S::Unsigned(step) => of_claim(step),
+        S::OpenOn(..) | S::Enrol(..) | S::Confirm(_) | S::ConfirmNumber(..) | S::Note(..) => CLAIMS,
+    }
+}
+
+fn of_claim(step: &ClaimStep) -> Treatment {
+    use ClaimStep as S;
+    match step {
+        S::Open(_)
+        | S::Add(..)
+        | S::Applicant(..)
+        | S::Grant(..)
+        | S::GrantFrom(..)
+        | S::Refuse(_)
+        | S::Deliver(..)
+        | S::Object(_)
+        | S::Answer(..)
+        | S::Hold(..)
+        | S::Resume(_)
+        | S::Stop(..)
+        | S::Annul(_)
+        | S::Change(..)
+        | S::Died(..)
+        | S::Lives(_)
+        | S::Recover(..)
+        | S::Recalculate(_) => CLAIMS,
     }
 }
 
@@ -136,7 +221,13 @@ fn of_payout(step: &PayoutStep) -> Treatment {
         P::Hold { .. } | P::Release { .. } | P::NamePayee(_) => {
             Undone("changes of payees and of holds on payments")
         }
-        P::Recover(_) => Undone("steps of recoveries, repayments included"),
+        P::Recover(
+            RecoveryStep::Propose { .. }
+            | RecoveryStep::TakeUp { .. }
+            | RecoveryStep::Collect { .. }
+            | RecoveryStep::WriteOff { .. }
+            | RecoveryStep::Drop { .. },
+        ) => Undone("steps of recoveries, repayments included"),
         P::Check { .. } => Upkeep,
     }
 }

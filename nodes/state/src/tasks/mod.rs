@@ -6,7 +6,7 @@ mod review;
 pub(crate) use from_scores::after_scores;
 pub use from_scores::newest_services;
 
-use crate::{Command, State};
+use crate::{Command, Level, State};
 use cases::tasks::{LAPSED, OPEN, Outcome, Signs, Task, TaskAction, TaskRule, TaskRules, TaskStep};
 use cases::{Action, CaseStep, Category};
 use schema::calendar::MINUTE_US;
@@ -23,7 +23,8 @@ const CLOCK_SKEW_US: i64 = 5 * MINUTE_US;
 pub struct Tasks {
     pub rules: Arc<TaskRules>,
     pub(crate) signs: Signs,
-    created: u64,
+    /// The number of the latest task.
+    pub(crate) created: u64,
     review: review::Review,
 }
 
@@ -67,6 +68,21 @@ fn fill(state: &State, rule: &TaskRule, task: &mut Task) -> bool {
     rule.action.map_or("", TaskAction::as_str).clone_into(&mut task.action);
     task.urgency = Some(rule.urgency(task.score));
     true
+}
+
+/// The open tasks of a restricted resident that concern others too, such as the repair of a shared smoke detector, pass
+/// to one of those.
+pub(crate) fn pass_to_housemates(state: &mut State, resident: &str) {
+    if state.level < Level::DEVICES || !state.is_restricted(resident) {
+        return;
+    }
+    let rules = Arc::clone(&state.desk.tasks.rules);
+    for mut task in Task::having(state.rows(), "resident_key", resident) {
+        if task.is_open() && rules.get(&task.kind).is_some_and(|rule| fill(state, rule, &mut task))
+        {
+            put(state, task);
+        }
+    }
 }
 
 /// Stores a task as open. One that has an id keeps it, with its dates.

@@ -2,7 +2,7 @@
 //! the end of a rest, new rules. It takes small steps, so that it never holds up an alarm.
 
 use super::from_scores::{consider, consider_provider, selected};
-use super::{apply_visit, fill, follow_case, put};
+use super::{apply_visit, fill, follow_case, pass_to_housemates, put};
 use crate::State;
 use cases::tasks::{LAPSED, Task, TaskRule, TaskRules};
 use schema::calendar::DAY_US;
@@ -106,7 +106,11 @@ fn review_task(state: &mut State, rules: &TaskRules, id: &str) -> usize {
     {
         state.registers.put_task(id, None, &mut state.changes);
     }
-    if !task.is_open() || state.is_restricted(&task.resident_key) {
+    if !task.is_open() {
+        return TASK_COST / 8;
+    }
+    if state.is_restricted(&task.resident_key) {
+        pass_to_housemates(state, &task.resident_key);
         return TASK_COST / 8;
     }
     // A request for help follows its visit through a merge and back, and outlasts a change of its rule's name.

@@ -7,6 +7,7 @@ mod graver;
 mod notices;
 mod pressing;
 mod repeats;
+mod restore;
 mod returns;
 mod silences;
 mod steps;

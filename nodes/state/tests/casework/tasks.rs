@@ -42,7 +42,7 @@ fn score(street: &mut Street, entity: &str, band: &str, score: f32) {
     })));
 }
 
-fn tasks(street: &Street) -> Vec<Task> {
+pub(super) fn tasks(street: &Street) -> Vec<Task> {
     let rows = street.state.rows();
     rows.keys("task").filter_map(|id| Task::get(rows, id)).collect()
 }
@@ -67,7 +67,7 @@ fn visit_row(street: &Street, finding: &str) -> Command {
     )
 }
 
-fn visit(street: &mut Street, finding: &str) {
+pub(super) fn visit(street: &mut Street, finding: &str) {
     let Command::UpsertRows { table, mut rows } = visit_row(street, finding) else { panic!() };
     street.done(&Command::StepDesk(Box::new(DeskStep::AddRecord {
         table,
@@ -146,6 +146,22 @@ fn signs_count_by_days_and_a_homes_task_passes_to_the_widow() {
     }
     street.wait_s(DAY_S);
     assert_eq!(listed(&street), ["home_repeated r3 open", "home_rising r2 lapsed"]);
+}
+
+#[test]
+fn a_homes_task_passes_from_a_restricted_resident_to_her_husband_from_level_18_on() {
+    for (level, owner) in [(Level::NEWEST, "r3"), (Level::ATTRIBUTION, "r1")] {
+        let mut street = with_models(level);
+        street.done(&resident("r3", "h1"));
+        visit(&mut street, "needs_help");
+        score(&mut street, "w1", "high", 0.9);
+        let (actor, reason) = ("li".to_owned(), "her request".to_owned());
+        street.done(&Command::Restrict { key: "r1".into(), lift: false, actor, reason });
+        assert_eq!(listed(&street), ["needs_help r1 open", &format!("home_hazard {owner} open")]);
+        street.done(&Command::AgreeOn(Level::NEWEST));
+        street.wait_s(DAY_S);
+        assert_eq!(listed(&street), ["needs_help r1 open", "home_hazard r3 open"]);
+    }
 }
 
 #[test]

@@ -4,7 +4,8 @@ use duckdb::types::{TimeUnit, Value};
 use duckdb::{Connection, params};
 use schema::hex;
 use schema::personal::{
-    CASE_TEXTS, ERASED, Erasure, Fate, KEPT_TEXTS, Link, Residence, mentions_sql,
+    CASE_TEXTS, DEVICE_TEXTS, ERASED, ErasedTexts, Erasure, Fate, KEPT_TEXTS, Link, Residence,
+    mentions_sql,
 };
 use schema::sql::identifier;
 use schema::table::{Cell, ColumnType, Mode, Table};
@@ -19,7 +20,7 @@ const DIGESTS_AT_ONCE: usize = 50_000;
 /// The row in `erasure` marks it as done, so a node that catches up carries out just those that it missed.
 pub(in crate::database) fn erase(
     connection: &Connection,
-    (erasure, with_texts): (&Erasure, bool),
+    (erasure, texts): (&Erasure, ErasedTexts),
     has_lake: bool,
 ) -> duckdb::Result<()> {
     let Erasure { key, actor, reason, own, log_index, time_us } = erasure;
@@ -29,20 +30,23 @@ pub(in crate::database) fn erase(
         return Ok(());
     }
     let subject = Subject::find(connection, key, (own.clone(), Residence::default()), *log_index)?;
+    let device_texts: &[&str] = if texts >= ErasedTexts::OfDevices { &DEVICE_TEXTS } else { &[] };
     for Selection { table, link, fate, condition } in subject.selections() {
         let name = format!("hearth.civil.{}", identifier(stored_name(table, has_lake)));
         let rows = format!("FROM {name} WHERE {condition}");
         match fate {
-            Fate::Keep(..) if with_texts => blank_texts(connection, table, &condition, *log_index)?,
+            Fate::Keep(..) if texts >= ErasedTexts::OfRecords => {
+                blank_texts(connection, table, &condition, *log_index)?;
+            }
             Fate::Keep(..) => {}
             // The state has changed these.
             Fate::Erase | Fate::Unlink if table.mode == Mode::Reference => {}
             Fate::Unlink => {
-                let cells =
-                    schema::civil::WEARING.map(|column| format!("\"{column}\":null")).join(",");
-                connection.execute_batch(&format!(
-                    "UPDATE {name} SET cells = json_merge_patch(cells, '{{{cells},\"resident_key\":null}}') WHERE {condition}"
-                ))?;
+                let columns = [schema::civil::WEARING.as_slice(), &["resident_key"], device_texts];
+                empty_in_history(connection, &columns.concat(), &condition)?;
+            }
+            Fate::Blank(_) if link == Link::OwnDevices => {
+                empty_in_history(connection, device_texts, &condition)?;
             }
             Fate::Erase if matches!(link, Link::Versions { .. }) => {
                 erase_versions(connection, &subject, &condition)?;
@@ -81,6 +85,22 @@ pub(in crate::database) fn erase(
     connection.execute("DELETE FROM hearth.civil.erasure WHERE resident_key = ?", [key])?;
     let insert = "INSERT INTO hearth.civil.erasure VALUES (?, ?, ?, make_timestamp(?::BIGINT), ?)";
     connection.execute(insert, params![key, actor, reason, time_us, log_index]).map(drop)
+}
+
+/// Empties columns in the versions of register rows that meet a condition.
+fn empty_in_history(
+    connection: &Connection,
+    columns: &[&str],
+    condition: &str,
+) -> duckdb::Result<()> {
+    if columns.is_empty() {
+        return Ok(());
+    }
+    let nulls: Vec<String> = columns.iter().map(|column| format!("\"{column}\":null")).collect();
+    connection.execute_batch(&format!(
+        "UPDATE {HISTORY} SET cells = json_merge_patch(cells, '{{{}}}') WHERE {condition}",
+        nulls.join(",")
+    ))
 }
 
 fn blank_texts(
@@ -125,17 +145,16 @@ fn erase_versions(
         "{rows} AND register || '|' || key NOT IN \
          (SELECT register || '|' || key FROM {HISTORY} WHERE {rows} AND cells IS NOT NULL)"
     );
-    let texts = CASE_TEXTS.map(|column| format!("\"{column}\":null")).join(",");
     let text = |column| format!("try_cast(cells AS JSON) ->> '{column}'");
     let mention = any(CASE_TEXTS.map(|column| mentions_sql(&text(column), &subject.key)));
     connection.execute_batch(&format!(
         "UPDATE {HISTORY} SET cells = NULL WHERE {condition}; \
          UPDATE {HISTORY} SET key = '' WHERE events_before > 0 AND register IN ('resident', 'household') \
          AND {emptied}; \
-         DELETE FROM {HISTORY} WHERE {emptied}; \
-         UPDATE {HISTORY} SET cells = json_merge_patch(cells, '{{{texts}}}') \
-         WHERE register IN ('alert', 'case_row') AND {mention}"
-    ))
+         DELETE FROM {HISTORY} WHERE {emptied}"
+    ))?;
+    let cases = format!("register IN ('alert', 'case_row') AND {mention}");
+    empty_in_history(connection, &CASE_TEXTS, &cases)
 }
 
 /// A digest has the log index of its entry, so peers and backups copy it in the entry's place. A damaged entry

@@ -8,7 +8,7 @@ mod worn;
 use std::collections::BTreeSet;
 
 use duckdb::Connection;
-use schema::personal::{Fate, Link, OPEN_END, RULES, Residence, Stay, mentions_sql};
+use schema::personal::{DEVICE_TEXTS, Fate, Link, OPEN_END, RULES, Residence, Stay, mentions_sql};
 use schema::retention::HeldPerson;
 use schema::sql::{identifier, literal};
 use schema::table::{Mode, Table};
@@ -197,6 +197,12 @@ impl Subject {
                 .map(|(register, column)| {
                     format!("register = '{register}' AND {}", has_cell(column, &self.key))
                 })),
+            // A device may have been described before the person was registered.
+            Link::OwnDevices => any(own.stays.iter().map(|Stay { dwelling, last_index, .. }| {
+                let has_text = DEVICE_TEXTS.map(|it| format!("contains(cells, '\"{it}\":\"')"));
+                let (home, has_text) = (has_cell("dwelling_id", dwelling), any(has_text));
+                format!("register = 'device' AND {home} AND {has_text} AND log_index <= {last_index}")
+            })),
             Link::Dwelling => {
                 let column = match table {
                     "site_value" => "about = 'dwelling' AND row_key",

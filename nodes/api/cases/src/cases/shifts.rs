@@ -3,7 +3,7 @@
 use super::message::alert_message;
 use access::{Area, Caller};
 use authorization::Api;
-use authorization::caller::current;
+use authorization::caller::{current, is_technician};
 use cases::{Call, CallResult};
 use handlers::{paging, sent};
 use proto::hearth::{
@@ -45,13 +45,13 @@ async fn commit_on_case(api: &Api, step: DeskStep) -> Result<Alert, Status> {
 }
 
 /// Its note may be about anybody in the sender's regions.
-fn is_visible(caller: &Caller, handover: &cases::Handover) -> bool {
+fn is_visible(state: &State, caller: &Caller, handover: &cases::Handover) -> bool {
     let covers = |area: Area| match area.prefixes() {
         Some(prefixes) => prefixes.iter().all(|prefix| caller.sees_region(prefix)),
         None => caller.area == Area::Whole,
     };
     [&handover.from, &handover.to].contains(&&caller.name)
-        || Area::parse(&handover.area).is_ok_and(covers)
+        || (Area::parse(&handover.area).is_ok_and(covers) && !is_technician(state, caller))
 }
 
 fn message(state: &State, handover: &cases::Handover) -> Handover {
@@ -77,7 +77,7 @@ fn message(state: &State, handover: &cases::Handover) -> Handover {
 
 fn find(api: &Api, id: &str) -> Result<Handover, Status> {
     let state = api.replica.machine().read();
-    let found = state.desk().handovers.get(id).filter(|it| is_visible(&current(), it));
+    let found = state.desk().handovers.get(id).filter(|it| is_visible(&state, &current(), it));
     let found = found.map(|it| message(&state, it));
     found.ok_or_else(|| Status::not_found(format!("no handover \"{id:.64}\"")))
 }
@@ -130,7 +130,7 @@ pub(super) fn list(
     request: &ListHandoversRequest,
 ) -> Result<ListHandoversResponse, Status> {
     let caller = current();
-    let visible = state.desk().handovers.newest_first().filter(|it| is_visible(&caller, it));
+    let visible = state.desk().handovers.newest_first().filter(|it| is_visible(state, &caller, it));
     let size = paging::size(request.limit, 20, 200);
     let page = paging::after_key(visible.collect(), &request.behind, size, |it| &it.id)?;
     Ok(ListHandoversResponse {

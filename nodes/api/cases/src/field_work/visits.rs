@@ -2,7 +2,7 @@
 
 use crate::tasks::{day_text, title};
 use authorization::Api;
-use authorization::caller::current;
+use authorization::caller::{current, is_technician};
 use authorization::write_scope::outside;
 use handlers::paging;
 use handlers::paging::{number_at, text_at};
@@ -35,10 +35,11 @@ pub(super) async fn list(
     let page = paging::after_key(due, &request.behind, size, |(key, _)| key)?;
     (response.behind, response.left_out) = (page.next_cursor(|it| it.0.clone()), page.left_out);
     let state = api.replica.machine().read();
+    let sees_tasks = !is_technician(&state, &current());
     response.visits.extend(page.items.into_iter().filter_map(|(key, visit)| {
         let tasks =
             state::tasks::of_resident(&state, &key).into_iter().filter(|it| it.action == "visit");
-        let tasks = tasks.map(|it| title(&state, it)).collect();
+        let tasks = tasks.filter(|_| sees_tasks).map(|it| title(&state, it)).collect();
         Some(DueVisit {
             person: Some(portrait::person(&portrait::head(&state, &key)?)),
             tasks,

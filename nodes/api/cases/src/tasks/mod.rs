@@ -9,8 +9,8 @@ mod rules;
 
 pub(crate) use message::{day_text, title};
 
-use authorization::caller::current;
-use cases::tasks::{Outcome, Task, TaskStep};
+use authorization::caller::{current, is_technician, work_of_another_role};
+use cases::tasks::{Outcome, Task, TaskAction, TaskStep};
 use handlers::sent;
 use people_api::PeopleApi;
 use proto::hearth::tasks_server::Tasks;
@@ -40,7 +40,13 @@ impl Tasks for TasksService {
     }
 }
 
+/// A technician sees only repairs, since the kind and the notes of other tasks are about a person's care.
 fn is_visible(state: &State, task: &Task) -> bool {
+    is_in_scope(state, task)
+        && (task.action == TaskAction::Repair.as_str() || !is_technician(state, &current()))
+}
+
+fn is_in_scope(state: &State, task: &Task) -> bool {
     let caller = current();
     (caller.area.prefixes().is_none()
         || caller.sees_region(state::tasks::place(state, task).region.unwrap_or_default()))
@@ -52,7 +58,7 @@ fn check_owner(state: &State, is_owner: impl Fn(&str) -> bool) -> Result<(), Sta
     let (roles, rules) = (&current().roles, &state.desk().tasks.rules.rules);
     let has_other_work = |role: &String| !is_owner(role) && rules.iter().any(|it| it.role == *role);
     if !roles.is_empty() && roles.iter().all(has_other_work) {
-        return Err(Status::failed_precondition("this is the work of another role"));
+        return Err(work_of_another_role());
     }
     Ok(())
 }
@@ -86,10 +92,13 @@ async fn step(api: &PeopleApi, request: StepTaskRequest) -> Result<api::Task, St
     let (id, actor) = (sent::id("task_id", &task_id)?, sent::actor(&actor)?);
     {
         let state = api.replica.machine().read();
-        if let Some(task) =
-            Task::get(state.rows(), &id).filter(|it| it.assignee != actor && is_visible(&state, it))
-        {
-            check_owner(&state, |role| role == task.role)?;
+        if let Some(task) = Task::get(state.rows(), &id).filter(|it| is_in_scope(&state, it)) {
+            if !is_visible(&state, &task) {
+                return Err(work_of_another_role());
+            }
+            if task.assignee != actor {
+                check_owner(&state, |role| role == task.role)?;
+            }
         }
     }
     sent::commit(api, DeskStep::Task { id, actor, step }).await?;

@@ -1,6 +1,6 @@
 //! The few questions that would change a resident's fall risk most, and their answers.
 
-use authorization::caller::check_sees;
+use authorization::caller::{check_does_casework, check_sees, current};
 use authorization::residents::nobody;
 use cases::tasks::{Outcome, TaskAction, TaskStep};
 use handlers::sent;
@@ -39,6 +39,7 @@ const QUESTIONS: [Question; 6] = [
 
 fn check(state: &State, resident: &str) -> Result<(), Status> {
     check_sees(state, resident)?;
+    check_does_casework(state, &current())?;
     if state.is_restricted(resident) {
         return Err(Status::failed_precondition("this person's data may only be stored"));
     }

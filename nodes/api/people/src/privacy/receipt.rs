@@ -4,7 +4,7 @@ use proto::hearth::ReceiptLine;
 use replica::Replica;
 use replica::masking::Masker;
 use schema::identity::TextKind;
-use schema::personal::{Fate, Link, OPEN_END, Residence};
+use schema::personal::{DEVICE_TEXTS, Fate, Link, OPEN_END, Residence};
 use schema::site::NOTHING;
 use state::State;
 use state::city::Stage;
@@ -141,6 +141,10 @@ pub(super) fn of_erasure(state: &State, key: &str, own: &Residence) -> Vec<Strin
         "These devices lose their wearer, and new readings may count as a housemate's; collect or reassign them",
         state.homes().devices_naming(key),
     );
+    add(
+        "These devices of a shared home keep their room and model; check that neither names the person",
+        shared_devices_with_texts(state, key),
+    );
     let handovers = state.city().transfers.all.values();
     let handovers = handovers.filter(|it| it.resident == key && it.stage == Stage::Completed);
     add(
@@ -160,6 +164,18 @@ pub(super) fn of_erasure(state: &State, key: &str, own: &Residence) -> Vec<Strin
         "Bytes that no query reaches stay in the log and the warehouse's file until overwritten.",
     ].map(str::to_owned));
     texts
+}
+
+fn shared_devices_with_texts<'a>(state: &'a State, key: &str) -> Vec<&'a str> {
+    let homes = state.homes();
+    let home = homes.dwelling_of_resident(key);
+    let shared = home.filter(|it| homes.residents_of_dwelling(it).len() > 1);
+    let keeps_texts = |id: &&str| {
+        let text = |column| state.rows().text("device", id, column);
+        text(schema::civil::WEARER) != Some(key)
+            && DEVICE_TEXTS.into_iter().any(|it| text(it).is_some())
+    };
+    shared.into_iter().flat_map(|it| homes.devices_of_dwelling(it)).filter(keeps_texts).collect()
 }
 
 fn of_payments(state: &State, key: &str, add: &mut dyn FnMut(&str, Vec<&str>)) {

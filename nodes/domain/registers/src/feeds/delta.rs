@@ -3,7 +3,6 @@
 use super::merge::{Standing, Word};
 use super::spec::{KEPT_BY_STATE, bit};
 use super::version::Version;
-use crate::forgotten::identifiers;
 use schema::table::{Cell, Table};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
@@ -165,9 +164,9 @@ impl Delta {
         self.0.retain(|group| !group.columns.is_empty());
     }
 
-    /// Follows the blanking of a forgotten person's identifiers.
-    pub(crate) fn blank(&mut self, table: &Table) {
-        let is_blank = |column: u8| identifiers(table).any(|at| at == usize::from(column));
+    /// Follows the blanking of these columns.
+    pub(crate) fn blank(&mut self, columns: &[usize]) {
+        let is_blank = |column: u8| columns.contains(&usize::from(column));
         for group in &mut self.0 {
             group.cells.retain(|it| !is_blank(it.0));
             for (_, sum) in group.columns.iter_mut().filter(|it| is_blank(it.0)) {

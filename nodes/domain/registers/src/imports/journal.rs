@@ -186,6 +186,8 @@ pub(crate) enum Purge {
     VaultEntries,
     MasksToo,
     Everything,
+    /// The keys are those of devices.
+    DeviceTexts,
 }
 
 impl Imports {
@@ -243,6 +245,10 @@ impl Imports {
             }
             match edit {
                 _ if purge == Purge::Everything => false,
+                Edit::Row(edit) if purge == Purge::DeviceTexts => {
+                    edit.blank_device_texts();
+                    true
+                }
                 Edit::Row(edit) if purge == Purge::MasksToo => {
                     edit.blank();
                     true

@@ -219,6 +219,24 @@ impl Imports {
         self.by_id.get_max().map_or(0, |(id, _)| *id)
     }
 
+    /// For a restore to the entry `index`: lists the imports that only `later` has as undone, so that their ids stay
+    /// used.
+    pub fn list_as_undone(&mut self, later: &Self, index: u64) {
+        for (id, import) in later.by_id.range(self.last_id() + 1..) {
+            let receipt = Import {
+                header: import.header.clone(),
+                phase: Phase::Undone,
+                started_us: import.started_us,
+                tables: import.tables.clone(),
+                log_index: index,
+                first_index: index,
+                ..Import::default()
+            };
+            self.by_id.insert(*id, receipt);
+            self.prune(JOURNAL_BYTES_MAX);
+        }
+    }
+
     /// The import that others have to wait for.
     pub fn holder(&self, now_us: i64) -> Option<u64> {
         self.get(self.holder)?.is_active(now_us).then_some(self.holder)

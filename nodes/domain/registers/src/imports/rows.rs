@@ -3,8 +3,10 @@
 use super::journal::{Edit, Editor, Map};
 use super::{Counts, Kind};
 use crate::feeds::{Delta, FeedStatus, Seen, Standing, Value, is_taken_back, sign};
+use crate::forgotten::identifiers;
 use crate::history::key_text;
 use crate::{DeadLetter, Fed, Registers, ToldRow};
+use schema::personal::DEVICE_TEXTS;
 use schema::table::{Cell, Mode, Table};
 use schema::{Refusal, civil};
 use serde::{Deserialize, Serialize};
@@ -31,7 +33,14 @@ impl RowEdit {
 
     pub(super) fn blank(&mut self) {
         if let Some(table) = civil::table(&self.table) {
-            self.delta.blank(table);
+            self.delta.blank(&identifiers(table).collect::<Vec<_>>());
+        }
+    }
+
+    pub(super) fn blank_device_texts(&mut self) {
+        if let Some(table) = civil::table(&self.table).filter(|it| it.name == "device") {
+            let columns = DEVICE_TEXTS.iter().filter_map(|it| table.position(it));
+            self.delta.blank(&columns.collect::<Vec<_>>());
         }
     }
 }

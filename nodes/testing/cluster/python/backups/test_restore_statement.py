@@ -2,10 +2,11 @@
 
 import json
 import shutil
+import time
 from contextlib import contextmanager
 
 import pytest
-from api_client import POLICY, Api, load_district
+from api_client import POLICY, Api, load_district, sos
 from command_results import done
 from conftest import hearth
 from machines import Machines
@@ -149,6 +150,44 @@ def test_withdrawn_rights_stay_withdrawn(tmp_path, has_gap):
         assert has_gap or ("owner", "remove") in [(it["who"], it["action"]) for it in log]
         step(api, "confirm_restore", at_bank=["first"])
         assert file(api, "first") == sent
+
+
+def test_nobody_is_left_without_help_and_no_id_is_used_twice(tmp_path):
+    def needs_help(key):
+        office.api("FieldWork/RecordVisit", visit_id=key, resident_key=key, happened_us=time.time_ns() // 1000,
+                   finding="needs_help", note="no heating")
+        return office.api("Tasks/List", list="open", about=key, kind="needs_help").tasks[0]
+
+    def correct():
+        return office.api("People/Correct", resident_key="r01", values={"dwelling.floor": "4"}, reason="seen")
+
+    with running(tmp_path) as office:
+        api, cli = office.api, office.cli
+        api("Cluster/SetChannel", name="wrong", settings='{"robot": {"service": "wecom", "url_file": "url"}}',
+            secrets={"url": f"http://127.0.0.1:{office.site.port(1) + 3}/"})
+        moment = archived(office.config)
+        api("Cluster/SetChannel", name="wrong")
+        api("Events/Append", events=[sos("d02")])
+        (case,) = api("Alerts/List").alerts
+        waiting, asked = needs_help("r03"), needs_help("r04")
+        api("Tasks/Step", task_id=asked.task_id, step="done", note="repaired")
+        api("Feeds/SetDevice", device_id="d05", resident_key="r06", is_worn=True)
+        lost = correct().correction_id
+        archived(office.config)
+
+        statement = office.restore("backup", "restore", "--at", moment)
+        api = office.api
+        for line in (f"carried over: the open case {case.alert_id}, sos at w02", "channel wrong stays removed",
+                     f"carried over: the request for help {waiting.task_id} of r03",
+                     "undone: device d05: dwelling_id is w05 again, not w06; wearer_key is empty again, not r06"):
+            assert line in statement
+        assert "wrong" not in str(api("Cluster/ListChannels"))
+        assert [it.alert_id for it in api("Alerts/List").alerts] == [case.alert_id]
+        assert cli.sql("SELECT alert_id FROM alert") == [{"alert_id": case.alert_id}]
+        assert cli.sql("SELECT task_id, note FROM task") == [{"task_id": waiting.task_id, "note": "no heating"}]
+        api("Alerts/Act", alert_id=case.alert_id, action="ack")
+        assert needs_help("r07").task_id > asked.task_id and correct().correction_id > lost
+        assert not cli.sql("FROM access_log WHERE action = 'restore' AND contains(detail, 'r03')")
 
 
 def test_a_whole_backup_knows_no_later_batch_and_still_holds_payouts(tmp_path):

@@ -10,6 +10,7 @@ from access_replay import READS, Replayer
 from api_client import Api, load_district
 from cities import members, publishing
 from payout_steps import NOW
+from secure_cluster import secure_cluster
 
 NAME, NUMBER, PHONE = IDENTIFIERS = "钱桂香", "990121193003121001", "19900001000"
 # No mask knows this.
@@ -113,3 +114,36 @@ def test_texts_are_masked_exported_and_erased(district, tmp_path):
     assert where(*IDENTIFIERS, DIAGNOSIS) == [set()] * 4
     district.done("audit", "verify", "--head", head.hash.hex())
     assert district.sql("SELECT amount_fen fen FROM benefit_decision WHERE decision_id = 'a1/1'") == [{"fen": 10_000}]
+
+
+def test_a_devices_texts_are_masked_exported_and_erased(tmp_path):
+    with secure_cluster(tmp_path, flags=("--bare",)) as secure:
+        api = Api(secure)
+        load_district(api, 3, 0)
+        api.load(resident=[{"resident_key": "wife", "household_id": "h01"}],
+                 device=[{"device_id": "loaded", "dwelling_id": "w00", "room": f"{DIAGNOSIS}0. {PHONE}"}])
+        for key, name in (("r00", NAME), ("wife", "孙木兰")):
+            api("People/SetIdentity", key=key, name=name)
+        api("Feeds/SetDevice", device_id="d00", room=f"{NAME} {PHONE}", model=f"{DIAGNOSIS}1. {NUMBER}")
+        first = api("Imports/List").imports[0].id
+        api("Feeds/SetDevice", device_id="d00", model=f"{DIAGNOSIS}2.")
+        second = api("Imports/List").imports[0].id
+        assert second > first
+        api("Feeds/SetDevice", device_id="mat", is_new=True, kind="bed", resident_key="wife", is_worn=True,
+            room=f"孙木兰{DIAGNOSIS}3.")
+        api("Feeds/SetDevice", device_id="d01", room="kitchen")
+
+        def stored():
+            secure.wait_recorded()
+            return str([secure.sql(f"FROM {table}") for table in ("device", "register_history")])
+
+        assert "钱** 19*******00" in stored() and not re.search("|".join([*IDENTIFIERS, "孙木兰"]), stored())
+        for key, numbers in (("r00", {"0", "1", "2"}), ("wife", {"3"})):
+            assert set(re.findall(rf"{DIAGNOSIS}(\d)", secure.done("person", "export", key))) == numbers
+        assert "names the person: d01." in secure.done("person", "erase", "wife", "--yes")
+        secure.done("person", "erase", "r00", "--yes")
+        api("People/UndoCorrection", correction_id=second)
+        assert not re.findall(f".{{0,250}}(?:{DIAGNOSIS}|钱).{{0,150}}", stored())
+        assert secure.sql("SELECT device_id, room FROM device WHERE room IS NOT NULL") == [
+            {"device_id": "d01", "room": "kitchen"}]
+        assert api("Feeds/GetDevice", device_id="mat").device.kind == "bed"

@@ -1,0 +1,62 @@
+"""A technician has the right to work on cases, but only for devices."""
+
+import time
+
+import grpc
+import pytest
+from api_client import Api, load_district, sos
+from launcher import until
+from secure_cluster import secure_cluster
+
+
+@pytest.fixture(scope="module")
+def api(tmp_path_factory):
+    with secure_cluster(tmp_path_factory.mktemp("technician"), flags=("--bare",)) as secure:
+        owner = Api(secure)
+        load_district(owner, 3, 0)
+        owner.worker, owner.fitter = owner.account("wang", "caseworker"), owner.account("ma", "technician")
+        yield owner
+
+
+def tasks(api, **filters):
+    return api("Tasks/List", list="open", role="all", **filters).tasks
+
+
+def visit(name):
+    return {"visit_id": name, "resident_key": "r00", "happened_us": time.time_ns() // 1000, "finding": "needs_help",
+            "note": "her son takes her pension"}
+
+
+def test_a_technician_reads_no_notes_of_caseworkers(api):
+    api.worker("FieldWork/RecordVisit", **visit("v1"))
+    api.worker("Alerts/HandOver", handover_id="h1", note="call her son")
+    (task,) = tasks(api.worker, about="r00")
+    assert "pension" in task.note and api("Alerts/ListHandovers").handovers
+    assert not tasks(api.fitter, about="r00") and not api.fitter("Alerts/ListHandovers").handovers
+    with pytest.raises(grpc.RpcError, match="no such task"):
+        api.fitter("Tasks/Get", task_id=task.task_id)
+    with pytest.raises(grpc.RpcError, match="another role"):
+        api.fitter("Tasks/Step", task_id=task.task_id, step="take")
+
+
+def test_a_technician_does_no_casework_unless_they_are_a_caseworker_too(api):
+    both = api.account("li", "technician", "caseworker")
+    for rpc, request in [
+        ("FieldWork/RecordAbsence", {"resident_key": "r02"}),
+        ("FieldWork/EndAbsence", {"resident_key": "r02"}),
+        ("FieldWork/RecordVisit", visit("v2") | {"resident_key": "r02"}),
+        ("People/Correct", {"resident_key": "r02", "values": {"resident.status": "moved"}, "reason": "seen"}),
+    ]:
+        with pytest.raises(grpc.RpcError, match="another role"):
+            api.fitter(rpc, **request)
+        both(rpc, **request)
+
+
+def test_the_repair_of_a_shared_device_outlasts_the_restriction_of_one_resident(api):
+    api.load(resident=[{"resident_key": "husband", "household_id": "h01", "birth_ym": "1940-01"}])
+    api("Events/Append", events=[sos("d01") | {"kind": "tamper"}])
+    (repair,) = until(lambda: tasks(api.fitter, about="d01"), "the device has a task", 60)
+    assert repair.resident_key == "r01"
+    api("Privacy/Restrict", resident_key="r01", reason="request")
+    assert [(it.task_id, it.resident_key) for it in tasks(api.fitter)] == [(repair.task_id, "husband")]
+    assert api.fitter("Tasks/Step", task_id=repair.task_id, step="done").state == "closed"
