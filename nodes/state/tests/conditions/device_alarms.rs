@@ -106,7 +106,8 @@ fn a_cached_alarm_reopens_nothing_but_becomes_a_repair_and_a_new_one_reopens() {
 fn a_self_test_opens_no_case_and_its_cached_flag_hides_no_fire() {
     let mut street = home(&Rules::initial(), "smoke");
     for (value, attributes) in [
-        (1.0, &[BRIDGE, TEST][..]),
+        (0.0, &[BRIDGE][..]),
+        (1.0, &[BRIDGE, TEST]),
         (0.0, &[BRIDGE]),
         (1.0, &[BRIDGE, TEST]),
         (0.0, &[BRIDGE, TEST]),
@@ -166,6 +167,21 @@ fn an_alarm_that_begins_under_a_test_flag_opens_a_case_if_it_lasts() {
 }
 
 #[test]
+fn a_first_report_with_a_test_flag_opens_a_case_unless_it_ends_in_five_minutes() {
+    for ends in [false, true] {
+        let mut street = home(&Rules::initial(), "other");
+        send(&mut street, "gas.alarm", 1.0, &[BRIDGE, TEST]);
+        street.wait(4 * MINUTE_US);
+        assert_eq!(street.count(), 0);
+        if ends {
+            send(&mut street, "gas.alarm", 0.0, &[BRIDGE, TEST]);
+        }
+        street.wait(2 * MINUTE_US);
+        assert_eq!(open(&street, "gas_leak"), usize::from(!ends));
+    }
+}
+
+#[test]
 fn two_sensors_of_a_device_neither_hide_nor_clear_each_other() {
     let mut street = home(&Rules::initial(), "other");
     let sensor = |name| [BRIDGE, (marks::STATE, marks::CACHED), (marks::SENSOR, name)];
@@ -192,6 +208,7 @@ fn the_newest_state_by_the_devices_clock_decides_the_condition() {
             // The last three have the same time.
             (&[(0, 1.0), (0, 0.0), (SECOND_US, 1.0), (2 * SECOND_US, 0.0)], Condition::Cleared),
             (&[(0, 0.0), (20 * SECOND_US, 1.0)], Condition::Cleared),
+            (&[(-200 * SECOND_US, 0.0), (0, 1.0)], Condition::Firing),
             (&[(0, 1.0), (8 * HOUR_US, 0.0)], Condition::Firing),
             (&[(0, 0.0), (8 * HOUR_US, 1.0)], Condition::Firing),
             (&[(8 * HOUR_US, 1.0), (7 * HOUR_US, 0.0), (MINUTE_US, 1.0)], Condition::Firing),

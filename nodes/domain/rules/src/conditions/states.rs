@@ -25,6 +25,14 @@ struct SelfTest {
     is_sounding: bool,
 }
 
+/// What is known of an event that may carry a test flag.
+#[derive(Clone, Copy)]
+struct Flagged {
+    is_on: bool,
+    /// Its device has reported this kind before.
+    has_state: bool,
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DeviceStates {
     /// False until all nodes keep these.
@@ -33,7 +41,7 @@ pub struct DeviceStates {
     pub last_messages: Paged<(u64, i64)>,
     /// By device slot and kind: the self-test that its events are marked with.
     tests: OrdMap<(u32, u8), SelfTest>,
-    /// By device slot and kind: an alarm that began under an earlier test flag, with the time at which it counts.
+    /// By device slot and kind: an alarm whose test flag may be cached, with the time at which it counts.
     deferred: OrdMap<(u32, u8), Event>,
     /// By device slot and kind: the named sensors whose alarm is on.
     sensors_on: OrdMap<(u32, u8), Vec<String>>,
@@ -83,12 +91,14 @@ impl DeviceStates {
         &mut self,
         key: (u32, u8),
         event: &EventRef<'_>,
-        is_on: bool,
+        Flagged { is_on, has_state }: Flagged,
         now_us: i64,
     ) -> bool {
         let is_marked = event.has(marks::SELF_TEST);
         if is_marked && event.has(marks::ONLY_CHANGES) {
-            let was_flagged = self.tests.get(&key).is_some_and(|it| !it.is_sounding);
+            let begins = self.tests.get(&key).is_none_or(|it| !it.is_sounding);
+            // Without an earlier state, nothing shows that the flag came with the alarm.
+            let is_unproven = !has_state || self.tests.contains_key(&key);
             let test = self
                 .tests
                 .entry(key)
@@ -100,8 +110,9 @@ impl DeviceStates {
                 is_on && (now_us < test.until_us || (test.is_sounding && super::is_replay(event)));
             if !test.is_sounding {
                 self.deferred.remove(&key);
-            } else if was_flagged && !super::is_replay(event) {
-                self.deferred.insert(key, deferred_alarm(event, now_us + TEST_ALARM_MAX_US));
+            } else if begins && is_unproven && !super::is_replay(event) {
+                let due_us = if has_state { now_us + TEST_ALARM_MAX_US } else { test.until_us };
+                self.deferred.insert(key, deferred_alarm(event, due_us));
             }
             return test.is_sounding;
         }
@@ -163,7 +174,9 @@ pub fn novelty(
     if is_tracked {
         let is_on =
             conditions.plan.of_kind(kind).iter().any(|rule| conditions.plan.counts(*rule, value));
-        if conditions.kept.states.is_testing(key, event, is_on, now_us) {
+        let has_state =
+            event.has(marks::SELF_TEST) && conditions.kept.previous.last(device, kind).is_some();
+        if conditions.kept.states.is_testing(key, event, Flagged { is_on, has_state }, now_us) {
             return Novelty::SelfTest;
         }
         if let Some(novelty) = conditions.kept.states.switch_sensor(key, event) {

@@ -221,7 +221,8 @@ impl Conditions {
         let is_due = if sight.value == 0 {
             is_past && revoked_us == sight.at_us
         } else {
-            !is_past && sight.at_us < revoked_us
+            // A revocation from the future came from a clock that has since been set back.
+            !is_past && sight.at_us < revoked_us && revoked_us <= sight.now_us
         };
         if is_due && sight.stands && !sight.is_replay {
             let at_us = if is_past { sight.now_us } else { revoked_us };

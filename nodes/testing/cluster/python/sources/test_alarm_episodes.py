@@ -49,6 +49,7 @@ class Device:
     has_clock: bool
     is_on: bool = False
     has_new_episode: bool = False
+    has_reported: bool = False
 
     def step(self, luck):
         """One report: a change, a cached repeat, an empty field, or a self-test."""
@@ -58,8 +59,10 @@ class Device:
         report = {self.kind: self.is_on}
         if what == "empty":
             report = luck.choice([{self.kind: None}, {self.kind: ""}, {}])
-        elif what == "test" and not self.is_on:
+        # These tests never report their end, which as a device's first report would open a case after five minutes.
+        elif what == "test" and not self.is_on and self.has_reported:
             report = {self.kind: True, "t": True}
+        self.has_reported |= what != "empty"
         return report | ({"at": next(MICROSECONDS)} if self.has_clock else {})
 
     def messages(self, luck, is_outage):
