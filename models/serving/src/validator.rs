@@ -127,6 +127,12 @@ fn explain(error: &jobs::Error) -> Finding {
         jobs::Error::ProcessorTime { .. } => {
             Finding::Refused(format!("{why}; the limit is `seconds` in [models.validator]"))
         }
+        jobs::Error::MemoryLimit { .. } => Finding::Refused(format!(
+            "{why}; check the shapes inside the model, or raise `memory_mib` in [models.validator]"
+        )),
+        jobs::Error::NodeMemory { .. } => {
+            Finding::Refused(format!("{why}; check the shapes inside the model, or add memory"))
+        }
         _ => Finding::Refused(why),
     }
 }

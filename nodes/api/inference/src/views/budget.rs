@@ -29,7 +29,7 @@ pub(crate) async fn check(inference: &Inference, view: &FeatureView) -> Result<E
         Traffic { entities: 0, per_day: None }
     });
     let recorded = if adds_any { last_day(inference).await? } else { BTreeMap::new() };
-    let mut assumed = Vec::new();
+    let (mut assumed, mut devices_max) = (Vec::new(), 0);
     let bytes = {
         let state = machine.read();
         let [residents, homes] = ["resident", "dwelling"].map(|it| state.rows().count(it) as u64);
@@ -40,6 +40,7 @@ pub(crate) async fn check(inference: &Inference, view: &FeatureView) -> Result<E
                 let entities = if entity == EntityKind::Dwelling { homes } else { residents };
                 return Traffic { entities, per_day: None };
             };
+            devices_max = devices.max(devices_max);
             let (senders, entities) = match entity {
                 EntityKind::Device => (devices, devices),
                 EntityKind::Resident => (in_homes, in_homes * residents.max(homes) / homes.max(1)),
@@ -51,8 +52,10 @@ pub(crate) async fn check(inference: &Inference, view: &FeatureView) -> Result<E
     };
     assumed.sort();
     assumed.dedup();
-    let basis = if assumed.is_empty() {
-        "by the last day's events".to_owned()
+    let basis = if !adds_any {
+        "since other views keep what it needs".to_owned()
+    } else if assumed.is_empty() {
+        format!("by the last day's events of about {devices_max} devices; more devices take more")
     } else {
         format!("if every resident sends {}, which nobody did in the last day", assumed.join(", "))
     };
