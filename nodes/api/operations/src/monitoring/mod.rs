@@ -6,6 +6,7 @@ mod facts;
 mod files;
 mod findings;
 mod forecast;
+mod memory;
 pub mod scoring;
 pub mod traces;
 
