@@ -45,8 +45,8 @@ pub(crate) async fn run(command: ViewCommand, remote: &Remote) -> anyhow::Result
                 .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))?;
             let request = PushViewRequest { text, author };
             let pushed = rpc!(client, views_client.push(request)).await?;
-            if !pushed.memory.is_empty() && remote.format == Format::Table {
-                println!("{}", pushed.memory);
+            if !pushed.memory.is_empty() {
+                eprintln!("{}", pushed.memory);
             }
             if let Some(backfill) = &pushed.backfill {
                 let line = progress_line(&pushed.name, backfill);

@@ -101,6 +101,27 @@ def test_a_broker_is_read_without_a_restart_and_is_not_ok_while_it_is_away(api, 
     until(lambda: source(api, "show", "radars")["state"] == "failing")
 
 
+def test_a_counter_that_starts_again_loses_no_alarm(api, tmp_path):
+    (tmp_path / "counter.toml").write_text("""format = "message"
+        message_id.pointer = "/n"
+        event = [{ kind = "smoke", value.pointer = "/on", device_id = "d09", event_time = "received" }]""")
+    source(api, "add", "counter", "--mapping", tmp_path / "counter.toml", "--secret", TOKEN)
+    for number, is_on in [(1, True), (1, True), (2, False), (1, True)]:
+        assert api.secure.get("/v1/sources/counter", TOKEN, {"n": number, "on": is_on})[0] == 200
+    assert [case.condition for case in cases(api, "d09")] == ["firing"]
+    query = "SELECT value::INT AS v FROM sensor_event WHERE device_id = 'd09' ORDER BY ts"
+    until(lambda: [row["v"] for row in api.secure.sql(query)] == [1, 0, 1])
+
+
+def test_one_entity_of_home_assistant_clears_no_others_alarm(api, tmp_path):
+    with mosquitto(tmp_path) as broker:
+        source(api, "add", "assistant", "--profile", "home-assistant", "--mqtt", f"127.0.0.1:{broker.port}")
+        for entity, state in [("smoke", "on"), ("smoke_detected", "on"), ("smoke_detected", "off")]:
+            broker.publish(f"ha/binary_sensor/d10_{entity}/state", [state])
+        until(lambda: len(api.secure.sql("FROM sensor_event WHERE device_id = 'd10'")) == 3)
+        assert [case.condition for case in cases(api, "d10")] == ["firing"]
+
+
 def test_a_position_is_shown_exported_and_erased(api):
     source(api, "add", "watches", "--profile", "traccar", "--secret", TOKEN)
     alarm = {"event": {"type": "alarm", "attributes": {"alarm": "sos"}}, "device": {"uniqueId": "d05"},

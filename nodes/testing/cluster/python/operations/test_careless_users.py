@@ -142,7 +142,7 @@ def test_a_view_is_estimated_by_recorded_events_and_refused_past_the_budget(capp
     estimate = re.search(r"adds about (\d+) MiB .* the last day's events", refused(capped, "view", "push", view(86400)))
     # A day's sequence keeps two days of readings, at 268 bytes each.
     assert 650 <= int(estimate[1]) <= 820
-    assert "adds about" in capped.done("view", "push", view(5400))
+    assert "adds about" in capped.run("view", "push", view(5400)).stderr
     passed = json.loads(capped.run("doctor", "--format", "json").stdout)["passed"]
     assert any(re.search(r"registers \d+, feature windows \d+, sequences [1-9]", it["summary"]) for it in passed)
 

@@ -24,6 +24,11 @@ async fn alerts(cluster: &Cluster, node: usize) -> Vec<Alert> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_set_is_tried_compared_and_then_pushed() {
     let cluster = Cluster::start().await;
+    eventually("the initial rules, which come when the nodes have agreed on a level", async || {
+        let shown = said(&cluster.run(&["rules", "show"]).await);
+        (Rules::parse(&shown) == Ok(Rules::initial())).then_some(())
+    })
+    .await;
     settle(&cluster.nodes[0], 0..2).await;
     let client = cluster.client();
     // Two homes: one over the limit that is in force, one only over the new one.
@@ -37,8 +42,6 @@ async fn a_set_is_tried_compared_and_then_pushed() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("rules.toml");
     let file = file.to_str().unwrap();
-    let shown = said(&cluster.run(&["rules", "show"]).await);
-    assert_eq!(Rules::parse(&shown), Ok(Rules::initial()));
     let mut wanted = Rules { version: 2, ..Rules::initial() };
     wanted.alerts[0].threshold = 4.0;
     std::fs::write(file, toml::to_string(&wanted).unwrap()).unwrap();
