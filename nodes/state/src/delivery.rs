@@ -44,7 +44,7 @@ pub(crate) fn identify(
     let device = device.or_else(|| super::unknown_devices::slot(state, event, kind))?;
     let is_retained = delivery == Delivery::Retained;
     let number = if event.has(marks::RECEIVED) && !is_retained {
-        first_receipt_us(state, event, device, delivery)? as u64
+        first_receipt_us(state, event, kind, device, delivery)? as u64
     } else {
         is_change(state, event, kind, device as u32, delivery).then_some(state.events_total)?
     };
@@ -58,13 +58,20 @@ pub(crate) fn identify(
 fn first_receipt_us(
     state: &mut State,
     event: &EventRef<'_>,
+    kind: Kind,
     device: usize,
     delivery: Delivery,
 ) -> Option<i64> {
+    // A list of changes, such as on and off, can be equal to the last one and still be a new episode.
+    let is_change = delivery == Delivery::First
+        && event.has(marks::STATE)
+        && !event.has(marks::SELF_TEST)
+        && (state.monitor.conditions.kept().previous.last(device as u32, kind))
+            .is_some_and(|(_, last)| (last > 0) != (event.value > 0.0));
     let hash = xxh3_64(event.event_id.split('.').next()?.as_bytes());
     let last = state.monitor.conditions.states_mut().last_messages.get_or_grow(device)?;
     let within_us = if delivery == Delivery::Again { REDELIVERY_US } else { RETRY_US };
-    if last.0 != hash || (event.event_time_us - last.1).abs() > within_us {
+    if is_change || last.0 != hash || (event.event_time_us - last.1).abs() > within_us {
         *last = (hash, event.event_time_us);
     }
     Some(last.1)

@@ -113,6 +113,15 @@ def test_a_counter_that_starts_again_loses_no_alarm(api, tmp_path):
     until(lambda: [row["v"] for row in api.secure.sql(query)] == [1, 0, 1])
 
 
+def test_an_equal_list_of_changes_is_no_retry(api, tmp_path):
+    (tmp_path / "list.toml").write_text("""format = "message"
+        event = [{ each = "", kind = "smoke", value.pointer = "/*", device_id = "d11", event_time = "received" }]""")
+    source(api, "add", "lists", "--mapping", tmp_path / "list.toml", "--secret", TOKEN)
+    for _ in range(2):
+        assert api.secure.get("/v1/sources/lists", TOKEN, b"[true, false]")[0] == 200
+    until(lambda: len(api.secure.sql("FROM sensor_event WHERE device_id = 'd11' AND value = 1")) == 2)
+
+
 def test_one_entity_of_home_assistant_clears_no_others_alarm(api, tmp_path):
     with mosquitto(tmp_path) as broker:
         source(api, "add", "assistant", "--profile", "home-assistant", "--mqtt", f"127.0.0.1:{broker.port}")
