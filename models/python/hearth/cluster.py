@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import socket
-import sys
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
-from typing import Any, Optional
+from typing import Any, Optional, TypeVar
 
 import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, text_format
 
 from .errors import HearthError
 from .login import Login
+from .progress import Progress
 
 # What is needed of grpc.reflection.v1 to ask for everything else.
 REFLECTION = """
@@ -33,8 +33,12 @@ WITHIN_S = 30
 PROBE_WITHIN_S = 2
 PUSHED_WITHIN_S = 120
 BACKFILL_POLL_S = 0.25
+RETRY_AFTER_S = 0.25
+# How long a call waits if no node accepts a connection, as during a restart.
+RESTART_WITHIN_S = 4
 CHUNK_BYTES = 1 << 20
 START_HEADER = "hearth-from-log-index"
+LINEARIZABLE = ("hearth-read", "linearizable")
 # A frozen or unplugged node closes no connection. During a call it is pinged after this much silence.
 PING_AFTER_S = 4
 PING_TIMEOUT_S = 8
@@ -47,6 +51,7 @@ CHANNEL = [
 ]
 
 Headers = Iterable[tuple[str, str]]
+T = TypeVar("T")
 
 
 class Refused(HearthError):
@@ -66,7 +71,8 @@ def _answers(call: Iterable[Any]) -> Iterator[Any]:
         yield from call
     except grpc.RpcError as error:
         said = " ".join((error.details() or str(error.code())).split())
-        kind = UnavailableError if error.code() is grpc.StatusCode.UNAVAILABLE else Refused
+        is_final = any(key == "hearth-final" for key, _ in error.trailing_metadata() or ())
+        kind = UnavailableError if error.code() is grpc.StatusCode.UNAVAILABLE and not is_final else Refused
         raise kind(said, error.code() is grpc.StatusCode.NOT_FOUND) from error
 
 
@@ -75,6 +81,7 @@ class Stream(Iterator[Any]):
 
     def __init__(self, call: Any) -> None:
         self.headers: dict[str, str] = dict(call.initial_metadata() or ())
+        self.cancel: Callable[[], object] = call.cancel
         self._answers = _answers(call)
 
     def __next__(self) -> Any:
@@ -94,84 +101,139 @@ def _requires_tls(address: str) -> bool:
 
 def sign_in(name: str, password: str, code: str = "", address: Optional[str] = None) -> None:
     """Signs in and saves the session, as `hearth login` does. `code` is the one-time code of an authenticator."""
-    login = replace(Login.find(address), token="")
+    signed_in(Login.find(address), name, password, code).save(name)
+
+
+def signed_in(login: Login, name: str, password: str, code: str) -> Login:
+    """Exchanges a password for a token."""
     if not login.authority:
         raise HearthError("a password is sent only over TLS: set HEARTH_CA to the cluster's CA certificate")
-    with Cluster(login=login) as cluster:
+    with Cluster(login=replace(login, token="")) as cluster:
         # Older nodes have no field for a code.
         request = {"name": name, "password": password, **({"code": code} if code else {})}
-        replace(login, token=cluster.call("hearth.v1.Access/SignIn", [request]).token).save(name)
+        return replace(login, token=cluster.call("hearth.v1.Access/SignIn", [request]).token)
 
 
 class Cluster:
-    """`addresses` are `host:port`, several with commas between; the first node that answers is asked."""
+    """`addresses` are `host:port`, several with commas between. Calls go to one node, and to the next if it fails."""
 
     def __init__(self, addresses: Optional[str] = None, login: Optional[Login] = None) -> None:
         self.login = login or Login.find(addresses)
-        addresses = self.login.addresses
-        self._pool = descriptor_pool.DescriptorPool()
-        self._pool.Add(text_format.Parse(REFLECTION, descriptor_pb2.FileDescriptorProto()))
-        said = "no address was given"
-        for address in filter(None, map(str.strip, addresses.split(","))):
-            if self.login.authority:
-                trust = grpc.ssl_channel_credentials(self.login.authority.encode())
-                self._channel = grpc.secure_channel(address, trust, options=CHANNEL)
-            elif _requires_tls(address):
-                raise HearthError(f"{address} requires TLS: run `hearth login`, or set HEARTH_CA and HEARTH_TOKEN")
-            else:
-                self._channel = grpc.insecure_channel(address, options=CHANNEL)
-            try:
-                for symbol in ("hearth.v1.Models", "inference.GRPCInferenceService"):
-                    self._learn(symbol)
-                return
-            except grpc.RpcError as error:
-                said = f"{address}: {error.details()}"
-                self._channel.close()
-        advice = "start one, or name others with address="
-        raise UnavailableError(f"no node answered at {addresses} ({said}); {advice}", False)
+        # The node in use is the first.
+        self._nodes = self.login.addresses.split(",")
+        self._channel: Any = None
+        self.retry(lambda: None, 0)
 
     def __enter__(self) -> Cluster:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._channel.close()
+        self.close()
+
+    @property
+    def address(self) -> str:
+        return self._nodes[0]
+
+    def close(self) -> None:
+        if self._channel is not None:
+            self._channel.close()
+        self._channel = None
+
+    def leave(self) -> None:
+        """The next call goes to the next node, and this one is asked last."""
+        self.close()
+        self._nodes.append(self._nodes.pop(0))
+
+    def retry(self, attempt: Callable[[], T], patience_s: float = WITHIN_S) -> T:
+        """Tries every node once, and again for `patience_s`. It must be safe to repeat `attempt`."""
+        begun, limit_s = time.monotonic(), min(patience_s, RESTART_WITHIN_S)
+        refusals: dict[str, str] = {}
+        was_reached: dict[str, bool] = {}
+        while len(refusals) < len(set(self._nodes)) or time.monotonic() - begun < limit_s:
+            if self.address in refusals:
+                time.sleep(RETRY_AFTER_S)
+            try:
+                was_reached[self.address] = False
+                if self._channel is None:
+                    self._open()
+                    limit_s = patience_s
+                was_reached[self.address] = True
+                return attempt()
+            except UnavailableError as error:
+                refusals[self.address] = f"{self.address}: {error}"
+                self.leave()
+        said = "; ".join(refusals.values())
+        if not any(was_reached.values()):
+            said = f"no node answered at {self.login.addresses} ({said}); start one, or name others with address="
+        raise UnavailableError(said, False)
+
+    def _open(self) -> None:
+        if self.login.authority:
+            trust = grpc.ssl_channel_credentials(self.login.authority.encode())
+            self._channel = grpc.secure_channel(self.address, trust, options=CHANNEL)
+        elif _requires_tls(self.address):
+            raise HearthError(f"{self.address} requires TLS: run `hearth login`, or set HEARTH_CA and HEARTH_TOKEN")
+        else:
+            self._channel = grpc.insecure_channel(self.address, options=CHANNEL)
+        # During an upgrade, nodes describe different messages.
+        self._pool = descriptor_pool.DescriptorPool()
+        self._pool.Add(text_format.Parse(REFLECTION, descriptor_pb2.FileDescriptorProto()))
+        try:
+            for symbol in ("hearth.v1.Models", "inference.GRPCInferenceService"):
+                self._learn(symbol)
+        except grpc.RpcError as error:
+            raise UnavailableError(error.details(), False) from error
 
     def push(self, package: bytes, author: str) -> Any:
         parts = [package[at:at + CHUNK_BYTES] for at in range(0, len(package), CHUNK_BYTES)]
         requests = ({"author": author, "chunk": part} for part in parts)
         return self.call("hearth.v1.Models/Push", requests, PUSHED_WITHIN_S)
 
-    def change(self, name: str, version: str, action: str, actor: str, accept_not_compared: bool = False) -> Any:
-        step: dict[str, Any] = {"name": name, "version": version, "action": action, "actor": actor}
+    def change(self, name: str, version: str, action: str, actor: str, accept_not_compared: bool = False,
+               **more: Any) -> Any:
+        step: dict[str, Any] = {"name": name, "version": version, "action": action, "actor": actor, **more}
         if accept_not_compared:  # Older nodes have no such field.
             step["accept_not_compared"] = True
-        if action == "activate":
+        if action in ("activate", "canary", "shadow"):
             self.wait_for_backfill(name, version)
         return self.call("hearth.v1.Models/Change", [step])
 
     def wait_for_backfill(self, name: str, version: str) -> None:
         """Shows progress on stderr until the model's view has its history, or the backfill fails."""
-        shown = None
-        while True:
-            model = self.call("hearth.v1.Models/List", [{"name": name, "version": version}]).models[0]
-            # Older nodes have no such field.
-            if not hasattr(model, "backfill") or not model.HasField("backfill") or model.backfill.error:
-                return
-            if shown != model.backfill.percent:
-                shown = model.backfill.percent
-                print(f"backfilling view {model.view} from recorded events: {shown} %", file=sys.stderr)
-            time.sleep(BACKFILL_POLL_S)
+        with Progress(f"backfilling the view of {name} from recorded events") as progress:
+            while True:
+                model = self.call("hearth.v1.Models/List", [{"name": name, "version": version}]).models[0]
+                # Older nodes have no such field.
+                if not hasattr(model, "backfill") or not model.HasField("backfill") or model.backfill.error:
+                    return
+                progress.show(model.backfill.percent)
+                time.sleep(BACKFILL_POLL_S)
 
     def versions(self, name: str) -> list[str]:
+        return [each.version for each in self.models(name)]
+
+    def models(self, name: str, detail: bool = False) -> list[Any]:
+        """The versions of a model; none if it is unknown."""
         try:
-            return [each.version for each in self.call("hearth.v1.Models/List", [{"name": name}]).models]
+            return list(self.call("hearth.v1.Models/List", [{"name": name, "detail": detail}]).models)
         except Refused as refused:
             if refused.is_unknown:
                 return []
             raise
 
-    def call(self, path: str, requests: Iterable[dict[str, Any]], within_s: float = WITHIN_S) -> Any:
-        return next(_answers(self._call(path, requests, within_s)))
+    def call(self, path: str, requests: Iterable[dict[str, Any]], within_s: float = WITHIN_S,
+             headers: Headers = ()) -> Any:
+        sent = list(requests)
+        return self.retry(lambda: self.call_once(path, sent, within_s, headers))
+
+    def call_once(self, path: str, requests: Iterable[dict[str, Any]], within_s: float = WITHIN_S,
+                  headers: Headers = ()) -> Any:
+        return next(self.answers(path, requests, within_s, headers))
+
+    def answers(self, path: str, requests: Iterable[dict[str, Any]], within_s: Optional[float],
+                headers: Headers = ()) -> Iterator[Any]:
+        """A streamed response of the node in use. Read it within `retry`."""
+        return _answers(self._call(path, requests, within_s, headers))
 
     def subscribe(self, path: str, request: dict[str, Any], headers: Headers = ()) -> Stream:
         """Returns once the node has taken the request. The stream has no deadline."""

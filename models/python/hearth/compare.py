@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Optional
 
 import numpy as np
@@ -16,6 +16,7 @@ from .score import Score
 from .signature import Column
 from .table import Table
 from .texts import with_portable_locale
+from .tokenized import TokenizedSession, tokenizer_file
 
 TYPES = {"float": np.float32, "double": np.float64, "int64": np.int64, "int32": np.int32, "bool": np.bool_}
 
@@ -41,9 +42,13 @@ class Compared:
 class Runner:
     """A file in ONNX Runtime, fed as the cluster feeds it. `columns` names the inputs of renamed columns."""
 
-    def __init__(self, onnx: bytes, columns: Optional[dict[str, Column]] = None) -> None:
-        self._session = _session(onnx)
+    def __init__(self, onnx: bytes, columns: Optional[dict[str, Column]] = None, tokenizer: bytes = b"") -> None:
+        self._session = TokenizedSession(_session(onnx), tokenizer) if tokenizer else _session(onnx)
         self._renamed = {column.input: name for name, column in (columns or {}).items()}
+
+    @classmethod
+    def of(cls, exported: Exported) -> Runner:
+        return cls(exported.onnx, exported.columns, exported.tokenizer)
 
     def columns(self, table: Table) -> list[str]:
         """Those that the file reads, in its order."""
@@ -78,9 +83,16 @@ class Runner:
             names.clear()
 
 
-def inputs_of(onnx: bytes, table: Table, columns: Optional[dict[str, Column]] = None) -> dict[str, np.ndarray]:
+def inputs_of(onnx: bytes, table: Table, columns: Optional[dict[str, Column]] = None,
+              tokenizer: bytes = b"") -> dict[str, np.ndarray]:
     """What the file's own inputs take of the rows: the column of their name, else all others of their kind."""
-    return Runner(onnx, columns).feed(table)
+    return Runner(onnx, columns, tokenizer).feed(table)
+
+
+def with_tokenizer(exported: Exported, tokenizer: Any) -> Exported:
+    file = tokenizer_file(tokenizer)
+    classes = TokenizedSession(_session(exported.onnx), file).classes
+    return replace(exported, tokenizer=file, classes=list(range(classes)) or exported.classes)
 
 
 def distance(file: np.ndarray, scores: np.ndarray) -> np.ndarray:
@@ -105,7 +117,7 @@ def compare(exported: Exported, table: Table, score: Score, answers: Any, tolera
     """Refuses a file that answers otherwise than the library."""
     if answers is None and exported.answers is not None:
         answers = exported.answers(table.source)  # First, since a library says best what it misses in X.
-    file = score.of(Runner(exported.onnx, exported.columns).run(table))
+    file = score.of(Runner.of(exported).run(table))
     if answers is None:
         return Compared(file, np.zeros(len(file)), np.ones(len(file), dtype=bool))
     scores = score.of(answers)

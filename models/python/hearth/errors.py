@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import importlib
+import sys
+import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -10,6 +12,18 @@ from typing import Any
 
 class HearthError(Exception):
     """One line: the cause and the way out."""
+
+
+class HearthWarning(UserWarning):
+    """A call succeeded, but not for all of its data."""
+
+
+def warn(message: str) -> None:
+    """Points at the first line outside this package."""
+    level, frame = 1, sys._getframe()
+    while frame.f_back and frame.f_globals.get("__name__", "").partition(".")[0] == __package__:
+        level, frame = level + 1, frame.f_back
+    warnings.warn(message, HearthWarning, stacklevel=level)
 
 
 def one_line(error: Exception) -> str:
@@ -34,3 +48,17 @@ def load(module: str, install: str, needed_for: str) -> Any:
     except ImportError as error:
         library = module.partition(".")[0]
         raise HearthError(f"{needed_for} needs {library} ({error}): pip install {install}") from error
+
+
+class Library:
+    """A module that is imported when it is first used, so that the package works without it."""
+
+    def __init__(self, module: str, install: str, needed_for: str) -> None:
+        self._module = (module, install, needed_for)
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        value = getattr(load(*self._module), name)
+        setattr(self, name, value)
+        return value

@@ -47,6 +47,7 @@ class Exported:
     linfa: bytes = b""  # If set, the package holds this file instead of the ONNX one.
     is_unsupervised: bool = False  # It labels rows as outliers or clusters, so its numbers have no fixed direction.
     columns: dict[str, Column] = field(default_factory=dict)
+    tokenizer: bytes = b""  # If set, the file takes the tokens of a text.
     suspects: str = ""  # Appended to the message if the comparison fails.
 
 

@@ -11,48 +11,59 @@ import socket
 import subprocess
 import sysconfig
 import tempfile
+from collections.abc import Mapping
 from contextlib import ExitStack
-from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Optional, Union
 
+from . import toml_text
+from .client import Client
+from .client.columns import FrameKind
 from .errors import HearthError
-from .login import LOCAL_ADDRESSES
+from .login import LOCAL_ADDRESSES, Login
 
 PORTS_PER_NODE = 4
 # Below the range from which Linux takes the ports of outgoing connections.
 BASE_PORTS = range(10_000, 20_000, 10)
+# By data folder: a running node's addresses, and what stops it.
+_RUNNING: dict[Path, tuple[Mapping[str, str], ExitStack]] = {}
 
 
-@dataclass(frozen=True)
-class LocalNode:
-    """A running node. Its addresses are `host:port`."""
+class LocalNode(Client):
+    """A running node and its client. Its addresses are `host:port`."""
 
-    grpc: str
-    flight: str
-    http: str
-    _resources: ExitStack = field(repr=False)
+    def __init__(self, addresses: Mapping[str, str], resources: ExitStack, frames: FrameKind,
+                 zone: Optional[str]) -> None:
+        super().__init__(Login(addresses["grpc"]), frames, zone, addresses["flight"])
+        self.grpc, self.flight, self.http = addresses["grpc"], addresses["flight"], addresses["http"]
+        self._resources = resources
 
     def stop(self) -> None:
-        """Stops the node and deletes its data."""
+        """Stops the node, and deletes its data unless it was given a folder."""
+        super().close()
         self._resources.close()
 
-    def __enter__(self) -> LocalNode:
-        return self
-
-    def __exit__(self, *_: object) -> None:
+    def close(self) -> None:
         self.stop()
 
 
-def local(*, bare: bool = False) -> LocalNode:
+def local(folder: Union[str, Path, None] = None, *, bare: bool = False, frames: FrameKind = "pandas",
+          zone: Optional[str] = None) -> LocalNode:
     """Starts one empty node on free loopback ports, without sign-in, and waits until it is ready.
 
     It runs until `stop()`, the end of a `with` block or the interpreter's exit. `bare` leaves out the shipped models.
+    With a `folder` the data stays there, and a second call gives a client of the node that runs on it.
+    `frames` and `zone` are as for `connect`.
     """
-    program = _find_program()
+    data = None if folder is None else Path(folder).resolve()
+    if data is not None and data in _RUNNING:
+        return LocalNode(*_RUNNING[data], frames, zone)
+    program, owned = _find_program(), ExitStack()
     with ExitStack() as resources:
-        folder = Path(resources.enter_context(tempfile.TemporaryDirectory(prefix="hearth-")))
-        log = resources.enter_context((folder / "log").open("w+", encoding="utf-8"))
-        command = [program, "dev", "--nodes", "1", "--dir", str(folder / "data"), "--base-port", str(_free_base_port())]
+        scratch = Path(resources.enter_context(tempfile.TemporaryDirectory(prefix="hearth-")))
+        log = resources.enter_context((scratch / "log").open("w+", encoding="utf-8"))
+        data = data or scratch / "data"
+        command = [program, "dev", "--nodes", "1", "--dir", str(data), "--base-port", str(_base_port(data))]
         # In a session of its own, the node survives the interruption of a notebook's cell.
         process = resources.enter_context(subprocess.Popen(
             command + ["--bare"] * bare, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log,
@@ -66,7 +77,10 @@ def local(*, bare: bool = False) -> LocalNode:
         addresses = json.loads(ready)["nodes"][0]
         LOCAL_ADDRESSES.add(addresses["grpc"])
         resources.callback(LOCAL_ADDRESSES.discard, addresses["grpc"])
-        node = LocalNode(addresses["grpc"], addresses["flight"], addresses["http"], resources.pop_all())
+        _RUNNING[data] = (addresses, owned)
+        resources.callback(_RUNNING.pop, data)
+        node = LocalNode(addresses, owned, frames, zone)
+        owned.push(resources.pop_all())
     atexit.register(node.stop)
     return node
 
@@ -80,7 +94,11 @@ def _find_program() -> str:
     return found
 
 
-def _free_base_port() -> int:
+def _base_port(data: Path) -> int:
+    """Free ports, unless the node has run before: its log has its addresses."""
+    config = data / "node1/node.toml"
+    if config.is_file():
+        return int(toml_text.loads(config.read_text("utf-8"))["listen"]["grpc"].rpartition(":")[2])
     for base in random.SystemRandom().sample(BASE_PORTS, len(BASE_PORTS)):
         try:
             for port in range(base, base + PORTS_PER_NODE):

@@ -10,6 +10,7 @@ from typing import Any, Optional
 
 import numpy as np
 
+from . import tokenized
 from .card import card
 from .compare import Compared
 from .errors import HearthError
@@ -48,6 +49,8 @@ def write(version: Version, view: Any, exported: Exported, score: Score, table: 
         f"model.{file_format}": exported.linfa or exported.onnx,
         "card.md": card(heading, version.intended_use, made_by, table, compared.scores, truth),
     }
+    if exported.tokenizer:
+        files[tokenized.FILE] = exported.tokenizer
     tolerance = EXACT
     if view is not None or table.scalars == table.names:
         golden = spread(table, GOLDEN_MOST)

@@ -4,18 +4,23 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field, replace
+from functools import partial
+from hashlib import sha256
 from pathlib import Path
 from typing import Any, Optional, Union
 
 import numpy as np
+import onnx
 
-from . import signature
+from . import signature, toml_text, view_store
 from .asking import ask
 from .cluster import Cluster, Refused
-from .compare import compare, inputs_of
+from .compare import Runner, compare, inputs_of, with_tokenizer
 from .errors import HearthError
-from .export import export, no_direction
+from .export import Exported, export, no_direction
 from .fitted import as_fitted
 from .form import FEATURES
 from .linfa import Linear
@@ -30,6 +35,9 @@ from .verify import Verified, unverified_file, verify
 from .view import as_view_gives, in_order
 
 COMPARED_MOST = 4_000
+# A transformer takes one text at a time.
+TEXTS_COMPARED_MOST = 200
+ANSWERING = ("approved", "shadow", "canary", "active")
 
 
 @dataclass
@@ -42,6 +50,8 @@ class Pushed:
     difference: float
     compared: str
     notes: list[str] = field(default_factory=list)
+    # Scores rows with the pushed file, in this process.
+    run: Optional[Callable[[Table], np.ndarray]] = field(default=None, compare=False)
 
     def __repr__(self) -> str:
         difference = f"largest difference {self.difference:.2g}, {self.compared}"
@@ -59,10 +69,10 @@ def push(
     view: Optional[str] = None,
     positive: Any = None,
     intended_use: str = "",
-    manifest: str = "",
+    manifest: Union[str, Mapping[str, Any]] = "",
     answers: Any = None,
     tolerance: float = 0.01,
-    address: Optional[str] = None,
+    address: Union[str, Cluster, None] = None,
     author: Optional[str] = None,
     approve: bool = False,
     activate: bool = False,
@@ -70,6 +80,10 @@ def push(
     out: Optional[Union[str, Path]] = None,
     held_out: Optional[Area] = None,
     accept_not_compared: bool = False,
+    alert: Optional[float] = None,
+    bands: Optional[Mapping[str, float]] = None,
+    tokenizer: Any = None,
+    reuse: bool = False,
 ) -> Pushed:
     """Compares a fitted model, written as ONNX, with itself on the rows of X, and pushes it as a package.
 
@@ -79,9 +93,9 @@ def push(
     name       for an MLflow folder, the folder's name where left out
     y          what it learnt: for the card, and to tell probabilities from other numbers
     version    where left out, the next whole number
-    view       the feature view that the model reads, so that it can be asked by entity
+    view       the feature view that the model reads, as NAME or NAME@VERSION, so that it can be asked by entity
     positive   the class whose probability is the score; else the second of two
-    manifest   more of manifest.toml, in its own words: bands, reasons, demands
+    manifest   more of manifest.toml, as a dict or in its own words: reasons, demands, gates
     answers    for an .onnx file: what its own library answers for X
     tolerance  how far the file may lie from the library, in parts of the largest answer where that is above 1; one
                row in a hundred may lie further, which is told
@@ -90,28 +104,39 @@ def push(
     out        a folder for the same package
     held_out   `measures.area` on rows that it did not learn from; skill is then judged by this instead of X and y
     accept_not_compared  approve a conversion even if it could not be compared with its library
+    alert      the score from which a minor case opens; its kind is the model's name
+    bands      the least score of each band, by name
+    tokenizer  for a transformer's .onnx file: the path of tokenizer.json, or a tokenizer; X is then a column of texts
+    reuse      if a version has this content already, return it instead of pushing another
     """
     author = author or os.environ.get("USER") or "operator"
     steps = ["approve"] * (approve or activate) + ["activate"] * activate
     if isinstance(model, (str, Path)) and Path(model).is_dir():
         folder = MlflowFolder(Path(model))
         model, name = folder.model, name or folder.path.resolve().name
-        if X is None and view is None and y is None and answers is None and held_out is None:
+        if all(each is None for each in (X, view, y, answers, held_out, tokenizer)):
             made = folder.conversion(tolerance)
-            with Cluster(address) as cluster:
-                about = Version(name, version or _next(cluster.versions(name)), author, intended_use, manifest)
-                files = write_without_rows(about, replace(made.exported, about=card), positive)
-                told = _send(cluster, {**files, **made.files}, author, out)
-                pushed = Pushed(name, about.version, told.state, made.difference, made.how, [*made.notes, *told.notes])
+
+            def converted_files(about: Version, _: Any) -> dict[str, bytes]:
+                return {**write_without_rows(about, replace(made.exported, about=card), positive), **made.files}
+
+            with _connected(address) as cluster:
+                about = Version(name, version or "", author, intended_use, _manifest(manifest, name, alert, bands))
+                told = _send(cluster, converted_files, about, None, out, reuse)
+                pushed = Pushed(name, told.version, told.state, made.difference, made.how, [*made.notes, *told.notes])
                 _take(cluster, pushed, steps, author, accept_not_compared)
             return pushed
         X = folder.example() if X is None else X
     if X is None or not name:
         raise HearthError("give the rows that the model learnt from, and a name: push(model, X, y, name=...)")
+    manifest = _manifest(manifest, name, alert, bands)
     rows = as_fitted(model, Table.of(X))
-    chosen = spread(rows, COMPARED_MOST)
+    chosen = spread(rows, COMPARED_MOST if tokenizer is None else TEXTS_COMPARED_MOST)
     table = rows.take(chosen)
+    if tokenizer is not None and not isinstance(model, (str, Path, onnx.ModelProto)):
+        raise HearthError("a tokenizer goes with an ONNX file: export the transformer, and give the file's path")
     exported = export(model, rows)
+    exported = exported if tokenizer is None else with_tokenizer(exported, tokenizer)
     exported = replace(exported, about="\n\n".join(filter(None, [exported.about, card])))
     score = Score.among(exported.classes, positive)
     if exported.is_unsupervised and answers is None and positive is None and not _has_key(manifest, "output"):
@@ -126,8 +151,8 @@ def push(
             raise HearthError(f"X has {len(rows):,} rows, {what} has {len(values):,}")
     truth = None if truth is None else truth[chosen]
     answers = None if answers is None else np.asarray(answers)[chosen]
-    with Cluster(address) as cluster:
-        known = cluster.call("hearth.v1.Views/Get", [{"name": view}]) if view else None
+    with _connected(address) as cluster:
+        known = view_store.find(cluster, view) if view else None
         converted, as_trained = exported, table
         if known is not None:
             table = as_view_gives(table, known)
@@ -141,24 +166,28 @@ def push(
         else:
             takes_gaps = re.search(r"\bgaps\s*=\s*true", manifest)
             verified = Verified() if takes_gaps else unverified_file(exported.onnx, table)
-        version = version or _next(cluster.versions(name))
         no_skill = lack_of_skill(compared.scores, truth, held_out)
-        about = Version(name, version, author, intended_use, manifest, no_skill)
+        about = Version(name, version or "", author, intended_use, manifest, no_skill)
         if isinstance(model, Linear):
             ordered = replace(model, weights=model.weights[[rows.names.index(each) for each in table.names]])
             exported = replace(exported, linfa=ordered.to_linfa(table.names, table.matrix()))
-        files = write(about, known, exported, score, table, compared, truth)
-        files[signature.FILE] = verified.signature(exported, table, known is not None).to_bytes()
-        told = _send(cluster, files, author, out)
+        columns = verified.signature(exported, table, known is not None).to_bytes()
+
+        def files(about: Version, view: Any) -> dict[str, bytes]:
+            return {**write(about, view, exported, score, table, compared, truth), signature.FILE: columns}
+
+        told = _send(cluster, files, about, known, out, reuse)
+        version = told.version
         whose = exported.title if answers is not None or exported.answers else "ONNX Runtime here"
         pushed = Pushed(name, version, told.state, float(compared.away.max()),
                         f"ONNX Runtime beside {whose} on {len(table):,} rows",
-                        [*compared.notes, *verified.notes, *told.notes])
+                        [*compared.notes, *verified.notes, *told.notes], partial(_run, exported, score))
         if no_skill:
             pushed.notes.insert(0, f"no skill: {no_skill}; the cluster will not activate it without --force")
         if _take(cluster, pushed, steps, author):
             is_matrix = known is not None and table.scalars == table.names
-            feed = {FEATURES: table.matrix()} if is_matrix else inputs_of(exported.onnx, table, exported.columns)
+            feed = {FEATURES: table.matrix()} if is_matrix else inputs_of(
+                exported.onnx, table, exported.columns, exported.tokenizer)
             try:
                 away = np.abs(ask(cluster, name, version, feed) - compared.scores)
                 pushed.difference = float(np.nanmax(away))
@@ -174,20 +203,55 @@ def _has_key(manifest: str, pattern: str) -> bool:
     return re.search(rf"^[\s\[]*({pattern})\s*[\].=]", manifest, re.MULTILINE) is not None
 
 
-def _send(cluster: Cluster, files: dict[str, bytes], author: str, out: Optional[Union[str, Path]]) -> Any:
+def _connected(address: Union[str, Cluster, None]) -> AbstractContextManager[Cluster]:
+    return nullcontext(address) if isinstance(address, Cluster) else Cluster(address)
+
+
+def _run(exported: Exported, score: Score, table: Table) -> np.ndarray:
+    return score.of(Runner.of(exported).run(table))
+
+
+def _manifest(given: Union[str, Mapping[str, Any]], name: str, alert: Optional[float],
+              bands: Optional[Mapping[str, float]]) -> str:
+    keys = {} if isinstance(given, str) else dict(given)
+    if alert is not None:
+        keys["alert"] = {"min_score": float(alert), "kind": name, "severity": "minor", **keys.get("alert", {})}
+    if bands is not None:
+        named = [{"name": band, "min_score": float(least)} for band, least in bands.items()]
+        keys["bands"] = [*keys.get("bands", []), *named]
+    return toml_text.dumps(keys) + (given if isinstance(given, str) else "")
+
+
+def _send(cluster: Cluster, write_files: Callable[[Version, Any], dict[str, bytes]], about: Version, view: Any,
+          out: Optional[Union[str, Path]], reuse: bool) -> Any:
+    """Gives the cluster's record of the version. Without a number in `about`, it gets the next one."""
+    if re.match(r"[\w+.@-]{2,}:/", str(out)):
+        raise HearthError(f"out={str(out)!r} is a URL or remote address: give a local folder")
+    versions, same = cluster.models(about.name, detail=reuse), None
+    if reuse:
+        content = to_bytes(write_files(replace(about, version=""), view)) + getattr(view, "fingerprint", "").encode()
+        mark = f"# content {sha256(content).hexdigest()}\n"
+        about = replace(about, manifest=mark + about.manifest)
+        same = next((each for each in versions if mark in each.manifest_text and about.version in ("", each.version)
+                     and each.state not in ("retired", "refused")), None)
+    if same is not None and view is not None:
+        view = view_store.find(cluster, same.view)
+    elif view is not None and view.state != "current":
+        # The cluster would bind the model to the newest version that has these names, whatever it computes.
+        view = view_store.copy(cluster, view, [each.name for each in view.features], about.author)
+    version = same.version if same else about.version or _next([each.version for each in versions])
+    files = write_files(replace(about, version=version), view)
     if out is not None:
-        if re.match(r"[\w+.@-]{2,}:/", str(out)):
-            raise HearthError(f"out={str(out)!r} is a URL or remote address: give a local folder")
         Path(out).mkdir(parents=True, exist_ok=True)
         for name, content in files.items():
             (Path(out) / name).write_bytes(content)
-    return cluster.push(to_bytes(files), author)
+    return same or cluster.push(to_bytes(files), about.author)
 
 
 def _take(cluster: Cluster, pushed: Pushed, steps: list[str], author: str, accept_not_compared: bool = False) -> bool:
     """Goes as far as the cluster allows. Gives whether the version answers."""
     for step in steps:
-        if (step, pushed.state) in (("approve", "approved"), ("approve", "active"), ("activate", "active")):
+        if pushed.state == "active" or (step == "approve" and pushed.state in ANSWERING):
             continue
         try:
             accepts = accept_not_compared and step == "approve"
@@ -195,7 +259,7 @@ def _take(cluster: Cluster, pushed: Pushed, steps: list[str], author: str, accep
         except Refused as refused:
             pushed.notes.append(f"no {step}: {refused}")
             break
-    return pushed.state in ("approved", "active")
+    return pushed.state in ANSWERING
 
 
 def _next(versions: list[str]) -> str:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import dataclass, field
 from typing import Any, Optional
 
 import numpy as np
+
+from .toml_text import text as text
 
 FILE = "signature.toml"
 
@@ -48,11 +49,6 @@ class Signature:
                 lines.append(f"categories = [{', '.join(map(text if kind == 'text' else _number, column.categories))}]")
             lines += [f'{key} = "refuse"' for key in ("missing", "unseen") if (key, name) in self.refused]
         return "\n".join([*lines, ""]).lstrip().encode()
-
-
-def text(value: object) -> str:
-    """As a string of TOML."""
-    return json.dumps(str(value), ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
 def _number(value: float) -> str:

@@ -24,12 +24,14 @@ class Table:
 
     @classmethod
     def of(cls, rows: Any) -> Table:
-        """Of pandas, polars, or anything that numpy makes a table of. A plain column of texts, or an array of more
-        than two dimensions, is one feature."""
+        """Of pandas, polars, Arrow, or anything that numpy makes a table of. A plain column of texts, or an array of
+        more than two dimensions, is one feature."""
         if isinstance(rows, Table):
             return rows
         if hasattr(rows, "tocsr"):  # It stays sparse, because XGBoost scores a dense copy differently.
             return replace(cls.of(rows.toarray()), source=rows.tocsr())
+        if hasattr(rows, "column_names") and hasattr(rows, "to_pandas"):
+            rows = rows.to_pandas()
         is_frame = hasattr(rows, "columns") and hasattr(rows, "to_numpy")
         if is_frame:
             names = [str(name) for name in rows.columns]

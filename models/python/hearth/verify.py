@@ -45,7 +45,7 @@ class Verified:
 
     def signature(self, exported: Exported, table: Table, has_view: bool = False) -> Signature:
         others = {**dict.fromkeys(table.texts, "text"), **dict.fromkeys(table.sequences, "sequence")}
-        used = table.names if has_view or exported.answers else Runner(exported.onnx).columns(table)
+        used = table.names if has_view or exported.answers else Runner.of(exported).columns(table)
         is_named = has_view or (hasattr(table.source, "columns") and not are_positions(table.names))
         compared = f"largest difference {self.difference:.2g} from {exported.title} on {self.rows:,} rows"
         return Signature({name: others.get(name, "number") for name in used}, is_named, exported.columns,

@@ -9,10 +9,8 @@ from typing import Any, Optional
 import numpy as np
 
 from ..cluster import Cluster, Refused
-from ..errors import HearthError, load
+from ..sql import Sql
 from ..table import Table
-
-DRIVER = "adbc_driver_flightsql"
 
 
 def outcomes(purpose: str) -> str:
@@ -22,22 +20,10 @@ def outcomes(purpose: str) -> str:
 
 
 class Source(AbstractContextManager["Source"]):
-    """The leader's warehouse, which is the first to have a row."""
+    """The cluster's warehouse."""
 
     def __init__(self, cluster: Cluster, user: str) -> None:
-        flightsql = load(f"{DRIVER}.dbapi", "adbc-driver-flightsql pyarrow", "training from a cluster")
-        members = cluster.call("hearth.v1.Cluster/Status", [{}]).members
-        found = sorted((each for each in members if each.flight), key=lambda each: each.role != "leader")
-        if not found:
-            raise HearthError("no node of the cluster says where it answers SQL")
-        self._cluster, self._user, login = cluster, user, cluster.login
-        options = {"username": user, "password": ""}
-        if login.token:
-            options = {"adbc.flight.sql.authorization_header": f"Bearer {login.token}"}
-        if login.authority:
-            options["adbc.flight.sql.client_option.tls_root_certs"] = login.authority
-        scheme = "grpc+tls" if login.authority else "grpc"
-        self._connection = flightsql.connect(f"{scheme}://{found[0].flight}", db_kwargs=options, autocommit=True)
+        self._cluster, self._user, self._sql = cluster, user, Sql(cluster, user)
 
     def use_view(self, text: str) -> None:
         """Pushes a view unless the cluster has this version of it, or a newer one."""
@@ -51,17 +37,11 @@ class Source(AbstractContextManager["Source"]):
         self._cluster.call("hearth.v1.Views/Push", [{"text": text, "author": self._user}])
 
     def __exit__(self, *_: object) -> None:
-        self._connection.close()
+        """No connection outlasts a query."""
 
     def ask(self, query: str) -> dict[str, np.ndarray]:
         """The answer by column."""
-        with self._connection.cursor() as cursor:
-            try:
-                cursor.execute(query)
-                table = cursor.fetch_arrow_table()
-            except Exception as error:  # The driver's errors have a class of their own.
-                said = " ".join(str(error).split())[:400]
-                raise HearthError(f"the cluster did not answer: {said}") from error
+        table = self._sql.query(query)
         return {name: table.column(name).to_numpy(zero_copy_only=False) for name in table.column_names}
 
     def features(self, view: str, rows: str, most: int) -> Optional[Rows]:

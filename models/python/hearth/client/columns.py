@@ -1,0 +1,187 @@
+"""Reads frames of pandas, Polars and Arrow as plain Arrow columns, and gives results back as frames."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from datetime import date, datetime, timedelta, timezone, tzinfo
+from hashlib import sha256
+from typing import Any, Literal, Optional, Union
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+
+import numpy as np
+
+from ..errors import HearthError, Library, load, one_line
+
+pa = Library("pyarrow", "pyarrow", "the client")
+pc = Library("pyarrow.compute", "pyarrow", "the client")
+
+# A frame of pandas, Polars or Arrow; as an argument also a dict of columns.
+Frame = Any
+FrameKind = Literal["pandas", "polars", "arrow"]
+# The name of a column, or one time for all rows.
+Time = Union[str, datetime, date]
+SECOND_US = 1_000_000
+DAY_US = 86_400 * SECOND_US
+# Clocks change on the quarter hour.
+QUARTER_US = 900 * SECOND_US
+EPOCH = datetime(1970, 1, 1)
+# From here on a float no longer tells neighbouring integers apart.
+EXACT_INTEGERS = 2**53
+
+
+def kind_of(frame: Any) -> Optional[FrameKind]:
+    """None for anything that is not a table."""
+    if hasattr(frame, "iloc") and hasattr(frame, "columns"):
+        return "pandas"
+    if hasattr(frame, "collect_schema"):
+        return "polars"
+    return "arrow" if hasattr(frame, "schema") and hasattr(frame, "__arrow_c_stream__") else None
+
+
+def read(frame: Frame) -> dict[str, Any]:
+    """The columns by name. Categories become their values and NaN becomes null. A named pandas index is a column."""
+    kind = kind_of(frame)
+    if kind == "pandas":
+        levels = [name for name in frame.index.names if name is not None and name not in frame.columns]
+        pairs = [*((name, frame.index.get_level_values(name)) for name in levels), *frame.items()]
+    elif kind is not None:
+        table = frame.lazy().collect().to_arrow() if kind == "polars" else pa.table(frame)
+        pairs = list(zip(table.column_names, table.columns))
+    elif isinstance(frame, Mapping):
+        pairs = list(frame.items())
+    else:
+        raise HearthError(f"a {type(frame).__name__} is not a frame: give one of pandas, Polars or Arrow, or a dict")
+    columns = {str(name): array(values, str(name)) for name, values in pairs}
+    if len(columns) < len(pairs):
+        raise HearthError("the frame has two columns of one name")
+    if len({len(each) for each in columns.values()}) != 1:
+        raise HearthError("a frame needs columns, all of the same length")
+    return columns
+
+
+def array(values: Any, name: str) -> Any:
+    values = values.to_arrow() if hasattr(values, "to_arrow") else values
+    try:
+        values = values.combine_chunks() if isinstance(values, pa.ChunkedArray) else values
+        column = values if isinstance(values, pa.Array) else pa.array(values, from_pandas=True)
+    except (pa.ArrowException, OverflowError, TypeError) as error:
+        raise HearthError(f"column {name} needs values of one type: {one_line(error)}") from error
+    column = column.combine_chunks() if isinstance(column, pa.ChunkedArray) else column
+    if pa.types.is_dictionary(column.type):
+        return array(column.dictionary, name).take(column.indices)
+    if str(column.type) in ("large_string", "string_view"):
+        return column.cast(pa.string())
+    if pa.types.is_decimal(column.type):
+        # Arrow's direct cast is not correctly rounded.
+        column = column.cast(pa.string()).cast(pa.float64())
+    if pa.types.is_floating(column.type):
+        column = column.cast(pa.float64())
+        return pc.if_else(pc.is_nan(column), None, column)
+    return column
+
+
+def write(columns: Any, kind: FrameKind, like: Any = None) -> Frame:
+    """`columns` is a dict or an Arrow table. If `like` is a frame or a series, the result has its kind and index."""
+    table, has_index = pa.table(columns), hasattr(like, "iloc")
+    kind = "pandas" if has_index else kind_of(like) or kind
+    if kind == "polars":
+        return load("polars", "polars", "frames='polars'").from_arrow(table)
+    if kind == "arrow":
+        return table
+    load("pandas", "pandas", "frames='pandas'")
+    frame = table.to_pandas()
+    if has_index:
+        frame.index = like.index
+    return frame
+
+
+def take(columns: Mapping[str, Any], name: str) -> Any:
+    if name not in columns:
+        raise HearthError(f"the frame has no column {name}: it has {', '.join(columns)}")
+    return columns[name]
+
+
+def plain_name(name: str, length_max: int = 48) -> str:
+    """A name that the cluster takes: `Engine ID` is `engine_id`. A digest stands for whatever else would be lost."""
+    plain = re.sub(r"[ .-]", "_", name.lower())
+    if re.fullmatch(r"[a-z][a-z0-9_]*", plain) and len(plain) <= length_max:
+        return plain
+    stem = re.sub(r"^[^a-z]+", "", re.sub(r"[^a-z0-9_]", "", plain))[:length_max - 9].rstrip("_") or "c"
+    return f"{stem}_{sha256(name.encode()).hexdigest()[:8]}"
+
+
+def plain_names(names: Iterable[str]) -> dict[str, str]:
+    """The original names by their plain ones."""
+    found: dict[str, str] = {}
+    for name in names:
+        if found.setdefault(plain_name(name), name) != name:
+            raise HearthError(f"the columns {found[plain_name(name)]} and {name} would get the same name: rename one")
+    return found
+
+
+def is_number(column: Any) -> bool:
+    checks = (pa.types.is_integer, pa.types.is_floating, pa.types.is_boolean, pa.types.is_null)
+    return any(check(column.type) for check in checks)
+
+
+def is_time(column: Any) -> bool:
+    return bool(pa.types.is_timestamp(column.type) or pa.types.is_date(column.type))
+
+
+def require_values(column: Any, name: str) -> None:
+    if column.null_count:
+        first = pc.index(column.is_null(), True).as_py()
+        raise HearthError(f"column {name} is empty in {column.null_count:,} rows, first at position {first}")
+
+
+def keys(column: Any, name: str) -> list[str]:
+    """As the cluster has them: 7, 7.0 and "7" are one key."""
+    require_values(column, name)
+    if pa.types.is_floating(column.type):
+        values = column.to_numpy()
+        if ((values != np.floor(values)) | (np.abs(values) >= EXACT_INTEGERS)).any():
+            raise HearthError(f"column {name} has fractions or rounded numbers: a key is an integer or a text")
+        column = column.cast(pa.int64())
+    texts = [str(each) for each in column.to_pylist()]
+    # A feed would strip these, and the key would no longer be that of its events.
+    for text in (each for each in set(texts) if each != each.strip() or each.startswith(("'", '="'))):
+        raise HearthError(f"column {name} has the key {text!r}: remove the spaces or quotes around it")
+    return texts
+
+
+def zone_of(name: str) -> tzinfo:
+    """An IANA name, or an offset such as +08:00."""
+    offset = re.fullmatch(r"(?:UTC)?([+-])(\d\d?):?(\d\d)?", name)
+    try:
+        if offset:
+            return timezone(int(f"{offset[1]}1") * timedelta(hours=int(offset[2]), minutes=int(offset[3] or 0)))
+        return timezone.utc if name == "UTC" else ZoneInfo(name)
+    except (ZoneInfoNotFoundError, ValueError) as error:
+        raise HearthError(f"{name} is not a time zone: give a name such as Asia/Shanghai, or +08:00") from error
+
+
+def as_timestamps(column: Any, name: str) -> Any:
+    """In microseconds, with a zone if the column has one. A date is its first moment."""
+    if pa.types.is_string(column.type):
+        for zone in (None, "UTC"):
+            try:
+                return as_timestamps(column.cast(pa.timestamp("ns", zone)), name)
+            except pa.ArrowInvalid:
+                continue
+    if is_time(column) or pa.types.is_null(column.type) or not len(column):
+        return column.cast(pa.timestamp("us", getattr(column.type, "tz", None)), safe=False)
+    raise HearthError(f"column {name} ({column.type}) does not hold times: give timestamps, dates, or ISO 8601 texts "
+                      "that all have an offset or all have none")
+
+
+def to_utc(local_us: np.ndarray, zone: tzinfo) -> np.ndarray:
+    """As in the cluster, a local time that comes twice is the first, and a skipped one moves forward."""
+    quarters, places = np.unique(local_us // QUARTER_US, return_inverse=True)
+    offsets = [zone.utcoffset(EPOCH + timedelta(microseconds=int(each) * QUARTER_US)) for each in quarters]
+    offsets_us = np.array([(each or timedelta()) // timedelta(microseconds=1) for each in offsets], np.int64)
+    return np.asarray(local_us - offsets_us[places])
+
+
+def timestamps(values_us: Any) -> Any:
+    return pa.array(values_us, pa.int64()).cast(pa.timestamp("us", "UTC"))

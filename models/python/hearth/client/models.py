@@ -1,0 +1,312 @@
+"""A version of a model: its rollout, its scores, and how it does."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from hashlib import sha256
+from time import monotonic, sleep
+from typing import Any, Optional, Union
+
+import numpy as np
+
+from .. import view_store
+from ..cluster import Refused
+from ..errors import HearthError, warn
+from ..progress import Progress
+from ..pushing import ANSWERING, Pushed
+from ..subscription import Subscription
+from ..table import Table
+from . import columns, monitoring, scores
+from .columns import Frame, Time, pa, pc
+from .features import Duration, seconds
+from .monitoring import Backtest, Drift
+from .scores import Entities, Watch
+from .session import Key, Session, batches
+from .views import View
+
+OUTCOMES_PER_CALL = 500
+OUTCOME_SOURCE = "python"
+# How often an entity is scored within the lead before an outcome.
+LEAD_STEPS = 24
+
+
+@dataclass(frozen=True)
+class Outcomes:
+    """A frame of outcomes. `columns` has its keys and times, to be returned with results."""
+
+    columns: dict[str, Any]
+    keys: list[str]
+    times_us: Optional[np.ndarray]
+    observed: np.ndarray
+
+
+class Model:
+    """`name` and `version`. `pushed` is what the push found, if this object comes from one."""
+
+    def __init__(self, session: Session, name: str, version: str, pushed: Optional[Pushed] = None) -> None:
+        self._session, self.name, self.version, self.pushed = session, name, version, pushed
+
+    def __repr__(self) -> str:
+        details = repr(self.pushed).splitlines()[1:] if self.pushed else []
+        return "\n".join([f"{self.name} {self.version}: {self.state}", *details])
+
+    @property
+    def state(self) -> str:
+        """validated, approved, shadow, canary, active, retired or refused."""
+        return str(self._record().state)
+
+    @property
+    def card(self) -> str:
+        return str(self._record(detail=True).card)
+
+    def approve(self, *, accept_not_compared: bool = False) -> Model:
+        """Lets the version answer calls that name it. With sign-in, whoever pushed it cannot approve it."""
+        if self.state not in ANSWERING:
+            try:
+                self._change("approve", accept_not_compared=accept_not_compared)
+            except Refused:
+                # The step may have been taken by a node that failed before it answered.
+                if self.state not in ANSWERING:
+                    raise
+        return self
+
+    def shadow(self, share: int = 100) -> Model:
+        """Scores this percentage of the active version's requests too, for `comparison()`. 0 ends that."""
+        return self._beside("shadow", share)
+
+    def canary(self, share: int) -> Model:
+        """Answers for this percentage of the entities. 0 ends that."""
+        return self._beside("canary", share)
+
+    def activate(self, *, force: bool = False, reason: str = "") -> Model:
+        """Approves the version if necessary, and lets it score everything. `force` with a `reason` overrides gates."""
+        if self.approve().state != "active":
+            self._session.changed_at = self._change("activate", force=force, reason=reason).log_index
+        return self
+
+    def retire(self) -> Model:
+        if self.state != "retired":
+            self._change("retire")
+        return self
+
+    def comparison(self) -> dict[str, Any]:
+        """How the version has differed from the active one in shadow."""
+        self._wait_for_counts()
+        shadow = self._record().shadow
+        return {each.name: getattr(shadow, each.name) for each in shadow.DESCRIPTOR.fields}
+
+    def score(self, entities: Entities, *, key: Optional[str] = None) -> Frame:
+        """Scores entities now, in their order. Columns of a frame that are features or request values are used."""
+        record = self._record()
+        given, key = self._entities(record, entities, key)
+        inputs = set(given) - {key}
+        if record.view:
+            inputs &= {*record.features, *self._view(record).request}
+        elif key is None:
+            inputs = set(given)
+        brought = {name: column for name, column in given.items() if name in inputs}
+        if key is None and not brought:
+            self._session.key_of(record.entity).require(given, key)
+        keys = [] if key is None else columns.keys(given[key], key)
+        if brought:
+            named = {"entity": pa.array(keys, pa.string())} if key is not None and record.view else {}
+            answers = scores.by_row(self._session, f"{self.name}@{self.version}", {**named, **brought})
+        else:
+            answers = scores.by_key(self._session, self._request(record), keys)
+        return self._session.frame({**({key: given[key]} if key else {}), **scores.score_columns(answers)}, entities)
+
+    def explain(self, entities: Entities, *, key: Optional[str] = None) -> Frame:
+        """The value and the contribution of each feature of each entity."""
+        record = self._record()
+        given, key = self._entities(record, entities, key)
+        key = self._session.key_of(record.entity).require(given, key)
+        request = {"model": self.name, "version": self.version, "explain": True}
+        answers = scores.by_key(self._session, request, columns.keys(given[key], key))
+        for error in [each.error for each in answers if each.error][:1]:
+            raise HearthError(error)
+        parts = [(at, part) for at, answer in enumerate(answers) for part in answer.contributions]
+        return self._session.frame({
+            key: given[key].take(pa.array([at for at, _ in parts], pa.int64())),
+            **{name: [getattr(part, name) for _, part in parts]
+               for name in ("feature", "value", "contribution", "status")}})
+
+    def watch(self, entities: Optional[Entities] = None, *, timeout: Optional[float] = None,
+              bands: Sequence[str] = (), after: Optional[scores.Score] = None) -> Watch:
+        """The stored scores of this model, of any version, that reflect this client's last load, send or activation.
+
+        The iteration ends `timeout` seconds after its first `next`. `after` resumes behind a score.
+        """
+        session, record = self._session, self._record()
+        key, keys = session.key_of(record.entity), []
+        if entities is not None:
+            given = scores.read_entities(entities, key)
+            name = key.require(given, None)
+            keys = list(dict.fromkeys(columns.keys(given[name], name)))
+            if not keys:
+                raise HearthError("there are no entities to watch: leave them out to watch all")
+        index, seq = (after.log_index, after.seq + 1) if after else (session.changed_at, 0)
+        request = {"model": self.name, "entities": keys, "bands": bands, "from_log_index": index, "from_seq": seq}
+        return Watch(Subscription(session.cluster.login, request), key, timeout, 0 if after else index)
+
+    def outcomes(self, frame: Frame, *, observed: Union[str, float, None] = None, time: Optional[Time] = None,
+                 key: Optional[str] = None) -> Frame:
+        """Records what became of each entity's last score by this version before `time`, or of its newest one.
+
+        `observed` is a column, or one value for all rows. By default it is the frame's only other column if that holds
+        0 and 1, or 1 if there is none. The result says of each row whether it was `recorded`, or its `error`.
+        """
+        given = self._outcomes(frame, observed, time, key)
+        times_us = [0] * len(given.keys) if given.times_us is None else given.times_us.tolist()
+        rows, wanted = list(zip(given.keys, times_us, given.observed.tolist())), dict[tuple[str, int], float]()
+        for at, (entity, time_us, value) in enumerate(rows):
+            if not np.isnan(value) and wanted.setdefault((entity, time_us), value) != value:
+                raise HearthError(f"{entity} has two different outcomes for one time, the second at position {at}")
+        answers: dict[tuple[str, int], str] = {}
+        for part in batches(list(wanted), OUTCOMES_PER_CALL, "recording outcomes"):
+            outcomes = [{"model": self.name, "version": self.version, "entity": entity, "source": OUTCOME_SOURCE,
+                         "observed": wanted[entity, time_us], "scored_us": time_us, "observed_us": time_us,
+                         "outcome_id": sha256(f"{self.name} {self.version} {time_us} {entity}".encode()).hexdigest()}
+                        for entity, time_us in part]
+            answers.update(zip(part, self._session.call("Scores/RecordOutcomes", outcomes=outcomes).errors))
+        errors = ["nothing was observed" if np.isnan(value) else answers[entity, time_us] or None
+                  for entity, time_us, value in rows]
+        failed = [each for each in answers.values() if each]
+        if failed:
+            warn(f"{len(failed):,} of {len(wanted):,} outcomes were not recorded ({failed[0].partition(';')[0]}); "
+                 "for the time before the version scored, use backtest(outcomes=)")
+        return self._session.frame({**given.columns, "observed": given.observed,
+                                    "recorded": pa.array([each is None for each in errors], pa.bool_()),
+                                    "error": pa.array(errors, pa.string())}, frame)
+
+    def drift(self) -> Drift:
+        """Drift, group rates and calibration."""
+        self._wait_for_counts()
+        return monitoring.drift(self._session, self._session.call("Scores/GetWatch", model=self.name,
+                                                                  version=self.version))
+
+    def backtest(self, outcomes: Optional[Frame] = None, *, days: int = 28, lead: Duration = "24h",
+                 thresholds: Sequence[float] = (), kinds: Sequence[str] = (), observed: Union[str, float, None] = None,
+                 time: Optional[Time] = None, key: Optional[str] = None) -> Backtest:
+        """Counts the cases that this version and the active one would have opened in the last `days`.
+
+        `found` and `missed` are of the confirmed cases of `kinds`, or of `outcomes` if given: a frame as for
+        `outcomes()`, with times. One is found if the score reached the threshold within `lead` before it.
+        """
+        session, lead_h = self._session, seconds(lead) / 3_600
+        given = None if outcomes is None else self._outcomes(outcomes, observed, time, key, needs_times=True)
+        if lead_h < 1 or not lead_h.is_integer() or days < 1:
+            raise HearthError("a backtest needs at least a day, and a lead of whole hours")
+        if isinstance(kinds, str) or (kinds and given):
+            raise HearthError("kinds is a list of kinds of confirmed cases, and does not go with outcomes")
+        result = self._replay({"days": days, "lead_hours": int(lead_h), "kinds": kinds, "thresholds": thresholds})
+
+        def local(time_us: int) -> datetime:
+            return datetime.fromtimestamp(time_us / columns.SECOND_US, session.zone)
+
+        notes = [f"{it.input} are recorded only from {local(it.kept_from_us):%Y-%m-%d %H:%M}" for it in result.gaps]
+        notes += [f"version {each.version} could not score {each.rows_failed:,} rows"
+                  for each in result.versions if each.rows_failed]
+        rows, listed = [monitoring.threshold_rows(each) for each in result.versions], None
+        if given is not None and given.times_us is not None:
+            happened = np.flatnonzero(given.observed > 0)
+            keys, times_us = [given.keys[at] for at in happened], given.times_us[happened]
+            leads_h = (np.arange(LEAD_STEPS, 0, -1) * lead_h / LEAD_STEPS).tolist()
+            tried = [self, *(Model(session, self.name, each.version) for each in result.versions[1:])]
+            past = [each._scores_before(keys, times_us, leads_h) for each in tried]
+            rows = [[monitoring.count_found(row, found, leads_h) for row in own] for own, found in zip(rows, past)]
+            highest = np.fmax.reduce(past[0], axis=1)
+            named = {name: column.take(happened) for name, column in given.columns.items()}
+            listed = session.frame({**named, "score": highest})
+            remarks = {"have no score, and count as missed": np.isnan(highest),
+                       "lie outside the period whose cases are counted": times_us < result.from_us}
+            notes += [f"{int(which.sum()):,} of {len(keys):,} outcomes {text}"
+                      for text, which in remarks.items() if which.any()]
+        table = session.frame(pa.Table.from_pylist([row for own in rows for row in own]))
+        return Backtest(f"{self.name} {self.version}", local(result.from_us), local(result.until_us), table, listed,
+                        notes)
+
+    def _record(self, detail: bool = False) -> Any:
+        return self._session.call("Models/List", name=self.name, version=self.version, detail=detail).models[0]
+
+    def _wait_for_counts(self) -> None:
+        sleep(max(0.0, self._session.counted_at - monotonic()))
+
+    def _view(self, record: Any) -> Any:
+        """The version of its view that the model is bound to."""
+        versions = self._session.call("Views/List", name=record.view).views
+        bound = [each.version for each in versions if f"{self.name} {self.version}" in each.models]
+        return view_store.find(self._session.cluster, f"{record.view}@{bound[0]}" if bound else record.view)
+
+    def _change(self, action: str, **more: Any) -> Any:
+        return self._session.cluster.change(self.name, self.version, action, self._session.user, **more)
+
+    def _beside(self, action: str, share: int) -> Model:
+        record = self._record()
+        if (record.share if record.state == action else 0) != share:
+            self.approve()._change(action, share=share)
+        return self
+
+    def _request(self, record: Any) -> dict[str, Any]:
+        """A shadow sees only requests that name no version, so the active one is asked in that way if possible."""
+        has_canary = any(each.state == "canary" for each in self._session.cluster.models(self.name))
+        return {"model": self.name, "version": "" if record.state == "active" and not has_canary else self.version}
+
+    def _entities(self, record: Any, entities: Entities, key: Optional[str]) -> tuple[dict[str, Any], Optional[str]]:
+        """The columns, and which of them has the keys."""
+        wanted = self._session.key_of(record.entity) if record.view else Key(("entity",))
+        given = scores.read_entities(entities, wanted)
+        return given, wanted.find(given, key)
+
+    def _outcomes(self, frame: Frame, observed: Union[str, float, None], time: Optional[Time], key: Optional[str],
+                  needs_times: bool = False) -> Outcomes:
+        session, given = self._session, columns.read(frame)
+        key = session.key_of(self._record().entity).require(given, key)
+        if needs_times or any(map(columns.is_time, given.values())):
+            time = session.time_column(given, time)
+        keys, times_us = columns.keys(given[key], key), None if time is None else session.times(given, time)
+        values = _observed({name: it for name, it in given.items() if name not in (key, time)}, observed, len(keys))
+        named = {} if times_us is None else {time if isinstance(time, str) else "time": columns.timestamps(times_us)}
+        return Outcomes({key: given[key], **named}, keys, times_us, values)
+
+    def _replay(self, request: Mapping[str, Any]) -> Any:
+        cluster, asked = self._session.cluster, [{"name": self.name, "version": self.version, **request}]
+
+        def attempt() -> Any:
+            with Progress(f"backtesting {self.name} {self.version}") as progress:
+                for update in cluster.answers("hearth.v1.Models/Backtest", asked, None):
+                    progress.show(update.percent)
+            return update.result
+
+        return cluster.retry(attempt)
+
+    def _scores_before(self, keys: Sequence[str], times_us: np.ndarray, leads_h: Sequence[float]) -> np.ndarray:
+        """The score of each key at each lead before its time; NaN where it has none."""
+        record = self._record()
+        asked_us = times_us[:, None] - (np.array(leads_h) * 3_600 * columns.SECOND_US).astype(np.int64)
+        view = View(self._session, self._view(record))
+        values, statuses = view.read([key for key in keys for _ in leads_h], asked_us.ravel())
+        is_known = pc.not_equal(statuses[view.features[0]], "not_found")
+        known = {name: values[name].filter(is_known) for name in record.features}
+        found, places = np.full(asked_us.size, np.nan), np.flatnonzero(is_known.to_numpy(zero_copy_only=False))
+        if len(places) and record.state not in ANSWERING and self.pushed and self.pushed.run:
+            # The cluster answers only for approved versions, so the pushed file is run here.
+            found[places] = self.pushed.run(Table.of(pa.table(known)))
+        elif len(places):
+            predictions = scores.by_row(self._session, f"{self.name}@{self.version}", known)
+            found[places] = [np.nan if each.error else each.score for each in predictions]
+        return found.reshape(asked_us.shape)
+
+
+def _observed(others: Mapping[str, Any], observed: Union[str, float, None], count: int) -> np.ndarray:
+    """The value of each outcome. `others` are the frame's columns besides key and time."""
+    if not isinstance(observed, str) and (observed is not None or not others):
+        return np.full(count, 1.0 if observed is None else float(observed))
+    column = columns.take(others, observed or next(iter(others)))
+    if columns.is_number(column):
+        values = column.cast(pa.float64(), safe=False).to_numpy(zero_copy_only=False)
+        if observed or (len(others) == 1 and np.isin(values[~np.isnan(values)], (0, 1)).all()):
+            return np.asarray(values)
+    raise HearthError(f"say what was observed: observed= takes a column of numbers among {', '.join(others)}, "
+                      "or 1 if every row is a case")

@@ -1,0 +1,142 @@
+"""Declares a table for a frame, and sends its rows through a feed."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Optional
+
+import numpy as np
+
+from .. import toml_text
+from ..errors import HearthError, warn
+from . import columns
+from .columns import pa, pc
+from .session import Receipt, Session, batches
+
+# The earliest time that a feed takes: 2 January 1990. A row without a time holds from then on.
+BEGINNING_US = 631_238_400 * columns.SECOND_US
+INTEGER_KEY_LIMIT = 10**15
+UNTYPED = "{} (no values yet)"
+LINES_PER_CALL = 2_000
+BYTES_PER_CALL = 2 << 20
+# Of the numbers that were sent, those that the table's history lacks. A field named as the table says "has a row".
+UNRECORDED = """
+SELECT DISTINCT position FROM {sent} ANTI JOIN (
+    SELECT cells ->> 'item' AS item, cells ->> 'field' AS field, (cells ->> 'as_of')::BIGINT AS as_of,
+           (cells ->> 'number')::DOUBLE AS number
+    FROM register_history WHERE register = 'site_value' AND contains(key, ?)
+) AS recorded USING (item, field, as_of, number) ORDER BY position"""
+
+
+def declare_table(session: Session, name: str, key: str, keys: Any, data_class: str) -> None:
+    change = {"actor": session.user, "class": data_class}
+    session.call("Feeds/ChangeSite", name=name, about="nothing", key=columns.plain_name(key), **change)
+    is_integer = columns.is_number(keys) and all(abs(int(it)) < INTEGER_KEY_LIMIT for it in columns.keys(keys, key))
+    session.call("Feeds/ChangeSite", name=f"{name}.{columns.plain_name(key)}", title=key,
+                 value_type="integer" if is_integer and len(keys) else "text", **change)
+
+
+def declare_columns(session: Session, table: Mapping[str, Any], given: Mapping[str, Any]) -> list[str]:
+    """Adds the columns that the table lacks, and gives those that have never had a value.
+
+    Even an empty cell would fix a column's type. So such a column is marked by a heading, and is declared again when
+    its first values come.
+    """
+    names = columns.plain_names(given)
+    known = {each["name"]: each for each in table["columns"]}
+    untyped = [plain for plain in names if plain not in known or UNTYPED.format(plain) in known[plain]["headings"]]
+    types = {plain: _value_type(given[names[plain]], names[plain]) for plain in untyped}
+    empty = [plain for plain in untyped if given[names[plain]].null_count == len(given[names[plain]])]
+    for plain in untyped:
+        if plain not in known or plain not in empty:
+            session.call("Feeds/ChangeSite", name=f"{table['name']}.{plain}", title=names[plain], actor=session.user,
+                         value_type=types[plain], headings=[UNTYPED.format(plain)] * (plain in empty),
+                         **{"class": known.get(plain, table)["class"]})
+    return empty
+
+
+def cells(session: Session, column: Any, name: str) -> list[Any]:
+    """As the JSON of a feed has them."""
+    if pa.types.is_timestamp(column.type):
+        column = pc.strftime(session.instants(column, name), "%Y-%m-%dT%H:%M:%SZ")
+    elif pa.types.is_date(column.type) or _has_long_integers(column):
+        column = column.cast(pa.string())
+    elif pa.types.is_floating(column.type) and pc.any(pc.is_inf(column)).as_py():
+        raise HearthError(f"column {name} has an infinite value, at position {pc.index(pc.is_inf(column), True)}")
+    return list(column.to_pylist())
+
+
+def in_order(rows: Sequence[Mapping[str, Any]], times_us: np.ndarray, keys: Optional[Sequence[str]]) -> list[int]:
+    """The positions of the rows, oldest first, because a feed keeps no history behind a key's newest row."""
+    first: dict[tuple[str, int], int] = {}
+    for at, (key, time_us) in enumerate(zip(keys or (), times_us.tolist())):
+        other = first.setdefault((key, time_us), at)
+        if rows[other] != rows[at]:
+            advice = "name the column of their times with time=" if time_us == BEGINNING_US else "keep one for a time"
+            raise HearthError(f"the key {key} has different rows at positions {other} and {at}: {advice}")
+    return list(np.argsort(times_us, kind="stable").tolist())
+
+
+def append(session: Session, table: str, rows: Iterable[tuple[int, int, Mapping[str, Any]]]) -> tuple[Receipt, int]:
+    """Each row is its position in the frame, its time and its cells. Also gives how many were older than the newest."""
+    positions, lines = [], []
+    for position, time_us, row in rows:
+        positions.append(position)
+        lines.append(json.dumps({"time_us": time_us, "row": row}, default=str))
+    receipt, superseded, first_index = Receipt(), 0, 0
+    if not lines:
+        return receipt, superseded
+    feed, size = _feed(session, table), min(LINES_PER_CALL, max(1, BYTES_PER_CALL // max(map(len, lines))))
+    for part in batches(range(len(lines)), size, f"loading {table}"):
+        answer = session.call("Feeds/AppendRows", feed=feed, lines=[lines[at] for at in part])
+        receipt.added += answer.applied
+        receipt.known += answer.duplicates + answer.superseded
+        receipt.rejected.update((positions[part[each.position]], each.reason) for each in answer.rejected)
+        superseded += answer.superseded
+        first_index = first_index or (answer.log_index if answer.applied else 0)
+        for warning in answer.warnings[:1]:
+            warn(f"{table}: {warning}")
+    session.changed_at = first_index or session.changed_at
+    return receipt, superseded
+
+
+def unrecorded(session: Session, table: str, keys: Sequence[str], times_us: np.ndarray,
+               values: Mapping[str, Any]) -> list[int]:
+    """The positions of the rows that the history of a table of the site's own does not have."""
+    fields = {f"{table}.{columns.plain_name(name)}": column.cast(pa.float64(), safe=False)
+              for name, column in values.items() if columns.is_number(column) and not _has_long_integers(column)}
+    row = {"position": np.arange(len(keys)), "item": pa.array(keys, pa.string()), "as_of": times_us}
+    lacking: set[int] = set()
+    for field, numbers in {table: pa.array(np.ones(len(keys))), **fields}.items():
+        sent = pa.table({**row, "field": pa.repeat(field, len(keys)), "number": numbers}).drop_null()
+        for found in session.query_in_parts(UNRECORDED, sent, f"checking {field}", [f"|{field}|"]):
+            lacking.update(found["position"].to_pylist())
+    return sorted(lacking)
+
+
+def _feed(session: Session, table: str) -> str:
+    name = f"python.{table}"
+    if all(each.feed != name for each in session.call("Feeds/List").feeds):
+        declaration = {"feed": name, "version": 1, "department": "python", "table": table}
+        session.call("Feeds/Push", spec=toml_text.dumps(declaration))
+    return name
+
+
+def _has_long_integers(column: Any) -> bool:
+    if not pa.types.is_integer(column.type):
+        return False
+    return any(abs(each or 0) >= columns.EXACT_INTEGERS for each in pc.min_max(column).as_py().values())
+
+
+def _value_type(column: Any, name: str) -> str:
+    """Integers are declared as numbers, since a type cannot change when a later frame has fractions."""
+    if pa.types.is_boolean(column.type):
+        return "boolean"
+    if pa.types.is_string(column.type) or _has_long_integers(column):
+        return "text"
+    if columns.is_number(column):
+        return "number"
+    if columns.is_time(column):
+        return "date" if pa.types.is_date(column.type) else "timestamp"
+    raise HearthError(f"column {name} is of the type {column.type}: a table takes numbers, texts, booleans and times")

@@ -1,0 +1,159 @@
+"""A version of a feature view, and the training sets that it gives."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any, Optional
+
+import numpy as np
+
+from .. import toml_text, view_store
+from ..errors import HearthError
+from . import columns
+from .columns import Frame, Time, pa, pc
+from .session import Session, note
+
+# The key of pandas' `attrs` under which a training set names its view.
+VIEW_ATTRIBUTE = "hearth.view"
+OUTCOMES = {"measured": "present", "defaulted": "default", "expired": "stale", "unknown": "not_found"}
+FLOAT_MAX = float(np.finfo(np.float32).max)
+REQUEST = re.compile(r"request\.(\w+)")
+
+
+class View:
+    """`name`, `version` and the names of its `features`, in their order."""
+
+    def __init__(self, session: Session, message: Any) -> None:
+        self._session, self._message = session, message
+        self.name: str = message.name
+        self.version: int = message.version
+        self.features: list[str] = [each.name for each in message.features]
+
+    def __str__(self) -> str:
+        return f"{self.name}@{self.version}"
+
+    def __repr__(self) -> str:
+        return "\n  ".join([f"View {self}", *(f"{each.name}: {each.source}" for each in self._message.features)])
+
+    def select(self, *features: str) -> View:
+        """A view of only these features, which computes the same values."""
+        if sorted(features) == sorted(self.features):
+            return self
+        return View(self._session, view_store.copy(self._session.cluster, self._message, features, self._session.user))
+
+    def at(self, rows: Frame, *, time: Optional[Time] = None, key: Optional[str] = None,
+           as_known: bool = False) -> Frame:
+        """The features of each row's entity at the row's time, in a frame of the same kind, order and index.
+
+        Missing and expired values are the feature's default, as when a model is served, and those of an unknown entity
+        are NaN; a note counts them. With `as_known`, only what the cluster had received by each row's time counts.
+        """
+        values, statuses = self._read_rows(rows, time, key, as_known)
+        seen = self._session.trained_on.setdefault(str(self), {})
+        for name, column in values.items():
+            if columns.is_number(column):
+                seen[name] = np.union1d(seen.get(name, []), column.drop_null().to_numpy())
+        for line in _remarks(_coverage(values, statuses)):
+            note(f"{self}: {line}")
+        frame = self._session.frame(values, rows)
+        if hasattr(frame, "attrs"):
+            frame.attrs[VIEW_ATTRIBUTE] = str(self)
+        return frame
+
+    def coverage(self, rows: Frame, *, time: Optional[Time] = None, key: Optional[str] = None,
+                 as_known: bool = False) -> Frame:
+        """For each feature of `at`, how many values are measured, defaulted, expired or of unknown entities."""
+        counts = _coverage(*self._read_rows(rows, time, key, as_known))
+        return columns.write(pa.Table.from_pylist(counts), columns.kind_of(rows) or self._session.frames)
+
+    def demands(self, X: Frame) -> tuple[dict[str, Any], list[str]]:
+        """The manifest's `demands` for the columns of X that `at` has given and nobody has changed, and notes on them.
+
+        A push checks a view's defaults and units against the training rows. For these columns it can only be wrong.
+        """
+        seen, given = self._session.trained_on.get(str(self), {}), columns.read(X)
+        demands, notes = {}, []
+        for feature in (each for each in self._message.features if each.name in seen and each.name in given):
+            values = given[feature.name].drop_null().to_numpy(zero_copy_only=False)
+            if not len(values) or not np.isin(values, seen[feature.name]).all():
+                continue
+            demands[feature.name] = {"range": [-FLOAT_MAX, FLOAT_MAX]}
+            if not np.isnan(feature.default):
+                demands[feature.name]["default"] = feature.default
+                if not values.min() <= feature.default <= values.max():
+                    notes.append(f"{feature.name} goes from {values.min():.4g} to {values.max():.4g} in X, but is "
+                                 f"{feature.default:g} where it is missing")
+        return demands, notes
+
+    def read(self, keys: Sequence[str], times_us: np.ndarray,
+             as_known: bool = False) -> tuple[dict[str, Any], dict[str, Any]]:
+        """The values that a model is served, and their statuses, as Arrow columns by feature."""
+        asked = pa.table({"key": pa.array(keys, pa.string()), "us": times_us, "position": np.arange(len(keys))})
+        listed = "SELECT key, make_timestamp(us) AS row_time, position FROM {sent}"
+        known_at = "" if as_known else ", known_at := now()"
+        statement = f"SELECT * FROM features_at('{self}', ({listed}){known_at}, provenance := true)"
+        # Each part reads the whole history of its entities, so it should have few of them.
+        parts = self._session.query_in_parts(statement, asked.sort_by("key"), f"reading {self}")
+        found = pa.concat_tables(parts)
+        # By position, since a feature may have the name of another column. Each has its time and status after it.
+        found = found.take(pc.sort_indices(found.column(2)))
+        values, statuses = {}, {}
+        for at, feature in enumerate(self._message.features):
+            value, _, status = (found.column(3 + 3 * at + each).combine_chunks() for each in range(3))
+            is_text = pa.types.is_string(value.type)
+            if is_text or pa.types.is_floating(value.type):
+                default = pa.scalar("" if is_text else feature.default, value.type)
+                value = pc.if_else(pc.equal(status, OUTCOMES["expired"]), default, value)
+            values[feature.name], statuses[feature.name] = value, status
+        return values, statuses
+
+    def _read_rows(self, rows: Frame, time: Optional[Time], key: Optional[str],
+                   as_known: bool) -> tuple[dict[str, Any], dict[str, Any]]:
+        session, given = self._session, columns.read(rows)
+        key = session.key_of(self._message.entity).require(given, key)
+        requested = self._requested(given)
+        times_us = session.times(given, session.time_column(given, time))
+        values, statuses = self.read(columns.keys(given[key], key), times_us, as_known)
+        for name, column in requested.items():
+            is_given = pc.and_(column.is_valid(), pc.not_equal(statuses[name], OUTCOMES["unknown"]))
+            values[name] = pc.if_else(is_given, column.cast(values[name].type, safe=False), values[name])
+            statuses[name] = pc.if_else(is_given, OUTCOMES["measured"], statuses[name])
+        return values, statuses
+
+    def _requested(self, given: Mapping[str, Any]) -> dict[str, Any]:
+        """The columns of the features that are request values. `features_at` would give their defaults."""
+        definition, requested = toml_text.loads(self._message.text), {}
+        for each in definition.get("helper", []) + definition["feature"]:
+            expression = each.get("expression", "")
+            for name in set(REQUEST.findall(expression)) & set(given):
+                if expression.strip() != f"request.{name}" or each["name"] not in self.features or any(
+                        each["name"] in view_store.NAME.findall(other.get("expression", ""))
+                        for other in definition["feature"]):
+                    raise HearthError(f"a training set cannot compute with the request value {name}: make it a feature "
+                                      "by itself, and compute with it in the model")
+                if not columns.is_number(given[name]):
+                    raise HearthError(f"column {name} is a request value, and needs numbers")
+                requested[each["name"]] = given[name]
+        return requested
+
+
+def _coverage(values: Mapping[str, Any], statuses: Mapping[str, Any]) -> list[dict[str, Any]]:
+    def counts(name: str) -> dict[str, Any]:
+        found = {each["values"]: each["counts"] for each in statuses[name].value_counts().to_pylist()}
+        known = values[name].drop_null()
+        is_constant = len(known) > 1 and not pa.types.is_nested(known.type) and len(known.unique()) == 1
+        return {"feature": name, **{key: found.get(it, 0) for key, it in OUTCOMES.items()}, "constant": is_constant}
+
+    return [counts(name) for name in values]
+
+
+def _remarks(coverage: list[dict[str, Any]]) -> list[str]:
+    total, unknown = sum(coverage[0][each] for each in OUTCOMES), coverage[0]["unknown"]
+    lines = [f"{unknown:,} of {total:,} rows are of entities that were unknown at their time"] if unknown else []
+    for each in coverage:
+        parts = [f"{outcome} in {each[outcome]:,} of {total:,} rows" for outcome in ("defaulted", "expired")
+                 if each[outcome]] + ["constant"] * each["constant"]
+        if parts:
+            lines.append(f"{each['feature']} is {' and '.join(parts)}")
+    return lines

@@ -1,0 +1,87 @@
+"""SQL over Arrow Flight, at the node that answers the cluster's other calls."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import ExitStack, suppress
+from typing import Any, Optional, TypeVar
+
+from .cluster import LINEARIZABLE, Cluster, Refused, UnavailableError
+from .errors import HearthError, Library
+
+flightsql = Library("adbc_driver_flightsql.dbapi", "adbc-driver-flightsql pyarrow", "SQL")
+T = TypeVar("T")
+MESSAGE_BYTES_MAX = 256 << 20
+
+
+class Sql:
+    """Every statement sees all writes that were acknowledged before it. `user` names the caller without sign-in."""
+
+    def __init__(self, cluster: Cluster, user: str, flight: Optional[str] = None) -> None:
+        self._cluster, self._user = cluster, user
+        nodes, given = cluster.login.addresses.split(","), flight.split(",") if flight else []
+        if given and len(given) != len(nodes):
+            raise HearthError(f"flight= needs an address for each of {cluster.login.addresses}")
+        # Where each node answers SQL. Nodes that are not listed are asked.
+        self._ports = {node: each.strip() for node, each in zip(nodes, given)}
+
+    def query(self, statement: str, parameters: Sequence[Any] = (), tables: Optional[Mapping[str, Any]] = None) -> Any:
+        """Returns an Arrow table. `tables` are Arrow tables, which are uploaded as temporary tables."""
+        def execute(cursor: Any) -> Any:
+            for name, table in (tables or {}).items():
+                cursor.adbc_ingest(name, table, mode="replace", temporary=True)
+            cursor.execute(statement, tuple(parameters) or None)
+            return cursor.fetch_arrow_table()
+
+        return self.run(execute)
+
+    def run(self, work: Callable[[Any], T]) -> T:
+        """Calls `work` with an ADBC cursor, and again at another node if this one fails."""
+        def attempt() -> T:
+            address = self._address()
+            try:
+                with ExitStack() as opened:
+                    connection = flightsql.connect(address, db_kwargs=self._options(), autocommit=True)
+                    opened.callback(_close, connection)
+                    cursor = connection.cursor()
+                    opened.callback(_close, cursor)
+                    return work(cursor)
+            # An error in the middle of a result comes from Arrow.
+            except (flightsql.Error, OSError) as error:
+                said = re.sub(r"^[A-Z_]+: \[FlightSQL\] | \(\w+; \w+.*$", "", " ".join(str(error).split()))[:600]
+                if "(Unavailable;" in str(error):
+                    raise UnavailableError(said, False) from error
+                raise Refused(said, False) from error
+
+        return self._cluster.retry(attempt)
+
+    def _address(self) -> str:
+        """The driver does not notice a frozen node, so a call that does comes first."""
+        cluster = self._cluster
+        if cluster.address in self._ports:
+            cluster.call_once("hearth.v1.Access/GetMyself", [{}])
+        else:
+            status = cluster.call_once("hearth.v1.Cluster/Status", [{}])
+            port = next((each.flight for each in status.members if each.id == status.node_id), "")
+            if not port:
+                raise HearthError(f"{cluster.address} does not say where it answers SQL")
+            self._ports[cluster.address] = port
+        return f"{'grpc+tls' if cluster.login.authority else 'grpc'}://{self._ports[cluster.address]}"
+
+    def _options(self) -> dict[str, str]:
+        login = self._cluster.login
+        options = {f"rpc.call_header.{LINEARIZABLE[0]}": LINEARIZABLE[1],
+                   "client_option.with_max_msg_size": str(MESSAGE_BYTES_MAX)}
+        if login.authority:
+            options["client_option.tls_root_certs"] = login.authority
+        if login.token:
+            options["authorization_header"] = f"Bearer {login.token}"
+        name = {} if login.token else {"username": self._user, "password": ""}
+        return {**name, **{f"adbc.flight.sql.{key}": value for key, value in options.items()}}
+
+
+def _close(resource: Any) -> None:
+    """Closing fails if the node has gone, which must not hide the result or its error."""
+    with suppress(flightsql.Error, RuntimeError):
+        resource.close()
