@@ -9,10 +9,11 @@ import random
 import shutil
 import socket
 import subprocess
+import sys
 import sysconfig
 import tempfile
 from collections.abc import Mapping
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Optional, Union
 
@@ -25,6 +26,16 @@ from .login import LOCAL_ADDRESSES, Login
 PORTS_PER_NODE = 4
 # Below the range from which Linux takes the ports of outgoing connections.
 BASE_PORTS = range(10_000, 20_000, 10)
+# Runs a command until its own input has a byte or ends, and then deletes a folder. So a node ends with a Python that is
+# killed, as when a notebook's kernel is restarted.
+SUPERVISOR = """
+import os, shutil, subprocess, sys, threading
+node = subprocess.Popen(sys.argv[2:], stdin=subprocess.DEVNULL)
+threading.Thread(target=lambda: (os.read(0, 1), node.terminate()), daemon=True).start()
+status = node.wait()
+shutil.rmtree(sys.argv[1], ignore_errors=True)
+sys.exit(status if status >= 0 else 128 - status)
+"""
 # By data folder: a running node's addresses, and what stops it.
 _RUNNING: dict[Path, tuple[Mapping[str, str], ExitStack]] = {}
 
@@ -66,9 +77,9 @@ def local(folder: Union[str, Path, None] = None, *, bare: bool = False, frames: 
         command = [program, "dev", "--nodes", "1", "--dir", str(data), "--base-port", str(_base_port(data))]
         # In a session of its own, the node survives the interruption of a notebook's cell.
         process = resources.enter_context(subprocess.Popen(
-            command + ["--bare"] * bare, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log,
-            start_new_session=True))
-        resources.callback(process.terminate)
+            [sys.executable, "-IS", "-c", SUPERVISOR, str(scratch), *command, *["--bare"] * bare],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, start_new_session=True))
+        resources.callback(_ask_to_stop, process)
         ready = process.stdout.readline() if process.stdout else b""
         if not ready:
             status = process.wait()
@@ -83,6 +94,13 @@ def local(folder: Union[str, Path, None] = None, *, bare: bool = False, frames: 
         owned.push(resources.pop_all())
     atexit.register(node.stop)
     return node
+
+
+def _ask_to_stop(supervisor: subprocess.Popen[bytes]) -> None:
+    """Closing its input is not enough, since a forked child may hold that open."""
+    if supervisor.stdin:
+        with suppress(BrokenPipeError):
+            os.write(supervisor.stdin.fileno(), b"\n")
 
 
 def _find_program() -> str:

@@ -9,6 +9,7 @@ import time
 import pytest
 from conftest import HEARTH, REPOSITORY
 from conftest import hearth as run
+from launcher import until
 from secure_cluster import secure_cluster
 
 import hearth
@@ -47,6 +48,15 @@ def test_a_node_ends_with_its_interpreter():
     ended = subprocess.run([sys.executable, "-c", script], cwd=REPOSITORY / "models/python", capture_output=True,
                            text=True, check=False)
     assert "ZeroDivisionError" in ended.stderr and not is_listening(ended.stdout.strip())
+
+
+def test_a_node_ends_with_a_killed_interpreter(tmp_path, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    script = "import hearth, os; print(hearth.local(bare=True).grpc, flush=True); os.kill(os.getpid(), 9)"
+    ended = subprocess.run([sys.executable, "-c", script], cwd=REPOSITORY / "models/python", capture_output=True,
+                           text=True, check=False)
+    assert ended.returncode == -9
+    until(lambda: not is_listening(ended.stdout.strip()) and not list(tmp_path.glob("hearth-*")), "the node is gone")
 
 
 @pytest.mark.parametrize(("name", "cause"), [("no-such-program", "is not found"), ("false", "ended with status 1")])
