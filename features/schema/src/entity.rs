@@ -165,8 +165,14 @@ mod tests {
     fn every_register_is_an_entity_unless_its_key_is_composite() {
         for table in civil::TABLES.iter().filter(|table| table.mode == Mode::Reference) {
             // These only add to a resident, a dwelling, an organisation or a region.
-            let extensions =
-                ["absence", "address", "organisation_place", "region_outline", "region_successor"];
+            let extensions = [
+                "absence",
+                "address",
+                "organisation_place",
+                "region_outline",
+                "region_successor",
+                "rescue_note",
+            ];
             let is_entity = table.key == 1 && !extensions.contains(&table.name);
             assert_eq!(table.name.parse::<EntityKind>().is_ok(), is_entity, "{}", table.name);
         }

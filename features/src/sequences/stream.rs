@@ -32,6 +32,12 @@ impl<'a> SampleStream<'a> {
         self.buffer.newest(self.owner).map(|end| end.at_us)
     }
 
+    /// The time and the three axes of each sample in `from_us..=to_us`, in order.
+    pub fn between(self, from_us: i64, to_us: i64) -> Vec<(i64, [f32; 3])> {
+        let samples = self.buffer.samples(self.owner, from_us, to_us);
+        samples.into_iter().map(|sample| (sample.at_us, sample.values)).collect()
+    }
+
     /// Whether a sample in `from_us..=to_us` has at least this magnitude.
     pub fn reaches(self, magnitude: f32, from_us: i64, to_us: i64) -> bool {
         let is_large = |[x, y, z]: &[f32; 3]| x * x + y * y + z * z >= magnitude * magnitude;

@@ -1,11 +1,13 @@
 //! Where notices go, as one node's configuration says it. The same on every node: whichever leads delivers.
 
-use crate::ReportDelivery;
+use crate::{MqttVersion, ReportDelivery};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 const IN_FLIGHT_MAX: usize = 256;
+/// A link must leave room for the text of an SMS.
+const URL_BYTES_MAX: usize = 80;
 pub const CHANNELS_MAX: usize = 32;
 /// The name of the webhook among the channels.
 pub const WEBHOOK: &str = "webhook";
@@ -27,6 +29,13 @@ pub struct OutboxSettings {
     /// keep numbers outside the vault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub directory: Option<String>,
+    /// Where staff open the console, such as `https://hearth.example`. Their notices link to the case there. By
+    /// default it is the HTTP address of the node that sends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub console_url: Option<String>,
+    /// Where relatives reach the route `/check-in/`, such as `https://care.example`. Without it they are not asked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub answer_url: Option<String>,
     /// How long one attempt may take.
     pub timeout_ms: u64,
     /// Concurrent attempts of each channel, at most 256.
@@ -37,10 +46,10 @@ pub struct OutboxSettings {
     /// A file of one line, `user:password`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proxy_credentials: Option<PathBuf>,
-    /// Names of channels, or `webhook`, that bypass the proxy. E-mail must.
+    /// Names of channels, or `webhook`, that bypass the proxy. E-mail and MQTT must.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub no_proxy: Vec<String>,
-    /// A chat robot, SMS gateway or mail server; at most 32.
+    /// A chat robot, SMS gateway, mail server, voice gateway or MQTT broker; at most 32.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub channels: Vec<ChannelSettings>,
     /// A report that is delivered on a schedule; at most 64.
@@ -66,13 +75,36 @@ pub struct ChannelSettings {
     pub per_minute: Option<usize>,
     /// Certificates (PEM) to trust instead of the well-known ones.
     pub ca_file: Option<PathBuf>,
-    /// A robot in a staff group chat. A channel has exactly one of `robot`, `sms` and `email`.
+    /// A robot in a staff group chat. A channel has exactly one of `robot`, `sms`, `email`, `call` and `mqtt`.
     pub robot: Option<RobotSettings>,
-    /// An SMS gateway. Templates may contain `${phone}`, `${text}`, `${kind}`, `${address}`, `${residents}`, `${id}`,
-    /// `${timestamp}` (Unix seconds), `${secret}` and `${signature}`.
+    /// An SMS gateway. Templates may contain `${phone}`, `${text}`, `${kind}`, `${step}`, `${address}`, `${residents}`,
+    /// `${link}`, `${token}`, `${id}`, `${reference}`, `${timestamp}` (Unix seconds), `${secret}` and `${signature}`.
     pub sms: Option<SmsSettings>,
     /// An SMTP server.
     pub email: Option<EmailSettings>,
+    /// A gateway for automatic calls, which only check-ins use. It has the keys of `sms`, and needs `callback`.
+    pub call: Option<SmsSettings>,
+    /// A broker through which check-ins reach devices.
+    pub mqtt: Option<MqttChannel>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MqttChannel {
+    /// `host:port`.
+    pub address: String,
+    /// A template with `${device}`.
+    pub topic: String,
+    /// A template of a JSON message in place of hearth's own, with `${device}`, `${kind}`, `${text}`, `${reference}`
+    /// and `${until}` (Unix seconds).
+    pub payload: Option<String>,
+    /// The protocol version, `"5"` or `"3.1.1"`. Default: `"5"`.
+    #[serde(default)]
+    pub version: MqttVersion,
+    /// A file of one line, `user:password`.
+    pub credentials: Option<PathBuf>,
+    /// The certificate (PEM) of the broker's authority. It turns TLS on, which a broker on another machine needs.
+    pub authority_file: Option<PathBuf>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -126,6 +158,44 @@ pub struct SmsSettings {
     /// Sends by Aliyun's `SendSms`. Then `url` is its endpoint, `secret_file` has the access key's secret, and `body`
     /// has the variables of the template.
     pub aliyun: Option<AliyunSms>,
+    /// Calls by Aliyun's `IvrCall`, with `url`, `secret_file` and `body` as for `aliyun`.
+    pub aliyun_ivr: Option<AliyunIvr>,
+    /// Each variable for Aliyun is cut to this many characters, and so are `${address}` and `${residents}` of other
+    /// gateways if it is set. Default: 35.
+    pub variable_characters: Option<usize>,
+    /// Takes the provider's reports at `POST /v1/channels/NAME?token=TOKEN`.
+    pub callback: Option<CallbackSettings>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AliyunIvr {
+    /// The id of the access key.
+    pub access_key_id: String,
+    /// The number that was bought for calling.
+    pub caller: String,
+    /// The approved template or recording that asks, such as `TTS_123`.
+    pub start_code: String,
+    /// What is played after the key 1, which says that the resident is well.
+    pub well_code: String,
+    /// What is played after the key 2, which calls for help.
+    pub help_code: String,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CallbackSettings {
+    /// A file with the token, of at least 16 letters and digits. Aliyun needs no other key.
+    pub token_file: PathBuf,
+    /// A JSON pointer to `${reference}` in a report. Default: `"/reference"`.
+    pub reference: Option<String>,
+    /// A JSON pointer to its status. Default: `"/status"`.
+    pub status: Option<String>,
+    /// A JSON pointer to the keys that were pressed. Default: `"/key"`.
+    pub key: Option<String>,
+    /// The gateway's statuses, each with one of `received`, `failed`, `picked_up` and `no_answer`, which need no entry.
+    #[serde(default)]
+    pub statuses: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -175,6 +245,8 @@ impl Default for OutboxSettings {
             secret_file: None,
             ca_file: None,
             directory: None,
+            console_url: None,
+            answer_url: None,
             timeout_ms: 10_000,
             in_flight: 16,
             proxy: None,
@@ -202,6 +274,15 @@ impl OutboxSettings {
                 ));
             }
         }
+        for (key, url) in
+            [("outbox.console_url", &self.console_url), ("outbox.answer_url", &self.answer_url)]
+        {
+            let Some(url) = url else { continue };
+            outgoing::check_address(key, url, "links to cases", insecure)?;
+            if url.len() > URL_BYTES_MAX || url.contains(['?', '#']) {
+                return Err(format!("{key} has up to {URL_BYTES_MAX} bytes, without ? and #"));
+            }
+        }
         if self.channels.len() > CHANNELS_MAX {
             return Err(format!("outbox.channels has more than {CHANNELS_MAX} entries"));
         }
@@ -216,10 +297,13 @@ impl OutboxSettings {
             return Err("outbox.proxy_credentials and outbox.no_proxy need outbox.proxy".to_owned());
         }
         let mut proxied = self.channels.iter().filter(|it| !self.no_proxy.contains(&it.name));
-        if let Some(mail) = proxied.find(|it| self.proxy.is_some() && it.email.is_some()) {
+        if let Some(direct) =
+            proxied.find(|it| self.proxy.is_some() && (it.email.is_some() || it.mqtt.is_some()))
+        {
             return Err(format!(
-                "e-mail cannot use outbox.proxy: add {:?} to outbox.no_proxy",
-                mail.name
+                "{} cannot use outbox.proxy: add {:?} to outbox.no_proxy",
+                if direct.email.is_some() { "e-mail" } else { "MQTT" },
+                direct.name
             ));
         }
         let Some(webhook) = &self.webhook else { return Ok(()) };

@@ -86,6 +86,7 @@ pub(crate) fn may_use_reserve(command: &Command) -> bool {
             | Command::StepAccess(_)
             | Command::NoteSeen(_)
             | Command::StepCase(_)
+            | Command::StepCheckIn(_)
             | Command::SetRoster { .. }
             | Command::BeginSilence(_)
             | Command::EndSilence { .. }

@@ -7,7 +7,7 @@ use super::lookahead::{AHEAD, Lookahead};
 use super::pauses;
 use super::subsidies::{Subsidies, reply};
 use super::{Checks, Command, Dedup, Level, Once, Recent, Reply};
-use super::{privacy, samples};
+use super::{check_in, privacy, samples};
 use access::Access;
 use cases::Cases;
 use features::Store;
@@ -113,6 +113,7 @@ impl State {
         samples::advance(self, at);
         self.settle_registers(at);
         self.write_cases(|cases| cases.fire_timers(at));
+        check_in::before_entry(self, at);
         self.watch_time(at);
         self.raise_overdue_alarms(at);
         self.scoring.settle_models(at, &mut self.changes);
@@ -147,6 +148,7 @@ impl State {
         pauses::settle_pauses(self, at);
         crate::tasks::after_entry(self);
         crate::positions::after_entry(self);
+        check_in::after_entry(self, at);
         crate::derived_rows::update(self, at);
         if std::mem::take(&mut self.views_changed) && self.level >= Level::STREAM_SCORING {
             self.features.plan_backfill(at.index, self.events_total > 0);
@@ -200,6 +202,7 @@ impl State {
             Command::SetLinkage { linkage, actor } => {
                 self.write_cases(|cases| cases.set_linkage(at, *linkage, &actor)).into()
             }
+            Command::StepCheckIn(step) => check_in::apply(self, at, *step).into(),
             Command::SetRoster { roster, actor } => {
                 self.write_cases(|cases| cases.set_roster(at, *roster, &actor)).into()
             }
@@ -251,6 +254,10 @@ impl State {
             }
             Command::PushModel(push) => self.scoring.push_model(at, *push, changes).into(),
             Command::ReportModel(report) => self.scoring.report_model(at, *report, changes).into(),
+            Command::ReportMeasuredModel(mut report, footprint) => {
+                report.verdict.footprint = Some(footprint);
+                self.scoring.report_model(at, *report, changes).into()
+            }
             Command::StepModel(step) => {
                 self.scoring.step_model(at, &step, self.level >= Level::DEVICES, changes).into()
             }
@@ -342,7 +349,7 @@ impl State {
             Command::ChangeSetting { change, actor } => {
                 crate::subsidies::change_setting(self, at, change, actor).into()
             }
-            Command::StepAccess(step) => self.access.step(at, &step, changes).into(),
+            Command::StepAccess(step) => crate::tasks::step_access(self, at, &step),
             Command::NoteSeen(seen) => self.access.note(at, seen, changes).into(),
             Command::Forget { keys, even_unknown, actor, reason } => {
                 let who = (keys.as_slice(), even_unknown);

@@ -183,6 +183,9 @@ commands! {
     DEVICES REPEATABLE NoteCovered(Vec<crate::protection::Cover>),
     /// Somebody accepts that these covers are missing.
     DEVICES ONCE AcknowledgeUncovered { covers: Vec<crate::protection::Cover>, actor: String },
+    /// [`Self::ReportModel`] with the memory and time that the node measured.
+    DEVICES REPEATABLE ReportMeasuredModel(Box<ModelReport>, registry::Footprint),
+    DEVICES ONCE StepCheckIn(Box<crate::CheckInStep>),
 }
 
 /// What a command answers.

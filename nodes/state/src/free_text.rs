@@ -2,7 +2,7 @@
 //! keeps them, so that export and erasure find the same ones. `schema::personal` has those of the tables.
 
 use crate::city::{CityStep, TransferStep};
-use crate::{Command, DeskStep, State};
+use crate::{CheckInStep, Command, DeskStep, State};
 use access::{AccessStep, Seen};
 use cases::EvacuationStep;
 use claims::{Application, CaseStep, ClaimStep, Note};
@@ -45,6 +45,11 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         C::StepCasework(steps) => steps.iter_mut().for_each(|it| of_casework(it, visit)),
         C::StepPayout(step) => of_payout(step, visit),
         C::StepDesk(step) => of_desk(step, visit),
+        C::StepCheckIn(step) => {
+            if let CheckInStep::SetRescueNote { texts, .. } = &mut **step {
+                texts.iter_mut().flatten().for_each(|it| visit(Prose, it));
+            }
+        }
         C::StepImport(step) => of_import(step, visit),
         C::StepAccess(step) => of_access(step, visit),
         C::NoteSeen(entries) => entries.iter_mut().for_each(|it| of_audit(it, visit)),
@@ -67,6 +72,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::ReportState { .. }
         | C::PushModel(_)
         | C::ReportModel(_)
+        | C::ReportMeasuredModel(..)
         | C::CompareModel { .. }
         | C::SetLinkage { .. }
         | C::SetRoster { .. }
@@ -104,6 +110,31 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::ActOnAlert(_)
         | C::IngestRows(_)
         | C::FeedRows(_) => {}
+    }
+}
+
+/// Visits the texts of loaded devices, whose numbers were masked where they were read. Installers name a room after
+/// whoever lives there.
+pub fn of_loaded_devices(
+    command: &mut Command,
+    is_of_devices: impl Fn(&str) -> bool,
+    visit: Visit<'_>,
+) {
+    let (feed, rows) = match command {
+        Command::UpsertRows { table, rows } if table == "device" => {
+            return rows.iter_mut().for_each(|it| of_record("device", it, visit));
+        }
+        Command::TellRows { feed, rows, .. } => (feed, rows),
+        Command::StepImport(step) => match &mut **step {
+            Step::Write { operation: Operation::Rows { feed, rows, .. }, .. } => (feed, rows),
+            _ => return,
+        },
+        _ => return,
+    };
+    if is_of_devices(feed) {
+        for told in rows {
+            of_record("device", &mut told.row.row, visit);
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 
 use super::admission::{Admission, admit};
 use super::attribution::{self, Owner};
+use super::check_in::{self, Seen};
 use super::doubts::{self, Compared, Doubt};
 use super::findings::SeenFrom;
 use super::lookahead::{AHEAD, Coming};
@@ -202,6 +203,9 @@ impl State {
         let kind = if signal == Signal::Missing { Kind::Heartbeat } else { kind };
         let mut doubt = Doubt::Absent;
         if let Some(from) = from {
+            let changed_before = self.changes.cases.len();
+            let is_air = attribution::is_air_pressure(self, event, kind);
+            let kind = if is_air { Kind::Heartbeat } else { kind };
             let mut seen_as = kind;
             if self.level >= Level::INTEGRITY {
                 doubt = doubts::assess(self, (event, kind), from, compared);
@@ -224,6 +228,8 @@ impl State {
             }
             if is_live || is_of_now {
                 super::positions::attach(self, at, event, kind);
+                let is_news = !compared.is_unchanged && !compared.is_self_test;
+                check_in::see(self, at, &Seen { event, kind, at_us, is_news, changed_before });
             }
         }
         if let Some(samples) = &event.samples {

@@ -99,7 +99,9 @@ impl Level {
         place_of(command).is_none_or(is_known)
             && self >= text_since(command)
             && (self >= Self::ATTRIBUTION || !extends_registers(command, self))
-            && (self >= Self::IMPORTS || !names_import_table(command))
+            && (self >= Self::IMPORTS || !names_table_from(command, "address"))
+            && (self >= Self::DEVICES || !names_table_from(command, "rescue_note"))
+            && (self >= Self::DEVICES || !names_table_from(command, "former_home"))
             && (self >= Self::ATTRIBUTION || !needs_pauses(command))
             && (self >= Self::ATTRIBUTION || !withdraws_under_policy(command))
             && (self >= Self::BENEFITS || !extends_subsidies(command))
@@ -172,10 +174,10 @@ pub(crate) fn is_extended_policy(text: &str) -> bool {
     policies::Policy::parse(text).is_ok_and(|policy| policy.is_extended)
 }
 
-/// Whether a command loads a register that came with level 11, or declares a feed for one.
-fn names_import_table(command: &[u8]) -> bool {
+/// Whether a command loads the register `first` or one that came after it, or declares a feed for one.
+fn names_table_from(command: &[u8], first: &str) -> bool {
     decode_if(command, &[At::UpsertRows, At::DeclareFeed]).as_ref().is_some_and(|command| {
-        let is_new = |table| schema::civil::position(table) >= schema::civil::position("address");
+        let is_new = |table| schema::civil::position(table) >= schema::civil::position(first);
         match command {
             Command::UpsertRows { table, .. } => is_new(table),
             Command::DeclareFeed(spec) => is_new(&spec.table),

@@ -17,6 +17,7 @@ mod admission;
 mod apply;
 mod attribution;
 mod chain;
+mod check_in;
 mod checks;
 pub mod city;
 mod command;
@@ -58,6 +59,7 @@ mod tests;
 mod unknown_devices;
 
 pub use apply::State;
+pub use check_in::CheckInStep;
 pub use checks::{Checks, Digest, Divergence};
 pub use command::{Command, Never, Reply, UnknownCommand};
 pub use dedup::Dedup;

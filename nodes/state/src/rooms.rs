@@ -48,6 +48,14 @@ impl cases::Watchers for Watching<'_> {
         (self.level >= Level::ATTRIBUTION).then(|| triage_of(self.rules))
     }
 
+    fn follows_delivery(&self) -> bool {
+        self.level >= Level::DEVICES
+    }
+
+    fn is_stillness(&self, kind: &str) -> bool {
+        rules::pauses::is_stillness(self.conditions, kind)
+    }
+
     fn dawn_us(&self, at_us: i64) -> i64 {
         self.conditions.plan().hours.dawn(at_us)
     }
@@ -137,6 +145,9 @@ impl State {
         if self.level >= Level::ATTRIBUTION && previous < Level::ATTRIBUTION {
             self.access.add_editable_roles();
             self.desk.tasks.rules = cases::tasks::TaskRules::shipped().into();
+        }
+        if self.level >= Level::DEVICES && previous < Level::DEVICES {
+            std::sync::Arc::make_mut(&mut self.desk.tasks.rules).add_follow_ups();
         }
         if self.level >= Level::BENEFITS {
             self.subsidies.begin_dating(&mut self.registers.rows, at);

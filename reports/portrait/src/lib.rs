@@ -33,7 +33,7 @@ pub use care::help_needed;
 pub use devices::{DEVICE_STATES, device, full_battery};
 pub use find::{FOUND_MAX, Search};
 pub use gather::{Explain, head, of};
-pub use message::{message, occupant, occupants_text, person};
+pub use message::{health, message, occupant, occupants_text, person};
 pub use pdf::LetterFile;
 pub use reports::drawing::PDF;
 pub use sheet::Sheet;

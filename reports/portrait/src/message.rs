@@ -202,7 +202,8 @@ pub fn person(portrait: &Portrait) -> Person {
     }
 }
 
-fn health(row: &Row, zone: &Zone) -> PersonHealth {
+/// A row of `health_summary`.
+pub fn health(row: &Row, zone: &Zone) -> PersonHealth {
     let of = Of("health_summary", Some(row));
     let illnesses = match cell("health_summary", row, "chronic_codes") {
         Some(Cell::Texts(codes)) => codes.clone(),

@@ -145,6 +145,10 @@ tables! {
     Current monitoring_pause [1] { dwelling_id Text, paused Bool, cause Text, ts Time, paused_s Int, log_index Int }
     History model_assignment [1] { seq Int, purpose Text, model Text, from_ts Time, actor Text, reason Text, log_index Int }
     Current task [1] { task_id Text, state Text, kind Text, entity Text, entity_kind Text, resident_key Text, region Text, action Text, role Text, assignee Text, urgency Real, opened_ts Time, due Date, retry_on Date, attempts Int, model Text, version Text, score Real, band Text, scored_ts Time, reasons Reasons, signs Int, alert_id Text, visit_id Text, note Text, opened_by Text, outcome Text, answer Text, closed_by Text, closed_ts Time }
+    Reference rescue_note [1] { resident_key Text, key_holder Text, advice Text, medical Text, check_in Bool, src_dept Text, as_of Time }
+    History check_in [2] { alert_id Text, seq Int, resident_key Text, dwelling_id Text, kind Text, model Text, version Text, event_ts Time, asked_ts Time, ts Time, result Text, late Bool, actor Text, via Text, log_index Int }
+    History check_in_sample [3] { alert_id Text, device_id Text, ts Time, resident_key Text, dwelling_id Text, offsets_us Ints, x Ints, y Ints, z Ints, recv_ts Time, log_index Int }
+    Reference former_home [2] { resident_key Text, dwelling_id Text, moved_on Date, src_dept Text, as_of Time }
 }
 
 /// Positions in the table `score`.

@@ -157,11 +157,13 @@ const BATCH_WITH_LINES: &[Spare] = &[Spare::Where(
 pub const AGING: &[Aging] = &[
     aging(DataKind::Readings, ("sensor_event", "ts"), HOME, &[]),
     aging(DataKind::Readings, ("sample_packet", "recv_ts"), HOME, &[]),
+    aging(DataKind::Readings, ("check_in_sample", "recv_ts"), HOME, &[]),
     aging(DataKind::Scores, ("score", "ts"), None, &[Spare::Newest(&["model", "entity"])]),
     aging(DataKind::Scores, ("risk_score", "ts"), None, &[Spare::Newest(&["model", "resident_key"])]),
     aging(DataKind::Scores, ("served_score", "ts"), None, &[]),
     aging(DataKind::Cases, ("alert", "closed_ts"), CASE, RECENT_CASE),
     aging(DataKind::Cases, ("notice", "ts"), CASE, RECENT_CASE),
+    aging(DataKind::Cases, ("check_in", "ts"), CASE, RECENT_CASE),
     aging(DataKind::Cases, ("register_history", "recv_ts"), Some("key"), CASE_VERSIONS),
     aging(DataKind::Cases, ("alert_history", "ts"), CASE, RECENT_CASE),
     aging(DataKind::Cases, ("silence", "ts"), None, RECENT_SILENCE),

@@ -61,6 +61,21 @@ pub fn alert(alert: &Alert) -> Value {
         value["position"] = json!({ "latitude": it.latitude, "longitude": it.longitude, "accuracy_m": it.accuracy_m, "at_us": it.at_us });
     }
     value["rooms"] = json!(alert.rooms);
+    if let Some(it) = &alert.check_in {
+        value["check_in"] = json!({
+            "asking": it.asking, "asked_us": it.asked_us, "until_us": it.until_us,
+            "result": it.result, "late_answer": it.late_answer,
+        });
+    }
+    if !alert.rescue.is_empty() {
+        let notes = alert.rescue.iter().map(|it| {
+            json!({
+                "resident_key": it.resident_key, "key_holder": it.key_holder, "advice": it.advice,
+                "medical": it.medical, "hidden": it.hidden,
+            })
+        });
+        value["rescue"] = notes.collect();
+    }
     value
 }
 
@@ -99,7 +114,7 @@ fn told(told: &Told) -> Value {
     json!({
         "person": told.person, "role": told.role, "level": told.level,
         "reached_us": told.reached_us, "is_barred": told.is_barred, "attempts": told.attempts,
-        "error": told.error,
+        "error": told.error, "receipt": told.receipt,
     })
 }
 

@@ -39,6 +39,7 @@ pub(crate) fn start(
         .merge(people_api::people::pages::routes().with_state(Arc::clone(&doors.people)))
         .merge(reports_api::web::routes().with_state(Arc::clone(&doors.api)))
         .merge(ingest_api::web::routes().with_state(Arc::clone(&doors.ingest)))
+        .merge(crate::answers::routes().with_state(Arc::clone(&doors.operations.notifier)))
         .route("/v1/sql", post(gateway::sql::query))
         .merge(v2::routes(inference).with_state(Arc::clone(&doors.inference)))
         .route_layer(from_fn_with_state(Arc::clone(doors), only_in_service))

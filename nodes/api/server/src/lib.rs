@@ -9,6 +9,7 @@
     )
 )]
 
+mod answers;
 pub mod child_jobs;
 mod cockpit;
 mod compression;

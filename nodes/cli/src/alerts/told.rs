@@ -24,6 +24,14 @@ pub(crate) fn place_of(alert: &Alert) -> String {
         let (name, key) = (on_a_line(&it.name), on_a_line(&it.resident_key));
         said = format!("{said}\nto call {name}: hearth person reveal {key}");
     }
+    for note in &alert.rescue {
+        let texts =
+            [("key", &note.key_holder), ("advice", &note.advice), ("medical", &note.medical)];
+        for (what, text) in texts.into_iter().filter(|(_, text)| !text.is_empty()) {
+            said =
+                format!("{said}\n{what} of {}: {}", on_a_line(&note.resident_key), on_a_line(text));
+        }
+    }
     said
 }
 
@@ -42,6 +50,8 @@ fn news(told: &Told) -> String {
         (0, attempts) => format!("not reached, {attempts} attempts: {}", told.error),
         (reached_us, _) => format!("reached at {}", crate::terminal::zone::text(reached_us)),
     };
+    let said =
+        if told.receipt.is_empty() { said } else { format!("{said}; receipt: {}", told.receipt) };
     if told.is_barred { format!("{said}; consent was withdrawn") } else { said }
 }
 

@@ -58,6 +58,9 @@ pub(crate) struct DevArgs {
     /// The file with the key that signs notifications
     #[arg(long)]
     pub(crate) webhook_secret: Option<PathBuf>,
+    /// Where the links of check-ins lead, such as the first node's HTTP port
+    #[arg(long, value_name = "URL")]
+    pub(crate) answer_url: Option<String>,
     #[arg(skip)]
     pub(crate) city: Box<config::City>,
 }
@@ -72,6 +75,7 @@ impl DevArgs {
         let secret_file = self.webhook_secret.as_ref().map(std::path::absolute).transpose()?;
         Ok(OutboxSettings {
             webhook: self.webhook.clone(),
+            answer_url: self.answer_url.clone(),
             secret_file,
             ..OutboxSettings::default()
         })

@@ -5,7 +5,7 @@ use schema::sql::literal;
 
 use super::demo_wrist::Recording;
 use super::simulate::{load_district, wait_recorded, write_district};
-use super::{demo_city, demo_scores, demo_subsidy};
+use super::{demo_check_in, demo_city, demo_scores, demo_subsidy};
 use crate::analytics::report;
 use crate::analytics::sql::{connect, failure};
 use crate::args::Remote;
@@ -37,7 +37,7 @@ const OWN_PATHS: [&[&str]; 3] =
     [&[MARKER], &["cluster/node1", "district/SHA256SUMS"], &["bucket", "city/node1"]];
 const PAUSE: Duration = Duration::from_millis(100);
 /// How long an alert may take to show: far more than it does.
-const ALERT_WITHIN: Duration = Duration::from_secs(10);
+const ALERT_WITHIN: Duration = Duration::from_secs(20);
 
 #[derive(Debug, Args)]
 pub(crate) struct DemoArgs {
@@ -95,7 +95,8 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
         return Box::pin(demo_city::run(&args)).await;
     }
     println!("Starting three nodes with a simulated district of {PEOPLE} older people...");
-    let dev = DevArgs::local(3, args.dir.join("cluster"), args.base_port);
+    let mut dev = DevArgs::local(3, args.dir.join("cluster"), args.base_port);
+    demo_check_in::connect_platform(&mut dev, &args.dir).await?;
     let cluster = DevCluster::start(&dev).await?;
     let outcome = tokio::select! {
         outcome = Box::pin(tour(&args, &cluster)) => outcome,
@@ -131,7 +132,7 @@ async fn tour(args: &DemoArgs, cluster: &DevCluster) -> anyhow::Result<()> {
     step("Alarms and benefits");
     let alert = gas_leak(&mut tour, &leaky).await?;
     follow(&tour, alert).await?;
-    demo_scores::show_fall(&tour.client, &home, &Recording::of_a_fall(&args.data)?).await?;
+    demo_check_in::show(&tour.client, &home, &Recording::of_a_fall(&args.data)?).await?;
     demo_subsidy::run(&tour.client, &district_dir).await?;
     crate::models::shipped::challenge(&tour.client).await?;
     write_files(args, &tour, &resident).await?;
@@ -204,7 +205,7 @@ async fn gas_leak(tour: &mut Tour, dwelling: &str) -> anyhow::Result<Alert> {
         begun = Instant::now();
         send(&tour.client, &mut vec![reading.into()], &mut tour.sent).await?;
     }
-    let alert = wait_for_case(&tour.client, "gas_leak", dwelling).await?;
+    let alert = wait_for_case(&tour.client, "gas_leak", dwelling, |_| true).await?;
     println!(
         "  gas      three readings open one case within {} ms; staff handle and close it",
         begun.elapsed().as_millis()
@@ -220,6 +221,7 @@ pub(crate) async fn wait_for_case(
     client: &Client,
     kind: &str,
     dwelling: &str,
+    is_ready: impl Fn(&Alert) -> bool,
 ) -> anyhow::Result<Alert> {
     let begun = Instant::now();
     loop {
@@ -227,7 +229,7 @@ pub(crate) async fn wait_for_case(
         let mut found = listed
             .alerts
             .into_iter()
-            .filter(|alert| alert.kind == kind && alert.dwelling_id == dwelling);
+            .filter(|alert| alert.kind == kind && alert.dwelling_id == dwelling && is_ready(alert));
         if let Some(alert) = found.next() {
             return Ok(alert);
         }
@@ -251,6 +253,10 @@ async fn follow(tour: &Tour, alert: Alert) -> anyhow::Result<()> {
         ("close", "值班员", "", "handled"),
     ];
     for (action, actor, note, outcome) in steps {
+        // Otherwise the console would show response times of no time at all.
+        if ["ack", "arrive"].contains(&action) {
+            tokio::time::sleep(Duration::from_secs(2)).await;
+        }
         let request = ActRequest {
             alert_id: alert.alert_id.clone(),
             action: action.to_owned(),

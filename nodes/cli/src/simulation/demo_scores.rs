@@ -2,8 +2,7 @@
 
 use schema::sql::literal;
 
-use super::demo::{first_value, step, wait_for_case};
-use super::demo_wrist::Recording;
+use super::demo::{first_value, step};
 use crate::analytics::sql::{connect, failure};
 use crate::args::Remote;
 use anyhow::Context as _;
@@ -14,7 +13,7 @@ use replica::clock::now_us;
 use std::time::Duration;
 
 const SCORE_WITHIN: Duration = Duration::from_secs(30);
-const WATCH: &str = "demo-watch";
+pub(super) const WATCH: &str = "demo-watch";
 
 /// For each model of registers: what happens, the table, which row, and its new cells.
 const ROW_CHANGES: [[&str; 5]; 3] = [
@@ -76,19 +75,6 @@ pub(crate) async fn show_models(
     Ok(())
 }
 
-/// Streams a fall through the watch, and leaves its case open.
-pub(crate) async fn show_fall(
-    client: &Client,
-    dwelling: &str,
-    recording: &Recording,
-) -> anyhow::Result<()> {
-    append(client, recording.events(WATCH, now_us())).await?;
-    wait_for_case(client, "fall", dwelling).await?;
-    println!("  fall     a model finds it in a watch's samples; the case waits for you");
-    println!("           ({})", recording.origin);
-    Ok(())
-}
-
 /// Prints an entity's score before a change, and the one that a subscriber gets after it.
 async fn show(
     client: &Client,
@@ -123,7 +109,7 @@ async fn next(scores: &mut Subscriber) -> anyhow::Result<ScoreUpdate> {
     Ok(tokio::time::timeout(SCORE_WITHIN, scores.next()).await.context("no score came")??)
 }
 
-async fn append(client: &Client, events: Vec<Event>) -> anyhow::Result<()> {
+pub(super) async fn append(client: &Client, events: Vec<Event>) -> anyhow::Result<()> {
     let rejected = client.append(events).await?.rejected;
     anyhow::ensure!(rejected.is_empty(), "events were rejected: {rejected:?}");
     Ok(())

@@ -2,6 +2,7 @@
 
 mod ballista;
 pub(crate) mod demo;
+mod demo_check_in;
 mod demo_city;
 mod demo_scores;
 mod demo_subsidy;

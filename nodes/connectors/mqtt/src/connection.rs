@@ -1,5 +1,6 @@
 //! One connection to one broker: reads while there is room, and acknowledges what is in the log.
 
+use super::answer::Opened;
 use super::figures::{Figure, add};
 use super::granted::{granted_less, keep_alive_s};
 use super::tls::{TlsError, secure};
@@ -40,7 +41,7 @@ const READ_BYTES: usize = 64 << 10;
 
 /// Why a connection ended.
 #[derive(Debug, thiserror::Error)]
-enum End {
+pub(crate) enum End {
     #[error("{0}")]
     Config(String),
     #[error("the broker cannot be reached: {0}")]
@@ -51,6 +52,8 @@ enum End {
     Refused(String),
     #[error("the broker did not grant the topics {0} with quality of service 1")]
     NotGranted(String),
+    #[error("the broker did not take the message: {0}")]
+    NotTaken(String),
     #[error("the broker ended the connection: {0}")]
     Closed(String),
     #[error(
@@ -168,47 +171,21 @@ async fn session(
 ) -> Result<(), End> {
     let sink = open(&broker).map_err(End::Config)?;
     let login = broker.read_credentials().map_err(End::Config)?;
-    let stream = timeout(REACHED_WITHIN, TcpStream::connect(&broker.address)).await;
-    let stream = stream.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()));
-    let stream = stream.map_err(End::Unreachable)?;
-    stream.set_nodelay(true).map_err(End::Unreachable)?;
-    let (reader, writer): (Reads, Writes) = match &broker.tls {
-        None => {
-            let (reader, writer) = stream.into_split();
-            (Box::new(reader), Box::new(writer))
-        }
-        Some(tls) => {
-            let secured = timeout(WITHIN, secure(tls, &broker.address, stream)).await;
-            let (reader, writer) = tokio::io::split(secured.map_err(|_| End::Silent)??);
-            (Box::new(reader), Box::new(writer))
-        }
-    };
-    let mut connection = Connection {
-        reader,
-        writer,
-        wire: Wire::new(broker.version, broker.message_bytes),
-        buffer: BytesMut::with_capacity(READ_BYTES),
-        keep_alive_s: broker.keep_alive_s,
-    };
-    let opening = connection.wire.connect(Opening {
+    let opening = Opening {
         client_id: broker.client_id(),
         login,
         keep_alive_s: broker.keep_alive_s,
         session_expiry_s: broker.session_expiry_s,
         in_flight: broker.in_flight,
-    })?;
-    connection.write(&opening).await?;
-    match timeout(WITHIN, connection.packet()).await.map_err(|_| End::Silent)?? {
-        Packet::Connected(opened) => {
-            remembered(&figure, opened.is_known);
-            connection.keep_alive_s = keep_alive_s(&broker, &opened);
-            for less in granted_less(&broker, &opened) {
-                tracing::warn!(broker = broker.name, "{less}");
-            }
-        }
-        Packet::Refused(why) | Packet::Closed(why) => return Err(End::Refused(why)),
-        Packet::TakenOver => return Err(End::TakenOver),
-        other => return Err(End::Refused(format!("it sent {other:?} first"))),
+        is_clean: false,
+    };
+    let wire = Wire::new(broker.version, broker.message_bytes);
+    let (mut connection, opened) =
+        Connection::open(&broker.address, broker.tls.as_ref(), wire, opening).await?;
+    remembered(&figure, opened.is_known);
+    connection.keep_alive_s = keep_alive_s(&broker, &opened);
+    for less in granted_less(&broker, &opened) {
+        tracing::warn!(broker = broker.name, "{less}");
     }
     if !broker.former_topics.is_empty() {
         let end = connection.wire.unsubscribe(&broker.former_topics)?;
@@ -227,17 +204,51 @@ async fn session(
 type Reads = Box<dyn AsyncRead + Send + Unpin>;
 type Writes = Box<dyn AsyncWrite + Send + Unpin>;
 
-struct Connection {
+pub(crate) struct Connection {
     reader: Reads,
     writer: Writes,
-    wire: Wire,
+    pub(crate) wire: Wire,
     buffer: BytesMut,
     /// The broker hangs up when it hears nothing for one and a half times as long.
     keep_alive_s: u16,
 }
 
 impl Connection {
-    async fn write(&mut self, bytes: &[u8]) -> Result<(), End> {
+    /// Returns once the broker has accepted the connection.
+    pub(crate) async fn open(
+        address: &str,
+        tls: Option<&config::Tls>,
+        wire: Wire,
+        opening: Opening,
+    ) -> Result<(Self, Opened), End> {
+        let stream = timeout(REACHED_WITHIN, TcpStream::connect(address)).await;
+        let stream = stream.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()));
+        let stream = stream.map_err(End::Unreachable)?;
+        stream.set_nodelay(true).map_err(End::Unreachable)?;
+        let (reader, writer): (Reads, Writes) = match tls {
+            None => {
+                let (reader, writer) = stream.into_split();
+                (Box::new(reader), Box::new(writer))
+            }
+            Some(tls) => {
+                let secured = timeout(WITHIN, secure(tls, address, stream)).await;
+                let (reader, writer) = tokio::io::split(secured.map_err(|_| End::Silent)??);
+                (Box::new(reader), Box::new(writer))
+            }
+        };
+        let (buffer, keep_alive_s) = (BytesMut::with_capacity(READ_BYTES), opening.keep_alive_s);
+        let packet = wire.connect(opening)?;
+        let mut connection = Self { reader, writer, wire, buffer, keep_alive_s };
+        connection.write(&packet).await?;
+        match timeout(WITHIN, connection.packet()).await.map_err(|_| End::Silent)?? {
+            Packet::Connected(opened) => Ok((connection, opened)),
+            Packet::Refused(why) | Packet::Closed(why) => Err(End::Refused(why)),
+            Packet::TakenOver => Err(End::TakenOver),
+            other => Err(End::Refused(format!("it sent {other:?} first"))),
+        }
+    }
+
+    pub(crate) async fn write(&mut self, bytes: &[u8]) -> Result<(), End> {
         let written = timeout(WITHIN, self.writer.write_all(bytes)).await;
         written.map_err(|_| End::Silent)?.map_err(End::Broken)?;
         let flushed = timeout(WITHIN, self.writer.flush()).await;
@@ -254,7 +265,7 @@ impl Connection {
         }
     }
 
-    async fn packet(&mut self) -> Result<Packet, End> {
+    pub(crate) async fn packet(&mut self) -> Result<Packet, End> {
         loop {
             if let Some(packet) = self.wire.next(&mut self.buffer)? {
                 return Ok(packet);
@@ -337,7 +348,7 @@ async fn take_in(
                         Packet::Subscribed(granted) => subscribed(figure, broker, &granted)?,
                         Packet::Closed(why) | Packet::Refused(why) => return Err(End::Closed(why)),
                         Packet::TakenOver => return Err(End::TakenOver),
-                        Packet::Connected(_) | Packet::Other => {}
+                        Packet::Connected(_) | Packet::Published(_) | Packet::Other => {}
                     }
                 }
             }

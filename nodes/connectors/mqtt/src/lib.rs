@@ -13,12 +13,14 @@ mod cloud_event;
 mod connection;
 mod figures;
 mod granted;
+mod publish;
 mod tls;
 mod wire;
 
 pub use cloud_event::attributes as cloud_event_attributes;
 pub use connection::spawn;
 pub use figures::{Figure, add};
+pub use publish::Destination;
 pub use wire::Message;
 
 use config::Mqtt;

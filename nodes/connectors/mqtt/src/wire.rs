@@ -21,6 +21,7 @@ const BEGINNING_BYTES: usize = 1_024;
 /// Kinds of packets.
 const CONNACK: u8 = 2;
 const PUBLISH: u8 = 3;
+const PUBACK: u8 = 4;
 const DISCONNECT: u8 = 14;
 const SUBSCRIPTION: u16 = 1;
 const END_OF_SUBSCRIPTION: u16 = 2;
@@ -41,6 +42,8 @@ pub(crate) enum Packet {
     /// Whether each filter was granted, with quality of service 1.
     Subscribed(Vec<bool>),
     Message(Message),
+    /// The reason code of the answer to our own message, which is 0 if it was taken.
+    Published(u8),
     /// The broker ends the connection.
     Closed(String),
     /// It ends it because another client has opened one with our client id.
@@ -83,6 +86,8 @@ pub(crate) struct Opening {
     pub(crate) keep_alive_s: u16,
     pub(crate) session_expiry_s: u32,
     pub(crate) in_flight: u16,
+    /// The broker keeps no session.
+    pub(crate) is_clean: bool,
 }
 
 /// Reads packets out of a stream of bytes, and passes over messages that are too large.
@@ -125,6 +130,9 @@ impl Wire {
                 let packet = stream.split_to(head + rest);
                 return Ok(Some(self.about_connection(first >> 4, &packet[head..])));
             }
+            (PUBACK, _) => Ok(Packet::Published(
+                stream.split_to(head + rest).get(head + 2).map_or(0, |it| *it),
+            )),
             (_, MqttVersion::V311) => self.basic(stream),
             (_, MqttVersion::V5) => self.extended(stream),
         };
@@ -243,7 +251,7 @@ impl Wire {
             MqttVersion::V311 => {
                 let mut connect = v4::Connect::new(opening.client_id);
                 connect.keep_alive = opening.keep_alive_s;
-                connect.clean_session = false;
+                connect.clean_session = opening.is_clean;
                 if let Some((user, password)) = opening.login {
                     connect.set_login(user, password);
                 }
@@ -258,7 +266,7 @@ impl Wire {
                 let connect = v5::Connect {
                     keep_alive: opening.keep_alive_s,
                     client_id: opening.client_id,
-                    clean_start: false,
+                    clean_start: opening.is_clean,
                     properties: Some(properties),
                 };
                 let login =
@@ -292,6 +300,26 @@ impl Wire {
                 subscribe.pkid = SUBSCRIPTION;
                 subscribe.write(&mut bytes).map_err(|error| error.to_string())
             }
+        };
+        outcome.map(|_| bytes).map_err(WireError::Unwritable)
+    }
+
+    pub(crate) fn publish(
+        &self,
+        (topic, payload): (&str, &str),
+        expiry_s: u32,
+    ) -> Result<BytesMut, WireError> {
+        let (mut bytes, payload) = (BytesMut::new(), payload.as_bytes().to_vec());
+        let outcome = if self.version == MqttVersion::V311 {
+            let packet = v4::Publish::new(topic, basic::QoS::AtLeastOnce, payload);
+            v4::Publish { pkid: 1, ..packet }.write(&mut bytes).map_err(|error| error.to_string())
+        } else {
+            let message_expiry_interval = Some(expiry_s);
+            let properties =
+                v5::PublishProperties { message_expiry_interval, ..Default::default() };
+            let packet =
+                v5::Publish::new(topic, extended::QoS::AtLeastOnce, payload, Some(properties));
+            v5::Publish { pkid: 1, ..packet }.write(&mut bytes).map_err(|error| error.to_string())
         };
         outcome.map(|_| bytes).map_err(WireError::Unwritable)
     }

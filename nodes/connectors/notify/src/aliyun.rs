@@ -1,8 +1,9 @@
-//! Aliyun's `SendSms`, with the V3 signature of
+//! Aliyun's `SendSms` and `IvrCall`, with the V3 signature of
 //! <https://help.aliyun.com/zh/sdk/product-overview/v3-request-structure-and-signature>.
 
+use crate::callback::{KEY_HELP, KEY_WELL};
 use crate::transport::{hmac_sha256, url_encode};
-use config::outbox::AliyunSms;
+use config::outbox::SmsSettings;
 use schema::hex;
 use sha2::{Digest as _, Sha256};
 use ureq::http::{Request, Uri};
@@ -58,23 +59,56 @@ impl Call<'_> {
     }
 }
 
-/// `variables` is the JSON object for the approved template.
+/// One message or call.
+pub(crate) struct Order<'a> {
+    pub(crate) phone: &'a str,
+    /// The JSON object for the approved template.
+    pub(crate) variables: &'a str,
+    pub(crate) id: &'a str,
+    /// It comes back in the reports.
+    pub(crate) reference: &'a str,
+    pub(crate) now_us: i64,
+}
+
 pub(crate) fn request(
-    sms: &AliyunSms,
-    (endpoint, secret): (&str, &str),
-    (mobile, variables): (&str, &str),
-    id: &str,
-    now_us: i64,
+    settings: &SmsSettings,
+    secret: &str,
+    order: &Order<'_>,
 ) -> Result<Request<String>, String> {
-    let query = &[
-        ("PhoneNumbers", mobile),
-        ("SignName", sms.sign_name.as_str()),
-        ("TemplateCode", sms.template_code.as_str()),
-        ("TemplateParam", variables),
-    ];
+    let Order { phone, variables, id, reference, now_us } = *order;
+    let (action, key_id, mut query) = match (&settings.aliyun, &settings.aliyun_ivr) {
+        (Some(sms), _) => {
+            let query = vec![
+                ("PhoneNumbers", phone),
+                ("SignName", sms.sign_name.as_str()),
+                ("TemplateCode", sms.template_code.as_str()),
+                ("TemplateParam", variables),
+            ];
+            ("SendSms", &sms.access_key_id, query)
+        }
+        (None, Some(ivr)) => {
+            let mut query = vec![
+                ("CalledNumber", phone),
+                ("CalledShowNumber", ivr.caller.as_str()),
+                ("MenuKeyMap.1.Code", ivr.well_code.as_str()),
+                ("MenuKeyMap.1.Key", KEY_WELL),
+                ("MenuKeyMap.2.Code", ivr.help_code.as_str()),
+                ("MenuKeyMap.2.Key", KEY_HELP),
+                ("PlayTimes", "3"),
+                ("StartCode", ivr.start_code.as_str()),
+                // Milliseconds to press a key in.
+                ("Timeout", "10000"),
+            ];
+            query.extend((variables != "{}").then_some(("StartTtsParams", variables)));
+            ("IvrCall", &ivr.access_key_id, query)
+        }
+        (None, None) => return Err("this gateway is not Aliyun's".to_owned()),
+    };
+    query.extend(settings.callback.is_some().then_some(("OutId", reference)));
+    query.sort_unstable();
     let nonce = &hash(&format!("{id} {now_us}"))[..32];
-    let call = Call { action: "SendSms", version: "2017-05-25", query, nonce, now_us };
-    call.signed(endpoint, &sms.access_key_id, secret)
+    let call = Call { action, version: "2017-05-25", query: &query, nonce, now_us };
+    call.signed(&settings.url, key_id, secret)
 }
 
 #[cfg(test)]

@@ -1,11 +1,13 @@
 //! One channel, and which notices it takes.
 
+use crate::callback::Callback;
+use crate::device::Device;
 use crate::email::Email;
 use crate::rate::RateLimit;
 use crate::robot::{self, Robot};
 use crate::sms::Sms;
 use crate::transport::Transport;
-use cases::Notice;
+use cases::{Notice, RESIDENT};
 use config::outbox::{ChannelSettings, WEBHOOK};
 use schema::identity::Identity;
 use state::State;
@@ -17,13 +19,18 @@ use ureq::Agent;
 /// Reads the secret that a channel's settings name.
 pub(crate) type Secrets<'a> = &'a dyn Fn(&Path) -> Result<String, String>;
 
-/// The webhook, a robot, an SMS gateway or a mail server.
+/// The kinds of channels that only ask residents.
+pub(crate) const CALL: &str = "call";
+pub(crate) const MQTT: &str = "mqtt";
+
+/// The webhook, a robot, a gateway for SMS or calls, a mail server or a broker.
 pub(crate) struct Channel {
     /// Its settings in the replicated state, unless it comes from the node's configuration.
     pub(crate) sealed: Option<Vec<u8>>,
     pub(crate) name: String,
     pub(crate) kind: &'static str,
     pub(crate) transport: Box<dyn Transport>,
+    pub(crate) callback: Option<Callback>,
     pub(crate) rate: Option<RateLimit>,
     pub(crate) sent: AtomicU64,
     pub(crate) failed: AtomicU64,
@@ -46,6 +53,7 @@ impl Channel {
             kind: WEBHOOK,
             transport,
             sealed: None,
+            callback: None,
             rate: None,
             reveals: false,
             sent,
@@ -72,6 +80,8 @@ impl Channel {
             robot,
             sms,
             email,
+            call,
+            mqtt,
         } = settings.clone();
         outgoing::check_name(&name)?;
         if let Some(role) = roles.iter().find(|role| !is_role(role)) {
@@ -83,17 +93,31 @@ impl Channel {
         if let Some(region) = regions.iter().find(|code| code.parse::<u64>().is_err()) {
             return Err(format!("regions: {region:?} is not a region code"));
         }
-        let (kind, transport): (_, Box<dyn Transport>) = match (&robot, &sms, &email) {
-            (Some(robot), None, None) => {
+        let (kind, transport): (_, Box<dyn Transport>) = match (&robot, &sms, &email, &call, &mqtt)
+        {
+            (Some(robot), None, None, None, None) => {
                 ("robot", Box::new(Robot::open(robot, agent, insecure, secrets)?))
             }
-            (None, Some(sms), None) => ("sms", Box::new(Sms::open(sms, agent, insecure, secrets)?)),
-            (None, None, Some(email)) => (
+            (None, Some(sms), None, None, None) => {
+                ("sms", Box::new(Sms::open(sms, false, agent, insecure, secrets)?))
+            }
+            (None, None, Some(email), None, None) => (
                 "email",
                 Box::new(Email::open(email, ca_file.as_deref(), timeout, insecure, secrets)?),
             ),
-            _ => return Err("set exactly one of robot, sms and email".to_owned()),
+            (None, None, None, Some(call), None) => {
+                (CALL, Box::new(Sms::open(call, true, agent, insecure, secrets)?))
+            }
+            (None, None, None, None, Some(mqtt)) => {
+                (MQTT, Box::new(Device::open(mqtt, timeout, insecure, secrets)?))
+            }
+            _ => return Err("set exactly one of robot, sms, email, call and mqtt".to_owned()),
         };
+        if matches!(kind, CALL | MQTT) && (reveal || roles.iter().any(|it| it != RESIDENT)) {
+            return Err("call and mqtt only ask residents: leave roles and reveal out".to_owned());
+        }
+        let callback = sms.or(call).map(|it| Callback::open(&it, kind == CALL, secrets));
+        let callback = callback.transpose()?.flatten();
         let rate = match (per_minute, robot.map(|robot| robot::rate(robot.service))) {
             (Some(0), _) => return Err("per_minute must be 1 or more".to_owned()),
             (own, Some((minute, second))) => {
@@ -101,11 +125,22 @@ impl Channel {
             }
             (own, None) => own.map(|own| RateLimit::new(own, own)),
         };
-        Ok(Self { kind, rate, reveals: reveal, roles, regions, ..Self::new(&name, transport) })
+        Ok(Self {
+            kind,
+            callback,
+            rate,
+            reveals: reveal,
+            roles,
+            regions,
+            ..Self::new(&name, transport)
+        })
     }
 
     /// Empty for all roles, and `None` for none. A robot reaches only staff.
     pub(crate) fn reached_roles(&self) -> Option<Vec<String>> {
+        if matches!(self.kind, CALL | MQTT) || self.roles == [RESIDENT] {
+            return None;
+        }
         if self.kind != "robot" {
             return Some(self.roles.clone());
         }
@@ -114,22 +149,43 @@ impl Channel {
         (!staff.is_empty()).then_some(staff)
     }
 
+    /// A prompt goes only where an answer can come back, since the case waits for it.
+    fn suits(&self, state: &State, notice: &Notice, has_link: bool) -> bool {
+        let is_to_resident = notice.role == RESIDENT;
+        match self.kind {
+            CALL | MQTT => is_to_resident,
+            _ if !notice.is_prompt() => true,
+            WEBHOOK => {
+                state.cases().casework.linkage.check_in.webhook && (is_to_resident || has_link)
+            }
+            // Many residents cannot open a link, so a channel has to name them.
+            _ => {
+                has_link
+                    && self.transport.carries_links()
+                    && !(is_to_resident && self.roles.is_empty())
+            }
+        }
+    }
+
     pub(crate) fn takes(
         &self,
         state: &State,
         notice: &Notice,
         recipient: Option<&Identity>,
+        has_link: bool,
     ) -> bool {
         let covers = |region: &String| {
             state.rows().regions().contains(schema::regions::region_prefix(region), &notice.region)
         };
         (self.roles.is_empty() || self.roles.contains(&notice.role))
             && (self.regions.is_empty() || self.regions.iter().any(covers))
+            && self.suits(state, notice, has_link)
             && self.transport.reaches(notice, recipient)
     }
 }
 
 fn is_role(role: &str) -> bool {
-    cases::OFFICIAL.contains(&role)
+    role == RESIDENT
+        || cases::OFFICIAL.contains(&role)
         || schema::dictionary::code_of("relation", "kind", role) == Ok(Some(role))
 }

@@ -28,7 +28,7 @@ struct Stored {
 
 #[derive(Debug)]
 pub struct Channels {
-    outbox: OutboxSettings,
+    pub(crate) outbox: OutboxSettings,
     insecure: bool,
     open: RwLock<Vec<Arc<Channel>>>,
     /// The stored settings from which `open` was made.
@@ -98,7 +98,8 @@ impl Channels {
     fn open_stored(&self, Stored { settings, secrets }: &Stored) -> Result<Channel, String> {
         if settings.reveal
             || settings.ca_file.is_some()
-            || (settings.email.is_some() && self.outbox.proxy.is_some())
+            || ((settings.email.is_some() || settings.mqtt.is_some())
+                && self.outbox.proxy.is_some())
         {
             return Err(
                 "reveal, ca_file, and e-mail beside a proxy are set in the node's configuration"

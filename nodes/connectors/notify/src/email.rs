@@ -89,8 +89,8 @@ impl Transport for Email {
         let message = self
             .builder(&id)
             .to(to)
-            .subject(content.text.lines().next().unwrap_or_default())
-            .singlepart(SinglePart::plain(content.text.clone()))
+            .subject(content.lines.lines().next().unwrap_or_default())
+            .singlepart(SinglePart::plain(content.text()))
             .map_err(malformed)?;
         self.submit(message.envelope(), &message.formatted()).map(|()| id)
     }
@@ -120,14 +120,23 @@ impl Transport for Email {
     }
 }
 
-/// Whether a 5xx reply is about the recipient or the message, by its status (RFC 3463) or its words. Providers
-/// also use 550 for limits on the sender, which pass.
+/// Whether a 5xx reply is about the recipient or the message. Its status (RFC 3463) decides, and its words only
+/// without one. Providers also use 550 for limits on the sender, which pass.
 fn is_final(reply: &str) -> bool {
     let reply = reply.to_lowercase();
+    let is_status = |word: &&str| {
+        let parts: Vec<&str> = word.split('.').collect();
+        parts.len() == 3 && parts[0] == "5" && parts.iter().all(|it| it.parse::<u16>().is_ok())
+    };
     let has = |signs: &[&str]| signs.iter().any(|sign| reply.contains(sign));
-    has(&[" 5.1.1", " 5.1.2", " 5.1.3", " 5.1.6", " 5.2.3", " 5.3.4", " 5.6."])
-        || (has(&["unknown", "not found", "no such", "not exist", "too large"])
-            && !has(&["sender"]))
+    match reply.split([' ', '#', '(', ')']).find(is_status) {
+        Some("5.1.1" | "5.1.2" | "5.1.3" | "5.1.6" | "5.1.10" | "5.2.3" | "5.3.4") => true,
+        Some(status) if status != "5.0.0" => status.starts_with("5.6."),
+        _ => {
+            has(&["unknown", "not found", "no such", "not exist", "too large"])
+                && !has(&["sender", "client", "helo", "relay"])
+        }
+    }
 }
 
 fn malformed(error: impl std::fmt::Display) -> Failure {
@@ -155,5 +164,27 @@ impl Email {
             }
             None => Failure::new(error.to_string()),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_final;
+
+    #[test]
+    fn the_status_of_a_refusal_outweighs_its_words() {
+        for (reply, is_given_up) in [
+            ("5.7.1 <unknown[127.0.0.1]>: Client host rejected: Access denied", false),
+            ("5.1.8 <a@b>: Sender address rejected: Domain not found", false),
+            ("5.1.1 <a@b>: Recipient address rejected", true),
+            ("<unknown[10.5.1.1]>: Client host rejected", false),
+            ("no such user", true),
+        ] {
+            assert_eq!(
+                is_final(&format!("permanent error (550): {reply}")),
+                is_given_up,
+                "{reply}"
+            );
+        }
     }
 }

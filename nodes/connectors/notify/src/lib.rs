@@ -5,13 +5,16 @@
 //! change of leaders exactly what is not known to be delivered is sent again, under the same key.
 
 mod aliyun;
+mod callback;
 mod channel;
 mod channels;
+mod device;
 mod edition;
 mod email;
 mod expose;
 mod hold;
 mod keys;
+mod links;
 mod message;
 mod overview;
 mod pauses;
@@ -28,10 +31,13 @@ mod timing;
 mod transport;
 mod webhook;
 
+pub use callback::receive_reports;
+pub use cases::Answer;
 pub use channels::{Channels, audiences, seal_channel};
 pub use edition::Edition;
 pub use expose::expose;
 pub use hold::{Hold, begin as hold_from_now_on};
+pub use links::{Asked, answer_link, asked};
 pub use overview::{list_channels, test_channel};
 pub use peers::{call_member, counted, learn, release, word};
 pub use retry::retry_after_s;
@@ -43,7 +49,7 @@ use config::outbox::WEBHOOK;
 use pauses::{Attempt, LOOK, Pauses};
 use replica::Replica;
 use schema::identity::Identity;
-use state::Command;
+use state::{CheckInStep, Command, Reply};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
@@ -125,6 +131,21 @@ impl Notifier {
             .map(Option::unwrap_or_default)
     }
 
+    /// Counts a call against the limits of its number before it is placed, so that a new leader knows of it.
+    async fn reserve_call(&self, notice: &Notice) -> Result<(), Failure> {
+        let phone = self.recipient(notice).and_then(|it| it.phones.into_iter().next());
+        let vault = replica::identities::unlock(&self.replica, &self.replica.machine().read());
+        let (vault, phone) = vault.ok().flatten().zip(phone).ok_or_else(sms::no_number)?;
+        let step =
+            CheckInStep::ReserveCall { number: vault.pseudonym("", &format!("call {phone}")) };
+        let command = self.replica.encode(&Command::StepCheckIn(Box::new(step)));
+        match self.replica.propose_urgent(command).await {
+            Ok((_, Reply::Refused(refusal))) => Err(Failure::new(refusal.to_string())),
+            Ok(_) => Ok(()),
+            Err(error) => Err(Failure::new(error.to_string())),
+        }
+    }
+
     /// One blocking attempt.
     fn send(
         &self,
@@ -132,7 +153,8 @@ impl Notifier {
         notice: &Notice,
         revealed: &[reveal::Revealed],
     ) -> Result<String, Failure> {
-        let content = Content::of(&self.replica.machine().read(), notice, revealed);
+        let link = links::Link::of(self, notice);
+        let content = Content::of(&self.replica.machine().read(), notice, revealed, link);
         let recipient = self.recipient(notice).unwrap_or_default();
         let now_us = self.replica.raft().now_us();
         let sent = channel.transport.send(&Outgoing {
@@ -207,6 +229,7 @@ async fn run(notifier: Arc<Notifier>, channel: Arc<Channel>, in_flight_max: usiz
         if notifier.may_send() && is_current() {
             let unrouted = (!routing::is_active(&notifier)).then_some(WEBHOOK);
             let is_wanted = |notice: &Notice| {
+                let unrouted = unrouted.filter(|_| !notice.is_prompt());
                 notice.route().1.or(unrouted) == Some(channel.name.as_str())
                     && !under_way.contains(&notice.notice_id)
             };
@@ -260,8 +283,18 @@ async fn deliver(
         Vec::new()
     };
     let (sender, by, what) = (Arc::clone(&notifier), Arc::clone(&channel), Arc::clone(&notice));
-    let sent = tokio::task::spawn_blocking(move || sender.send(&by, &what, &revealed)).await;
-    let sent = sent.unwrap_or_else(|error| Err(Failure::new(error.to_string())));
+    let sent = async {
+        if channel.kind == channel::CALL {
+            notifier.reserve_call(&notice).await?;
+        }
+        let sent = tokio::task::spawn_blocking(move || sender.send(&by, &what, &revealed)).await;
+        sent.unwrap_or_else(|error| Err(Failure::new(error.to_string())))
+    };
+    // A prompt has one attempt, because the case waits for it.
+    let sent = sent.await.map_err(|failure| Failure {
+        is_permanent: failure.is_permanent || notice.is_prompt(),
+        ..failure
+    });
     let ended_us = notifier.replica.raft().now_us();
     let timing = timing::Timing { ended_us, attempt, is_delivered: sent.is_ok() };
     let mut next = Attempt { notice_id: notice_id.clone(), ..Attempt::default() };

@@ -24,7 +24,7 @@ pub(super) fn body(notice: &Notice, content: &Content) -> String {
     // Receivers hold it against the header of that name.
     put("id", json!(webhook_id(notice.route().0)));
     put("notice_id", json!(notice.route().0));
-    put("text", json!(content.text));
+    put("text", json!(content.text()));
     put("alert_id", json!(notice.alert_id));
     put("recipient", json!({ "person": notice.person, "role": notice.role }));
     put("what", json!(notice.what));
@@ -37,6 +37,15 @@ pub(super) fn body(notice: &Notice, content: &Content) -> String {
     put("at", json!(text(notice.at_us)));
     if cases::doubt_in(&notice.reason).is_some() {
         put("doubtful", json!(true));
+    }
+    if !content.link.url.is_empty() {
+        put("link", json!(content.link.url));
+    }
+    if notice.is_prompt() {
+        put("due", json!(text(notice.due_us)));
+        if notice.role == cases::RESIDENT {
+            put("devices", json!(notice.devices));
+        }
     }
     if !hears_the_minimum(&notice.role, notice.level) {
         put("dwelling_id", json!(notice.dwelling_id));

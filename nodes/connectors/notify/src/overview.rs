@@ -1,6 +1,8 @@
 //! The channels of this node for their operator: their state, and a test notice.
 
-use crate::text::Content;
+use crate::channel::{CALL, MQTT};
+use crate::links::Link;
+use crate::text::{Content, TEST};
 use crate::transport::Outgoing;
 use crate::{Notifier, notices_go, routing};
 use cases::Notice;
@@ -10,8 +12,7 @@ use schema::identity::{self, Identity};
 use schema::{Refusal, Severity};
 use std::sync::atomic::Ordering;
 
-const TEST: &str = "test";
-const TEST_TEXT: &str = "hearth 测试通知：此通道可用，无需处置。";
+const DEVICE_BYTES_MAX: usize = 128;
 
 pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
     notifier.channels.follow(&notifier.replica);
@@ -49,21 +50,25 @@ pub fn test_channel(notifier: &Notifier, name: &str, to: &str) -> Result<Option<
     let channel = found.ok_or_else(|| Refusal::NotFound(format!("no channel {name:.64}")))?;
     let invalid = |why: &str| Refusal::Invalid(why.to_owned());
     let mut recipient = Identity::default();
+    let now_us = notifier.replica.raft().now_us();
+    let mut notice = test_notice(notifier.replica.fresh_id(TEST), now_us);
     match channel.kind {
-        "sms" => recipient.phones.extend(identity::phone(to)),
+        "sms" | CALL => recipient.phones.extend(identity::phone(to)),
+        MQTT if to.is_empty() || to.len() > DEVICE_BYTES_MAX => {
+            return Err(invalid("give the id of a device in `to`"));
+        }
+        MQTT => notice.devices.push(to.to_owned()),
         _ if to.is_empty() => {}
         "email" => {
             recipient.email = identity::email(to).ok_or_else(|| invalid("this is no address"))?;
         }
         _ => return Err(invalid("this channel has one receiver: leave `to` empty")),
     }
-    let now_us = notifier.replica.raft().now_us();
-    let notice = test_notice(notifier.replica.fresh_id(TEST), now_us);
     if !channel.transport.reaches(&notice, Some(&recipient)) {
         return Err(invalid("give a mobile number for sms, or an address for email, in `to`"));
     }
-    let content =
-        Content { kind: "测试".to_owned(), text: TEST_TEXT.to_owned(), ..Content::default() };
+    let link = Link::of(notifier, &notice);
+    let content = Content::of(&notifier.replica.machine().read(), &notice, &[], link);
     let outgoing = Outgoing { notice: &notice, content: &content, recipient: &recipient, now_us };
     let failure = channel.transport.send(&outgoing).err();
     let counter = if failure.is_none() { &channel.sent } else { &channel.failed };
@@ -71,7 +76,7 @@ pub fn test_channel(notifier: &Notifier, name: &str, to: &str) -> Result<Option<
     Ok(failure.map(|failure| failure.said))
 }
 
-fn test_notice(notice_id: String, now_us: i64) -> Notice {
+pub(crate) fn test_notice(notice_id: String, now_us: i64) -> Notice {
     Notice {
         notice_id,
         alert_id: TEST.to_owned(),
@@ -89,7 +94,7 @@ fn test_notice(notice_id: String, now_us: i64) -> Notice {
         devices: Vec::new(),
         reason: String::new(),
         raised_us: now_us,
-        due_us: 0,
+        due_us: now_us + schema::calendar::MINUTE_US,
         at_us: now_us,
         attempts: 0,
         next_us: 0,

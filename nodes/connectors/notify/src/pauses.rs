@@ -139,7 +139,7 @@ fn is_urgent(state: &State, triage: &Triage, notice: &Notice) -> bool {
         Severity::Critical => true,
         Severity::Major => {
             let alert = state.cases().alerts.get(&notice.alert_id);
-            alert.is_some_and(|alert| alert.is_open() && triage.rings(alert))
+            alert.is_some_and(|alert| alert.is_open() && triage.is_urgent(alert))
         }
         Severity::Minor => false,
     }

@@ -99,7 +99,11 @@ impl Transport for Robot {
     }
 
     fn send(&self, outgoing: &Outgoing<'_>) -> Result<String, Failure> {
-        self.post(&outgoing.content.text, outgoing.recipient.mobile(), outgoing.now_us)
+        self.post(
+            &outgoing.content.text_within(TEXT_BYTES_MAX, char::len_utf8),
+            outgoing.recipient.mobile(),
+            outgoing.now_us,
+        )
     }
 
     /// The content stays off the chat provider's servers.

@@ -1,6 +1,7 @@
 //! The leader replaces each new notice by one copy for each channel that reaches its recipient.
 
 use crate::Notifier;
+use crate::links::Link;
 use crate::pauses::{LOOK, Pauses};
 use cases::{Notice, Routing};
 use config::outbox::WEBHOOK;
@@ -27,10 +28,14 @@ pub(crate) async fn run(notifier: Arc<Notifier>) {
     loop {
         let is_routing = is_active(&notifier);
         notifier.is_routing.store(is_routing, Ordering::Relaxed);
-        if !is_routing {
+        // Prompts are always routed, so that a case learns at once that nobody can be asked.
+        let asks =
+            !notifier.replica.machine().read().cases().casework.linkage.check_in.is_default();
+        if !is_routing && !asks {
             tokio::time::sleep(LOOK).await;
         } else if notifier.may_send() {
-            let is_new = |notice: &Notice| notice.route().1.is_none();
+            let is_new =
+                |notice: &Notice| notice.route().1.is_none() && (is_routing || notice.is_prompt());
             let new = pauses.ready(&notifier, &is_new, NOTICES_PER_COMMAND);
             if !new.is_empty() {
                 notifier.channels.follow(&notifier.replica);
@@ -51,12 +56,13 @@ pub(crate) async fn run(notifier: Arc<Notifier>) {
 
 fn route(notifier: &Notifier, notice: &Notice) -> Routing {
     let recipient = notifier.recipient(notice);
+    let has_link = notice.is_prompt() && !Link::of(notifier, notice).url.is_empty();
     let state = notifier.replica.machine().read();
     let takers = notifier
         .channels
         .all()
         .into_iter()
-        .filter(|channel| channel.takes(&state, notice, recipient.as_ref()));
+        .filter(|channel| channel.takes(&state, notice, recipient.as_ref(), has_link));
     let channels: Vec<String> = takers.map(|channel| channel.name.clone()).collect();
     let reason = if channels.is_empty() { UNREACHABLE.to_owned() } else { channels.join(", ") };
     Routing { notice_id: notice.notice_id.clone(), channels, reason }

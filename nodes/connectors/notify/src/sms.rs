@@ -1,5 +1,6 @@
-//! An SMS gateway whose HTTP request is described by templates.
+//! A gateway for SMS or calls whose HTTP request is described by templates.
 
+use crate::aliyun::Order;
 use crate::channel::Secrets;
 use crate::message::webhook_id;
 use crate::text::Content;
@@ -16,24 +17,47 @@ use std::collections::BTreeMap;
 use ureq::Agent;
 use ureq::http::Request;
 
-type Values = BTreeMap<&'static str, String>;
+/// What Aliyun takes in a variable of a template.
+const ALIYUN_CHARACTERS: usize = 35;
+
+pub(crate) type Values = BTreeMap<&'static str, String>;
 
 pub(crate) struct Sms {
     settings: SmsSettings,
     agent: Agent,
     secret: Option<String>,
+    is_call: bool,
+}
+
+pub(crate) fn no_number() -> Failure {
+    Failure::new("the vault gives no mobile number".to_owned())
+}
+
+/// The first characters of a text.
+fn head(text: &str, most: usize) -> String {
+    let is_cut = text.chars().count() > most;
+    text.chars().take(most - usize::from(is_cut)).chain(is_cut.then_some('…')).collect()
+}
+
+/// The last characters, which in an address are the door.
+fn tail(text: &str, most: usize) -> String {
+    head(&text.chars().rev().collect::<String>(), most).chars().rev().collect()
 }
 
 impl Sms {
     pub(crate) fn open(
         settings: &SmsSettings,
+        is_call: bool,
         agent: Agent,
         insecure: bool,
         read_secret: Secrets<'_>,
     ) -> Result<Self, String> {
-        let mut templates =
-            settings.body.iter().chain([&settings.url]).chain(settings.headers.values());
-        if settings.aliyun.is_some() {
+        let secret = settings.secret_file.as_deref().map(read_secret).transpose()?;
+        let sms = Self { settings: settings.clone(), agent, secret, is_call };
+        if if is_call { settings.aliyun.is_some() } else { settings.aliyun_ivr.is_some() } {
+            return Err("aliyun is for sms, and aliyun_ivr for call".to_owned());
+        }
+        if sms.is_aliyun() {
             let is_json = settings.body.as_ref().is_some_and(|it| it.trim_start().starts_with('{'));
             // Aliyun reports most refusals with the status 200.
             if !is_json
@@ -43,8 +67,10 @@ impl Sms {
             {
                 return Err("aliyun needs a JSON body and code, and no sign or headers".to_owned());
             }
-        } else if !templates.any(|template| template.contains("${phone}")) {
+        } else if !sms.has(&["${phone}"]) {
             return Err("no template contains ${phone}".to_owned());
+        } else if settings.callback.is_some() && !sms.has(&["${reference}"]) {
+            return Err("callback needs a template that contains ${reference}".to_owned());
         }
         if settings
             .code
@@ -55,35 +81,93 @@ impl Sms {
                 "code is a JSON pointer such as /code, and needs a list in success".to_owned()
             );
         }
-        if settings.base64 && (settings.body.is_none() || settings.aliyun.is_some()) {
+        if settings.base64 && (settings.body.is_none() || sms.is_aliyun()) {
             return Err("base64 needs a body, and is not for aliyun".to_owned());
         }
-        if settings.characters == 0 {
-            return Err("characters must be 1 or more".to_owned());
+        if settings.characters == 0 || settings.variable_characters.is_some_and(|it| it < 8) {
+            return Err(
+                "characters must be 1 or more, and variable_characters 8 or more".to_owned()
+            );
         }
-        let secret = settings.secret_file.as_deref().map(read_secret).transpose()?;
-        let sms = Self { settings: settings.clone(), agent, secret };
         // A mistake in a template must show at the start, not at the first alarm.
-        let trial = sms.request("1", "trial", &Content::default(), 0)?;
+        let notice = crate::overview::test_notice("trial".to_owned(), 0);
+        let trial = sms.request("1", &notice, &Content::default(), 0)?;
         check_secret_url(&trial.uri().to_string(), insecure)?;
         Ok(sms)
     }
 
+    fn is_aliyun(&self) -> bool {
+        self.settings.aliyun.is_some() || self.settings.aliyun_ivr.is_some()
+    }
+
+    /// Whether a template has one of these placeholders.
+    fn has(&self, placeholders: &[&str]) -> bool {
+        let SmsSettings { url, body, headers, .. } = &self.settings;
+        let mut templates = body.iter().chain([url]).chain(headers.values());
+        templates.any(|template| placeholders.iter().any(|it| template.contains(it)))
+    }
+
+    /// An SMS needs a mobile telephone.
+    fn number<'a>(&self, recipient: &'a Identity) -> Option<&'a str> {
+        if self.is_call { recipient.phones.first().map(String::as_str) } else { recipient.mobile() }
+    }
+
+    /// What a notice says. An approved template may lack the step and the place, which then go into other variables.
+    fn wording(&self, content: &Content) -> Values {
+        let usual = if self.is_aliyun() { ALIYUN_CHARACTERS } else { usize::MAX };
+        let most = self.settings.variable_characters.unwrap_or(usual);
+        let (mut kind, mut before) = (content.kind.clone(), Vec::new());
+        if content.is_sequel && !self.is_call && !self.has(&["${step}", "${text}"]) {
+            if self.has(&["${kind}"]) {
+                kind = format!("{kind}（{}）", content.step);
+            } else {
+                before.push(content.step.clone());
+            }
+        }
+        if !self.has(&["${address}", "${text}"]) {
+            before.extend(content.address.as_ref().map(|it| tail(it, most - most / 3)));
+        }
+        before.push(content.residents.join("、"));
+        let characters =
+            self.settings.characters.min(if self.is_aliyun() { most } else { usize::MAX });
+        Values::from([
+            ("text", content.text_within(characters, |_| 1)),
+            ("kind", kind),
+            ("step", content.step.clone()),
+            ("address", tail(content.address.as_deref().unwrap_or_default(), most)),
+            ("residents", head(before.join(" ").trim_end(), most)),
+            ("link", content.link.url.clone()),
+            ("token", content.link.token.clone()),
+        ])
+    }
+
+    /// Aliyun refuses a variable that is empty or too long, however it was put together.
+    fn fit_variables(&self, body: &str) -> Result<String, String> {
+        let most = self.settings.variable_characters.unwrap_or(ALIYUN_CHARACTERS);
+        let mut variables: serde_json::Map<String, Value> =
+            serde_json::from_str(body).map_err(|error| format!("body is not JSON: {error}"))?;
+        for value in variables.values_mut() {
+            if let Value::String(text) = value {
+                *text = if text.trim().is_empty() { "无".to_owned() } else { head(text, most) };
+            }
+        }
+        Ok(Value::Object(variables).to_string())
+    }
+
     fn request(
         &self,
-        mobile: &str,
-        id: &str,
+        phone: &str,
+        notice: &Notice,
         content: &Content,
         now_us: i64,
     ) -> Result<Request<String>, String> {
-        let SmsSettings { url, body, headers, sign, characters, .. } = &self.settings;
-        let mut values = Values::from([
-            ("phone", mobile.to_owned()),
-            ("text", content.text.chars().take(*characters).collect()),
-            ("kind", content.kind.clone()),
-            ("address", content.address.clone().unwrap_or_default()),
-            ("residents", content.residents.join("、")),
+        let SmsSettings { url, body, headers, sign, .. } = &self.settings;
+        let (id, reference) = (notice.notice_id.as_str(), notice.reference());
+        let mut values = self.wording(content);
+        values.extend([
+            ("phone", phone.to_owned()),
             ("id", webhook_id(id)),
+            ("reference", reference.clone()),
             ("timestamp", (now_us / 1_000_000).to_string()),
         ]);
         values.extend(self.secret.clone().map(|secret| ("secret", secret)));
@@ -115,9 +199,11 @@ impl Sms {
                 (Some("application/x-www-form-urlencoded"), fill(body, &values, url_encode)?)
             }
         };
-        if let Some(aliyun) = &self.settings.aliyun {
+        if self.is_aliyun() {
             let secret = self.secret.as_deref().ok_or("aliyun needs secret_file")?;
-            return crate::aliyun::request(aliyun, (url, secret), (mobile, &body), id, now_us);
+            let variables = &self.fit_variables(&body)?;
+            let order = Order { phone, variables, id, reference: &reference, now_us };
+            return crate::aliyun::request(&self.settings, secret, &order);
         }
         if let Some(content_type) = content_type {
             request = request.method("POST");
@@ -157,16 +243,21 @@ impl Transport for Sms {
     }
 
     fn reaches(&self, _: &Notice, recipient: Option<&Identity>) -> bool {
-        recipient.is_none_or(|recipient| recipient.mobile().is_some())
+        recipient.is_none_or(|recipient| self.number(recipient).is_some())
+    }
+
+    fn carries_links(&self) -> bool {
+        // A link is too long for a variable of Aliyun's, and for half of a short text.
+        let has_room = self.settings.characters >= 280;
+        self.has(&["${token}"])
+            || (!self.is_aliyun()
+                && (self.has(&["${link}"]) || (has_room && self.has(&["${text}"]))))
     }
 
     fn send(&self, outgoing: &Outgoing<'_>) -> Result<String, Failure> {
         let Outgoing { notice, content, recipient, now_us } = *outgoing;
-        let mobile = recipient
-            .mobile()
-            .ok_or_else(|| Failure::new("the vault gives no mobile number".to_owned()))?;
-        let request =
-            self.request(mobile, &notice.notice_id, content, now_us).map_err(Failure::new)?;
+        let phone = self.number(recipient).ok_or_else(no_number)?;
+        let request = self.request(phone, notice, content, now_us).map_err(Failure::new)?;
         let sent = if self.settings.body.is_some() {
             self.agent.run(request)
         } else {
@@ -190,7 +281,11 @@ impl Transport for Sms {
 }
 
 /// Replaces each `${name}` in one pass, so a value cannot bring in a placeholder.
-fn fill(template: &str, values: &Values, escape: fn(&str) -> String) -> Result<String, String> {
+pub(crate) fn fill(
+    template: &str,
+    values: &Values,
+    escape: fn(&str) -> String,
+) -> Result<String, String> {
     let mut parts = template.split("${");
     let mut filled = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -204,7 +299,7 @@ fn fill(template: &str, values: &Values, escape: fn(&str) -> String) -> Result<S
     Ok(filled)
 }
 
-fn json_escape(text: &str) -> String {
+pub(crate) fn json_escape(text: &str) -> String {
     let quoted = Value::from(text).to_string();
     quoted[1..quoted.len() - 1].to_owned()
 }
@@ -223,10 +318,11 @@ mod tests {
             base64 = true
             success = []"#;
         let (settings, secret) = (toml::from_str(settings).unwrap(), Some("123qwe".to_owned()));
-        let sms = Sms { settings, agent: Agent::new_with_defaults(), secret };
-        let content = Content { text: "移动改变生活。".to_owned(), ..Content::default() };
+        let sms = Sms { settings, agent: Agent::new_with_defaults(), secret, is_call: false };
+        let content = Content { lines: "移动改变生活。".to_owned(), ..Content::default() };
+        let notice = crate::overview::test_notice("n".to_owned(), 0);
         let body = BASE64_STANDARD
-            .decode(sms.request("13800138000", "n", &content, 0).unwrap().body())
+            .decode(sms.request("13800138000", &notice, &content, 0).unwrap().body())
             .unwrap();
         assert_eq!(
             serde_json::from_slice::<Value>(&body).unwrap()["mac"],

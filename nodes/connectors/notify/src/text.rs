@@ -1,7 +1,8 @@
 //! A notice in Chinese. Names are masked by default, because the text passes through other people's servers.
 
+use crate::links::Link;
 use crate::reveal::Revealed;
-use cases::{Notice, hears_the_minimum};
+use cases::{CheckInResult, Notice, RESIDENT, hears_the_minimum};
 use replica::occupants;
 use schema::identity::{Occupant, scrub};
 use state::State;
@@ -9,33 +10,62 @@ use state::State;
 /// A care home has more residents than a message has room for.
 pub(crate) const RESIDENTS_MAX: usize = 8;
 const FIELD_CHARACTERS_MAX: usize = 120;
+pub(crate) const QUESTION: &str = "您还好吗？请确认平安；如无答复，我们将联系您的家人和值班人员。";
+/// What a test notice says, and its kind.
+pub(crate) const TEST: &str = "test";
 
 /// What the recipient may know of a case.
 #[derive(Debug, Default)]
 pub(crate) struct Content {
     pub(crate) kind: String,
+    pub(crate) step: String,
+    /// It is no first alarm, and must not read like one.
+    pub(crate) is_sequel: bool,
     pub(crate) address: Option<String>,
     pub(crate) residents: Vec<String>,
     /// The most important comes first, since channels cut it off.
-    pub(crate) text: String,
+    pub(crate) lines: String,
+    pub(crate) link: Link,
 }
 
 impl Content {
-    pub(crate) fn of(state: &State, notice: &Notice, revealed: &[Revealed]) -> Self {
+    /// The whole text, which ends with the link.
+    pub(crate) fn text(&self) -> String {
+        self.text_within(usize::MAX, |_| 1)
+    }
+
+    /// The text within a limit, by the size of each character. The link stays if it takes at most half.
+    pub(crate) fn text_within(&self, most: usize, size: fn(char) -> usize) -> String {
+        let link = format!("\n{}", self.link.url);
+        let needed: usize = link.chars().map(size).sum();
+        let keeps_link = !self.link.url.is_empty() && needed <= most / 2;
+        let mut left = if keeps_link { most - needed } else { most };
+        let fits = |sign: &char| left.checked_sub(size(*sign)).inspect(|it| left = *it).is_some();
+        self.lines.chars().take_while(fits).chain(link.chars().filter(|_| keeps_link)).collect()
+    }
+
+    /// A test notice has invented people and an invented place, so that every variable is filled as for an alarm.
+    pub(crate) fn of(state: &State, notice: &Notice, revealed: &[Revealed], link: Link) -> Self {
+        let is_test = notice.what == TEST;
         let is_staff = !hears_the_minimum(&notice.role, notice.level);
         let position = state.desk().positions.get(&notice.alert_id).filter(|_| is_staff);
         let home = state.rows().homes().address_of(&notice.dwelling_id).filter(|_| is_staff);
+        let home = if is_test { Some("测试小区1栋101室".to_owned()) } else { home };
         let address = position
             .map(|it| format!("定位 {:.5},{:.5}", it.latitude, it.longitude))
             .or_else(|| home.clone());
         let (mut living, left_out) =
             occupants::of_case(state, &notice.alert_id, &notice.dwelling_id, &notice.resident_key);
         living.retain(|occupant| is_staff || occupant.resident_key == notice.resident_key);
-        let residents: Vec<String> = living.iter().map(|it| describe(it, revealed)).collect();
-        let kind = chinese("alert", "kind", &notice.kind);
+        let mut residents: Vec<String> = living.iter().map(|it| describe(it, revealed)).collect();
+        let (kind, step) = if is_test {
+            residents = vec!["测** 80岁".to_owned()];
+            ("测试".to_owned(), "测试通知，无需处置".to_owned())
+        } else {
+            (chinese("alert", "kind", &notice.kind), chinese("notice", "what", &notice.what))
+        };
         let severity = chinese("alert", "severity", notice.severity.as_str());
-        let mut lines =
-            vec![format!("{kind}预警（{severity}）：{}", chinese("notice", "what", &notice.what))];
+        let mut lines = vec![format!("{kind}预警（{severity}）：{step}")];
         let alert = state.cases().alerts.get(&notice.alert_id).filter(|_| is_staff);
         let is_personal = alert.is_some_and(|alert| occupants::is_personal(state, alert));
         let (label, others) = match residents.split_first() {
@@ -59,9 +89,8 @@ impl Content {
         } else if !others.is_empty() {
             lines.push(format!("{label}：{}", others.join("、")));
         }
-        let time =
-            |at_us| state.zone().text(at_us).replace('T', " ").chars().take(16).collect::<String>();
-        lines.push(format!("时间：{}", time(notice.raised_us)));
+        lines.push(format!("时间：{}", time(state, notice.raised_us)));
+        lines.extend(about_check_in(state, notice).map(str::to_owned));
         if cases::doubt_in(&notice.reason).is_some() {
             lines.push("设备上报的时间或编号有误，请核实".to_owned());
         }
@@ -71,13 +100,31 @@ impl Content {
                 lines.push(format!("设备：{}", notice.devices.join("、")));
             }
             if notice.due_us > 0 {
-                lines.push(format!("时限：{}", time(notice.due_us)));
+                lines.push(format!("时限：{}", time(state, notice.due_us)));
             }
             lines.push(format!("通知：{}", scrub(&notice.person)));
             lines.push(format!("编号：{}", notice.alert_id));
         }
-        let text = lines.iter().map(|line| inert(line)).collect::<Vec<_>>().join("\n");
-        Self { kind, address, residents, text }
+        let lines = lines.iter().map(|line| inert(line)).collect::<Vec<_>>().join("\n");
+        Self { kind, step, is_sequel: notice.what != "raised", address, residents, lines, link }
+    }
+}
+
+pub(crate) fn time(state: &State, at_us: i64) -> String {
+    state.zone().text(at_us).replace('T', " ").chars().take(16).collect()
+}
+
+/// The question of a prompt, or what came of the check-in.
+fn about_check_in(state: &State, notice: &Notice) -> Option<&'static str> {
+    if notice.is_prompt() {
+        let to_family = "尚未得到本人答复，请联系老人，并点击链接告知情况。";
+        return Some(if notice.role == RESIDENT { QUESTION } else { to_family });
+    }
+    match state.cases().casework.check_ins.get(&notice.alert_id)?.result? {
+        CheckInResult::Unanswered => Some("已询问，无人应答"),
+        CheckInResult::Help => Some("已询问，答复需要帮助"),
+        CheckInResult::Well | CheckInResult::Moved if notice.what == "closed" => Some("已确认平安"),
+        _ => None,
     }
 }
 
@@ -96,7 +143,7 @@ fn describe(occupant: &Occupant, revealed: &[Revealed]) -> String {
     occupant.age.map_or_else(|| name.to_owned(), |age| format!("{name} {age}岁"))
 }
 
-fn chinese(table: &str, column: &str, value: &str) -> String {
+pub(crate) fn chinese(table: &str, column: &str, value: &str) -> String {
     let code = schema::dictionary::column(table, column)
         .and_then(|it| it.codes.iter().find(|code| code.value == value));
     code.map_or(value, |code| &code.words.zh).to_owned()
@@ -114,4 +161,21 @@ pub(crate) fn inert(line: &str) -> String {
         _ => letter,
     };
     line.chars().take(FIELD_CHARACTERS_MAX).map(replace).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_text_is_cut_before_its_link() {
+        let link = Link { url: "https://h/#/desk/a1".to_owned(), token: String::new() };
+        let content = Content { lines: "警".repeat(100), link, ..Content::default() };
+        assert_eq!(content.text_within(50, |_| 1), "警".repeat(30) + "\nhttps://h/#/desk/a1");
+        assert_eq!(
+            content.text_within(51, char::len_utf8),
+            "警".repeat(10) + "\nhttps://h/#/desk/a1"
+        );
+        assert_eq!(content.text_within(30, |_| 1), "警".repeat(30));
+    }
 }

@@ -25,6 +25,11 @@ pub(crate) trait Transport: Send + Sync {
     /// Whether it has a way to the notice's recipient, who is `None` while this node cannot open the vault.
     fn reaches(&self, notice: &Notice, recipient: Option<&Identity>) -> bool;
 
+    /// Whether its messages have room for a link.
+    fn carries_links(&self) -> bool {
+        true
+    }
+
     /// The `host:port` that it connects to; `None` if that depends on the notice.
     fn address(&self) -> Option<String>;
 
@@ -120,6 +125,11 @@ pub(crate) fn hmac_sha256(key: &[u8], message: &str) -> Vec<u8> {
     // HMAC takes keys of any length.
     let mac = Hmac::<Sha256>::new_from_slice(key);
     mac.map(|mac| mac.chain_update(message).finalize().into_bytes().to_vec()).unwrap_or_default()
+}
+
+/// Compares hashes, so that the time it takes says nothing about the secret.
+pub(crate) fn is_same_secret(own: &str, given: &str) -> bool {
+    hmac_sha256(own.as_bytes(), own) == hmac_sha256(own.as_bytes(), given)
 }
 
 pub(crate) fn url_encode(text: &str) -> String {

@@ -62,7 +62,7 @@ pub struct Told {
     pub person: String,
     pub role: String,
     pub level: u32,
-    /// When the first notice was delivered to them; 0 while none was.
+    /// When the first notice of the latest round was delivered to them; 0 while none was.
     pub reached_us: i64,
     /// Nobody whom it is about lets them know any more.
     pub is_barred: bool,
@@ -80,7 +80,7 @@ pub struct Alert {
     pub work: Work,
     /// The highest level that was told.
     pub level: u32,
-    /// The level whose deadlines run.
+    /// The level whose deadlines run; 0 during a check-in.
     pub turn: u32,
     pub raised_us: i64,
     /// When it was raised or reopened last: what every step is measured from.
@@ -216,8 +216,11 @@ impl Alert {
 
     /// Since when nobody has had it in hand; 0 where somebody has, or nobody is asked to.
     pub fn unanswered_since_us(&self) -> i64 {
-        if !self.is_unanswered() || !self.suppressed_by.is_empty() {
+        if !self.suppressed_by.is_empty() || self.is_checking_in() {
             return 0;
+        }
+        if !self.is_unanswered() {
+            return self.new_alarm_us().unwrap_or(0);
         }
         // An acknowledgement that nobody was sent after counts until it lapses.
         let is_lapse = |step: &&Transition| step.from == "l1_ack" && step.to == "l1_notified";
@@ -326,7 +329,7 @@ impl Alerts {
         places.filter_map(|id| self.get(id))
     }
 
-    /// The open alerts of a place, by kind.
+    /// The open alerts of a [subject](Alert::subject), by kind.
     pub fn open_of(&self, place: &str) -> impl Iterator<Item = &Alert> {
         self.open.values().filter_map(move |places| self.get(places.get(place)?))
     }
@@ -351,7 +354,7 @@ impl Alerts {
         is_visible: &dyn Fn(&Alert) -> bool,
     ) -> Vec<&Alert> {
         let mut seen = triage.sorted(self.iter().filter(|it| it.is_open() && is_visible(it)), None);
-        let ringing = seen.partition_point(|alert| triage.rings(alert));
+        let ringing = seen.partition_point(|alert| triage.is_urgent(alert));
         if ringing > open_max {
             let newest = open_max / 4;
             let mut rest = seen.split_off(open_max - newest);

@@ -84,7 +84,7 @@ impl Writer<'_> {
         for mut alert in concerned {
             let mut barred = BTreeSet::new();
             for mut told in std::mem::take(&mut alert.told) {
-                let is_asked = people.contains(&told.person) && !told.is_barred;
+                let is_asked = people.contains(&told.person) && !told.is_barred && told.level > 0;
                 if is_asked && !self.may_hear(&alert, &told.person, &told.role) {
                     told.is_barred = true;
                     barred.insert(told.person.clone());
@@ -113,7 +113,7 @@ impl Writer<'_> {
         }
         let of_people = self.casework.outbox.of_people(people);
         let may_not = of_people.filter(|notice| {
-            let alert = self.alerts.get(&notice.alert_id);
+            let alert = self.alerts.get(&notice.alert_id).filter(|_| notice.level > 0);
             alert.is_some_and(|alert| !self.may_hear(alert, &notice.person, &notice.role))
         });
         let ids: Vec<String> = may_not.map(|notice| notice.notice_id.clone()).collect();

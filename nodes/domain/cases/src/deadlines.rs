@@ -34,9 +34,12 @@ impl Writer<'_> {
     pub fn fire_timers(&mut self, at: At) {
         self.end_silences(at);
         while let Some(overdue) = self.alerts.overdue(self.clock_us) {
-            let alert = overdue.clone();
+            let mut alert = overdue.clone();
             let waking_us = self.waking_us(&alert, self.clock_us);
-            if alert.silent_until_us > 0 {
+            if alert.is_checking_in() {
+                crate::check_in::advance_check_in(self, at, &mut alert);
+                self.keep_alert(alert);
+            } else if alert.silent_until_us > 0 {
                 self.end_silence(at, alert);
             } else if waking_us > self.clock_us {
                 self.keep_alert(Alert { due_us: waking_us, log_index: at.index, ..alert });

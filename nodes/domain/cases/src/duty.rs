@@ -65,7 +65,7 @@ impl Writer<'_> {
     }
 
     /// Relatives and neighbours of those whom it is about, as far as these consent.
-    fn add_relatives(&self, alert: &Alert, duty: &mut Duty) {
+    pub(super) fn add_relatives(&self, alert: &Alert, duty: &mut Duty) {
         self.each_kin(alert, |other, kind, consents| {
             if consents && self.rows.agreed_population().is_none_or(|it| it.is_alive(other)) {
                 duty.add(other, kind);

@@ -76,6 +76,7 @@ pub fn erase(cases: &mut Writer<'_>, at: At, key: &str, places: &[String]) {
         }
     }
     let alerts = &*cases.alerts;
+    cases.casework.check_ins.erase(key, |id| own.contains(id));
     cases.casework.outbox.retain(|notice| {
         if notice.resident_key == key || own.contains(&notice.alert_id) {
             let Some(alert) = alerts.get(&notice.alert_id) else { return false };

@@ -2,19 +2,38 @@
 //! goes in each: silences with less than a pause between them are one to the limit.
 
 use super::silences::{Scope, SilenceWanted};
-use crate::{Alert, Writer};
+use crate::triage::DANGERS;
+use crate::{Alert, Category, Hazard, RULES, Writer};
 use schema::{EntityKind, Refusal, Severity};
 
 /// A name by which something is silenced.
 type Place = (Scope, String);
 
 impl Writer<'_> {
+    /// The kinds that are silenced for a short time only, whatever their severity. Stillness is not among them,
+    /// because a silence that names it says that nobody is at home.
+    pub(super) fn hazard_kinds(&self) -> impl Iterator<Item = &str> {
+        let dangers = DANGERS
+            .into_iter()
+            .filter(|it| self.watchers.follows_delivery() && *it != "inactivity");
+        self.maintenance.hazards.iter().map(String::as_str).chain(dangers.map(|it| it as &str))
+    }
+
+    /// Whether it is danger, or listed among the hazards of the rule set.
+    pub(super) fn is_hazard(&self, hazard: Hazard<'_>, is_by_rule: bool) -> bool {
+        let triage = self.watchers.triage().filter(|_| self.watchers.follows_delivery());
+        self.hazard_kinds().any(|kind| kind == hazard.kind)
+            || triage.is_some_and(|it| {
+                it.category_of(hazard.kind, hazard.severity, is_by_rule) == Category::Danger
+            })
+    }
+
     /// How long a case is silent that somebody silences for so many seconds, 0 for the usual time. A hazard,
     /// or whatever is critical, is silent no longer than a place may be for it, counted from the first time.
     pub fn case_silence_us(&self, alert: &Alert, wanted_s: u32) -> Result<i64, Refusal> {
         let (linkage, maintenance) = (&self.casework.linkage, self.maintenance);
-        let is_hazard =
-            alert.severity == Severity::Critical || maintenance.hazards.contains(&alert.kind);
+        let is_hazard = alert.severity == Severity::Critical
+            || self.is_hazard(Hazard::of(alert), alert.model == RULES);
         let longest_s = linkage.silence_max_s.max(1);
         let limit_s = if is_hazard { longest_s.min(maintenance.hazard_max_s) } else { longest_s };
         let is_counted = is_hazard && alert.silenced_us > 0;
@@ -42,12 +61,14 @@ impl Writer<'_> {
         let now_us = self.clock_us;
         let maintenance = self.maintenance;
         let pause_us = i64::from(maintenance.hazard_pause_s) * 1_000_000;
-        let covers = |kinds: &[String], hazard| kinds.is_empty() || kinds.contains(hazard);
+        let covers = |kinds: &[String], hazard: &str| {
+            kinds.is_empty() || kinds.iter().any(|it| it == hazard)
+        };
         let place = (wanted.scope, wanted.key.clone());
         let around = self.around(&place);
         let row = self.casework.silences.since(now_us - pause_us).filter(|known| {
             let other = (known.wanted.scope, known.wanted.key.clone());
-            let mut hazards = maintenance.hazards.iter();
+            let mut hazards = self.hazard_kinds();
             hazards.any(|it| covers(&wanted.kinds, it) && covers(&known.wanted.kinds, it))
                 && (around.contains(&other) || self.around(&other).contains(&place))
         });
@@ -57,7 +78,7 @@ impl Writer<'_> {
     /// Refuses a silence of hazards alone that is longer than they may be silent any more.
     pub(super) fn check_hazards(&self, wanted: &SilenceWanted) -> Result<(), Refusal> {
         let maintenance = self.maintenance;
-        let is_hazard = |kind: &String| maintenance.hazards.contains(kind);
+        let is_hazard = |kind: &String| self.hazard_kinds().any(|it| it == kind);
         if wanted.kinds.is_empty() || !wanted.kinds.iter().all(is_hazard) {
             return Ok(());
         }

@@ -16,6 +16,7 @@
 mod absent;
 mod alert;
 mod calls;
+pub mod check_in;
 mod closing;
 mod consent;
 mod deadlines;
@@ -34,9 +35,11 @@ mod kinds;
 mod linkage;
 mod merge;
 mod moment;
+mod new_alarm;
 mod notices;
 mod outbox;
 mod raise;
+mod receipts;
 mod restore;
 mod rosters;
 mod rows;
@@ -46,24 +49,31 @@ mod steps;
 mod suppressed;
 pub mod tasks;
 mod triage;
+mod unreachable;
 mod writer;
 mod written;
 
 pub use alert::{Alert, Alerts, StepTimes, Told, Transition, Work};
 pub use calls::{Call, CallResult, log_call};
+pub use check_in::{
+    Answer, Answered, CallLimit, CheckIn, CheckInPolicy, CheckInResult, CheckIns, Consent, PROMPT,
+    REMEMBERED_US, RESIDENT, Uncertain, Waits,
+};
 pub use consent::{OFFICIAL, hears_the_minimum};
 pub use deadlines::awaited;
 pub use doubt::{doubt_in, doubt_of, with_doubt};
 pub use drill::raise_drill;
 pub use erasure::erase;
 pub use evacuation::{Evacuation, EvacuationStep, Evacuations, Mark, Whereabouts};
-pub use handover::{Handover, Handovers};
+pub use handover::{Handover, Handovers, release_case};
 pub use kinds::unknown_kinds;
 pub use linkage::{Band, Delivering, Linkage, LinkageError, Policy, StepDeadlines};
 pub use moment::{Minute, Moment};
+pub use new_alarm::note_new_alarm;
 pub use notices::{Delivery, Routing};
 pub use outbox::{Notice, NoticeState, Outbox, WAITING_MAX};
 pub use raise::{Actor, EVERYBODY, Hazard, MACHINE, RULES, Raise};
+pub use receipts::{Receipt, ReceiptStatus, Report, record_report};
 pub use restore::carry_over;
 pub use rosters::{Absence, Roster, Rosters, Shift};
 pub use silences::{PlaceSilence, PlaceSilences, Scope, SilenceMode, SilenceWanted};
@@ -97,6 +107,9 @@ pub struct Casework {
     pub rosters: Rosters,
     pub outbox: Outbox,
     pub silences: PlaceSilences,
+    /// Stored in a section of its own.
+    #[serde(skip)]
+    pub check_ins: CheckIns,
 }
 
 impl Cases {

@@ -4,8 +4,8 @@
 //! No norm gives these times; the defaults are proposals, and every one is a district's to decide.
 
 use super::moment::{LocalTime, Minute};
-use crate::Work;
 use crate::triage::DEVICES;
+use crate::{CheckInPolicy, Work};
 use schema::Zone;
 use schema::{Deadlines, OUTAGE, Severity};
 use serde::{Deserialize, Serialize};
@@ -134,6 +134,11 @@ pub struct Linkage {
     /// Those who were told also hear that it is over.
     pub tell_closed: bool,
     pub delivering: Delivering,
+    #[serde(
+        with = "crate::check_in::text_only",
+        skip_serializing_if = "CheckInPolicy::is_default"
+    )]
+    pub check_in: CheckInPolicy,
 }
 
 fn level_one() -> Vec<u32> {
@@ -171,6 +176,7 @@ impl Default for Linkage {
             fallback: [centre(), centre(), centre()],
             tell_closed: true,
             delivering: Delivering::default(),
+            check_in: CheckInPolicy::default(),
         }
     }
 }
@@ -185,11 +191,20 @@ impl Linkage {
         })
     }
 
+    fn local(&self, at_us: i64) -> LocalTime {
+        let zone = self.zone.unless_overridden(self.utc_offset_min);
+        LocalTime::of(at_us, zone.offset_min(at_us))
+    }
+
+    /// Whether a time lies between two times of day.
+    pub(super) fn is_between(&self, [from, until]: [Minute; 2], at_us: i64) -> bool {
+        self.local(at_us).began_on(from, until).next().is_some()
+    }
+
     /// Whether a time lies in one of these bands, or there are none, on one of these days, or on any. A
     /// band's day is the one on which it began: a night of Thursday ends on Friday.
     pub(super) fn is_on(&self, names: &[String], days: &[u8], at_us: i64) -> bool {
-        let zone = self.zone.unless_overridden(self.utc_offset_min);
-        let local = LocalTime::of(at_us, zone.offset_min(at_us));
+        let local = self.local(at_us);
         let is_of = |days: &[u8], day: u8| days.is_empty() || days.contains(&day);
         if names.is_empty() {
             return is_of(days, local.day);
@@ -295,7 +310,7 @@ impl Linkage {
         if self.reminder_s < 60 {
             return fail("reminder_s must be 60 or more".to_owned());
         }
-        Ok(())
+        self.check_in.check()
     }
 
     fn check_policy(&self, policy: &Policy) -> Result<(), LinkageError> {

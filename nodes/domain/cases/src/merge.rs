@@ -4,7 +4,7 @@ use super::graver::Audience;
 use super::notices::Telling;
 use crate::alert::EVIDENCE_MAX;
 use crate::raise::{Actor, Hazard, MACHINE, RULES, Raise};
-use crate::{Alert, Category, Told, Transition, Work, Writer};
+use crate::{Alert, Category, CheckInResult, Told, Transition, Work, Writer};
 use schema::{At, Condition, Refusal};
 
 /// What comes to an open case from elsewhere.
@@ -56,9 +56,19 @@ impl Writer<'_> {
         let since_us = self.clock_us - i64::from(linkage.reopen_within_s) * 1_000_000;
         let kinds = [kind].into_iter().chain(linkage.same_hazard_as(kind));
         let closed = kinds.filter_map(|kind| self.alerts.closed_last_at(kind, place));
-        let is_done = |it: &&Alert| matches!(it.closed_as.as_str(), "handled" | "false_alarm");
+        // Nobody has worked on a case that ended during its check-in, so the next finding is a case of its own.
+        let is_done =
+            |it: &&Alert| it.turn > 0 && matches!(it.closed_as.as_str(), "handled" | "false_alarm");
+        // After a move or a handover, the old case would send help to the wrong door or person.
+        let is_same = |it: &&Alert| {
+            let names_nobody = ["", crate::EVERYBODY].contains(&raise.resident.as_str());
+            it.dwelling_id == raise.dwelling
+                && (names_nobody
+                    || ["", raise.resident.as_str()].contains(&it.resident_key.as_str()))
+        };
         closed
             .filter(|it| is_done(it) && it.closed_us > since_us)
+            .filter(|it| !self.watchers.follows_delivery() || is_same(it))
             .filter(|it| it.kind == kind || raise.severity <= it.severity)
             .max_by_key(|closed| closed.closed_us)
     }
@@ -73,10 +83,26 @@ impl Writer<'_> {
             merged: "",
             told: &[],
         };
+        if alert.is_renewed_by(raise) && self.is_hazard(addition.hazard, raise.model == RULES) {
+            // Of another kind of hazard people hear below.
+            let notifies = raise.kind == alert.kind || raise.severity >= alert.severity;
+            crate::new_alarm::ring_again(
+                self,
+                at,
+                &mut alert,
+                (&raise.kind, raise.event_us),
+                notifies,
+            );
+        }
         alert.condition = Condition::Firing;
         let is_news = alert.kind != raise.kind && alert.evidence.len() < EVIDENCE_MAX;
         let is_worse = raise.severity < alert.severity || raise.level > alert.level;
-        if !is_news && !is_worse {
+        let keeps_asking =
+            alert.is_checking_in() && crate::check_in::uncertain(self, raise).is_some();
+        if keeps_asking {
+            self.take_over(&mut alert, addition.hazard, "");
+        }
+        if keeps_asking || (!is_news && !is_worse) {
             alert.add_evidence(raise.evidence.iter().cloned());
             alert.add_devices(&raise.devices);
             alert.log_index = at.index;
@@ -114,6 +140,9 @@ impl Writer<'_> {
         addition: &Addition<'_>,
         (actor, reason): (Actor<'_>, &str),
     ) {
+        if alert.is_checking_in() {
+            crate::check_in::ring(self, at, alert, CheckInResult::Overtaken, None);
+        }
         alert.add_evidence(addition.evidence.iter().cloned());
         alert.add_devices(addition.devices);
         let (before, before_us) = (alert.kind.clone(), alert.due_us);

@@ -106,10 +106,17 @@ impl Writer<'_> {
             kind: alert.kind.clone(),
             severity: alert.severity,
             work: alert.work.as_str().to_owned(),
-            resident_key: self.resident_for(alert, &person.key, &person.role),
+            resident_key: match level {
+                0 => person.key.clone(),
+                _ => self.resident_for(alert, &person.key, &person.role),
+            },
             dwelling_id: alert.dwelling_id.clone(),
             region: alert.region.clone(),
-            devices: if alert.is_nowhere() { alert.devices.clone() } else { Vec::new() },
+            devices: match level {
+                0 => crate::check_in::devices_to_ask(self, alert, &person.key),
+                _ if alert.is_nowhere() => alert.devices.clone(),
+                _ => Vec::new(),
+            },
             reason: crate::with_doubt(telling.reason, crate::doubt_of(alert)),
             raised_us: alert.raised_us,
             due_us: alert.due_us,
@@ -200,9 +207,14 @@ impl Writer<'_> {
         for Routing { notice_id, channels, reason } in routings {
             let Some(mut notice) = self.casework.outbox.take(notice_id) else { continue };
             if channels.is_empty() {
-                self.casework.outbox.dead += 1;
+                // That there is no way to ask somebody loses nothing, because the case goes on at once.
+                let outbox = &mut self.casework.outbox;
+                let is_lost = !notice.is_prompt() || notice.route().1.is_some();
+                *(if is_lost { &mut outbox.dead } else { &mut outbox.withdrawn }) += 1;
                 self.write_notice(at, &mut notice, NoticeState::Dead, "", bounded(reason));
+                let alert_id = notice.alert_id.clone();
                 self.casework.outbox.remember_ended(notice);
+                crate::unreachable::skip_unreachable(self, at, &alert_id);
                 continue;
             }
             self.write_notice(at, &mut notice, NoticeState::Routed, "", bounded(reason));
@@ -254,18 +266,25 @@ impl Writer<'_> {
                 }
             };
             self.write_notice(at, &mut notice, state, provider_id, error);
+            let alert_id = notice.alert_id.clone();
             match settled {
+                Settled::Delivered if notice.is_prompt() => {
+                    crate::check_in::prompt_taken(self, &notice);
+                }
                 Settled::Delivered => {}
                 Settled::TryAgain => self.casework.outbox.put(notice),
                 Settled::Dead => self.casework.outbox.remember_ended(notice),
             }
+            crate::unreachable::skip_unreachable(self, at, &alert_id);
         }
     }
 
     fn reached(&mut self, at: At, notice: &Notice) {
         let Some(mut alert) = self.alerts.get(&notice.alert_id).cloned() else { return };
+        // Whether a level can be reached is asked anew in each round.
+        let since_us = if self.watchers.follows_delivery() { alert.opened_us } else { 1 };
         for told in alert.told.iter_mut().filter(|told| told.person == notice.person) {
-            if told.reached_us == 0 {
+            if told.reached_us < since_us {
                 told.reached_us = self.clock_us;
                 alert.log_index = at.index;
             }

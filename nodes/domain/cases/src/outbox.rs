@@ -28,7 +28,7 @@ pub struct Notice {
     pub level: u32,
     pub person: String,
     pub role: String,
-    /// raised, escalated, reminder, dispatched, reassigned, informed, reopened or closed.
+    /// raised, escalated, reminder, dispatched, reassigned, informed, reopened, repeated, closed or check_in.
     pub what: String,
     pub kind: String,
     pub severity: Severity,
@@ -36,7 +36,7 @@ pub struct Notice {
     pub resident_key: String,
     pub dwelling_id: String,
     pub region: String,
-    /// Where no home is known, or nobody in it: the devices whose word it is.
+    /// Where no home is known, or nobody in it: the devices whose word it is. Of a prompt: those that can ask.
     pub devices: Vec<String>,
     pub reason: String,
     pub raised_us: i64,
@@ -197,6 +197,11 @@ impl Notice {
     pub fn route(&self) -> (&str, Option<&str>) {
         let parts = self.notice_id.split_once('/');
         parts.map_or((self.notice_id.as_str(), None), |(id, channel)| (id, Some(channel)))
+    }
+
+    /// Whether it asks for the answer to a check-in.
+    pub fn is_prompt(&self) -> bool {
+        self.what == crate::PROMPT
     }
 
     pub(super) fn copy_for(&self, channel: &str) -> Self {

@@ -34,6 +34,26 @@ pub struct Raise {
 }
 
 impl Raise {
+    /// The finding of a case once more, as of now.
+    pub(crate) fn again(alert: &Alert, reason: String) -> Self {
+        let resident = if alert.resident_key.is_empty() { EVERYBODY } else { &alert.resident_key };
+        Self {
+            kind: alert.kind.clone(),
+            severity: alert.severity,
+            level: 1,
+            dwelling: alert.dwelling_id.clone(),
+            resident: resident.to_owned(),
+            // The first says whom the case is about.
+            evidence: alert.evidence.first().cloned().into_iter().collect(),
+            event_us: 0,
+            model: alert.model.clone(),
+            version: alert.version.clone(),
+            reason,
+            devices: alert.devices.clone(),
+            suppressed_by: String::new(),
+        }
+    }
+
     /// Makes a model's finding one about its whole dwelling, which is handled like a rule's. The stored form of a
     /// case has no field for this, so it is kept as the first evidence.
     pub fn concern_whole_home(&mut self) {
@@ -105,7 +125,8 @@ impl Writer<'_> {
     /// still open, was merged into another, or was closed a moment ago. Gives its id.
     pub fn raise(&mut self, at: At, mut raise: Raise) -> String {
         let place = if raise.dwelling.is_empty() { &raise.resident } else { &raise.dwelling };
-        let silence = self.silence_over(&raise.kind, place, &raise.devices);
+        let hazard = Hazard { kind: &raise.kind, severity: raise.severity, level: raise.level };
+        let silence = self.silence_over((hazard, raise.model == RULES), place, &raise.devices);
         if let Some(open) = self.open_case(&raise.kind, raise.subject()) {
             let id = open.alert_id.clone();
             if open.done_us().is_some() {
@@ -149,6 +170,7 @@ impl Writer<'_> {
 
     fn raise_anew(&mut self, at: At, mut raise: Raise) -> String {
         let (level, reason) = (raise.level, std::mem::take(&mut raise.reason));
+        let uncertain = crate::check_in::uncertain(self, &raise);
         let mut alert = self.new_case(at, raise);
         let reason = reason + absent::allow_for_absences(self, &mut alert);
         let by = if alert.model.is_empty() {
@@ -165,7 +187,11 @@ impl Writer<'_> {
         let id = alert.alert_id.clone();
         let kind = alert.kind.clone();
         let hazard = Hazard { kind: &kind, severity: alert.severity, level };
-        self.tell_at_once(at, &mut alert, hazard, "raised");
+        if !uncertain.is_some_and(|finding| {
+            crate::check_in::begin_check_in(self, at, &mut alert, finding, level)
+        }) {
+            self.tell_at_once(at, &mut alert, hazard, "raised");
+        }
         self.keep_alert(alert);
         id
     }

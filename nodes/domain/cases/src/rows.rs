@@ -8,7 +8,8 @@ use schema::table::Cell;
 impl Writer<'_> {
     /// Keeps an alert and writes its row and its new transitions down. However a case comes to be closed, or
     /// the work on it done, here the rules learn of it.
-    pub fn keep_alert(&mut self, alert: Alert) {
+    pub fn keep_alert(&mut self, mut alert: Alert) {
+        crate::check_in::settle_check_in(self, &mut alert);
         let old = self.alerts.get(&alert.alert_id);
         let written = old.map_or(0, |old| old.transitions);
         let is_closed_now = old.is_some_and(Alert::is_open) && !alert.is_open();
@@ -57,11 +58,11 @@ impl Writer<'_> {
     }
 }
 
-fn time(us: i64) -> Cell {
+pub(crate) fn time(us: i64) -> Cell {
     if us == 0 { Cell::Null } else { Cell::Time(us) }
 }
 
-fn text(value: &str) -> Cell {
+pub(crate) fn text(value: &str) -> Cell {
     if value.is_empty() { Cell::Null } else { Cell::text(value) }
 }
 

@@ -64,7 +64,7 @@ pub struct PlaceSilence {
 
 impl PlaceSilence {
     /// Whether it holds for a kind of alert now.
-    fn holds(&self, kind: &str, is_hazard: bool, now_us: i64) -> bool {
+    pub(super) fn holds(&self, kind: &str, is_hazard: bool, now_us: i64) -> bool {
         let until_us = if is_hazard { self.hazards_until_us } else { self.until_us };
         let kinds = &self.wanted.kinds;
         now_us < until_us && (kinds.is_empty() || kinds.iter().any(|each| each == kind))
@@ -104,16 +104,6 @@ impl PlaceSilences {
     pub fn at(&self, scope: Scope, key: &str) -> impl Iterator<Item = &PlaceSilence> {
         let ids = self.by_place.get(&(scope, key.to_owned())).into_iter().flatten();
         ids.filter_map(|id| self.get(id))
-    }
-
-    /// The silence that holds at a place for a kind of alert.
-    pub fn over(
-        &self,
-        (scope, key): (Scope, &str),
-        (kind, is_hazard): (&str, bool),
-        now_us: i64,
-    ) -> Option<&PlaceSilence> {
-        self.at(scope, key).find(|silence| silence.holds(kind, is_hazard, now_us))
     }
 
     /// Why there is no room for one more there.

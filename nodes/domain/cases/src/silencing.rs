@@ -1,7 +1,7 @@
 //! Silences begin, hold and end, each with its line in the table `silence`.
 
 use super::silences::{PlaceSilence, Scope, SilenceMode, SilenceWanted};
-use crate::raise::{Actor, Hazard, MACHINE};
+use crate::raise::{Actor, Hazard, MACHINE, RULES};
 use crate::{Alert, Transition, Work, Writer};
 use schema::table::Cell;
 use schema::{At, Condition, EntityKind, Refusal};
@@ -143,11 +143,12 @@ impl Writer<'_> {
         let id = &silence.silence_id;
         let cases: Vec<Alert> = self.alerts.explained_by(id).cloned().collect();
         for mut alert in cases {
-            let is_hazard = self.maintenance.hazards.contains(&alert.kind);
-            if only_hazards && !is_hazard {
+            let (hazard, is_by_rule) = (Hazard::of(&alert), alert.model == RULES);
+            if only_hazards && !self.is_hazard(hazard, is_by_rule) {
                 continue;
             }
-            if let Some(other) = self.silence_over(&alert.kind, alert.place(), &alert.devices) {
+            let other = self.silence_over((hazard, is_by_rule), alert.place(), &alert.devices);
+            if let Some(other) = other {
                 let why = format!("still nobody is told: silence {other}");
                 alert.suppressed_by = other;
                 let said = self.said(at, &alert, MACHINE, why);
@@ -179,14 +180,24 @@ impl Writer<'_> {
 
     /// The silence that holds over an alert of a kind at a place that rests on the word of these
     /// devices. One device that is not silenced is enough to be heard.
-    pub fn silence_over(&self, kind: &str, place: &str, devices: &[String]) -> Option<String> {
+    pub fn silence_over(
+        &self,
+        (hazard, is_by_rule): (Hazard<'_>, bool),
+        place: &str,
+        devices: &[String],
+    ) -> Option<String> {
         let silences = &self.casework.silences;
         if silences.is_empty() {
             return None;
         }
-        let of_kind = (kind, self.maintenance.hazards.iter().any(|each| each == kind));
+        let (kind, is_hazard) = (hazard.kind, self.is_hazard(hazard, is_by_rule));
+        let may_be_named =
+            self.watchers.is_stillness(kind) && !self.hazard_kinds().any(|it| it == kind);
         let over = |scope, key: &str| {
-            let found = silences.over((scope, key), of_kind, self.clock_us);
+            let found = silences.at(scope, key).find(|it| {
+                let is_named = may_be_named && !it.wanted.kinds.is_empty();
+                it.holds(kind, is_hazard && !is_named, self.clock_us)
+            });
             found.map(|found| found.silence_id.clone())
         };
         let registers = self.directory();

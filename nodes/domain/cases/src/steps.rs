@@ -3,7 +3,7 @@
 use crate::duty::Person;
 use crate::notices::Telling;
 use crate::raise::{Actor, Hazard};
-use crate::{Alert, Transition, Work, Writer};
+use crate::{Alert, CheckInResult, Transition, Work, Writer};
 use schema::{At, Refusal, words};
 use serde::{Deserialize, Serialize};
 
@@ -101,6 +101,17 @@ fn step(work: Work, action: Action, outcome: &str) -> Result<Work, &'static str>
     }
 }
 
+/// The same, also for a case that is checking in or has a new alarm.
+fn step_of(alert: &Alert, action: Action, outcome: &str) -> Result<Work, &'static str> {
+    match action {
+        Action::Ack if alert.new_alarm_us().is_some() => Ok(alert.work),
+        Action::Silence | Action::Reassign | Action::Inform if alert.is_checking_in() => {
+            Err("the resident is being asked")
+        }
+        _ => step(alert.work, action, outcome),
+    }
+}
+
 /// What can be done about an alert now.
 pub fn possible(alert: &Alert) -> Vec<Action> {
     let words = Action::WORDS.iter().filter_map(|word| Action::parse(word));
@@ -108,7 +119,7 @@ pub fn possible(alert: &Alert) -> Vec<Action> {
         .filter(|action| {
             let outcome = if *action == Action::Feedback { "false_alarm" } else { "" };
             let is_last = alert.turn >= 3 && matches!(action, Action::Escalate | Action::Inform);
-            step(alert.work, *action, outcome).is_ok() && !is_last
+            step_of(alert, *action, outcome).is_ok() && !is_last
         })
         .collect()
 }
@@ -159,6 +170,13 @@ impl Writer<'_> {
                 let open = self.alerts.get(id).cloned();
                 return open.ok_or_else(|| Refusal::NotFound(format!("no alert {id:?}")));
             }
+            Action::Escalate if alert.is_checking_in() => {
+                let line = self.said(at, &alert, actor, words_of(action, wanted));
+                alert.note(line);
+                crate::check_in::ring(self, at, &mut alert, CheckInResult::Overtaken, None);
+                self.keep_alert(alert.clone());
+                return Ok(alert);
+            }
             _ => {}
         }
         let from = alert.work;
@@ -189,6 +207,7 @@ impl Writer<'_> {
             ..self.said(at, &alert, actor, reason)
         };
         alert.note(line);
+        crate::check_in::settle_check_in(self, &mut alert);
         self.keep_alert(alert.clone());
         if to == Work::Closed {
             self.settle_suppressed(at, &alert.alert_id);
@@ -214,7 +233,7 @@ impl Writer<'_> {
         };
         let may_settle = (action, alert.work) == (Action::Feedback, Work::L1Ack)
             && self.watchers.triage().is_some();
-        let to = match step(alert.work, action, &wanted.outcome) {
+        let to = match step_of(alert, action, &wanted.outcome) {
             Err(_) if may_settle && wanted.outcome == BY_TELEPHONE => Work::Feedback,
             Err(why) if may_settle => {
                 return Err(refuse(&format!(

@@ -49,7 +49,7 @@ impl Writer<'_> {
     pub fn speak_up(&mut self, at: At, alert_id: &str, hazard: Hazard<'_>, devices: &[String]) {
         let open = self.alerts.get(alert_id).filter(|open| !open.suppressed_by.is_empty());
         let Some(open) = open else { return };
-        if self.silence_over(hazard.kind, open.place(), devices).is_none() {
+        if self.silence_over((hazard, true), open.place(), devices).is_none() {
             self.lift(at, alert_id, hazard);
         }
     }

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 words! { Category { Danger "danger", Other "other", Upkeep "upkeep" } }
 
 /// Kinds of cases that are danger at any severity.
-const DANGERS: [&str; 11] = [
+pub(crate) const DANGERS: [&str; 11] = [
     "fall",
     "sos",
     "no_breath",
@@ -31,6 +31,11 @@ const DEVICE_EVENTS: [&str; 4] = ["battery", "heartbeat", "offline", "tamper"];
 /// A site marks its own kinds of cases as upkeep with this.
 const DEVICE_PREFIX: &str = "device_";
 
+/// Whether a kind of case is danger at any severity.
+pub(crate) fn is_danger(kind: &str) -> bool {
+    DANGERS.contains(&kind)
+}
+
 /// Classifies cases under one rule set. Nothing here depends on time, deadlines or escalation.
 #[derive(Clone, Debug, Default)]
 pub struct Triage {
@@ -49,7 +54,7 @@ impl Triage {
     }
 
     pub fn category(&self, alert: &Alert) -> Category {
-        if alert.once.iter().any(|kind| DANGERS.contains(&kind.as_str())) {
+        if alert.once.iter().any(|kind| is_danger(kind)) {
             return Category::Danger;
         }
         self.category_of(&alert.kind, alert.severity, alert.model == RULES)
@@ -57,7 +62,7 @@ impl Triage {
 
     /// The category of a new case.
     pub fn category_of(&self, kind: &str, severity: Severity, is_by_rule: bool) -> Category {
-        if DANGERS.contains(&kind) {
+        if is_danger(kind) {
             return Category::Danger;
         }
         let is_critical = severity == Severity::Critical;
@@ -74,9 +79,14 @@ impl Triage {
         if is_of_people && is_acute { Category::Danger } else { Category::Other }
     }
 
+    /// Whether a life may depend on a case.
+    pub fn is_urgent(&self, alert: &Alert) -> bool {
+        alert.severity == Severity::Critical || self.category(alert) == Category::Danger
+    }
+
     /// Whether the desk rings, and the centre is reminded every few minutes, until somebody takes the case.
     pub fn rings(&self, alert: &Alert) -> bool {
-        alert.severity == Severity::Critical || self.category(alert) == Category::Danger
+        self.is_urgent(alert) && !alert.is_checking_in()
     }
 
     /// The category, then the severity, as one number. The lowest comes first.

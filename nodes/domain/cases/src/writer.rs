@@ -13,6 +13,10 @@ pub trait Watchers {
     fn kinds(&self) -> BTreeSet<String>;
     /// `None` until all nodes treat danger and upkeep differently, and settle cases by telephone.
     fn triage(&self) -> Option<Triage>;
+    /// Whether all nodes skip unreachable levels, ring for new alarms and limit the silences of all danger.
+    fn follows_delivery(&self) -> bool;
+    /// Whether a kind of case says that nobody moves.
+    fn is_stillness(&self, kind: &str) -> bool;
     /// When the night ends; the time itself by day.
     fn dawn_us(&self, at_us: i64) -> i64;
     /// When so much time has passed, not counting nights.

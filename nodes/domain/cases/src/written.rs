@@ -2,18 +2,11 @@
 
 use super::outbox::{Notice, NoticeState};
 use crate::Writer;
+use crate::rows::{text, time};
 use crate::{Linkage, Policy, Roster};
 use schema::table::Cell;
 use schema::{At, Refusal};
 use std::sync::Arc;
-
-fn text_or_null(value: &str) -> Cell {
-    if value.is_empty() { Cell::Null } else { Cell::text(value) }
-}
-
-fn time_or_null(us: i64) -> Cell {
-    if us == 0 { Cell::Null } else { Cell::Time(us) }
-}
 
 impl Notice {
     /// The row of the table `notice`.
@@ -37,9 +30,9 @@ impl Notice {
             Cell::text(state.as_str()),
             Cell::Int(i64::from(self.attempts)),
             Cell::Time(now_us),
-            if state == NoticeState::Failed { time_or_null(self.next_us) } else { Cell::Null },
-            text_or_null(provider_id),
-            text_or_null(reason),
+            if state == NoticeState::Failed { time(self.next_us) } else { Cell::Null },
+            text(provider_id),
+            text(reason),
             Cell::Int(log_index as i64),
         ]
     }

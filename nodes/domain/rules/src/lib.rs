@@ -16,8 +16,8 @@ mod set;
 
 pub use conditions::{
     Comparison, Conditions, Found, Kept, Novelty, Pause, PlaceId, Plan, Previous, Sight, Signal,
-    Spot, Trial, Verdict, WearerChange, What, body_sensors, check_data, erase_home, is_replay,
-    is_undated, novelty, of_device_alarms, pauses,
+    Spot, Trial, Verdict, WearerChange, What, body_sensors, check_data, erase_home, is_movement,
+    is_replay, is_undated, novelty, of_device_alarms, pauses,
 };
 pub use set::{
     AlertRule, BedExit, DANGER_CLASS, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay,

@@ -2,6 +2,7 @@
 
 use super::{ACTOR, apply_all, upsert};
 use crate::{Command, State};
+use cases::check_in::consent_of;
 use cases::tasks::Task;
 use imbl::OrdMap;
 use schema::{At, Refusal, utc};
@@ -37,11 +38,30 @@ pub(super) fn carry_over(
             commands.push(upsert("absence", &new.into_row())?);
         }
     }
+    commands.extend(refused_check_ins(restored, later, &mut lines)?);
     // A rule, model, source or channel that is undone then shows as missing, until somebody acknowledges that.
     let covers = later.desk.covers.iter().filter(|(_, acknowledged)| acknowledged.is_none());
     commands.extend(crate::protection::note(restored, covers.map(|(cover, _)| cover.clone())));
     apply_all(restored, moment, commands)?;
     Ok(lines)
+}
+
+/// The commands that keep each refusal of check-ins.
+fn refused_check_ins(
+    restored: &State,
+    later: &State,
+    lines: &mut Vec<String>,
+) -> Result<Vec<Command>, Refusal> {
+    let refuses = |state: &State, key: &str| consent_of(state.rows(), key) == Some(false);
+    let mut commands = Vec::new();
+    for key in later.rows().keys("rescue_note") {
+        let row = later.rows().get("rescue_note", key.as_bytes());
+        if let Some(row) = row.filter(|_| refuses(later, key) && !refuses(restored, key)) {
+            lines.push(format!("carried over: {key} refuses check-ins"));
+            commands.push(upsert("rescue_note", &row)?);
+        }
+    }
+    Ok(commands)
 }
 
 fn open_cases(restored: &mut State, later: &State, moment: At) -> Vec<String> {

@@ -4,7 +4,7 @@
 #![deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
 
 use crate::city::{CityStep, TransferStep};
-use crate::{Command, DeskStep, RetentionStep, SettingChange};
+use crate::{CheckInStep, Command, DeskStep, RetentionStep, SettingChange};
 use access::AccessStep;
 use cases::EvacuationStep;
 use cases::tasks::TaskStep;
@@ -79,12 +79,18 @@ pub(super) fn of(command: &Command) -> Treatment {
         C::StepImport(step) => match **step {
             ImportStep::Begin { .. } | ImportStep::Write { .. } | ImportStep::Undo { .. } => ROWS,
         },
-        C::SetSender { .. } => Narrowed("changes of senders"),
+        C::SetSender { .. } => Narrowed("changes of sources"),
         C::StepVault(VaultStep::Rewrap(_) | VaultStep::Set { .. }) => {
             Undone("changes of the identity vault")
         }
         C::StepCase(_) | C::BeginSilence(_) | C::EndSilence { .. } => CASES,
         C::StepDesk(step) => of_desk(step),
+        C::StepCheckIn(step) => match **step {
+            CheckInStep::SetLinkage { .. } => RULES,
+            CheckInStep::Report(_) => CASES,
+            CheckInStep::ReserveCall { .. } => Upkeep,
+            CheckInStep::SetRescueNote { .. } => ROWS,
+        },
         C::StepClaim(step) => of_claim(step),
         C::StepCasework(steps) => steps.first().map_or(Upkeep, of_casework),
         C::AcknowledgeUncovered { .. } => Undone("acknowledgements of uncovered dangers"),
@@ -123,6 +129,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::CheckState { .. }
         | C::ReportState { .. }
         | C::ReportModel(_)
+        | C::ReportMeasuredModel(..)
         | C::CompareModel { .. }
         | C::RecordWatch(_)
         | C::RecordScores { .. }

@@ -6,6 +6,7 @@ use crate::Level;
 use features::Store;
 use rules::Rules;
 use std::io::{Result, Write};
+use std::sync::Arc;
 
 struct Entry {
     name: &'static str,
@@ -146,6 +147,13 @@ const TABLE: &[Entry] = &[
     section!("senders" DEVICES Tagged sources.senders),
     section!("source_progress" DEVICES Tagged sources.progress),
     section!("covers" DEVICES Tagged desk.covers),
+    section!("check_ins" DEVICES Tagged
+        |from| Some((&from.parts.casework.linkage.check_in, &from.parts.casework.check_ins)),
+        |to, it| (Arc::make_mut(&mut to.parts.casework.linkage).check_in, to.parts.casework.check_ins) = it),
+    section!("model_footprints" DEVICES Tagged |from| Some(from.parts.registry.footprints()),
+        |to, it| to.parts.registry.restore_footprints(it)),
+    section!("restores" DEVICES Tagged |from| Some((&from.parts.ledger.restores, from.imports.id_floor)),
+        |to, it| (to.parts.ledger.restores, to.imports.id_floor) = it),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

@@ -101,6 +101,14 @@ fn next_task(
     }
 }
 
+/// Whether a home, or somebody who lives there, has an open case that is not upkeep.
+fn is_with_desk(state: &State, dwelling: &str) -> bool {
+    let residents = state.homes().residents_of_dwelling(dwelling).into_iter();
+    let subjects = residents.filter(|_| state.level >= crate::Level::DEVICES).chain([dwelling]);
+    let mut open = subjects.flat_map(|subject| state.cases.alerts.open_of(subject));
+    open.any(|it| state.triage().category(it) != Category::Upkeep)
+}
+
 pub(super) fn consider(
     state: &mut State,
     rule: &TaskRule,
@@ -108,6 +116,14 @@ pub(super) fn consider(
     reasons: &dyn Fn() -> Vec<(String, f64, f64)>,
 ) -> Option<()> {
     let (kind, latest) = selected(state, rule, entity)?;
+    // The signs of an empty flat are those of its absent people, and a fall has its own visit.
+    if state.level >= crate::Level::DEVICES
+        && kind == EntityKind::Dwelling
+        && (super::is_away(state, kind, entity)
+            || (rule.follows_score() && super::follow_ups::awaits_visit(state, entity)))
+    {
+        return None;
+    }
     let (score, scored_us, today) = (latest.score(), latest.scored_us(), state.today());
     let [model, version, band] =
         [latest.model(), latest.version(), latest.band()].map(str::to_owned);
@@ -119,15 +135,7 @@ pub(super) fn consider(
             .record(rule, entity, today, score)
             .filter(|it| *it >= count.into())? as i64,
         // The desk is looking after this home already.
-        None if kind == EntityKind::Dwelling
-            && state
-                .cases
-                .alerts
-                .open_of(entity)
-                .any(|it| state.triage().category(it) != Category::Upkeep) =>
-        {
-            return None;
-        }
+        None if kind == EntityKind::Dwelling && is_with_desk(state, entity) => return None,
         None => 0,
     };
     let task = next_task(state, rule, (kind, entity), Some(score))?;

@@ -1,13 +1,21 @@
 //! Connects tasks to the scores, cases and visits that open and close them.
 
+mod follow_ups;
 mod from_scores;
+mod release;
 mod review;
 
+pub(crate) use follow_ups::after_absence;
+pub use follow_ups::{DUE_VISIT, due_visit, follows_from};
 pub(crate) use from_scores::after_scores;
 pub use from_scores::newest_services;
+pub use release::released;
+pub(crate) use release::step_access;
 
 use crate::{Command, Level, State};
-use cases::tasks::{LAPSED, OPEN, Outcome, Signs, Task, TaskAction, TaskRule, TaskRules, TaskStep};
+use cases::tasks::{
+    Finding, LAPSED, OPEN, Outcome, Signs, Task, TaskAction, TaskRule, TaskRules, TaskStep,
+};
 use cases::{Action, CaseStep, Category};
 use schema::calendar::MINUTE_US;
 use schema::table::Cell;
@@ -35,6 +43,25 @@ pub fn is_pending(state: &State, task: &Task) -> bool {
         && (resident.is_empty() || (state.lives_here(resident) && !state.is_restricted(resident)))
 }
 
+/// A stored task, or a due visit.
+pub fn get(state: &State, id: &str) -> Option<Task> {
+    let task = match id.strip_prefix(DUE_VISIT) {
+        Some(resident) => due_visit(state, resident),
+        None => Task::get(state.rows(), id),
+    };
+    Some(released(state, task?))
+}
+
+/// Whether the person, or everybody in the home, is away.
+pub fn is_away(state: &State, kind: EntityKind, entity: &str) -> bool {
+    let (homes, now_us) = (state.homes(), state.clock_us);
+    match kind {
+        EntityKind::Resident => homes.is_away(entity, now_us),
+        EntityKind::Dwelling => homes.last_empty_us(entity, now_us) == Some(now_us),
+        _ => false,
+    }
+}
+
 /// A resident's pending tasks, the oldest first.
 pub fn of_resident(state: &State, resident: &str) -> Vec<Task> {
     let mut tasks = Task::having(state.rows(), "resident_key", resident);
@@ -57,7 +84,10 @@ fn put(state: &mut State, task: Task) {
 fn fill(state: &State, rule: &TaskRule, task: &mut Task) -> bool {
     let kind = task.entity_kind();
     let mut residents = state.entities().residents(kind, &task.entity);
-    let is_about_people = !residents.is_empty() || kind == EntityKind::Resident;
+    let has_emptied = state.level >= Level::DEVICES
+        && kind == EntityKind::Dwelling
+        && !task.resident_key.is_empty();
+    let is_about_people = !residents.is_empty() || kind == EntityKind::Resident || has_emptied;
     residents.retain(|it| !state.is_restricted(it));
     match state.oldest(residents) {
         None if is_about_people => return false,
@@ -85,14 +115,18 @@ pub(crate) fn pass_to_housemates(state: &mut State, resident: &str) {
     }
 }
 
+fn next_id(state: &mut State) -> String {
+    state.desk.tasks.created += 1;
+    format!("t{:09}", state.desk.tasks.created)
+}
+
 /// Stores a task as open. One that has an id keeps it, with its dates.
 fn open(state: &mut State, rule: &TaskRule, mut task: Task) {
     if !fill(state, rule, &mut task) {
         return;
     }
     if task.task_id.is_empty() {
-        state.desk.tasks.created += 1;
-        task.task_id = format!("t{:09}", state.desk.tasks.created);
+        task.task_id = next_id(state);
         (task.opened_us, task.attempts) = (state.clock_us, Some(0));
         task.due = state.today() + i32::from(rule.due_days);
     }
@@ -105,10 +139,27 @@ pub(crate) fn step(
     [id, actor]: [&str; 2],
     step: TaskStep,
 ) -> Result<(), Refusal> {
-    let found = Task::get(state.rows(), id).filter(|it| !state.is_restricted(&it.resident_key));
+    let found = get(state, id).filter(|it| !state.is_restricted(&it.resident_key));
     let mut task = found.ok_or_else(|| Refusal::NotFound("there is no such task".to_owned()))?;
     let was_open = task.is_open();
+    if let TaskStep::Close { answer, .. } = &step {
+        if follows_from(state, &task, Finding::VisitDue) {
+            let why = "a routine visit is closed by recording the visit";
+            return Err(Refusal::Precondition(why.to_owned()));
+        }
+        if answer.is_empty() && follows_from(state, &task, Finding::ProblemConfirmed) {
+            let why = "a follow-up is closed with a note of what became of the problem";
+            return Err(Refusal::Invalid(why.to_owned()));
+        }
+    }
     task.step(step, actor, (at.time_us, state.today()))?;
+    if task.task_id.starts_with(DUE_VISIT) {
+        task.task_id = next_id(state);
+    }
+    if was_open && task.outcome == Outcome::Confirmed.as_str() {
+        let rules = Arc::clone(&state.desk.tasks.rules);
+        follow_ups::after_confirmation(state, &rules, &task);
+    }
     if was_open && !task.is_open() && task.outcome != Outcome::Declined.as_str() {
         close_upkeep_case(state, at, &task);
     }
@@ -134,8 +185,12 @@ fn close_upkeep_case(state: &mut State, at: At, task: &Task) {
     }
 }
 
-pub(crate) fn set_rules(state: &mut State, rules: TaskRules) -> Result<(), Refusal> {
-    rules.check()?;
+pub(crate) fn set_rules(state: &mut State, mut rules: TaskRules) -> Result<(), Refusal> {
+    let has_follow_ups = state.level >= Level::DEVICES;
+    rules.check(has_follow_ups)?;
+    if has_follow_ups {
+        rules.add_follow_ups();
+    }
     let version = state.desk.tasks.rules.version;
     if rules.version <= version {
         return Err(Refusal::Precondition(format!(
@@ -163,7 +218,8 @@ pub(crate) fn after_visit(state: &mut State, [visit, resident, note]: [&str; 3])
     let text = |column| state.rows().text("visit", visit, column).unwrap_or_default().to_owned();
     let (finding, opened_by, rules) =
         (Some(text("finding")), text("worker"), Arc::clone(&state.desk.tasks.rules));
-    if let Some(rule) = rules.rules.iter().find(|rule| rule.finding == finding) {
+    let rule = rules.of_finding(Finding::NeedsHelp);
+    if let Some(rule) = rule.filter(|rule| rule.finding == finding) {
         let (visit_id, note) = (visit.to_owned(), note.to_owned());
         open(
             state,
@@ -182,10 +238,13 @@ fn apply_visit(state: &State, task: &mut Task, visit: &str, skew_us: i64) {
         return;
     }
     let text = |column| state.rows().text("visit", visit, column).unwrap_or_default();
+    // That somebody is well today does not refute a risk over months, nor a fall that has happened.
+    let is_refutable = state.level < Level::DEVICES
+        || !(task.entity_kind() == EntityKind::Resident || task.model.is_empty());
     let outcome = match text("finding") {
         "not_at_home" => return task.postpone(state.register_day(done_us)),
         "needs_help" => Outcome::Confirmed,
-        "well" => Outcome::NotConfirmed,
+        "well" if is_refutable => Outcome::NotConfirmed,
         _ => Outcome::Done,
     };
     task.close(outcome, text("worker"), state.clock_us);
@@ -197,8 +256,10 @@ fn cell(state: &State, table: &str, key: &str, column: &str) -> Option<Cell> {
 
 /// A case has a task for as long as it is open and not suppressed.
 fn follow_case(state: &mut State, rules: &TaskRules, id: &str) {
-    let known = Task::having(state.rows(), "alert_id", id).pop();
+    let known = Task::having(state.rows(), "alert_id", id).into_iter();
+    let known = known.rev().find(|it| !follows_from(state, it, Finding::RealFall));
     let case = state.cases.alerts.get(id).filter(|it| it.is_open() && it.suppressed_by.is_empty());
+    let case = case.filter(|it| !it.is_checking_in());
     let wanted = case.and_then(|case| {
         Some((case, rules.rules.iter().find(|it| it.cases.contains(&case.kind))?))
     });
@@ -245,6 +306,7 @@ pub(crate) fn after_entry(state: &mut State) {
     let changed = state.changes.cases.iter().filter_map(|row| row.first()?.as_text());
     for id in changed.map(str::to_owned).collect::<Vec<_>>() {
         follow_case(state, &rules, &id);
+        follow_ups::after_case(state, &id);
     }
     review::advance(state, &rules);
 }

@@ -1,5 +1,7 @@
 //! What people do about alerts, as a function of the log: who is told, by when, and what comes next.
 
+mod arrival;
+mod check_in;
 mod consent;
 mod desk;
 mod garbage;

@@ -54,6 +54,8 @@ fn what_cannot_be_delivered_dies_and_is_counted() {
     let first = street.fall(2, "f").alert_id;
     let notice =
         street.state.cases().casework.outbox.of_alert(&first).next().unwrap().notice_id.clone();
+    // Otherwise the next level would be notified.
+    street.steps(&first, &[Action::Ack]);
     for attempt in 1..=4 {
         street.delivery(&notice, attempt, None);
     }

@@ -216,3 +216,15 @@ fn no_removed_channel_source_or_secret_comes_back() {
         );
     }
 }
+
+#[test]
+fn a_refusal_of_check_ins_outlasts_a_restore() {
+    let mut street = street();
+    let note = |agrees| {
+        row("rescue_note", &[("resident_key", Cell::text("r1")), ("check_in", Cell::Bool(agrees))])
+    };
+    street.done(&note(true));
+    let statement = undo(&mut street, |street| drop(street.done(&note(false))));
+    assert_says(&statement, &["carried over: r1 refuses check-ins"]);
+    assert_eq!(cases::check_in::consent_of(street.state.rows(), "r1"), Some(false));
+}

@@ -83,15 +83,18 @@ fn hazards_are_silenced_no_longer_than_the_rules_say() {
     assert_eq!(silence.hazards_until_us, street.now_us + i64::from(limit_s) * SECOND_US);
     let gas = street.gas(1, "g").alert_id;
     let fall = street.fall(1, "f").alert_id;
+    street.reads(1, "w", "water", 2.0);
+    let leak = street.newest().alert_id;
     assert!(street.state.cases().casework.outbox.is_empty());
     street.wait_s(i64::from(limit_s));
     assert_eq!(street.waiting(&gas).len(), 3, "gas is told again");
-    assert!(street.waiting(&fall).is_empty(), "a fall is no hazard of that list");
+    assert_eq!(street.waiting(&fall).len(), 2, "so is all other danger");
+    assert!(street.waiting(&leak).is_empty(), "water is none");
     street.reads(1, "s", "sos", 1.0);
     let sos = street.newest().alert_id;
     assert!(!street.waiting(&sos).is_empty(), "a new one is, too");
     street.wait_s(i64::from(limit_s));
-    assert!(!street.waiting(&fall).is_empty());
+    assert!(!street.waiting(&leak).is_empty());
     assert_eq!(street.written("silence", "what"), ["begun", "hazards", "ended"]);
     // Asked for by name it is refused; with other numbers in the rules it is not.
     let kinds = vec!["gas_leak".to_owned()];

@@ -126,7 +126,9 @@ fn a_silence_ends_by_itself_and_pages_nobody_meanwhile() {
     assert_eq!(awake.due_us, street.now_us + 300 * SECOND_US);
     street.wait_s(300);
     assert_eq!(street.alert(&id).turn, 2);
-    // For ever there is no silence.
+    // For ever there is no silence, even of what is no danger.
+    street.reads(1, "w", "water", 2.0);
+    let id = street.newest().alert_id;
     let silent = street.steps(&id, &[Action::Silence]);
     assert_eq!(silent.silent_until_us, street.now_us + 3_600 * SECOND_US);
     let lasting = |silence_s| CaseStep { silence_s, ..CaseStep::new(&id, Action::Silence, "wang") };

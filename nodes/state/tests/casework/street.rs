@@ -1,10 +1,12 @@
 //! Two homes in the registers, and what happens there.
 
-use cases::{Action, Alert, CaseStep, Delivery, Linkage, Roster};
+use cases::{
+    Action, Alert, Answer, CaseStep, Delivery, Linkage, ReceiptStatus, Report, Roster, Routing,
+};
 use rules::{AlertRule, RulePush, Rules};
 use schema::table::{Cell, encode_row};
 use schema::{At, Change, Event, Severity, civil};
-use state::{Command, Level, Reply, State};
+use state::{CheckInStep, Command, Level, Reply, State};
 
 pub(crate) const NOW_US: i64 = 1_790_000_000_000_000;
 pub(crate) const SECOND_US: i64 = 1_000_000;
@@ -203,6 +205,41 @@ impl Street {
             .collect();
         waiting.sort();
         waiting
+    }
+
+    /// The leader chooses these channels for every new notice of a level.
+    pub(crate) fn route(&mut self, level: u32, channels: &[&str]) {
+        let waiting = self.state.cases().casework.outbox.ready(i64::MAX);
+        let new = waiting.filter(|it| it.level == level && it.route().1.is_none());
+        let routings = new.map(|notice| Routing {
+            notice_id: notice.notice_id.clone(),
+            channels: channels.iter().map(|it| (*it).to_owned()).collect(),
+            reason: String::new(),
+        });
+        self.done(&Command::RouteNotices(routings.collect()));
+    }
+
+    /// The reference of a notice that waits for a person.
+    pub(crate) fn reference(&self, id: &str, person: &str) -> String {
+        let mut waiting = self.state.cases().casework.outbox.of_alert(id);
+        waiting.find(|it| it.person == person).unwrap().reference()
+    }
+
+    pub(crate) fn report(
+        &mut self,
+        reference: &str,
+        status: Option<ReceiptStatus>,
+        answer: Option<Answer>,
+    ) -> Reply {
+        let report =
+            Report { reference: reference.to_owned(), via: "c".to_owned(), status, answer };
+        self.done(&Command::StepCheckIn(Box::new(CheckInStep::Report(vec![report]))))
+    }
+
+    /// Whether the desk hears a case.
+    pub(crate) fn rings(&self, id: &str) -> bool {
+        let alert = self.alert(id);
+        self.state.triage().rings(&alert) && alert.unanswered_since_us() > 0
     }
 
     /// A provider takes everything that waits.

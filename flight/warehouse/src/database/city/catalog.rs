@@ -22,7 +22,9 @@ const OWN: [&str; 12] = [
 ];
 /// Privacy requests, earlier versions of rows, raw samples and live values do not leave their district. The values of
 /// a site's columns are published as the columns that they make.
-const KEPT: [&str; 14] = [
+const KEPT: [&str; 17] = [
+    "check_in",
+    "check_in_sample",
     "erasure",
     "feature_current",
     "forgotten",
@@ -30,6 +32,7 @@ const KEPT: [&str; 14] = [
     "monitoring_pause",
     "portrait",
     "register_history",
+    "rescue_note",
     "resident_value",
     "restriction",
     "row_provenance",

@@ -14,7 +14,7 @@ use registers::ToldRow;
 use registers::identities::VaultStep;
 use replica::Replica;
 use schema::EntityKind;
-use state::{Command, DeskStep, Reply, State};
+use state::{CheckInStep, Command, DeskStep, Reply, State};
 use std::collections::BTreeSet;
 use tonic::Status;
 
@@ -61,7 +61,7 @@ fn is_casework(command: &Command) -> bool {
     matches!(command, Command::StepDesk(step) if matches!(
         **step,
         DeskStep::Absence { .. } | DeskStep::AddRecord { .. } | DeskStep::AddVisit { .. }
-    ))
+    )) || matches!(command, Command::StepCheckIn(step) if matches!(**step, CheckInStep::SetRescueNote { .. }))
 }
 
 fn loads_registers(command: &Command) -> bool {
@@ -115,6 +115,12 @@ impl<'a> Scope<'a> {
                 silence.map_or(Self::District, |silence| Self::Silence(&silence.wanted))
             }
             Command::StepDesk(step) => Self::of_desk(state, step),
+            Command::StepCheckIn(step) => match &**step {
+                CheckInStep::SetRescueNote { resident, .. } => Self::Resident(resident),
+                CheckInStep::SetLinkage { .. }
+                | CheckInStep::Report(_)
+                | CheckInStep::ReserveCall { .. } => Self::District,
+            },
             Command::StepCasework(steps) => Self::Casework(steps),
             Command::StepClaim(step) => Self::of_claim(state, step),
             Command::StepVault(VaultStep::Set { key, .. }) => Self::Person(key),
@@ -136,6 +142,7 @@ impl<'a> Scope<'a> {
             | Command::ReportState { .. }
             | Command::PushModel(_)
             | Command::ReportModel(_)
+            | Command::ReportMeasuredModel(..)
             | Command::StepModel(_)
             | Command::AssignModel { .. }
             | Command::CompareModel { .. }
@@ -262,7 +269,7 @@ fn check(state: &State, caller: &Caller, command: &Command) -> Result<(), Status
         Scope::Entity(kind, key) => {
             caller.sees_region(state.entities().place(kind, key).region.unwrap_or_default())
         }
-        Scope::Task(id) => cases::tasks::Task::get(state.rows(), id).is_some_and(|it| {
+        Scope::Task(id) => state::tasks::get(state, id).is_some_and(|it| {
             caller.sees_region(state::tasks::place(state, &it).region.unwrap_or_default())
         }),
         Scope::Cases(ids) => return check_cases(state, caller, ids),

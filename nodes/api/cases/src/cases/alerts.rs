@@ -2,8 +2,9 @@
 
 use super::message::alert_message;
 use super::{casework, family_feed, open_cases, shifts, silences};
+use crate::field_work::rescue;
 use authorization::Api;
-use authorization::caller::{acting, current};
+use authorization::caller::{acting, current, within};
 use authorization::reading::{check_resumed, history, reach};
 use cases::{Action, CaseStep, Work};
 use futures::stream::BoxStream;
@@ -88,10 +89,15 @@ impl Alerts for AlertsService {
         let page = Page::cut(found, paging::size(request.limit, LIST_MAX, LIST_MAX));
         let next_page = page.next_cursor(|last| last.alert_id.clone());
         let mut alerts: Vec<Alert> =
-            page.items.into_iter().map(|it| alert_message(&state, it)).collect();
+            page.items.into_iter().map(|it| alert_message(&state, &current(), it)).collect();
         if !request.alert_id.is_empty() {
             for alert in &mut alerts {
                 casework::add_attempts(&state, alert);
+                if alert.closed_us == 0 && !authorization::caller::is_technician(&state, &caller) {
+                    let people = alert.occupants.iter();
+                    alert.rescue =
+                        people.map(|it| rescue::note(&state, &it.resident_key)).collect();
+                }
             }
         }
         Ok(Response::new(ListAlertsResponse { alerts, next_page, left_out: page.left_out }))
@@ -117,7 +123,7 @@ impl Alerts for AlertsService {
         let mut response = Response::new(alerts);
         response.metadata_mut().insert("hearth-from-log-index", request.from_log_index.into());
         response.metadata_mut().insert(warehouse::HISTORY_HEADER, restores.history().into());
-        tokio::spawn(watch(Arc::clone(&self.0), request, to));
+        tokio::spawn(within(current(), watch(Arc::clone(&self.0), request, to)));
         Ok(response)
     }
 
@@ -129,8 +135,15 @@ impl Alerts for AlertsService {
     ) -> Result<Response<Self::FamilyFeedStream>, Status> {
         // A withdrawal that was acknowledged before the call holds in it.
         reach(&self.0.replica, request.metadata(), ReadLevel::Linearizable).await?;
-        let feed = family_feed::open(&self.0, request.into_inner().relative_key)?;
-        Ok(Response::new(Box::pin(feed)))
+        let FamilyFeedRequest { relative_key, mut from_log_index } = request.into_inner();
+        if from_log_index == 0 {
+            from_log_index = self.0.replica.machine().read().applied() + 1;
+        }
+        let feed: Self::FamilyFeedStream =
+            Box::pin(family_feed::open(&self.0, relative_key, from_log_index)?);
+        let mut response = Response::new(feed);
+        response.metadata_mut().insert("hearth-from-log-index", from_log_index.into());
+        Ok(response)
     }
 }
 
@@ -160,6 +173,15 @@ pub(crate) async fn act(api: &Api, mut request: ActRequest) -> Result<Alert, Sta
             )));
         }
     }
+    match api.replica.machine().read().access().accounts_called(&request.assignee)[..] {
+        [] => {}
+        [account] => account.clone_into(&mut request.assignee),
+        _ => {
+            return Err(Status::invalid_argument(
+                "several people have this name: give the account",
+            ));
+        }
+    }
     let command = Command::StepCase(Box::new(CaseStep {
         alert_id: request.alert_id,
         action,
@@ -175,7 +197,7 @@ pub(crate) async fn act(api: &Api, mut request: ActRequest) -> Result<Alert, Sta
         into: request.into,
     }));
     match api.propose(&command).await? {
-        Reply::Alert(alert) => Ok(alert_message(&api.replica.machine().read(), &alert)),
+        Reply::Alert(alert) => Ok(alert_message(&api.replica.machine().read(), &current(), &alert)),
         _ => Err(Status::internal("the log answered something else than an alert")),
     }
 }
@@ -190,7 +212,7 @@ async fn watch(api: Arc<Api>, request: WatchAlertsRequest, to: mpsc::Sender<Aler
             let changed = state.cases().alerts.changed_after(seen);
             let changed = changed
                 .filter(|alert| state.rows().regions().contains(&request.region, &alert.region))
-                .map(|it| alert_message(&state, it))
+                .map(|it| alert_message(&state, &current(), it))
                 .collect();
             seen = seen.max(state.cases().alerts.changed_index());
             changed

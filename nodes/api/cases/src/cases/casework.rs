@@ -2,14 +2,16 @@
 
 use authorization::Api;
 use authorization::caller::{acting, current};
+use authorization::status::from_raft;
 use handlers::paging;
 use handlers::paging::Page;
 use proto::hearth::{
     Alert, Linkage, LinkageChange, ListNoticesRequest, ListNoticesResponse, ListRostersResponse,
     Notice, Roster, SetLinkageRequest, SetRosterRequest,
 };
+use replica::identities::unlock_or_create;
 use serde::de::DeserializeOwned;
-use state::{Command, Reply};
+use state::{CheckInStep, Command, Reply};
 use tonic::Status;
 
 /// Longest text of a configuration, in bytes.
@@ -42,7 +44,14 @@ pub(super) async fn set_linkage(api: &Api, request: SetLinkageRequest) -> Result
     let linkage: cases::Linkage = parse("linkage", &request.toml)?;
     let mut message = linkage_message(&linkage)?;
     message.unknown_kinds = api.replica.machine().read().unknown_kinds(linkage.kinds());
-    let command = Command::SetLinkage { linkage: Box::new(linkage), actor };
+    let command = if linkage.check_in.is_default() {
+        Command::SetLinkage { linkage: Box::new(linkage), actor }
+    } else {
+        // The vault's key signs the links of check-ins.
+        unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
+        let (check_in, linkage) = (linkage.check_in.clone(), Box::new(linkage));
+        Command::StepCheckIn(Box::new(CheckInStep::SetLinkage { linkage, check_in, actor }))
+    };
     propose(api, &command).await?;
     Ok(message)
 }

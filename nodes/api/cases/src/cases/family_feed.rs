@@ -17,6 +17,8 @@ use tonic::Status;
 const KEY_BYTES_MAX: usize = 256;
 /// The least time between two looks at the state: thousands of feeds may be open.
 const PAUSE: Duration = Duration::from_millis(50);
+/// A feed resumes after a break of so long. Earlier cases may be from before the consent.
+const RESUMES_WITHIN_US: i64 = schema::calendar::HOUR_US;
 
 struct Feed {
     api: Arc<Api>,
@@ -36,16 +38,18 @@ struct Feed {
 pub(super) fn open(
     api: &Arc<Api>,
     relative: String,
+    from_log_index: u64,
 ) -> Result<impl Stream<Item = Result<FamilyUpdate, Status>> + Send + use<>, Status> {
     if relative.is_empty() || relative.len() > KEY_BYTES_MAX {
         let said = format!("relative_key has 1 to {KEY_BYTES_MAX} bytes: relation.other_key");
         return Err(Status::invalid_argument(said));
     }
-    let residents = api.replica.machine().read().rows().residents_of_relative(&relative);
+    let state = api.replica.machine().read();
+    let residents = state.rows().residents_of_relative(&relative);
     if residents.is_empty() {
         return Err(no_consent());
     }
-    let feed = Feed {
+    let mut feed = Feed {
         applied: api.replica.machine().watch_applied(),
         api: Arc::clone(api),
         relative,
@@ -55,6 +59,7 @@ pub(super) fn open(
         pending: VecDeque::new(),
         is_over: false,
     };
+    feed.queue_closed(&state, from_log_index);
     Ok(unfold(feed, |mut feed| async move {
         let next = feed.next().await?;
         Some((next, feed))
@@ -63,6 +68,15 @@ pub(super) fn open(
 
 fn no_consent() -> Status {
     Status::permission_denied("nobody consents to this relative following their alerts")
+}
+
+/// A finding about one of those who live there is not the others' relatives' to see. What an outage or a silence
+/// suppresses is told to nobody, and neither is a case whose resident is still being asked or has ended it.
+fn is_shown(alert: &Alert, resident: &str) -> bool {
+    let is_with_resident = alert.turn == 0 && alert.told.iter().all(|told| told.level == 0);
+    !is_with_resident
+        && alert.suppressed_by.is_empty()
+        && (!alert.is_of_one() || alert.resident_key == resident)
 }
 
 impl Feed {
@@ -107,7 +121,24 @@ impl Feed {
         for resident in self.residents.clone() {
             self.look_at(&state, &resident);
         }
+        // A client resumes at the highest index that it has got.
+        self.pending.make_contiguous().sort_by_key(|update| update.log_index);
         Ok(())
+    }
+
+    /// Queues the cases that were closed while the client was away.
+    fn queue_closed(&mut self, state: &State, from_log_index: u64) {
+        let since_us = state.clock_us() - RESUMES_WITHIN_US;
+        let changed = state.cases().alerts.changed_after(from_log_index.saturating_sub(1));
+        for alert in changed.filter(|it| !it.is_open() && it.closed_us >= since_us) {
+            let concerned = self.residents.iter().find(|resident| {
+                let place = state.homes().dwelling_of_resident(resident).unwrap_or(resident);
+                [place, resident.as_str()].contains(&alert.place()) && is_shown(alert, resident)
+            });
+            if let Some(resident) = concerned.cloned() {
+                self.queue(alert, &resident);
+            }
+        }
     }
 
     /// Queues what has changed of the alerts at one resident's home.
@@ -115,13 +146,8 @@ impl Feed {
         let place = state.homes().dwelling_of_resident(resident).unwrap_or(resident);
         let open =
             state.cases().alerts.open_of(place).chain(state.cases().alerts.open_of(resident));
-        for alert in open {
-            // A finding about one of those who live there is not the others' relatives' to see.
-            // What an outage or a silence suppresses is told to nobody.
-            let is_told = alert.suppressed_by.is_empty();
-            if is_told && (!alert.is_of_one() || alert.resident_key == resident) {
-                self.queue(alert, resident);
-            }
+        for alert in open.filter(|it| is_shown(it, resident)) {
+            self.queue(alert, resident);
         }
         let known: Vec<String> = self
             .sent

@@ -1,9 +1,23 @@
 //! The state's words into protocol messages and back.
 
+use access::Caller;
+use authorization::caller::is_technician;
 use people_api::people::places::home;
 use proto::hearth;
 
-pub fn alert_message(state: &state::State, alert: &cases::Alert) -> hearth::Alert {
+/// A technician gets what staff wrote only of the cases about devices.
+pub fn alert_message(state: &state::State, caller: &Caller, alert: &cases::Alert) -> hearth::Alert {
+    if !is_technician(state, caller) || state.triage().category(alert) == cases::Category::Upkeep {
+        return whole_message(state, alert);
+    }
+    let mut bare = alert.clone();
+    bare.history.iter_mut().for_each(|it| it.reason.clear());
+    bare.outcome.clear();
+    bare.reference.clear();
+    whole_message(state, &bare)
+}
+
+fn whole_message(state: &state::State, alert: &cases::Alert) -> hearth::Alert {
     let (occupants, occupants_left_out) = replica::occupants::of_case(
         state,
         &alert.alert_id,
@@ -19,12 +33,7 @@ pub fn alert_message(state: &state::State, alert: &cases::Alert) -> hearth::Aler
         rooms: replica::occupants::rooms(state, alert),
         address: state.homes().address_of(&alert.dwelling_id).unwrap_or_default(),
         occupants: occupants.iter().map(portrait::occupant).collect(),
-        position: state.desk().positions.get(&alert.alert_id).map(|it| hearth::AlarmPosition {
-            latitude: it.latitude,
-            longitude: it.longitude,
-            accuracy_m: it.accuracy_m,
-            at_us: it.at_us,
-        }),
+        position: state.desk().positions.get(&alert.alert_id).map(position_message),
         occupants_left_out,
         alert_id: alert.alert_id.clone(),
         kind: alert.kind.clone(),
@@ -43,6 +52,12 @@ pub fn alert_message(state: &state::State, alert: &cases::Alert) -> hearth::Aler
         version: alert.version.clone(),
         decision_id: alert.decision_id.clone(),
         outcome: alert.outcome.clone(),
+        life_change: match alert.outcome.as_str() {
+            "taken_to_hospital" => "hospital",
+            "found_dead" => "death",
+            _ => "",
+        }
+        .to_owned(),
         log_index: alert.log_index,
         history: alert.history.iter().map(transition_message).collect(),
         history_left_out: alert.transitions.saturating_sub(alert.history.len() as u32),
@@ -62,12 +77,34 @@ pub fn alert_message(state: &state::State, alert: &cases::Alert) -> hearth::Aler
         merged_into: alert.merged_into.clone(),
         suppressed_by: alert.suppressed_by.clone(),
         doubt: cases::doubt_of(alert).unwrap_or_default().to_owned(),
-        told: alert.told.iter().map(told_message).collect(),
+        told: alert.told.iter().map(|it| told_message(alert, it)).collect(),
         devices: alert.devices.clone(),
         unanswered_since_us: alert.unanswered_since_us(),
         home: Some(home(state, &alert.dwelling_id, &alert.region)),
         calls: alert.history.iter().filter_map(call_message).collect(),
+        check_in: state.cases().casework.check_ins.get(&alert.alert_id).map(check_in_message),
+        rescue: Vec::new(),
         hidden: Vec::new(),
+    }
+}
+
+fn position_message(position: &state::positions::Position) -> hearth::AlarmPosition {
+    let state::positions::Position { latitude, longitude, accuracy_m, at_us } = *position;
+    hearth::AlarmPosition { latitude, longitude, accuracy_m, at_us }
+}
+
+fn check_in_message(check_in: &cases::CheckIn) -> hearth::CheckIn {
+    let asking = match check_in.result {
+        Some(_) => "",
+        None if check_in.is_with_family => "family",
+        None => "resident",
+    };
+    hearth::CheckIn {
+        asking: asking.to_owned(),
+        asked_us: check_in.asked_us,
+        until_us: check_in.until_us,
+        result: check_in.result.map_or("", cases::CheckInResult::as_str).to_owned(),
+        late_answer: check_in.late_answer.map_or("", cases::Answer::as_str).to_owned(),
     }
 }
 
@@ -77,8 +114,10 @@ fn call_message(step: &cases::Transition) -> Option<hearth::CaseCall> {
     Some(hearth::CaseCall { actor, at_us: step.at_us, whom, result, note })
 }
 
-fn told_message(told: &cases::Told) -> hearth::Told {
+fn told_message(alert: &cases::Alert, told: &cases::Told) -> hearth::Told {
+    let receipt = cases::Receipt::latest(alert, &told.person);
     hearth::Told {
+        receipt: receipt.map_or("", |it| it.status.as_str()).to_owned(),
         person: told.person.clone(),
         role: told.role.clone(),
         level: told.level,

@@ -3,8 +3,9 @@
 mod absences;
 mod evacuations;
 mod records;
+pub(crate) mod rescue;
 mod scales;
-mod visits;
+pub(crate) mod visits;
 
 use authorization::Api;
 use authorization::reading::reach;
@@ -38,6 +39,8 @@ impl FieldWork for FieldWorkService {
         record_absence after Linearizable => absences::record(api, request).await,
         end_absence => absences::end(api, request).await,
         list_absences after Linearizable => absences::list(api, &request),
+        get_rescue_note after Linearizable => rescue::get(api, &request.resident_key),
+        set_rescue_note => rescue::set(api, request).await,
         record_assessment => records::assessment(api, &request).await,
         start_evacuation after Linearizable => evacuations::start(api, request).await,
         get_roll after Linearizable => evacuations::roll(&api.replica.machine().read(), &request),

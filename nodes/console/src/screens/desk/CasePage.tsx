@@ -4,21 +4,23 @@ import { lazy, Suspense, useEffect, useRef, useState, type ReactNode } from "rea
 import { Link } from "wouter";
 import { ApiError } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { can } from "../../api/session";
+import { can, doesCasework } from "../../api/session";
 import { t } from "../../i18n";
 import { dateTime, duration, HIDDEN, number } from "../../ui/format";
 import { Facts, Panel, Tag } from "../../ui/layout";
 import { Loaded, Problem, Waiting } from "../../ui/Loaded";
 import { OccupantAbsences } from "../people/Absence";
-import { floorText, joined } from "../people/describe";
+import { floorText, joined, nameText } from "../people/describe";
+import { ChangeAfterCase } from "../people/LifeChange";
+import { RESCUE, RescueFacts } from "../people/Rescue";
 import { Span } from "../people/Span";
 import { Actions } from "./Actions";
 import { Calls } from "./Calls";
-import { casePath, isOpen, isUntaken, occupantsText, placeText, useNow, type Case } from "./facts";
+import { casePath, hasNewAlarm, isOpen, isUntaken, occupantsText, placeText, useNow, type Case } from "./facts";
 import { History, nameWithRole, recipients } from "./History";
-import { actionLabel, conditionLabel, outcomeLabel, reasonText } from "./phrases";
+import { actionLabel, checkInLabel, conditionLabel, outcomeLabel, reasonText } from "./phrases";
 import { Deadline, GradeTag } from "./QueueRow";
-import { gradeTone, kindLabel, workLabel } from "./words";
+import { gradeTone, kindLabel, stateLabel } from "./words";
 
 const Readings = lazy(() => import("../people/Readings"));
 /** Deliveries of notices are not in the stream. */
@@ -52,11 +54,42 @@ function HomeCurves({ alert }: { alert: Case }): ReactNode {
   );
 }
 
+function ForRescuers({ alert }: { alert: Case }): ReactNode {
+  const notes = alert.rescue.filter((note, at) => at === 0 || note.key_holder || note.advice || note.medical || note.health);
+  const nameOf = (key: string): string => alert.occupants.filter((each) => each.resident_key === key).map(nameText).join("");
+  return (
+    <Panel title={RESCUE}>
+      <div className="stack">
+        {notes.map((note) => (
+          <div key={note.resident_key}>
+            {alert.occupants.length > 1 && <strong>{nameOf(note.resident_key)}</strong>}
+            <RescueFacts note={note} />
+          </div>
+        ))}
+      </div>
+    </Panel>
+  );
+}
+
+/** What came after the case was raised, and must not be missed in its history. */
+function News({ alert }: { alert: Case }): ReactNode {
+  const { asking, late_answer } = alert.check_in ?? {};
+  const text = [
+    asking === "resident" && t("正在询问本人，无答复将自动报警。", "The resident is being asked. Without an answer the case rings."),
+    asking === "family" && t("本人未答复，正在询问家属，无答复将自动报警。", "The family is being asked. Without an answer the case rings."),
+    late_answer && t(`迟到的答复：${checkInLabel(late_answer)}。`, `A late answer: ${checkInLabel(late_answer)}.`),
+    hasNewAlarm(alert) && t("受理后再次报警，请再次确认受理。", "A new alarm has come since it was taken. Take it again."),
+  ].filter(Boolean).join(" ");
+  return text && <p className={`alert py-2 m-0 alert-${asking ? "info" : "warning"}`}>{text}</p>;
+}
+
 function CaseFacts({ alert, now }: { alert: Case; now: number }): ReactNode {
   const open = isOpen(alert);
-  const shown = (field: "outcome" | "reference"): string => (alert.hidden.includes(field) ? HIDDEN : alert[field]);
+  const changed = { hospital: "taken_to_hospital", death: "found_dead" }[alert.life_change];
+  const shown = (field: "outcome" | "reference"): string =>
+    alert.hidden.includes(field) ? (field === "outcome" && changed) || HIDDEN : alert[field];
   const told = recipients(alert);
-  const reached = told.filter((each) => each.reached_us > 0).length;
+  const reached = told.filter((each) => each.reached_us > 0 && each.receipt !== "failed").length;
   const toAct = alert.to_act.map((person) => nameWithRole(alert, person, told.find((each) => each.person === person)?.role ?? ""));
   const reach = told.length
     ? t(`${reached}/${told.length} 人已送达`, `${reached} of ${told.length} reached`)
@@ -66,6 +99,7 @@ function CaseFacts({ alert, now }: { alert: Case; now: number }): ReactNode {
     <Facts
       facts={[
         [t("触发时间", "Raised"), dateTime(alert.raised_us).slice(5)],
+        Boolean(alert.check_in?.result) && [t("平安确认", "Check-in"), checkInLabel(alert.check_in?.result ?? "")],
         open && [t("传感器", "Sensors"), conditionLabel(alert.condition)],
         isUntaken(alert, now) && [t("无人受理已", "Unanswered for"), late(duration(now - alert.unanswered_since_us))],
         open &&
@@ -89,6 +123,7 @@ function CaseFacts({ alert, now }: { alert: Case; now: number }): ReactNode {
 
 function Head({ alert, isComplete }: { alert: Case; isComplete: boolean }): ReactNode {
   const now = useNow();
+  const hasOutcome = ["feedback", "verified", "closed"].includes(alert.work) && alert.category !== "upkeep";
   const others = alert.occupants_left_out > 0 && t(`另有 ${alert.occupants_left_out} 人`, `${alert.occupants_left_out} more`);
   return (
     <section className="panel stack desk-head" data-tone={isOpen(alert) ? gradeTone(alert) : "closed"}>
@@ -96,7 +131,7 @@ function Head({ alert, isComplete }: { alert: Case; isComplete: boolean }): Reac
         <div className="desk-line">
           <GradeTag alert={alert} />
           <h2>{kindLabel(alert.kind)}</h2>
-          <Tag tone={isUntaken(alert, now) ? "danger" : "info"}>{workLabel(alert.work)}</Tag>
+          <Tag tone={isUntaken(alert, now) ? "danger" : "info"}>{stateLabel(alert)}</Tag>
           <span className="desk-rest" />
           <Deadline alert={alert} now={now} />
         </div>
@@ -110,8 +145,10 @@ function Head({ alert, isComplete }: { alert: Case; isComplete: boolean }): Reac
         )}
         <p className="m-0">{joined(!alert.is_personal && occupantsText(alert), others, floorText(alert.home))}</p>
       </div>
+      <News alert={alert} />
       {can("work_on_cases") && <Actions alert={alert} now={now} />}
-      {isOpen(alert) && alert.occupants.map((each) => <OccupantAbsences key={each.resident_key} occupant={each} />)}
+      {doesCasework() && can("see_people") && hasOutcome && <ChangeAfterCase alert={alert} />}
+      {(isOpen(alert) || alert.life_change !== "") && alert.occupants.map((each) => <OccupantAbsences key={each.resident_key} occupant={each} />)}
       {isComplete && <CaseFacts alert={alert} now={now} />}
     </section>
   );
@@ -139,6 +176,7 @@ export function CasePage({ id, live }: { id: string; live?: Case }): ReactNode {
     <>
       <Head alert={alert} isComplete={read !== undefined} />
       <Calls alert={alert} />
+      {isOpen(alert) && read?.rescue?.[0] && read.category !== "upkeep" && <ForRescuers alert={read} />}
       <HomeCurves alert={alert} />
       <Loaded query={details}>{() => read && <History alert={read} />}</Loaded>
     </>

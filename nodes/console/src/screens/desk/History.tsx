@@ -9,7 +9,7 @@ import { explain } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
 import { joined, nameText } from "../people/describe";
 import type { Case } from "./facts";
-import { deedText, levelLabel, momentText, reasonText, roleLabel } from "./phrases";
+import { deedText, levelLabel, momentText, reasonText, receiptLabel, roleLabel } from "./phrases";
 import { workLabel } from "./words";
 
 export const recipients = (alert: Case): Api["Told"][] => alert.told.filter((each) => !each.is_barred);
@@ -34,11 +34,15 @@ export function nameWithRole(alert: Case, person: string, role: string): string 
 }
 
 function delivery(told: Api["Told"]): ReactNode {
+  if (told.receipt === "failed") return <Tag tone="danger">{receiptLabel(told.receipt)}</Tag>;
   if (told.reached_us)
     return (
-      <Tag tone="success">
-        {t("已送达", "Delivered")} {timeWithSeconds(told.reached_us)}
-      </Tag>
+      <>
+        <Tag tone="success">
+          {t("已送达", "Delivered")} {timeWithSeconds(told.reached_us)}
+        </Tag>{" "}
+        {told.receipt && receiptLabel(told.receipt)}
+      </>
     );
   const attempts = told.attempts > 0 && t(`已尝试 ${told.attempts} 次`, `${told.attempts} attempts`);
   return (

@@ -6,9 +6,9 @@ import { duration, number, time } from "../../ui/format";
 import { Tag } from "../../ui/layout";
 import { inLanguage } from "../../ui/places";
 import { joined } from "../people/describe";
-import { isOpen, isOverdue, isSilent, isUntaken, occupantsText, shortPlaceText, type Case } from "./facts";
+import { hasNewAlarm, isOpen, isOverdue, isSilent, isUntaken, occupantsText, shortPlaceText, type Case } from "./facts";
 import { shortName } from "./History";
-import { gradeLabel, gradeTone, kindLabel, workLabel } from "./words";
+import { gradeLabel, gradeTone, kindLabel, stateLabel } from "./words";
 
 export function GradeTag({ alert }: { alert: Case }): ReactNode {
   return <Tag tone={gradeTone(alert)}>{gradeLabel(alert)}</Tag>;
@@ -24,6 +24,10 @@ export function Deadline({ alert, now }: { alert: Case; now: number }): ReactNod
       </span>
     );
   if (alert.suppressed_by) return <span>{t("不通知", "suppressed")}</span>;
+  if (alert.check_in?.asking) {
+    const left = duration(Math.max(alert.check_in.until_us - now, 0));
+    return <span>{t(`最迟 ${left} 后报警`, `rings within ${left}`)}</span>;
+  }
   if (!alert.due_us) return null;
   const span = duration(alert.due_us - now);
   if (!isOverdue(alert, now)) return <span>{t(`剩 ${span}`, `${span} left`)}</span>;
@@ -47,7 +51,7 @@ export function CaseLines({ alert, now }: { alert: Case; now: number }): ReactNo
       <span className="desk-line desk-second">
         <span className="desk-rest">{shortPlaceText(alert)}</span>
         <span className={isUntaken(alert, now) ? "desk-untaken" : ""}>
-          {joined(workLabel(alert.work), shortName(alert, alert.assignee))}
+          {joined(hasNewAlarm(alert) && t("再次报警", "New alarm"), stateLabel(alert), shortName(alert, alert.assignee))}
         </span>
       </span>
     </>

@@ -13,12 +13,9 @@ import { Loaded } from "../../ui/Loaded";
 import type { Step } from "./act";
 import { isAlarm, isOpen, placeText, type Case } from "./facts";
 import { nameWithRole } from "./History";
-import { actionLabel, levelLabel, OUTCOMES, roleLabel } from "./phrases";
+import { actionLabel, BY_TELEPHONE, levelLabel, OUTCOMES, roleLabel, SETTLED } from "./phrases";
 import { kindLabel } from "./words";
 
-const SETTLED = "settled_by_telephone";
-/** What is known by telephone, so that nobody has to be sent. */
-const BY_TELEPHONE = [SETTLED, "false_alarm", "test", "duplicate"];
 const OWN_WORDS = "own_words";
 
 export const DURATIONS = [10, 30, 60, 120, 480, 1440, 4320, 10_080].map(
@@ -54,7 +51,7 @@ function Candidates({ alert, onPick }: { alert: Case; onPick: (person: string) =
     [actor(), t("本人", "you")],
     ...(duty.data ?? []).map(({ person, level }) => [person, `${t("值班", "on duty")} · ${levelLabel(String(level))}`] as const),
   ]);
-  for (const { person, role, is_barred } of alert.told) if (!is_barred && !people.has(person)) people.set(person, roleLabel(role));
+  for (const { person, role, level, is_barred } of alert.told) if (level > 0 && !is_barred && !people.has(person)) people.set(person, roleLabel(role));
   return (
     <div className="actions">
       {[...people].map(([person, role]) => (

@@ -28,6 +28,9 @@ export const isSilent = (alert: Case, now: number): boolean => isOpen(alert) && 
 /** Whether it waits for somebody to take it. */
 export const isUntaken = (alert: Case, now: number): boolean => alert.unanswered_since_us > 0 && !isSilent(alert, now);
 
+/** Whether an alarm has come after somebody took it, and waits to be acknowledged. */
+export const hasNewAlarm = (alert: Case): boolean => alert.unanswered_since_us > 0 && !["new", "l1_notified"].includes(alert.work);
+
 /** The node sets a new deadline as soon as one is missed. The case stays overdue until somebody acts. */
 export function isOverdue(alert: Case, now: number): boolean {
   if (!isOpen(alert) || isSilent(alert, now) || !alert.due_us) return false;

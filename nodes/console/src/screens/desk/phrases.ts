@@ -25,6 +25,7 @@ export const actionLabel = labels({
 });
 
 const relationLabel = labels({
+  resident: t("本人", "the resident"),
   child: t("子女", "child"),
   spouse: t("配偶", "spouse"),
   guardian: t("监护人", "guardian"),
@@ -40,7 +41,7 @@ const relationLabel = labels({
 /** What somebody is to a case, or what a colleague is called. */
 export const roleLabel = (name: string): string => relationLabel(staffName(name));
 
-export const levelLabel = labels({ 1: t("家属或邻居", "family or neighbour"), 2: t("网格", "grid"), 3: t("指挥中心", "centre") });
+export const levelLabel = labels({ 0: t("本人", "the resident"), 1: t("家属或邻居", "family or neighbour"), 2: t("网格", "grid"), 3: t("指挥中心", "centre") });
 
 export const conditionLabel = labels({
   pending: t("待定", "Pending"),
@@ -54,18 +55,42 @@ export const TAKING_LAPSES = t(
   "Once a case is taken, send somebody or report back by its deadline. Otherwise it is untaken again, and escalates.",
 );
 
+export const SETTLED = "settled_by_telephone";
+/** What is known by telephone, so that nobody has to be sent. */
+export const BY_TELEPHONE = [SETTLED, "false_alarm", "test", "duplicate"];
+
 export const OUTCOMES = {
   handled: t("已处置", "Handled"),
   settled_by_telephone: t("属实，已电话处置", "Real, settled by telephone"),
   helped_at_home: t("居家处置", "Helped at home"),
   taken_to_hospital: t("已送医", "Taken to hospital"),
+  found_dead: t("发现已去世", "Found dead"),
   pipe_replaced: t("已更换管道", "Pipe replaced"),
   device_replaced: t("已更换设备", "Device replaced"),
   false_alarm: t("误报", "False alarm"),
   test: t("测试", "Test"),
   duplicate: t("重复", "Duplicate"),
 };
-export const outcomeLabel = labels(OUTCOMES);
+
+const CHECK_IN_ENDS = { well: t("答复平安", "Is well"), moved: t("恢复活动", "Somebody moved") };
+export const outcomeLabel = labels({ ...OUTCOMES, ...CHECK_IN_ENDS });
+
+export const checkInLabel = labels({
+  ...CHECK_IN_ENDS,
+  help: t("需要帮助", "Needs help"),
+  unanswered: t("无人应答", "Nobody answered"),
+  unreachable: t("无法询问", "Nobody could be asked"),
+  overtaken: t("提前转人工", "Staff or another alarm came first"),
+});
+
+export const receiptLabel = labels({
+  received: t("手机已收到", "Received"),
+  failed: t("运营商未能送达", "The carrier failed"),
+  picked_up: t("已接听", "Picked up"),
+  no_answer: t("未接听", "Not picked up"),
+});
+
+const WAYS: Record<string, string> = { device: "设备", link: "链接" };
 
 export const CALL_RESULTS = {
   reached: t("已接通", "Reached"),
@@ -86,6 +111,18 @@ export function seconds(text: string): string {
 const beyond = (side: string): string => (side === "over" ? "达到或高于" : "达到或低于");
 
 const REASONS: Phrases = [
+  [/^check-in: asked /g, () => "平安确认：询问"],
+  [
+    /^check-in: (late answer )?(\w+)(?:, from (.*) by (\S+))?$/g,
+    (_, late, result, who, way) => `平安确认：${late ? "迟到的答复，" : ""}${checkInLabel(result)}${who ? `（${who}，经${WAYS[way] ?? way}）` : ""}`,
+  ],
+  [/^closed by the check-in/g, () => "经平安确认办结"],
+  [/^receipt: (.*) by (\S+): (\w+)$/g, (_, who, channel, status) => `回执：${who}，${channel}，${receiptLabel(status)}`],
+  [/^new alarm: (\w+)/g, (_, kind) => `再次报警：${eventKindLabel(kindLabel(kind))}`],
+  [/^level (\d) cannot be reached(: )?/g, (_, level, more) => `第${level}级无法联系${more ? "，" : ""}`],
+  [/^the family was asked already(: )?/g, (_, more) => `已询问过家属${more ? "，" : ""}`],
+  [/nobody has moved since the check-in of (\S+)/g, (_, id) => `${id}的平安确认之后仍无活动`],
+  [/help was asked for at the check-in of ([\w-]+)/g, (_, id) => `在${id}的平安确认中答复需要帮助`],
   [
     /(\d+) readings of (\w+) at or (over|under) ([\d.]+) within (\d+) s/g,
     (_, n, kind, side, limit, s) => `${seconds(s)}内${eventKindLabel(kind)}读数${beyond(side)}${limit}共${n}次`,
@@ -153,6 +190,8 @@ const REASONS: Phrases = [
   [/a drill, started by (\S+)/g, (_, who) => `演练，由${staffName(who)}发起`],
   [/fired again: /g, () => "再次报警："],
   [/corrected: /g, () => "更正："],
+  [/released: (\S+) has lost access/g, (_, who) => `${staffName(who)}已无权处置，退回待办`],
+  [/\b(centre|district)\b(?!\))/g, (_, word) => (word === "centre" ? "指挥中心" : "全区")],
   [/no longer suppressed/g, () => "不再静默"],
   [/\((\w+)\)/g, (all, role) => (roleLabel(role) === role ? all : `（${roleLabel(role)}）`)],
   [/^(\w+): /g, (all, kind) => (actionLabel(kindLabel(kind)) === kind ? all : `${actionLabel(kindLabel(kind))}：`)],

@@ -46,6 +46,12 @@ export const workLabel = labels({
   feedback: t("已反馈", "Reported back"), verified: t("已核实", "Verified"), closed: t("已办结", "Closed"),
 });
 
+/** The state of work, unless the case is still checking in. */
+export function stateLabel({ work, check_in }: { work: string; check_in?: { asking: string } }): string {
+  if (!check_in?.asking) return workLabel(work);
+  return check_in.asking === "family" ? t("询问家属中", "Asking the family") : t("询问本人中", "Asking the resident");
+}
+
 export const eventKindLabel = labels({
   door: t("门磁", "Front door"), motion: t("人体感应", "Motion"), smoke: t("烟感", "Smoke"), gas: t("燃气", "Gas"),
   co: t("一氧化碳", "Carbon monoxide"), respiration: t("呼吸", "Respiration"), heart_rate: t("心率", "Heart rate"),

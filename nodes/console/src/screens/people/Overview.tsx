@@ -10,6 +10,7 @@ import { callees, CallList, RevealButton, useReveal } from "./CallList";
 import { useWord } from "./codes";
 import { joined } from "./describe";
 import { Health, Risks } from "./Health";
+import { Rescue } from "./Rescue";
 import { Benefits, Devices, NextActions, SiteRecords } from "./Lists";
 import type { Portrait } from "./Part";
 import Readings from "./Readings";
@@ -87,6 +88,7 @@ export function Overview({ portrait, residentKey }: { portrait: Portrait; reside
         </div>
         <div className="stack">
           <Family portrait={portrait} residentKey={residentKey} />
+          {!portrait.restricted && <Rescue residentKey={residentKey} />}
           <Health portrait={portrait} />
           <Benefits portrait={portrait} />
           <Devices portrait={portrait} />

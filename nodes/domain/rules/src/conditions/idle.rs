@@ -30,8 +30,8 @@ pub struct Idle {
 }
 
 /// Whether an event is somebody's movement.
-fn is_movement(sight: &Sight<'_>) -> bool {
-    sight.value > 0 || matches!(sight.kind, Kind::Door | Kind::Contact | Kind::Bed)
+pub fn is_movement(kind: Kind, is_positive: bool) -> bool {
+    is_positive || matches!(kind, Kind::Door | Kind::Contact | Kind::Bed)
 }
 
 /// A movement ends what was still until now: habit, as far as it was a habit. Beside it when the silence of
@@ -75,7 +75,10 @@ impl Conditions {
         registers: Directory<'_>,
         out: &mut Vec<Verdict>,
     ) {
-        let Some(slot) = sight.place.as_home().filter(|_| is_movement(sight)) else { return };
+        let Some(slot) = sight.place.as_home().filter(|_| is_movement(sight.kind, sight.value > 0))
+        else {
+            return;
+        };
         // A watch goes away with its wearer, and must not hide the stillness of those who stay.
         if sight.kind == Kind::Steps && pauses::is_wearer_away(self, sight.device, registers) {
             return;

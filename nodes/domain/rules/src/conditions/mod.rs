@@ -54,6 +54,7 @@ pub use clock::is_replay;
 pub use data_faults::check_data;
 pub use engine::Conditions;
 pub use erasure::erase_home;
+pub use idle::is_movement;
 pub use implied_rules::of_device_alarms;
 pub use kept::Kept;
 pub use pauses::Pause;

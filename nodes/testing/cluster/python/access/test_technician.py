@@ -39,11 +39,21 @@ def test_a_technician_reads_no_notes_of_caseworkers(api):
         api.fitter("Tasks/Step", task_id=task.task_id, step="take")
 
 
+def test_a_technician_reads_no_notes_in_the_history_of_a_case(api):
+    api("Events/Append", events=[sos("d02")])
+    (case,) = [it for it in api("Alerts/List").alerts if it.kind == "sos"]
+    api.worker("Alerts/Act", alert_id=case.alert_id, action="ack", note="her son drinks")
+    (whole,), (seen,) = (it("Alerts/List", alert_id=case.alert_id).alerts for it in (api.worker, api.fitter))
+    assert "drinks" in str(whole) and "drinks" not in str(seen) and len(seen.history) == len(whole.history)
+    assert [it("Access/GetMyself").is_technician for it in (api.worker, api.fitter)] == [False, True]
+
+
 def test_a_technician_does_no_casework_unless_they_are_a_caseworker_too(api):
     both = api.account("li", "technician", "caseworker")
     for rpc, request in [
         ("FieldWork/RecordAbsence", {"resident_key": "r02"}),
         ("FieldWork/EndAbsence", {"resident_key": "r02"}),
+        ("FieldWork/SetRescueNote", {"resident_key": "r02", "advice": "ring twice"}),
         ("FieldWork/RecordVisit", visit("v2") | {"resident_key": "r02"}),
         ("People/Correct", {"resident_key": "r02", "values": {"resident.status": "moved"}, "reason": "seen"}),
     ]:

@@ -12,6 +12,8 @@ from sign_in_methods import provider, secure  # noqa: F401
 
 # This cluster has no channel, so that its notices wait. test_console_tasks.py sets one up and tries it.
 CHANNELS = {"/hearth.v1.Cluster/SetChannel", "/hearth.v1.Cluster/TestChannel"}
+# Nor does an answer come back. test_check_in.py makes these calls.
+CHANNELS |= {"POST /v1/channels/{name}", "GET /check-in/{token}", "POST /check-in/{token}"}
 
 
 def test_every_rpc_and_route_succeeds(secure):  # noqa: F811

@@ -102,6 +102,8 @@ def field_work(api, _):
     api("FieldWork/RecordAbsence", resident_key="r03", reason="family")
     assert api("FieldWork/ListAbsences").absences
     api("FieldWork/EndAbsence", resident_key="r03")
+    note = api("FieldWork/SetRescueNote", resident_key="r03", key_holder="next door")
+    assert api("FieldWork/GetRescueNote", resident_key="r03") == note
     frail = next(scale for scale in api("FieldWork/ListScales").scales if scale.id == "frail")
     answers = {question.id: "no" for group in frail.groups for question in group.questions}
     assert api("FieldWork/RecordAssessment", assessment_id="a", scale="frail", answers=answers, **record).band.title
@@ -113,6 +115,7 @@ def field_work(api, _):
     assert api("People/GetRecord", resident_key="r00").fields
     corrected = api("People/Correct", resident_key="r03", values={"dwelling.floor": "3"}, reason="seen")
     assert api("People/UndoCorrection", correction_id=corrected.correction_id).state == "undone"
+    assert api("People/RecordChange", change="move", resident_key="r00", check=True).devices
 
 
 def tasks(api, _):
@@ -400,6 +403,9 @@ def operations(api, _):
     assert "notices go nowhere" in [finding.summary for finding in api("Cluster/Diagnose").findings]
     with pytest.raises(grpc.RpcError, match="no channel"):
         api("Cluster/TestChannel", name="sms")
+    api.http("POST /v1/channels/{name}?token=none", {"reference": "1-1-0000"}, status=401, name="sms")
+    for method in ("GET", "POST"):
+        api.http(f"{method} /check-in/{{token}}", "answer=well", status=404, token="1-1-0000-none")
     with pytest.raises(grpc.RpcError, match="is missing"):
         api("Cluster/SetChannel", name="duty", settings='{"robot": {"service": "wecom", "url_file": "url"}}')
 

@@ -17,6 +17,43 @@ def mac(key, message):
     return hmac.digest(key.encode(), message.encode(), "sha256")
 
 
+def check_aliyun_signature(request, query):
+    proof = dict(part.split("=") for part in request.headers["authorization"].split()[1].split(","))
+    lines = "".join(f"{name}:{request.headers[name]}\n" for name in proof["SignedHeaders"].split(";"))
+    parts = [request.command, "/", urlencode(sorted(query.items()), quote_via=quote), lines, proof["SignedHeaders"],
+             sha256(request.raw).hexdigest()]
+    signed = "ACS3-HMAC-SHA256\n" + sha256("\n".join(parts).encode()).hexdigest()
+    assert proof["Signature"] == mac(SECRET, signed).hex()
+
+
+class Gateways(BaseHTTPRequestHandler):
+    """Aliyun's SMS and calls, a robot with a keyword, and any other gateway. `sent` has what they have accepted."""
+
+    def do_POST(self):
+        url = urlsplit(self.path)
+        self.raw = self.rfile.read(int(self.headers.get("content-length", 0)))
+        query, fields = dict(parse_qsl(url.query)), json.loads(self.raw or "{}")
+        if url.path == "/":
+            check_aliyun_signature(self, query)
+            variables = json.loads(query.get("TemplateParam") or query.get("StartTtsParams") or "{}")
+            is_taken = all(1 <= len(it) <= 35 for it in variables.values())
+            fields = {"action": self.headers["x-acs-action"], **query, **variables}
+        elif url.path == "/robot":
+            text = fields["text"]["content"]
+            is_taken, fields = "预警" in text, {"link": text.splitlines()[-1]}
+        else:
+            is_taken = True
+        if is_taken:
+            self.server.sent.append(fields)
+        self.send_response(200)
+        self.end_headers()
+        answer = {"Code": "OK", "errcode": 0} if is_taken else {"Code": "isv.PARAM_LENGTH_LIMIT", "errcode": 310000}
+        self.wfile.write(json.dumps(answer).encode())
+
+    def log_message(self, *_):
+        pass
+
+
 class Providers(BaseHTTPRequestHandler):
     """Also the proxy, which serves a tunnel itself and connects to nothing."""
 
@@ -63,12 +100,7 @@ class Providers(BaseHTTPRequestHandler):
         return {"result": {"code": "OK"}}, f"{body['to']} {body['text']}"
 
     def aliyun(self, query, _):
-        proof = dict(part.split("=") for part in self.headers["authorization"].split()[1].split(","))
-        lines = "".join(f"{name}:{self.headers[name]}\n" for name in proof["SignedHeaders"].split(";"))
-        request = [self.command, "/", urlencode(sorted(query.items()), quote_via=quote), lines, proof["SignedHeaders"],
-                   sha256(self.raw).hexdigest()]
-        signed = "ACS3-HMAC-SHA256\n" + sha256("\n".join(request).encode()).hexdigest()
-        assert proof["Signature"] == mac(SECRET, signed).hex()
+        check_aliyun_signature(self, query)
         return {"Code": "OK"}, f"{query['PhoneNumbers']} {json.loads(query['TemplateParam'])['name']}"
 
     def blocked(self, query, _):

@@ -29,12 +29,15 @@ const kindLabel = labels({
   robot: t("群机器人", "Chat robot"),
   sms: t("短信", "SMS"),
   email: t("邮件", "E-mail"),
+  call: t("自动电话", "Automatic calls"),
+  mqtt: t("设备消息", "Messages to devices"),
 });
 const roleLabel = labels({
   centre: t("指挥中心", "centre"),
   grid_worker: t("网格员", "grid workers"),
   volunteer: t("志愿者", "volunteers"),
   fallback: t("兜底接收人", "fallback"),
+  resident: t("本人", "residents"),
   child: t("子女", "children"),
   spouse: t("配偶", "spouses"),
   neighbour: t("邻居", "neighbours"),
@@ -48,6 +51,8 @@ const occasionLabel = labels({
   informed: t("抄报", "For information"),
   reopened: t("重开", "Reopened"),
   closed: t("办结", "Closed"),
+  repeated: t("再次报警", "New alarm"),
+  check_in: t("平安确认", "Check-in"),
 });
 
 function Test({ channel: { name, kind }, onClose }: { channel: Channel; onClose: () => void }): ReactNode {
@@ -71,7 +76,8 @@ function Test({ channel: { name, kind }, onClose }: { channel: Channel; onClose:
             "This really sends one notice. It says that it is a test, and concerns no resident.",
           )}
         </p>
-        {kind === "sms" && <Field name="to" type="tel" label={t("手机号", "Mobile number")} required />}
+        {kind === "mqtt" && <Field name="to" label={t("设备编号", "Device")} required />}
+        {(kind === "sms" || kind === "call") && <Field name="to" type="tel" label={t("手机号", "Mobile number")} required />}
         {kind === "email" && <Field name="to" type="email" label={t("邮箱", "E-mail address")} required />}
       </Form>
     </Dialog>
@@ -138,9 +144,10 @@ function state({ error, sent, failed }: Channel): ReactNode {
 function ChannelList({ list }: { list: Api["ListChannelsResponse"] }): ReactNode {
   const [tested, setTested] = useState<Channel>();
   const regionLabel = useRegionLabel();
-  const takes = ({ roles, regions, reveals }: Channel): ReactNode => (
+  const takes = ({ kind, roles, regions, reveals }: Channel): ReactNode => (
     <>
-      {listed([...roles.map(roleLabel), ...regions.map(regionLabel)]) || t("全部通知", "All notices")}{" "}
+      {listed([...roles.map(roleLabel), ...regions.map(regionLabel)]) ||
+        (kind === "call" || kind === "mqtt" ? occasionLabel("check_in") : t("全部通知", "All notices"))}{" "}
       {reveals && <Tag tone="warning">{t("含姓名和电话", "With names and numbers")}</Tag>}
     </>
   );

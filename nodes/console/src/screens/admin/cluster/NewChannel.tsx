@@ -15,7 +15,7 @@ function channelOf({ kind, url, secret, address, security, user, from, staff, en
     return [{ email: { address, security, from, staff: staff || undefined, credentials: user ? "login" : undefined } }, { login: `${user}:${secret}` }];
   }
   if (kind === "aliyun") {
-    const [aliyun, body] = [{ access_key_id: user, sign_name, template_code }, '{"kind": "${kind}", "name": "${residents}"}'];
+    const [aliyun, body] = [{ access_key_id: user, sign_name, template_code }, '{"kind": "${kind}", "step": "${step}", "name": "${residents}", "place": "${address}"}'];
     return [{ sms: { url: endpoint, aliyun, body, secret_file: "secret", code: "/Code", success: ["OK"], permanent: ["isv.MOBILE_NUMBER_ILLEGAL"] } }, { secret }];
   }
   return [{ robot: { service: kind, url_file: "url", secret_file: secret && kind !== "wecom" ? "secret" : undefined } }, { url, secret }];
@@ -41,7 +41,7 @@ function fieldsOf(kind: string): ReactNode {
       <Field name="user" label="AccessKey ID" required />
       {secret("AccessKey Secret")}
       <Field name="sign_name" label={t("短信签名", "Signature")} required />
-      <Field name="template_code" label={t("模板编号", "Template code")} help={t("模板的变量须为 kind 和 name。", "Its variables must be kind and name.")} required />
+      <Field name="template_code" label={t("模板编号", "Template code")} help={t("模板的变量为 kind、step、name 和 place。", "Its variables are kind, step, name and place.")} required />
     </>
   ) : (
     <>

@@ -71,11 +71,43 @@ function policySpec(bands: Options, alertKinds: Options): Spec & { type: "list" 
   };
 }
 
+const waitsSpec = (label: string, help: string, blank: JsonObject): Spec => ({
+  type: "group",
+  label,
+  help,
+  blank,
+  fields: {
+    resident_s: { type: "seconds", label: t("等待本人答复", "Wait for the resident") },
+    family_s: { type: "seconds", label: t("等待家属答复", "Wait for the family") },
+    ...("quiet" in blank && {
+      quiet: { type: "tuple", label: t("免打扰时段（直接报警）", "Quiet hours, in which it rings at once"), parts: [timeOfDay(t("开始", "From")), timeOfDay(t("结束", "Until"))] },
+    }),
+  },
+});
+
+const CHECK_IN: Spec = {
+  type: "group",
+  label: t("报警前先做平安确认", "Check in before a case rings"),
+  help: t("先问本人，再问家属，无答复才报警。需要电话、设备消息或链接渠道。", "The resident is asked, then the family. It needs a channel for calls, devices or links."),
+  blank: { consent: "recorded", webhook: false },
+  fields: {
+    fall: waitsSpec(t("模型发现的跌倒", "A model's fall"), t("合计最多 90 秒。", "Up to 90 seconds in all."), { resident_s: 50, family_s: 30 }),
+    stillness: waitsSpec(t("长时间无活动", "Stillness"), t("合计最多 30 分钟。", "Up to 30 minutes in all."), { resident_s: 900, family_s: 840, quiet: ["22:00", "07:00"] }),
+    consent: {
+      type: "choice",
+      label: t("询问谁", "Who is asked"),
+      options: [["recorded", t("已登记同意的居民", "Residents who have agreed")], ["presumed", t("未拒绝的居民", "All who have not refused")]],
+    },
+    webhook: { type: "flag", label: t("对接系统会转达询问", "The webhook's receiver passes prompts on") },
+  },
+};
+
 const linkageSpec = (bands: Options, alertKinds: Options): Spec => ({
   type: "group",
   label: "",
   fields: {
     policies: policySpec(bands, alertKinds),
+    check_in: CHECK_IN,
     bands: {
       type: "list",
       label: t("时段", "Times of day"),

@@ -1,0 +1,120 @@
+//! Answers to a check-in, in time or late, and movement.
+
+use super::stages::{self, LINE};
+use super::{CheckInResult, REMEMBERED_US, RESIDENT, Uncertain};
+use crate::{Alert, MACHINE, Raise, Writer};
+use schema::calendar::MINUTE_US;
+use schema::{At, Refusal, Severity, words};
+use serde::{Deserialize, Serialize};
+
+/// Providers report a key press more than once. After this time a call for help is a new one.
+const SAME_CALL_US: i64 = 2 * MINUTE_US;
+/// How far a sensor's clock may be behind.
+const CLOCK_SKEW_US: i64 = 5 * MINUTE_US;
+
+// Stored by position: new ones go last.
+words! { Answer { Well "well", Help "help" } }
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Answered {
+    pub answer: Answer,
+    /// A person's key, or the device that was used.
+    pub person: String,
+    /// `device`, `link` or a channel.
+    pub via: String,
+}
+
+impl Answered {
+    pub(super) fn to_text(&self) -> String {
+        format!(", from {} by {}", self.person, self.via)
+    }
+
+    fn result(&self) -> CheckInResult {
+        match self.answer {
+            Answer::Well => CheckInResult::Well,
+            Answer::Help => CheckInResult::Help,
+        }
+    }
+}
+
+/// "I am well" closes a case only while it is checking in. "Help" rings whatever has become of the case.
+pub fn answer(
+    cases: &mut Writer<'_>,
+    at: At,
+    alert_id: &str,
+    by: &Answered,
+) -> Result<(), Refusal> {
+    let is_recent = |it: &&Alert| cases.clock_us < it.raised_us + REMEMBERED_US;
+    let Some(mut alert) = cases.alerts.get(alert_id).filter(is_recent).cloned() else {
+        return Err(Refusal::NotFound("this check-in is over".to_owned()));
+    };
+    let relative = alert.known_as(&by.person).filter(|it| it.role != RESIDENT);
+    if relative.is_some_and(|it| !cases.may_hear(&alert, &it.person, &it.role)) {
+        return Err(Refusal::Precondition("the resident has withdrawn their consent".to_owned()));
+    }
+    if alert.is_checking_in() {
+        match by.answer {
+            Answer::Well => stages::close_as_well(cases, at, &mut alert, by.result(), Some(by)),
+            Answer::Help => stages::ring(cases, at, &mut alert, by.result(), Some(by)),
+        }
+        cases.keep_alert(alert);
+        return Ok(());
+    }
+    let end = format!("{}{}", by.answer.as_str(), by.to_text());
+    let is_repeat = alert.history.iter().any(|line| {
+        line.actor_role == MACHINE.role
+            && line.reason.starts_with(LINE)
+            && line.reason.ends_with(&end)
+            && (by.answer == Answer::Well || line.at_us > cases.clock_us - SAME_CALL_US)
+    });
+    if is_repeat {
+        return Ok(());
+    }
+    stages::write_result(cases, at, &mut alert, by.result(), Some(by), true);
+    if let Some(check_in) = cases.casework.check_ins.get_mut(alert_id) {
+        check_in.late_answer = check_in.late_answer.max(Some(by.answer));
+    }
+    let reason = format!("help was asked for at the check-in of {alert_id}");
+    let raise = Raise { severity: Severity::Critical, level: 3, ..Raise::again(&alert, reason) };
+    cases.keep_alert(alert);
+    if by.answer == Answer::Help {
+        let ringing = cases.raise(at, raise);
+        crate::new_alarm::note_new_alarm(cases, at, &ringing, "help", cases.clock_us);
+    }
+    Ok(())
+}
+
+/// Somebody has moved at `at_us`, which ends a check-in about stillness.
+pub fn moved(cases: &mut Writer<'_>, at: At, alert_id: &str, device: &str, at_us: i64) {
+    let (Some(check_in), Some(alert)) =
+        (cases.casework.check_ins.get(alert_id), cases.alerts.get(alert_id))
+    else {
+        return;
+    };
+    // A housemate's movement says nothing about a finding that concerns one person.
+    let is_theirs =
+        !alert.is_of_one() || alert.devices.iter().chain(&check_in.devices).any(|it| it == device);
+    let is_awaited = alert.is_checking_in() || check_in.again_us > 0;
+    if check_in.finding != Uncertain::Stillness
+        || !is_theirs
+        || !is_awaited
+        || at_us < check_in.asked_us - CLOCK_SKEW_US
+    {
+        return;
+    }
+    let mut alert = alert.clone();
+    if alert.is_checking_in() {
+        stages::close_as_well(cases, at, &mut alert, CheckInResult::Moved, None);
+        cases.keep_alert(alert);
+    } else if let Some(check_in) = cases.casework.check_ins.get_mut(alert_id) {
+        check_in.again_us = 0;
+    }
+}
+
+/// A certain alarm has come from the same place, so the case waits no longer.
+pub fn overtake_check_in(cases: &mut Writer<'_>, at: At, alert_id: &str) {
+    if let Some(mut alert) = cases.alerts.get(alert_id).filter(|it| it.is_checking_in()).cloned() {
+        stages::ring(cases, at, &mut alert, CheckInResult::Overtaken, None);
+        cases.keep_alert(alert);
+    }
+}
