@@ -1,6 +1,6 @@
 //! A view's estimated memory, against what the store then takes.
 
-use features::estimate::{Traffic, added_bytes};
+use features::estimate::additions;
 use features::{FeatureView, Store};
 use schema::{EntityKind, Kind};
 
@@ -28,11 +28,11 @@ fn the_estimate_is_near_what_the_store_then_takes_and_nothing_for_what_it_keeps(
         let head = "name = 'v'\nentity = 'device'\nversion = 1";
         let text = format!("{head}\nfeature = [{{ name = 'f', kind = 'heart_rate', {feature} }}]");
         let view = FeatureView::parse(&text).unwrap();
-        let traffic = |_, _| Traffic { entities: WATCHES, per_day: Some(1_440.0) };
         let (with, without) = (filled(&[&view]), filled(&[]));
         let taken = with.memory_bytes() - without.memory_bytes();
-        let ratio = added_bytes(&without, &view, traffic) as f64 / taken as f64;
+        let each: f64 = additions(&without, &view).iter().map(|it| it.bytes(Some(1_440.0))).sum();
+        let ratio = each * WATCHES as f64 / taken as f64;
         assert!((0.5..2.0).contains(&ratio), "{feature}: {ratio}");
-        assert_eq!(added_bytes(&with, &view, traffic), 0);
+        assert!(additions(&with, &view).is_empty());
     }
 }

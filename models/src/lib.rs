@@ -21,7 +21,6 @@ mod error;
 mod evaluator;
 mod explain;
 mod feed;
-mod footprint;
 #[cfg(test)]
 mod garbage;
 mod golden;
@@ -59,7 +58,6 @@ pub use demands::{FeatureDemand, Priority, UnknownPriority};
 pub use digest::sha256_hex;
 pub use error::Error;
 pub use explain::{Explainer, Explanation, Link, Method, Structure};
-pub use footprint::Footprint;
 pub use golden::Golden;
 pub use graph::ignored_transform;
 pub use layout::Layout;
@@ -84,6 +82,6 @@ pub use validation::{Validation, validate};
 pub use view_fit::ViewColumn;
 
 pub use registry::{
-    By, Change, Compared, Digests, Gates, Killed, NANO, Outcome, Push, Registry, Route, Status,
-    Verdict, Version, bucket, in_canary, in_shadow,
+    By, Change, Compared, Digests, Footprint, Gates, Killed, NANO, Outcome, Push, Registry, Route,
+    Status, Verdict, Version, bucket, in_canary, in_shadow,
 };

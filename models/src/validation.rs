@@ -11,7 +11,7 @@ use crate::{
     Tensor, TensorSpec,
 };
 use features::{FeatureRows, Payload, ValueType};
-use metrics::process::MemoryGauge;
+use metrics::process::{MemoryGauge, SMALL_BYTES};
 
 /// Rows of one request that a model has to bear.
 const BATCH_ROWS: usize = 4096;
@@ -115,7 +115,7 @@ fn probe(model: &dyn Model, layout: &Layout, footprint: &mut Footprint) -> Resul
             (footprint.batch_rows, footprint.batch_ms) =
                 (count as u64, begun.elapsed().as_millis() as u64);
             footprint.batch_bytes = gauge.peak_bytes();
-        } else if footprint.batch_rows > 0 && gauge.peak_bytes() > Footprint::LIGHT_BYTES {
+        } else if footprint.batch_rows > 0 && gauge.peak_bytes() > SMALL_BYTES {
             return Err(Error::Model(format!(
                 "the model takes {} MiB of memory for {} rows, and fails for {count}: check the shapes inside it",
                 gauge.peak_bytes() >> 20,

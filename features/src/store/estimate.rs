@@ -12,55 +12,85 @@ use schema::{EntityKind, Kind};
 /// A series without tiles.
 const HEAD_BYTES: f64 = 32.0;
 
-/// How many entities report a kind, and how often each does.
+/// A series or a sequence that a view makes the store keep, or keep for longer, for each entity that sends a kind.
 #[derive(Clone, Copy, Debug)]
-pub struct Traffic {
-    pub entities: u64,
-    /// `None` if it is not known. A sequence then assumes its own rate, and a window one reading an hour.
-    pub per_day: Option<f64>,
+pub struct Addition {
+    pub entity: EntityKind,
+    /// `None` is every kind.
+    pub kind: Option<Kind>,
+    growth: Growth,
 }
 
-/// The bytes that a view adds to what the store keeps. The kind `None` is every kind.
-pub fn added_bytes(
-    store: &Store,
-    view: &FeatureView,
-    mut traffic: impl FnMut(EntityKind, Option<Kind>) -> Traffic,
-) -> u64 {
-    let mut bytes = 0.0;
-    for (&place, wanted) in Demands::of([view].into_iter(), &store.kinds).iter() {
-        let (deepest, kept) = (wanted.reach.deepest(), store.demands.matching(place, wanted));
-        if kept.is_some_and(|it| it.reach.deepest() >= deepest) {
-            continue;
+#[derive(Clone, Copy, Debug)]
+enum Growth {
+    /// `kept` is empty for a new series.
+    Series {
+        part: Part,
+        kept: Option<Reach>,
+        wanted: Reach,
+    },
+    Sequence {
+        rate_hz: f64,
+        is_acceleration: bool,
+        kept_us: i64,
+        wanted_us: i64,
+    },
+}
+
+/// The longest window of a series, if it has any.
+type Reach = Option<Window>;
+
+impl Addition {
+    /// For one entity. Without its readings a day, a sequence assumes its own rate, and a window one an hour.
+    pub fn bytes(&self, per_day: Option<f64>) -> f64 {
+        match self.growth {
+            Growth::Series { part, kept, wanted } => {
+                let size = |deepest| series_bytes(part, deepest, per_day.unwrap_or(24.0));
+                size(wanted) - kept.map_or(0.0, size)
+            }
+            Growth::Sequence { rate_hz, is_acceleration, kept_us, wanted_us } => {
+                let size = |reach_us: i64| {
+                    let samples = rate_hz * reach_us as f64 / 1e6;
+                    let events = per_day.map(|it| it * reach_us as f64 / DAY_US as f64);
+                    let bytes = if is_acceleration {
+                        // A packet has about a second of samples, of three numbers each.
+                        12.0 * samples + (READING_BYTES as i64 * reach_us) as f64 / 1e6
+                    } else {
+                        READING_BYTES as f64 * events.unwrap_or(samples)
+                    };
+                    bytes.min(TAIL_BYTES_MAX as f64)
+                };
+                size(wanted_us) - size(kept_us)
+            }
         }
-        let Traffic { entities, per_day } = traffic(place.0, wanted.kind(place.1));
-        let size = |deepest| series_bytes(place.2, deepest, per_day.unwrap_or(24.0));
-        bytes +=
-            entities as f64 * (size(deepest) - kept.map_or(0.0, |it| size(it.reach.deepest())));
+    }
+}
+
+/// What a view needs beyond what the store keeps for others.
+pub fn additions(store: &Store, view: &FeatureView) -> Vec<Addition> {
+    let mut all = Vec::new();
+    for (&place, demand) in Demands::of([view].into_iter(), &store.kinds).iter() {
+        let kept = store.demands.matching(place, demand).map(|it| it.reach.deepest());
+        let wanted = demand.reach.deepest();
+        if kept < Some(wanted) {
+            let growth = Growth::Series { part: place.2, kept, wanted };
+            all.push(Addition { entity: place.0, kind: demand.kind(place.1), growth });
+        }
     }
     let mut sequences: Vec<_> = view.sequences().iter().map(|it| &it.1).collect();
     sequences.sort_by_key(|it| (it.kind.as_str(), -it.reach_us()));
     sequences.dedup_by_key(|it| it.kind.as_str());
     for sequence in sequences {
         let Some(kind) = store.kinds.resolve(&sequence.kind) else { continue };
-        let kept_us = store.samples.reach_us(view.entity(), kind);
-        if kept_us >= sequence.reach_us() {
-            continue;
+        let (kept_us, wanted_us) =
+            (store.samples.reach_us(view.entity(), kind), sequence.reach_us());
+        if kept_us < wanted_us {
+            let (rate_hz, is_acceleration) = (sequence.rate_hz, sequence.is_acceleration());
+            let growth = Growth::Sequence { rate_hz, is_acceleration, kept_us, wanted_us };
+            all.push(Addition { entity: view.entity(), kind: Some(kind), growth });
         }
-        let Traffic { entities, per_day } = traffic(view.entity(), Some(kind));
-        let size = |reach_us: i64| {
-            let samples = sequence.rate_hz * reach_us as f64 / 1e6;
-            let events = per_day.map(|it| it * reach_us as f64 / DAY_US as f64);
-            let bytes = if sequence.is_acceleration() {
-                // A packet has about a second of samples, of three numbers each.
-                12.0 * samples + (READING_BYTES as i64 * reach_us) as f64 / 1e6
-            } else {
-                READING_BYTES as f64 * events.unwrap_or(samples)
-            };
-            bytes.min(TAIL_BYTES_MAX as f64)
-        };
-        bytes += entities as f64 * (size(sequence.reach_us()) - size(kept_us));
     }
-    bytes as u64
+    all
 }
 
 /// Each stretch between two windows has a tile for every hop with a reading.

@@ -12,6 +12,7 @@
 )]
 
 mod error;
+mod footprint;
 mod gates;
 mod name;
 mod registry;
@@ -20,6 +21,7 @@ mod steps;
 mod version;
 
 pub use error::Error;
+pub use footprint::Footprint;
 pub use gates::{Compared, Gates, NANO};
 pub use name::check_name;
 pub use registry::{Killed, Registry};

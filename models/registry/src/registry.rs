@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::Footprint;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
@@ -257,6 +258,25 @@ impl Registry {
         self.models.iter().flat_map(|(name, entry)| {
             entry.versions.values().map(move |each| (name.as_str(), each))
         })
+    }
+
+    /// What each node has measured, by model, version and node.
+    pub fn footprints(&self) -> Vec<(&str, &str, u64, Footprint)> {
+        let all = self.versions().flat_map(|(name, known)| {
+            let verdicts = known.verdicts.iter();
+            verdicts
+                .filter_map(move |(node, it)| Some((name, &*known.version, *node, it.footprint?)))
+        });
+        all.collect()
+    }
+
+    pub fn restore_footprints(&mut self, all: Vec<(String, String, u64, Footprint)>) {
+        for (name, version, node, footprint) in all {
+            let known = self.version_mut(&name, &version).ok();
+            if let Some(verdict) = known.and_then(|it| it.verdicts.get_mut(&node)) {
+                verdict.footprint = Some(footprint);
+            }
+        }
     }
 
     pub fn names(&self) -> impl Iterator<Item = &str> {

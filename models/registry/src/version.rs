@@ -132,6 +132,9 @@ pub struct Verdict {
     pub row_ns: u64,
     /// In the log's time; set when it is applied.
     pub at_us: i64,
+    /// Set once it has passed the validation by `checked_by`. It is stored in a section of its own.
+    #[serde(skip)]
+    pub footprint: Option<crate::Footprint>,
 }
 
 /// Stored by position: new ones go to the end.

@@ -45,6 +45,7 @@ fn verdict(outcome: Outcome, said: &str) -> Verdict {
         golden_rows: 3,
         took_ms: 1,
         row_ns: 100,
+        footprint: None,
         at_us: 0,
     }
 }

@@ -14,6 +14,8 @@ pub trait ScoringState: Sync {
     fn clock_us(&self) -> i64;
     /// The cluster's compatibility level. Features may be computed differently after it has changed.
     fn level_number(&self) -> u32;
+    /// Whether every node can store a model's footprint with its version.
+    fn stores_footprints(&self) -> bool;
     fn score_format(&self) -> ScoreFormat;
     fn zone(&self) -> &Zone;
     fn features(&self) -> &Store;

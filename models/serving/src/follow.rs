@@ -5,8 +5,9 @@
 //! file. Its model is loaded then too, unless `is_preloaded` leaves that to the first call.
 
 use crate::Serving;
-use crate::validator::Finding;
+use crate::validator::{Finding, Trial};
 use crate::{Loaded, ServingError, memory};
+use metrics::process::SMALL_BYTES;
 use models::{Footprint, Outcome, Package, Status, Verdict};
 use registry::Registry;
 use scores::{ModelRecord, ModelReport};
@@ -34,7 +35,8 @@ type Key = (String, String);
 /// What has to be done here, by one look at the registry.
 #[derive(Default)]
 struct Work {
-    revision: u64,
+    /// The registry's revision, and whether it stores footprints.
+    revision: (u64, bool),
     take_in: Vec<(Arc<ModelRecord>, Option<Verdict>)>,
     let_go: Vec<Key>,
 }
@@ -79,9 +81,9 @@ pub(crate) async fn follow_registry(serving: Arc<Serving>) {
     }
 }
 
-fn look(serving: &Serving, seen: Option<u64>) -> Work {
+fn look(serving: &Serving, seen: Option<(u64, bool)>) -> Work {
     let state = serving.host.state();
-    let revision = state.scoring().registry.revision();
+    let revision = (state.scoring().registry.revision(), state.stores_footprints());
     let mut work = Work { revision, ..Work::default() };
     if seen == Some(revision) {
         return work;
@@ -112,7 +114,9 @@ fn look(serving: &Serving, seen: Option<u64>) -> Work {
         let own = known.verdicts.get(&serving.host.node_id());
         let is_told = own.is_some_and(|own| {
             own.outcome == Outcome::Refused
-                || (own.outcome == Outcome::Ready && own.checked_by == own_word)
+                || (own.outcome == Outcome::Ready
+                    && own.checked_by == own_word
+                    && own.footprint.is_some() == state.stores_footprints())
         });
         let is_rejected = own.is_some_and(|own| own.outcome == Outcome::Refused);
         if is_rejected || (is_same && is_told && !needs_load) {
@@ -128,16 +132,29 @@ fn look(serving: &Serving, seen: Option<u64>) -> Work {
 /// Whether a version is loaded before anybody asks for it: it serves, or it is small and a user has pushed it to
 /// serve next.
 fn is_preloaded(serving: &Serving, registry: &Registry, record: &ModelRecord) -> bool {
-    let is_light = || {
-        let measured = serving.models.measured(&record.blob).zip(serving.models.runtime().ok());
-        measured.is_some_and(|(trial, runtime)| memory::is_light(&trial.footprint, runtime))
-    };
+    let is_light = || peak_bytes(serving, registry, record).is_some_and(|it| it <= SMALL_BYTES);
     registry.version(&record.name, &record.version).is_ok_and(|known| {
         let is_newer =
             registry.active(&record.name).is_none_or(|it| it.pushed_us <= known.pushed_us);
         matches!(known.status, Status::Shadow | Status::Canary | Status::Active)
             || (is_newer && known.author != SHIPPED_AUTHOR && is_light())
     })
+}
+
+/// The validation that a version has passed on this node.
+fn measured(serving: &Serving, registry: &Registry, record: &ModelRecord) -> Option<Verdict> {
+    let known = registry.version(&record.name, &record.version).ok();
+    // A refused version may have been pushed again with other files.
+    let known = known.filter(|it| it.digests == record.digests);
+    serving
+        .models
+        .measured(&record.blob, known.and_then(|it| it.verdicts.get(&serving.host.node_id())))
+}
+
+/// What loading a version takes on this node, once that is measured.
+fn peak_bytes(serving: &Serving, registry: &Registry, record: &ModelRecord) -> Option<u64> {
+    let sessions = serving.models.runtime().ok()?.sessions();
+    Some(measured(serving, registry, record)?.footprint?.peak_bytes(sessions))
 }
 
 /// Refuses a user's version that has ended this node, until somebody revives its model.
@@ -150,7 +167,7 @@ fn check_blame(serving: &Serving, name: &str, version: &str) -> Result<(), Strin
             registry.version(name, version).is_ok_and(|it| it.author == SHIPPED_AUTHOR);
         (is_shipped, revivals.map(|it| it.at_us).max())
     };
-    if is_shipped || !serving.models.trials.is_blamed(&models::work_name(name, version), revived_us)
+    if is_shipped || !serving.models.deaths.is_blamed(&models::work_name(name, version), revived_us)
     {
         return Ok(());
     }
@@ -168,7 +185,7 @@ async fn take_in(
 ) -> Result<(), ServingError> {
     let key = (record.name.clone(), record.version.clone());
     let outcome = look_and_load(serving, record, own.as_ref()).await;
-    let verdict = match outcome {
+    let mut verdict = match outcome {
         Ok(verdict) => verdict,
         Err(error) => {
             not_ready(serving, key, &error.to_string());
@@ -180,10 +197,12 @@ async fn take_in(
     } else {
         not_ready(serving, key, &verdict.said);
     }
+    verdict.footprint = verdict.footprint.filter(|_| serving.host.state().stores_footprints());
     let is_news = own.as_ref().is_none_or(|own| {
         own.outcome != verdict.outcome
             || own.checked_by != verdict.checked_by
             || own.said != verdict.said
+            || own.footprint != verdict.footprint
     });
     if is_news {
         report(serving, record, verdict.clone()).await?;
@@ -213,15 +232,21 @@ async fn look_and_load(
     own: Option<&Verdict>,
 ) -> Result<Verdict, ServingError> {
     let models = &serving.models;
-    let in_memory = models.in_memory(&record.name, &record.version);
+    let passed = || measured(serving, &serving.host.state().scoring().registry, record);
     if let Err(why) = check_blame(serving, &record.name, &record.version)
         .and_then(|()| check_memory(serving, record))
     {
-        return Ok(models.validator.trial(Finding::Unable(why)).verdict);
+        return Ok(match passed() {
+            Some(it) => Verdict { outcome: Outcome::Unable, said: why, took_ms: 0, ..it },
+            None => models.validator.verdict(Finding::Unable(why)),
+        });
     }
     // Brings it to this node, whatever is known of it.
     let package = serving.host.package(record.blob).await?;
-    let mut trial = models.validate(record.blob, package.clone()).await;
+    let mut trial = match passed() {
+        Some(verdict) => Trial { verdict, lacked_memory: false },
+        None => models.validate(record.blob, package.clone()).await,
+    };
     // A version that people have approved is not given up because one node is short of memory.
     let is_approved = {
         let state = serving.host.state();
@@ -234,7 +259,7 @@ async fn look_and_load(
     if trial.verdict.outcome != Outcome::Ready {
         return Ok(trial.verdict);
     }
-    if let Some(loaded) = in_memory {
+    if let Some(loaded) = models.in_memory(&record.name, &record.version) {
         if own.is_some_and(|own| {
             own.outcome == Outcome::Ready && own.checked_by == trial.verdict.checked_by
         }) {
@@ -242,7 +267,8 @@ async fn look_and_load(
             preload(serving, record, loaded).await?;
         }
     } else {
-        let loaded = Arc::new(unpack(serving, package, trial.footprint).await?);
+        let loaded =
+            Arc::new(unpack(serving, package, trial.verdict.footprint.unwrap_or_default()).await?);
         preload(serving, record, Arc::clone(&loaded)).await?;
         let key = (record.name.clone(), record.version.clone());
         models.loaded.write().insert(key, loaded);
@@ -251,15 +277,17 @@ async fn look_and_load(
     Ok(trial.verdict)
 }
 
-/// Spares a version that cannot be loaded the unpacking at every attempt.
+/// Whether the node has the memory to unpack a version, which holds two copies of it, and to load it if that is due.
 fn check_memory(serving: &Serving, record: &ModelRecord) -> Result<(), String> {
-    let models = &serving.models;
-    let is_due = models.in_memory(&record.name, &record.version).is_none()
-        && is_preloaded(serving, &serving.host.state().scoring().registry, record);
-    match models.measured(&record.blob).zip(models.runtime().ok()).filter(|_| is_due) {
-        Some((trial, runtime)) => memory::check_load(&trial.footprint, runtime),
-        None => Ok(()),
+    if serving.models.is_loaded(&record.name, &record.version) {
+        return Ok(());
     }
+    let peak = {
+        let state = serving.host.state();
+        let registry = &state.scoring().registry;
+        peak_bytes(serving, registry, record).filter(|_| is_preloaded(serving, registry, record))
+    };
+    memory::check_load(peak.unwrap_or(0).max(2 * record.size_bytes))
 }
 
 async fn preload(
@@ -283,7 +311,7 @@ pub(crate) async fn bring_in(
     if trial.verdict.outcome != Outcome::Ready {
         return Err(ServingError::NotReady { said: trial.verdict.said });
     }
-    let loaded = unpack(serving, package, trial.footprint).await?;
+    let loaded = unpack(serving, package, trial.verdict.footprint.unwrap_or_default()).await?;
     check_blame(serving, loaded.name(), loaded.version())
         .map_err(|said| ServingError::NotReady { said })?;
     blocking(move || loaded.ensure_running().map(|()| loaded)).await
@@ -312,7 +340,7 @@ pub(crate) async fn unpack(
     blocking(work).await
 }
 
-async fn blocking<T: Send + 'static>(
+pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ServingError> + Send + 'static,
 ) -> Result<T, ServingError> {
     tokio::task::spawn_blocking(work)

@@ -1,23 +1,18 @@
 //! Admits loads and large runs by their measured memory, and by what the node can spare.
 
-use crate::trials::LOADING;
+use crate::deaths::LOADING;
 use crate::{Loaded, ServingError};
 use metrics::in_flight::Work;
-use metrics::process::spare_memory;
+use metrics::process::{SMALL_BYTES, memory_budget, spare_memory};
 use models::{Footprint, Manifest, Runtime};
 use parking_lot::Mutex;
 
 /// Large models are loaded one at a time, so that each sees what the others have taken.
 static LARGE_LOAD: Mutex<()> = Mutex::new(());
 
-pub(crate) fn is_light(footprint: &Footprint, runtime: &Runtime) -> bool {
-    footprint.peak_bytes(runtime.sessions()) <= Footprint::LIGHT_BYTES
-}
-
-/// Says why the node cannot load a model now.
-pub(crate) fn check_load(footprint: &Footprint, runtime: &Runtime) -> Result<(), String> {
-    let needed = footprint.peak_bytes(runtime.sessions());
-    if is_light(footprint, runtime) || needed <= spare_memory() {
+/// Says why the node cannot take so much memory for a model now.
+pub(crate) fn check_load(needed: u64) -> Result<(), String> {
+    if needed <= spare_memory() {
         return Ok(());
     }
     Err(format!(
@@ -33,11 +28,12 @@ pub(crate) fn admit_load<T>(
     runtime: &Runtime,
     load: impl FnOnce() -> Result<T, models::Error>,
 ) -> Result<T, models::Error> {
-    if is_light(footprint, runtime) {
+    let needed = footprint.peak_bytes(runtime.sessions());
+    if needed <= SMALL_BYTES {
         return load();
     }
     let _turn = LARGE_LOAD.lock();
-    check_load(footprint, runtime).map_err(models::Error::Run)?;
+    check_load(needed).map_err(models::Error::Run)?;
     let _named =
         Work::begin(&format!("{LOADING}{}", models::work_name(&manifest.name, &manifest.version)));
     load()
@@ -59,10 +55,10 @@ impl Loaded {
         let row_bytes = self.footprint().row_bytes();
         let needed = row_bytes * rows as u64;
         // A text model runs its rows one by one.
-        if needed <= Footprint::LIGHT_BYTES || self.lazy.layout.tokenizer.is_some() {
+        if needed <= SMALL_BYTES || self.lazy.layout.tokenizer.is_some() {
             return Ok(());
         }
-        let rows_max = ((spare_memory() / 2).max(Footprint::LIGHT_BYTES) / row_bytes).max(1);
+        let rows_max = (memory_budget() / row_bytes).max(1);
         if rows as u64 <= rows_max {
             return Ok(());
         }

@@ -44,6 +44,10 @@ impl ScoringState for MemoryState {
         0
     }
 
+    fn stores_footprints(&self) -> bool {
+        false
+    }
+
     fn score_format(&self) -> ScoreFormat {
         ScoreFormat::WithBases
     }

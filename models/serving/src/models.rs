@@ -1,9 +1,9 @@
 //! The models of a node, and scores by entity.
 
 use crate::archive::Archive;
+use crate::deaths::Deaths;
 use crate::lazy_model::LazyModel;
 use crate::rows::no_view;
-use crate::trials::Trials;
 use crate::validator::{Finding, Trial, Validator};
 use crate::watch::Groups;
 use crate::wording::Wording;
@@ -11,12 +11,12 @@ use crate::{Loaded, Row, RowRules, Runs, Scored, ServingError, Shadows};
 use bytes::Bytes;
 use config::ValidatorLimits;
 use features::{Asked, FeatureVector, FeatureView};
-use models::{Batch, Footprint, Manifest, Outcome, Repository, Runtime};
+use models::{Batch, Footprint, Manifest, Outcome, Repository, Runtime, Verdict};
 use parking_lot::{Mutex, RwLock};
 use schema::EntityKind;
 use scores::ScoringState;
 use scores::Views;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -39,12 +39,15 @@ pub struct Models {
     pub(crate) archive: Mutex<Archive>,
     groups: Groups,
     pub(crate) validator: Validator,
-    pub(crate) trials: Trials,
+    /// The newest packages that have passed their validation since the start, by their SHA-256.
+    passed: Mutex<VecDeque<([u8; 32], Verdict)>>,
+    pub(crate) deaths: Deaths,
     pub shadows: Shadows,
 }
 
 /// The longest document that is shown, in bytes; the package has it whole.
 const DOCUMENT_BYTES_MAX: u64 = 64 * 1024;
+const PASSED_MAX: usize = 1_024;
 
 impl Models {
     /// Never fails: what is missing is said by every call that needs it, and the rest goes on.
@@ -71,7 +74,8 @@ impl Models {
             archive: Mutex::default(),
             groups,
             validator: Validator::new(library, limits),
-            trials: Trials::open(folder),
+            passed: Mutex::default(),
+            deaths: Deaths::open(folder),
             shadows: Shadows::default(),
         }
     }
@@ -196,24 +200,36 @@ impl Models {
     /// Checks a package as it would be served, in a process of its own; called before it is let into
     /// the registry, and by every node for itself. An error is about this node.
     pub async fn validate(&self, blob: [u8; 32], package: Bytes) -> Trial {
-        if let Some(known) = self.measured(&blob) {
-            return known;
+        if let Some(verdict) = self.measured(&blob, None) {
+            return Trial { verdict, lacked_memory: false };
         }
         let trial = match self.runtime() {
             Ok(_) => self.validator.validate(package).await,
-            Err(error) => self.validator.trial(Finding::Unable(error.to_string())),
+            Err(error) => {
+                let verdict = self.validator.verdict(Finding::Unable(error.to_string()));
+                Trial { verdict, lacked_memory: false }
+            }
         };
         // A refusal is looked at again: the machine may have been busy.
         if trial.verdict.outcome == Outcome::Ready {
-            self.trials.keep(&blob, trial.clone());
+            let mut passed = self.passed.lock();
+            passed.truncate(PASSED_MAX - 1);
+            passed.push_front((blob, trial.verdict.clone()));
         }
         trial
     }
 
-    /// The trial that a package has passed with this program and library.
-    pub fn measured(&self, blob: &[u8; 32]) -> Option<Trial> {
-        let is_current = |it: &Trial| it.verdict.checked_by == self.validator.checked_by();
-        self.trials.get(blob).filter(|it| self.runtime.is_ok() && is_current(it))
+    /// The validation that a package has passed with this program and library. `stored` is this node's verdict in
+    /// the registry, which keeps the measurement while the node is unable to load the version.
+    pub(crate) fn measured(&self, blob: &[u8; 32], stored: Option<&Verdict>) -> Option<Verdict> {
+        self.runtime.as_ref().ok()?;
+        let own = self.validator.checked_by();
+        match stored.filter(|it| it.footprint.is_some() && it.checked_by == own) {
+            Some(it) => {
+                Some(Verdict { outcome: Outcome::Ready, said: String::new(), ..it.clone() })
+            }
+            None => self.passed.lock().iter().find(|it| it.0 == *blob).map(|it| it.1.clone()),
+        }
     }
 
     /// The view that the manifest names, with just its features: the one that comes with the package, or

@@ -31,35 +31,55 @@ pub fn with_typed_view(serving: &Serving, package: Package) -> Result<Package, S
     }
 }
 
-/// Holds the package's rows against the view that its model will read. Gives the text of a view that comes with
-/// the package and is not known yet, and what is to be told of the push.
+/// The view that a package's model will read.
+#[derive(Debug)]
+pub struct BoundView {
+    /// The text of a view that comes with the package and is not known yet.
+    pub new_text: Option<String>,
+    pub view: Option<Arc<FeatureView>>,
+}
+
+pub fn bind_view(serving: &Serving, package: &Package) -> Result<BoundView, ServingError> {
+    let own = own_view(package)?;
+    let state = serving.host.state();
+    let new = own.as_ref().filter(|(text, own)| !is_known(&state.scoring().views, text, own));
+    let new_text = new.map(|(text, _)| (*text).to_owned());
+    let view = Models::view_for(package.manifest(), own.map(|it| it.1), &state.scoring().views)?;
+    Ok(BoundView { new_text, view })
+}
+
+/// Parses the package's tables, which it then keeps. Validate it first: only that bounds the memory which this takes.
+pub async fn read_tables(package: Package) -> Result<Package, ServingError> {
+    crate::follow::blocking(move || {
+        drop((package.golden(), package.background()));
+        Ok(package)
+    })
+    .await
+}
+
+/// Holds the package's rows against the view that its model will read, and returns the notes for the push.
 pub fn of_view(
     serving: &Serving,
     package: &Package,
-) -> Result<(Option<String>, Vec<String>), ServingError> {
-    let own = own_view(package)?;
+    view: Option<&FeatureView>,
+) -> Result<Vec<String>, ServingError> {
+    let Some(view) = view else { return Ok(Vec::new()) };
     let manifest = package.manifest();
-    let state = serving.host.state();
-    let new = own.as_ref().filter(|(text, own)| !is_known(&state.scoring().views, text, own));
-    let new = new.map(|(text, _)| (*text).to_owned());
-    let view = Models::view_for(manifest, own.map(|(_, own)| own), &state.scoring().views);
-    let Some(view) = view? else {
-        return Ok((None, Vec::new()));
-    };
     let warning = manifest
         .confirm
-        .map_or(Ok(None), |it| it.check_inputs(&view, package.golden().ok().flatten().as_ref()))
+        .map_or(Ok(None), |it| it.check_inputs(view, package.golden().ok().flatten().as_ref()))
         .map_err(|problem| ServingError::Invalid(format!("manifest.toml: {problem}")))?;
-    let Err(error) = package.check_view(&view_columns(&*state, &view)) else {
-        return Ok((new, Vec::from_iter(warning)));
+    let columns = view_columns(&*serving.host.state(), view);
+    let Err(error) = package.check_view(&columns) else {
+        return Ok(Vec::from_iter(warning));
     };
     let digests = package.digests();
     let this = (manifest.name.as_str(), manifest.version.as_str(), digests.model.as_str());
-    let is_first = FIRST.contains(&this);
+    let (is_first, state) = (FIRST.contains(&this), serving.host.state());
     if is_first
         || state.scoring().models.values().any(|known| known.digests.package == digests.package)
     {
-        return Ok((new, vec![error.to_string()]));
+        return Ok(vec![error.to_string()]);
     }
     Err(error.into())
 }

@@ -57,10 +57,9 @@ impl jobs::Job for ValidateModel {
 }
 
 /// What this node found out about a package.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub struct Trial {
     pub verdict: Verdict,
-    pub footprint: Footprint,
     /// It was refused for want of the node's memory, which may be free later.
     pub lacked_memory: bool,
 }
@@ -99,24 +98,20 @@ impl Validator {
             }
             ended => ended.unwrap_or_else(|error| explain(&error)),
         };
-        let mut trial = Trial { lacked_memory, ..self.trial(finding) };
-        trial.verdict.took_ms = begun.elapsed().as_millis() as u32;
-        trial
+        let took_ms = begun.elapsed().as_millis() as u32;
+        Trial { verdict: Verdict { took_ms, ..self.verdict(finding) }, lacked_memory }
     }
 
-    pub(crate) fn trial(&self, finding: Finding) -> Trial {
-        let none = Footprint::default();
+    pub(crate) fn verdict(&self, finding: Finding) -> Verdict {
         let (outcome, said, golden_rows, row_ns, footprint) = match finding {
             Finding::Valid { golden_rows, row_ns, footprint } => {
-                (Outcome::Ready, String::new(), golden_rows, row_ns, footprint)
+                (Outcome::Ready, String::new(), golden_rows, row_ns, Some(footprint))
             }
-            Finding::Refused(why) => (Outcome::Refused, why, 0, 0, none),
-            Finding::Unable(why) => (Outcome::Unable, why, 0, 0, none),
+            Finding::Refused(why) => (Outcome::Refused, why, 0, 0, None),
+            Finding::Unable(why) => (Outcome::Unable, why, 0, 0, None),
         };
         let checked_by = self.checked_by();
-        let verdict =
-            Verdict { outcome, said, checked_by, golden_rows, took_ms: 0, row_ns, at_us: 0 };
-        Trial { verdict, footprint, lacked_memory: false }
+        Verdict { outcome, said, checked_by, golden_rows, took_ms: 0, row_ns, at_us: 0, footprint }
     }
 }
 

@@ -88,12 +88,21 @@ impl Subscription for Cases {
     }
 }
 
-/// It has no position: each node begins with the open cases.
+/// Each node begins with the open cases, and with those that were closed from the position on.
 impl Subscription for FamilyFeedRequest {
     type Update = FamilyUpdate;
 
     async fn open(channel: Channel, request: Request<Self>) -> Opened<FamilyUpdate> {
         alerts_client(channel).family_feed(request).await
+    }
+
+    fn begin_at(&mut self, log_index: u64) {
+        self.from_log_index = log_index;
+    }
+
+    fn advance(&mut self, update: &FamilyUpdate) -> bool {
+        self.from_log_index = self.from_log_index.max(update.log_index);
+        true
     }
 }
 

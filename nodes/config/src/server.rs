@@ -124,6 +124,8 @@ pub struct Limits {
     pub inferences_in_flight: usize,
     /// Queued inferences of one priority. More give RESOURCE_EXHAUSTED.
     pub waiting_inferences: usize,
+    /// How many homes will have devices, for the estimate of a view's memory; 0 means all homes in the register.
+    pub planned_homes: u64,
     /// DuckDB's memory for all queries. They spill up to 16 GiB to disk, then fail with RESOURCE_EXHAUSTED.
     pub warehouse_mib: usize,
     /// DuckDB's threads; 0 means one for each processor.
@@ -145,6 +147,7 @@ impl Default for Limits {
             rows_per_request: 4_096,
             inferences_in_flight: 4_096,
             waiting_inferences: 1_024,
+            planned_homes: 0,
             warehouse_mib: 1_024,
             warehouse_threads: 0,
             query_ms: 30_000,

@@ -1,10 +1,14 @@
-//! Runs work on users' files in a child process of this program, with limits on memory and time.
+//! Runs users' work in child processes of this program: a job for one file, or a service that stays.
 
+mod channel;
 mod child;
-mod frames;
+pub mod frames;
+mod service;
 mod supervisor;
 
+pub use channel::Channel;
 pub use child::serve;
+pub use service::{Health, Parent, Service, lower_priority};
 pub use supervisor::run;
 
 use serde::de::DeserializeOwned;
@@ -33,12 +37,20 @@ pub struct Limits {
     pub seconds: u64,
 }
 
+/// The first frame of a job's input. The job and its files follow.
+#[derive(Serialize, Deserialize)]
+struct Header {
+    limits: Limits,
+    keeps_priority: bool,
+    files: usize,
+}
+
 impl Limits {
     /// Enough for the largest file that an import takes.
     pub const OFFICE_FILE: Self = Self { address_space_mib: 8 << 10, seconds: 300 };
 
     fn memory_bytes(self) -> u64 {
-        let share = (metrics::process::spare_memory() / 2).max(MEMORY_BYTES_MIN);
+        let share = metrics::process::memory_budget().max(MEMORY_BYTES_MIN);
         share.min(self.address_space_mib << 20)
     }
 }

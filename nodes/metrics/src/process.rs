@@ -2,6 +2,10 @@
 
 use std::fs::read_to_string;
 use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+/// What the warehouse's process takes, as its supervisor last measured. It shares the node's limit.
+pub static WAREHOUSE_BYTES: AtomicU64 = AtomicU64::new(0);
 
 #[derive(Clone, Copy, Debug)]
 pub struct Usage {
@@ -14,28 +18,36 @@ fn number(text: &str, label: &str) -> Option<u64> {
     text.lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
 }
 
-/// Resident bytes, and what they can grow to: by what the machine has left, within the control group's limit
-/// and those of `ulimit`.
+/// Resident bytes with the warehouse's, and what they can grow to: by what the machine has left, within the control
+/// group's limit and those of `ulimit`.
 pub fn memory() -> Option<Usage> {
     let (status, limits) =
         (read_to_string("/proc/self/status").ok()?, read_to_string("/proc/self/limits").ok()?);
-    let used = number(&status, "VmRSS:")? << 10;
+    let used = (number(&status, "VmRSS:")? << 10) + WAREHOUSE_BYTES.load(Ordering::Relaxed);
+    let size = |label| number(&status, label).map(|kib| kib << 10);
     let left = [
-        ("Max resident set", "VmRSS:"),
-        ("Max data size", "VmData:"),
-        ("Max address space", "VmSize:"),
+        ("Max resident set", Some(used)),
+        ("Max data size", size("VmData:")),
+        ("Max address space", size("VmSize:")),
     ]
-    .map(|(limit, size)| {
-        Some(number(&limits, limit)?.saturating_sub(number(&status, size)? << 10))
-    });
+    .map(|(limit, size)| Some(number(&limits, limit)?.saturating_sub(size?)));
     let available = number(&read_to_string("/proc/meminfo").ok()?, "MemAvailable:")? << 10;
     let available = left.into_iter().flatten().fold(available, u64::min);
     Some(Usage { used, limit: (used + available).min(cgroup_limit().unwrap_or(u64::MAX)) })
 }
 
+/// Work that takes no more than this is never refused, so that a full node still loads a model or takes a correction.
+pub const SMALL_BYTES: u64 = 64 << 20;
+
 /// What this process may still take, leaving a tenth of its limit for the stream. Unlimited where it is unknown.
 pub fn spare_memory() -> u64 {
-    memory().map_or(u64::MAX, |Usage { used, limit }| (limit - limit / 10).saturating_sub(used))
+    let spare = |Usage { used, limit }| (limit - limit / 10).saturating_sub(used);
+    memory().map_or(u64::MAX, spare).max(SMALL_BYTES)
+}
+
+/// What a child, a view or a call may take: half of the spare memory, since others run beside it.
+pub fn memory_budget() -> u64 {
+    (spare_memory() / 2).max(SMALL_BYTES)
 }
 
 #[derive(Clone, Copy, Debug)]

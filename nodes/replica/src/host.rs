@@ -70,7 +70,10 @@ impl Host for Replica {
     fn prepare(&self, write: Write) -> Bytes {
         Bytes::from(self.encode(&match write {
             Write::Scores(batch, format) => store_scores(batch, format),
-            Write::Validation(report) => Command::ReportModel(report),
+            Write::Validation(report) => match report.verdict.footprint {
+                Some(footprint) => Command::ReportMeasuredModel(report, footprint),
+                None => Command::ReportModel(report),
+            },
             Write::ShadowComparison { name, version, compared } => {
                 Command::CompareModel { name, version, compared }
             }

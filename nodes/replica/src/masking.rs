@@ -4,7 +4,7 @@ use crate::Replica;
 use crate::identities::{Vault, unlock};
 use registers::identities::{Identities, residents_with_contact};
 use schema::identity::{TextKind, has_common_surname, mask_text};
-use state::Command;
+use state::{Command, free_text};
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
@@ -33,10 +33,18 @@ impl<'a> Masker<'a> {
 
     pub(crate) fn command(&self, mut command: Command) -> Command {
         let mut done = BTreeMap::new();
-        state::free_text::of_command(&mut command, &mut |kind, text| {
+        let mut mask = |kind, text: &mut String| {
             let masked = done.entry((kind, text.clone())).or_insert_with(|| self.text(kind, text));
             text.clone_from(masked);
-        });
+        };
+        free_text::of_command(&mut command, &mut mask);
+        let is_of_devices = |feed: &str| {
+            // An import declares its feed just before the rows, and names it after the table.
+            let state = self.replica.machine().read();
+            let known = state.registers().feeds.get(feed);
+            known.map_or_else(|| feed.ends_with(".device"), |it| it.spec.table == "device")
+        };
+        free_text::of_loaded_devices(&mut command, is_of_devices, &mut mask);
         command
     }
 

@@ -22,7 +22,7 @@ pub struct Retention {
     /// A kind without a period is kept for ever.
     pub days: BTreeMap<DataKind, u32>,
     pub holds: BTreeMap<u64, Hold>,
-    last_hold: u64,
+    pub(crate) last_hold: u64,
     /// Together they delete all that was ever deleted. The oldest first.
     pub sweeps: Vec<Sweep>,
     /// When the leader runs next: a day after the last run or change of a period, which leaves time to correct a mistake.
@@ -104,7 +104,6 @@ impl Retention {
                 lines.push(format!("legal hold {id} on {}", hold.scope));
             }
         }
-        self.last_hold = later.last_hold;
         self.days.retain(|kind, days| {
             let new = later.days.get(kind).copied();
             if new.is_none_or(|it| it > *days) {

@@ -20,6 +20,10 @@ impl ScoringState for State {
         self.level.0
     }
 
+    fn stores_footprints(&self) -> bool {
+        self.level >= Level::DEVICES
+    }
+
     fn score_format(&self) -> ScoreFormat {
         if self.level >= Level::ATTRIBUTION {
             ScoreFormat::WithBases

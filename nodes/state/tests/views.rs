@@ -197,6 +197,7 @@ pub(crate) fn activation(name: &str) -> impl Iterator<Item = Command> {
         golden_rows: 0,
         took_ms: 0,
         row_ns: 0,
+        footprint: None,
         at_us: 0,
     };
     let report = scores::ModelReport {
@@ -243,6 +244,23 @@ fn an_upgrade_keeps_the_model_that_fed_the_fall_risk_and_no_later_one_takes_over
     let mut state = restored(&state);
     apply(&mut state, 30, NOW_US, &Command::AgreeOn(Level::NEWEST));
     assert_eq!(state.scoring().assigned(scores::Purpose::FallRisk), "fall_own");
+}
+
+#[test]
+fn a_footprint_is_stored_with_its_version() {
+    let mut state = State::new();
+    apply(&mut state, 1, NOW_US, &Command::AgreeOn(Level::DEVICES));
+    apply(&mut state, 2, NOW_US, &push(NIGHT));
+    let footprint =
+        registry::Footprint { load_bytes: 7, batch_ms: 3, ..registry::Footprint::default() };
+    for (index, command) in (3..).zip(activation("sleep")) {
+        let command = match command {
+            Command::ReportModel(report) => Command::ReportMeasuredModel(report, footprint),
+            other => other,
+        };
+        assert_eq!(apply(&mut state, index, NOW_US, &command), Reply::Done);
+    }
+    assert_eq!(restored(&state).scoring().registry.footprints(), [("sleep", "1", 1, footprint)]);
 }
 
 #[test]

@@ -41,6 +41,7 @@ async fn open(dir: &Path) -> (Arc<MemoryHost>, Arc<Serving>) {
             golden_rows: 0,
             took_ms: 0,
             row_ns: 0,
+            footprint: None,
             at_us: 0,
         };
         registry.register(MODEL, push, &by).unwrap();
@@ -106,6 +107,27 @@ async fn a_reading_is_scored_and_a_withheld_home_is_not() {
     read_gas(&host, "home", 40.0);
     wait_for_score(&host, "home", |score| score > 0.5).await;
     assert_eq!(score(&host, WITHHELD), None);
+}
+
+#[tokio::test]
+async fn a_worker_that_starts_before_the_active_version_is_loaded_catches_up_at_the_next_entry() {
+    let dir = tempfile::tempdir().unwrap();
+    let (host, serving) = open(dir.path()).await;
+    host.leader.send_replace(Some(1));
+    let key = |version: &str| (MODEL.to_owned(), version.to_owned());
+    let loaded = serving.models.loaded.write().remove(&key("1")).unwrap();
+    serving.models.loaded.write().insert(key("0"), Arc::clone(&loaded));
+    let feed = host.input_feed();
+    let mut worker = super::Worker::new(Arc::clone(&serving), MODEL, Arc::clone(&feed));
+    read_gas(&host, "home", 40.0);
+    assert_eq!(worker.step(), Some(false));
+
+    serving.models.loaded.write().insert(key("1"), loaded);
+    serving.models.loads.fetch_add(1, Ordering::Release);
+    host.apply(|_, _| Vec::new());
+    feed.wait();
+    while worker.step() == Some(true) {}
+    wait_for_score(&host, "home", |score| score > 0.5).await;
 }
 
 #[tokio::test]

@@ -46,3 +46,6 @@ pub struct Inference {
 }
 
 authorization::extends_api!(Inference);
+
+/// A push makes so many more copies of a package. Measured with 60 MiB, which raised a node's peak by 447.
+pub const PACKAGE_COPIES: u64 = 7;

@@ -144,7 +144,7 @@ impl Subscription {
             evidence: Vec::new(),
             told: Vec::new(),
             calls: Vec::new(),
-            ..alert_message(&state, alert)
+            ..alert_message(&state, &self.caller, alert)
         };
         (changed.into_iter().map(summary).collect(), status)
     }

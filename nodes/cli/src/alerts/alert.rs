@@ -230,7 +230,8 @@ async fn notices(
 }
 
 async fn family(client: &Client, relative_key: String) -> anyhow::Result<()> {
-    let mut subscriber = Subscriber::open(client, FamilyFeedRequest { relative_key }).await?;
+    let mut subscriber =
+        Subscriber::open(client, FamilyFeedRequest { relative_key, from_log_index: 0 }).await?;
     loop {
         let update = subscriber.next_reporting(warn_of_break).await?;
         println!(

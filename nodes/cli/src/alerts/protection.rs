@@ -78,6 +78,9 @@ impl Confirmation {
         for it in uncovered(&answer) {
             eprintln!("hearth: warning: uncovered: {}", on_a_line(&it.summary));
         }
+        if uncovered(&answer).iter().any(|it| it.means == "rule") {
+            eprintln!("A rule with too high a threshold, count or delay covers nothing.");
+        }
         if !uncovered(&answer).is_empty() {
             eprintln!("Undo the change, or accept each danger with hearth protection acknowledge.");
         }

@@ -51,6 +51,9 @@ export function can(...rights: string[]): boolean {
   return hasAny(session.me.rights, rights);
 }
 
+/** Technicians have the right to work on cases, but record no visits, absences or corrections. */
+export const doesCasework = (): boolean => can("work_on_cases") && !session.me.is_technician;
+
 /** A purpose of the account that has any of these rights. */
 export function purposeFor(...rights: string[]): string | undefined {
   if (can(...rights)) return session.me.purpose;

@@ -25,6 +25,7 @@ mod garbage;
 mod outcomes;
 mod reading;
 mod resident;
+mod restores;
 mod rows;
 
 pub use benefit::BenefitRecord;
@@ -36,4 +37,5 @@ pub use entry::{
 pub use outcomes::{OUTCOME_ID_BYTES_MAX, Observed};
 pub use reading::Reading;
 pub use resident::{Ledger, Written};
+pub use restores::{IDS_SKIPPED, Restores};
 pub use rows::{ENTRY_TABLES, entry_of, row_of, time_column};

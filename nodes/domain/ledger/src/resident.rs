@@ -29,11 +29,14 @@ pub struct Ledger {
     /// Of the entries in memory, those of each decision.
     by_decision: OrdMap<String, Vector<u64>>,
     bytes: u64,
-    last_seq: u64,
-    head: Hash,
+    pub(super) last_seq: u64,
+    pub(super) head: Hash,
     reviews: u64,
     outcomes: u64,
     pub(super) outcomes_said: Outcomes,
+    /// Stored in a section of its own.
+    #[serde(skip)]
+    pub restores: crate::Restores,
 }
 
 impl Ledger {

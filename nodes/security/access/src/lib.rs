@@ -54,7 +54,7 @@ pub use pass::{
     Digest, Pass, SignIn, Token, WantedToken, What, digest, is_whole, sign_in_text, token_text,
 };
 pub use proposal::Proposal;
-pub use restore::carry_over_withdrawals;
+pub use restore::{carry_over_withdrawals, id_counters};
 pub use right::{Right, Rights};
 pub use role::{Role, Roles};
 pub use room::Access;

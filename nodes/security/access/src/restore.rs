@@ -6,6 +6,11 @@ use crate::role::Role;
 use crate::room::Access;
 use std::sync::Arc;
 
+/// The numbers of the last sign-in, proposal and emergency access, by which the audit log names them.
+pub fn id_counters(access: &mut Access) -> [&mut u64; 3] {
+    [&mut access.passes.count, &mut access.proposals.count, &mut access.emergencies.count]
+}
+
 /// Leaves `restored` only the rights that `later` has too, with the later credentials and sign-in settings.
 /// Returns a sentence for each change.
 pub fn carry_over_withdrawals(restored: &mut Access, later: &Access) -> Vec<String> {
@@ -34,10 +39,6 @@ pub fn carry_over_withdrawals(restored: &mut Access, later: &Access) -> Vec<Stri
         lines.push("the later sign-in settings".to_owned());
     }
     restored.gone.clone_from(&later.gone);
-    // The audit log goes on naming sign-ins, proposals and emergency accesses by their numbers.
-    restored.passes.count = later.passes.count;
-    restored.proposals.count = later.proposals.count;
-    restored.emergencies.count = later.emergencies.count;
     if restored.joins != later.joins {
         restored.joins = crate::joins::Joins::default();
     }

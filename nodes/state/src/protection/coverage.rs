@@ -4,13 +4,16 @@ use super::{ANY_ALARM, Cover, Means, Remembered};
 use crate::{Command, State};
 use cases::{Category, Triage};
 use registry::{Outcome, Version};
-use rules::{Rules, When};
+use rules::{AlertRule, Rules, When};
 use schema::{At, Changes, Kind, Severity};
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 /// In the place of a danger, for channels.
 const NOTICES: &str = "notices";
+/// A rule that waits for more readings or for longer does not cover a hazard such as gas.
+const HAZARD_COUNT_MAX: u32 = 20;
+const HAZARD_FOR_S_MAX: u32 = 900;
 
 static BUILT_IN: LazyLock<Rules> = LazyLock::new(Rules::default);
 
@@ -133,6 +136,30 @@ fn is_danger(triage: &Triage, kind: &str, severity: Severity) -> bool {
     triage.category_of(kind, severity, true) == Category::Danger
 }
 
+/// Whether a rule fires when its danger is plain, and for a hazard also soon enough.
+fn fires_in_time(rule: &AlertRule) -> bool {
+    let range = rule.kind.parse().ok().map(|kind: Kind| match kind {
+        // The highest alarm points of household detectors, in %LEL and ppm.
+        Kind::Gas => (0.0, 25.0),
+        Kind::Co => (0.0, 400.0),
+        Kind::HeartRate => (20.0, 200.0),
+        Kind::Respiration => (0.0, 60.0),
+        _ if kind == Kind::Smoke || kind.measure().is_signal => (0.0, 1.0),
+        _ => kind.measure().range,
+    });
+    let is_reached =
+        range.is_none_or(
+            |(least, most)| {
+                if rule.below { rule.threshold >= least } else { rule.threshold <= most }
+            },
+        );
+    // A slope never shows a steady leak.
+    let is_slow = rule.count > HAZARD_COUNT_MAX
+        || rule.for_s > HAZARD_FOR_S_MAX
+        || rule.slope_per_min.is_some();
+    is_reached && !(is_slow && BUILT_IN.maintenance.hazards.contains(&rule.alert))
+}
+
 fn of_rules(rules: &Rules) -> Vec<Cover> {
     let triage = Triage::new(rules.alerts.iter().map(|it| (it.kind.as_str(), it.alert.as_str())));
     let mut covers = Vec::new();
@@ -149,12 +176,7 @@ fn of_rules(rules: &Rules) -> Vec<Cover> {
         }
     };
     for rule in rules.alerts.iter().cloned().chain(rules::of_device_alarms(rules)) {
-        let measure = rule.kind.parse().ok().map(|kind: Kind| kind.measure());
-        let range = measure.map(|it| if it.is_signal { (0.0, 1.0) } else { it.range });
-        let is_reachable = range.is_none_or(|(least, most)| {
-            if rule.below { rule.threshold >= least } else { rule.threshold <= most }
-        });
-        if is_reachable {
+        if fires_in_time(&rule) {
             add(&rule.alert, rule.severity, &[&rule.kind], rule.when);
         }
     }

@@ -1,9 +1,12 @@
 //! A restore to a moment replays the rest of the log on a copy of the state. Comparing the two shows what must not be
 //! undone, whatever commands led to it.
 
+mod ids;
 mod monitored;
 mod protection;
 mod treatment;
+
+pub use ids::skip_ids;
 
 use crate::city::Stage;
 use crate::{Command, Level, Reply, State, UnknownCommand};
@@ -19,8 +22,6 @@ use treatment::Treatment;
 const ACTOR: &str = "hearth";
 /// Its word in the audit log.
 const ACTION: &str = "restore";
-/// Far more cases, silences or tasks than a district has between two backups.
-const IDS_SKIPPED: u64 = 1_000_000;
 
 /// The log beyond a restored moment.
 #[derive(Debug)]
@@ -28,6 +29,8 @@ pub struct Rollback {
     /// The last entry of the restored state. What is carried over becomes a part of it.
     moment: At,
     later: State,
+    /// The last entry of the restored ledger.
+    ledger_seq: u64,
     hold: RestoreHold,
     counts: BTreeMap<[&'static str; 2], u64>,
     lines: Vec<String>,
@@ -46,25 +49,12 @@ pub fn hold_payouts(state: &mut State) -> Option<String> {
     (state.level >= Level::SUBSIDIES).then(|| hold.get_or_insert_default().explain())
 }
 
-/// Leaves out the ids that may have been given in a part of the log that is lost. A telephone that was offline may
-/// still send a step for one of them.
-pub fn skip_ids(state: &mut State) {
-    for counter in counters(state) {
-        *counter += IDS_SKIPPED;
-    }
-}
-
-/// The running numbers of cases, silences and tasks.
-fn counters(state: &mut State) -> [&mut u64; 3] {
-    let State { cases, desk, .. } = state;
-    [&mut cases.alerts_total, &mut cases.casework.silences.total, &mut desk.tasks.created]
-}
-
 impl Rollback {
     pub fn begin(restored: &State, term: u64) -> std::io::Result<Self> {
         Ok(Self {
             moment: At { index: restored.applied, term, time_us: restored.clock_us },
             later: State::from_reader(&mut &restored.to_bytes()?[..])?,
+            ledger_seq: restored.ledger.head().0,
             hold: restored.subsidies.payouts.restore_hold.clone().unwrap_or_default(),
             counts: BTreeMap::new(),
             lines: Vec::new(),
@@ -107,7 +97,11 @@ impl Rollback {
                 self.hold.keep_step(*step);
             }
         }
-        for change in self.later.take_changes() {
+        let changes = self.later.take_changes();
+        if self.later.level >= Level::DEVICES {
+            ids::keep_ledger_digests(restored, &changes);
+        }
+        for change in changes {
             if let Change::Append { table, rows } = change
                 && table.name == access::TABLE
             {
@@ -144,11 +138,13 @@ impl Rollback {
 
     pub fn finish(mut self, restored: &mut State) -> Result<Statement, Refusal> {
         let until_us = self.later.clock_us;
-        for (own, later) in counters(restored).into_iter().zip(counters(&mut self.later)) {
-            *own = *later;
-        }
+        let last_seq = restored.ledger.head().0;
+        self.lines.extend((last_seq > self.ledger_seq).then(|| {
+            let first = self.ledger_seq + 1;
+            format!("undone: entries {first} to {last_seq} of the ledger, whose digests stay in its chain")
+        }));
+        ids::carry_over(restored, &mut self.later, self.moment.index);
         let mut carried = self.carry_over_registers(restored)?;
-        restored.registers.imports.list_as_undone(&self.later.registers.imports, self.moment.index);
         let mut personal = protection::carry_over(restored, &self.later, self.moment)?;
         personal.extend(monitored::undone_changes(restored, &self.later));
         let erasures = self.later.erasures().all().filter(|it| it.log_index > self.moment.index);

@@ -210,7 +210,8 @@ impl State {
         let before = claims.get(step.claim()).cloned();
         let recovery = match (step, &before) {
             (ClaimStep::Recover(said, fen), Some(claim)) => {
-                Some(((claim, said, *fen), answers.overpaid(&claim.id)))
+                let decision = ledger.restores.next_number(claim.decisions);
+                Some(((claim, decision, said, *fen), answers.overpaid(&claim.id)))
             }
             _ => None,
         };

@@ -267,7 +267,7 @@ pub(super) fn go_on(subsidies: &mut Subsidies, entry: &mut Entry<'_>) {
 /// The receivables for the next decision of a claim, which recovers `fen` of these months: one for each recipient.
 pub(super) fn open_receivables(
     payouts: &mut payouts::Payouts,
-    (claim, said, mut fen): (&Claim, &Said, i64),
+    (claim, decision, said, mut fen): (&Claim, u32, &Said, i64),
     months: &[(Month, String, i64)],
     (at, changes): (At, &mut Changes),
 ) -> Result<(), Refusal> {
@@ -280,7 +280,7 @@ pub(super) fn open_receivables(
         }
         let Some((first, last)) = payout_month(run[0].0).zip(last) else { break };
         let suffix = if number == 0 { String::new() } else { format!("/{}", number + 1) };
-        let id = format!("{}/{}{suffix}", claim.id, claim.decisions + 1);
+        let id = format!("{}/{decision}{suffix}", claim.id);
         let (whose, by) =
             ([claim.policy.as_str(), run[0].1.as_str()], [said.by.as_str(), said.reason.as_str()]);
         payouts.open_receivable((at, changes), &id, whose, ([first, last], sum), by)?;

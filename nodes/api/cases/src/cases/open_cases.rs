@@ -98,7 +98,7 @@ pub(crate) fn listed(state: &State, asked: &BTreeMap<String, String>) -> Result<
         (shown, Some(closed.saturating_sub(CLOSED_MAX)))
     };
     Ok(Listing {
-        alerts: shown.into_iter().map(|it| alert_message(state, it)).collect(),
+        alerts: shown.into_iter().map(|it| alert_message(state, &current(), it)).collect(),
         left_out: page.left_out,
         after: page.next_cursor(|last| last.alert_id.clone()),
         closed_left_out,

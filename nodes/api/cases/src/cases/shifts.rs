@@ -39,7 +39,7 @@ pub(super) async fn drill(api: &Api, request: DrillRequest) -> Result<Alert, Sta
 
 async fn commit_on_case(api: &Api, step: DeskStep) -> Result<Alert, Status> {
     match sent::commit(api, step).await?.1 {
-        Reply::Alert(alert) => Ok(alert_message(&api.replica.machine().read(), &alert)),
+        Reply::Alert(alert) => Ok(alert_message(&api.replica.machine().read(), &current(), &alert)),
         _ => Err(Status::internal("the log did not answer with a case")),
     }
 }

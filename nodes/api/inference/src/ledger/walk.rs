@@ -180,7 +180,7 @@ async fn strays(inference: &Inference) -> Result<Vec<LedgerEntry>, Status> {
     Ok(found)
 }
 
-/// What is left of an erased entry. It counts only if the log has an erasure or a deletion that came after it.
+/// What is left of an erased entry. It counts only if an erasure, a deletion or a restore came after it.
 fn digest(inference: &Inference, table: &Table, row: &[Cell]) -> LedgerEntry {
     let cell = |column| table.position(column).and_then(|at| row.get(at));
     let hash = |column| {
@@ -195,11 +195,12 @@ fn digest(inference: &Inference, table: &Table, row: &[Cell]) -> LedgerEntry {
     let last = state.erasures().last_index as i64;
     let cutoffs =
         [DataKind::Decisions, DataKind::Payments].map(|it| state.retention().deleted_before_us(it));
+    let is_undone = state.ledger().restores.has_undone(seq);
     drop(state);
     let is_expired = matches!(cell("recorded_ts"), Some(Cell::Time(at_us)) if cutoffs.iter().flatten().any(|it| at_us < it));
     let is_covered =
         matches!(cell("log_index"), Some(Cell::Int(index)) if (1..=last).contains(index));
-    let error = if is_covered || is_expired {
+    let error = if is_covered || is_expired || is_undone {
         String::new()
     } else {
         format!("entry {seq} is marked as erased, but nobody was erased after it")

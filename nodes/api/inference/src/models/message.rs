@@ -70,9 +70,9 @@ pub(super) fn describe(
             .map(|it| it.as_str().to_owned())
             .collect(),
         view_text: view_text.unwrap_or_default(),
-        measured: models
-            .measured(&record.blob)
-            .map(|it| it.footprint.to_string())
+        measured: (known.verdicts.values().filter_map(|it| it.footprint))
+            .max_by_key(|it| it.peak_bytes(1))
+            .map(|it| it.to_string())
             .unwrap_or_default(),
         shadow: (!known.compared.is_empty()).then(|| shadow(&known.compared)),
         backfill: crate::views::backfill::of_model(&state, name, version),
@@ -156,6 +156,9 @@ fn on_node(known: &Version, node: u64, verdict: &Verdict) -> ModelOnNode {
         golden_rows: verdict.golden_rows,
         took_ms: verdict.took_ms,
         row_ns: verdict.row_ns,
+        peak_bytes: verdict.footprint.map(|it| it.peak_bytes(1)),
+        batch_rows: verdict.footprint.map_or(0, |it| it.batch_rows),
+        batch_ms: verdict.footprint.map_or(0, |it| it.batch_ms),
         at_us: verdict.at_us,
         voter: known.voters.contains(&node),
     }

@@ -18,7 +18,6 @@ use proto::hearth::{
 };
 use raft::ReadLevel;
 use scores::{ModelAction, ModelPush, ModelRecord, ModelStep, Purpose};
-use serving::validator::Trial;
 use serving::{ServingError, push_check};
 use sha2::{Digest as _, Sha256};
 use state::{Command, Level};
@@ -159,11 +158,12 @@ pub(crate) async fn register(
     let package = push_check::with_typed_view(&inference.serving, package)
         .map_err(|error| from_serving(&error))?;
     let manifest = package.manifest();
-    let (new_view, mut notes) =
-        push_check::of_view(&inference.serving, &package).map_err(|error| from_serving(&error))?;
+    let push_check::BoundView { new_text: new_view, view } =
+        push_check::bind_view(&inference.serving, &package)
+            .map_err(|error| from_serving(&error))?;
     check_card(inference, &package)?;
     let (name, version) = (manifest.name.clone(), manifest.version.clone());
-    let (gates, required) = (manifest.gates, required_level(&package));
+    let gates = manifest.gates;
     let bytes = Bytes::from(package.to_bytes());
     let blob: [u8; 32] = Sha256::digest(&bytes).into();
     let record = ModelRecord {
@@ -182,16 +182,10 @@ pub(crate) async fn register(
         features: manifest.features.clone(),
         author,
     };
-    let golden = package.golden().ok().flatten();
-    notes.extend(push_check::of_ignored(&package));
     check_space(inference, &record)?;
-    notes.extend(estimate_view(inference, new_view.as_deref(), &record.author).await?);
-    if let Some(required) = required {
-        let known = inference.replica.until_level(|level| level >= required).await;
-        known.map_err(|error| from_raft(&error))?;
-    }
-    let Trial { verdict, footprint, .. } =
-        inference.serving.models.validate(blob, bytes.clone()).await;
+    let estimate = estimate_view(inference, new_view.as_deref(), &record.author).await?;
+    // Nothing above reads the model or its tables: the child does that first.
+    let verdict = inference.serving.models.validate(blob, bytes.clone()).await.verdict;
     match verdict.outcome {
         Outcome::Ready => {}
         Outcome::Refused => return Err(Status::invalid_argument(verdict.said)),
@@ -199,6 +193,16 @@ pub(crate) async fn register(
             return Err(from_serving(&ServingError::NotReady { said: verdict.said }));
         }
     }
+    let package = push_check::read_tables(package).await.map_err(|error| from_serving(&error))?;
+    let mut notes = push_check::of_view(&inference.serving, &package, view.as_deref())
+        .map_err(|error| from_serving(&error))?;
+    notes.extend(push_check::of_ignored(&package).into_iter().chain(estimate));
+    if let Some(required) = required_level(&package) {
+        let known = inference.replica.until_level(|level| level >= required).await;
+        known.map_err(|error| from_raft(&error))?;
+    }
+    let (golden, footprint) =
+        (package.golden().ok().flatten(), verdict.footprint.unwrap_or_default());
     let meaning = Box::pin(push_check::of_meaning(&inference.serving, package, footprint)).await;
     meaning.map_err(|error| from_serving(&error))?;
     inference.replica.raft().put_blob(bytes).await.map_err(|error| from_raft(&error))?;
@@ -255,6 +259,7 @@ fn required_level(package: &Package) -> Option<Level> {
         ),
         (!package.is_plain_tabular(), Level::STREAM_SCORING),
         (manifest.confirm.is_some(), Level::ATTRIBUTION),
+        (manifest.confirm.is_some() && layout.sequence_count() > 1, Level::DEVICES),
         (manifest.no_skill.is_some(), Level::STREAM_SCORING),
         (manifest.trained_on.is_some() || manifest.baseline.is_some(), Level::BENEFITS),
         (!manifest.applies.is_empty(), Level::APPLIES),

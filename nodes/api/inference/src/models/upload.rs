@@ -38,6 +38,7 @@ pub(super) async fn receive(mut stream: Streaming<PushRequest>) -> Result<Upload
             let why = format!("a package may have {PACKAGE_BYTES_MAX} bytes");
             return Err(Status::invalid_argument(why));
         }
+        handlers::office_files::check_upload(bytes, crate::PACKAGE_COPIES)?;
         if !(chunk.is_empty() && head.file.is_empty()) {
             files.entry(head.file.clone()).or_default().extend(chunk);
         }

@@ -2,18 +2,66 @@
 
 use crate::Inference;
 use features::FeatureView;
-use features::estimate::{Traffic, added_bytes};
+use features::estimate::{Addition, additions};
+use metrics::process::{SMALL_BYTES, memory_budget};
+use schema::EntityKind;
 use schema::calendar::{DAY_US, HOUR_US};
 use schema::table::{Cell, ColumnType};
-use schema::{EntityKind, Kind};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
-/// A view of this size is never refused.
-const SMALL_BYTES: u64 = 16 << 20;
-/// By kind, and for all kinds: the last day's readings, their devices and homes, and the time that they span.
-const LAST_DAY: &str = "SELECT kind, count(*), approx_count_distinct(device_id), approx_count_distinct(dwelling_id), \
-    epoch_us(max(ts)) - epoch_us(min(ts)) FROM sensor_event WHERE ts >= make_timestamp(?::BIGINT) GROUP BY ROLLUP (kind)";
+/// By kind, and for all kinds: the fields of [`Traffic`].
+const LAST_DAY: &str = "SELECT kind, count(*), approx_count_distinct(device_id), \
+    approx_count_distinct(device_id) FILTER (dwelling_id <> ''), \
+    approx_count_distinct(dwelling_id) FILTER (dwelling_id <> ''), epoch_us(max(ts)) - epoch_us(min(ts)) \
+    FROM sensor_event WHERE ts >= make_timestamp(?::BIGINT) GROUP BY ROLLUP (kind)";
+
+/// The last day's readings of a kind.
+#[derive(Clone, Copy, Default)]
+struct Traffic {
+    readings: f64,
+    devices: f64,
+    /// Those of `devices` that are registered in a home.
+    installed: f64,
+    homes: f64,
+    span_us: f64,
+}
+
+/// The homes that will have devices, and their residents.
+#[derive(Clone, Copy)]
+struct District {
+    homes: f64,
+    residents: f64,
+}
+
+impl District {
+    fn planned(homes: f64, residents: f64, planned_homes: f64) -> Self {
+        if planned_homes == 0.0 {
+            return Self { homes, residents };
+        }
+        Self {
+            homes: planned_homes,
+            residents: planned_homes * (residents / homes.max(1.0)).max(1.0),
+        }
+    }
+
+    /// The bytes once every home has the devices of those that sent this traffic, or else one for each resident.
+    fn bytes(self, addition: &Addition, traffic: Traffic) -> f64 {
+        let Traffic { readings, devices, installed, homes, span_us } = traffic;
+        let growth = (self.homes / homes.max(1.0)).max(1.0);
+        let entities = match addition.entity {
+            EntityKind::Device if installed > 0.0 => devices + installed * (growth - 1.0),
+            EntityKind::Device => devices.max(self.residents),
+            EntityKind::Resident => homes.max(self.residents),
+            _ => homes.max(self.homes),
+        };
+        let per_device = readings / devices.max(1.0);
+        let is_of_home = addition.entity != EntityKind::Device && homes > 0.0;
+        let each = if is_of_home { per_device * installed / homes } else { per_device };
+        let days = span_us.clamp(HOUR_US as f64, DAY_US as f64) / DAY_US as f64;
+        entities * addition.bytes((readings > 0.0).then_some(each / days))
+    }
+}
 
 pub(crate) struct Estimate {
     pub(crate) text: String,
@@ -22,42 +70,32 @@ pub(crate) struct Estimate {
 
 #[macros::boxed]
 pub(crate) async fn check(inference: &Inference, view: &FeatureView) -> Result<Estimate, Status> {
-    let machine = inference.replica.machine();
-    let mut adds_any = false;
-    added_bytes(machine.read().features(), view, |_, _| {
-        adds_any = true;
-        Traffic { entities: 0, per_day: None }
-    });
-    let recorded = if adds_any { last_day(inference).await? } else { BTreeMap::new() };
-    let (mut assumed, mut devices_max) = (Vec::new(), 0);
-    let bytes = {
-        let state = machine.read();
-        let [residents, homes] = ["resident", "dwelling"].map(|it| state.rows().count(it) as u64);
-        added_bytes(state.features(), view, |entity, kind: Option<Kind>| {
-            let name = kind.map(|it| state.features().kinds().name(it).to_owned());
-            let Some([readings, devices, in_homes, span_us]) = recorded.get(&name).copied() else {
-                assumed.push(name.unwrap_or_else(|| "readings".to_owned()));
-                let entities = if entity == EntityKind::Dwelling { homes } else { residents };
-                return Traffic { entities, per_day: None };
-            };
-            devices_max = devices.max(devices_max);
-            let (senders, entities) = match entity {
-                EntityKind::Device => (devices, devices),
-                EntityKind::Resident => (in_homes, in_homes * residents.max(homes) / homes.max(1)),
-                _ => (in_homes, in_homes),
-            };
-            let days = span_us.clamp(HOUR_US as u64, DAY_US as u64) as f64 / DAY_US as f64;
-            Traffic { entities, per_day: Some(readings as f64 / senders.max(1) as f64 / days) }
-        })
+    let (needs, district) = {
+        let state = inference.replica.machine().read();
+        let named = additions(state.features(), view)
+            .into_iter()
+            .map(|it| (it.kind.map(|kind| state.features().kinds().name(kind).to_owned()), it));
+        let [homes, residents] = ["dwelling", "resident"].map(|it| state.rows().count(it) as f64);
+        let planned_homes = inference.limits.planned_homes as f64;
+        (named.collect::<Vec<_>>(), District::planned(homes, residents, planned_homes))
     };
-    assumed.sort();
-    assumed.dedup();
-    let basis = if !adds_any {
+    let recorded = if needs.is_empty() { BTreeMap::new() } else { last_day(inference).await? };
+    let traffic = |kind: &Option<String>| recorded.get(kind).copied().unwrap_or_default();
+    let bytes =
+        needs.iter().map(|(kind, it)| district.bytes(it, traffic(kind))).sum::<f64>() as u64;
+    let unsent = needs.iter().filter(|it| !recorded.contains_key(&it.0));
+    let unsent: BTreeSet<_> = unsent.map(|it| it.0.as_deref().unwrap_or("readings")).collect();
+    let basis = if needs.is_empty() {
         "since other views keep what it needs".to_owned()
-    } else if assumed.is_empty() {
-        format!("by the last day's events of about {devices_max} devices; more devices take more")
+    } else if unsent.is_empty() {
+        let devices = needs.iter().map(|it| traffic(&it.0).devices).fold(0.0, f64::max);
+        format!(
+            "once {} homes have devices, by the last day's events of about {devices} devices",
+            district.homes
+        )
     } else {
-        format!("if every resident sends {}, which nobody did in the last day", assumed.join(", "))
+        let kinds = Vec::from_iter(unsent).join(", ");
+        format!("if every resident sends {kinds}, which nobody did in the last day")
     };
     let estimate = format!(
         "view {} adds about {} MiB of memory on each node, {basis}",
@@ -65,18 +103,18 @@ pub(crate) async fn check(inference: &Inference, view: &FeatureView) -> Result<E
         bytes.div_ceil(1 << 20)
     );
     // A backfill holds a second copy.
-    let budget = (metrics::process::spare_memory() / 2).max(SMALL_BYTES);
+    let budget = memory_budget();
     if bytes <= budget {
         return Ok(Estimate { text: estimate, is_large: bytes > SMALL_BYTES });
     }
     Err(Status::failed_precondition(format!(
         "{estimate}; the budget is {} MiB, half of the spare memory: shorten its sequences and windows, retire \
-         other views, or add memory",
+         other views, add memory, or set limits.planned_homes if fewer homes will have devices",
         budget >> 20
     )))
 }
 
-async fn last_day(inference: &Inference) -> Result<BTreeMap<Option<String>, [u64; 4]>, Status> {
+async fn last_day(inference: &Inference) -> Result<BTreeMap<Option<String>, Traffic>, Status> {
     let from_us = inference.replica.raft().now_us() - DAY_US;
     let answer =
         inference.replica.warehouse().reader().query(LAST_DAY, vec![Cell::Int(from_us)]).await?;
@@ -85,12 +123,14 @@ async fn last_day(inference: &Inference) -> Result<BTreeMap<Option<String>, [u64
         let column =
             |kind, at| warehouse::read_column(kind, batch.column(at)).map_err(Status::internal);
         let numbers =
-            (1..=4).map(|at| column(ColumnType::Int, at)).collect::<Result<Vec<_>, _>>()?;
+            (1..=5).map(|at| column(ColumnType::Int, at)).collect::<Result<Vec<_>, _>>()?;
         for (row, kind) in column(ColumnType::Text, 0)?.iter().enumerate() {
             let number =
-                |at: usize| if let Cell::Int(it) = numbers[at][row] { it as u64 } else { 0 };
-            if number(0) > 0 {
-                all.insert(kind.as_text().map(str::to_owned), std::array::from_fn(number));
+                |at: usize| if let Cell::Int(it) = numbers[at][row] { it as f64 } else { 0.0 };
+            let [readings, devices, installed, homes, span_us] = std::array::from_fn(number);
+            if readings > 0.0 {
+                let traffic = Traffic { readings, devices, installed, homes, span_us };
+                all.insert(kind.as_text().map(str::to_owned), traffic);
             }
         }
     }

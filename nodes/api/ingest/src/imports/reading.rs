@@ -6,12 +6,11 @@ use schema::site::{Site, SiteTable};
 use serde::{Deserialize, Serialize};
 use tonic::Status;
 
-/// The peak memory of an import: so much for each row, and so many copies of its cells. Measured with a roster,
-/// which takes the most.
-const ROW_BYTES: usize = 2_600;
+/// The peak memory of an import: so much for each row and each filled cell, and so many copies of its texts. Measured
+/// with rosters of 4 and 14 columns, which take 4.5 and 10.5 KB a line.
+const ROW_BYTES: usize = 1_800;
+const CELL_BYTES: usize = 500;
 const COPIES: usize = 3;
-/// A smaller import is never refused, so that a full node still takes a correction.
-const SMALL_BYTES: u64 = 16 << 20;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ReadTables {
@@ -51,10 +50,11 @@ pub(super) fn check_memory(tables: &[SourceTable]) -> Result<(), Status> {
 
 /// The memory that an import of these tables takes, if that is too much.
 fn excess(tables: &[SourceTable], spare_bytes: u64) -> Option<u64> {
-    let bytes =
-        tables.iter().map(|it| ROW_BYTES * it.rows.len() + COPIES * it.bytes()).sum::<usize>()
-            as u64;
-    (bytes > spare_bytes.max(SMALL_BYTES)).then_some(bytes)
+    let bytes = |table: &SourceTable| {
+        let filled = table.rows.iter().flat_map(|it| &it.cells).filter(|it| !it.is_empty()).count();
+        ROW_BYTES * table.rows.len() + CELL_BYTES * filled + COPIES * table.bytes()
+    };
+    Some(tables.iter().map(bytes).sum::<usize>() as u64).filter(|it| *it > spare_bytes)
 }
 
 fn refusal(bytes: u64, spare_bytes: u64) -> Status {

@@ -72,6 +72,8 @@ async fn receive(mut parts: Streaming<ImportRequest>) -> Result<(Input, ImportOp
                 UPLOAD_BYTES_MAX >> 20
             )));
         }
+        // The child that reads the files holds a copy.
+        handlers::office_files::check_upload(bytes, 1)?;
         if !file.is_empty() {
             files.push((file, data));
         } else if !data.is_empty() {

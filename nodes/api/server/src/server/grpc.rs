@@ -91,7 +91,8 @@ async fn converse(services: Arc<Services>, connection: Connection, stopped: watc
             turns.next_is_short();
         }
         // hyper moves a call several times.
-        Box::pin(Arc::clone(&line).answer(Box::new(call.map(Body::new)))).map(Ok::<_, Infallible>)
+        let call = Box::new(super::size_limit::within_memory(call.map(Body::new)));
+        Box::pin(Arc::clone(&line).answer(call)).map(Ok::<_, Infallible>)
     });
     let connection = http2::Builder::new(turns.clone())
         .timer(TokioTimer::new())

@@ -4,6 +4,7 @@
 use super::body_budget::BodyBudget;
 use crate::compression::compressed;
 use crate::doors::Doors;
+use futures::StreamExt as _;
 use http::{Request, Response};
 use inference::InferenceService;
 use proto::inference::grpc_inference_service_server::GrpcInferenceServiceServer;
@@ -17,6 +18,26 @@ type Server = GrpcInferenceServiceServer<InferenceService>;
 
 /// The call whose messages hold files.
 const LOAD: &str = "/inference.GRPCInferenceService/RepositoryModelLoad";
+
+/// Ends a call that brings a whole file in one message once the node has no memory to decode and use it.
+pub(super) fn within_memory(request: Request<Body>) -> Request<Body> {
+    let further_copies = match request.uri().path() {
+        LOAD => inference::PACKAGE_COPIES + 1,
+        // The decoded message, and the copy in the child that reads the file.
+        path if path.starts_with("/hearth.v1.Subsidies/") => 2,
+        _ => return request,
+    };
+    request.map(|body| {
+        let mut received = 0;
+        let parts = axum::body::Body::new(body).into_data_stream().map(move |part| {
+            let part = part?;
+            received += part.len();
+            handlers::office_files::check_upload(received, further_copies)?;
+            Ok::<_, tower::BoxError>(part)
+        });
+        Body::new(axum::body::Body::from_stream(parts))
+    })
+}
 
 /// The inference service with two limits for its messages.
 #[derive(Clone, Debug)]

@@ -1,5 +1,5 @@
 import { useEffect, type ReactNode } from "react";
-import { Route, Switch } from "wouter";
+import { Redirect, Route, Switch } from "wouter";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
 import { Page, Tabs } from "../../ui/layout";
@@ -10,7 +10,6 @@ import { outbox, startOutbox } from "./outbox";
 import { Roll } from "./Roll";
 import { Unsent } from "./Unsent";
 import { Visit } from "./Visit";
-import { Visits } from "./Visits";
 import "./field.css";
 
 export default function FieldWork(): ReactNode {
@@ -31,7 +30,7 @@ export default function FieldWork(): ReactNode {
       <Page title={t("走访与转移", "Field work")}>
         <Tabs
           tabs={[
-            { to: "/field", title: t("今日走访", "Visits") },
+            { to: "/tasks", title: t("今日任务", "Today's tasks") },
             { to: "/field/evacuations", title: t("转移", "Evacuation") },
             { to: "/field/outbox", title: t("发件箱", "Outbox") + count },
           ]}
@@ -50,7 +49,7 @@ export default function FieldWork(): ReactNode {
             <Unsent />
           </Route>
           <Route>
-            <Visits />
+            <Redirect to="/field/evacuations" replace />
           </Route>
         </Switch>
       </Page>

@@ -88,6 +88,11 @@ export function Card({ of }: { of: Version }): ReactNode {
               },
               { title: t("核对样例", "Golden rows"), cell: (node) => number(node.golden_rows), numeric: true },
               { title: t("每条微秒", "µs a row"), cell: (node) => number(node.row_ns / 1000), numeric: true },
+              { title: t("内存峰值 MiB", "Peak MiB"), cell: ({ peak_bytes }) => typeof peak_bytes === "number" && number(Math.ceil(peak_bytes / 2 ** 20)), numeric: true },
+              {
+                title: t("最大批次", "Largest batch"),
+                cell: ({ batch_rows, batch_ms }) => batch_rows > 0 && t(`${number(batch_rows)} 条，${number(batch_ms)} 毫秒`, `${number(batch_rows)} rows in ${number(batch_ms)} ms`),
+              },
             ]}
           />
         </Panel>

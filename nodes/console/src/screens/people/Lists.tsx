@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { can } from "../../api/session";
+import { can, doesCasework } from "../../api/session";
 import { labels, t } from "../../i18n";
 import { date, dateTime, HIDDEN, number, yuan } from "../../ui/format";
 import { Tag } from "../../ui/layout";
@@ -49,9 +49,11 @@ function nextAction(each: Api["PersonAction"], { person, known_at_us }: Portrait
     return row(
       <Tag tone="warning">{t("任务", "Task")}</Tag>,
       joined(task ? titleOf(task) : policy, task?.note, date(each.due_us)),
-      <JobLink right="work_on_cases" to={taskPath(each.id)}>
-        {t("办理任务", "Open the task")}
-      </JobLink>,
+      (doesCasework() || task) && (
+        <JobLink right="work_on_cases" to={taskPath(each.id)}>
+          {t("办理任务", "Open the task")}
+        </JobLink>
+      ),
     );
   }
   if (each.action === "visit") {
@@ -59,9 +61,11 @@ function nextAction(each: Api["PersonAction"], { person, known_at_us }: Portrait
     return row(
       <Tag tone={isLate ? "danger" : "info"}>{isLate ? t("探访逾期", "Visit overdue") : t("探访", "Visit")}</Tag>,
       joined(word("visit.tier", each.what), date(each.due_us)),
-      <JobLink right="work_on_cases" to={visitPath(key)}>
-        {t("记录探访", "Record the visit")}
-      </JobLink>,
+      doesCasework() && (
+        <JobLink right="work_on_cases" to={visitPath(key)}>
+          {t("记录探访", "Record the visit")}
+        </JobLink>
+      ),
     );
   }
   if (each.action === "apply") {
@@ -95,9 +99,11 @@ export function NextActions({ portrait }: { portrait: Portrait }): ReactNode {
   const tasks = useRpc("Tasks/List", { list: "open", role: "all", about: key }, { enabled }).data?.tasks ?? [];
   const jobs = !isGone(portrait.person?.status ?? "") && (
     <>
-      <JobLink right="work_on_cases" to={visitPath(key)}>
-        {t("探访或评估", "Visit or assess")}
-      </JobLink>
+      {doesCasework() && (
+        <JobLink right="work_on_cases" to={visitPath(key)}>
+          {t("探访或评估", "Visit or assess")}
+        </JobLink>
+      )}
       <JobLink right="take_claims" to={applyPath(key)}>
         {t("申请补贴", "Apply for a subsidy")}
       </JobLink>

@@ -4,15 +4,16 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { ApiError } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { can } from "../../api/session";
+import { can, doesCasework } from "../../api/session";
 import { t } from "../../i18n";
 import { Page, Tabs, Tag } from "../../ui/layout";
 import { Loaded, Problem } from "../../ui/Loaded";
-import { Absences, RecordAbsence } from "./Absence";
+import { Absences } from "./Absence";
 import { BreakGlass } from "./BreakGlass";
 import { useWord } from "./codes";
 import { Correct } from "./Correct";
 import { addressText, ageText, floorText, joined, nameText, personPath } from "./describe";
+import { changesOf, LifeChange } from "./LifeChange";
 import { Overview } from "./Overview";
 import type { Portrait } from "./Part";
 import { Privacy } from "./Privacy";
@@ -56,13 +57,11 @@ export function Resident({ residentKey, part = "" }: { residentKey: string; part
   // The node answers "failed precondition" to those who could break the glass.
   const isOutside = can("break_glass") && [403, 409].includes(refusal);
   const path = personPath(residentKey);
-  const mayCorrect = can("work_on_cases", "person_rights");
+  const mayCorrect = doesCasework() || can("person_rights");
   const isPrivacy = part === "privacy" && can("person_rights");
   const actions = (
     <>
-      {can("work_on_cases") && portrait && !portrait.restricted && !isGone(portrait.status) && (
-        <RecordAbsence residentKey={residentKey} />
-      )}
+      {doesCasework() && <LifeChange people={portrait?.person ? [portrait.person] : []} changes={portrait ? changesOf(portrait) : []} />}
       {can("break_glass") && (isOutside || Boolean(portrait?.hidden.length)) && <BreakGlass residentKey={residentKey} />}
       <Link className="btn btn-secondary btn-sm" to="/people">
         {t("查找其他居民", "Find another")}

@@ -52,6 +52,9 @@ pub struct Imports {
     pub decisions: OrdMap<String, Decision>,
     /// From the duplicate's key to the survivor's.
     merged: OrdMap<String, String>,
+    /// New ids are above this, after a restore. It is stored in a section of its own.
+    #[serde(skip)]
+    pub id_floor: u64,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -268,10 +271,11 @@ impl Imports {
         {
             self.journal_bytes -= oldest.discard_journal();
         }
-        for id in first..=self.last_id() {
-            if self.journal_bytes <= bytes_max {
-                break;
-            }
+        let mut next = first;
+        while self.journal_bytes > bytes_max
+            && let Some(id) = self.by_id.get_next(&next).map(|(id, _)| *id)
+        {
+            next = id + 1;
             if let Some(import) = self.by_id.get_mut(&id).filter(|it| it.phase != Phase::Undoing) {
                 self.journal_bytes -= import.discard_journal();
             }

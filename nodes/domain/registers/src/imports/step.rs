@@ -81,7 +81,7 @@ pub fn apply(writer: &mut Writer<'_>, step: &Step) -> Result<Outcome, Refusal> {
 
 impl Imports {
     fn begin(&mut self, at: At, header: &Header, generation: u64) -> Outcome {
-        let id = self.last_id() + 1;
+        let id = self.last_id().max(self.id_floor) + 1;
         if !matches!(header.kind, Kind::Load { .. }) {
             if generation != self.generation || self.holder(at.time_us).is_some() {
                 return Outcome::Conflict;

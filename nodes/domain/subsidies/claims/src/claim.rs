@@ -108,7 +108,7 @@ pub struct Claim {
     pub decided: Option<Date>,
     #[serde(with = "stored::some_date")]
     pub delivered: Option<Date>,
-    /// How many decisions and steps there were.
+    /// The numbers of its last decision and step.
     pub decisions: u32,
     pub steps: u32,
 }

@@ -112,7 +112,7 @@ impl Desk<'_, '_> {
 
     /// Writes a decision into the ledger; its id.
     pub(crate) fn decide(&mut self, claim: &mut Claim, decided: Decided<'_>) -> String {
-        claim.decisions += 1;
+        claim.decisions = self.books.ledger.restores.next_number(claim.decisions);
         claim.decision = format!("{}/{}", claim.id, claim.decisions);
         claim.decided_by.clone_from(&decided.said.by);
         (claim.decided, claim.delivered) = (Some(self.today), None);
@@ -146,7 +146,7 @@ impl Desk<'_, '_> {
 
     /// Writes a step into the history.
     pub(crate) fn note(&mut self, claim: &mut Claim, line: &Line<'_>) {
-        claim.steps += 1;
+        claim.steps = self.books.ledger.restores.next_number(claim.steps);
         let facts = line.facts.iter().map(|(name, value)| format!("{name}={value}"));
         let row = vec![
             Cell::text(&claim.id),

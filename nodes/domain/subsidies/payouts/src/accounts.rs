@@ -57,7 +57,7 @@ impl Entry {
 pub struct Accounts {
     /// An account that is not here stands at 0.
     balances: OrdMap<Account, i64>,
-    entries: u64,
+    pub(crate) entries: u64,
 }
 
 impl Accounts {

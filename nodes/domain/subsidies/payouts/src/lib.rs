@@ -58,7 +58,7 @@ pub use payees::{Payee, Payees};
 pub use payout::{Cover, Due, Part};
 pub use payouts::{Payouts, Standing};
 pub use reconcile::{Book, Books, Class, Difference, Leg};
-pub use restore::{RestoreConfirmation, RestoreHold};
+pub use restore::{RestoreConfirmation, RestoreHold, posting_counter};
 pub use returns::{Kept, RETURN_MONTHS};
 pub use step::{ANSWERS_MAX, Answered, BankLine, Done, Odd, PayoutStep, Reviewed};
 pub use tally::Tally;

@@ -37,6 +37,11 @@ pub struct RestoreConfirmation {
     pub reason: String,
 }
 
+/// The number of the last posting.
+pub fn posting_counter(payouts: &mut Payouts) -> &mut u64 {
+    &mut payouts.accounts.entries
+}
+
 impl PayoutStep {
     /// The batch, for a step that follows its seal.
     fn sealed_batch(&self) -> Option<&String> {

@@ -1,6 +1,7 @@
 """An office goes on for a while, and is then restored to a moment before that."""
 
 import json
+import re
 import shutil
 import time
 from contextlib import contextmanager
@@ -188,6 +189,41 @@ def test_nobody_is_left_without_help_and_no_id_is_used_twice(tmp_path):
         api("Alerts/Act", alert_id=case.alert_id, action="ack")
         assert needs_help("r07").task_id > asked.task_id and correct().correction_id > lost
         assert not cli.sql("FROM access_log WHERE action = 'restore' AND contains(detail, 'r03')")
+
+
+def given_ids(office, held):
+    """Makes one more of everything that has an id."""
+    api = office.api
+    office.grant("r02")
+    api("Subsidies/StepClaim", action="hold", claim_id="r00", month=NEXT, reason="in hospital")
+    api("Privacy/PlaceHold", resident_key=held, reason="order 7")
+    correction = api("People/Correct", resident_key="r01", values={"dwelling.floor": "4"}, reason="seen")
+    office.cli.wait_recorded()
+    decisions = [it["decision_id"] for it in office.cli.sql("FROM benefit_decision ORDER BY seq DESC LIMIT 2")]
+    letters = [re.search(r"〕(\d+)号", api("Subsidies/GetPaper", decision_id=it).text)[1] for it in decisions]
+    hold = max(it.id for it in api("Privacy/GetRetention").holds)
+    return {*decisions, *letters, ("hold", hold), ("import", correction.correction_id)}
+
+
+@pytest.mark.parametrize("has_archive", [True, False])
+def test_decisions_letters_holds_and_imports_get_new_ids(tmp_path, has_archive):
+    with running(tmp_path) as office:
+        keys = shutil.copy(office.config.with_name("cluster.pem"), tmp_path)
+        office.cli.done("cluster", "backup", "--out", tmp_path / "whole", "--keys", keys)
+        moment = archived(office.config)
+        lost, head = given_ids(office, "r06"), office.api("Scores/GetLedgerHead")
+        archived(office.config)
+        if has_archive:
+            statement = office.restore("backup", "restore", "--at", moment)
+            assert f"undone: entries 3 to {head.seq} of the ledger" in statement
+        else:
+            office.restore("cluster", "restore", tmp_path / "whole")
+
+        new = given_ids(office, "r07")
+        assert len(new) == len(lost) == 6 and not new & lost
+        office.cli.done("audit", "verify", *(("--head", head.hash.hex()) if has_archive else ()))
+        numbers = [it["seq"] for it in office.cli.sql("FROM benefit_decision ORDER BY seq")]
+        assert numbers == ([1, 2, 5, 6] if has_archive else [1, 2, 3, 4])
 
 
 def test_a_whole_backup_knows_no_later_batch_and_still_holds_payouts(tmp_path):

@@ -1,5 +1,6 @@
-"""No user's file ends a node. Three nodes have a memory cap, and a gas leak comes every second meanwhile."""
+"""No user's file or statement ends a node. Three nodes have a memory cap, and a gas leak comes every second."""
 
+import gzip
 import json
 import os
 import re
@@ -10,11 +11,13 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import grpc
 import onnx
 import pytest
 from api_client import Api, load_district
 from cities import Member
 from command_results import REFUSED
+from google.protobuf import message_factory
 from launcher import until
 from node import Node
 from office_lists import name, number
@@ -116,12 +119,49 @@ def test_a_model_is_measured_and_a_call_that_the_node_has_no_memory_for_is_refus
     activate(capped, model_file(tmp_path, widened(500)), "broad")
     measured = re.search(r"measured: .* a batch of 4096 takes (\d+) MiB", capped.done("model", "show", "broad"))
     assert 110 <= int(measured[1]) <= 160
+    for node in range(3):
+        _, text = capped.get("/v1/rpc/Models/List", token_of(capped.owner), {"name": "broad", "detail": True}, node)
+        [version] = json.loads(text)["models"]
+        assert [(it["peak_bytes"] >> 20 >= 110, it["batch_rows"]) for it in version["nodes"]] == [(True, 4096)] * 3
     assert infer(capped, "broad", 4096)[0] == 200
     pid = capped.nodes[0].process.pid
     resource.prlimit(pid, resource.RLIMIT_RSS, (memory(pid, "VmRSS"), resource.RLIM_INFINITY))
     status, text = infer(capped, "broad", 4096)
     assert status == 400 and "send at most" in text, text
     assert infer(capped, "broad", 1000)[0] == 200
+
+
+def test_a_package_whose_copies_or_table_would_fill_the_memory_is_refused(capped, tmp_path):
+    model = onnx.load(model_file(tmp_path, widened(1)))
+    model.doc_string = "x" * (120 << 20)
+    onnx.save(model, tmp_path / "heavy.onnx")
+    assert "upload is too large" in refused(capped, "model", "push", tmp_path / "heavy.onnx", "--name", "heavy")
+
+    table = ",".join([*(f"f{at}" for at in range(1000)), "score"]) + "\n" + ("1," * 1000 + "1\n") * 10_000
+    files = {"model.onnx": (tmp_path / "model.onnx").read_bytes(), "golden.csv": gzip.compress(table.encode()),
+             "background.csv": gzip.compress(table.replace(",score", ",last").encode()),
+             "manifest.toml": b'name = "table"\nversion = "1"\nformat = "onnx"'}
+    api = Api(capped)
+    push = message_factory.GetMessageClass(api.methods["/hearth.v1.Models/Push"].input_type)
+    with pytest.raises(grpc.RpcError, match="its validation needs more memory"):
+        api.raw("/hearth.v1.Models/Push",
+                *(push(author="li", file=name, chunk=data).SerializeToString() for name, data in files.items()))
+
+
+def test_a_list_of_recipients_that_would_fill_the_memory_is_refused(capped):
+    with pytest.raises(grpc.RpcError, match="upload is too large"):
+        Api(capped)("Subsidies/GrantMany", policy_id="old_age", table=bytes(195 << 20))
+
+
+def test_a_pilots_view_is_estimated_for_the_whole_district(capped, tmp_path):
+    Api(capped).load(dwelling=[{"dwelling_id": f"far{at}"} for at in range(2997)])
+    now = now_us()
+    send(capped, [event("d00", "respiration", now - minute * 60 * SECOND, value=16) for minute in range(61)])
+    capped.wait_recorded()
+    feature = 'name = "all", aggregate = "sequence", kind = "respiration", rate_hz = 0.01, seconds = 86400'
+    (tmp_path / "breath.toml").write_text(f'name = "b"\nentity = "device"\nversion = 1\nfeature = [{{{feature}}}]')
+    refusal = refused(capped, "view", "push", tmp_path / "breath.toml")
+    assert 2000 <= int(re.search(r"adds about (\d+) MiB .* once 3000 homes", refusal)[1]) <= 2500
 
 
 def test_a_workbook_that_would_fill_the_memory_is_refused(capped, tmp_path):
@@ -156,6 +196,37 @@ def test_a_killed_or_frozen_child_fails_only_its_request(capped, tmp_path, how, 
         assert cause in ran.result().stderr
     assert not Path(f"/proc/{child}").exists()
     assert "reading the file" not in capped.run("import", roster(tmp_path, 3), "--check").stderr
+
+
+def sql_restarts(site):
+    metrics = (site.get("/metrics", token_of(site.owner), node=at)[1] for at in range(3))
+    return sum(int(re.search(r"^hearth_sql_restarts_total\S* (\d+)", it, re.M)[1]) for it in metrics)
+
+
+@pytest.mark.parametrize(("sql", "cause"), [
+    ("SELECT count(*) FROM (SELECT unnest(range(i, i + 500000)) FROM range(2000) t(i))", "too much memory"),
+    ("SELECT (repeat('[', 600000) || repeat(']', 600000))::JSON::VARIANT::VARCHAR", "crashed|too much memory"),
+])
+def test_a_guilty_statement_gets_its_cause_and_is_not_carried_to_the_next_node(capped, sql, cause):
+    before = sql_restarts(capped)
+    for _ in range(2):
+        assert re.search(cause, capped.run("sql", sql).stderr)
+    until(lambda: sql_restarts(capped) >= before + 2)
+    assert capped.sql("SELECT 1 AS n") == [{"n": 1}]
+    assert sql_restarts(capped) == before + 2
+
+
+@pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGSTOP])
+def test_all_sql_processes_are_killed_or_frozen_while_rows_are_recorded(capped, how):
+    for turn in range(3):
+        send(capped, [event(f"cell{how}-{turn}-{at}", "battery", now_us(), value=90) for at in range(2000)])
+        for node in capped.nodes:
+            os.kill(node.sql_process(), how)
+    capped.wait_recorded()
+    sql = f"SELECT count(*) n, count(DISTINCT event_id) ids FROM sensor_event WHERE device_id LIKE 'cell{how}-%'"
+    for at in range(3):
+        _, text = capped.get("/v1/sql", token_of(capped.owner), {"sql": sql}, at)
+        assert json.loads(text)["rows"] == [[6000, 6000]]
 
 
 def test_a_child_is_expendable_and_ends_with_its_node(site, tmp_path):

@@ -147,3 +147,23 @@ def test_a_devices_texts_are_masked_exported_and_erased(tmp_path):
         assert secure.sql("SELECT device_id, room FROM device WHERE room IS NOT NULL") == [
             {"device_id": "d01", "room": "kitchen"}]
         assert api("Feeds/GetDevice", device_id="mat").device.kind == "bed"
+
+
+def test_names_in_loaded_devices_are_masked(tmp_path):
+    with secure_cluster(tmp_path, flags=("--bare",)) as secure:
+        api = Api(secure)
+        load_district(api, 3, 0)
+        api("People/SetIdentity", key="r00", name=NAME)
+        api.load(device=[{"device_id": "by_sql", "dwelling_id": "w00", "room": f"{NAME}的卧室"}])
+        (tmp_path / "feed.toml").write_text('feed = "fitters"\nversion = 1\ndepartment = "vendor"\ntable = "device"')
+        secure.done("feed", "push", tmp_path / "feed.toml")
+        (tmp_path / "feed.csv").write_text(f"device_id,dwelling_id,room\nby_feed,w00,{NAME}的卧室\n", "utf-8")
+        secure.done("feed", "load", "fitters", tmp_path / "feed.csv", "--day", "2025-01-01")
+        (tmp_path / "名册.csv").write_text("姓名,性别,出生日期,住址\n孙木兰,女,1940-01-01,柳岸苑1号楼101室\n", "utf-8")
+        secure.done("import", tmp_path / "名册.csv")
+        (tmp_path / "设备台账.csv").write_text(
+            f"设备编号,设备类型,安装地址,房间\nby_import,烟感,柳岸苑1号楼101室,{NAME}的卧室\n", "utf-8")
+        secure.done("import", tmp_path / "设备台账.csv")
+        secure.wait_recorded()
+        assert secure.sql("SELECT room FROM device WHERE device_id LIKE 'by%'") == [{"room": "钱**的卧室"}] * 3
+        assert NAME not in str(secure.sql("FROM register_history"))

@@ -49,9 +49,9 @@ def test_clients_leave_a_frozen_node(nodes, tmp_path):
     everyone = ",".join(node.grpc for node in nodes)
     scores, subscribed = [], []
 
-    def leak(home):
+    def leak(home, **other_event):
         gas = {"event_id": home, "source": "gw", "device_id": f"d{home[1:]}-gas", "kind": "gas", "value": 40,
-               "unit": "%LEL", "event_time_us": time.time_ns() // 1000}
+               "unit": "%LEL", "event_time_us": time.time_ns() // 1000, **other_event}
         with Cluster(other.grpc) as cluster:
             until(lambda: cluster.call("hearth.v1.Events/Append", [{"events": [gas]}]), ignoring=package.HearthError)
 
@@ -72,7 +72,7 @@ def test_clients_leave_a_frozen_node(nodes, tmp_path):
                 and any((each["entity"], each["band"]) == (home, "high") for each in printed("scores"))
                 and any(each["dwelling_id"] == home for each in printed("cases")))
 
-    with ThreadPoolExecutor(8) as pool, ExitStack() as running:
+    with ThreadPoolExecutor(10) as pool, ExitStack() as running:
         # This ends the subscriptions of a failed test.
         for node in nodes:
             running.callback(node.stop, signal.SIGKILL)
@@ -94,9 +94,17 @@ def test_clients_leave_a_frozen_node(nodes, tmp_path):
         example = {}
         code = blocks("docs/how-to/call-a-model.md", "Fail over between nodes", "python")[0]
         exec(code.replace('["127.0.0.1:7400"]', repr(everyone.split(","))), example)
+        sql_example = {}
+        code = blocks("docs/how-to/connect-sql-clients.md", "Fail over between nodes", "python")[0]
+        flights = [it["flight"] for node in nodes for it in node.status()["members"] if it["grpc"] == node.grpc]
+        exec(code.replace('["127.0.0.1:7401"]', repr(flights)), sql_example)
         until(lambda: len(subscribed) == 2)
         leak(HOMES[0])
         until(lambda: have_seen(HOMES[0]) and printed("lonely") and printed("family"))
+        leak(HOMES[0], event_id="call", kind="sos", value=1, unit="")
+        [closed] = until(lambda: {it["alert_id"] for it in printed("family") if it["kind"] == "sos"})
+        for step in (["ack"], ["dispatch", "--to", "li"], ["feedback", "--outcome", "aired"]):
+            done(hearth("alert", "act", closed, *step, address=everyone))
 
         frozen.process.send_signal(signal.SIGSTOP)
         deadline = time.monotonic() + NOTICED_WITHIN_S
@@ -105,10 +113,16 @@ def test_clients_leave_a_frozen_node(nodes, tmp_path):
         # The other node still names the frozen one as the leader, whose Flight port is asked first.
         early = pool.submit(hearth, "sql", "SELECT 1", address=other.grpc)
         inferred = pool.submit(lambda: [example["client"].infer("home_hazard", [example["entity"]]) for _ in range(6)])
+        by_driver = pool.submit(sql_example["query"], "SELECT 1 AS one")
+        # The relative's node is frozen when this case is closed.
+        until(lambda: hearth("alert", "act", closed, "close", "--outcome", "aired", address=other.grpc).returncode == 0)
         leak(HOMES[1])
         until(lambda: have_seen(HOMES[1]), within_s=deadline - time.monotonic())
         until(lambda: "alert_id" in (tmp_path / "family").read_text().partition("interrupted")[2],
               within_s=deadline - time.monotonic())
+        until(lambda: (closed, "closed") in [(it["alert_id"], it["state"]) for it in printed("family")],
+              within_s=deadline - time.monotonic())
+        assert by_driver.result(deadline - time.monotonic()).to_pylist() == [{"one": 1}]
         assert HOMES[0] in done(status.result(deadline - time.monotonic()))
         assert "answered" in done(query.result(deadline - time.monotonic()))
         assert early.result(deadline - time.monotonic()).returncode in (0, 4)

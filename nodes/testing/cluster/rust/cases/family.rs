@@ -25,7 +25,7 @@ async fn a_relative_sees_what_consent_allows_and_stops_seeing_it_within_a_second
     let client = cluster.client();
     let follower = &cluster.nodes[cluster.follower().await];
     let follow = async |relative: &str| {
-        let request = FamilyFeedRequest { relative_key: relative.to_owned() };
+        let request = FamilyFeedRequest { relative_key: relative.to_owned(), from_log_index: 0 };
         alerts_client(follower.channel()).family_feed(request).await
     };
     let stranger = follow("stranger").await.unwrap_err();

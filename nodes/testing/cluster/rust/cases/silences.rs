@@ -27,7 +27,7 @@ async fn a_home_is_silenced_looked_at_and_heard_again() {
     let node = &cluster.nodes[0];
     settle(node, 0..2).await;
     relate(node, "r1", "daughter", "child", true).await;
-    let request = FamilyFeedRequest { relative_key: "daughter".to_owned() };
+    let request = FamilyFeedRequest { relative_key: "daughter".to_owned(), from_log_index: 0 };
     let feed = alerts_client(node.channel()).family_feed(request).await;
     let mut feed = feed.unwrap().into_inner();
     let silence = [

@@ -101,7 +101,7 @@ pub(super) fn decide(
         }
     }
     let proposal = Proposal {
-        number: claim.steps + 1,
+        number: clerk.desk.books.ledger.restores.next_number(claim.steps),
         step: step.clone(),
         concern: text.clone(),
         state: claim.state,

@@ -80,7 +80,10 @@ impl Letter<'_> {
 
     pub fn number(&self) -> String {
         let (year, id) = (self.decided.month().year(), &self.record.decision_id);
-        format!("文号：〔{year}〕{}号（决定编号：{id}）", self.seq)
+        // Entries that no backup had leave their places to others, so the ids that restores skipped are added.
+        let own: u32 = id.rsplit('/').next().and_then(|it| it.parse().ok()).unwrap_or(0);
+        let number = self.seq + u64::from(own - own % ledger::IDS_SKIPPED);
+        format!("文号：〔{year}〕{number}号（决定编号：{id}）")
     }
 
     pub fn write(&self, deadlines: &Deadlines, calendar: &Calendar) -> Paper {

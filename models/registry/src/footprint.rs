@@ -16,9 +16,6 @@ pub struct Footprint {
 }
 
 impl Footprint {
-    /// Up to this much, a model or a run is no danger to a node.
-    pub const LIGHT_BYTES: u64 = 64 << 20;
-
     /// The peak of loading it with so many sessions, and running one batch.
     pub fn peak_bytes(&self, sessions: usize) -> u64 {
         let further = self.loaded_bytes * (sessions as u64).saturating_sub(1);

@@ -1,20 +1,17 @@
-//! What this node has measured of each package, and which versions were at work when it died.
+//! Which versions were at work when this node died.
 //!
-//! Both are true of this machine only, so they are in a file of its own and not in the log.
+//! It has to be known before the log is read, so it is in a file of its own.
 
-use crate::validator::Trial;
 use metrics::in_flight;
 use parking_lot::Mutex;
 use schema::calendar::HOUR_US;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// No model's name begins with a dot.
-const FILE: &str = ".trials.json";
-/// The oldest are dropped, and measured again if they are needed.
-const TRIALS_MAX: usize = 1_024;
+const FILE: &str = ".deaths.json";
 /// Whatever serves is at work when a node is killed, so one death says nothing about it.
 const DEATHS_TO_BLAME: usize = 3;
 /// Before a version's name in the record of running work, while a large one is being loaded.
@@ -22,8 +19,6 @@ pub(crate) const LOADING: &str = "the load of ";
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Stored {
-    /// By the package's SHA-256.
-    trials: VecDeque<(String, Trial)>,
     /// By the name of the work: the times of the last hour's deaths.
     deaths: BTreeMap<String, Vec<i64>>,
     /// By the name of the work: when it was blamed for a death.
@@ -31,13 +26,13 @@ struct Stored {
 }
 
 #[derive(Debug)]
-pub(crate) struct Trials {
+pub(crate) struct Deaths {
     /// Locked while it is written, which no reader of `stored` waits for.
     file: Mutex<PathBuf>,
     stored: Mutex<Stored>,
 }
 
-impl Trials {
+impl Deaths {
     pub(crate) fn open(folder: &Path) -> Self {
         #[expect(
             clippy::disallowed_methods,
@@ -46,26 +41,12 @@ impl Trials {
         let now_us = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_micros();
         let file = folder.join(FILE);
         let read = std::fs::read(&file).ok().and_then(|it| serde_json::from_slice(&it).ok());
-        let trials = Self { file: file.into(), stored: Mutex::new(read.unwrap_or_default()) };
+        let deaths = Self { file: file.into(), stored: Mutex::new(read.unwrap_or_default()) };
         let models = || in_flight::interrupted().map(|it| it.0).filter(|it| is_model(it));
         if models().next().is_some() {
-            trials.change(|stored| stored.count_death(models(), now_us as i64));
+            deaths.change(|stored| stored.count_death(models(), now_us as i64));
         }
-        trials
-    }
-
-    pub(crate) fn get(&self, blob: &[u8; 32]) -> Option<Trial> {
-        let key = schema::hex::encode(blob);
-        self.stored.lock().trials.iter().rfind(|it| it.0 == key).map(|it| it.1.clone())
-    }
-
-    pub(crate) fn keep(&self, blob: &[u8; 32], trial: Trial) {
-        self.change(|stored| {
-            if stored.trials.len() >= TRIALS_MAX {
-                stored.trials.pop_front();
-            }
-            stored.trials.push_back((schema::hex::encode(blob), trial));
-        });
+        deaths
     }
 
     /// Whether a version is blamed for this node's death. A later `revived_us` ends that.
@@ -89,7 +70,7 @@ impl Trials {
         if let Err(error) =
             std::fs::write(&beside, bytes).and_then(|()| std::fs::rename(&beside, &*file))
         {
-            tracing::warn!(%error, "the measurements of models are not stored");
+            tracing::warn!(%error, "the models that were at work at a death are not stored");
         }
     }
 }
@@ -124,9 +105,9 @@ mod tests {
     fn a_version_is_blamed_for_one_death_in_its_load_or_three_in_an_hour_of_runs() {
         let folder = tempfile::tempdir().unwrap();
         let die = |work, at_us| {
-            Trials::open(folder.path()).change(|it| it.count_death([work].into_iter(), at_us));
+            Deaths::open(folder.path()).change(|it| it.count_death([work].into_iter(), at_us));
         };
-        let is_blamed = |work, revived_us| Trials::open(folder.path()).is_blamed(work, revived_us);
+        let is_blamed = |work, revived_us| Deaths::open(folder.path()).is_blamed(work, revived_us);
         for at_us in [0, 1, 2 * HOUR_US, 2 * HOUR_US + 1] {
             die("the model a 1", at_us);
             assert!(!is_blamed("the model a 1", None));
