@@ -29,6 +29,7 @@ HOUR, DAY = 3_600, 86_400
 # Recordings keep their time of day in the default time zone.
 OFFSET_S = 8 * HOUR
 PACKAGES = {"1": Path("models/zoo/home_hazard"), "2": Path("models/zoo/home_hazard_2")}
+FILES = {"TIHM": "life/tihm", "flats": "life/flats"}
 # All TIHM homes are silent then.
 OUTAGES = [("2019-04-01 14:02", "2019-04-03 15:13"), ("2019-06-15 04:05", "2019-06-17 14:16")]
 # No divisor in common with 24, so that the cuts fall on every hour of the day.
@@ -64,12 +65,12 @@ def moved(group: str, name: str, events: list[Any]) -> Home:
     return Home(group, name, [(it[0] + by, *it[1:]) for it in sorted(events)], [(begin, end) for begin, end in spans])
 
 
-def read(data: Path) -> Iterator[Home]:
+def read(data: Path, files: dict[str, str]) -> Iterator[Home]:
     duckdb.execute("SET enable_progress_bar = false")
     query = """SELECT home, list((floor(epoch(time))::BIGINT, sensor, kind, value))
                FROM read_parquet(?) GROUP BY home ORDER BY home"""
-    for group, file in (("TIHM", "tihm"), ("flats", "flats")):
-        for name, events in duckdb.execute(query, [str(data / f"life/{file}_homes.parquet")]).fetchall():
+    for group, file in files.items():
+        for name, events in duckdb.execute(query, [str(data / f"{file}_homes.parquet")]).fetchall():
             yield moved(group, name, events)
     for name, offset_s in (("houseA", HOUR), ("houseB", 2 * HOUR)):
         mapping = Path(f"nodes/connectors/formats/mappings/kasteren-{name}.toml").read_text("utf-8")
@@ -135,6 +136,16 @@ def run(program: str, address: str, *words: object) -> Any:
     return subprocess.check_output([program, *map(str, words), "--addr", address, "--format", "json"])
 
 
+def record(program: str, node: dict[str, Any], home: Home) -> None:
+    """Streams a home, and waits until SQL sees its events."""
+    stream(node["http"], home)
+    count = f"SELECT count(*) AS n FROM sensor_event WHERE dwelling_id = '{home.name}'"
+    deadline = time.monotonic() + 120
+    while json.loads(run(program, node["grpc"], "sql", count))[0]["n"] < len(home.events):
+        assert time.monotonic() < deadline, f"the events of {home.name} were not recorded"
+        time.sleep(0.5)
+
+
 def score(program: str, address: str, home: Home) -> None:
     rows = f"""SELECT '{home.name}' AS home, make_timestamp(s::BIGINT * 1000000) AS t, make_timestamp(us) AS known,
                start, hours FROM (VALUES {", ".join(map(str, moments(home)))}) AS listed(s, us, start, hours)"""
@@ -191,7 +202,7 @@ def main(program: str) -> None:
     data = Path(os.environ.get("HEARTH_DATA", "../shared/data"))
     if not (data / "life").is_dir():
         sys.exit(f"{data / 'life'} is missing; set HEARTH_DATA")
-    homes = list(read(data))
+    homes = list(read(data, FILES))
     with tempfile.TemporaryDirectory() as scratch:
         folder = Path(scratch)
         write_registers(homes, folder / "tables")
@@ -204,12 +215,7 @@ def main(program: str) -> None:
                 run(program, address, "model", "approve", "home_hazard", version)
             run(program, address, "view", "push", folder / "waits.toml")
             for home in homes:
-                stream(node["http"], home)
-                count = f"SELECT count(*) AS n FROM sensor_event WHERE dwelling_id = '{home.name}'"
-                deadline = time.monotonic() + 120
-                while json.loads(run(program, address, "sql", count))[0]["n"] < len(home.events):
-                    assert time.monotonic() < deadline, f"the events of {home.name} were not recorded"
-                    time.sleep(0.5)
+                record(program, node, home)
                 score(program, address, home)
                 print(home.name, {it: len(home.false[it]) for it in PACKAGES}, file=sys.stderr)
     report(homes)

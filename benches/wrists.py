@@ -1,31 +1,44 @@
 """Streams real wrists that `fall_detect` has not learnt from through a node, and counts its cases.
 
-usage: wrists.py HEARTH   prints tables; `make bench-wrists` runs it
+usage: wrists.py HEARTH [--check-in]   prints tables; `make bench-wrists` runs it
 """
 
 import json
+import os
+import subprocess
 import sys
 import tempfile
 import time
 import urllib.request
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 import pyarrow as pa
 from adbc_driver_flightsql import dbapi
-from scipy import stats
 
 from benches.flight import node_in
-from benches.wrist_data import DATA, RATE_HZ, life, packets, recordings, resting
+from benches.tables import DESK, desk, rate, share, table
+from benches.wrist_data import (
+    ARM,
+    DATA,
+    DAY_STEPS,
+    LABORATORIES,
+    RATE_HZ,
+    TESTED,
+    air_pressure,
+    held_out_falls,
+    held_out_life,
+    impact,
+    packets,
+    with_aftermaths,
+)
 
-DAY_STEPS = 16 * 3600 * RATE_HZ
-AFTER_STEPS = 32 * RATE_HZ
 THRESHOLD, CURVE = 0.8, (0.5, 0.7, 0.8, 0.9, 0.95)
 LOSS, LOSS_ROUNDS = 0.05, 4
 SILENCE_S = 15
-ARM, LOSSY = "an arm that keeps moving", "the same, with 5 % of the packets lost"
+AIR, LOSSY = "the same, with air pressure where it was recorded", "the same, with 5 % of the packets lost"
 
 
 class Site:
@@ -62,12 +75,22 @@ class Site:
                 sys.exit("fall_detect does not keep up")
             time.sleep(1)
 
-    def stream(self, group: str, watches: list[np.ndarray], packet_s: int, loss: float = 0) -> list[str]:
+    def stream(
+        self, group: str, watches: list[np.ndarray], packet_s: int, loss: float = 0, rows: Sequence[dict[str, Any]] = ()
+    ) -> list[str]:
+        """A watch also sends the air pressure if its row has one."""
         names, rng = [f"{group}-{at}" for at in range(len(watches))], np.random.default_rng(1)
         self.register(names)
         waiting: list[dict[str, Any]] = []
-        for name, samples in zip(names, watches, strict=True):
-            waiting += [each for each in packets(name, samples, packet_s=packet_s) if rng.random() >= loss]
+        for at, (name, samples) in enumerate(zip(names, watches, strict=True)):
+            sent = packets(name, samples, packet_s=packet_s)
+            if rows and "air" in rows[at]:
+                waiting += [
+                    {"source": name, "device_id": name, "event_id": f"air{second}", "kind": "pressure", "unit": "Pa",
+                     "value": value, "event_time_us": sent[0]["event_time_us"] + second * 10**6}
+                    for second, value in enumerate(air_pressure(rows[at], len(samples) // RATE_HZ))
+                ]
+            waiting += [each for each in sent if rng.random() >= loss]
             if len(waiting) * packet_s > 7200 or name == names[-1]:
                 self.send(waiting)
                 self.wait_scored()
@@ -86,57 +109,16 @@ class Site:
         return {name: start + impact(samples) / RATE_HZ for name, samples in named.items()}
 
 
-def impact(samples: np.ndarray) -> int:
-    return int(np.linalg.norm(samples, axis=1).argmax())
-
-
-def with_aftermaths(falls: list[np.ndarray]) -> dict[str, list[np.ndarray]]:
-    """These are not made by the code that made those of the training."""
-    rng, scripted = np.random.default_rng(1), life("wisdm", held_out=True)
-
-    def then(*activities: str) -> list[np.ndarray]:
-        pool = [samples for row, samples in scripted if row["activity"] in activities]
-        return [np.vstack([it, pool[rng.integers(len(pool))][rng.integers(2000) :][:AFTER_STEPS]]) for it in falls]
-
-    def waving(fall: np.ndarray) -> np.ndarray:
-        samples, seconds = resting(fall, AFTER_STEPS // RATE_HZ), np.arange(AFTER_STEPS)[:, None] / RATE_HZ
-        samples[len(fall) :] += rng.uniform(0.5, 2, 3) * np.sin(2 * np.pi * rng.uniform(0.2, 1, 3) * seconds)
-        return samples
-
-    return {
-        "rest with sensor noise": [resting(each, AFTER_STEPS // RATE_HZ) for each in falls],
-        "another person's wrist, sitting or eating": then("sitting", "soup"),
-        "silence, a second after the impact": [each[: impact(each) + RATE_HZ] for each in falls],
-        "another person's walk, which should open no case": then("walking"),
-        ARM: [waving(each) for each in falls],
-    }
-
-
-def share(found: np.ndarray) -> str:
-    """Of [round, fall]. More rounds of the same falls do not narrow the interval."""
-    low, high = stats.binomtest(round(found.sum() / len(found)), found.shape[1]).proportion_ci(method="wilson")
-    return f"{found.mean():.3f} ({low:.2f} to {high:.2f})"
-
-
-def rate(count: int, days: float) -> str:
-    low, high = stats.gamma.ppf(0.025, count) if count else 0, stats.gamma.ppf(0.975, count + 1)
-    return f"{count / days:.2f} ({low / days:.2f} to {high / days:.2f})"
-
-
-def table(head: list[str], rows: Iterable[list[object]]) -> None:
-    print("|", " | ".join(head), "|\n|---|" + "--:|" * (len(head) - 1))
-    for row in rows:
-        print("|", " | ".join(map(str, row)), "|")
-    print()
-
-
 def measure(site: Site) -> None:
-    rows, falls = zip(*(each for each in recordings("smartfallmm") if each[0]["fall"]), strict=True)
+    sets, rows, falls = zip(*((name, *each) for name in TESTED for each in held_out_falls(name)), strict=True)
     trials = with_aftermaths(list(falls))
     impacts = site.stream_live(trials[ARM][::4])
     fallen = {title: site.stream(f"fall{at}", each, 5) for at, (title, each) in enumerate(trials.items())}
+    fallen[AIR] = site.stream("air", trials[ARM], 5, rows=rows)
     fallen[LOSSY] = site.stream("lossy", trials[ARM] * LOSS_ROUNDS, 1, LOSS)
-    lives = {name: life(name, held_out=True) for name in ("nurses", "wisdm")}
+    # HEARTH_WATCHES takes so many recordings of each set, evenly spread.
+    most = int(os.environ.get("HEARTH_WATCHES", 1_000))
+    lives = {name: each[:: max(len(each) // most, 1)] for name, each in held_out_life().items()}
     worn = {name: site.stream(name, [samples for _, samples in each], 10) for name, each in lives.items()}
     lives["both"], worn["both"] = lives["nurses"] + lives["wisdm"], worn["nurses"] + worn["wisdm"]
     days = {name: sum(len(samples) for _, samples in each) / DAY_STEPS for name, each in lives.items()}
@@ -156,9 +138,7 @@ def measure(site: Site) -> None:
     cut_off = {name for name in worn["both"] if abs(scores[name][-1] - THRESHOLD) < 1e-6}
     for name in cut_off:
         scores[name].pop()
-    clips = np.array([row["device"] == "band" for row in rows])
-    groups = {"all": clips | True, "clipped at 2 g": clips, "wider range": ~clips}
-    groups["people unseen in development"] = np.array([row["subject"] % 2 == 1 for row in rows])
+    groups = {LABORATORIES[name]: np.array(sets) == name for name in TESTED}
     found = {title: np.isin(names, list(opened)).reshape(-1, len(falls)) for title, names in fallen.items()}
     table(
         ["falls that open a case, by synthetic aftermath", *(f"{name}: {it.sum()}" for name, it in groups.items())],
@@ -180,25 +160,31 @@ def measure(site: Site) -> None:
         ),
     )
     print(f"The ends of the {len(worn['both'])} recordings are silences, and opened {len(cut_off)} more cases.\n")
-    curve = [(it, np.mean(rises(fallen[ARM], it) > 0), rises(worn["both"], it).sum()) for it in CURVE]
-    span = days["both"]
     table(
-        ["`alert.min_score`", "falls found, arm moving", "false cases a wearer and day", "a day for 10,000 wearers"],
-        ([it, f"{hit:.3f}", rate(count, span), f"{round(1e4 * count / span, -2):,.0f}"] for it, hit, count in curve),
+        ["`alert.min_score`", *(f"{name}, arm moving" for name in groups), "false a wearer and day", *DESK],
+        (
+            [it, *(f"{np.mean(rises(fallen[ARM], it)[group] > 0):.3f}" for group in groups.values()),
+             rate(count, days["both"]), *desk(count / days["both"])]
+            for it in CURVE
+            for count in [rises(worn["both"], it).sum()]
+        ),
     )
 
 
-def main(program: str) -> None:
-    if not (DATA / "life").is_dir():
-        sys.exit(f"{DATA}/life is missing; set HEARTH_DATA")
+def main(program: str, *flags: str) -> None:
+    if not (DATA / "life2").is_dir():
+        sys.exit(f"{DATA}/life2 is missing; set HEARTH_DATA")
     with (
         tempfile.TemporaryDirectory() as folder,
         node_in(program, Path(folder), ()) as node,
         dbapi.connect(f"grpc://{node['flight']}", autocommit=True) as connection,
         connection.cursor() as cursor,
     ):
+        if flags:
+            words = [program, "cluster", "take-shipped", *flags, "--addr", node["grpc"]]
+            subprocess.run(words, stdout=sys.stderr, check=True)
         measure(Site(node["http"], cursor))
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main(*sys.argv[1:])

@@ -113,7 +113,8 @@ def test_a_changed_workload_or_checkout_stores_nothing():
 def test_every_benchmark_has_a_method():
     listed = tomllib.loads((BENCHES / "benchmarks.toml").read_text("utf-8"))
     rust = re.findall(r'"(\w+)" =>', (BENCHES / "main.rs").read_text("utf-8"))
-    scripts = [path.name for path in BENCHES.glob("*.py") if path.name not in ("figures.py", "wrist_data.py")]
+    helpers = ("figures.py", "tables.py", "wrist_data.py")
+    scripts = [path.name for path in BENCHES.glob("*.py") if path.name not in helpers]
     # A script may measure some of its rows in the Rust module of its own name.
     rust = [name for name in rust if "script" not in listed.get(name, {})]
     described = {keys.get("script", name) for name, keys in listed.items() if keys["method"]}

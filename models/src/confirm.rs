@@ -69,14 +69,14 @@ impl Confirm {
         }))
     }
 
-    /// The view's sequence and its position, if it is one of acceleration and the view aggregates nothing else.
+    /// The view's only sequence of acceleration and its position, if the view aggregates nothing but sequences.
     pub fn sequence_of(view: &FeatureView) -> Option<(usize, Sequence)> {
-        let &[(at, sequence)] = view.sequences() else { return None };
+        let mut found = view.sequences().iter().filter(|(_, it)| it.is_acceleration());
+        let (Some(&(at, sequence)), None) = (found.next(), found.next()) else { return None };
         let mut sources = view.definitions().iter().map(|feature| &feature.source);
         let aggregates =
             sources.any(|it| matches!(it, Source::Window { .. } | Source::Rows { .. }));
-        (sequence.is_acceleration() && at < view.features().len() && !aggregates)
-            .then_some((at, sequence))
+        (at < view.features().len() && !aggregates).then_some((at, sequence))
     }
 }
 

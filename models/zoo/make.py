@@ -26,9 +26,9 @@ def run(*words: object) -> None:
         sys.exit(result.stderr)
 
 
-def build(model: str, version: str, simulate: str, address: str, scratch: Path, recordings: Path | None) -> None:
-    """Trains the model's first family and copies the package, with its version and its data's origin stated."""
-    family = FAMILIES[model][0]
+def build(model: str, args: argparse.Namespace, simulate: str, address: str, scratch: Path) -> None:
+    """Trains one family of the model and copies the package, with its version and its data's origin stated."""
+    family, version, recordings = args.family or FAMILIES[model][0], args.version, args.recordings
     (trained,) = train(model, address=address, author="hearth zoo", families=[family], out=scratch,
                        recordings=recordings)
     print(trained)
@@ -44,7 +44,7 @@ def build(model: str, version: str, simulate: str, address: str, scratch: Path, 
     origin = (target / "origin.in").read_text("utf-8").strip()
     made = f"Made by `hearth-train {model}` on `hearth {simulate}`."
     if recordings:
-        made = f"Made by `hearth-train {model} --recordings {recordings.name}`."
+        made = f"Made by `hearth-train {model} --family {family} --recordings {recordings.name}`."
     body = card.read_text("utf-8").partition("\n")[2]
     card.write_text(f"# {model} {version}\n\n{origin} {made}\n{body}", "utf-8")
 
@@ -53,6 +53,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("models", nargs="+", choices=MODELS)
     parser.add_argument("--version", default="1", help="a released version never changes: give the next one")
+    parser.add_argument("--family", help="by default the first")
     parser.add_argument("--people", type=int, default=10_000)
     parser.add_argument("--days", type=int, default=0)
     parser.add_argument("--recordings", type=Path, help="for fall_detect")
@@ -67,7 +68,7 @@ def main() -> None:
             run(*simulate.split(), "--out", scratch / "district")
             run("load", scratch / "district", "--addr", address)
             for model in args.models:
-                build(model, args.version, simulate, address, scratch, args.recordings)
+                build(model, args, simulate, address, scratch)
         finally:
             node.stop()
 

@@ -57,6 +57,16 @@ pub(crate) fn measures_body(state: &State, device: &str) -> bool {
     slot.is_some_and(|slot| state.monitor.conditions.kept().bodies.contains(slot as u32))
 }
 
+/// Whether an event is from a worn barometer. Unlike the pressure on a mat, it is no sign that somebody moves.
+pub(crate) fn is_air_pressure(state: &State, event: &EventRef<'_>, kind: Kind) -> bool {
+    /// That at a height of 5,500 m.
+    const LEAST_PA: f64 = 50_000.0;
+    kind == Kind::Pressure
+        && state.level >= Level::DEVICES
+        && event.value >= LEAST_PA
+        && measures_body(state, event.device_id)
+}
+
 /// Finds the owner of a reading. A change is recorded, so that SQL follows this decision and makes none itself.
 pub(crate) fn attribute(
     state: &mut State,

@@ -14,12 +14,16 @@ from .candidate import Candidate, Feature, Options, manifest_text
 from .measured import Measured
 from .source import Rows, Source
 from .wrist_examples import Role
-from .wrist_network import CONFIRMED, GRAVITY, IMPACT_G, RATE_HZ, SECONDS, STEPS, SUSPECTED
+from .wrist_network import AIR_STEPS, CONFIRMED, GRAVITY, IMPACT_G, RATE_HZ, SECONDS, STEPS, SUSPECTED
 from .wrist_recordings import Recording
 
 PURPOSE = "Have somebody check on a person whose watch may have sensed a fall. No medical device: it misses some falls."
 DAY_S = 16 * 3600
-FALSE_A_DAY, FRESH_SUSPICIONS_A_DAY, LASTING_SUSPICIONS_A_DAY = 0.3, 50, 3
+# By family, how often ordinary life may reach the threshold. A wearer bears more prompts than a desk bears cases.
+FALSE_A_DAY = {"network": 0.3, "check_in": 1.0}
+FRESH_SUSPICIONS_A_DAY, LASTING_SUSPICIONS_A_DAY = 50, 3
+# Ordinary life is repeated, up to four times, until it weighs as much as so many days.
+LIFE_DAYS = 22
 CURVE = (0.5, 0.7, CONFIRMED, 0.9, 0.95)
 FOLDS, TAIL, SEED = 4, 12, 1
 RECORDINGS_LEAST, RECORDINGS_MOST = 20, 1_000
@@ -28,6 +32,7 @@ GOLDEN_FALLS, GOLDEN_OTHERS = 4, 8
 FEATURES = [
     Feature("wrist", "", "手腕最近半分钟的运动", "the wrist's movement in the last half minute", default=None),
     Feature("wearable", "", "可穿戴设备", "the device is worn", range=(0, 1)),
+    Feature("air", "", "手腕处气压的变化", "the change of air pressure at the wrist", default=None),
 ]
 MANIFEST = f"""priority = "safety"
 missing = "refuse"
@@ -46,7 +51,8 @@ suspected_score = {SUSPECTED}
 silent_s = 12
 min_peak = {int(10 * IMPACT_G * GRAVITY) / 10}
 
-{manifest_text(FEATURES, {"low": 0.0, "suspected": SUSPECTED, "high": CONFIRMED}, min_change=0.05)}"""
+{manifest_text(FEATURES, {"low": 0.0, "suspected": SUSPECTED, "high": CONFIRMED}, min_change=0.05)}
+air = {{ missing = "default", stale = "default" }}"""
 
 # A `fall` event of a watch marks the moment of a confirmed fall. Samples far from any are daily life.
 WINDOWS = f"""
@@ -65,13 +71,15 @@ LIMITS = """## Limits
 - It needs acceleration with gravity, sent at least every 10 seconds.
 - Sliding slowly to the floor has no impact and is missed. So may be a fall whose impact lies in a lost packet.
 - An arm that shakes as in walking, 12 to 17 seconds after the impact, is taken for walking on.
-- Dropping onto a bed, or putting the watch down hard, looks like a fall."""
+- Dropping onto a bed, or putting the watch down hard, looks like a fall.
+- Air pressure counts by a fixed curve, which was read from acted falls and scripted movements. No ordinary life with \
+a barometer was at hand, so the false cases of such watches are not measured."""
 
 
-def fit(source: Source, options: Options, _family: str) -> Candidate:
+def fit(source: Source, options: Options, family: str) -> Candidate:
     recordings = wrist_recordings.read(options.recordings) if options.recordings else None
     source.use_view(sensor_rows.view("fall_detect"))
-    return fit_recordings(recordings or _recorded(source), options)
+    return fit_recordings(recordings or _recorded(source), options, FALSE_A_DAY[family])
 
 
 def _recorded(source: Source) -> list[Recording]:
@@ -91,56 +99,67 @@ def _recorded(source: Source) -> list[Recording]:
     ]
 
 
-def fit_recordings(recordings: list[Recording], options: Options) -> Candidate:
+def fit_recordings(recordings: list[Recording], options: Options, false_a_day: float) -> Candidate:
     """Cross-validates by person, then fits on everybody."""
     fell, subjects = np.array([each.is_fall for each in recordings]), np.array([each.subject for each in recordings])
     gates.enough(int(fell.sum()), int((~fell).sum()), "recordings of falls", RECORDINGS_LEAST)
     if len(set(subjects[fell])) < FOLDS:
         raise HearthError(f"falls of at least {FOLDS} people are needed, to measure on people whom the model never saw")
     examples = wrist_examples.of(recordings, np.random.default_rng(SEED))
-    # Those who fell come first, then the longest recordings, so that every fold has some of each.
-    longest = np.argsort([-each.seconds[-1] for each in recordings], kind="stable")
-    people = list(dict.fromkeys([*subjects[fell], *subjects[longest]]))
-    folds = np.array([people.index(each) % FOLDS for each in subjects])
-    logits, is_learnt = np.zeros(len(examples.owner)), examples.role != Role.TRIAL
-    for fold in range(FOLDS):
-        print(f"fall_detect: fold {fold + 1} of {FOLDS}", file=sys.stderr)
-        is_held = folds[examples.owner] == fold
-        logits[is_held] = _confirming(examples, is_learnt & ~is_held).logits(examples.whole[is_held])
-    highest, is_life = np.full(len(recordings), -30.0), examples.role == Role.LIFE
-    np.maximum.at(highest, examples.owner[is_life | ~is_learnt], logits[is_life | ~is_learnt])
+    days, is_learnt, is_life = days_of_life(recordings), examples.role != Role.TRIAL, examples.role == Role.LIFE
+    folds, logits, highest = cross_validate(recordings, examples)
     rows, best = Rows(subjects, Table.of(folds[:, None]), fell.astype(float)), gates.best(options.ceiling, 1.0)
     measured = Measured.on(rows, 1 / (1 + np.exp(-highest)), options.capacity, best, "recordings")
     gates.refuse_too_good(measured.figures.area, best)
-    days = sum(each.seconds[-1] for each in recordings if wrist_examples.is_life(each)) / DAY_S
     # Somebody who walks on is suspected until the walk shows.
     is_early = is_learnt & ((examples.role != Role.WALKS_ON) | (examples.age > 12 * RATE_HZ))
     suspecting = wrist_classifier.fit(examples.early[is_early], examples.role[is_early] == Role.FALL, members=3)
     early, is_fresh = suspecting.logits(examples.early[is_life]), examples.age[is_life] < wrist_network.FRESH
     # Half of the examples are cut off while they are fresh.
     cuts = (
-        _cut(logits[is_life], days, FALSE_A_DAY),
-        _cut(early[is_fresh], days / 2, FRESH_SUSPICIONS_A_DAY),
-        _cut(early[~is_fresh], days / 2, LASTING_SUSPICIONS_A_DAY),
+        cut_at(logits[is_life], days, false_a_day),
+        cut_at(early[is_fresh], days / 2, FRESH_SUSPICIONS_A_DAY),
+        cut_at(early[~is_fresh], days / 2, LASTING_SUSPICIONS_A_DAY),
     )
-    model = onnx.load_from_string(wrist_network.assemble(_confirming(examples, is_learnt), suspecting, cuts).onnx)
+    model = onnx.load_from_string(wrist_network.assemble(confirming(examples, is_learnt, days), suspecting, cuts).onnx)
     origin = options.recordings.name if options.recordings else "the cluster's samples"
-    origin = f"{len(fell):,} recordings of {len(people)} people from {origin}"
-    card = _card(origin, highest[fell] - cuts[0], logits[is_life] - cuts[0], days)
+    origin = f"{len(fell):,} recordings of {len(set(subjects))} people from {origin}"
+    card = _card(origin, highest[fell] - cuts[0], logits[is_life] - cuts[0], days, false_a_day)
     return Candidate(model, _golden(recordings, fell), "fall_detect", PURPOSE, MANIFEST, card, measured)
 
 
-def _confirming(examples: wrist_examples.Examples, rows: np.ndarray) -> wrist_classifier.Classifier:
+def cross_validate(recordings: list[Recording], examples: wrist_examples.Examples) -> tuple[np.ndarray, ...]:
+    """Each recording's fold, each example's logit by the other folds, and each recording's highest logit."""
+    fell, subjects = np.array([each.is_fall for each in recordings]), np.array([each.subject for each in recordings])
+    # Those who fell come first, then the longest recordings, so that every fold has some of each.
+    longest = np.argsort([-each.seconds[-1] for each in recordings], kind="stable")
+    people = list(dict.fromkeys([*subjects[fell], *subjects[longest]]))
+    folds = np.array([people.index(each) % FOLDS for each in subjects])
+    logits, is_learnt, days = np.zeros(len(examples.owner)), examples.role != Role.TRIAL, days_of_life(recordings)
+    for fold in range(FOLDS):
+        print(f"fall_detect: fold {fold + 1} of {FOLDS}", file=sys.stderr)
+        is_held = folds[examples.owner] == fold
+        logits[is_held] = confirming(examples, is_learnt & ~is_held, days).logits(examples.whole[is_held])
+    highest, is_recorded = np.full(len(recordings), -30.0), (examples.role == Role.LIFE) | ~is_learnt
+    np.maximum.at(highest, examples.owner[is_recorded], logits[is_recorded])
+    return folds, logits, highest
+
+
+def days_of_life(recordings: list[Recording]) -> float:
+    return float(sum(each.seconds[-1] for each in recordings if wrist_examples.is_life(each)) / DAY_S)
+
+
+def confirming(examples: wrist_examples.Examples, rows: np.ndarray, days: float) -> wrist_classifier.Classifier:
     """False cases come from recorded life, so where there is some, it outweighs the synthetic variants."""
     copies, is_life = rows.astype(int), examples.role == Role.LIFE
     if (rows & is_life).any():
-        copies[is_life] *= 4
+        copies[is_life] *= int(np.clip(round(LIFE_DAYS / days), 1, 4))
         copies[(examples.role == Role.OTHER) & (np.arange(len(rows)) % 3 > 0)] = 0
     taken = np.repeat(np.arange(len(rows)), copies)
     return wrist_classifier.fit(examples.whole[taken], examples.role[taken] == Role.FALL, members=4, trees=300)
 
 
-def _cut(logits: np.ndarray, days: float, per_day: float) -> float:
+def cut_at(logits: np.ndarray, days: float, per_day: float) -> float:
     """The logit that so many impacts of ordinary life reach a day; even odds if there is too little life to tell."""
     ordered, allowed = np.sort(logits)[::-1], per_day * days
     if days < 1 or len(ordered) <= max(allowed, TAIL):
@@ -158,10 +177,14 @@ def _golden(recordings: list[Recording], fell: np.ndarray) -> Table:
     parts = ((fell, GOLDEN_FALLS), (is_short if is_short.any() else ~fell, GOLDEN_OTHERS))
     chosen = [recordings[at] for part, count in parts for at in rng.permutation(np.flatnonzero(part))[:count]]
     windows = np.concatenate([each.windows(np.array([each.impact_s() + 20])) for each in chosen]).round(2)
-    return Table([each.name for each in FEATURES], [windows, np.ones(len(windows))], windows, False)
+    # Every other window has a synthetic barometer, which rises by 8 Pa at the impact.
+    steps, has_air = np.arange(1 - AIR_STEPS, 1)[:, None], np.arange(len(windows))[:, None, None] % 2
+    air = has_air * (101_300 + 8 * (steps > -20) + rng.normal(0, 1, (len(windows), AIR_STEPS, 1))).round(1)
+    columns = [windows, np.ones(len(windows)), air.astype(np.float32)]
+    return Table([each.name for each in FEATURES], columns, windows, False)
 
 
-def _card(origin: str, falls: np.ndarray, life: np.ndarray, days: float) -> str:
+def _card(origin: str, falls: np.ndarray, life: np.ndarray, days: float, false_a_day: float) -> str:
     """`falls` and `life` are logits above the cut."""
     lines = [
         "Small networks and boosted trees judge each impact by the 3 seconds before it and the 17 after it. They also "
@@ -170,7 +193,7 @@ def _card(origin: str, falls: np.ndarray, life: np.ndarray, days: float) -> str:
         "somebody's life; or a walk, which counts as no case.\n",
         "## Cross-validation\n",
         f"{origin}: {len(falls):,} falls, and {days:.1f} days of 16 hours of ordinary life, in {FOLDS} folds by "
-        f"person. Given a day of life or more, these folds place {CONFIRMED} at about {FALSE_A_DAY} false cases a "
+        f"person. Given a day of life or more, these folds place {CONFIRMED} at about {false_a_day:g} false cases a "
         "day.\n",
         "| `alert.min_score` | falls found | false cases a wearer and day |\n|---|---|---|",
     ]

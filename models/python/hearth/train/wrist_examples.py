@@ -16,6 +16,8 @@ from .wrist_variants import Aftermaths
 
 LIFE_LEAST_S = 60
 FALL_VARIANTS, OTHER_VARIANTS, LIFE_VARIANTS = 80, 5, 8
+# Many short recordings get fewer variants each, so that each class has about so many at most.
+FALLS_MOST, OTHERS_MOST = 17_000, 2_800
 OFFSETS = np.arange(-BEFORE, AFTER)
 
 
@@ -46,8 +48,16 @@ def is_life(recording: Recording) -> bool:
 
 def of(recordings: list[Recording], rng: np.random.Generator) -> Examples:
     aftermaths, parts = Aftermaths([each.even() for each in recordings if is_life(each)], rng), []
+    short = [each.is_fall for each in recordings if not is_life(each)]
+    counts = {
+        is_fall: min(count, max(most // max(short.count(is_fall), 1), 2))
+        for is_fall, count, most in ((True, FALL_VARIANTS, FALLS_MOST), (False, OTHER_VARIANTS, OTHERS_MOST))
+    }
     for owner, recording in enumerate(recordings):
-        found = list((_of_life if is_life(recording) else _of_movement)(recording, aftermaths))
+        if is_life(recording):
+            found = list(_of_life(recording, aftermaths))
+        else:
+            found = list(_of_movement(recording, aftermaths, counts[recording.is_fall]))
         if not found:
             continue
         roles, excerpts = map(np.array, zip(*found))
@@ -94,11 +104,11 @@ def _by_another_watch(samples: np.ndarray, rng: np.random.Generator) -> np.ndarr
     return variants.with_loss(variants.with_errors(samples, rng).clip(-limit, limit), 0.07, rng)
 
 
-def _of_movement(recording: Recording, aftermaths: Aftermaths) -> Iterator[tuple[Role, np.ndarray]]:
+def _of_movement(recording: Recording, aftermaths: Aftermaths, count: int) -> Iterator[tuple[Role, np.ndarray]]:
     rng, moment, lead = aftermaths.rng, recording.impact_s(), BEFORE + RATE_HZ
     whole = aftermaths.lying(recording.even())
     yield from ((Role.TRIAL, _excerpt(whole, at)) for at in impacts(whole[:-AFTER]))
-    for number in range(FALL_VARIANTS if recording.is_fall else OTHER_VARIANTS):
+    for number in range(count):
         role = Role.OTHER if not recording.is_fall else Role.FALL if number % 6 else Role.WALKS_ON
         steps = np.arange(-lead, rng.integers(35, 90)) + rng.random()
         is_plain = rng.random() < 0.2

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import lru_cache
-from typing import Any
+from typing import Any, Optional
 
 import numpy as np
 import onnx
@@ -13,7 +13,7 @@ from onnx import helper, numpy_helper
 
 from .wrist_classifier import Classifier
 
-INPUT = "wrist"
+INPUT, AIR = "wrist", "air"
 GRAVITY = 9.80665
 RATE_HZ, SECONDS = 20, 32
 STEPS = RATE_HZ * SECONDS
@@ -29,6 +29,13 @@ IMPACT_G = 1.6
 SUSPECTED, WAITING, CONFIRMED = 0.4, 0.45, 0.8
 # For so many steps an impact is suspected more readily, as little is known of it yet.
 FRESH = 7 * RATE_HZ // 2
+# Air pressure comes once a second, and rises by about 12 Pa for a metre down.
+AIR_STEPS = 40
+# The seconds from an impact whose medians are compared.
+AIR_BEFORE, AIR_AFTER = np.arange(-6, -1), np.arange(2, 7)
+# The logarithm of how much likelier a rise is in a fall than in another hard movement, at two rises in Pa. It is
+# linear between them and constant beyond. From the people of FallAllD and Erciyes who are not held out.
+AIR_RISES, AIR_EVIDENCE = (-2.0, 6.75), (-2.0, 1.5)
 
 
 class _Graph:
@@ -48,12 +55,13 @@ class _Graph:
         self.constants.append(numpy_helper.from_array(typed, f"c{len(self.constants)}"))
         return self.constants[-1].name
 
-    def model(self, output: str, width: int | None, steps: int | None = STEPS) -> bytes:
+    def model(self, output: str, width: int | None, steps: int | None = STEPS, has_air: bool = False) -> bytes:
         """The file whose output is the last result."""
         self.nodes[-1].output[0] = output
-        given = helper.make_tensor_value_info(INPUT, onnx.TensorProto.FLOAT, [None, steps, 3])
+        shapes = {INPUT: [None, steps, 3]} | ({AIR: [None, AIR_STEPS, 1]} if has_air else {})
+        given = [helper.make_tensor_value_info(name, onnx.TensorProto.FLOAT, shape) for name, shape in shapes.items()]
         result = helper.make_tensor_value_info(output, onnx.TensorProto.FLOAT, [None, width])
-        graph = helper.make_graph(self.nodes, "wrist", [given], [result], self.constants)
+        graph = helper.make_graph(self.nodes, "wrist", given, [result], self.constants)
         opsets = [helper.make_opsetid("", 17), helper.make_opsetid("ai.onnx.ml", 3)]
         model = helper.make_model(graph, opset_imports=opsets, ir_version=8)
         return bytes(model.SerializeToString())
@@ -171,6 +179,24 @@ def _summary(op: _Graph, samples: str) -> str:
     return op("Flatten", op("Concat", *parts, axis=2))
 
 
+def _air_evidence(op: _Graph, places: str, ages: str) -> str:
+    """[impact, 1]: what air pressure adds to a logit. It is 0 unless the pressure varies on both sides of the impact.
+
+    A watch without a barometer has a window of zeros, and one whose readings have stopped repeats the last.
+    """
+    ends = op("Add", op("Mul", op("Div", places, STEPS), AIR_STEPS), AIR_STEPS - 1)
+    seconds_ago = op("Div", op("Add", ages, RATE_HZ // 2), RATE_HZ)
+    steps = op("Add", ends, op("Min", op("Sub", np.concatenate([AIR_BEFORE, AIR_AFTER]), seconds_ago), 0))
+    sides = op("Reshape", op("Gather", op("Reshape", AIR, [-1]), steps), [-1, 2, len(AIR_BEFORE)])
+    ranks = op.ranked(sides, [0, len(AIR_BEFORE) // 2, len(AIR_BEFORE) - 1])
+    least, median, most = (op("Flatten", op.part(ranks, at, at + 1)) for at in range(3))
+    varies = op("ReduceMin", op.number(op("Greater", most, least)), axes=[1])
+    rise = op("Sub", op("Gather", median, [1], axis=1), op("Gather", median, [0], axis=1))
+    slope = np.diff(AIR_EVIDENCE) / np.diff(AIR_RISES)
+    evidence = op("Add", op("Mul", op("Sub", op("Clip", rise, *AIR_RISES), AIR_RISES[0]), slope), AIR_EVIDENCE[0])
+    return op("Mul", evidence, varies)
+
+
 @lru_cache(maxsize=4)
 def _session(model: bytes) -> onnxruntime.InferenceSession:
     options = onnxruntime.SessionOptions()
@@ -178,9 +204,12 @@ def _session(model: bytes) -> onnxruntime.InferenceSession:
     return onnxruntime.InferenceSession(model, options)
 
 
-def _run(model: bytes, windows: np.ndarray) -> np.ndarray:
-    parts = np.array_split(np.asarray(windows, dtype=np.float32), 1 + len(windows) // 256)
-    return np.concatenate([_session(model).run(None, {INPUT: part})[0] for part in parts])
+def _run(model: bytes, windows: np.ndarray, air: Optional[np.ndarray] = None) -> np.ndarray:
+    session = _session(model)
+    given = {INPUT: windows, AIR: np.zeros((len(windows), AIR_STEPS, 1)) if air is None else air}
+    inputs = {each.name: np.asarray(given[each.name], dtype=np.float32) for each in session.get_inputs()}
+    parts = np.array_split(np.arange(len(windows)), 1 + len(windows) // 256)
+    return np.concatenate([session.run(None, {name: it[part] for name, it in inputs.items()})[0] for part in parts])
 
 
 @lru_cache
@@ -209,8 +238,8 @@ def with_age(summaries: np.ndarray, ages: np.ndarray) -> np.ndarray:
 class Network:
     onnx: bytes
 
-    def scores(self, windows: np.ndarray) -> np.ndarray:
-        return _run(self.onnx, windows)[:, 0]
+    def scores(self, windows: np.ndarray, air: Optional[np.ndarray] = None) -> np.ndarray:
+        return _run(self.onnx, windows, air)[:, 0]
 
 
 def assemble(confirming: Classifier, suspecting: Classifier, cuts: tuple[float, float, float]) -> Network:
@@ -232,8 +261,8 @@ def assemble(confirming: Classifier, suspecting: Classifier, cuts: tuple[float, 
 
     aged = op("Concat", summary, op("Log", op("Add", op.number(ages), 10.0)), axis=1)
     early = scaled(suspecting.write(op, aged), op("Where", op("Less", ages, FRESH), *cuts[1:]), 3.0, SUSPECTED)
-    final = scaled(confirming.write(op, summary), cuts[0], 1.0, CONFIRMED)
+    final = scaled(op("Add", confirming.write(op, summary), _air_evidence(op, places, ages)), cuts[0], 1.0, CONFIRMED)
     scores = op("Where", op("Less", ages, AFTER), op("Min", early, WAITING), final)
     spread = op("Reshape", op("ScatterND", flags, places, op("Reshape", scores, [-1])), [-1, STEPS])
     op("ReduceMax", op("Mul", spread, found), axes=[1])
-    return Network(op.model("score", 1))
+    return Network(op.model("score", 1, has_air=True))

@@ -56,6 +56,9 @@ def read(path: Path) -> list[Recording]:
         raise HearthError(f"{path}: x, y and z must be in g and include gravity; their median length is {usual:.2f}")
     names, subjects = (table[name].combine_chunks().dictionary_encode("encode") for name in COLUMNS[:2])
     keys = subjects.indices.to_numpy().astype(np.int64) * len(names.dictionary) + names.indices.to_numpy()
+    # The recordings keep the order of the file.
+    _, firsts, which = np.unique(keys, return_index=True, return_inverse=True)
+    keys = firsts[which]
     order = np.lexsort((numbers[:, 1], keys))
     recordings = []
     for rows in np.split(order, np.unique(keys[order], return_index=True)[1][1:]):

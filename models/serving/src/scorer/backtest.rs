@@ -206,7 +206,7 @@ impl Backtest {
                 }
                 if let Some((confirmation, window)) = self.version.confirmation.as_ref().zip(window)
                 {
-                    confirmation.hide_cancelled(window, &mut rows.features, from);
+                    confirmation.adjust_row(window, &mut rows.features, from);
                 }
                 owners.push((at, id, window));
             }

@@ -61,13 +61,17 @@ pub(super) struct Confirmation {
     alert_score: f64,
     feature: usize,
     sequence: Sequence,
+    /// The features that are sequences of other readings, such as air pressure.
+    others: Vec<(usize, Sequence)>,
 }
 
 impl Confirmation {
     pub(super) fn of(view: &FeatureView, manifest: &Manifest) -> Option<Self> {
         let (rule, alert_score) = (manifest.confirm?, manifest.alert.as_ref()?.min_score);
         let (feature, sequence) = Confirm::sequence_of(view)?;
-        Some(Self { rule, alert_score, feature, sequence })
+        let is_other = |(at, _): &(usize, Sequence)| *at != feature && *at < view.features().len();
+        let others = view.sequences().iter().copied().filter(is_other).collect();
+        Some(Self { rule, alert_score, feature, sequence, others })
     }
 
     fn is_suspected(&self, score: f64) -> bool {
@@ -86,6 +90,10 @@ impl Confirmation {
         let waiting = schedule.suspicions.remove(&due.key).unwrap_or_default();
         let Some(stream) = state.features().sample_stream(&due.key) else { return Vec::new() };
         let window = |end_us| self.window(state, stream, end_us);
+        // Another sequence may be ahead of the acceleration, and then ends no window.
+        let is_sampled =
+            |end_us: &i64| self.others.is_empty() || stream.delivery(*end_us).is_some();
+        let ends: Vec<i64> = ends.iter().copied().filter(is_sampled).collect();
         let mut windows = Vec::new();
         for suspicion in &waiting {
             let last = window(suspicion.end_us).filter(|it| it.sequel == Sequel::NothingYet);
@@ -114,7 +122,7 @@ impl Confirmation {
         }
         let mut quiet_until_us =
             due.tracked.quiet_until_us.filter(|_| previous.is_some() && windows.is_empty());
-        for &end_us in ends {
+        for &end_us in &ends {
             // What the last window covered need not be searched again. No new sample lies more than a stride
             // before the first end.
             let searched_us = quiet_until_us.map(NonZeroI64::get).filter(|at_us| *at_us < end_us);
@@ -186,9 +194,26 @@ impl Confirmation {
         })
     }
 
-    /// Hides the samples before a cancel in the row that starts at `from`, as if the recording began there. A second
-    /// fall is then judged by itself.
-    pub(super) fn hide_cancelled(&self, window: Window, rows: &mut FeatureRows, from: usize) {
+    /// Makes the row that starts at `from` show this window.
+    pub(super) fn adjust_row(&self, window: Window, rows: &mut FeatureRows, from: usize) {
+        self.hide_cancelled(window, rows, from);
+        // Each sequence was read up to its own last reading. That one is repeated up to the window's end, so that
+        // the model does not take old readings for those of the impact.
+        for (at, sequence) in &self.others {
+            if let Some(Payload::Sequence(values)) = rows.payloads.get_mut(&(from + at))
+                && let Some(&last) = values.last()
+            {
+                let behind_us = (window.end_us - rows.event_times_us[from + at]).max(0);
+                let steps = (behind_us as f64 * sequence.rate_hz / 1e6).round() as usize;
+                let length = values.len();
+                values.drain(..steps.min(length));
+                values.resize(length, last);
+            }
+        }
+    }
+
+    /// Hides the samples before a cancel, as if the recording began there. A second fall is then judged by itself.
+    fn hide_cancelled(&self, window: Window, rows: &mut FeatureRows, from: usize) {
         let Some(ago_us) = window.cancelled_us.map(|at_us| window.end_us - at_us) else { return };
         if ago_us < self.sequence.span_us()
             && let Some(Payload::Sequence(values)) = rows.payloads.get_mut(&(from + self.feature))

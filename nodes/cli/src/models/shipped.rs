@@ -43,6 +43,11 @@ const MODELS: &[&[Files]] = &[
     &[package!("satisfaction"), package!("satisfaction_2")],
 ];
 
+/// Newer versions that are tuned for asking the resident first. Where nobody is asked they would flood the desk, so
+/// a site has to choose them.
+const FOR_CHECK_IN: &[Files] =
+    &[package!("fall_detect_3"), package!("home_hazard_3", "model.linfa")];
+
 /// A points scorecard of the same name as the trees.
 const CHALLENGER: Files = package!("fall_risk_card": "manifest.toml", "model.linfa", "golden.csv", "background.csv", "card.md");
 
@@ -59,6 +64,12 @@ pub(crate) async fn challenge(client: &Client) -> anyhow::Result<ModelVersion> {
 /// The packages of each model, the oldest first.
 pub(crate) fn packages() -> anyhow::Result<Vec<Vec<Package>>> {
     MODELS.iter().map(|versions| versions.iter().copied().map(packed).collect()).collect()
+}
+
+/// The model's version for a site that asks its residents first.
+pub(crate) fn for_check_in(name: &str) -> anyhow::Result<Option<Package>> {
+    let packages: anyhow::Result<Vec<_>> = FOR_CHECK_IN.iter().copied().map(packed).collect();
+    Ok(packages?.into_iter().find(|it| it.manifest().name == name))
 }
 
 fn packed(files: Files) -> anyhow::Result<Package> {

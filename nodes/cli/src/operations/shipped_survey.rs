@@ -10,6 +10,8 @@ use sha2::{Digest as _, Sha256};
 /// The name of the rule set among the models.
 pub(super) const RULES: &str = "rules";
 pub(super) const CHECK: &str = "shipped";
+/// Its version for a check-in replaces the inactivity rules.
+const STILLNESS_MODEL: &str = "home_hazard";
 const MANIFEST: &str = "manifest.toml";
 
 /// A model, or the rule set.
@@ -53,17 +55,25 @@ impl Offer {
     }
 }
 
-pub(super) async fn survey(client: &Client) -> anyhow::Result<Vec<Item>> {
-    let mut items = Vec::new();
+/// The versions for a check-in are offered if they are asked for, and where they are in use.
+pub(super) async fn survey(client: &Client, check_in: bool) -> anyhow::Result<Vec<Item>> {
+    let (mut items, mut model_finds_stillness) = (Vec::new(), false);
     let all = shipped::versions(client, "").await?;
-    for packages in shipped::packages()? {
+    for mut packages in shipped::packages()? {
+        let Some(name) = packages.last().map(|it| it.manifest().name.clone()) else { continue };
+        let is_known = all.iter().any(|version| version.name == name);
+        let versions = if is_known { shipped::versions(client, &name).await? } else { Vec::new() };
+        if let Some(package) = shipped::for_check_in(&name)? {
+            let mut active =
+                versions.iter().filter(|it| it.state == "active" && it.killed.is_empty());
+            let is_in_use = active.any(|it| is_under_any_number(it, &package));
+            model_finds_stillness |= is_in_use && name == STILLNESS_MODEL;
+            packages.extend((check_in || is_in_use).then_some(package));
+        }
         let Some((newest, older)) = packages.split_last() else { continue };
-        let name = &newest.manifest().name;
-        let is_known = all.iter().any(|version| version.name == *name);
-        let versions = if is_known { shipped::versions(client, name).await? } else { Vec::new() };
         items.push(of_model(newest, older, &versions)?);
     }
-    items.push(of_rules(client).await?);
+    items.push(of_rules(client, model_finds_stillness).await?);
     Ok(items)
 }
 
@@ -93,9 +103,11 @@ fn is_older_shipped(version: &ModelVersion, older: &[Package]) -> bool {
         version.name.as_str(),
         version.version.as_str(),
         sha256.as_str(),
-    )) || older.iter().any(|it| {
-        is_package(version, it) || renumbered(it).is_ok_and(|it| is_package(version, &it))
-    })
+    )) || older.iter().any(|it| is_under_any_number(version, it))
+}
+
+fn is_under_any_number(version: &ModelVersion, package: &Package) -> bool {
+    is_package(version, package) || renumbered(package).is_ok_and(|it| is_package(version, &it))
 }
 
 fn of_model(
@@ -141,20 +153,23 @@ fn of_model(
     })
 }
 
-async fn of_rules(client: &Client) -> anyhow::Result<Item> {
+async fn of_rules(client: &Client, model_finds_stillness: bool) -> anyhow::Result<Item> {
     let asked = client.call(|channel| async move {
         rules_client(channel).get(GetRulesRequest { version: 0 }).await
     });
     let set = asked.await?.into_inner();
     let in_use = crate::alerts::rules::parse(&set)?;
-    let mut suggested = Rules { version: in_use.version, ..Rules::suggested() };
+    let whole = Rules { version: in_use.version, ..Rules::suggested() };
+    let shortened = Rules { inactivity: Vec::new(), ..whole.clone() };
+    let is_suggested = in_use == whole || in_use == shortened || in_use.was_suggested();
+    let mut suggested = if model_finds_stillness { shortened } else { whole };
     let (old, new) = (serde_json::to_value(&in_use)?, serde_json::to_value(&suggested)?);
     let sections =
         new.as_object().into_iter().flatten().filter(|(key, value)| old.get(key) != Some(value));
     let sections = sections.map(|(key, _)| key.as_str()).collect::<Vec<_>>().join(", ");
     let standing = if in_use == suggested {
         Standing::Current
-    } else if in_use.was_suggested() || (set.log_index == 0 && in_use.is_built_in()) {
+    } else if is_suggested || (set.log_index == 0 && in_use.is_built_in()) {
         Standing::Outdated
     } else {
         Standing::Own(format!("the site's own set differs in {sections}"))

@@ -102,6 +102,26 @@ fn who_falls_before_the_evening_is_missed_at_night_unless_breath_is_seen() {
 }
 
 #[test]
+fn a_watchs_barometer_is_no_movement_and_a_mat_is() {
+    use state::Level;
+    for (level, device, cases) in
+        [(Level::DEVICES, "watch", 1), (Level::DEVICES, "mat", 0), (Level::ATTRIBUTION, "watch", 0)]
+    {
+        let mut street = street();
+        street.apply(&Command::AgreeOn(level));
+        street.device("watch", "wear", "w0");
+        street.device("mat", "pressure", "w0");
+        street.now("watch", "heart_rate", 70.0);
+        settle(&mut street, 8, 12);
+        for hour in 0..9 {
+            street.now(device, "pressure", 101_300.0 + f64::from(hour));
+            live(&mut street, STILL, HOUR_US);
+        }
+        assert_eq!(street.alerts("inactivity").len(), cases, "{device} at {level:?}");
+    }
+}
+
+#[test]
 fn who_falls_at_dusk_is_missed_in_the_morning() {
     let mut street = street();
     settle(&mut street, 8, 20);

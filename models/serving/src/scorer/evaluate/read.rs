@@ -147,7 +147,7 @@ impl Evaluation {
             let from = self.rows.features.values.len();
             self.add_row(state, &due.key, Some(window.end_us));
             if self.rows.features.values.len() > from {
-                confirmation.hide_cancelled(window, &mut self.rows.features, from);
+                confirmation.adjust_row(window, &mut self.rows.features, from);
                 self.windows.push(window);
             }
         }
