@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use schema::Class;
 use schema::sql::identifier;
+use serde::{Deserialize, Serialize};
 
 use crate::Error;
 
@@ -28,7 +29,7 @@ pub fn as_analysis(name: &str, sql: &str) -> String {
     format!("FROM (\n{sql}\n) AS {}", identifier(&format!("{ANALYSIS_PREFIX}{name}")))
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 enum Usage {
     Selected,
     Computed,
@@ -36,11 +37,11 @@ enum Usage {
 }
 
 /// Hidden columns, as `table.column`, and how each is used.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Dependencies(BTreeMap<String, Usage>);
 
 /// The hidden columns behind a result.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lineage {
     /// The result's columns that depend on any, by their names in lower case.
     pub columns: Vec<(String, Dependencies)>,

@@ -36,8 +36,8 @@ pub use database::{
     read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index, write_batches,
     write_parquet,
 };
+pub use database::{CHILD_NAME, Restarts, city, engine, serve_as_child, sql_type};
 pub use database::{Expired, Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
-pub use database::{city, engine, sql_type};
 pub use flight_wire::{
     Error, FileError, FileFault, HISTORY_HEADER, LOG_INDEX_KEY, MIN_LOG_INDEX_HEADER,
     PURPOSE_HEADER, READ_HEADER,

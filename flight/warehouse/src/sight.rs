@@ -4,6 +4,7 @@ use schema::Class;
 use schema::dictionary::class;
 use schema::regions::Hierarchy;
 use schema::site::Site;
+use serde::{Deserialize, Serialize};
 
 use crate::Error;
 
@@ -22,11 +23,12 @@ pub struct Visitor {
 }
 
 /// What a caller may see of people.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sight {
     /// Beginnings of twelve-digit region codes; `None` is the whole district.
     pub regions: Option<Vec<String>>,
-    /// Says what lies in these regions.
+    /// Says what lies in these regions. SQL has the table `region_path` instead.
+    #[serde(skip)]
     pub hierarchy: Hierarchy,
     /// Columns above this class read as NULL.
     pub class: Class,

@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 
 use arrow::error::ArrowError;
+use serde::{Deserialize, Serialize};
 use tonic::{Code, Status};
 
 use crate::{FileError, FileFault};
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, Serialize, Deserialize, thiserror::Error)]
 pub enum Error {
     /// The statement is wrong; the text is the database's own, in one line.
     #[error("{0}")]
@@ -48,12 +49,6 @@ impl Error {
     /// True where the same request may succeed later.
     pub fn is_retryable(&self) -> bool {
         matches!(self.code(), Code::Unavailable | Code::DeadlineExceeded | Code::ResourceExhausted)
-    }
-
-    /// True where DuckDB has given its file up after a failed write or flush: only opening it anew,
-    /// and so replaying its log, helps.
-    pub fn needs_restart(&self) -> bool {
-        self.to_string().contains("database has been invalidated")
     }
 
     fn code(&self) -> Code {
@@ -125,8 +120,6 @@ mod tests {
         let status = Status::from(Error::TooMuch("at most 5".to_owned()));
         assert_eq!(status.code(), Code::ResourceExhausted);
         assert!(Error::from(status).is_retryable());
-        let fatal = "FATAL Error: database has been invalidated because of a previous fatal error";
-        assert!(Error::Internal(fatal.to_owned()).needs_restart());
         assert!(!Error::Query("typo".to_owned()).is_retryable());
     }
 }

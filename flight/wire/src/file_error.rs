@@ -1,7 +1,9 @@
 //! The four reasons why a file of the lake cannot be read or stored.
 
+use serde::{Deserialize, Serialize};
+
 /// In ascending order of severity.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum FileFault {
     /// The bucket does not answer or is overloaded. Nothing is known about the file.
     Unreachable,
@@ -33,7 +35,7 @@ impl FileFault {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("lake file {}: {detail}", fault.name())]
 pub struct FileError {
     pub fault: FileFault,

@@ -65,5 +65,5 @@ pub(crate) fn payments(replica: &Replica, key: &Vault, folder: &Path) -> Result<
          WHERE is_paid GROUP BY resident_key, policy_id, period, person_hash",
         literal(&path.to_string_lossy())
     );
-    Ok(Replacement { table: PAID_TWICE, sql })
+    Ok(Replacement { table: PAID_TWICE.to_owned(), sql })
 }

@@ -23,6 +23,7 @@ mod publisher;
 mod regions;
 mod standings;
 
+pub use engine::make_engine;
 pub use error::Error;
 
 use replica::Replica;
@@ -55,8 +56,8 @@ pub async fn start(
         let mirror = tokio::task::spawn_blocking(open).await.map_err(std::io::Error::other)??;
         tasks.push(tokio::spawn(mirror.run()));
     }
-    if let Some(engine) = engine::Ballista::of(settings)? {
-        replica.warehouse().use_engine(Arc::new(engine))?;
+    if let Some(engine) = engine::settings_of(settings)? {
+        replica.warehouse().use_engine(&engine)?;
     }
     Ok(tasks)
 }

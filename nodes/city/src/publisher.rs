@@ -211,13 +211,13 @@ impl Publisher {
             let payments =
                 key.map(|key| hashes::payments(&self.replica, key, &folder)).transpose()?;
             let export = Export {
-                previous: &previous,
+                previous: previous.clone(),
                 file_rows: self.settings.file_rows,
                 readings_since_us: zone.day_start_us(first_day),
-                folder: &folder,
-                replacements: payments.as_slice(),
+                folder: folder.clone(),
+                replacements: payments.into_iter().collect(),
             };
-            export.run(warehouse, &mut manifest)?;
+            manifest = warehouse.export(&export, &manifest)?;
             // A file of the same name has the same content.
             for file in manifest.files().filter(|file| !stored.contains(&file.name)) {
                 let content = std::fs::read(folder.join(&file.name))?;

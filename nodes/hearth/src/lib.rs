@@ -22,7 +22,7 @@ mod startup;
 
 /// Runs the command line and returns the exit status.
 pub fn run(version: &'static str) -> i32 {
-    if let Some(status) = server::child_jobs::serve() {
+    if let Some(status) = server::child_jobs::serve(city::make_engine) {
         return status;
     }
     cli::run(version, |args| Box::pin(serve::run(args)), startup::check)

@@ -70,6 +70,8 @@ impl Node {
         } = Parts::open(&config).map_err(NodeError::Start)?;
         close(&dir);
         let way = settings.way.clone();
+        #[cfg(test)]
+        let settings = replica::Settings { open_warehouse: warehouse::Warehouse::open, ..settings };
         let replica = Replica::start(settings, end).await?;
         let newcomer = match Box::pin(newcomer::enter(&config, &way, replica.raft())).await {
             Ok(newcomer) => newcomer,
@@ -166,6 +168,8 @@ impl Node {
         self.doors.close().await;
         self.stop_tasks();
         self.replica.stop().await;
+        let warehouse = Arc::clone(self.replica.warehouse());
+        drop(tokio::task::spawn_blocking(move || warehouse.close()).await);
     }
 }
 

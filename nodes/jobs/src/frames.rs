@@ -1,25 +1,38 @@
-//! A child's input: the header, the job and each file, every one behind its length.
+//! Messages between a node and its children, each behind its length.
 
-use crate::Limits;
-use serde::{Deserialize, Serialize};
-use std::io::{self, Read, Write};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::io::{self, BufWriter, Read, Write};
 
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Header {
-    pub(crate) limits: Limits,
-    pub(crate) keeps_priority: bool,
-    pub(crate) files: usize,
-}
+const BUFFER_BYTES: usize = 64 << 10;
 
 pub(crate) fn write(to: &mut impl Write, frame: &[u8]) -> io::Result<()> {
     to.write_all(&frame.len().to_le_bytes())?;
     to.write_all(frame)
 }
 
-pub(crate) fn read(from: &mut impl Read) -> io::Result<Vec<u8>> {
+pub fn read(from: &mut impl Read) -> io::Result<Vec<u8>> {
     let mut length = [0; size_of::<usize>()];
     from.read_exact(&mut length)?;
     let mut frame = vec![0; usize::from_le_bytes(length)];
     from.read_exact(&mut frame)?;
     Ok(frame)
+}
+
+/// Writes a value as one frame, without a copy of it in memory.
+pub fn send(to: impl Write, value: &impl Serialize) -> io::Result<()> {
+    let size = postcard::ser_flavors::Size::default();
+    let length: usize = postcard::serialize_with_flavor(value, size).map_err(io::Error::other)?;
+    let mut to = BufWriter::with_capacity(BUFFER_BYTES.min(length + size_of::<usize>()), to);
+    to.write_all(&length.to_le_bytes())?;
+    postcard::to_io(value, &mut to).map_err(io::Error::other)?.flush()
+}
+
+pub fn receive<T: DeserializeOwned>(from: &mut impl Read) -> io::Result<T> {
+    decode(&read(from)?).map(|(value, _)| value)
+}
+
+/// The value at the beginning of a frame, and the rest.
+pub fn decode<T: DeserializeOwned>(frame: &[u8]) -> io::Result<(T, &[u8])> {
+    postcard::take_from_bytes(frame).map_err(io::Error::other)
 }

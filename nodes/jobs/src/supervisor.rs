@@ -1,7 +1,6 @@
 //! The node's side: starts a child, feeds it, watches it, and says why it gave no result.
 
-use crate::frames::{self, Header};
-use crate::{COMMAND, Error, Job, Limits, is_out_of_memory};
+use crate::{COMMAND, Error, Header, Job, Limits, frames, is_out_of_memory};
 use metrics::process;
 use rustix::process::Signal;
 use std::io::{self, Read};
@@ -58,12 +57,17 @@ pub fn run<J: Job>(job: &J, files: &[&[u8]], limits: Limits) -> Result<J::Output
     })
 }
 
-fn command<J: Job>() -> io::Result<Command> {
+pub(crate) fn own_program(name: &str) -> io::Result<Command> {
     // By this name it is the program that runs, also after an update has replaced its file.
     let itself = PathBuf::from("/proc/self/exe");
     let mut command = Command::new(if itself.exists() { itself } else { std::env::current_exe()? });
-    command.arg0("hearth").args([COMMAND, J::NAME]).current_dir("/");
-    command.env_clear().envs(J::ENVIRONMENT.iter().copied());
+    command.arg0("hearth").args([COMMAND, name]);
+    Ok(command)
+}
+
+fn command<J: Job>() -> io::Result<Command> {
+    let mut command = own_program(J::NAME)?;
+    command.current_dir("/").env_clear().envs(J::ENVIRONMENT.iter().copied());
     for name in ["LD_LIBRARY_PATH", "DYLD_FALLBACK_LIBRARY_PATH"] {
         #[expect(clippy::disallowed_methods, reason = "passed on to a process of this program")]
         command.envs(std::env::var_os(name).map(|value| (name, value)));

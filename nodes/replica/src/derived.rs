@@ -77,11 +77,9 @@ impl Derived {
     }
 }
 
-/// What is recorded and what analysts ask takes no core from an alert.
 fn open_warehouse(settings: &Settings) -> Result<Warehouse, Error> {
     let file = settings.node.dir.join(warehouse::WAREHOUSE_FILE);
-    let warehouse =
-        Warehouse::open_with_priority(&file, settings.warehouse.clone(), raft::give_way)?;
+    let warehouse = (settings.open_warehouse)(&file, settings.warehouse.clone())?;
     if warehouse.recorded_index() == 0 {
         let marker = settings.node.dir.join(FILLING_FILE);
         std::fs::write(&marker, "")

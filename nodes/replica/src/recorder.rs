@@ -131,11 +131,14 @@ impl Recorder {
             return;
         }
         while let Err(error) = self.warehouse.record(recording) {
-            if error.needs_restart() {
-                tracing::error!(through, %error, "the warehouse has given up; the process ends so that it is started again");
+            if matches!(error, warehouse::Error::Damaged { .. } | warehouse::Error::Newer { .. }) {
+                tracing::error!(through, %error, "the warehouse cannot be opened again; the process ends so that it is started again");
                 (self.end)(Fatal::Warehouse);
             }
-            tracing::error!(through, %error, "the warehouse did not take the rows; trying again");
+            // A node that stops reads these rows from its log at the next start.
+            if !self.warehouse.is_closed() {
+                tracing::error!(through, %error, "the warehouse did not take the rows; trying again");
+            }
             std::thread::sleep(RETRY);
         }
         self.durable.store(through, Ordering::Release);

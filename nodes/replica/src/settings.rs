@@ -4,10 +4,11 @@ use config::{Cluster, Config, ConfigError, Member, Node, Raft, keys::Keys};
 use encryption::Keyring;
 use rules::Rules;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tls::Way;
+use warehouse::Warehouse;
 
 #[derive(Clone, Debug)]
 pub struct Settings {
@@ -17,6 +18,8 @@ pub struct Settings {
     /// Where the other members reach this one.
     pub listen: SocketAddr,
     pub warehouse: warehouse::Settings,
+    /// In a child process, unless the program is a test, which cannot be started as one.
+    pub open_warehouse: fn(&Path, warehouse::Settings) -> Result<Warehouse, warehouse::Error>,
     /// 99 of 100 events should be readable so soon after they came in.
     pub visible_goal: Duration,
     /// The alert rules that a new cluster starts with; later ones go through the log.
@@ -54,6 +57,7 @@ impl Settings {
                 disk_reserve_bytes: disk_reserve_bytes(config.raft.disk_reserve_mib),
                 ..usual
             },
+            open_warehouse: Warehouse::open_in_child,
             visible_goal: Duration::from_millis(config.watch.visible_goal_ms),
             rules: config.rules.clone(),
             keyring: keys.keyring.clone(),

@@ -35,7 +35,7 @@ const SHADOWED: [&str; 4] =
     ["built_in_wearer_key", "built_in_room", "built_in_worn_from", "built_in_worn_to"];
 
 /// All declarations of a cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Site {
     /// In the order of their names.
     pub tables: Vec<SiteTable>,

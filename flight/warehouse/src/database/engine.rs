@@ -3,14 +3,23 @@
 //! DuckDB still checks every statement and defines what its caller sees, as temporary views. The engine gets its
 //! tables from those views, so the access rules have one definition.
 
-use std::{fmt::Debug, time::Duration};
+use std::{
+    fmt::Debug,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use arrow::{array::RecordBatch, datatypes::Schema};
 use duckdb::Connection;
 use futures::{future::BoxFuture, stream::BoxStream};
-use tokio::{runtime::Handle, sync::mpsc, time::Instant};
+use schema::sql::literal;
+use serde::{Deserialize, Serialize};
+use tokio::{runtime::Handle, time::Instant};
 
-use super::{Parameter, guard::Checked, parameter::with_literals, pool::Pool, query::classify};
+use super::{
+    Parameter, cancel::Cancel, guard::Checked, open::Database, parameter::with_literals,
+    pool::Pool, query::classify,
+};
 use crate::Error;
 
 pub use super::paths::pattern as file_pattern;
@@ -30,6 +39,30 @@ pub type Job = BoxFuture<'static, Result<Rows, Error>>;
 /// Runs a query over what the caller sees, and returns its only cell, which is text.
 pub type DuckDb<'a> = &'a dyn Fn(&str) -> Result<String, Error>;
 
+/// Makes the engine, in the SQL process.
+pub type MakeEngine = fn(EngineSettings) -> Arc<dyn Engine>;
+
+pub(super) static MAKE_ENGINE: OnceLock<MakeEngine> = OnceLock::new();
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct EngineSettings {
+    /// The scheduler's `host:port`.
+    pub address: String,
+    /// Where the engine's machines find the shared folder or bucket.
+    pub location: String,
+}
+
+impl Database {
+    pub(super) fn start_engine(&self, settings: &EngineSettings) -> Result<(), Error> {
+        let unusable = |why: &str| Error::Internal(format!("no engine can be started: {why}"));
+        let make = MAKE_ENGINE.get().ok_or_else(|| unusable("this is not the SQL process"))?;
+        let engine = make(settings.clone());
+        let sql = format!("SET disabled_optimizers = {}", literal(engine.disabled_optimizers()));
+        self.pool.apart()?.execute_batch(&sql).map_err(|error| classify(&error))?;
+        self.pool.engine.set(engine).map_err(|_| unusable("there is one already"))
+    }
+}
+
 pub trait Engine: Debug + Send + Sync {
     /// The name of its SQL dialect.
     fn dialect(&self) -> &'static str;
@@ -42,7 +75,7 @@ pub trait Engine: Debug + Send + Sync {
 }
 
 /// The dialect that a reader's statements are in, if the node has an engine.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Written {
     /// Reports, which are translated.
     ForDuckDb,
@@ -63,6 +96,7 @@ pub struct Statement<'a> {
 }
 
 /// A statement for the engine, to be run once for each set of parameters.
+#[derive(Serialize, Deserialize)]
 pub(super) struct Request {
     pub(super) checked: Checked,
     pub(super) sets: Vec<Vec<Parameter>>,
@@ -110,13 +144,13 @@ impl Request {
 /// Waits for the engine while somebody reads the batches and the query has time. Blocks.
 pub(super) fn wait<T>(
     work: impl Future<Output = Result<T, Error>>,
-    batches: &mpsc::Sender<RecordBatch>,
+    cancel: &Cancel,
     (deadline, time_max): (Instant, Duration),
 ) -> Result<T, Error> {
     Handle::current().block_on(async {
         tokio::select! {
             done = work => done,
-            () = batches.closed() => Err(Error::Cancelled),
+            () = cancel.requested() => Err(Error::Cancelled),
             () = tokio::time::sleep_until(deadline - MARGIN) => Err(Error::Late(format!(
                 "the engine has not answered within {} s: check that its executors run, or narrow the query down",
                 time_max.as_secs_f64()

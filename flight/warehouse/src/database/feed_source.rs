@@ -3,11 +3,10 @@
 use arrow::{array::ArrayRef, datatypes::SchemaRef};
 
 use super::{
-    callback::Failure,
     live_sources::{From, Taken, column_of, schema_of, taken},
     live_tables::Source,
 };
-use crate::{FeedRow, Live};
+use crate::{Error, FeedRow, Live};
 
 pub(super) struct FeedTable;
 
@@ -33,12 +32,13 @@ const FEED: &[Taken<FeedRow>] = &[
 
 impl Source for FeedTable {
     type Row = FeedRow;
+    const FUNCTION: &'static str = "hearth_live_feeds";
 
     fn schema() -> SchemaRef {
         schema_of(FEED)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<FeedRow>>, Failure> {
+    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<FeedRow>>, Error> {
         Ok((page == 0).then(|| live.feeds()))
     }
 

@@ -11,6 +11,7 @@ use std::{
 
 use duckdb::Connection;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
 use super::{
     Described,
@@ -71,16 +72,19 @@ const PARSE: &str = "SELECT coalesce(j->>'$.error', 'true'), coalesce(j->>'$.err
      FROM (SELECT json_serialize_sql(?::VARCHAR) AS j)";
 
 /// A statement that was found to be one that reads.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checked {
     sql: Arc<str>,
     explains: bool,
     /// How it runs for a caller who sees a part of the data.
     scoped: Option<Arc<Scoped>>,
     /// Found out when somebody wants to know.
+    #[serde(skip)]
     touched: Arc<OnceLock<Touched>>,
+    #[serde(skip)]
     described: Arc<OnceLock<Described>>,
     /// The models of its calls of `predict`.
+    #[serde(skip)]
     models: Vec<Registered>,
 }
 
@@ -127,6 +131,11 @@ impl Checked {
         Self { scoped: Some(Arc::new(scoped)), ..self }
     }
 
+    /// Call it in the node on a statement that was checked for this sight.
+    pub(super) fn adopt(&mut self, sight: &Arc<Sight>) {
+        self.scoped.iter_mut().for_each(|scoped| Arc::make_mut(scoped).adopt(sight));
+    }
+
     /// What it looks at, where that was found out.
     pub(super) fn touched(&self) -> Option<&Touched> {
         self.scoped().map(Scoped::touched).or_else(|| self.touched.get())
@@ -163,12 +172,6 @@ impl Verdicts {
         let recent = self.recent.lock();
         let is_it = |text: &str, checked: &Checked| text == sql && checked.sight() == sight;
         recent.iter().find(|(text, checked)| is_it(text, checked)).map(|(_, it)| it.clone())
-    }
-
-    pub(super) fn check(&self, connection: &Connection, sql: &str) -> Result<Checked, Error> {
-        let checked = check(connection, sql)?;
-        self.keep(sql, &checked);
-        Ok(checked)
     }
 
     pub(super) fn keep(&self, sql: &str, checked: &Checked) {
@@ -247,7 +250,6 @@ pub(super) fn check(connection: &Connection, sql: &str) -> Result<Checked, Error
             "no file is read by its name; sensor_event has the lake's rows".to_owned(),
         ));
     }
-    super::memory::check_values(connection, select, &words)?;
     Ok(Checked { explains, ..Checked::own(sql) })
 }
 
@@ -366,10 +368,9 @@ mod tests {
             assert!(verdict(sql).is_ok(), "{sql}: {:?}", verdict(sql));
         }
         assert_eq!(verdict("select 1; ").unwrap().sql(), "select 1");
-        let (verdicts, connection) = (Verdicts::default(), Connection::open_in_memory().unwrap());
-        assert!(verdicts.check(&connection, "delete from t").is_err());
-        for at in 0..=VERDICTS_MAX {
-            verdicts.check(&connection, &format!("select {at}")).unwrap();
+        let verdicts = Verdicts::default();
+        for sql in (0..=VERDICTS_MAX).map(|at| format!("select {at}")) {
+            verdicts.keep(&sql, &verdict(&sql).unwrap());
         }
         let find = |sql| verdicts.find(sql, None);
         assert!(find("delete from t").is_none() && find("select 0").is_none());

@@ -5,7 +5,7 @@ use std::{
     fs::File,
     io,
     path::{Path, PathBuf},
-    sync::{Arc, LazyLock},
+    sync::LazyLock,
 };
 
 use parking_lot::Mutex;
@@ -14,7 +14,7 @@ use crate::Error;
 
 static HELD: LazyLock<Mutex<BTreeSet<PathBuf>>> = LazyLock::new(Mutex::default);
 
-/// Keeps a file to its holder; shared by everything that still has a connection.
+/// Keeps a file to its holder.
 #[derive(Debug)]
 pub(super) struct Hold {
     file: PathBuf,
@@ -23,7 +23,7 @@ pub(super) struct Hold {
 }
 
 impl Hold {
-    pub(super) fn take(file: &Path) -> Result<Arc<Self>, Error> {
+    pub(super) fn take(file: &Path) -> Result<Self, Error> {
         let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
         let folder = folder.unwrap_or(Path::new("."));
         let folder = folder.canonicalize().map_err(|error| {
@@ -31,7 +31,7 @@ impl Hold {
         })?;
         let file = folder.join(file.file_name().unwrap_or_default());
         if HELD.lock().insert(file.clone()) {
-            Ok(Arc::new(Self { file, opened: Mutex::default() }))
+            Ok(Self { file, opened: Mutex::default() })
         } else {
             let text = format!("{} is open already; close it first", file.display());
             Err(Error::Unavailable(text))

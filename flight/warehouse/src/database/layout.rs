@@ -9,8 +9,9 @@ use schema::dictionary::{column_remark, table_remark};
 use schema::lake::SEALED_TABLE;
 use schema::sql::{identifier, literal};
 use schema::table::{ColumnType, Table};
+use serde::{Deserialize, Serialize};
 
-use super::{lake::OPEN_TABLE, open::one_line};
+use super::{lake::OPEN_TABLE, open::one_line, wire};
 use crate::{CATALOG, Error, SCHEMA, table_schema};
 
 /// The format of a new file. A program refuses a file whose number is larger than it knows.
@@ -19,11 +20,13 @@ const FORMAT_VERSION: u32 = 1;
 pub(super) const LAKE_FORMAT_VERSION: u32 = 2;
 
 /// Something that can be selected from.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Relation {
     pub name: String,
     /// `TABLE` or `VIEW`.
-    pub kind: &'static str,
+    #[serde(deserialize_with = "wire::constant")]
+    pub kind: wire::Constant,
+    #[serde(with = "wire::schema")]
     pub schema: SchemaRef,
 }
 

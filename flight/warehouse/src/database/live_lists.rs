@@ -18,6 +18,8 @@ use parking_lot::Mutex;
 
 use super::callback::{Arguments, Failure, TableFunction, register_table};
 use super::held::{CHUNK_ROWS, Held};
+use super::host;
+use crate::Error;
 
 /// Rows that somebody sent, for as long as somebody holds them.
 #[derive(Debug)]
@@ -33,6 +35,28 @@ pub fn hold(list: &Arc<List>) -> String {
     let handle = random_handle();
     LISTS.hold(handle.clone(), list);
     handle
+}
+
+/// A list that is held in this process.
+pub(super) fn find(handle: &str) -> Result<Arc<List>, Error> {
+    LISTS.find(handle).ok_or_else(|| Error::Query("the list is gone; send it again".to_owned()))
+}
+
+/// A region's keys are held where DuckDB runs, and a caller's temporary table in the node.
+fn fetch(handle: &str, wants_rows: bool) -> Result<Arc<List>, Error> {
+    find(handle).or_else(|_| Ok(Arc::new(host::list(handle.to_owned(), wants_rows)?.decode()?)))
+}
+
+/// The handle among a function's arguments.
+pub(super) fn handle_in(arguments: &Arguments) -> Result<String, Failure> {
+    Ok(arguments.text(0).ok_or("a list is named by its handle, a text")?)
+}
+
+pub(super) fn add_columns(bind: &BindInfo, list: &List) -> Result<(), Failure> {
+    for field in list.schema.fields() {
+        bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
+    }
+    Ok(())
 }
 
 /// A word that nobody guesses.
@@ -51,24 +75,22 @@ pub(super) struct ListTable;
 /// The next batch, and how far it was read.
 #[derive(Default)]
 pub(super) struct Scan {
+    /// Fetched from the node by the first read, because a statement is bound several times.
+    list: Option<Arc<List>>,
     batch: usize,
     row: usize,
 }
 
 impl TableFunction for ListTable {
     type Scan = Mutex<Scan>;
-    type Bound = Arc<List>;
+    type Bound = String;
     const PARAMETERS: &'static [LogicalTypeId] = &[LogicalTypeId::Varchar];
     const PROJECTS: bool = false;
 
-    fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Arc<List>, Failure> {
-        let handle = arguments.text(0).ok_or("a list is named by its handle, a text")?;
-        let list = LISTS.find(&handle);
-        let list = list.ok_or("the list is gone; send it again")?;
-        for field in list.schema.fields() {
-            bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
-        }
-        Ok(list)
+    fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<String, Failure> {
+        let handle = handle_in(arguments)?;
+        add_columns(bind, fetch(&handle, false)?.as_ref())?;
+        Ok(handle)
     }
 
     fn init(_: &InitInfo) -> Self::Scan {
@@ -76,11 +98,16 @@ impl TableFunction for ListTable {
     }
 
     fn read(
-        list: &Self::Bound,
+        handle: &Self::Bound,
         scan: &Self::Scan,
         output: &mut DataChunkHandle,
     ) -> Result<(), Failure> {
         let mut scan = scan.lock();
+        let list = match scan.list.take() {
+            Some(list) => list,
+            None => fetch(handle, true)?,
+        };
+        scan.list = Some(Arc::clone(&list));
         while let Some(batch) = list.batches.get(scan.batch) {
             let rows = CHUNK_ROWS.min(batch.num_rows() - scan.row);
             if rows > 0 {
@@ -88,7 +115,7 @@ impl TableFunction for ListTable {
                 scan.row += rows;
                 return Ok(());
             }
-            *scan = Scan { batch: scan.batch + 1, row: 0 };
+            (scan.batch, scan.row) = (scan.batch + 1, 0);
         }
         output.set_len(0);
         Ok(())

@@ -10,8 +10,8 @@ use arrow::{
     datatypes::{DataType, Field, Schema, SchemaRef, TimeUnit},
 };
 
-use super::{callback::Failure, live_tables::Source, scoped::find_portrait};
-use crate::{FeatureRow, Live, NodeRow, portrait_batch, portrait_schema};
+use super::{live_tables::Source, scoped::find_portrait};
+use crate::{Error, FeatureRow, Live, NodeRow, portrait_batch, portrait_schema};
 
 const TIME: DataType = DataType::Timestamp(TimeUnit::Microsecond, None);
 
@@ -79,12 +79,13 @@ const FEATURE: &[Taken<FeatureRow>] = &[
 
 impl Source for FeatureTable {
     type Row = FeatureRow;
+    const FUNCTION: &'static str = "hearth_live_features";
 
     fn schema() -> SchemaRef {
         schema_of(FEATURE)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<FeatureRow>>, Failure> {
+    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<FeatureRow>>, Error> {
         Ok(live.feature_page(page))
     }
 
@@ -115,12 +116,13 @@ const NODE: &[Taken<NodeRow>] = &[
 
 impl Source for NodeTable {
     type Row = NodeRow;
+    const FUNCTION: &'static str = "hearth_live_nodes";
 
     fn schema() -> SchemaRef {
         schema_of(NODE)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<NodeRow>>, Failure> {
+    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<NodeRow>>, Error> {
         Ok((page == 0).then(|| live.nodes()))
     }
 
@@ -134,13 +136,14 @@ pub(super) struct PortraitTable;
 
 impl Source for PortraitTable {
     type Row = RecordBatch;
+    const FUNCTION: &'static str = "hearth_live_portrait";
     const KEYED: bool = true;
 
     fn schema() -> SchemaRef {
         portrait_schema()
     }
 
-    fn page(live: &dyn Live, key: &str, page: usize) -> Result<Option<Vec<RecordBatch>>, Failure> {
+    fn page(live: &dyn Live, key: &str, page: usize) -> Result<Option<Vec<RecordBatch>>, Error> {
         if page > 0 {
             return Ok(None);
         }

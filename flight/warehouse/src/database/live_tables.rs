@@ -1,11 +1,6 @@
 //! Table functions that read the node's resident state.
-//!
-//! Each open warehouse has a number, and the views of `schema/views.sql` pass it.
 
-use std::sync::{
-    Arc, Weak,
-    atomic::{AtomicU64, Ordering},
-};
+use std::sync::Arc;
 
 use arrow::{
     array::{Array, ArrayRef, BooleanArray, Int64Array, RecordBatch, RecordBatchOptions},
@@ -18,110 +13,128 @@ use duckdb::{
         BindInfo, InitInfo, record_batch_to_duckdb_data_chunk, to_duckdb_logical_type_for_field,
     },
 };
-use parking_lot::{Mutex, RwLock};
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
 use super::callback::{Arguments, Failure, TableFunction, register_table};
 use super::feed_source::FeedTable;
-use super::held::{CHUNK_ROWS, Held};
+use super::held::CHUNK_ROWS;
+use super::host;
 use super::live_lists;
 use super::live_sources::{FeatureTable, NodeTable, PortraitTable};
 use super::watch_sources::{CalibrationTable, DriftTable, GroupTable};
-use crate::Live;
+use super::wire::Encoded;
+use crate::{Error, Live};
 
-type Slot = RwLock<Option<Weak<dyn Live>>>;
+macro_rules! tables {
+    ($($source:ty),*) => {
+        pub(super) fn register(connection: &Connection) -> duckdb::Result<()> {
+            $(register_table::<LiveTable<$source>>(connection, <$source>::FUNCTION)?;)*
+            live_lists::register(connection)
+        }
 
-static SLOTS: Held<u64, Slot> = Held::new();
-static NEXT_ID: AtomicU64 = AtomicU64::new(1);
-
-/// One warehouse's place for the node.
-pub(super) struct LiveTables {
-    id: u64,
-    slot: Arc<Slot>,
+        impl PageRequest {
+            /// Runs in the node. `None` after the last page.
+            pub(super) fn answer(self) -> Result<Option<Encoded>, Error> {
+                match self.function.as_str() {
+                    $(<$source>::FUNCTION => self.answer_from::<$source>(),)*
+                    other => Err(Error::Internal(format!("there is no live table {other}"))),
+                }
+            }
+        }
+    };
 }
 
-impl std::fmt::Debug for LiveTables {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("LiveTables").field("id", &self.id).finish_non_exhaustive()
-    }
-}
-
-impl LiveTables {
-    pub(super) fn register(connection: &Connection) -> duckdb::Result<Self> {
-        let tables = Self { id: NEXT_ID.fetch_add(1, Ordering::Relaxed), slot: Arc::default() };
-        SLOTS.hold(tables.id, &tables.slot);
-        register_table::<LiveTable<FeatureTable>>(connection, "hearth_live_features")?;
-        register_table::<LiveTable<NodeTable>>(connection, "hearth_live_nodes")?;
-        register_table::<LiveTable<PortraitTable>>(connection, "hearth_live_portrait")?;
-        register_table::<LiveTable<FeedTable>>(connection, "hearth_live_feeds")?;
-        register_table::<LiveTable<DriftTable>>(connection, "hearth_live_drift")?;
-        register_table::<LiveTable<GroupTable>>(connection, "hearth_live_groups")?;
-        register_table::<LiveTable<CalibrationTable>>(connection, "hearth_live_calibration")?;
-        live_lists::register(connection)?;
-        Ok(tables)
-    }
-
-    pub(super) fn id(&self) -> u64 {
-        self.id
-    }
-
-    pub(super) fn attach(&self, live: &Arc<dyn Live>) {
-        *self.slot.write() = Some(Arc::downgrade(live));
-    }
-}
-
-pub(super) fn live_of(id: u64) -> Result<Arc<dyn Live>, Failure> {
-    let live = SLOTS.find(&id).and_then(|slot| slot.read().as_ref().and_then(Weak::upgrade));
-    live.ok_or_else(|| "this warehouse is not attached to a running node".into())
-}
+tables!(
+    FeatureTable,
+    NodeTable,
+    PortraitTable,
+    FeedTable,
+    DriftTable,
+    GroupTable,
+    CalibrationTable
+);
 
 /// What one of the functions gives: its columns, and its rows page by page.
 pub(super) trait Source: Send + Sync + 'static {
-    type Row: Send + Sync;
+    type Row;
+    const FUNCTION: &'static str;
     /// Whether a resident's key follows the number.
     const KEYED: bool = false;
     fn schema() -> SchemaRef;
     /// The rows of a page; `None` after the last.
-    fn page(live: &dyn Live, key: &str, page: usize) -> Result<Option<Vec<Self::Row>>, Failure>;
+    fn page(live: &dyn Live, key: &str, page: usize) -> Result<Option<Vec<Self::Row>>, Error>;
     /// One column of some rows.
     fn column(rows: &[Self::Row], at: usize) -> ArrayRef;
 }
 
-struct LiveTable<S>(std::marker::PhantomData<S>);
-
-pub(super) struct Bound {
-    id: u64,
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct PageRequest {
+    function: String,
+    host: u64,
     key: String,
+    columns: Vec<usize>,
+    page: usize,
 }
 
-/// Where a scan stands: the wanted columns, the next page, and how far the present one was read.
-pub(super) struct Scan<R> {
+impl PageRequest {
+    fn answer_from<S: Source>(&self) -> Result<Option<Encoded>, Error> {
+        let live = host::live_of(self.host)?;
+        let Some(rows) = S::page(live.as_ref(), &self.key, self.page)? else { return Ok(None) };
+        let width = S::schema().fields().len();
+        let columns = self.columns.iter().filter(|at| **at < width);
+        let arrays = columns.map(|at| S::column(&rows, *at)).collect();
+        Ok(Some(Encoded::of(&batch_of(arrays, rows.len())?)?))
+    }
+}
+
+fn batch_of(arrays: Vec<ArrayRef>, rows: usize) -> Result<RecordBatch, Error> {
+    let field = |(place, array): (usize, &ArrayRef)| {
+        Field::new(place.to_string(), array.data_type().clone(), true)
+    };
+    let schema = Schema::new(arrays.iter().enumerate().map(field).collect::<Vec<_>>());
+    let options = RecordBatchOptions::new().with_row_count(Some(rows));
+    Ok(RecordBatch::try_new_with_options(Arc::new(schema), arrays, &options)?)
+}
+
+struct LiveTable<S>(std::marker::PhantomData<S>);
+
+/// Where a scan stands: the wanted columns, the next page, and what is left of the present one.
+struct Scan {
     columns: Vec<usize>,
     next_page: usize,
-    rows: Vec<R>,
-    at: usize,
+    rest: RecordBatch,
 }
 
 impl<S: Source> TableFunction for LiveTable<S> {
-    type Scan = Mutex<Scan<S::Row>>;
-    type Bound = Bound;
+    type Scan = Mutex<Scan>;
+    type Bound = PageRequest;
     const PARAMETERS: &'static [LogicalTypeId] = if S::KEYED {
         &[LogicalTypeId::Bigint, LogicalTypeId::Varchar]
     } else {
         &[LogicalTypeId::Bigint]
     };
 
-    fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Bound, Failure> {
+    fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<PageRequest, Failure> {
         for field in S::schema().fields() {
             bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
         }
         // Nobody has the empty key, so NULL gives no row.
-        Ok(Bound { id: arguments.number(0)?, key: arguments.text(1).unwrap_or_default() })
+        let (host, key) = (arguments.number(0)?, arguments.text(1).unwrap_or_default());
+        Ok(PageRequest {
+            function: S::FUNCTION.to_owned(),
+            host,
+            key,
+            columns: Vec::new(),
+            page: 0,
+        })
     }
 
     fn init(info: &InitInfo) -> Self::Scan {
         let columns = info.get_column_indices().into_iter();
         let columns = columns.map(|at| usize::try_from(at).unwrap_or(usize::MAX)).collect();
-        Mutex::new(Scan { columns, next_page: 0, rows: Vec::new(), at: 0 })
+        let rest = RecordBatch::new_empty(Arc::new(Schema::empty()));
+        Mutex::new(Scan { columns, next_page: 0, rest })
     }
 
     fn read(
@@ -130,53 +143,30 @@ impl<S: Source> TableFunction for LiveTable<S> {
         output: &mut DataChunkHandle,
     ) -> Result<(), Failure> {
         let mut scan = scan.lock();
-        while scan.at == scan.rows.len() {
-            let live = live_of(bound.id)?;
-            let Some(rows) = S::page(live.as_ref(), &bound.key, scan.next_page)? else {
+        while scan.rest.num_rows() == 0 {
+            let (columns, page) = (scan.columns.clone(), scan.next_page);
+            let Some(page) = host::page(PageRequest { columns, page, ..bound.clone() })? else {
                 output.set_len(0);
                 return Ok(());
             };
             scan.next_page += 1;
-            scan.rows = rows;
-            scan.at = 0;
+            scan.rest = page.batch()?;
         }
-        let end = scan.rows.len().min(scan.at + CHUNK_ROWS);
-        let batch = chunk::<S>(&scan.rows[scan.at..end], &scan.columns, output)?;
-        record_batch_to_duckdb_data_chunk(&batch, output)?;
-        scan.at = end;
-        Ok(())
-    }
-}
-
-/// The wanted columns of some rows, in the order in which DuckDB wants them.
-fn chunk<S: Source>(
-    rows: &[S::Row],
-    columns: &[usize],
-    output: &DataChunkHandle,
-) -> Result<RecordBatch, Failure> {
-    let schema = S::schema();
-    let mut fields = Vec::with_capacity(columns.len());
-    let mut arrays = Vec::with_capacity(columns.len());
-    for (place, at) in columns.iter().enumerate() {
-        let array = if *at < schema.fields().len() {
-            S::column(rows, *at)
-        } else {
-            // Where rows are only counted DuckDB asks for a column that is not there.
-            match output.flat_vector(place).logical_type().id() {
-                LogicalTypeId::Boolean => {
-                    Arc::new(BooleanArray::from(vec![true; rows.len()])) as ArrayRef
+        let (left, width) = (scan.rest.num_rows(), S::schema().fields().len());
+        let rows = left.min(CHUNK_ROWS);
+        let mut given = scan.rest.columns().iter();
+        let array = |(place, at): (usize, &usize)| -> ArrayRef {
+            match (*at < width).then(|| given.next()).flatten() {
+                Some(array) => array.slice(0, rows),
+                // Where rows are only counted DuckDB asks for a column that is not there.
+                None if output.flat_vector(place).logical_type().id() == LogicalTypeId::Boolean => {
+                    Arc::new(BooleanArray::from(vec![true; rows]))
                 }
-                LogicalTypeId::Bigint => Arc::new(Int64Array::from(vec![0; rows.len()])),
-                other => {
-                    return Err(
-                        format!("a live table has no column of type {other:?} there").into()
-                    );
-                }
+                None => Arc::new(Int64Array::from(vec![0; rows])),
             }
         };
-        fields.push(Field::new(place.to_string(), array.data_type().clone(), true));
-        arrays.push(array);
+        let chunk = batch_of(scan.columns.iter().enumerate().map(array).collect(), rows)?;
+        scan.rest = scan.rest.slice(rows, left - rows);
+        record_batch_to_duckdb_data_chunk(&chunk, output)
     }
-    let options = RecordBatchOptions::new().with_row_count(Some(rows.len()));
-    Ok(RecordBatch::try_new_with_options(Arc::new(Schema::new(fields)), arrays, &options)?)
 }

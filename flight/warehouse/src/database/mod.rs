@@ -3,9 +3,15 @@
 //!
 //! One writer records what the log says, each batch and the index it reaches in one transaction.
 //! Readers are pooled, read-only and bounded in memory, threads, number and time.
+//!
+//! [`Warehouse`] and [`Reader`] are in the caller's process. They reach [`open::Database`] directly or, on a node,
+//! through [`process`].
 
+mod answer;
 mod begin_history;
 mod callback;
+mod calls;
+mod cancel;
 pub mod city;
 mod deep;
 mod describe;
@@ -15,15 +21,16 @@ mod fill_org_month;
 mod first_load;
 mod forget;
 mod guard;
+mod handle;
 mod held;
 mod hold;
+mod host;
 pub(crate) mod lake;
 mod layout;
 pub mod lexer;
 mod live_lists;
 mod live_sources;
 mod live_tables;
-mod memory;
 mod offsets;
 mod open;
 mod parameter;
@@ -33,7 +40,9 @@ mod person;
 mod planning_functions;
 mod pool;
 pub(crate) mod predict_function;
+mod process;
 mod query;
+mod queue;
 mod reader;
 mod record;
 mod results;
@@ -44,17 +53,21 @@ mod scratch;
 mod shown;
 mod shrink;
 mod spill;
+mod store;
 pub(crate) mod subqueries;
 mod watch_sources;
+mod wire;
 mod zone;
 
+pub use answer::Answer;
 pub use deep::on_deep_stack;
 pub(crate) use guard::WRITTEN_OUT_BYTES_MAX;
 pub use guard::{Checked, SQL_BYTES_MAX};
+pub use handle::Warehouse;
 pub use lake::{Bucket, LakeTimes, Place, Sealed, is_whole};
 pub use layout::{Relation, sql_type, sql_type_of};
 pub use live_lists::{List, hold};
-pub use open::{Settings, WAREHOUSE_FILE, Warehouse};
+pub use open::{Settings, WAREHOUSE_FILE};
 pub use parameter::Parameter;
 pub use parquet::{
     ParquetWriter, describe_parquet, has_utc_times, read_local_parquet, read_parquet,
@@ -62,7 +75,7 @@ pub use parquet::{
 };
 pub(crate) use person::readings_of_any;
 pub use person::{Selection, Subject};
-pub use query::Answer;
+pub use process::{CHILD_NAME, Restarts, serve_as_child};
 pub use reader::{Described, Reader};
 pub use record::Recording;
 pub use results::Fetched;

@@ -4,12 +4,13 @@ use arrow::temporal_conversions::{date32_to_datetime, timestamp_us_to_datetime};
 use duckdb::types::{TimeUnit, Value};
 use schema::sql::literal;
 use schema::table::Cell;
+use serde::{Deserialize, Serialize};
 
 use super::lexer::{Token, tokens};
 use crate::Error;
 
 /// A value that a table can hold, or one that only SQL knows.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Parameter {
     Cell(Cell),
     Bytes(Vec<u8>),

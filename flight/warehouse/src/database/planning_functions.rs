@@ -17,7 +17,7 @@ use duckdb::{
 use planning::{DayKind, Distances, Population, Quantity, Site};
 use schema::calendar::Day;
 
-use super::{callback::register_scalar, live_tables::live_of};
+use super::{callback::register_scalar, host};
 
 type Answer<T> = Result<T, Box<dyn Error>>;
 
@@ -37,7 +37,7 @@ impl VArrowScalar for KindOfDay {
     type State = u64;
 
     fn invoke(live: &u64, input: RecordBatch) -> Answer<ArrayRef> {
-        let special = live_of(*live).map(|live| live.special_days()).unwrap_or_default();
+        let special = host::special_days(*live).unwrap_or_default();
         let kind = |day: i32| match special.get(&day) {
             None => "ordinary",
             Some(true) => "working",

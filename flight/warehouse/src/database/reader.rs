@@ -9,17 +9,17 @@ use schema::table::{Cell, Table};
 
 use super::{
     Parameter, Relation,
+    answer::{Answer, ask, query, scan, unanswered},
     city::{is_own, names_own_table},
-    deep::spawn_deep,
     engine::{Request, Written},
-    guard::{Checked, check},
+    guard::Checked,
     parameter::parameter_count,
-    pool::Pool,
-    query::{Answer, Task, describe, query},
+    query::{Head, Outcome, Task},
     results::{Fetched, Key},
     scan::{RegisterRows, Scan},
-    scoped::{Touched, moment_of, scope, touched, trace, tree_of},
+    scoped::{FeatureTable, Scope, Touched, moment_of},
     shown::with_log_index,
+    store::Store,
     subqueries::{Lookup, Subqueries},
 };
 use crate::{Error, Lineage, Sight, point_in_time::Apart};
@@ -36,9 +36,9 @@ pub struct Described {
 /// Read-only access; cheap to clone. By itself it sees everything.
 #[derive(Clone, Debug)]
 pub struct Reader {
-    pool: Arc<Pool>,
+    store: Arc<Store>,
     /// At a city, the cluster's own warehouse, which answers about its audit log, nodes and the like.
-    own: Option<Arc<Pool>>,
+    own: Option<Arc<Store>>,
     /// What is seen, where that is not everything.
     sight: Option<Arc<Sight>>,
     /// Set if its statements go to the engine, where the node has one.
@@ -48,30 +48,26 @@ pub struct Reader {
 }
 
 impl Reader {
-    pub(super) fn new(pool: Arc<Pool>) -> Self {
-        Self { pool, own: None, sight: None, written: None, caller: None }
+    pub(super) fn new(store: Arc<Store>) -> Self {
+        Self { store, own: None, sight: None, written: None, caller: None }
     }
 
     /// The reader of a city's database, with the warehouse of its cluster.
     pub(super) fn beside(self, own: &Self) -> Self {
-        Self { own: Some(Arc::clone(&own.pool)), ..self }
+        Self { own: Some(Arc::clone(&own.store)), ..self }
     }
 
     /// The database that answers a statement.
-    fn pool_for(&self, sql: &str) -> &Arc<Pool> {
-        let Some(own) = &self.own else { return &self.pool };
+    fn store_for(&self, sql: &str) -> &Arc<Store> {
+        let Some(own) = &self.own else { return &self.store };
         // An answer's log index is always that of the cluster that gave it.
-        self.pool.recorded.fetch_max(own.recorded.load(Ordering::Acquire), Ordering::AcqRel);
-        if names_own_table(sql) { own } else { &self.pool }
+        self.store.recorded.fetch_max(own.recorded.load(Ordering::Acquire), Ordering::AcqRel);
+        if names_own_table(sql) { own } else { &self.store }
     }
 
     /// Every table and view.
     pub fn relations(&self) -> Vec<Relation> {
-        self.pool.world().relations.clone()
-    }
-
-    pub(super) fn pool(&self) -> &Pool {
-        &self.pool
+        self.store.world().relations.clone()
     }
 
     /// The same warehouse as a caller sees it: whatever is asked, what is hidden changes no answer.
@@ -90,22 +86,13 @@ impl Reader {
     /// The same reader whose statements run on the city's engine, if this node has one.
     #[must_use]
     pub fn on_engine(self, written: Written) -> Self {
-        Self { written: self.pool.engine.get().map(|_| written), ..self }
+        Self { written: self.store.has_engine.load(Ordering::Acquire).then_some(written), ..self }
     }
 
     /// Runs one statement that reads.
     pub async fn query(&self, sql: &str, params: Vec<Cell>) -> Result<Answer, Error> {
         let params: Vec<Parameter> = params.into_iter().map(Parameter::from).collect();
-        if self.sight.is_some() || moment_of(sql)?.is_some() || self.pool.world().rewrites(sql) {
-            let checked = self.check(sql).await?;
-            return self.run(&checked, vec![params]).await;
-        }
-        self.pool.wait_filled().await?;
-        let task = match self.pool.verdicts.find(sql, None).filter(Checked::is_plain) {
-            Some(known) => Task::Run(known, vec![params]),
-            None => Task::Check(sql.to_owned(), params),
-        };
-        query(&self.pool, self.caller.as_deref(), task).await
+        self.run(&self.check(sql).await?, vec![params]).await
     }
 
     /// The rows of a statement; it stops once there are more than `rows_max`.
@@ -120,8 +107,8 @@ impl Reader {
         today: Option<i64>,
         subqueries: Option<Subqueries<'_>>,
     ) -> Result<Fetched, Error> {
-        let pool = self.pool_for(sql);
-        let results = &pool.results;
+        let store = self.store_for(sql);
+        let results = &store.results;
         let is_now = moment_of(sql)?.is_none();
         let key = today.filter(|_| is_now).map(|day| Key {
             day,
@@ -130,7 +117,7 @@ impl Reader {
             sql: sql.to_owned(),
         });
         // Read first: a result that is still there has outlived everything recorded so far.
-        let recorded = pool.recorded.load(Ordering::Acquire);
+        let recorded = store.recorded.load(Ordering::Acquire);
         if let Some(found) = key.as_ref().and_then(|key| results.find(key)) {
             return Ok(Fetched { log_index: found.log_index.max(recorded), ..found });
         }
@@ -193,9 +180,9 @@ impl Reader {
             }
             None => Task::Run(checked, sets),
         };
-        let pool = self.pool_for(statement.sql());
-        pool.wait_filled().await?;
-        query(pool, self.caller.as_deref(), task).await
+        let store = self.store_for(statement.sql());
+        store.wait_filled().await?;
+        query(store, self.caller.as_deref(), task).await
     }
 
     /// Gives rows from the node's memory as the answer to `FROM table`, within the limits of any query.
@@ -207,12 +194,7 @@ impl Reader {
     ) -> Result<Answer, Error> {
         let schema = self.describe(&format!("FROM {}", table.name)).await?.schema;
         let schema = with_log_index(&schema, log_index);
-        query(
-            &self.pool,
-            self.caller.as_deref(),
-            Task::Scan(Scan { table, rows, schema, log_index }),
-        )
-        .await
+        scan(&self.store, self.caller.as_deref(), Scan { table, rows, schema, log_index }).await
     }
 
     /// Finds out whether a text is one statement that reads.
@@ -222,7 +204,7 @@ impl Reader {
 
     /// As [`Self::check`], of a statement that reads tables of features, which are made before it runs.
     pub async fn check_apart(&self, sql: &str, apart: Vec<Apart>) -> Result<Checked, Error> {
-        let checked = self.check_in_pool(sql, apart).await?;
+        let checked = self.check_in_store(sql, apart).await?;
         if self.own.is_some() && names_own_table(sql) {
             let tables = self.touched(&checked).await?.tables;
             if let Some(other) = tables.iter().find(|table| !is_own(table)) {
@@ -235,47 +217,40 @@ impl Reader {
         Ok(checked)
     }
 
-    async fn check_in_pool(&self, sql: &str, apart: Vec<Apart>) -> Result<Checked, Error> {
-        let pool = self.pool_for(sql);
-        pool.wait_filled().await?;
-        let known = pool.verdicts.find(sql, self.sight.as_ref());
+    async fn check_in_store(&self, sql: &str, apart: Vec<Apart>) -> Result<Checked, Error> {
+        let store = self.store_for(sql);
+        store.wait_filled().await?;
+        let known = store.verdicts.find(sql, self.sight.as_ref());
         if let Some(known) = known.filter(|known| apart.is_empty() && self.is_for(known)) {
             return Ok(known);
         }
-        let past = moment_of(sql)?.map(|(now, at_us)| (now.to_owned(), at_us));
-        let is_rewritten = past.is_some() || pool.world().rewrites(sql);
-        let everything = is_rewritten.then(|| Arc::new(Sight::all()));
-        let (sql, sight) = (sql.to_owned(), self.sight.clone().or(everything));
-        parse(pool, move |pool, connection| {
-            let _named = crate::redact::in_flight(&sql);
-            let Some(sight) = sight else { return pool.verdicts.check(connection, &sql) };
-            let (text, at_us) =
-                past.as_ref().map_or((&sql, None), |(now, at_us)| (now, Some(*at_us)));
-            let checked = check(connection, text)?;
-            if checked.explains() && !(sight.is_all() && at_us.is_none()) {
-                return Err(Error::Denied(
-                    "EXPLAIN is of now, and for who sees the whole district and every column"
-                        .to_owned(),
-                ));
-            }
-            let scoped =
-                scope(connection, &pool.world(), (&sight, at_us), (checked.sql(), &apart))?;
-            let checked = checked.with(scoped);
-            if apart.is_empty() {
-                pool.verdicts.keep(&sql, &checked);
-            }
-            Ok(checked)
-        })
-        .await
+        let past = moment_of(sql)?;
+        let is_rewritten = past.is_some() || store.world().rewrites(sql);
+        let sight = self.sight.clone().or(is_rewritten.then(|| Arc::new(Sight::all())));
+        let scope = sight.clone().map(|sight| Scope {
+            at_us: past.map(|(_, at_us)| at_us),
+            features: apart.iter().map(|call| FeatureTable::of(call, &sight)).collect(),
+            sight,
+        });
+        let task = Task::Check(past.map_or(sql, |(now, _)| now).to_owned(), scope);
+        let Outcome::Checked(mut checked) = ask(store, task).await? else {
+            return Err(unanswered());
+        };
+        if let Some(sight) = &sight {
+            checked.adopt(sight);
+        }
+        if apart.is_empty() {
+            store.verdicts.keep(sql, &checked);
+        }
+        Ok(checked)
     }
 
     /// What a statement's result owes to columns above a class, without running it.
     pub async fn lineage(&self, sql: &str, class: Class) -> Result<Lineage, Error> {
-        let (pool, sql) = (self.pool_for(sql), sql.to_owned());
-        parse(pool, move |pool, connection| {
-            trace(connection, &pool.world(), class, &tree_of(connection, &sql)?)
-        })
-        .await
+        match ask(self.store_for(sql), Task::Lineage(sql.to_owned(), class)).await? {
+            Outcome::Lineage(lineage) => Ok(lineage),
+            _ => Err(unanswered()),
+        }
     }
 
     /// What a statement looks at. Of one that cannot be read so, such as EXPLAIN, nothing is known.
@@ -283,19 +258,16 @@ impl Reader {
         if let Some(known) = statement.touched() {
             return Ok(known.clone());
         }
-        let statement = statement.clone();
-        parse(self.pool_for(statement.sql()), move |pool, connection| {
-            let found = touched(connection, &pool.world(), &statement).unwrap_or_default();
-            statement.keep_touched(found.clone());
-            Ok(found)
-        })
-        .await
+        let found = ask(self.store_for(statement.sql()), Task::Touched(statement.clone())).await?;
+        let Outcome::Touched(found) = found else { return Err(unanswered()) };
+        statement.keep_touched(found.clone());
+        Ok(found)
     }
 
     /// Whether a statement was checked for who sees what this reader sees, and for the tables as they are.
     pub fn is_for(&self, statement: &Checked) -> bool {
         statement.sight() == self.sight.as_ref()
-            && self.pool_for(statement.sql()).world().is_current(statement)
+            && self.store_for(statement.sql()).world().is_current(statement)
     }
 
     fn has_made(&self, statement: &Checked) -> Result<(), Error> {
@@ -320,17 +292,18 @@ impl Reader {
         params: Option<Vec<Parameter>>,
     ) -> Result<Described, Error> {
         self.has_made(statement)?;
-        let pool = self.pool_for(statement.sql());
+        let store = self.store_for(statement.sql());
         let task = |params| Task::Describe(statement.clone(), params);
         if let Some(written @ Written::ForEngine) = self.written {
             let nulls = || vec![Cell::Null.into(); parameter_count(statement.sql())];
             let sets = vec![params.clone().unwrap_or_else(nulls)];
             let request = Request { checked: statement.clone(), sets, written, wants_rows: false };
             let is_open = params.is_none();
-            let described = describe(pool, Task::OnEngine(request, Box::new(task(params)))).await?;
+            let described =
+                describe(store, Task::OnEngine(request, Box::new(task(params)))).await?;
             // The engine knows no parameters. Where DuckDB can bind the statement, it knows their types.
             let own = if is_open && described.parameters > 0 {
-                describe(pool, task(None)).await.ok()
+                describe(store, task(None)).await.ok()
             } else {
                 None
             };
@@ -340,28 +313,22 @@ impl Reader {
             });
         }
         if params.is_some() {
-            return describe(pool, task(params)).await;
+            return describe(store, task(params)).await;
         }
         // A checked statement keeps its columns, and drivers prepare before each run.
         let Some(known) = statement.described().get() else {
-            let described = describe(pool, task(None)).await?;
+            let described = describe(store, task(None)).await?;
             return Ok(statement.described().get_or_init(|| described).clone());
         };
-        let schema = with_log_index(&known.schema, pool.recorded.load(Ordering::Acquire));
+        let schema = with_log_index(&known.schema, store.recorded.load(Ordering::Acquire));
         Ok(Described { schema, ..known.clone() })
     }
 }
 
-/// Does something with a connection and a deep stack, outside of any transaction.
-async fn parse<T: Send + 'static>(
-    pool: &Arc<Pool>,
-    work: impl FnOnce(&Pool, &duckdb::Connection) -> Result<T, Error> + Send + 'static,
-) -> Result<T, Error> {
-    let place = pool.place(None).await?;
-    let pool = Arc::clone(pool);
-    let parsing = spawn_deep(move || {
-        let borrowed = pool.borrow(place)?;
-        work(&pool, borrowed.connection()?)
-    })?;
-    parsing.await.map_err(|_| Error::Internal("the check ended early".to_owned()))?
+/// A statement's columns and parameters. The values decide types that the text leaves open.
+async fn describe(store: &Arc<Store>, task: Task) -> Result<Described, Error> {
+    let Outcome::Head(Head { schema, parameter_types, .. }) = ask(store, task).await? else {
+        return Err(unanswered());
+    };
+    Ok(Described { schema, parameters: parameter_types.len(), parameter_types })
 }

@@ -7,6 +7,7 @@ use duckdb::{Connection, params};
 use schema::sql::identifier;
 use schema::table::{Cell, Table};
 use schema::{EncodedRows, EventColumns, civil};
+use serde::{Deserialize, Serialize};
 
 use super::{
     begin_history::begin_history,
@@ -28,7 +29,7 @@ use crate::{
 type Rows = (&'static Table, EncodedRows);
 
 /// What a stretch of the log did to the tables. Applied in the order of the fields, all or nothing.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Recording {
     /// The last index of the stretch. A recording that is not beyond the recorded index is skipped.
     pub through: u64,
@@ -101,7 +102,7 @@ impl Writer {
     pub(super) fn record(
         &mut self,
         recording: &Recording,
-        take_notes: impl FnOnce() -> Vec<Vec<Cell>>,
+        notes: &[Vec<Cell>],
     ) -> Result<u64, Error> {
         if recording.through <= self.recorded {
             return Ok(self.recorded);
@@ -109,7 +110,7 @@ impl Writer {
         let through = recording.through;
         self.connection.execute_batch("BEGIN TRANSACTION").map_err(|error| broken(&error))?;
         let done = self
-            .apply(recording, take_notes())
+            .apply(recording, notes.to_vec())
             .and_then(|()| self.connection.execute_batch("COMMIT").map_err(|error| broken(&error)));
         if let Err(error) = done {
             // A table that was emptied has its rows again.

@@ -110,7 +110,7 @@ impl Drop for Writing<'_> {
 }
 
 impl Results {
-    /// Call with the writer's lock, before a recording or, with `None`, any other change.
+    /// Call with [`super::Warehouse::writing`] held, before a recording or, with `None`, any other change.
     pub(super) fn write(&self, recording: Option<&Recording>) -> Writing<'_> {
         let tables = recording.and_then(written).unwrap_or_else(|| [ALL].into());
         self.advance(&tables);

@@ -8,10 +8,12 @@ use schema::lake::SEALED_TABLE;
 use schema::retention::{Aging, DataKind, Spare, Sweep};
 use schema::sql::{identifier, literal};
 use schema::table::Table;
+use serde::{Deserialize, Serialize};
 
 use super::layout::{full_name, stored_name};
+use super::open::{Database, one_line};
 use super::person::{Selection, any, keep_digests, selections_of};
-use super::{Warehouse, open::one_line, results::names_below};
+use super::{Warehouse, results::names_below, wire};
 use crate::Error;
 
 /// The sweeps that this node has carried out, with the condition for the readings that go from files.
@@ -185,10 +187,10 @@ pub(super) fn warnings<'a>(
     read.map(warning).collect()
 }
 
-impl Warehouse {
+impl Database {
     /// How many rows of each table the sweeps would delete, in the database and in the lake. Blocks.
-    pub fn count_expired(&self, sweeps: &[Sweep]) -> Result<Vec<Expired>, Error> {
-        let connection = self.reader().pool().apart()?;
+    pub(super) fn count_expired(&self, sweeps: &[Sweep]) -> Result<Vec<Expired>, Error> {
+        let connection = self.pool.apart()?;
         let count = || -> duckdb::Result<Vec<Expired>> {
             let held = Held::find(&connection, &sweeps.iter().collect::<Vec<_>>())?;
             let mut found = Vec::new();
@@ -207,18 +209,21 @@ impl Warehouse {
         };
         count().map_err(|error| Error::Internal(one_line(&error)))
     }
+}
 
+impl Warehouse {
     /// What a reader of a statement's result must know about deleted rows, in English and in Chinese.
     pub fn retention_warnings(&self, sql: &str, is_past: bool) -> Vec<(DataKind, [String; 2])> {
-        warnings(&self.analytics().pool().cutoffs(), [sql], is_past)
+        warnings(&self.analysed().store.catalog.lock().cutoffs, [sql], is_past)
     }
 }
 
 /// The rows of a table that are past retention.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expired {
     pub kind: DataKind,
     pub before_us: i64,
-    pub table: &'static str,
+    #[serde(deserialize_with = "wire::constant")]
+    pub table: wire::Constant,
     pub rows: u64,
 }

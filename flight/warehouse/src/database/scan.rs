@@ -5,6 +5,7 @@ use arrow::{array::RecordBatch, datatypes::SchemaRef};
 use schema::Cells;
 use schema::table::Table;
 
+use super::query::{Head, Outcome, Sink};
 use super::shown::shown_batch;
 use crate::{Error, rows::BatchBuilder};
 
@@ -25,12 +26,14 @@ pub(super) struct Scan {
 }
 
 impl Scan {
-    pub(super) fn batches(&self) -> impl Iterator<Item = Result<RecordBatch, Error>> {
+    pub(super) fn send(&self, sink: &mut dyn Sink) -> Result<Outcome, Error> {
+        let (schema, log_index) = (self.schema.clone(), self.log_index);
+        sink.head(Head { schema, log_index, parameter_types: Vec::new() })?;
         let mut rows = self.rows.rows().peekable();
-        std::iter::from_fn(move || {
-            rows.peek()?;
-            Some(self.batch(rows.by_ref().take(BATCH_ROWS)))
-        })
+        while rows.peek().is_some() {
+            sink.batch(self.batch(rows.by_ref().take(BATCH_ROWS))?)?;
+        }
+        Ok(Outcome::Sent)
     }
 
     fn batch<'a>(&self, mut rows: impl Iterator<Item = Cells<'a>>) -> Result<RecordBatch, Error> {

@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, fs::File, io};
 use duckdb::Connection;
 use schema::sql::{identifier, literal};
 
-use super::{Warehouse, open::one_line};
+use super::open::{Database, one_line};
 use crate::{CATALOG, Error};
 
 /// The three headers before the first block.
@@ -17,9 +17,9 @@ const HEADER_BYTES: u64 = 3 * 4096;
 const SPARSE: u64 = 5;
 
 /// These calls block, and recording waits for them.
-impl Warehouse {
+impl Database {
     /// Rewrites the tables in which deleted rows share their row groups with others. Each keeps its order.
-    pub fn compact_tables(&self) -> Result<(), Error> {
+    pub(super) fn compact_tables(&self) -> Result<(), Error> {
         self.checkpoint()?;
         let tables = tables(&self.writer.lock().connection).map_err(|error| broken(&error))?;
         for table in tables {
@@ -32,7 +32,7 @@ impl Warehouse {
     }
 
     /// Punches out the free blocks. False if they are not known, as while a query still reads deleted rows.
-    pub fn release_free_blocks(&self) -> Result<bool, Error> {
+    pub(super) fn release_free_blocks(&self) -> Result<bool, Error> {
         // Only the writer allocates blocks.
         let writer = self.writer.lock();
         if !writer.checkpoint()? {
@@ -50,7 +50,7 @@ impl Warehouse {
         });
         released
             .map(|()| true)
-            .map_err(|error| Error::Internal(format!("{}: {error}", self.file().display())))
+            .map_err(|error| Error::Internal(format!("{}: {error}", self.file.display())))
     }
 }
 
@@ -132,7 +132,7 @@ mod tests {
         let warehouse = Warehouse::open(&file, Settings::default()).unwrap();
         let fill = "INSERT INTO served_score (entity, log_index) SELECT md5(range::VARCHAR), range FROM range(900000); \
                     CHECKPOINT; DELETE FROM served_score WHERE log_index < 800000 AND log_index % 1000 <> 0";
-        warehouse.writer.lock().connection.execute_batch(fill).unwrap();
+        warehouse.local().unwrap().writer.lock().connection.execute_batch(fill).unwrap();
         let before = file.metadata().unwrap().blocks();
         warehouse.compact_tables().unwrap();
         assert!(warehouse.release_free_blocks().unwrap());
@@ -142,8 +142,14 @@ mod tests {
         assert!(warehouse.read_all().unwrap().contains(&("served_score", 100_800)));
         let sql = "SELECT count(*) FILTER (earlier > log_index) \
                    FROM (SELECT log_index, lag(log_index) OVER (ORDER BY rowid) AS earlier FROM served_score)";
-        let disordered: u64 =
-            warehouse.writer.lock().connection.query_row(sql, [], |row| row.get(0)).unwrap();
+        let disordered: u64 = warehouse
+            .local()
+            .unwrap()
+            .writer
+            .lock()
+            .connection
+            .query_row(sql, [], |row| row.get(0))
+            .unwrap();
         assert_eq!(disordered, 0);
     }
 }

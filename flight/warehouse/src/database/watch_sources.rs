@@ -3,11 +3,10 @@
 use arrow::{array::ArrayRef, datatypes::SchemaRef};
 
 use super::{
-    callback::Failure,
     live_sources::{From, Taken, column_of, schema_of, taken},
     live_tables::Source,
 };
-use crate::{CalibrationRow, DriftRow, GroupRow, Live};
+use crate::{CalibrationRow, DriftRow, Error, GroupRow, Live};
 
 pub(super) struct DriftTable;
 
@@ -29,12 +28,13 @@ const DRIFT: &[Taken<DriftRow>] = &[
 
 impl Source for DriftTable {
     type Row = DriftRow;
+    const FUNCTION: &'static str = "hearth_live_drift";
 
     fn schema() -> SchemaRef {
         schema_of(DRIFT)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<DriftRow>>, Failure> {
+    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<DriftRow>>, Error> {
         Ok((page == 0).then(|| live.model_drift()))
     }
 
@@ -61,12 +61,13 @@ const GROUP: &[Taken<GroupRow>] = &[
 
 impl Source for GroupTable {
     type Row = GroupRow;
+    const FUNCTION: &'static str = "hearth_live_groups";
 
     fn schema() -> SchemaRef {
         schema_of(GROUP)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<GroupRow>>, Failure> {
+    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<GroupRow>>, Error> {
         Ok((page == 0).then(|| live.model_groups()))
     }
 
@@ -92,12 +93,13 @@ const CALIBRATION: &[Taken<CalibrationRow>] = &[
 
 impl Source for CalibrationTable {
     type Row = CalibrationRow;
+    const FUNCTION: &'static str = "hearth_live_calibration";
 
     fn schema() -> SchemaRef {
         schema_of(CALIBRATION)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<CalibrationRow>>, Failure> {
+    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<CalibrationRow>>, Error> {
         Ok((page == 0).then(|| live.model_calibration()))
     }
 

@@ -6,10 +6,11 @@ use serving::validator::ValidateModel;
 use subsidies_api::{ReadBankReply, ReadRecipients};
 
 /// Returns the exit status if this process was started for a job.
-pub fn serve() -> Option<i32> {
+pub fn serve(make_engine: warehouse::engine::MakeEngine) -> Option<i32> {
     let mut arguments = std::env::args_os().skip(1);
     arguments.next().filter(|it| it == jobs::COMMAND)?;
     let outcome = match arguments.next()?.to_str()? {
+        warehouse::CHILD_NAME => warehouse::serve_as_child(make_engine),
         ValidateModel::NAME => jobs::serve::<ValidateModel>(),
         ReadTables::NAME => jobs::serve::<ReadTables>(),
         ReadRecipients::NAME => jobs::serve::<ReadRecipients>(),

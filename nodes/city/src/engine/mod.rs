@@ -16,36 +16,34 @@ use schema::sql::{identifier, literal};
 use session::{Script, Table};
 use std::cell::RefCell;
 use std::path::Path;
+use std::sync::Arc;
 use warehouse::Error;
-use warehouse::engine::{DuckDb, Engine, Job, Statement, Written};
+use warehouse::engine::{DuckDb, Engine, EngineSettings, Job, Statement, Written};
 
 /// A file's path in the bucket has so many parts: its district, `data` and its name.
 const PATH_PARTS: usize = 3;
 
 #[derive(Debug)]
-pub(crate) struct Ballista {
-    /// The scheduler's `host:port`.
-    address: String,
-    /// Where the engine's machines find the shared folder or bucket.
-    location: String,
+struct Ballista(EngineSettings);
+
+pub fn make_engine(settings: EngineSettings) -> Arc<dyn Engine> {
+    Arc::new(Ballista(settings))
+}
+
+/// `None` if the node has no engine.
+pub(crate) fn settings_of(settings: &config::City) -> std::io::Result<Option<EngineSettings>> {
+    let Some(endpoint) = &settings.endpoint else { return Ok(None) };
+    let Some(address) = endpoint.engine.clone() else { return Ok(None) };
+    let location = match (&endpoint.engine_location, &settings.bucket, &settings.dir) {
+        (Some(location), ..) => location.clone(),
+        (_, Some(bucket), _) => format!("s3://{}/{}", bucket.name, bucket.prefix.trim_matches('/')),
+        (.., Some(dir)) => std::path::absolute(dir)?.display().to_string(),
+        _ => return Ok(None),
+    };
+    Ok(Some(EngineSettings { address, location: location.trim_end_matches('/').to_owned() }))
 }
 
 impl Ballista {
-    /// `None` if the node has no engine.
-    pub(crate) fn of(settings: &config::City) -> std::io::Result<Option<Self>> {
-        let Some(endpoint) = &settings.endpoint else { return Ok(None) };
-        let Some(address) = endpoint.engine.clone() else { return Ok(None) };
-        let location = match (&endpoint.engine_location, &settings.bucket, &settings.dir) {
-            (Some(location), ..) => location.clone(),
-            (_, Some(bucket), _) => {
-                format!("s3://{}/{}", bucket.name, bucket.prefix.trim_matches('/'))
-            }
-            (.., Some(dir)) => std::path::absolute(dir)?.display().to_string(),
-            _ => return Ok(None),
-        };
-        Ok(Some(Self { address, location: location.trim_end_matches('/').to_owned() }))
-    }
-
     /// The engine's tables for the node's copies of the files, with the rows that they have to have.
     fn tables(&self, tables: &Tables, duckdb: DuckDb<'_>) -> Result<Vec<Table>, Error> {
         let location = |copy: &String| {
@@ -56,7 +54,7 @@ impl Ballista {
                 .map(|it| it.to_string_lossy())
                 .collect();
             parts.reverse();
-            format!("{}/{}", self.location, parts.join("/"))
+            format!("{}/{}", self.0.location, parts.join("/"))
         };
         let table = |(name, copies): (String, &[String])| {
             let pattern = |it: &String| literal(&warehouse::engine::file_pattern(Path::new(it)));
@@ -95,10 +93,7 @@ impl Engine for Ballista {
             Written::ForDuckDb => match dialect::translate(statement.sql, &ask, &mut tables) {
                 Ok(query) => (Vec::new(), query),
                 // If the statement itself is wrong, DuckDB says so when it runs it.
-                Err(error) => {
-                    tracing::debug!(error = %error, "a statement runs on DuckDB");
-                    return Ok(None);
-                }
+                Err(_) => return Ok(None),
             },
             Written::ForEngine => {
                 let Some(free) = FreeSql::read(statement)? else { return Ok(None) };
@@ -113,7 +108,7 @@ impl Engine for Ballista {
             query,
             wants_rows: statement.wants_rows,
         };
-        Ok(Some(Box::pin(session::run(self.address.clone(), script))))
+        Ok(Some(Box::pin(session::run(self.0.address.clone(), script))))
     }
 }
 

@@ -15,7 +15,8 @@ use schema::table::ColumnType;
 use schema::{Zone, civil};
 
 use super::super::{
-    Relation, Settings, WAREHOUSE_FILE, Warehouse, layout::sql_type_of, paths, query::classify,
+    Relation, Settings, WAREHOUSE_FILE, Warehouse, layout::sql_type_of, open::Database, paths,
+    pool::Catalog, query::classify, store::Store,
 };
 use super::catalog::{is_published, shared_key};
 use super::{DISTRICT_COLUMN, District, Manifest, STATUS_TABLE, Snapshot};
@@ -49,19 +50,11 @@ impl City {
         let file = dir.join(WAREHOUSE_FILE);
         std::fs::create_dir_all(dir)
             .map_err(|error| Error::Invalid(format!("{}: {error}", dir.display())))?;
-        for stale in [file.with_extension("duckdb.wal"), file.clone()] {
-            // A file that stays makes the next step fail, with its name.
-            drop(std::fs::remove_file(stale));
-        }
-        let settings = own.reader().pool().settings.clone();
+        let settings = Settings { lake_dir: Some(dir.join("files")), ..own.store.settings.clone() };
         let database =
-            Warehouse::open(&file, Settings { lake_dir: Some(dir.join("files")), ..settings })?;
-        let tables = civil::TABLES.iter().filter(|table| is_published(table.name));
-        let drops: Vec<String> =
-            tables.map(|table| format!("DROP TABLE {}", identifier(table.name))).collect();
-        database.writer.lock().in_transaction(|connection| {
-            connection.execute_batch(&drops.join(";")).map_err(|error| classify(&error))
-        })?;
+            Warehouse::new(Store::open(&file, settings, true, own.store.supervisor().cloned())?);
+        let names = civil::TABLES.iter().map(|table| table.name).filter(|name| is_published(name));
+        database.drop_tables(&names.map(str::to_owned).collect::<Vec<_>>())?;
         let stale_after_us = i64::try_from(stale_after.as_micros()).unwrap_or(i64::MAX);
         let city = Arc::new(Self { built_in: database.relations(), database, stale_after_us });
         city.show(Vec::new(), &Zone::DEFAULT)?;
@@ -77,13 +70,15 @@ impl City {
     }
 
     pub fn snapshot(&self) -> Arc<Snapshot> {
-        self.database.reader().pool().world().city.clone().unwrap_or_default()
+        self.database.store.world().city.clone().unwrap_or_default()
     }
 
     /// Shows these publications, whose files have to be in [`Self::files_dir`], to statements that begin from now on.
     /// Nothing changes if it fails. Blocks.
     pub fn show(&self, districts: Vec<District>, zone: &Zone) -> Result<(), Error> {
-        let snapshot = Snapshot::new(districts, self.stale_after_us, zone.name());
+        let (store, _alone) = (&self.database.store, self.database.writing.lock());
+        let number = self.snapshot().number + 1;
+        let snapshot = Snapshot::new(districts, number, self.stale_after_us, zone.name());
         let mut relations = self.relations(&snapshot);
         let published = relations.iter().filter(|relation| is_published(&relation.name));
         let mut sql =
@@ -95,23 +90,15 @@ impl City {
         let schema = Arc::new(Schema::new(fields.to_vec()));
         relations.push(Relation { name: STATUS_TABLE.to_owned(), kind: "VIEW", schema });
 
-        let reader = self.database.reader();
-        let (pool, writer) = (reader.pool(), self.database.writer.lock());
-        let _changing = pool.homes.change();
-        let _writing = pool.results.write(None);
-        writer.in_transaction(|connection| {
-            let create =
-                |sql: &String| connection.execute_batch(&format!("CREATE OR REPLACE {sql}"));
-            let made = sql.iter().try_for_each(create);
-            made.and_then(|()| self.database.local_time.set(connection, zone.clone()))
-                .map_err(|error| classify(&error))
-        })?;
         let cutoff = |kind: DataKind| {
             let all = snapshot.manifests(None);
             Some((kind, *all.filter_map(|it| it.deleted_before_us.get(&kind.to_string())).max()?))
         };
-        pool.set_cutoffs(DataKind::ALL.into_iter().filter_map(cutoff).collect());
-        pool.set_world(pool.world().of_city(relations, Arc::new(snapshot)));
+        let cutoffs = DataKind::ALL.into_iter().filter_map(cutoff).collect();
+        let world = Arc::new(store.world().of_city(relations, Arc::new(snapshot)));
+        let (catalog, _writing) = (Catalog { world, cutoffs }, store.results.write(None));
+        self.database.show_city(&sql, zone, &catalog)?;
+        *store.catalog.lock() = catalog;
         Ok(())
     }
 
@@ -187,6 +174,36 @@ impl City {
             rows = snapshot.paid_twice(&rows);
         }
         Ok(format!("VIEW {} AS {rows}", identifier(&relation.name)))
+    }
+}
+
+impl Database {
+    pub(in crate::database) fn drop_tables(&self, names: &[String]) -> Result<(), Error> {
+        let drops: Vec<_> =
+            names.iter().map(|it| format!("DROP TABLE {}", identifier(it))).collect();
+        self.writer.lock().in_transaction(|connection| {
+            connection.execute_batch(&drops.join(";")).map_err(|error| classify(&error))
+        })
+    }
+
+    /// Creates or replaces views and macros, all or none.
+    pub(in crate::database) fn show_city(
+        &self,
+        definitions: &[String],
+        zone: &Zone,
+        catalog: &Catalog,
+    ) -> Result<(), Error> {
+        let writer = self.writer.lock();
+        let _changing = self.pool.homes.change();
+        writer.in_transaction(|connection| {
+            let create =
+                |sql: &String| connection.execute_batch(&format!("CREATE OR REPLACE {sql}"));
+            let made = definitions.iter().try_for_each(create);
+            made.and_then(|()| self.local_time.set(connection, zone.clone()))
+                .map_err(|error| classify(&error))
+        })?;
+        self.pool.catalog.lock().clone_from(catalog);
+        Ok(())
     }
 }
 

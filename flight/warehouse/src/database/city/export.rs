@@ -2,7 +2,7 @@
 //!
 //! A table is cut into ranges along one axis. A range whose fingerprint is that of the last publication keeps its file.
 
-use std::path::Path;
+use std::path::PathBuf;
 
 use arrow::datatypes::{DataType, Field};
 use duckdb::Connection;
@@ -11,14 +11,17 @@ use schema::regions::region_prefix;
 use schema::sql::{identifier, literal};
 use schema::table::{ColumnType, Mode};
 use schema::{Class, civil, hex};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::super::{
-    Relation, Warehouse,
+    Relation,
     deep::on_deep_stack,
     lake::measure,
     layout::sql_type_of,
+    open::Database,
     parquet::OPTIONS,
+    pool::Pool,
     query::{begin, classify},
     scoped::{World, definition, trace, tree_of, views_for_export},
 };
@@ -38,23 +41,23 @@ const PLAIN_TYPES: [ColumnType; 6] = [
 ];
 
 /// How to write a publication.
-#[derive(Debug)]
-pub struct Export<'a> {
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Export {
     /// The last publication, with only those files that are still in the bucket.
-    pub previous: &'a Manifest,
+    pub previous: Manifest,
     /// A range with more rows is split.
     pub file_rows: u64,
     /// Earlier readings are left out.
     pub readings_since_us: i64,
     /// Gets the new files. It has to be below the lake's folder, the only one that DuckDB may write to.
-    pub folder: &'a Path,
-    pub replacements: &'a [Replacement],
+    pub folder: PathBuf,
+    pub replacements: Vec<Replacement>,
 }
 
 /// A query whose rows are published in place of a table's, with the same columns.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Replacement {
-    pub table: &'static str,
+    pub table: String,
     pub sql: String,
 }
 
@@ -75,11 +78,21 @@ struct Part {
     hash: u64,
 }
 
-impl Export<'_> {
+impl Database {
     /// Completes a manifest that has its district and class, and writes the files that are new. Blocks.
-    pub fn run(&self, warehouse: &Warehouse, manifest: &mut Manifest) -> Result<(), Error> {
-        let reader = warehouse.reader();
-        let (pool, connection) = (reader.pool(), reader.pool().apart()?);
+    pub(in crate::database) fn export(
+        &self,
+        export: &Export,
+        manifest: &Manifest,
+    ) -> Result<Manifest, Error> {
+        let mut manifest = manifest.clone();
+        export.run(&self.pool, &mut manifest).map(|()| manifest)
+    }
+}
+
+impl Export {
+    fn run(&self, pool: &Pool, manifest: &mut Manifest) -> Result<(), Error> {
+        let connection = pool.apart()?;
         on_deep_stack(move || {
             let world = pool.world();
             let is_open = |name: &str| world.site.table(name).is_none_or(|it| it.role.is_none());

@@ -14,7 +14,7 @@ use crate::{Dependencies, Error};
 const SECOND_US: i64 = 1_000_000;
 
 /// A district as a city knows it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct District {
     /// Twelve digits.
     pub code: String,
@@ -45,9 +45,11 @@ pub struct Gap {
     pub zh: String,
 }
 
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Snapshot {
     pub districts: Vec<District>,
+    /// Each snapshot that a node shows has a higher one.
+    pub(in crate::database) number: u64,
     pub(super) stale_after_us: i64,
     time_zone: String,
     /// For each table, the highest class that a district gives its rows and each of its columns.
@@ -68,7 +70,12 @@ impl District {
 }
 
 impl Snapshot {
-    pub(super) fn new(districts: Vec<District>, stale_after_us: i64, time_zone: String) -> Self {
+    pub(super) fn new(
+        districts: Vec<District>,
+        number: u64,
+        stale_after_us: i64,
+        time_zone: String,
+    ) -> Self {
         let mut classes: BTreeMap<String, (Class, BTreeMap<String, Class>)> = BTreeMap::new();
         for (name, table) in districts.iter().flat_map(|it| &it.manifest).flat_map(|it| &it.tables)
         {
@@ -80,7 +87,7 @@ impl Snapshot {
                 *class = column.class.max(*class);
             }
         }
-        Self { districts, stale_after_us, time_zone, classes }
+        Self { districts, number, stale_after_us, time_zone, classes }
     }
 
     /// The districts that overlap some regions; with `None` all.

@@ -8,7 +8,7 @@ use schema::personal::OPEN_END;
 use super::view::{self, Moved};
 use super::{CURRENT, Lake, broken, files, slices};
 use crate::database::retention::expired_readings;
-use crate::{Error, Warehouse};
+use crate::{Error, database::open::Database};
 
 /// Files that the log has replaced and that this node has yet to delete.
 pub(super) const REPLACED: &str = "hearth.internal.lake_replaced";
@@ -72,35 +72,34 @@ impl Lake {
 }
 
 /// These calls block.
-impl Warehouse {
+impl Database {
     /// The files that may hold erased or expired readings, if none did at the log index `done`.
-    pub fn files_to_check(&self, done: u64) -> Result<Vec<LakeFile>, Error> {
+    pub(in crate::database) fn files_to_check(&self, done: u64) -> Result<Vec<LakeFile>, Error> {
         let source = format!(
             "{CURRENT} WHERE bytes > 0 AND (EXISTS (FROM {STAYS} WHERE from_index <= last_index AND first_index <= to_index) \
              OR EXISTS (FROM {SPANS} WHERE is_erased AND from_index <= last_index AND first_index <= to_index) \
              OR (log_index > {done} AND last_index <= (SELECT max(log_index) FROM hearth.civil.erasure)) \
              OR epoch_us(from_ts) < (SELECT max(before_us) FROM hearth.internal.expired WHERE readings IS NOT NULL))"
         );
-        files(&self.reader().pool().apart()?, &source).map_err(|error| broken(&error))
+        files(&self.pool.apart()?, &source).map_err(|error| broken(&error))
     }
 
     /// How many readings of a slice are neither erased nor expired.
-    pub fn count_slice(&self, slice: &Slice) -> Result<u64, Error> {
-        let connection = self.reader().pool().apart()?;
+    pub(in crate::database) fn count_slice(&self, slice: &Slice) -> Result<u64, Error> {
+        let connection = self.pool.apart()?;
         let sql = format!("SELECT count(*) {}", self.lake.rows_of(&connection, slice)?);
         connection.query_row(&sql, [], |row| row.get(0)).map_err(|error| broken(&error))
     }
 
     /// The files that the log has replaced and that this node has yet to delete.
-    pub fn replaced_files(&self) -> Result<Vec<LakeFile>, Error> {
-        files(&self.reader().pool().apart()?, REPLACED).map_err(|error| broken(&error))
+    pub(in crate::database) fn replaced_files(&self) -> Result<Vec<LakeFile>, Error> {
+        files(&self.pool.apart()?, REPLACED).map_err(|error| broken(&error))
     }
 
     /// Stops reading the files that have a tombstone, and returns all tombstones.
-    pub fn retire_expired_files(&self) -> Result<Vec<LakeFile>, Error> {
+    pub(in crate::database) fn retire_expired_files(&self) -> Result<Vec<LakeFile>, Error> {
         let source = format!("{CURRENT} WHERE bytes = 0");
-        let tombstones =
-            files(&self.reader().pool().apart()?, &source).map_err(|error| broken(&error))?;
+        let tombstones = files(&self.pool.apart()?, &source).map_err(|error| broken(&error))?;
         for tombstone in &tombstones {
             let is_moved = self
                 .lake
@@ -116,7 +115,7 @@ impl Warehouse {
     }
 
     /// Notes that a replaced file is deleted.
-    pub fn forget_file(&self, file: &LakeFile) -> Result<(), Error> {
+    pub(in crate::database) fn forget_file(&self, file: &LakeFile) -> Result<(), Error> {
         self.lake.far.evict(file);
         self.writer.lock().in_transaction(|connection| {
             let deleted = connection
@@ -126,7 +125,7 @@ impl Warehouse {
     }
 
     /// Stops hiding the readings that were erased up to a log index: no file of this node has them.
-    pub fn finish_erasures(&self, done: u64) -> Result<(), Error> {
+    pub(in crate::database) fn finish_erasures(&self, done: u64) -> Result<(), Error> {
         let (writer, mut deleted) = (self.writer.lock(), 0);
         writer.in_transaction(|connection| {
             for table in [STAYS, SPANS] {

@@ -5,7 +5,7 @@ use std::{
     collections::{BTreeMap, VecDeque},
     path::PathBuf,
     sync::{
-        Arc, OnceLock,
+        Arc,
         mpsc::{Receiver, SyncSender, sync_channel},
     },
 };
@@ -24,13 +24,13 @@ use schema::lake::{LakeFile, SEALED_TABLE};
 use schema::sql::identifier;
 use schema::table::{ColumnType, Table};
 
-use super::{Bucket, is_whole};
-use crate::FileFault;
+use super::is_whole;
 use crate::{
     Error,
     database::{
         callback::{Arguments, Failure, TableFunction, register_table},
         held::Held,
+        host,
         live_lists::random_handle,
         parquet::select_of_parquet,
     },
@@ -47,10 +47,10 @@ static LAKES: Held<u64, Far> = Held::new();
 
 #[derive(Debug)]
 pub(super) struct Far {
+    id: u64,
     dir: PathBuf,
     /// Where fetched files lie.
     cache: PathBuf,
-    bucket: OnceLock<Arc<dyn Bucket>>,
     files: RwLock<BTreeMap<String, LakeFile>>,
     fetched: Mutex<VecDeque<Arc<Fetched>>>,
 }
@@ -77,20 +77,11 @@ impl Far {
     ) -> duckdb::Result<Arc<Self>> {
         // What a process left that was killed.
         drop(std::fs::remove_dir_all(&cache));
-        let far = Arc::new(Self {
-            dir,
-            cache,
-            bucket: OnceLock::new(),
-            files: RwLock::default(),
-            fetched: Mutex::default(),
-        });
+        let far =
+            Arc::new(Self { id, dir, cache, files: RwLock::default(), fetched: Mutex::default() });
         LAKES.hold(id, &far);
         register_table::<FarTable>(connection, FUNCTION)?;
         Ok(far)
-    }
-
-    pub(super) fn attach(&self, bucket: Arc<dyn Bucket>) {
-        drop(self.bucket.set(bucket));
     }
 
     pub(super) fn learn(&self, file: &LakeFile) {
@@ -101,13 +92,7 @@ impl Far {
         if let Some(fetched) = self.fetched.lock().iter().find(|each| each.sha256 == file.sha256) {
             return Ok(Arc::clone(fetched));
         }
-        let path = file.path();
-        let bucket = self.bucket.get().ok_or_else(|| {
-            let advice = "copy it from another node, or ask that one";
-            FileFault::Damaged
-                .with(format!("{path} is missing or damaged in this node's lake; {advice}"))
-        })?;
-        let content = bucket.get_checked(file)?;
+        let content = host::lake_file(self.id, *file)?;
         let fetched =
             Arc::new(Fetched { sha256: file.sha256, path: self.cache.join(random_handle()) });
         std::fs::create_dir_all(&self.cache)

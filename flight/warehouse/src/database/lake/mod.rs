@@ -25,11 +25,16 @@ use parking_lot::RwLock;
 use schema::lake::{LakeFile, SEALED_TABLE, Slice};
 use schema::table::ColumnType;
 use schema::{civil, hex};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use self::{far::Far, view::Moved};
-use super::{Warehouse, layout::LAKE_FORMAT_VERSION, open::one_line, record::Writer};
-use crate::{Answer, Checked, Error};
+use super::{
+    layout::LAKE_FORMAT_VERSION,
+    open::{Database, one_line},
+    record::Writer,
+};
+use crate::Error;
 
 pub use bucket::Bucket;
 pub(super) use erased::{ERASURE_TABLES, RETIRE_REPLACED};
@@ -44,7 +49,7 @@ const CURRENT: &str = "hearth.civil.lake_file";
 /// One warehouse's lake.
 #[derive(Debug)]
 pub(super) struct Lake {
-    dir: PathBuf,
+    pub(super) dir: PathBuf,
     /// The number that the view passes to find `far`.
     id: u64,
     far: Arc<Far>,
@@ -53,13 +58,13 @@ pub(super) struct Lake {
 }
 
 /// A file that the log has sealed, and where this node reads its rows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
     pub file: LakeFile,
     pub place: Place,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Place {
     Warehouse,
     Folder,
@@ -156,7 +161,7 @@ impl Lake {
     }
 
     /// The full name of the table that has the readings which are in no file.
-    fn open_table(&self) -> String {
+    pub(super) fn open_table(&self) -> String {
         view::open_table(!self.moved.read().is_empty())
     }
 
@@ -188,20 +193,10 @@ impl Lake {
     }
 }
 
-impl Warehouse {
-    pub fn lake_dir(&self) -> &Path {
-        &self.lake.dir
-    }
-
-    /// Where files are fetched that are not in the folder.
-    pub fn attach_bucket(&self, bucket: Arc<dyn Bucket>) {
-        self.lake.far.attach(bucket);
-    }
-
+impl Database {
     /// Every file whose seal is recorded and that retention has not removed, oldest seal first. Blocks.
-    pub fn sealed(&self) -> Result<Vec<Sealed>, Error> {
-        let files =
-            files(&self.reader().pool().apart()?, CURRENT).map_err(|error| broken(&error))?;
+    pub(super) fn sealed(&self) -> Result<Vec<Sealed>, Error> {
+        let files = files(&self.pool.apart()?, CURRENT).map_err(|error| broken(&error))?;
         let moved = self.lake.moved.read();
         let place = |file: &LakeFile| match moved.get(&file.path()) {
             None => Place::Warehouse,
@@ -214,7 +209,7 @@ impl Warehouse {
 
     /// From now on the rows of a file are read from it. It has to be whole and flushed, in the folder or else in
     /// the bucket. Nothing changes unless this node has just as many rows as it has. Blocks.
-    pub fn move_out(&self, file: &LakeFile, is_near: bool) -> Result<(), Error> {
+    pub(super) fn move_out(&self, file: &LakeFile, is_near: bool) -> Result<(), Error> {
         let mut writer = self.writer.lock();
         let mut moved = self.lake.moved.read().clone();
         if moved.contains_key(&file.path()) {
@@ -243,24 +238,15 @@ impl Warehouse {
     }
 
     /// The sealed files whose rows have left the database. Blocks.
-    pub fn moved_files(&self) -> Result<Vec<LakeFile>, Error> {
+    pub(super) fn moved_files(&self) -> Result<Vec<LakeFile>, Error> {
         let mut files: Vec<_> = self.sealed()?.into_iter().map(|sealed| sealed.file).collect();
         let moved = self.lake.moved.read();
         files.retain(|file| moved.values().any(|each| each.file.slice.has_range_of(&file.slice)));
         Ok(files)
     }
 
-    /// The readings of `after < log_index <= through` that are still rows. It reads no file of the lake.
-    pub async fn unsealed_readings(&self, after: u64, through: u64) -> Result<Answer, Error> {
-        let sql = format!(
-            "SELECT * FROM {} WHERE log_index > {after} AND log_index <= {through}",
-            self.lake.open_table()
-        );
-        self.reader().run(&Checked::own(&sql), vec![Vec::new()]).await
-    }
-
     /// Adds a sealed file to a restored warehouse, which has loaded only the unsealed readings. Blocks.
-    pub fn adopt_file(&self, file: &LakeFile, is_near: bool) -> Result<(), Error> {
+    pub(super) fn adopt_file(&self, file: &LakeFile, is_near: bool) -> Result<(), Error> {
         let mut writer = self.writer.lock();
         let mut moved = self.lake.moved.read().clone();
         let is_first = moved.is_empty();
@@ -289,7 +275,7 @@ impl Warehouse {
 
     /// Which of the files that were moved out are read in the folder from now on. Statements that run already go on
     /// as they began. Blocks.
-    pub fn read_near(&self, paths: &BTreeSet<String>) -> Result<(), Error> {
+    pub(super) fn read_near(&self, paths: &BTreeSet<String>) -> Result<(), Error> {
         let writer = self.writer.lock();
         let mut moved = self.lake.moved.read().clone();
         for (path, each) in &mut moved {

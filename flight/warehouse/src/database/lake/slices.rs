@@ -7,15 +7,16 @@ use schema::civil;
 use schema::lake::MONTH_OFFSET_US;
 use schema::lake::{LakeFile, Month, SEALED_TABLE, Slice};
 use schema::sql::identifier;
+use serde::{Deserialize, Serialize};
 
 use super::{broken, measure, with_times};
-use crate::{Error, ParquetWriter, Warehouse};
+use crate::{Error, ParquetWriter, database::open::Database};
 
 /// No slice is cut within a minute.
 const MINUTE_US: i64 = 60_000_000;
 
 /// How a file declares its time columns. The numbers in them are UTC either way.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LakeTimes {
     /// `isAdjustedToUTC = true`.
     Utc,
@@ -35,9 +36,12 @@ pub(super) fn test(slice: &Slice) -> String {
     within(&(slice.from_us..slice.until_us), slice.first_index, slice.last_index)
 }
 
-impl Warehouse {
+impl Database {
     /// The months before one of which the file has readings, each with the last entry that brought some. Blocks.
-    pub fn months_before(&self, month: Month) -> Result<BTreeMap<Month, u64>, Error> {
+    pub(in crate::database) fn months_before(
+        &self,
+        month: Month,
+    ) -> Result<BTreeMap<Month, u64>, Error> {
         let times = Month::of_time(0).span().start..month.span().start;
         let sql = format!(
             "SELECT epoch_us(min(ts)), max(log_index) FROM {} WHERE {} \
@@ -45,7 +49,7 @@ impl Warehouse {
             self.lake.open_table(),
             within(&times, 0, i64::MAX.unsigned_abs())
         );
-        let connection = self.reader().pool().apart()?;
+        let connection = self.pool.apart()?;
         let mut statement = connection.prepare(&sql).map_err(|error| broken(&error))?;
         let months = statement.query_map([], |row| Ok((Month::of_time(row.get(0)?), row.get(1)?)));
         months.and_then(Iterator::collect).map_err(|error| broken(&error))
@@ -53,7 +57,7 @@ impl Warehouse {
 
     /// A month's readings of the entries `after < index <= through`, in slices of at most `rows_max` unless one
     /// minute has more. Blocks.
-    pub fn slices(
+    pub(in crate::database) fn slices(
         &self,
         month: Month,
         (after, through): (u64, u64),
@@ -67,7 +71,7 @@ impl Warehouse {
             self.lake.open_table(),
             within(&span, after + 1, through)
         );
-        let connection = self.reader().pool().apart()?;
+        let connection = self.pool.apart()?;
         let mut statement = connection.prepare(&sql).map_err(|error| broken(&error))?;
         let minutes = statement.query_map([], |row| {
             let from_us = span.start + row.get::<_, i64>(0)? * MINUTE_US;
@@ -91,7 +95,7 @@ impl Warehouse {
     }
 
     /// Writes the rows of a slice, by device and time. Blocks.
-    pub fn write_slice(
+    pub(in crate::database) fn write_slice(
         &self,
         slice: &Slice,
         times: LakeTimes,
@@ -106,7 +110,7 @@ impl Warehouse {
             LakeTimes::Utc => with_times(|name| format!("make_timestamptz(epoch_us({name}))")),
             LakeTimes::Zoneless => "*".to_owned(),
         };
-        let connection = self.reader().pool().apart()?;
+        let connection = self.pool.apart()?;
         let sql = format!(
             "SELECT {select} {} ORDER BY device_id, ts, {}",
             self.lake.rows_of(&connection, slice)?,

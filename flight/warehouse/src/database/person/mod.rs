@@ -13,8 +13,9 @@ use schema::retention::HeldPerson;
 use schema::sql::{identifier, literal};
 use schema::table::{Mode, Table};
 use schema::{EntityKind, civil, derived};
+use serde::{Deserialize, Serialize};
 
-use super::{Warehouse, open::one_line};
+use super::open::{Database, one_line};
 use crate::Error;
 
 pub(super) use erase::{erase, keep_digests};
@@ -23,7 +24,7 @@ pub(crate) use worn::readings_of_any;
 const HISTORY: &str = "hearth.civil.register_history";
 
 /// A person, with the keys by which other rows lead to them.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Subject {
     key: String,
     /// What the person had alone.
@@ -47,18 +48,26 @@ pub struct Selection {
     pub(super) condition: String,
 }
 
-impl Warehouse {
+impl Database {
     /// Finds a person in the history. `erased` are the stays of an earlier erasure, which it no longer has. Blocks.
-    pub fn subject(&self, key: &str, erased: &[Stay]) -> Result<Subject, Error> {
-        let connection = self.reader().pool().apart()?;
+    pub(in crate::database) fn subject(
+        &self,
+        key: &str,
+        erased: &[Stay],
+    ) -> Result<Subject, Error> {
+        let connection = self.pool.apart()?;
         let found = residence::find(&connection, key, erased)
             .and_then(|(own, shared)| Subject::find(&connection, key, (own, shared), OPEN_END));
         found.map_err(|error| Error::Internal(one_line(&error)))
     }
 
     /// A test for the rows of `sensor_event` about a resident's body, or about their dwelling as a place. Blocks.
-    pub fn readings_about(&self, key: &str, dwelling: &str) -> Result<String, Error> {
-        let connection = self.reader().pool().apart()?;
+    pub(in crate::database) fn readings_about(
+        &self,
+        key: &str,
+        dwelling: &str,
+    ) -> Result<String, Error> {
+        let connection = self.pool.apart()?;
         let spans = worn::find(&connection, key, [dwelling])
             .map_err(|error| Error::Internal(one_line(&error)))?;
         Ok(worn::own_rows(

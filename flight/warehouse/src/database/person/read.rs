@@ -7,7 +7,10 @@ use schema::sql::identifier;
 use schema::table::{Column, ColumnType};
 
 use super::Selection;
-use crate::database::{layout::full_name, open::one_line};
+use crate::database::{
+    layout::full_name,
+    open::{Database, one_line},
+};
 use crate::{Checked, Error, Warehouse};
 
 impl Selection {
@@ -73,8 +76,14 @@ impl Warehouse {
             times.join(", "),
             full_name(table)
         );
-        let counted =
-            self.reader().pool().apart()?.query_row(&sql, [], |row| Ok((row.get(0)?, row.get(1)?)));
+        self.count_rows(&sql)
+    }
+}
+
+impl Database {
+    /// The one row of a query for a count and a year.
+    pub(in crate::database) fn count_rows(&self, sql: &str) -> Result<(u64, Option<i64>), Error> {
+        let counted = self.pool.apart()?.query_row(sql, [], |row| Ok((row.get(0)?, row.get(1)?)));
         counted.map_err(|error| Error::Internal(one_line(&error)))
     }
 }

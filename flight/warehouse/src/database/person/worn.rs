@@ -3,11 +3,12 @@
 use duckdb::Connection;
 use schema::personal::OPEN_END;
 use schema::sql::literal;
+use serde::{Deserialize, Serialize};
 
 use super::{HISTORY, any, has_cell, without};
 
 /// The log entries during which a device's readings of a kind were one person's, or nobody's.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Span {
     pub(super) device: String,
     pub(super) kind: String,

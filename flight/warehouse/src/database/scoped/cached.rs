@@ -14,12 +14,13 @@ use duckdb::{
 };
 use parking_lot::Mutex;
 use schema::Class;
+use serde::{Deserialize, Serialize};
 
 use super::super::{
     callback::{Arguments, Failure, TableFunction},
     held::CHUNK_ROWS,
     lexer::tokens,
-    live_lists::{List, ListTable, hold},
+    live_lists::{List, ListTable, add_columns, find, handle_in, hold},
     query::classify,
 };
 use super::places::Places;
@@ -48,7 +49,7 @@ pub(super) fn applies(view: &str, sight: &Sight, at_us: Option<i64>) -> bool {
 }
 
 /// A cached view, as one statement reads it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct CachedView {
     name: String,
     /// Computes it: from the stored tables, or from those without restricted people.
@@ -145,7 +146,8 @@ impl TableFunction for CachedTable {
     const PARAMETERS: &'static [LogicalTypeId] = ListTable::PARAMETERS;
 
     fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Arc<List>, Failure> {
-        let list = ListTable::bind(bind, arguments)?;
+        let list = find(&handle_in(arguments)?)?;
+        add_columns(bind, &list)?;
         if list.batches.iter().any(|batch| batch.num_rows() > CHUNK_ROWS) {
             return Err("this is no cached view".into());
         }

@@ -1,11 +1,10 @@
 //! The access rules of a city, whose tables have the rows of several districts.
 
-use std::sync::Arc;
-
 use duckdb::Connection;
 use schema::dictionary::{Belongs, Owner, is_classed};
 use schema::regions::region_prefix;
 use schema::sql::literal;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::super::Relation;
@@ -17,9 +16,10 @@ use super::{World, definition, trace};
 use crate::{Error, Sight, WARNING_KEY};
 
 /// What an answer says about the publications behind it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Sources {
-    pub(super) snapshot: Arc<Snapshot>,
+    /// The [`Snapshot::number`] that the statement was checked with.
+    pub(super) snapshot: u64,
     /// About the statement: columns that some districts do not publish, and codes that match nothing.
     warnings: Vec<String>,
 }
@@ -53,7 +53,7 @@ impl Sources {
                 .then(|| format!("district has twelve digits: write '{code}' for '{prefix}'"))
         });
         let warnings = unpublished.into_iter().chain(short).collect();
-        Ok(Some(Self { snapshot, warnings }))
+        Ok(Some(Self { snapshot: snapshot.number, warnings }))
     }
 
     /// The metadata of an answer from these tables. A key may occur several times.
@@ -61,12 +61,17 @@ impl Sources {
         clippy::disallowed_methods,
         reason = "the age of a publication is no part of the state"
     )]
-    pub(super) fn metadata(&self, sight: &Sight, tables: &[String]) -> Vec<(&'static str, String)> {
+    pub(super) fn metadata(
+        &self,
+        snapshot: &Snapshot,
+        sight: &Sight,
+        tables: &[String],
+    ) -> Vec<(&'static str, String)> {
         let since_epoch = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
         let now_us = since_epoch.map_or(0, |since| since.as_micros() as i64);
         let regions = sight.regions.as_deref();
-        let freshness = serde_json::to_string(&self.snapshot.freshness(regions, now_us));
-        let gaps = self.snapshot.gaps(regions, (tables, false), now_us).into_iter().map(|it| it.en);
+        let freshness = serde_json::to_string(&snapshot.freshness(regions, now_us));
+        let gaps = snapshot.gaps(regions, (tables, false), now_us).into_iter().map(|it| it.en);
         let warnings = gaps.chain(self.warnings.clone()).map(|text| (WARNING_KEY, text));
         let always = [
             (DISTRICTS_KEY, freshness.unwrap_or_default()),

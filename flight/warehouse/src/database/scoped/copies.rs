@@ -8,6 +8,7 @@ use arrow::datatypes::{DataType, SchemaRef};
 use schema::civil;
 use schema::dictionary::{Belongs, Owner, belonging};
 use schema::sql::{identifier, literal};
+use serde::{Deserialize, Serialize};
 
 use super::{
     World,
@@ -22,9 +23,10 @@ use crate::{
     restricted::restricted_rows,
 };
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Column {
     name: String,
+    #[serde(with = "crate::database::wire::data_type")]
     kind: DataType,
     /// Whether the statement may read it.
     is_read: bool,
@@ -35,7 +37,7 @@ struct Column {
 }
 
 /// One table as a caller may see it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct TableCopy {
     name: String,
     columns: Vec<Column>,

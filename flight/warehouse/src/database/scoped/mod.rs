@@ -12,6 +12,7 @@
 mod cached;
 mod city;
 mod copies;
+mod features;
 mod functions;
 mod lineage;
 mod moment;
@@ -33,6 +34,7 @@ use schema::Class;
 use schema::dictionary::is_classed;
 use schema::site::Site;
 use schema::sql::identifier;
+use serde::{Deserialize, Serialize};
 
 use self::{
     cached::{CachedView, Rows},
@@ -49,6 +51,7 @@ use super::{
     city::Snapshot,
     guard::{Checked, explained_at},
     lexer::tokens,
+    live_lists::random_handle,
     pool::Pool,
     query::{begin, classify},
 };
@@ -56,12 +59,12 @@ use crate::{
     Dependencies, Error, Parameter, Sight,
     hidden::{HIDDEN_COLUMNS_KEY, REGIONAL_PAST, REGIONAL_PAST_MARK, WARNING_KEY},
     nearest,
-    point_in_time::Apart,
-    restricted::{ENTITIES_PREFIX, restricted_entities, restricted_rows, without_keys},
+    restricted::{ENTITIES_PREFIX, restricted_entities, restricted_rows},
     sight::LAKE_INVENTORY,
 };
 
 pub(super) use cached::CachedTable;
+pub(super) use features::FeatureTable;
 pub(super) use lineage::trace;
 pub use moment::moment_of;
 pub(super) use places::{PLACES, Places, are_changed_by};
@@ -74,18 +77,17 @@ pub(super) use views::{classed_sources, definition};
 
 const PAST: &str =
     "portrait() is of now, and features_at has its own times: neither is asked AS OF a moment";
-const FEATURES: &str =
-    "features_at: features are made of health, income and readings, which you do not see";
+const EXPLAIN: &str = "EXPLAIN is of now, and for who sees the whole district and every column";
 
 /// What there is to select from.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct World {
     pub(super) relations: Vec<Relation>,
     pub(super) site: Arc<Site>,
     /// Set in a city's database.
     pub(super) city: Option<Arc<Snapshot>>,
     /// The relations without what the site has declared.
-    built_in: Vec<Relation>,
+    pub(super) built_in: Vec<Relation>,
     /// The number of the live tables.
     live: u64,
     /// Names of DuckDB's own that are found without a schema.
@@ -93,7 +95,7 @@ pub(super) struct World {
 }
 
 /// One thing that is made in the transaction before the statement runs.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Step {
     Copy(TableCopy),
     /// With the table that stands for it where only columns are asked for.
@@ -104,8 +106,16 @@ enum Step {
     Features(String, String),
 }
 
+/// For whom a statement is rewritten, as of when, and with the calls that were taken out of it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Scope {
+    pub(super) sight: Arc<Sight>,
+    pub(super) at_us: Option<i64>,
+    pub(super) features: Vec<FeatureTable>,
+}
+
 /// A statement as it runs for one sight.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Scoped {
     sight: Arc<Sight>,
     /// The declarations that it was made for.
@@ -117,6 +127,8 @@ pub(super) struct Scoped {
     touched: Touched,
     hidden: Dependencies,
     sources: Option<Sources>,
+    /// By this the node knows for whom a portrait is.
+    portrait_handle: Option<String>,
 }
 
 impl World {
@@ -160,7 +172,8 @@ impl World {
     pub(super) fn is_current(&self, statement: &Checked) -> bool {
         let Some(scoped) = statement.scoped() else { return !self.rewrites(statement.sql()) };
         scoped.site == self.site
-            && scoped.sources.as_ref().map(|it| &it.snapshot) == self.city.as_ref()
+            && scoped.sources.as_ref().map(|it| it.snapshot)
+                == self.city.as_ref().map(|it| it.number)
     }
 
     fn table(&self, name: &str) -> Option<&Relation> {
@@ -188,22 +201,24 @@ pub(super) fn touched(
 pub(super) fn scope(
     connection: &Connection,
     world: &World,
-    (sight, at_us): (&Arc<Sight>, Option<i64>),
-    (sql, apart): (&str, &[Apart]),
+    &Scope { ref sight, at_us, features: ref apart }: &Scope,
+    checked: &Checked,
 ) -> Result<Scoped, Error> {
+    let is_narrowed = !sight.is_all() || at_us.is_some();
+    if checked.explains() && is_narrowed {
+        return Err(Error::Denied(EXPLAIN.to_owned()));
+    }
     let is_ours = |name: &str| world.is_ours(name);
     // Whoever sees everything asks as they like, also about the past.
     let mut found = if sight.is_all() { Found::trusting() } else { Found::default() };
     let lists: Vec<String> =
         apart.iter().map(|each| of_copies(&each.list, &is_ours).into_owned()).collect();
-    let runs = of_copies(sql, &is_ours).into_owned();
+    let runs = of_copies(checked.sql(), &is_ours).into_owned();
     for text in &lists {
         found.look_through(&tree_of(connection, text)?)?;
     }
-    let words = tokens(&runs);
-    let explains = words.first().is_some_and(|first| first.is("explain"));
-    let tree =
-        tree_of(connection, &runs[if explains { explained_at(&words, runs.len()) } else { 0 }..])?;
+    let select = if checked.explains() { explained_at(&tokens(&runs), runs.len()) } else { 0 };
+    let tree = tree_of(connection, &runs[select..])?;
     found.look_through(&tree)?;
     let touched = Touched::of(&found, world);
     if !(touched.tables.iter().all(|table| table == LAKE_INVENTORY) && apart.is_empty()) {
@@ -212,7 +227,6 @@ pub(super) fn scope(
     if world.city.is_some() {
         Snapshot::check_tables(&touched.tables, at_us.is_some() || !apart.is_empty())?;
     }
-    let is_narrowed = !sight.is_all() || at_us.is_some();
     if is_narrowed {
         check_names(world, &found, apart)?;
     }
@@ -229,12 +243,13 @@ pub(super) fn scope(
         return Err(Error::Query(PAST.to_owned()));
     }
     let mut hidden = lineage.all();
-    if found.functions.contains(PORTRAIT) {
-        steps.push(Step::Text(portraits::own_macro(world.live, sight)));
+    let portrait_handle = found.functions.contains(PORTRAIT).then(random_handle);
+    if let Some(handle) = &portrait_handle {
+        steps.push(Step::Text(portraits::own_macro(world.live, handle)));
         hidden.add(&crate::portrait::hidden_columns(sight.class));
     }
     steps.extend(tables(connection, world, (sight, at_us), found)?);
-    steps.extend(features(sight, apart, lists)?);
+    steps.extend(features::steps(sight, apart, lists)?);
     let past = at_us.map(|at_us| (at_us, steps.iter().filter_map(Step::copied).collect()));
     Ok(Scoped {
         sight: Arc::clone(sight),
@@ -245,6 +260,7 @@ pub(super) fn scope(
         touched,
         hidden,
         sources: Sources::of(connection, world, sight, &tree)?,
+        portrait_handle,
     })
 }
 
@@ -267,7 +283,7 @@ fn restrictions(world: &World, found: &Found) -> Result<Vec<Step>, Error> {
 }
 
 /// Every table of a FROM is one of ours, or the statement's own.
-fn check_names(world: &World, found: &Found, apart: &[Apart]) -> Result<(), Error> {
+fn check_names(world: &World, found: &Found, apart: &[FeatureTable]) -> Result<(), Error> {
     if let Some(name) = found.named.iter().find(|name| world.taken.contains(*name)) {
         return Err(Error::Query(format!(
             "WITH {name}: a table of the database has this name; take another"
@@ -295,31 +311,13 @@ fn descriptions(found: &Found, site: &Site, is_narrowed: bool) -> Vec<Step> {
     asked.map(own).collect()
 }
 
-/// Features of the past are made of all that was recorded of those whom the caller sees.
-fn features(sight: &Sight, apart: &[Apart], lists: Vec<String>) -> Result<Vec<Step>, Error> {
-    let mut steps = Vec::new();
-    for (each, list) in apart.iter().zip(lists) {
-        if sight.class < Class::Sensitive {
-            return Err(Error::Denied(FEATURES.to_owned()));
-        }
-        let made = identifier(&each.made_list());
-        let restricted =
-            restricted_entities(each.entity.as_str()).filter(|_| sight.hides_restricted);
-        let list = match restricted {
-            Some(keys) => without_keys(&format!("({list}\n)"), &keys),
-            None => list,
-        };
-        steps.push(Step::Text(format!("CREATE TEMP TABLE {made} AS {list}")));
-        let seen = sight.regions.as_ref().map_or_else(
-            || "true".to_owned(),
-            |regions| copies::sees_entity("entity", each.entity.as_str(), regions),
-        );
-        steps.push(Step::Features(each.table.clone(), each.features_sql(&seen)));
-    }
-    Ok(steps)
-}
-
 impl Scoped {
+    /// Takes the node's own sight, which has its hierarchy, in place of the copy that it was checked with.
+    pub(super) fn adopt(&mut self, sight: &Arc<Sight>) {
+        self.sight = Arc::clone(sight);
+        self.portrait_handle.iter().for_each(|handle| portraits::hold(handle, sight));
+    }
+
     pub(super) fn sight(&self) -> &Arc<Sight> {
         &self.sight
     }
@@ -347,20 +345,20 @@ impl Scoped {
     }
 
     /// The metadata of its result: the hidden columns that it reads as NULL, what it lacks, and how fresh it is.
-    pub(super) fn warnings(&self) -> impl Iterator<Item = (&'static str, String)> {
+    pub(super) fn warnings(&self, world: &World) -> Vec<(&'static str, String)> {
         let hidden = (!self.hidden.is_empty()).then(|| (HIDDEN_COLUMNS_KEY, self.hidden.names()));
         let is_history =
             |table: &String| ["v_residence", "v_home_history"].contains(&table.as_str());
-        let are_whole = |regions: &Vec<String>| {
-            self.sources.as_ref().is_some_and(|it| it.snapshot.are_whole(regions))
-        };
+        let are_whole =
+            |regions: &[String]| world.city.as_ref().is_some_and(|it| it.are_whole(regions));
         let lacks_past = self.sight.regions.as_ref().is_some_and(|regions| !are_whole(regions))
             && (self.touched.tables.iter().any(is_history)
                 || self.runs.contains(REGIONAL_PAST_MARK));
         let past = lacks_past.then(|| (WARNING_KEY, REGIONAL_PAST.to_owned()));
+        let sources = self.sources.iter().zip(&world.city);
         let sources =
-            self.sources.iter().flat_map(|it| it.metadata(&self.sight, &self.touched.tables));
-        hidden.into_iter().chain(past).chain(sources)
+            sources.flat_map(|(it, city)| it.metadata(city, &self.sight, &self.touched.tables));
+        hidden.into_iter().chain(past).chain(sources).collect()
     }
 
     /// Takes the values out of an error, unless the caller has the right to all of them.

@@ -7,8 +7,10 @@
 use arrow::datatypes::{DataType, TimeUnit};
 use schema::sql::{identifier, literal};
 use schema::table::Cell;
+use serde::{Deserialize, Serialize};
 
 use crate::Parameter;
+use crate::database::wire::{Constant, constant};
 use serde_json::Value;
 
 use super::tree::{Node, has_items, part, text};
@@ -17,20 +19,21 @@ use super::tree::{Node, has_items, part, text};
 const TIME_US_MAX: i64 = 253_402_300_799_999_999;
 
 /// A comparison of a column of a table.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Filter {
     pub(super) table: String,
     pub(super) column: String,
     /// `=`, `<` and so on, or `IN`.
-    sign: &'static str,
+    #[serde(deserialize_with = "constant")]
+    sign: Constant,
     values: Vec<Operand>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Operand {
     Text(String),
     /// A text that is cast to that type.
-    Moment(String, &'static str),
+    Moment(String, #[serde(deserialize_with = "constant")] Constant),
     Whole(i64),
     /// The parameter's place, from 0.
     Parameter(usize),

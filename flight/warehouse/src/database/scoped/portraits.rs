@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::super::{held::Held, live_lists::random_handle};
+use super::super::held::Held;
 use crate::{Live, Portrait, Sight};
 
 /// Stands on both sides of a handle; no key has it.
@@ -11,11 +11,13 @@ const EDGE: char = '\u{1}';
 
 static SIGHTS: Held<String, Sight> = Held::new();
 
-/// The macro that takes the place of `portrait` while it is in the caller's transaction. The sight has to be
-/// held for as long.
-pub(super) fn own_macro(live: u64, sight: &Arc<Sight>) -> String {
-    let handle = random_handle();
-    SIGHTS.hold(handle.clone(), sight);
+/// Call it in the node, which has the portraits. The sight has to be held while the statement may run.
+pub(super) fn hold(handle: &str, sight: &Arc<Sight>) {
+    SIGHTS.hold(handle.to_owned(), sight);
+}
+
+/// The macro that takes the place of `portrait` while it is in the caller's transaction.
+pub(super) fn own_macro(live: u64, handle: &str) -> String {
     format!(
         "CREATE TEMP MACRO portrait(resident) AS TABLE \
          SELECT * FROM hearth_live_portrait({live}, '{EDGE}{handle}{EDGE}' || resident)"

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use schema::dictionary::{Owner, belonging, is_classed};
 use schema::lake::SEALED_TABLE;
+use serde::{Deserialize, Serialize};
 
 use super::{World, functions::PORTRAIT, tree::Found};
 use crate::database::lake::has_readings;
@@ -12,7 +13,7 @@ use crate::database::lake::has_readings;
 const PEOPLE: [&str; 4] = ["resident_key", schema::civil::WEARER, "other_key", "residents"];
 
 /// The tables that a statement reads, and the columns of its answer in which residents' keys stand.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Touched {
     pub tables: Vec<String>,
     /// It reads one table once, so a row is about the person whose key it has and nobody else.

@@ -28,6 +28,7 @@ pub(crate) struct Facts {
     pub(super) earlier_log: LogFigures,
     pub(super) memory: Option<Usage>,
     pub(super) descriptors: Option<Usage>,
+    sql_restarts: u64,
     /// The kind of each certificate, and when it expires.
     pub(super) certificates: Vec<(&'static str, i64)>,
     /// When each service token expires, and its id; the first to expire comes first.
@@ -49,6 +50,7 @@ impl Facts {
             earlier_log: api.monitor.flushes.lock().back().copied().unwrap_or_default(),
             memory: process::memory(),
             descriptors: process::descriptors(),
+            sql_restarts: api.replica.warehouse().restarts().count,
             certificates: certificates.map(|(kind, at_s)| (kind, at_s * SECOND_US)).collect(),
             tokens: tokens(api, now_us),
             backups: api.replica.metrics().backups.lock().clone(),
@@ -76,6 +78,7 @@ impl Facts {
         scrape.durations("hearth_log_flush_seconds", &[], &bounds, &flush_counts, flush_sum_us);
         scrape.float("hearth_log_flush_pending_seconds", &[], flush_pending_ms as f64 / 1e3);
         scrape.integer("hearth_log_bytes", &[], bytes);
+        scrape.integer("hearth_sql_restarts_total", &[], self.sql_restarts);
         for (usage, used, limit) in [
             (self.memory, "hearth_memory_resident_bytes", "hearth_memory_limit_bytes"),
             (self.descriptors, "hearth_descriptors_open", "hearth_descriptors_limit"),

@@ -38,6 +38,7 @@ pub(super) fn of_node(api: &OperationsApi, facts: &Facts) -> Vec<Finding> {
     all.extend(lost_notices(api, facts));
     all.extend(storage_and_models(api));
     all.extend(crashes());
+    all.extend(sql_restarts(api));
     for finding in &mut all {
         finding.node_id = api.replica.id();
     }
@@ -70,6 +71,14 @@ fn crashes() -> impl Iterator<Item = Finding> {
         Finding::warning("crash", "the node died while a statement or a model was running", ADVICE)
             .with_detail(what)
     })
+}
+
+fn sql_restarts(api: &OperationsApi) -> Option<Finding> {
+    const ADVICE: &str = "Alarms were not affected. If a statement is named, query_log says who sent it; otherwise check the disk and the memory. This ends after a day or a restart.";
+    let warehouse::Restarts { count, last } = api.replica.warehouse().restarts();
+    let (_, why) = last.filter(|(at, _)| at.elapsed() < Duration::from_hours(24))?;
+    let summary = format!("restarts of the SQL process: {count}");
+    Some(Finding::warning("sql", summary, ADVICE).with_detail(&why))
 }
 
 fn security(api: &OperationsApi) -> Vec<Finding> {

@@ -1,11 +1,12 @@
 //! What a node's memory is used for.
 
 use crate::OperationsApi;
-use metrics::process::Usage;
+use metrics::process::{Usage, WAREHOUSE_BYTES};
 use proto::hearth::Finding;
 use state::{UNKNOWN_DEVICES_MAX, unknown_devices};
+use std::sync::atomic::Ordering;
 
-/// The warehouse, the log and connections are not measured, so they are the rest.
+/// The log and connections are not measured, so they are the rest.
 pub(super) fn by_owner(api: &OperationsApi, usage: Option<Usage>) -> String {
     let models = api.inference.serving.models.all_loaded();
     let models =
@@ -23,9 +24,10 @@ pub(super) fn by_owner(api: &OperationsApi, usage: Option<Usage>) -> String {
         ("feature windows", (features - samples) as u64),
         ("sequences", samples as u64),
         ("models", models),
+        ("SQL process", WAREHOUSE_BYTES.load(Ordering::Relaxed)),
     ];
     let known: u64 = owners.iter().map(|it| it.1).sum();
-    let rest = usage.map(|it| ("SQL and the rest", it.used.saturating_sub(known)));
+    let rest = usage.map(|it| ("the rest", it.used.saturating_sub(known)));
     let all =
         owners.into_iter().chain(rest).map(|(owner, bytes)| format!("{owner} {}", bytes >> 20));
     all.collect::<Vec<_>>().join(", ")

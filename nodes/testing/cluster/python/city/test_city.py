@@ -3,6 +3,8 @@
 import datetime as dt
 import io
 import json
+import os
+import signal
 import time
 
 import pyarrow.parquet as parquet
@@ -123,6 +125,12 @@ def test_any_select_sees_all_districts_and_says_what_is_missing(bureau):
         ("FROM resident, access_log", "one after the other"),
     ]:
         assert error in city.run("sql", sql).stderr
+
+
+def test_a_new_sql_process_shows_the_same_publications(bureau):
+    os.kill(bureau.city.nodes[0].sql_process(), signal.SIGKILL)
+    until(lambda: bureau.city.run("sql", "FROM district_status").returncode == 0)
+    assert bureau.count("resident") == 8
 
 
 def test_a_column_that_is_not_published_is_never_a_zero(bureau):

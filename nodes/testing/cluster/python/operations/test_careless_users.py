@@ -226,7 +226,7 @@ def test_all_sql_processes_are_killed_or_frozen_while_rows_are_recorded(capped, 
     sql = f"SELECT count(*) n, count(DISTINCT event_id) ids FROM sensor_event WHERE device_id LIKE 'cell{how}-%'"
     for at in range(3):
         _, text = capped.get("/v1/sql", token_of(capped.owner), {"sql": sql}, at)
-        assert json.loads(text)["rows"] == [[6000, 6000]]
+        assert json.loads(text)["rows"][0]["cells"] == [{"integer": 6000}] * 2
 
 
 def test_a_child_is_expendable_and_ends_with_its_node(site, tmp_path):
