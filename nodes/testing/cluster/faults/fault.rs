@@ -7,12 +7,14 @@ use crate::proxy::Wire;
 use crate::shim::{Control, Scope};
 use rand::Rng as _;
 use rand_chacha::ChaCha8Rng;
+use rustix::process::Signal;
 use std::time::{Duration, Instant};
 
 /// Less than a leader keeps free, and enough to go on for a while.
 const NEARLY_FULL_BYTES: u64 = 64 << 20;
 /// A node looks at its disk every second.
 const DISK_IS_SEEN_WITHIN: Duration = Duration::from_millis(1_500);
+const CRASHING: &str = "SELECT (repeat('[', 600000) || repeat(']', 600000))::JSON::VARIANT::VARCHAR";
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;
 
@@ -47,10 +49,13 @@ pub(crate) enum Fault {
     BitRot,
     LostDisk,
     FounderLost,
+    KillSqlProcesses,
+    FreezeSqlProcesses,
+    CrashingStatement,
 }
 
 /// In the order of the table.
-pub(crate) const ALL: [Fault; 29] = [
+pub(crate) const ALL: [Fault; 32] = [
     Fault::KillLeader,
     Fault::KillFollower,
     Fault::KillAll,
@@ -80,6 +85,9 @@ pub(crate) const ALL: [Fault; 29] = [
     Fault::BitRot,
     Fault::LostDisk,
     Fault::FounderLost,
+    Fault::KillSqlProcesses,
+    Fault::FreezeSqlProcesses,
+    Fault::CrashingStatement,
 ];
 
 impl Fault {
@@ -114,7 +122,21 @@ impl Fault {
             Self::BitRot => "a bit of a follower's log flipped",
             Self::LostDisk => "a follower's disk exchanged for an empty one",
             Self::FounderLost => "the founder's disk exchanged for an empty one",
+            Self::KillSqlProcesses => "every SQL process killed",
+            Self::FreezeSqlProcesses => "every SQL process frozen",
+            Self::CrashingStatement => "an analyst's statement crashes DuckDB on every node",
         }
+    }
+
+    /// Whether it must end no node.
+    pub(crate) fn is_contained(self) -> bool {
+        matches!(
+            self,
+            Self::KillSqlProcesses
+                | Self::FreezeSqlProcesses
+                | Self::CrashingStatement
+                | Self::SyncFailsWarehouse
+        )
     }
 
     /// Why this machine or this program cannot have it.
@@ -168,7 +190,9 @@ impl Fault {
                 let power = dice.random_range(100_f64.ln()..most.ln());
                 Duration::from_millis(power.exp() as u64)
             }
-            Self::HungSyncLeader => between(dice, 3_000, if is_long { 15_000 } else { 5_000 }),
+            Self::HungSyncLeader | Self::FreezeSqlProcesses => {
+                between(dice, 3_000, if is_long { 15_000 } else { 5_000 })
+            }
             _ => between(dice, 1_500, if is_long { 8_000 } else { 3_000 }),
         }
     }
@@ -181,6 +205,7 @@ pub(crate) struct Done {
     pub(crate) node: u64,
     flipped_before: u64,
     hits_before: i64,
+    sql_restarts_before: usize,
 }
 
 /// Does a fault; it goes on when this returns, for all but flapping, which takes its time.
@@ -204,7 +229,7 @@ pub(crate) async fn inject(
         _ => leader,
     };
     let hits_before = cluster.node(node).control.as_ref().map_or(0, Control::hits);
-    let flipped_before = cluster.net.flipped();
+    let (flipped_before, sql_restarts_before) = (cluster.net.flipped(), sql_restarts(cluster));
     match fault {
         Fault::KillLeader | Fault::KillFollower => cluster.node(node).kill(),
         Fault::KillOnSlowDisks => {
@@ -249,9 +274,28 @@ pub(crate) async fn inject(
         Fault::BitRot => damage::rot(cluster.node(node), dice).await,
         Fault::LostDisk | Fault::FounderLost => damage::lose_disk(cluster, node).await,
         Fault::SyncFailsLeader => damage::fail_flush(cluster.node(node)).await,
+        Fault::KillSqlProcesses => signal_children(cluster, Signal::KILL),
+        Fault::FreezeSqlProcesses => signal_children(cluster, Signal::STOP),
+        Fault::CrashingStatement => {
+            for process in cluster.nodes.iter() {
+                process.flight().query(CRASHING).await.err().expect("the statement fails");
+            }
+        }
         _ => steer(fault, node, cluster.node(node).control.as_ref().unwrap()),
     }
-    Done { begun: Instant::now(), node, flipped_before, hits_before }
+    Done { begun: Instant::now(), node, flipped_before, hits_before, sql_restarts_before }
+}
+
+fn signal_children(cluster: &Cluster, signal: Signal) {
+    cluster.nodes.iter().for_each(|node| node.signal_children(signal));
+}
+
+fn sql_restarts(cluster: &Cluster) -> usize {
+    cluster
+        .nodes
+        .iter()
+        .map(|node| node.log().matches("the SQL process is restarted").count())
+        .sum()
 }
 
 fn steer(fault: Fault, node: u64, control: &Control) {
@@ -312,6 +356,9 @@ impl Done {
             | Fault::PowerCut => {
                 let hits = cluster.node(self.node).control.as_ref().map_or(0, Control::hits);
                 hits > self.hits_before
+            }
+            Fault::KillSqlProcesses | Fault::FreezeSqlProcesses | Fault::CrashingStatement => {
+                sql_restarts(cluster) > self.sql_restarts_before
             }
             _ => true,
         }

@@ -149,6 +149,13 @@ impl Process {
         }
     }
 
+    pub(crate) fn signal_children(&self, signal: Signal) {
+        let life = self.life.lock();
+        for child in life.child.iter().flat_map(|node| launcher::children(node.0.id())) {
+            let _ = kill_process(Pid::from_raw(child as i32).unwrap(), signal);
+        }
+    }
+
     /// What a supervisor does, to be called often: starts anew what ended by itself.
     pub(crate) fn supervise(&self) {
         let mut life = self.life.lock();

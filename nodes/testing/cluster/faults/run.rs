@@ -101,6 +101,7 @@ impl Run {
         if let Some(scores) = &mut self.scores {
             scores.leak().await;
         }
+        let exits = cluster.exits();
         let done = fault::inject(fault, &cluster, &mut self.dice, hold).await;
         let slow = self.is_long && self.dice.random_ratio(1, 4);
         if slow {
@@ -134,6 +135,9 @@ impl Run {
             if slow { ", all links slow" } else { "" },
             if has_shown { "" } else { ", NO EFFECT" },
         );
+        if fault.is_contained() && cluster.exits() != exits {
+            self.wrong.others.push(format!("a node has ended after: {}", fault.name()));
+        }
         if !is_back {
             self.wrong.others.push(format!("stuck after {}: {came}, {levelled}", fault.name()));
             return self.start_over().await;

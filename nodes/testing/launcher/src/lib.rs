@@ -104,6 +104,13 @@ impl Drop for Running {
     }
 }
 
+/// The ids of a process's children. A node's time and memory include theirs.
+pub fn children(id: u32) -> Vec<u32> {
+    let threads = std::fs::read_dir(format!("/proc/{id}/task")).into_iter().flatten().flatten();
+    let lists = threads.filter_map(|it| std::fs::read_to_string(it.path().join("children")).ok());
+    lists.collect::<String>().split_whitespace().filter_map(|it| it.parse().ok()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     #[test]
