@@ -27,7 +27,7 @@ from typing import Any
 import duckdb
 
 from benches.backups import is_ready, run
-from benches.flight import node_in
+from benches.flight import node_in, peak_bytes
 from benches.reports import SERVICES, RefusedError, settle
 
 PEOPLE = int(os.environ.get("HEARTH_PEOPLE", "5000000"))
@@ -83,7 +83,7 @@ class Node:
         return json.loads(text)
 
     def peak_mb(self) -> float:
-        return int(Path(f"/proc/{self.pid}/status").read_text().split("VmHWM:")[1].split()[0]) * 1024 / 1e6
+        return peak_bytes(self.pid) / 1e6
 
 
 def progress(text: str) -> None:

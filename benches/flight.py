@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from multiprocessing.queues import Queue
 from pathlib import Path
@@ -73,18 +73,24 @@ def peer_of(file: Path) -> Iterator[flight.FlightClient]:
 
 
 @contextmanager
-def node_in(program: str, folder: Path, flags: tuple[str, ...]) -> Iterator[dict]:
-    """Gives its addresses and its process."""
+def nodes_in(program: str, folder: Path, flags: tuple[str, ...]) -> Iterator[list[dict]]:
+    """Gives their addresses and their processes."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
-    words = ["dev", "--nodes", "1", *flags, "--dir", str(folder), "--base-port", str(port)]
+    words = ["dev", *flags, "--dir", str(folder), "--base-port", str(port)]
     with subprocess.Popen([program, *words], stdout=subprocess.PIPE) as dev:
         try:
             assert dev.stdout
-            yield json.loads(dev.stdout.readline())["nodes"][0]
+            yield json.loads(dev.stdout.readline())["nodes"]
         finally:
             dev.terminate()
+
+
+@contextmanager
+def node_in(program: str, folder: Path, flags: tuple[str, ...]) -> Iterator[dict]:
+    with nodes_in(program, folder, ("--nodes", "1", *flags)) as (node,):
+        yield node
 
 
 @contextmanager
@@ -106,10 +112,27 @@ def statement(sql: str) -> flight.Ticket:
     return flight.Ticket(field(1, kind) + field(2, field(1, sql.encode())))
 
 
+def processes(pid: int) -> list[Path]:
+    """The folders in /proc of a node, and then of its children."""
+    children = []
+    for file in Path(f"/proc/{pid}/task").glob("*/children"):
+        with suppress(OSError):  # the thread has ended
+            children += file.read_text().split()
+    return [Path(f"/proc/{it}") for it in (pid, *children)]
+
+
 def used_ms(pid: int) -> float:
-    """User and system time of a process."""
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return 1e3 * (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """User and system time of a node and its children, also those that have ended."""
+    ticks = 0
+    for process in processes(pid):
+        with suppress(OSError):
+            ticks += sum(map(int, (process / "stat").read_text().rpartition(")")[2].split()[11:15]))
+    return 1e3 * ticks / os.sysconf("SC_CLK_TCK")
+
+
+def peak_bytes(pid: int) -> int:
+    """The sum of the peaks of a node and its children."""
+    return sum(int((it / "status").read_text().split("VmHWM:")[1].split()[0]) << 10 for it in processes(pid))
 
 
 def line_of(pid: int, what: str, ours: Call, floor: str, theirs: Call, calls: int, goal: str) -> None:

@@ -24,7 +24,7 @@ from typing import Any
 import duckdb
 import grpc
 
-from benches.flight import field, node_with
+from benches.flight import field, node_with, peak_bytes, processes
 
 TABLES = ("region", "grid", "building", "dwelling", "household", "resident", "health_summary", "assessment")
 LAYOUT = "deploy/examples/bank-transfer.toml"
@@ -105,11 +105,12 @@ class Office:
 
     def measure(self, homes: Iterator[str], phases: list[tuple[str, str, Callable[[], None]]]) -> None:
         print("| | lines | s | goal, s | gas p50, ms | p99, ms | p99 by idle | peak memory, MB |\n|---|" + "--:|" * 7)
-        process, idle_ms, leaks = Path(f"/proc/{self.node['pid']}"), 0.0, 0
+        idle_ms, leaks = 0.0, 0
         for name, goal, work in phases:
             self.wait_recorded()
             # Resets the peak; see proc_pid_clear_refs(5).
-            (process / "clear_refs").write_text("5")
+            for process in processes(self.node["pid"]):
+                (process / "clear_refs").write_text("5")
             stop, began = threading.Event(), time.perf_counter()
             with ThreadPoolExecutor(1) as pool:
                 timed = pool.submit(self.leaks, homes, stop)
@@ -120,7 +121,7 @@ class Office:
             seconds, lines = time.perf_counter() - began, sum(batch["lines"] for batch in self.sealed)
             cuts = statistics.quantiles(timed.result(), n=100, method="inclusive")
             idle_ms, leaks = idle_ms or cuts[98], leaks + len(timed.result())
-            peak_mb = int(re.findall(r"VmHWM:\s+(\d+)", (process / "status").read_text())[0]) // 1024
+            peak_mb = peak_bytes(self.node["pid"]) >> 20
             print(f"| {name} | {lines} | {seconds:.1f} | {goal} | {cuts[49]:.1f} | {cuts[98]:.1f} "
                   f"| {cuts[98] / idle_ms:.1f} | {peak_mb} |", flush=True)
             self.bank_pays()

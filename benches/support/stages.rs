@@ -1,6 +1,6 @@
 //! What the threads of a node use of the processors, by what they do.
 
-use super::usage::stat_us;
+use super::usage::{children_us, stat_us};
 use std::fmt::Write as _;
 
 /// Tokio gives one name to the threads that serve sockets, which it starts first, and to those that may block.
@@ -36,14 +36,14 @@ impl Stages {
                 TOKIO if workers.next().is_some() => DOOR_AND_LOG,
                 TOKIO => continue,
                 "chunked_wal_flu" => FLUSH,
-                // DuckDB's own threads have the name of the program.
-                "recorder" | "hearth" => RECORD,
+                "recorder" => RECORD,
                 _ => OTHER,
             };
             used[stage] += us;
         }
         // Threads that apply come and go, so theirs is the rest.
         used[APPLY] = stat_us(&format!("/proc/{pid}"))? - used.iter().sum::<f64>();
+        used[RECORD] += children_us(pid);
         Ok(Self(used))
     }
 }

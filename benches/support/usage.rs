@@ -29,7 +29,7 @@ impl Usage {
     pub(crate) fn now(pids: &[u32]) -> anyhow::Result<Self> {
         let own = std::process::id();
         let own_us: anyhow::Result<_> =
-            pids.iter().chain([&own]).map(|pid| stat_us(&format!("/proc/{pid}"))).collect();
+            pids.iter().chain([&own]).map(|pid| with_children_us(*pid, own)).collect();
         Ok(Self { taken: Instant::now(), own_us: own_us?, machine_us: machine_us()? })
     }
 
@@ -41,6 +41,16 @@ impl Usage {
         let all_us = later.machine_us - self.machine_us;
         Used { others: ((all_us - own_us.iter().sum::<f64>()) / wall_us).max(0.0), own_us }
     }
+}
+
+/// The children of this process, `own`, are the systems under test, and are counted apart.
+fn with_children_us(pid: u32, own: u32) -> anyhow::Result<f64> {
+    Ok(stat_us(&format!("/proc/{pid}"))? + if pid == own { 0.0 } else { children_us(pid) })
+}
+
+/// Of the children that run now, such as a node's SQL process.
+pub(crate) fn children_us(pid: u32) -> f64 {
+    launcher::children(pid).iter().filter_map(|it| stat_us(&format!("/proc/{it}")).ok()).sum()
 }
 
 /// User and system time of a thread, or of a process with all its threads, also those that have ended; by its

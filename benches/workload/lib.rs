@@ -59,12 +59,13 @@ pub fn on_processor() -> std::io::Result<Duration> {
     ns.map(Duration::from_nanos).ok_or_else(|| std::io::Error::other(text))
 }
 
-/// Resident memory of a process, in MB; none while it is away.
+/// Resident memory of a process and its children, in MB; none while it is away.
 pub fn resident_mb(process: u32) -> Option<u64> {
     let text = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
     let kib: u64 = line.trim().trim_end_matches(" kB").parse().ok()?;
-    Some(kib * 1_024 / 1_000_000)
+    let children: u64 = launcher::children(process).into_iter().filter_map(resident_mb).sum();
+    Some(kib * 1_024 / 1_000_000 + children)
 }
 
 /// Rows of one reference table.
