@@ -47,6 +47,8 @@ enum Scale {
     Coded(&'static Described),
     /// A count or a degree: 0 is none.
     Amount,
+    /// A root, which has no unit that a reader knows. 0 is none.
+    Root,
     /// 0 is a value like any other.
     Measurement,
     /// The length of a text or a sequence.
@@ -92,12 +94,12 @@ impl Wording {
                 stated(heading, &other.words.zh, &other.words.en)
             }
             // The negation leads in Chinese, so that scripts still find `zh / en` in the bilingual text.
-            (Scale::Amount, Some(0)) => Phrase {
+            (Scale::Amount | Scale::Root, Some(0)) => Phrase {
                 zh: format!("无：{}", label.0),
                 en: format!("{}: none", label.1),
                 is_complete: true,
             },
-            _ => alone(false),
+            _ => alone(matches!(scale, Scale::Root) && words.is_some()),
         }
     }
 
@@ -194,6 +196,9 @@ fn of_operation(operation: Operation, operands: &[Scale]) -> Scale {
     let is_measured = values.iter().any(|it| matches!(it, Scale::Measurement));
     match (operation, coded) {
         (Op::If | Op::Coalesce, Some(coded)) => *coded,
+        _ if operation == Op::Sqrt || values.iter().any(|it| matches!(it, Scale::Root)) => {
+            Scale::Root
+        }
         // `max(x - limit, 0)` is an excess.
         _ if is_measured && operation != Op::Max => Scale::Measurement,
         _ => Scale::Amount,
@@ -231,6 +236,7 @@ mod tests {
             ("home_hazard", "water_leak", 0.0, "a water leak: no"),
             ("home_hazard", "sos", 0.0, "was pressed: no"),
             ("home_hazard", "gas", 0.0, "gas in the air: none"),
+            ("home_hazard_2", "heat", 3.16, "a high room temperature"),
             ("home_hazard", "stillness", 0.0, "long: none"),
             ("fall_detect", "wrist", 120.0, "the last six seconds"),
             ("satisfaction", "comment", 10.0, "评价内容 / the comment"),

@@ -194,7 +194,7 @@ enum Command {
     Absence(absence::AbsenceArgs),
     /// Lists and closes the tasks that scores, cases and visits create, and sets their rules
     Task(crate::residents::task::TaskArgs),
-    /// Reveals, corrects, exports, restricts or erases the data of one person.
+    /// Records a stay in hospital, a move or a death, and reveals, corrects, exports or erases a person's data.
     Person {
         #[command(subcommand)]
         command: person::PersonCommand,

@@ -108,9 +108,17 @@ pub(crate) fn filing_of_body(state: &State, device: &str, kind: &str) -> Filing 
     // A case that was opened before the wearer was known goes on.
     let of_home = state.cases.alerts.open_for(kind, dwelling);
     let goes_on = of_home.is_some_and(|open| open.devices.iter().any(|it| it == device));
+    // A case that is still open from before a move or a handover names another door or person.
+    let moved = wearer.filter(|_| state.level >= Level::DEVICES);
+    let own = moved.and_then(|it| state.cases.alerts.open_for(kind, it));
+    let has_old_door = own.is_some_and(|open| open.dwelling_id != dwelling);
+    let has_old_wearer = moved.zip(of_home).is_some_and(|(wearer, open)| {
+        goes_on && !["", wearer].contains(&open.resident_key.as_str())
+    });
     Filing {
         dwelling: dwelling.to_owned(),
         resident: wearer.unwrap_or(if is_shared { EVERYBODY } else { "" }).to_owned(),
-        is_personal: is_shared && wearer.is_some() && !goes_on,
+        is_personal: !has_old_door
+            && (has_old_wearer || (is_shared && wearer.is_some() && !goes_on)),
     }
 }

@@ -144,7 +144,9 @@ pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
             Reply::Done
         }
         DeskStep::Absence { resident, actor, step } => {
+            let before = state.homes().absences_of(&resident);
             let rows = state.write_registers(at, |it| it.step_absence([&resident, &actor], step));
+            tasks::after_absence(state, &resident, &before);
             rows.map(|rows| Reply::Upserted { rows }).into()
         }
         DeskStep::Evacuate { id, step } => {

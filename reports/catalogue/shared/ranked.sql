@@ -8,11 +8,20 @@ tasked AS (
     AND coalesce(closed_ts >= utc_time($on_day::DATE + 1), true)
   GROUP BY resident_key
 ),
+-- Who is away at the end of the day, with the times that count.
+away AS (
+  SELECT resident_key FROM (SELECT resident_key, coalesce(from_ts, as_of) AS since_ts, until_ts FROM absence) stays
+  WHERE since_ts < utc_time($on_day::DATE + 1) AND since_ts >= utc_time($on_day::DATE - 89)
+    AND coalesce(until_ts >= utc_time($on_day::DATE + 1), since_ts >= utc_time($on_day::DATE - 29))
+  GROUP BY resident_key
+),
 -- A task puts somebody on the list before its date, but not again on the day of a visit.
 wanted AS (
   SELECT o.*, t.task_due, t.task_urgency, least(o.routine_due, t.task_due) AS due
   FROM routine o LEFT JOIN tasked t ON t.resident_key = o.resident_key
-  WHERE o.routine_due <= $on_day::DATE OR t.task_due IS NOT NULL AND coalesce(local_day(o.last_seen) < $on_day::DATE, true)
+  LEFT JOIN away a ON a.resident_key = o.resident_key
+  WHERE a.resident_key IS NULL
+    AND (o.routine_due <= $on_day::DATE OR t.task_due IS NOT NULL AND coalesce(local_day(o.last_seen) < $on_day::DATE, true))
 ),
 waiting AS (
   SELECT o.*, greatest(date_diff('day', o.due, $on_day::DATE), 0) AS days_over,

@@ -3,6 +3,7 @@
 pub(crate) mod absence;
 pub(crate) mod forget;
 mod identity;
+mod life_change;
 pub(crate) mod person;
 mod person_export;
 pub(crate) mod portrait;

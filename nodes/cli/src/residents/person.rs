@@ -1,6 +1,6 @@
 //! `hearth person`.
 
-use super::{identity, person_export};
+use super::{identity, life_change, person_export};
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::harmless::on_a_line;
@@ -32,6 +32,8 @@ pub(crate) enum PersonCommand {
     },
     /// Sets or corrects a person's entry in the identity vault. An empty value removes a field
     Set(identity::SetArgs),
+    #[command(flatten)]
+    Change(life_change::ChangeCommand),
     /// Reverses one wrong death or departure, and leaves the rest of its list as it is
     Reinstate {
         /// The resident's key
@@ -96,6 +98,7 @@ pub(crate) async fn run(command: PersonCommand, remote: &Remote) -> anyhow::Resu
     let (request, action, verb) = match command {
         PersonCommand::Reveal { key } => return identity::reveal(&client, &key, format).await,
         PersonCommand::Set(args) => return identity::set(&client, args, format).await,
+        PersonCommand::Change(change) => return life_change::run(&client, change, format).await,
         PersonCommand::Reinstate { key, why } => {
             return identity::reinstate(&client, &key, &why, format).await;
         }

@@ -1,7 +1,8 @@
 //! Shift handovers: a note and the open cases that one person passes to the next.
 
-use crate::Writer;
 use crate::calls::add_line;
+use crate::raise::MACHINE;
+use crate::{Transition, Work, Writer};
 use imbl::Vector;
 use schema::personal::blank_mention;
 use schema::{At, Refusal};
@@ -110,4 +111,17 @@ impl Handovers {
             blank_mention(&mut Arc::make_mut(handover).note, key);
         }
     }
+}
+
+/// Takes a case from somebody who has lost access to it. Unless help has arrived, it waits to be taken again.
+pub fn release_case(cases: &mut Writer<'_>, at: At, id: &str) {
+    let Some(mut alert) = cases.alerts.get(id).cloned() else { return };
+    let (from, holder) = (alert.work, std::mem::take(&mut alert.assignee));
+    if matches!(from, Work::L1Ack | Work::Dispatched | Work::EnRoute) {
+        alert.work = Work::L1Notified;
+        cases.set_due(&mut alert);
+    }
+    let line = cases.said(at, &alert, MACHINE, format!("released: {holder} has lost access"));
+    alert.note(Transition { from: from.as_str().to_owned(), ..line });
+    cases.keep_alert(alert);
 }

@@ -40,7 +40,7 @@ impl<'a> Homes<'a> {
         .then_some(named)
     }
 
-    fn is_wearable(self, device: &str) -> bool {
+    pub fn is_wearable(self, device: &str) -> bool {
         crate::people::is_one_of(self.rows.text("device", device, "kind"), WEARABLE.as_slice())
     }
 }

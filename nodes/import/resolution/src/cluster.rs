@@ -37,6 +37,13 @@ pub trait Cluster {
     /// A text of a row, if a roster gave it.
     fn roster_text(&self, table: &str, key: &str, column: &str) -> Option<&str>;
 
+    /// The dwellings that a resident has left by a move that staff recorded after this plan last gave their home.
+    fn former_homes(&self, resident: &str, plan: &str) -> Vec<String>;
+
+    /// The dwelling and the wearer that this plan gave a device before staff last recorded either. If the plan has
+    /// never had the device, those of other lists count, unless `own_only`. A missing wearer is empty.
+    fn before_handover(&self, device: &str, plan: &str, own_only: bool) -> Vec<[String; 2]>;
+
     /// The key that remains after all merges, if this person was merged into another.
     fn merged_into(&self, key: &str) -> Option<String>;
 

@@ -16,6 +16,9 @@ pub(crate) fn complete(
 ) -> Result<(), String> {
     let id = entry.value("device_id").and_then(Cell::as_text).unwrap_or_default();
     let stored = Record::of_row("device", world.cluster.row("device", id).unwrap_or_default());
+    if crate::moves::keep_handover(world, entry, &stored, batch) {
+        return Ok(());
+    }
     if entry.value("dwelling_id").is_none() {
         // A line without an address leaves a known device where it is, unless it names somebody from elsewhere.
         let dwelling = stored.text("dwelling_id");

@@ -44,6 +44,8 @@ pub(crate) struct Entry<'a> {
     pub(crate) is_repeat: bool,
     /// A later roster has the person, so this one only fills gaps.
     pub(crate) is_outdated: bool,
+    /// Staff have recorded a move or a handover since the list last said this, so the line places nothing.
+    pub(crate) keeps_place: bool,
     pub(crate) effect: Effect,
 }
 
@@ -63,6 +65,7 @@ impl<'a> Entry<'a> {
             error: None,
             is_repeat: false,
             is_outdated: false,
+            keeps_place: false,
             effect: Effect::AsListed,
         };
         entry.error = entry.read_values(world, warnings).err();

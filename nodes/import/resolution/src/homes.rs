@@ -80,7 +80,7 @@ pub(crate) fn address_of(line: Line<'_>, gazetteer: &Gazetteer) -> Result<Option
 }
 
 /// Clerks add telephone numbers to addresses, which are stored in clear.
-fn without_long_numbers(text: &str) -> String {
+pub(crate) fn without_long_numbers(text: &str) -> String {
     let numbers =
         text.split(|it: char| !it.is_ascii_digit()).filter(|it| it.len() >= 7).take(CHARS_MAX);
     numbers.fold(text.to_owned(), |text, number| text.replace(number, "").replace("电话", ""))
@@ -293,7 +293,7 @@ impl Homes {
         Ok(())
     }
 
-    fn describe(&mut self, cluster: &dyn Cluster, home: usize, records: &mut Vec<Record>) {
+    pub(crate) fn describe(&mut self, cluster: &dyn Cluster, home: usize, records: &mut Vec<Record>) {
         if !self.all[home].is_changed {
             return;
         }
@@ -349,7 +349,7 @@ impl Homes {
 }
 
 /// The stored parts count, since the text may name a community as it was called then.
-fn stored_address(row: &Record, gazetteer: &Gazetteer) -> Address {
+pub(crate) fn stored_address(row: &Record, gazetteer: &Gazetteer) -> Address {
     let [estate, group, number, building, unit, room] =
         ADDRESS_COLUMNS.map(|it| row.text(it).to_owned());
     let (premises, text) =

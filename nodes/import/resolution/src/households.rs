@@ -120,7 +120,12 @@ fn listed<'e>(entries: &'e [Entry<'_>]) -> impl Iterator<Item = (usize, usize)> 
 pub(crate) fn arrange<'a>(world: &mut World<'_>, entries: &mut [Entry<'a>], batch: &mut Batch<'a>) {
     let labels = labels(entries);
     let (mut destinations, mut family_homes) = (HashMap::new(), HashMap::new());
-    for (at, person) in listed(entries) {
+    for (at, person) in listed(entries).collect::<Vec<_>>() {
+        if crate::moves::has_former_home(world, &entries[at], person, batch) {
+            entries[at].keeps_place = true;
+            destinations.insert(person, world.people.home_of(person));
+            continue;
+        }
         let home =
             destination(world, &entries[at], person, family_homes.get(&labels[at]).copied(), batch);
         destinations.insert(person, home);

@@ -11,6 +11,7 @@ mod households;
 mod identify;
 mod ledgers;
 mod list;
+mod moves;
 mod numbers;
 mod output;
 mod people;
@@ -23,6 +24,7 @@ mod tests;
 mod wearers;
 
 pub use cluster::{Cluster, Decision};
+pub use moves::{AddressChange, NewHome, address_change, find_home};
 pub use output::{Candidate, Remark, Resolved, Review, Row, TableRows};
 
 use batch::{Batch, RowId};

@@ -116,7 +116,9 @@ pub(crate) fn write<'a>(
         world.regions.organisation(cluster, line, &mut records, batch)?;
     }
     let home = person.map_or(entry.home, |it| world.people.home_of(it));
-    if let Some(home) = home {
+    if entry.keeps_place {
+        records.retain(|it| !matches!(it.table, "dwelling" | "building"));
+    } else if let Some(home) = home {
         world.homes.complete(cluster, line, home, &mut records)?;
     } else if person.is_some() && line.kind() != ListKind::Table {
         for record in records.extract_if(.., |it| matches!(it.table, "dwelling" | "building")) {
@@ -126,7 +128,10 @@ pub(crate) fn write<'a>(
             );
         }
     }
-    if !line.field(Field::Grid).is_empty() && records.iter().all(|it| it.table != "grid") {
+    if !line.field(Field::Grid).is_empty()
+        && !entry.keeps_place
+        && records.iter().all(|it| it.table != "grid")
+    {
         batch.warn(line, "left out the grid, since the community is unknown");
     }
     if let Some(person) = person {
@@ -138,6 +143,9 @@ pub(crate) fn write<'a>(
     let own = line.list.register().filter(|_| person.is_none()).map(|table| {
         (table.name, Record::among(&mut records, table.name).text(table.columns[0].name).to_owned())
     });
+    if entry.keeps_place {
+        crate::moves::leave_out_place(&mut records);
+    }
     batch.write(line, records)?;
     if let Some((table, key)) = own {
         world.added.insert(row_id(table, key.as_bytes()));
@@ -145,7 +153,7 @@ pub(crate) fn write<'a>(
             world.people.add(&key, entry.described);
         }
     }
-    if let Some(home) = home {
+    if let Some(home) = home.filter(|_| !entry.keeps_place) {
         world.homes.mark_written(home);
     }
     Ok(())

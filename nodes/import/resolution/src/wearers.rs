@@ -52,6 +52,31 @@ pub(crate) fn candidates(world: &World<'_>, entry: &Entry<'_>, dwelling: &str) -
     found
 }
 
+/// Whether the line names this person or nobody, wherever they live now.
+pub(crate) fn may_name(world: &World<'_>, entry: &Entry<'_>, key: &str) -> bool {
+    if let Some(stated) = entry.value(WEARER).and_then(Cell::as_text) {
+        return stated == key;
+    }
+    let (people, field) = (&world.people, name_field(entry.line));
+    let Some(person) = people.find(world.cluster, key) else { return true };
+    let (name, own) = (bare_name(entry.line.field(field)), &people.all[person].described.identity);
+    let holder = people.with_number(&entry.described.identity.document);
+    match holder
+        .filter(|it| field == Field::Name || people.all[*it].described.identity.name == name)
+    {
+        Some(holder) => holder == person,
+        None => name.is_empty() || name == own.name || fits_mask(&own.name, &name),
+    }
+}
+
+/// Whether the line only says who wears a device, as staff write it for a handover.
+pub(crate) fn is_assignment(entry: &Entry<'_>) -> bool {
+    let line = entry.line;
+    line.target(&Target::column("device", "kind")).is_empty()
+        && (entry.value(WEARER).is_some_and(|it| it.as_text().is_some())
+            || has_any(line.list.heading(name_field(line)), "佩戴 wearer sleeper"))
+}
+
 /// Whether a name such as 韩*兰 may stand for this one.
 fn fits_mask(name: &str, mask: &str) -> bool {
     mask.split_once('*').is_some_and(|(start, end)| {
@@ -74,8 +99,7 @@ pub(crate) fn assign(
 
     let (field, product) = (name_field(line), line.target(&Target::column("device", "kind")));
     let heading = line.list.heading(field);
-    let is_assignment =
-        product.is_empty() && (text(WEARER).is_some() || has_any(heading, "佩戴 wearer sleeper"));
+    let is_assignment = is_assignment(entry);
     let kind = text("kind").unwrap_or(stored.text("kind"));
     let is_personal = is_assignment
         || has_any(product, WORN)
@@ -88,7 +112,12 @@ pub(crate) fn assign(
         Some(key.to_owned())
     } else if is_personal && is_named {
         let found = candidates(world, entry, dwelling);
-        let keys: Vec<&str> = found.iter().map(|it| world.people.all[*it].key.as_str()).collect();
+        let mut keys: Vec<&str> =
+            found.iter().map(|it| world.people.all[*it].key.as_str()).collect();
+        // A wearer who has moved or died since is still the one whom an unchanged line means.
+        if keys.is_empty() && !has_moved && !former.is_empty() && may_name(world, entry, former) {
+            keys.push(former);
+        }
         Some(choose(&keys, former).unwrap_or_else(|reason| {
             batch.warn(line, &format!("the device has no wearer, since {reason}"));
             String::new()

@@ -1,6 +1,7 @@
 //! All accounts with what belongs to them, and the way of one step.
 
-use crate::account::Account;
+use crate::Right;
+use crate::account::{Account, Kind, rights_of};
 use crate::by::By;
 use crate::check::{missing, refuse};
 use crate::diary::{Diary, Seen};
@@ -80,6 +81,30 @@ impl Access {
     /// Sign-ins and service tokens of an account, also those that have ended by themselves.
     pub fn passes_of(&self, account: &str) -> impl Iterator<Item = &Pass> {
         self.passes.of(account).map(Arc::as_ref)
+    }
+
+    /// Whether this name is, or was, an account that may not work on the cases of a region.
+    pub fn is_shut_out(&self, name: &str, region: &str, now_us: i64) -> bool {
+        let Some(account) = self.account(name) else { return self.gone.contains(name) };
+        // An identity provider's roles are known only during a session.
+        if !account.subject.is_empty() {
+            return account.locked.is_some();
+        }
+        let grants = account.grants.iter();
+        let there = grants.filter(|it| it.holds_at(now_us) && it.area.has(region, &self.regions));
+        account.locked.is_some() || !rights_of(there, &self.roles).has(Right::WorkOnCases)
+    }
+
+    /// The accounts that a name may mean: its own, or else those of the people who are shown by it.
+    pub fn accounts_called(&self, name: &str) -> Vec<&str> {
+        if let Some(account) = self.account(name) {
+            return vec![&account.name];
+        }
+        let people = self.accounts().filter(|it| it.kind == Kind::Person && it.locked.is_none());
+        people
+            .filter(|it| !name.is_empty() && it.title == name)
+            .map(|it| it.name.as_str())
+            .collect()
     }
 
     pub fn roles(&self) -> &Roles {

@@ -2,9 +2,9 @@
 //! the end of a rest, new rules. It takes small steps, so that it never holds up an alarm.
 
 use super::from_scores::{consider, consider_provider, selected};
-use super::{apply_visit, fill, follow_case, pass_to_housemates, put};
+use super::{apply_visit, fill, follow_case, pass_to_housemates, put, released};
 use crate::State;
-use cases::tasks::{LAPSED, Task, TaskRule, TaskRules};
+use cases::tasks::{Finding, LAPSED, Task, TaskRule, TaskRules};
 use schema::calendar::DAY_US;
 use serde::{Deserialize, Serialize};
 
@@ -115,7 +115,12 @@ fn review_task(state: &mut State, rules: &TaskRules, id: &str) -> usize {
     }
     // A request for help follows its visit through a merge and back, and outlasts a change of its rule's name.
     let rule = if task.visit_id.is_empty() {
-        rules.get(&task.kind)
+        let rule = rules.get(&task.kind);
+        if rule.is_some_and(|it| it.finding.is_some()) && state.level >= crate::Level::DEVICES {
+            let survivor = state.registers.imports.survivor(&task.entity).to_owned();
+            task = Task { entity: survivor, ..task };
+        }
+        rule
     } else {
         let visited = state.rows().text("visit", &task.visit_id, "resident_key");
         state
@@ -123,7 +128,7 @@ fn review_task(state: &mut State, rules: &TaskRules, id: &str) -> usize {
             .imports
             .survivor(visited.unwrap_or(&task.resident_key))
             .clone_into(&mut task.entity);
-        rules.rules.iter().find(|it| it.finding.is_some())
+        rules.of_finding(Finding::NeedsHelp)
     };
     let rule = rule.filter(|it| !it.follows_score() || selected(state, it, &task.entity).is_some());
     if rule.is_some_and(|rule| fill(state, rule, &mut task)) {
@@ -133,6 +138,7 @@ fn review_task(state: &mut State, rules: &TaskRules, id: &str) -> usize {
     } else {
         task.lapse(state.clock_us);
     }
+    let task = released(state, task);
     put(state, task);
     TASK_COST
 }

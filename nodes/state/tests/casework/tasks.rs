@@ -52,7 +52,7 @@ fn listed(street: &Street) -> Vec<String> {
 }
 
 fn close_newest(street: &mut Street, answer: &str) -> Reply {
-    let step = TaskStep::Close { outcome: Outcome::Confirmed, answer: answer.into() };
+    let step = TaskStep::Close { outcome: Outcome::Done, answer: answer.into() };
     let id = tasks(street).pop().unwrap().task_id;
     street.done(&Command::StepDesk(Box::new(DeskStep::Task { id, actor: "li".into(), step })))
 }
@@ -174,7 +174,7 @@ fn an_upgrade_creates_the_tasks_of_stored_scores_in_steps_and_a_loaded_visit_clo
     visit(&mut street, "needs_help");
     assert!(tasks(&street).is_empty());
     let rules = Command::StepDesk(Box::new(DeskStep::SetTaskRules(TaskRules::shipped())));
-    assert!(!Level::CITY.allows(&rules.encode()) && TaskRules::shipped().check().is_ok());
+    assert!(!Level::CITY.allows(&rules.encode()) && TaskRules::shipped().check(false).is_ok());
     street.wait_s(1);
     street.done(&Command::AgreeOn(Level::NEWEST));
     assert!((1..300).contains(&tasks(&street).len()));
@@ -185,5 +185,5 @@ fn an_upgrade_creates_the_tasks_of_stored_scores_in_steps_and_a_loaded_visit_clo
     assert_eq!(tasks(&street).iter().filter(|it| it.is_open()).count(), 300);
     street.done(&visit_row(&street, "well"));
     street.wait_s(DAY_S);
-    assert_eq!(tasks(&street)[0].outcome, "not_confirmed");
+    assert_eq!(tasks(&street)[0].outcome, "done", "a visit that finds her well refutes no risk");
 }

@@ -13,10 +13,11 @@ use tonic::Status;
 
 const REPORT: &str = "visits-due";
 
-pub(super) async fn list(
+/// The visits, each with its resident's key, and a response that has only the day and the warnings.
+pub(crate) async fn due(
     api: &Api,
     request: &ListVisitsRequest,
-) -> Result<ListVisitsResponse, Status> {
+) -> Result<(Vec<(String, DueVisit)>, ListVisitsResponse), Status> {
     paging::until_recorded(api).await?;
     let mut due = Vec::new();
     let today = api.zone().day(replica::clock::now_us());
@@ -31,6 +32,14 @@ pub(super) async fn list(
             all.dedup();
         }
     }
+    Ok((due, response))
+}
+
+pub(super) async fn list(
+    api: &Api,
+    request: &ListVisitsRequest,
+) -> Result<ListVisitsResponse, Status> {
+    let (due, mut response) = due(api, request).await?;
     let size = paging::size(request.limit, 100, 500);
     let page = paging::after_key(due, &request.behind, size, |(key, _)| key)?;
     (response.behind, response.left_out) = (page.next_cursor(|it| it.0.clone()), page.left_out);

@@ -1,13 +1,14 @@
 //! A worker's tasks for the day, and the backlog behind them.
 
-use super::{is_visible, message};
+use super::due_visits::DueVisits;
+use super::{day_text, is_visible, message};
 use authorization::caller::current;
-use cases::tasks::{CLOSED, Task, TaskRules};
+use cases::tasks::{CLOSED, Finding, Task, TaskRule, TaskRules};
 use handlers::{paging, sent};
 use people_api::PeopleApi;
 use proto::hearth::{ListTasksRequest, ListTasksResponse};
 use state::State;
-use state::tasks::{is_pending, place};
+use state::tasks::{DUE_VISIT, is_away, is_pending, place};
 use std::cmp::Reverse;
 use std::sync::Arc;
 use tonic::Status;
@@ -43,8 +44,39 @@ fn is_asked(state: &State, request: &ListTasksRequest, task: &Task) -> bool {
 fn can_be_done_today(state: &State, task: &Task, worker: &str) -> bool {
     task.retry_on <= state.today()
         && ["", worker].contains(&task.assignee.as_str())
-        && (task.entity != task.resident_key
-            || !state.homes().is_away(&task.entity, state.clock_us()))
+        && !is_away(state, task.entity_kind(), &task.entity)
+}
+
+/// Due visits are in the list of today, and in the backlog if their kind is asked for.
+fn has_due_visits(rules: &TaskRules, roles: &[String], list: &str, kind: &str) -> bool {
+    rules.of_finding(Finding::VisitDue).is_some_and(|rule| {
+        (roles.is_empty() || roles.contains(&rule.role))
+            && if kind.is_empty() { list == "today" } else { kind == rule.kind && list != "closed" }
+    })
+}
+
+fn find(state: &State, due: &DueVisits, id: &str) -> Option<Task> {
+    match id.strip_prefix(DUE_VISIT) {
+        Some(resident) => due.task(state, resident),
+        None => state::tasks::get(state, id),
+    }
+}
+
+/// Whether a task stays on the list of somebody who has done the day's share.
+fn is_urgent(rules: &TaskRules, task: &Task) -> bool {
+    let cannot_wait = |rule: &TaskRule| {
+        rule.takes(Finding::RealFall) || (rule.due_days == 0 && !rule.takes(Finding::VisitDue))
+    };
+    !task.visit_id.is_empty() || rules.get(&task.kind).is_some_and(cannot_wait)
+}
+
+fn shown(api: &PeopleApi, due: &DueVisits, id: &str) -> Option<proto::hearth::Task> {
+    let state = api.replica.machine().read();
+    let task = message::of(api, &state, find(&state, due, id)?);
+    let visit = due.0.get(&task.resident_key).filter(|_| task.action == "visit");
+    let (tier, last_seen) =
+        visit.map(|it| (it.tier.clone(), it.last_seen.clone())).unwrap_or_default();
+    Some(proto::hearth::Task { tier, last_seen, ..task })
 }
 
 fn candidates(api: &PeopleApi, about: &str) -> Vec<String> {
@@ -76,12 +108,18 @@ pub(super) async fn list(
     }
     let (roles, worker) = (roles(&rules, &request.role)?, sent::actor(&request.actor)?);
     let mut response = ListTasksResponse { per_day: rules.per_day, ..ListTasksResponse::default() };
-    let (mut found, mut pressing) = (Vec::new(), 0);
-    for ids in candidates(api, &request.about).chunks(CHUNK) {
+    let mut due = DueVisits::default();
+    if has_due_visits(&rules, &roles, list, &request.kind) {
+        due = DueVisits::read(api, request, &worker, &mut response).await;
+    }
+    response.day = day_text(api.replica.machine().read().today().into());
+    let (mut found, mut pressing, mut all) = (Vec::new(), 0, candidates(api, &request.about));
+    all.extend(due.0.keys().map(|resident| format!("{DUE_VISIT}{resident}")));
+    for ids in all.chunks(CHUNK) {
         {
             let state = api.replica.machine().read();
             let today = state.today();
-            for task in ids.iter().filter_map(|id| Task::get(state.rows(), id)) {
+            for task in ids.iter().filter_map(|id| find(&state, &due, id)) {
                 response.closed_today += u32::from(
                     task.closed_by == worker
                         && state.zone().day(task.closed_us) == i64::from(today),
@@ -93,17 +131,17 @@ pub(super) async fn list(
                     continue;
                 }
                 let is_open = is_pending(&state, &task);
-                response.open += u64::from(is_open);
-                response.overdue += u64::from(is_open && task.due < today);
+                let is_backlog =
+                    is_open && (!task.task_id.starts_with(DUE_VISIT) || !request.kind.is_empty());
+                response.open += u64::from(is_backlog);
+                response.overdue += u64::from(is_backlog && task.due < today);
                 let is_listed = match list {
                     "today" => is_open && can_be_done_today(&state, &task, &worker),
                     "open" => is_open,
                     _ => task.state == CLOSED,
                 };
                 if is_listed {
-                    // These stay on the list of somebody who has done the day's share.
-                    let is_urgent = rules.get(&task.kind).is_some_and(|it| it.due_days == 0);
-                    let is_pressing = is_open && (is_own || is_urgent || !task.visit_id.is_empty());
+                    let is_pressing = is_open && (is_own || is_urgent(&rules, &task));
                     pressing += u32::from(is_pressing);
                     let urgency = (task.urgency.unwrap_or_default() * 1e6) as i64;
                     found.push((Reverse((task.closed_us, is_pressing, urgency)), task.task_id));
@@ -124,9 +162,6 @@ pub(super) async fn list(
             &it.1
         })?;
     (response.behind, response.left_out) = (page.next_cursor(|it| it.1.clone()), page.left_out);
-    response.tasks.extend(page.items.iter().filter_map(|(_, id)| {
-        let state = api.replica.machine().read();
-        Some(message::of(api, &state, Task::get(state.rows(), id)?))
-    }));
+    response.tasks.extend(page.items.iter().filter_map(|(_, id)| shown(api, &due, id)));
     Ok(response)
 }

@@ -2,7 +2,7 @@
 
 use super::organisation;
 use authorization::caller::current;
-use cases::tasks::{LAPSED, Task, TaskRule};
+use cases::tasks::{Finding, LAPSED, Task, TaskRule};
 use people_api::PeopleApi;
 use proto::hearth::{self as api, TaskTitle};
 use schema::EntityKind;
@@ -100,6 +100,7 @@ pub(super) fn of(api: &PeopleApi, state: &State, task: Task) -> api::Task {
         reasons,
         reasons_zh,
         reasons_hidden,
+        is_due_visit: state::tasks::follows_from(state, &task, Finding::VisitDue),
         has_score: task.score.is_some(),
         attempts: task.attempts.unwrap_or_default() as u32,
         signs: task.signs as u32,
@@ -124,6 +125,6 @@ pub(super) fn of(api: &PeopleApi, state: &State, task: Task) -> api::Task {
         answer: task.answer,
         closed_by: task.closed_by,
         closed_us: task.closed_us,
-        hidden: Vec::new(),
+        ..api::Task::default()
     }
 }

@@ -1,5 +1,6 @@
 //! The gRPC service `Tasks`.
 
+mod due_visits;
 mod list;
 mod message;
 mod organisation;
@@ -15,6 +16,7 @@ use handlers::sent;
 use people_api::PeopleApi;
 use proto::hearth::tasks_server::Tasks;
 use proto::hearth::{self as api, StepTaskRequest};
+use state::tasks::DUE_VISIT;
 use state::{DeskStep, State};
 use std::sync::Arc;
 use tonic::Status;
@@ -29,7 +31,7 @@ impl Tasks for TasksService {
     handlers::forward! {
         tasks(api, request);
         list after Linearizable => list::list(api, &request).await,
-        get after Linearizable => get(api, &request.task_id),
+        get after Linearizable => get(api, &request.task_id).await,
         step after Linearizable => step(api, request).await,
         get_questions after Linearizable => questions::get(api, &request.resident_key),
         answer after Linearizable => questions::answer(api, request).await,
@@ -63,11 +65,20 @@ fn check_owner(state: &State, is_owner: impl Fn(&str) -> bool) -> Result<(), Sta
     Ok(())
 }
 
-fn get(api: &PeopleApi, id: &str) -> Result<api::Task, Status> {
-    let state = api.replica.machine().read();
-    let task = Task::get(state.rows(), id).filter(|it| is_visible(&state, it));
-    let task = task.ok_or_else(|| Status::not_found("there is no such task"))?;
-    Ok(message::of(api, &state, task))
+async fn get(api: &PeopleApi, id: &str) -> Result<api::Task, Status> {
+    let unknown = || Status::not_found("there is no such task");
+    let task = {
+        let state = api.replica.machine().read();
+        let task = state::tasks::get(&state, id).filter(|it| is_visible(&state, it));
+        message::of(api, &state, task.ok_or_else(unknown)?)
+    };
+    if !task.task_id.starts_with(DUE_VISIT) {
+        return Ok(task);
+    }
+    let (list, role) = ("open".to_owned(), "all".to_owned());
+    let (kind, about) = (task.kind, task.resident_key);
+    let asked = api::ListTasksRequest { list, role, kind, about, ..Default::default() };
+    list::list(api, &asked).await?.tasks.pop().ok_or_else(unknown)
 }
 
 async fn step(api: &PeopleApi, request: StepTaskRequest) -> Result<api::Task, Status> {
@@ -90,9 +101,12 @@ async fn step(api: &PeopleApi, request: StepTaskRequest) -> Result<api::Task, St
         }
     };
     let (id, actor) = (sent::id("task_id", &task_id)?, sent::actor(&actor)?);
+    if id.starts_with(DUE_VISIT) {
+        get(api, &id).await?;
+    }
     {
         let state = api.replica.machine().read();
-        if let Some(task) = Task::get(state.rows(), &id).filter(|it| is_in_scope(&state, it)) {
+        if let Some(task) = state::tasks::get(&state, &id).filter(|it| is_in_scope(&state, it)) {
             if !is_visible(&state, &task) {
                 return Err(work_of_another_role());
             }
@@ -102,5 +116,5 @@ async fn step(api: &PeopleApi, request: StepTaskRequest) -> Result<api::Task, St
         }
     }
     sent::commit(api, DeskStep::Task { id, actor, step }).await?;
-    get(api, &task_id)
+    get(api, &task_id).await
 }

@@ -3,13 +3,14 @@
 use authorization::Api;
 use authorization::api::now;
 use authorization::caller::current;
-use handlers::paging::{number_at, real_at, until_recorded};
-use proto::hearth::WorkOverview;
+use handlers::paging::{number_at, real_at, text_at, until_recorded};
+use proto::hearth::{WorkOverview, WorkPlace, WorkWeek};
 use schema::table::Cell;
 use scores::Purpose;
 use tonic::Status;
 
 const DAYS: u32 = 30;
+const PLACES_MAX: usize = 200;
 
 pub(super) async fn get(api: &Api, region: &str) -> Result<WorkOverview, Status> {
     if !region.bytes().all(|it| it.is_ascii_digit()) {
@@ -28,24 +29,55 @@ pub(super) async fn get(api: &Api, region: &str) -> Result<WorkOverview, Status>
         model,
         Cell::Int(DAYS.into()),
     ];
-    let row = handlers::query::ask(api, include_str!("overview.sql"), params, now(api))
-        .await?
-        .rows
-        .concat();
-    let count = |at| number_at(&row, at) as u64;
-    Ok(WorkOverview {
-        days: DAYS,
-        scored: count(0),
-        unknown_risk: count(1),
-        high_risk: count(2),
-        reached: count(3),
-        open_tasks: count(4),
-        overdue_tasks: count(5),
-        closed_tasks: count(6),
-        alarms: count(7),
-        false_alarms: count(8),
-        ack_s: real_at(&row, 9),
-        arrive_s: real_at(&row, 10),
-        hidden: Vec::new(),
-    })
+    let answer = handlers::query::ask(api, include_str!("overview.sql"), params, now(api)).await?;
+    let at = |name: &str| answer.columns.iter().position(|it| it.0 == name).unwrap_or(usize::MAX);
+    let mut overview = WorkOverview::default();
+    for row in &answer.rows {
+        let count = |name| number_at(row, at(name)) as u64;
+        let (key, ack_s) = (text_at(row, at("key")), real_at(row, at("ack_s")));
+        match count("section") {
+            0 => {
+                overview = WorkOverview {
+                    days: DAYS,
+                    scored: count("scored"),
+                    unknown_risk: count("unknown_risk"),
+                    high_risk: count("high_risk"),
+                    reached: count("reached"),
+                    open_tasks: count("open_tasks"),
+                    overdue_tasks: count("overdue_tasks"),
+                    closed_tasks: count("closed_tasks"),
+                    alarms: count("alarms"),
+                    false_alarms: count("false_alarms"),
+                    ack_s,
+                    arrive_s: real_at(row, at("arrive_s")),
+                    ..overview
+                };
+            }
+            1 => overview.places.push(WorkPlace {
+                region: key,
+                name: text_at(row, at("name")),
+                scored: count("scored"),
+                high_risk: count("high_risk"),
+                reached: count("reached"),
+                open_tasks: count("open_tasks"),
+                overdue_tasks: count("overdue_tasks"),
+                alarms: count("alarms"),
+                ack_s,
+                hidden: Vec::new(),
+            }),
+            _ => overview.weeks.push(WorkWeek {
+                last_day: key,
+                high_risk: count("high_risk"),
+                visits: count("visits"),
+                closed_tasks: count("closed_tasks"),
+                alarms: count("alarms"),
+                false_alarms: count("false_alarms"),
+                ack_s,
+                hidden: Vec::new(),
+            }),
+        }
+    }
+    overview.places.truncate(PLACES_MAX);
+    overview.weeks.sort_by(|a, b| a.last_day.cmp(&b.last_day));
+    Ok(overview)
 }

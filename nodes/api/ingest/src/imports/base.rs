@@ -18,6 +18,7 @@ use tonic::Status;
 pub(super) struct Base {
     pub(super) registers: Registers,
     pub(super) plans: Vec<Plan>,
+    pub(super) staff: super::unchanged::StaffFeeds,
     policies: Vec<(String, String)>,
     pub(super) vault: Vault,
     pub(super) caller: Arc<Caller>,
@@ -67,6 +68,7 @@ impl Base {
         let plans =
             registers.imports.plans.values().filter_map(|it| Plan::from_toml(&it.1).ok()).collect();
         Ok(Self {
+            staff: super::unchanged::StaffFeeds::of(&registers),
             registers,
             plans,
             policies,
@@ -163,6 +165,14 @@ impl resolution::Cluster for Base {
         let stamps = rows.standing(table, key.as_bytes())?.stamps;
         let feed = stamps.iter().find(|it| it.columns & bit != 0)?.version.feed_number();
         super::absent::roster_feeds(self).contains(&feed).then_some(text)
+    }
+
+    fn former_homes(&self, resident: &str, plan: &str) -> Vec<String> {
+        super::unchanged::former_homes(&self.registers, resident, plan)
+    }
+
+    fn before_handover(&self, device: &str, plan: &str, own_only: bool) -> Vec<[String; 2]> {
+        self.staff.before_handover(&self.registers, device, plan, own_only)
     }
 
     fn merged_into(&self, key: &str) -> Option<String> {

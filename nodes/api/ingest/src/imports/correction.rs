@@ -1,5 +1,5 @@
 //! Corrections of a resident's record by hand. Each is a load of a few rows, so it has a receipt, its values have a
-//! provenance, and it can be undone. A department's later row replaces a corrected value.
+//! provenance, and it can be undone. A list replaces a corrected value only when its own line changes.
 
 use super::commit::{Progress, catch_up, propose};
 use super::draft::{header, row_operations};
@@ -24,7 +24,7 @@ use serde_json::Value;
 use state::State;
 use tonic::Status;
 
-const REASON_CHARS_MAX: usize = 200;
+pub(super) const REASON_CHARS_MAX: usize = 200;
 const VALUE_BYTES_MAX: usize = 300;
 /// Nobody expects corrections, so their feeds are never stale.
 const TEN_YEARS_H: u32 = 10 * 365 * 24;
@@ -142,8 +142,8 @@ pub(crate) fn parse(
     Ok(new)
 }
 
-/// The writes that set some columns of one row.
-fn row_writes(
+/// The writes that set some columns of one row. Further columns of its key are among the values.
+pub(super) fn row_writes(
     state: &State,
     (table, key): (&Table, &str),
     values: Vec<(&str, Cell)>,
@@ -248,7 +248,7 @@ fn operations(
 }
 
 /// Commits the writes with a receipt, and returns its id: 0 if there are none. `resident` may be empty.
-async fn store(
+pub(super) async fn store(
     api: &IngestApi,
     mut operations: Vec<Operation>,
     [resident, reason]: [&str; 2],
@@ -324,6 +324,9 @@ pub async fn correct(api: &IngestApi, request: &CorrectRequest) -> Result<Reside
     catch_up(api).await?;
     let now_us = now(api);
     let operations = operations(&api.replica.machine().read(), request, now_us)?;
+    if let Some(text) = request.values.get("address.text").filter(|it| !it.trim().is_empty()) {
+        super::relocation::check_is_no_move(api, resident, text.trim()).await?;
+    }
     let correction_id = store(api, operations, [resident, reason], now_us).await?;
     let record = record(&api.replica.machine().read(), resident, caller.class);
     Ok(ResidentRecord { correction_id, ..record })

@@ -123,6 +123,7 @@ impl Builder<'_> {
         resolved: &mut Resolved,
     ) -> Result<BTreeSet<usize>, Status> {
         let (base, mut strays) = (self.base, BTreeSet::new());
+        super::unchanged::keep_corrections(base, &list.plan.name, resolved);
         // An undo runs backwards, and keeps a place that a row still refers to.
         resolved
             .tables

@@ -9,12 +9,15 @@ mod commit;
 pub mod correction;
 mod draft;
 mod files;
+pub mod life_change;
 mod lists;
 pub mod load;
 mod reading;
 mod receipt;
+mod relocation;
 mod review;
 mod service;
+mod unchanged;
 
 pub(crate) use files::{Input, import};
 pub use reading::ReadTables;

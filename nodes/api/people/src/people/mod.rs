@@ -15,12 +15,13 @@ use authorization::residents::{nobody, open};
 use authorization::status::from_vault;
 use handlers::paging;
 use handlers::paging::Page;
-use ingest_api::imports::{correction, detached};
+use ingest_api::imports::{correction, detached, life_change};
 use portrait::{FOUND_MAX, Search};
 use proto::hearth::people_server::People;
 use proto::hearth::{
     CorrectRequest, FindPeopleRequest, FindPeopleResponse, ForgetRequest, ForgetResponse,
-    ImportReceipt, PersonPortrait, ResidentRecord, UndoCorrectionRequest,
+    ImportReceipt, LifeChange, PersonPortrait, RecordChangeRequest, ResidentRecord,
+    UndoCorrectionRequest,
 };
 use replica::identities::{Vault, unlock};
 use schema::Class;
@@ -71,6 +72,16 @@ impl People for PeopleService {
     ) -> Result<Response<ResidentRecord>, Status> {
         let (api, request) = (Arc::clone(&self.0), request.into_inner());
         detached(async move { correction::correct(&api.ingest, &request).await }).await
+    }
+
+    async fn record_change(
+        &self,
+        request: Request<RecordChangeRequest>,
+    ) -> Result<Response<LifeChange>, Status> {
+        let (api, request) = (Arc::clone(&self.0), request.into_inner());
+        let recorded = detached(async move { life_change::record(&api.ingest, &request).await });
+        // That task has audited the people, but outside this call.
+        recorded.await.inspect(|_| authorization::enforcement::mark_reported())
     }
 
     async fn undo_correction(

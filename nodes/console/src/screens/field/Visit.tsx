@@ -73,7 +73,7 @@ export function Visit({ resident: key }: { resident: string }): ReactNode {
     const help = chosen === "needs_help" && { note: checkNote(needed) };
     enqueue(resident.name, { kind: "visit", input: { resident_key: key, finding, tier, happened_us: fromInput(when), ...help } });
     if (corrected) discard(corrected.id);
-    navigate(corrected ? "/field/outbox" : "/field", { replace: true });
+    navigate(corrected ? "/field/outbox" : "/tasks", { replace: true });
   }
   const assess = (
     <Link to={assessPath(key)} className="btn btn-secondary">
@@ -83,7 +83,7 @@ export function Visit({ resident: key }: { resident: string }): ReactNode {
   return (
     <Who resident={resident}>
       <div className="stack mb-3">
-        {resident.tasks?.map((task) => <Link key={task.task_id} to={taskPath(task.task_id)}>{t("任务：", "Task: ")}{titleOf(task)}</Link>)}
+        {resident.tasks.map((task) => <Link key={task.task_id} to={taskPath(task.task_id)}>{t("任务：", "Task: ")}{titleOf(task)}</Link>)}
         {!resident.isUnknown && <Questions resident={key} />}
       </div>
       <Form draft={draft} submit={t("保存走访", "Save the visit")} done={SAVED} onSubmit={save} actions={assess}>

@@ -2,15 +2,17 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { rpc, type Api } from "../../api/client";
-import { session } from "../../api/session";
-import { language } from "../../i18n";
+import { actor, session } from "../../api/session";
+import { language, t } from "../../i18n";
 import { Store } from "../../store";
 import { ownRegions } from "../../ui/places";
 import { addressText, ageText, floorText, joined, nameText } from "../people/describe";
+import { whoText, whyText } from "../tasks/words";
+import { tierLabel } from "./words";
 import { forget, kept, readJson, useKept } from "./kept";
 
-const VISITS_MAX = 500;
-const REFRESH_MS = 5 * 60_000;
+const TASKS_MAX = 200;
+const REFRESH_MS = 2 * 60_000;
 
 export interface Resident {
   key: string;
@@ -20,13 +22,15 @@ export interface Resident {
   address: string;
 }
 
-export type Stop = Resident & Pick<Api["DueVisit"], "tier" | "days_over" | "last_seen"> & { tasks?: Api["TaskTitle"][] };
+export type Stop = Pick<Api["Task"], "task_id" | "title" | "title_zh" | "due" | "action" | "tier" | "is_due_visit"> & {
+  who: string;
+  resident?: Resident;
+  /** It may be about health, so the telephone does not keep it. */
+  why?: string;
+};
 
-export interface Day {
-  day: string;
+export interface Day extends Pick<Api["ListTasksResponse"], "day" | "open" | "overdue" | "closed_today" | "warnings"> {
   stops: Stop[];
-  leftOut: number;
-  warnings: string[];
 }
 
 /** The part of the account's regions that the list is for. */
@@ -48,7 +52,7 @@ let beatStore: Store<Beat> | undefined;
 /** It is read on first use, because this module may be loaded before the session is. */
 export const beat = (): Store<Beat> => (beatStore ??= new Store(readJson<Beat>(beatKey()) ?? { region: "", grid_id: "", title: "" }));
 
-const nameOf = ({ region, grid_id }: Beat): string => `visits/${region}/${grid_id}`;
+const nameOf = ({ region, grid_id }: Beat): string => `tasks/${region}/${grid_id}`;
 
 export function setBeat(chosen: Beat): void {
   if (nameOf(chosen) !== nameOf(beat().get())) forget(nameOf(beat().get()));
@@ -65,20 +69,27 @@ function residentOf({ resident_key: key, name, age, home }: Api["Person"]): Resi
   };
 }
 
+function stopOf(task: Api["Task"]): Stop {
+  const { task_id, title, title_zh, due, action, tier, is_due_visit, person, last_seen } = task;
+  const routine = joined(tierLabel(tier), last_seen ? t(`上次 ${last_seen}`, `last ${last_seen}`) : t("从未走访", "never visited"));
+  const why = is_due_visit && tier ? routine : whyText(task);
+  return { task_id, title, title_zh, due, action, tier, is_due_visit, why, who: whoText(task), resident: person && residentOf(person) };
+}
+
 export function useDay(of: Beat) {
   async function read(): Promise<Day> {
-    const list = await rpc("FieldWork/ListVisits", { region: of.region, grid_id: of.grid_id, limit: VISITS_MAX });
-    const stops = list.visits.flatMap(({ person, tier, days_over, last_seen, tasks }) =>
-      person ? { ...residentOf(person), tier, days_over, last_seen, tasks } : [],
-    );
-    return { day: list.day, stops, leftOut: list.left_out, warnings: language === "zh" ? list.warnings_zh : list.warnings };
+    const list = await rpc("Tasks/List", { region: of.region, grid_id: of.grid_id, actor: actor(), limit: TASKS_MAX });
+    const { day, open, overdue, closed_today } = list;
+    return { day, open, overdue, closed_today, stops: list.tasks.map(stopOf), warnings: language === "zh" ? list.warnings_zh : list.warnings };
   }
-  return useKept(nameOf(of), read, { refetchInterval: REFRESH_MS });
+  const toKeep = (day: Day): Day => ({ ...day, stops: day.stops.map((stop) => ({ ...stop, why: undefined })) });
+  return useKept(nameOf(of), read, { refetchInterval: REFRESH_MS, toKeep });
 }
 
 /** Whom a form is about: from the day's list, or else from the node. Offline, somebody else is known only by their key. */
-export function useResident(key: string): Resident & Partial<Stop> & { isUnknown: boolean } {
-  const listed = kept<Day>(nameOf(beat().get()))?.value.stops.find((stop) => stop.key === key);
+export function useResident(key: string): Resident & { tier?: string; tasks: Stop[]; isUnknown: boolean } {
+  const tasks = kept<Day>(nameOf(beat().get()))?.value.stops.filter((stop) => stop.resident?.key === key && stop.action === "visit") ?? [];
+  const listed = tasks[0]?.resident;
   const { data } = useQuery({
     queryKey: ["field resident", key],
     queryFn: () => rpc("People/Find", { words: key }),
@@ -86,7 +97,7 @@ export function useResident(key: string): Resident & Partial<Stop> & { isUnknown
   });
   const found = data?.people.find((person) => person.resident_key === key);
   const resident = listed ?? (found && residentOf(found));
-  return { key, name: key, address: "", ...resident, isUnknown: !resident && data !== undefined };
+  return { key, name: key, address: "", ...resident, tasks, tier: tasks[0]?.tier, isUnknown: !resident && data !== undefined };
 }
 
 export const headline = ({ name, age }: Pick<Resident, "name" | "age">): string => joined(name, ageText(age));

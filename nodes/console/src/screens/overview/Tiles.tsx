@@ -3,25 +3,15 @@ import { Link } from "wouter";
 import { locale, t } from "../../i18n";
 import { cellText, headingOf, namedRows, numberOf, type Cell, type NamedRow } from "../../ui/figures";
 import { percent } from "../../ui/format";
+import { Sparkline } from "../../ui/Sparkline";
 import type { Address } from "./address";
 import { figureText, KEY_FIGURES, RESIDENTS, RESIDENTS_ALONE, type KeyFigure } from "./keyFigures";
 import { countOf, totalOf, type Answers, type View } from "./view";
 
-/** The line has a gap where a month is unknown. A month that has only begun is left out. */
-function Sparkline({ months, figure: { measure, isFlow } }: { months: NamedRow[]; figure: KeyFigure }): ReactNode {
+/** A month that has only begun is left out. */
+function Months({ months, figure: { measure, isFlow } }: { months: NamedRow[]; figure: KeyFigure }): ReactNode {
   const values = months.map((month) => (month(`${measure}_status`).value === "ok" ? numberOf(month(measure)) : undefined));
-  const known = values.filter((value) => value !== undefined);
-  const [low, high] = [isFlow ? 0 : Math.min(...known), Math.max(...known)];
-  const path = values.map((value, at) => {
-    if (value === undefined) return "";
-    const y = high > low ? 22 - (20 * (value - low)) / (high - low) : 12;
-    return `${values[at - 1] === undefined ? "M" : "L"}${2 + (96 * at) / (values.length - 1)} ${y}h0`;
-  });
-  return (
-    <svg viewBox="0 0 100 24" preserveAspectRatio="none" aria-hidden>
-      <path d={known.length > 1 ? path.join("") : ""} />
-    </svg>
-  );
+  return <Sparkline values={values} fromZero={isFlow} />;
 }
 
 const monthName = (day = ""): string => day && new Date(day).toLocaleDateString(locale, { month: "short", timeZone: "UTC" });
@@ -120,7 +110,7 @@ export function Tiles({ view, trend, address }: { view: View; trend?: Answers; a
             isRough={isRough}
             note={numberOf(cell) === undefined ? refusal || reason : caveat || comparison(figure, months.at(-1), past?.protected)}
           >
-            <Sparkline months={months} figure={figure} />
+            <Months months={months} figure={figure} />
           </Tile>
         );
       })}

@@ -15,7 +15,7 @@ import { dateTime, time } from "../../ui/format";
 import { Dialog, Empty, Page, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { hasSeveralRegions, isWholeCity, partsQuery, placeName } from "../../ui/places";
-import { WorkLine } from "../tasks/WorkOverview";
+import { WorkTiles } from "../tasks/WorkOverview";
 import { opening, useAddress, type Address } from "./address";
 import { Board } from "./Board";
 import { districtName, districtsOf } from "./city";
@@ -195,7 +195,7 @@ export default function Overview(): ReactNode {
                   {!address.isWall && <Trail path={shown.parts.path} address={address} />}
                   <Basis view={shown} readAtMs={query.dataUpdatedAt} isWall={address.isWall} />
                 </div>
-                {can("see_cases") && !shown.grid && <WorkLine region={shown.region} isEnabled={isReady} isWall={address.isWall} />}
+                {can("see_cases") && !shown.grid && <WorkTiles region={shown.region} isEnabled={isReady} isWall={address.isWall} />}
                 <Board view={shown} address={address} isReady={isReady} onDrawn={setDrawn} />
               </>
             )

@@ -74,6 +74,8 @@ function Outcome({ task }: Of): ReactNode {
     </ActionButton>
   );
   const visit = task.action === "visit" && task.person && <Link to={visitPath(task.resident_key)}>{t("记录上门走访", "Record a visit")}</Link>;
+  if (task.is_due_visit) return <Panel title={t("办理结果", "Outcome")} actions={visit}>{postpone}</Panel>;
+  const isReal = draft.values.outcome === "confirmed";
   return (
     <Panel title={t("办理结果", "Outcome")} actions={visit}>
       <Form draft={draft} submit={t("办结任务", "Close the task")} done={t("已办结", "It is closed")} onSubmit={({ outcome, note }) => finish(outcome, checkNote(note))} actions={postpone}>
@@ -85,7 +87,7 @@ function Outcome({ task }: Of): ReactNode {
           value={draft.values.outcome}
           onChange={(outcome) => draft.set("outcome", outcome)}
         />
-        <Field name="note" label={t("做了什么", "What was done")} rows={2} required={task.opened_by !== ""} />
+        <Field name="note" label={t("做了什么", "What was done")} rows={2} required={task.opened_by !== "" || isReal} />
       </Form>
     </Panel>
   );

@@ -1,10 +1,10 @@
-/** The day's tasks, and all that are open or closed. */
+/** All tasks that are open or closed. */
 
 import type { ReactNode } from "react";
 import { Link, useSearchParams } from "wouter";
 import type { Api } from "../../api/client";
 import { usePages, useRpc } from "../../api/queries";
-import { actor, can, staffName } from "../../api/session";
+import { actor, staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
 import { date, number } from "../../ui/format";
@@ -15,10 +15,9 @@ import { BeatButton } from "../field/BeatButton";
 import { beat } from "../field/day";
 import { titleOf } from "../people/codes";
 import { addressText } from "../people/describe";
+import { DueTag } from "./Today";
 import { isOverdue, outcomeLabel, ownerLabel, taskPath, whoText, whyText } from "./words";
 import "../field/field.css";
-
-const REFRESH_MS = 30_000;
 
 const placeText = ({ person }: Api["Task"]): string => addressText(person?.home && { ...person.home, street: "" });
 
@@ -30,7 +29,7 @@ function TaskRows({ tasks }: { tasks: Api["Task"][] }): ReactNode {
           <Link to={taskPath(task.task_id)} className="field-work-row">
             <span className="heading">
               <strong>{titleOf(task)}</strong>
-              {isOverdue(task) ? <Tag tone="danger">{t("已逾期", "Overdue")}</Tag> : <Tag>{t(`${task.due} 前`, `by ${task.due}`)}</Tag>}
+              <DueTag due={task.due} />
             </span>
             <span><b>{whoText(task)}</b> {placeText(task)}</span>
             <span className="form-text m-0">{whyText(task)}</span>
@@ -41,43 +40,10 @@ function TaskRows({ tasks }: { tasks: Api["Task"][] }): ReactNode {
   );
 }
 
-function Day({ list: { tasks, open, overdue, closed_today: closed } }: { list: Api["ListTasksResponse"] }): ReactNode {
-  return (
-    <>
-      <div>
-        <h2 className="m-0">{t(`今天还有 ${tasks.length} 项，已办 ${closed} 项`, `${tasks.length} left today, ${closed} done`)}</h2>
-        <Link to="/tasks/open" className="d-inline-block py-1">
-          {t(`待办共 ${number(open)} 项，逾期 ${number(overdue)} 项`, `${number(open)} open in all, ${number(overdue)} overdue`)}
-        </Link>
-      </div>
-      {tasks.length > 0 ? (
-        <TaskRows tasks={tasks} />
-      ) : (
-        <Empty title={t("今天没有要办的任务", "Nothing is left for today")}>
-          {t("任务来自模型评分、设备预警和走访中的求助。", "Tasks come from scores, from cases about devices and from requests for help.")}
-        </Empty>
-      )}
-    </>
-  );
-}
-
-export function Today(): ReactNode {
-  const { region, grid_id } = useStore(beat());
-  const query = useRpc("Tasks/List", { region, grid_id, actor: actor(), limit: 200 }, { refetchInterval: REFRESH_MS });
-  return (
-    <div className="field-work stack">
-      <div className="heading">
-        <BeatButton />
-        {can("take_claims") && <Link to="/field">{t("今日走访名单", "Today's visits")}</Link>}
-      </div>
-      <Loaded query={query}>{(list) => <Day list={list} />}</Loaded>
-    </div>
-  );
-}
-
 export function AllTasks({ list }: { list: "open" | "closed" }): ReactNode {
-  const { region, grid_id } = useStore(beat());
-  const role = useSearchParams()[0].get("role") ?? "";
+  const [chosen, [search]] = [useStore(beat()), useSearchParams()];
+  const { region, grid_id } = search.has("region") ? { region: search.get("region") ?? "", grid_id: "" } : chosen;
+  const role = search.get("role") ?? "";
   const pages = usePages("Tasks/List", { list, region, grid_id, role, actor: actor() });
   const [isOpen, first] = [list === "open", pages.data?.[0]];
   const title = isOpen ? t("待办任务", "Open tasks") : t("已办任务", "Closed tasks");

@@ -39,4 +39,9 @@ export const reasonsOf = (task: Task): string[] => (language === "zh" ? task.rea
 
 /** The most telling line of why. */
 export const whyText = (task: Task): string =>
-  task.note || task.service?.comment || kindLabel(task.case_kind) || joined(...reasonsOf(task)) || t(task.why_zh, task.why);
+  task.note ||
+  task.service?.comment ||
+  (task.action === "repair" && kindLabel(task.case_kind)) ||
+  // The reasons that are left for such a role, mostly the age, would mislead.
+  (!task.reasons_hidden && joined(...reasonsOf(task))) ||
+  t(task.why_zh, task.why);

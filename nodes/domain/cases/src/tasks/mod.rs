@@ -4,6 +4,6 @@ mod rules;
 mod signs;
 mod task;
 
-pub use rules::{TaskAction, TaskRule, TaskRules};
+pub use rules::{Finding, TaskAction, TaskRule, TaskRules};
 pub use signs::Signs;
 pub use task::{CLOSED, LAPSED, OPEN, Outcome, Task, TaskStep};

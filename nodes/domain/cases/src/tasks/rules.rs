@@ -9,6 +9,11 @@ const TEXT_BYTES_MAX: usize = 600;
 
 words! { TaskAction { Visit "visit", Call "call", Ask "ask", Repair "repair", Inspect "inspect" } }
 
+words! { Finding {
+    NeedsHelp "needs_help", RealFall "real_fall", BackFromHospital "back_from_hospital",
+    ProblemConfirmed "problem_confirmed", VisitDue "visit_due",
+} }
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TaskRules {
@@ -55,8 +60,31 @@ impl TaskRules {
         self.rules.iter().find(|rule| rule.kind == kind)
     }
 
-    pub fn check(&self) -> Result<(), Refusal> {
-        if !(1..=200).contains(&self.per_day) || self.rules.len() > RULES_MAX {
+    pub fn of_finding(&self, finding: Finding) -> Option<&TaskRule> {
+        self.rules.iter().find(|rule| rule.takes(finding))
+    }
+
+    /// Adds the shipped rule of each finding that has none, for the role that answers requests for help.
+    pub fn add_follow_ups(&mut self) {
+        let shipped: Self = toml::from_str(include_str!("follow_ups.toml")).unwrap_or_default();
+        let role = self.of_finding(Finding::NeedsHelp).map(|it| it.role.clone());
+        for mut rule in shipped.rules {
+            while self.get(&rule.kind).is_some() {
+                rule.kind.push('_');
+            }
+            if self.rules.iter().all(|it| it.finding != rule.finding) {
+                self.rules.push(TaskRule { role: role.clone().unwrap_or(rule.role), ..rule });
+            }
+        }
+    }
+
+    /// Without `has_follow_ups`, as below level 18, the only finding is `needs_help`.
+    pub fn check(&self, has_follow_ups: bool) -> Result<(), Refusal> {
+        let count = |finding| self.rules.iter().filter(|rule| rule.takes(finding)).count();
+        let others = Finding::WORDS[1..].iter().filter(|_| has_follow_ups);
+        let follow_ups: Vec<_> = others.filter_map(|it| Finding::parse(it)).map(count).collect();
+        let rules_max = RULES_MAX + follow_ups.iter().sum::<usize>();
+        if !(1..=200).contains(&self.per_day) || self.rules.len() > rules_max {
             return Err(Refusal::Invalid(format!(
                 "per_day is 1 to 200, and there are up to {RULES_MAX} task rules"
             )));
@@ -64,11 +92,14 @@ impl TaskRules {
         let mut kinds = BTreeSet::new();
         for rule in &self.rules {
             let twice = (!kinds.insert(&rule.kind)).then_some("another rule has this kind");
-            if let Some(fault) = twice.or_else(|| rule.fault()) {
+            if let Some(fault) = twice.or_else(|| rule.fault(has_follow_ups)) {
                 return Err(Refusal::Invalid(format!("task rule {:.64}: {fault}", rule.kind)));
             }
         }
-        if self.rules.iter().filter(|rule| rule.finding.is_some()).count() != 1 {
+        if follow_ups.iter().any(|it| *it > 1) {
+            return Err(Refusal::Invalid("only one task rule may take a finding".to_owned()));
+        }
+        if count(Finding::NeedsHelp) != 1 {
             return Err(Refusal::Invalid(
                 "exactly one task rule must take the finding needs_help".to_owned(),
             ));
@@ -83,6 +114,10 @@ impl TaskRule {
             && self.min_score.is_none_or(|least| score >= least)
     }
 
+    pub fn takes(&self, finding: Finding) -> bool {
+        self.finding.as_deref() == Some(finding.as_str())
+    }
+
     /// Whether its task stands for one current score, and so lapses when that changes.
     pub fn follows_score(&self) -> bool {
         self.model.is_some() && self.count.is_none()
@@ -94,7 +129,7 @@ impl TaskRule {
         f64::from(self.priority) + share.clamp(0.0, 0.999)
     }
 
-    fn fault(&self) -> Option<&'static str> {
+    fn fault(&self, has_follow_ups: bool) -> Option<&'static str> {
         let is_name = |it: &String| {
             (1..=64).contains(&it.len())
                 && it.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_')
@@ -123,8 +158,17 @@ impl TaskRule {
                 "give exactly one of model, cases and finding",
             ),
             (
-                self.finding.as_ref().is_some_and(|it| it != "needs_help"),
+                !has_follow_ups && self.finding.is_some() && !self.takes(Finding::NeedsHelp),
                 "the only finding is needs_help",
+            ),
+            (
+                self.finding.as_ref().is_some_and(|it| Finding::parse(it).is_none()),
+                "the findings are needs_help, real_fall, back_from_hospital, problem_confirmed and visit_due",
+            ),
+            (
+                self.takes(Finding::VisitDue)
+                    && (self.action != Some(TaskAction::Visit) || self.due_days > 0),
+                "visit_due needs the action visit, and takes no due_days",
             ),
             (self.model.is_some() && !selects, "a model needs bands or min_score"),
             (

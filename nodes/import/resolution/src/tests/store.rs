@@ -28,6 +28,14 @@ impl Cluster for Store {
         self.rows.get(&(table.into(), key.into())).cloned()
     }
 
+    fn former_homes(&self, _: &str, _: &str) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn before_handover(&self, _: &str, _: &str, _: bool) -> Vec<[String; 2]> {
+        Vec::new()
+    }
+
     fn local_day(&self) -> i64 {
         schema::calendar::Day::new(2027, 2, 1).days()
     }

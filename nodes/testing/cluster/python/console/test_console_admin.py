@@ -303,7 +303,7 @@ def test_a_rule_is_tried_changed_and_taken_back_without_losing_other_changes(bur
     colleagues = in_force() | {"version": 4, "score_interval_s": 120}
     rpc(bureau, "Rules/Push", {"text": json.dumps(colleagues)})
     browser.click("保存并生效")
-    browser.see("已有新版本生效", "未被受理")
+    browser.see("已有新版本生效", "未能执行")
     assert in_force() == colleagues
     browser.click("放弃修改")
     browser.click("版本 4")
@@ -320,7 +320,7 @@ def test_a_rule_is_tried_changed_and_taken_back_without_losing_other_changes(bur
     browser.fill("确认时限", "2", "危急案件的时限")
     browser.fill("修改说明", "放宽")
     browser.click("保存并生效")
-    browser.see("未被受理")
+    browser.see("未能执行")
     sent = json.loads(browser.script("window.requests.Push.text"))
     assert sent == newer | {"version": 5, "critical": newer["critical"] | {"ack_s": 120}}
     browser.click("深色")

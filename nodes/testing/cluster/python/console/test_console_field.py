@@ -76,10 +76,10 @@ def sign_in_again(browser, name):
 def test_visits_and_assessments_wait_offline_and_arrive_once(office, browser, network):
     # Other tests of this cluster add people without a home.
     due = [it["person"] for it in rpc(office, "FieldWork/ListVisits", {"limit": 500})["visits"]]
-    due = [it for it in due if "home" in it]
-    regions = [it["home"]["region"][:9] for it in due]
+    regions = [it["home"]["region"][:9] for it in due if "home" in it]
     street = max(regions, key=regions.count)
-    first, second, third = [it for it in due if it["home"]["region"].startswith(street)][:3]
+    day = rpc(office, "Tasks/List", {"region": street, "role": "caseworker", "actor": "field.worker"})["tasks"]
+    first, second, third = [it["person"] for it in day if it["action"] == "visit"][:3]
     office.person("field.other", f"caseworker@{street}")
 
     def recorded(table, column):
@@ -88,14 +88,17 @@ def test_visits_and_assessments_wait_offline_and_arrive_once(office, browser, ne
         return [tuple(row.values()) for row in rows]
 
     def open_visit(person):
-        browser.click("今日走访")
-        browser.one(f"a[href$='/visit/{person['resident_key']}']").click()
+        browser.go("/tasks")
+        [task] = [it["task_id"] for it in day if it.get("resident_key") == person["resident_key"]][:1]
+        link = browser.one(f"a[href$='/visit/{person['resident_key']}'], a[href$='/tasks/{task}']")
+        is_task = "/tasks/" in link.get_attribute("href")
+        link.click()
+        if is_task:
+            browser.click("记录上门走访")
         browser.see(person["name"][:2], "走访情况")
 
-    start(browser, network, "field.worker", street, at="/field")
-    facts = rpc(office, "Reports/Query", {"report_id": "visits-due", "parameters": {"region": street}})["facts"]
-    [owed] = [it["value"]["integer"] for it in facts if it["heading"]["name"] == "owed"]
-    browser.see(f"今日名单 {regions.count(street)} 人", f"应访共 {owed:,} 人", first["name"][:2])
+    start(browser, network, "field.worker", street, at="/tasks")
+    browser.see(f"今天还有 {len(day)} 项", first["name"][:2])
     browser.check("field-visits")
     browser.script(LOSE_ONE_ANSWER)
     open_visit(first)
@@ -236,12 +239,12 @@ def test_an_evacuation_is_counted_by_everybody_and_an_old_count_says_so(office, 
 def test_the_list_narrows_to_a_grid_and_somebody_else_is_visited_afterwards(office, browser):
     due = [it["person"] for it in rpc(office, "FieldWork/ListVisits", {"limit": 500})["visits"]]
     home = due[0]["home"]
-    in_grid = rpc(office, "FieldWork/ListVisits", {"grid_id": home["grid_id"], "limit": 500})["visits"]
+    in_grid = rpc(office, "Tasks/List", {"grid_id": home["grid_id"], "role": "caseworker"})["tasks"]
     living = rpc(office, "People/ListResidents", {"kind": "grid", "code": home["grid_id"], "limit": 200})["people"]
     other = next(
         it["resident_key"] for it in living if it["resident_key"] not in {each["resident_key"] for each in due}
     )
-    browser.sign_in(office, "grid.worker", f"caseworker@{home['region']}", at="/field")
+    browser.sign_in(office, "grid.worker", f"caseworker@{home['region']}", at="/tasks")
     browser.resize(TELEPHONE)
     browser.click("片区")
     browser.fill("网格", home["grid_id"])
@@ -252,7 +255,7 @@ def test_the_list_narrows_to_a_grid_and_somebody_else_is_visited_afterwards(offi
     slow = browser.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": SLOW_SESSION})
     browser.reload()
     browser.driver.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", slow)
-    browser.see(home["grid_id"], f"今日名单 {len(in_grid)} 人")
+    browser.see(home["grid_id"], f"今天还有 {len(in_grid)} 项")
 
     browser.click("名单之外的人")
     browser.fill("查找居民", other)
@@ -261,7 +264,8 @@ def test_the_list_narrows_to_a_grid_and_somebody_else_is_visited_afterwards(offi
     browser.click("不在家")
     browser.fill("时间", f"{yesterday:%Y-%m-%dT%H:%M}")
     browser.click("保存走访")
-    browser.click("发件箱")
+    browser.see("今天还有")
+    browser.go("/field/outbox")
     browser.see("已上报", f"{yesterday:%Y-%m-%d %H:%M}")
     visits = office.sql("SELECT resident_key, finding, epoch(done_ts) AS s FROM visit WHERE worker = 'grid.worker'")
     assert visits == [{"resident_key": other, "finding": "not_at_home", "s": yesterday.timestamp()}]

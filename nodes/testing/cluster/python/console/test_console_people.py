@@ -95,7 +95,7 @@ def test_a_caseworker_finds_reads_corrects_and_prints(api, office, browser):
     browser.fill("谁的电话", "子女")
     browser.fill("新号码", "没有")
     browser.click("保存联系方式")
-    browser.see("未被受理")
+    browser.see("未能执行")
     browser.fill("新号码", "19900007003，19900007004")
     browser.click("保存联系方式")
     browser.see("联系方式已保存")
@@ -184,7 +184,8 @@ def test_a_privacy_officer_exports_restricts_and_erases(api, office, browser):
 
 def test_an_officer_records_an_absence_that_a_case_shows(api, office, browser):
     browser.sign_in(office, "absence-officer", f"duty_officer@{api.community}", at="/people/portrait-1")
-    browser.click("登记离家")
+    browser.click("情况变化")
+    browser.click("住院")
     browser.fill("从现在起的天数", "21")
     browser.check("people-absence-form")
     browser.click("确认")

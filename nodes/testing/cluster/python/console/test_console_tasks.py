@@ -106,7 +106,12 @@ def test_from_an_event_to_a_task_its_outcome_and_the_models_figure(api, browser)
     assert api.secure.sql(f"SELECT score FROM v_score_outcome WHERE id = '{task.task_id}'") == [{"score": task.score}]
     assert "outcomes" in api.officer("Models/GetOutcomes", name="fall_risk", version="4").bands[0].hidden
     browser.sign_in(api.secure, "head", f"director@{EAST}")
-    browser.see("跌倒高风险\n15", f"已联系\n{outcomes + 1} ", "险情\n1")
+    browser.see("跌倒高风险\n15", f"已联系\n{outcomes + 1} ", "险情\n1", "各地排名", "每周走势")
+    overview = api("Tasks/GetOverview")
+    assert [(it.region, it.high_risk) for it in overview.places] == [(EAST[:9] + "000", 15), (WEST[:9] + "000", 2)]
+    assert [(it.high_risk, it.alarms) for it in overview.weeks] == [(0, 0)] * 7 + [(17, 1)]
+    (follow_up,) = tasks(api, about="r00")
+    assert (follow_up.kind, follow_up.note) == ("follow_up", "已申请装扶手") and follow_up.retry_on
     browser.check("tasks-director")
 
 
@@ -291,6 +296,35 @@ def test_the_counter_sets_amounts_sees_the_total_and_takes_an_account(api, brows
     browser.click("确认")
     browser.see("已登记送达")
     assert sum(bool(it.delivered) for it in api("Subsidies/ListClaims").claims) == others
+
+
+def test_a_move_is_recorded_on_the_portrait_and_a_stay_in_hospital_on_the_case(api, browser):
+    api.load(resident=[{"resident_key": "wife", "name_mask": "李**", "birth_ym": "1950-01", "household_id": "h06"}],
+             region=[{"code12": EAST, "level1_5": 5, "name": "柳岸社区", "type": "community"}])
+    browser.sign_in(api.secure, "wang", language="en", at="/people/r06")
+    browser.click("Something changed")
+    browser.click("Moved within the district")
+    browser.fill("New address", "柳岸社区杏园3幢2单元201室")
+    browser.click("Stays", within="李**")
+    browser.click("Goes along", within="d06")
+    browser.check("life-move")
+    browser.click("Confirm")
+    browser.see("The new home is", "Moved along")
+    browser.check("life-moved")
+    api("Events/Append", events=[sos("d06")])
+    (case,) = [it for it in api("Alerts/List").alerts if "d06" in it.devices]
+    assert [it.resident_key for it in case.occupants] == ["r06"] and "杏园3幢" in case.address
+    for action in ("ack", "dispatch", "feedback", "close"):
+        api("Alerts/Act", alert_id=case.alert_id, action=action, outcome="taken_to_hospital" * (action == "feedback"))
+    browser.sign_in(api.secure, "desk", "duty_officer", at=f"/desk/{case.alert_id}")
+    browser.see("已送医")
+    browser.check("life-case")
+    browser.click("登记住院")
+    browser.click("确认")
+    browser.see("离家中")
+    browser.go("/overview")
+    browser.see("跌倒高风险", "老年人口")
+    browser.check("life-overview")
 
 
 def test_a_site_changes_which_band_creates_which_task(api, browser):

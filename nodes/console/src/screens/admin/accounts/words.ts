@@ -66,6 +66,8 @@ export const actionLabel = labels({
   acknowledge_uncovered: t("接受险情失去防护", "Acknowledged an uncovered danger"),
   set_task_rules: t("修改任务规则", "Changed the task rules"),
   record_absence: t("登记离家", "Recorded an absence"),
+  record_change: t("登记情况变化", "Recorded a change in a life"),
+  check_change: t("查看同住人和设备", "Saw housemates and devices"),
   end_absence: t("结束离家", "Ended an absence"),
   record_assessment: t("记录评估", "Recorded an assessment"),
   cases: t("查看预警案件", "Saw cases"),

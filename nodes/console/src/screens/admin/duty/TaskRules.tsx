@@ -14,6 +14,13 @@ import { ALERT_KINDS } from "./words";
 
 const MODELS = ["fall_risk", "home_hazard", "activity", "satisfaction"];
 const ACTIONS = { visit: t("上门", "Visit"), call: t("电话联系", "Call"), ask: t("问询", "Ask"), repair: t("维修", "Repair"), inspect: t("检查", "Inspect") };
+const FINDINGS = {
+  needs_help: t("走访时需要帮助", "A visit found that help is needed"),
+  real_fall: t("属实的跌倒", "A real fall"),
+  back_from_hospital: t("出院回家", "Back from hospital"),
+  problem_confirmed: t("任务核查属实", "A task found the problem real"),
+  visit_due: t("探访到期", "A routine visit is due"),
+};
 
 const condition = (label: string): Spec => ({ type: "number", label, isOptional: true, isRare: true });
 
@@ -40,6 +47,7 @@ const RULE: Spec = {
     provider_share: condition(t("占机构服务的比例", "Share of a provider's services")),
     rising: { type: "flag", label: t("须逐日加重", "Must rise each day"), isRare: true },
     lowest_first: { type: "flag", label: t("低分优先", "Lowest score first"), isRare: true },
+    finding: { type: "choice", label: t("或由此生成", "Or from this finding"), options: [["", t("（无）", "(none)")], ...Object.entries(FINDINGS)], isRare: true },
     cases: { type: "choices", label: t("或由这些预警生成", "Or from these cases"), options: ALERT_KINDS, isRare: true },
   },
 };
