@@ -70,9 +70,7 @@ impl Node {
         } = Parts::open(&config).map_err(NodeError::Start)?;
         close(&dir);
         let way = settings.way.clone();
-        #[cfg(test)]
-        let settings = replica::Settings { open_warehouse: warehouse::Warehouse::open, ..settings };
-        let replica = Replica::start(settings, end).await?;
+        let replica = start_replica(settings).await?;
         let newcomer = match Box::pin(newcomer::enter(&config, &way, replica.raft())).await {
             Ok(newcomer) => newcomer,
             Err(error) => {
@@ -171,6 +169,12 @@ impl Node {
         let warehouse = Arc::clone(self.replica.warehouse());
         drop(tokio::task::spawn_blocking(move || warehouse.close()).await);
     }
+}
+
+async fn start_replica(settings: replica::Settings) -> Result<Replica, replica::Error> {
+    #[cfg(test)]
+    let settings = replica::Settings { open_warehouse: warehouse::Warehouse::open, ..settings };
+    Replica::start(settings, end).await
 }
 
 /// What a node keeps is for the service's user alone.

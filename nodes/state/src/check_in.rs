@@ -130,7 +130,7 @@ fn ring_again(state: &mut State, at: At, seen: &Seen<'_>) {
     ids.dedup();
     for id in ids {
         state.write_cases(|cases| {
-            cases::note_new_alarm(cases, at, &id, seen.kind.as_str(), seen.at_us)
+            cases::note_new_alarm(cases, at, &id, seen.kind.as_str(), seen.at_us);
         });
     }
 }

@@ -1,5 +1,5 @@
-//! The blocking methods of [`Warehouse`] that run where DuckDB is. Each is the method of [`Database`] with the same
-//! name, and is documented there.
+//! The blocking methods of [`Warehouse`] that run where DuckDB is. Each is the method with the same name of
+//! [`Database`], or of its field behind `=>`, and is documented there.
 
 use std::{
     borrow::Borrow as _,
@@ -60,12 +60,12 @@ macro_rules! copied {
 copied!(bool, u64, (u64, u64), Month, LakeTimes);
 
 macro_rules! calls {
-    ($($visibility:vis fn $name:ident($($argument:ident: $kind:ty),*) -> $output:ty;)*) => {
+    ($($visibility:vis fn $name:ident($($argument:ident: $kind:ty),*) -> $output:ty $(=> $part:ident)?;)*) => {
         impl Warehouse {$(
             $visibility fn $name(&self, $($argument: $kind),*) -> Result<$output, Error> {
                 let (at, name) = (self.store.address(), stringify!($name));
                 match &self.store.backend {
-                    Backend::Local(database) => database.at(at)?.$name($($argument),*),
+                    Backend::Local(database) => database.at(at)?$(.$part)?.$name($($argument),*),
                     Backend::Child(child) if SETUP.contains(&name) => {
                         child.call_in_every_process(at, name, &($($argument,)*))
                     }
@@ -86,7 +86,7 @@ macro_rules! calls {
                     let ($($argument,)*): ($(<$kind as Argument<'_>>::Received,)*) =
                         jobs::frames::decode(&arguments)?.0;
                     drop(arguments);
-                    let result = database.$name($(<$kind as Argument<'_>>::of(&$argument)),*);
+                    let result = database$(.$part)?.$name($(<$kind as Argument<'_>>::of(&$argument)),*);
                     jobs::frames::send(socket, &Reply::of(database, result))
                 })*
                 _ => Err(io::ErrorKind::InvalidInput.into()),
@@ -100,11 +100,11 @@ calls! {
     pub fn checkpoint() -> bool;
     pub fn compact_tables() -> ();
     pub fn release_free_blocks() -> bool;
-    pub fn count_expired(sweeps: &[Sweep]) -> Vec<Expired>;
+    pub fn count_expired(sweeps: &[Sweep]) -> Vec<Expired> => pool;
 
-    pub fn subject(key: &str, erased: &[Stay]) -> Subject;
-    pub fn readings_about(key: &str, dwelling: &str) -> String;
-    pub(super) fn count_rows(sql: &str) -> (u64, Option<i64>);
+    pub fn subject(key: &str, erased: &[Stay]) -> Subject => pool;
+    pub fn readings_about(key: &str, dwelling: &str) -> String => pool;
+    pub(super) fn count_rows(sql: &str) -> (u64, Option<i64>) => pool;
 
     pub fn sealed() -> Vec<Sealed>;
     pub fn move_out(file: &LakeFile, is_near: bool) -> ();
@@ -121,8 +121,8 @@ calls! {
     pub fn forget_file(file: &LakeFile) -> ();
     pub fn finish_erasures(done: u64) -> ();
 
-    pub fn export(export: &Export, manifest: &Manifest) -> Manifest;
+    pub fn export(export: &Export, manifest: &Manifest) -> Manifest => pool;
     pub(super) fn drop_tables(names: &[String]) -> ();
     pub(super) fn show_city(definitions: &[String], zone: &Zone, catalog: &Catalog) -> ();
-    pub(super) fn start_engine(settings: &EngineSettings) -> ();
+    pub(super) fn start_engine(settings: &EngineSettings) -> () => pool;
 }

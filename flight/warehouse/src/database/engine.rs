@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 use tokio::{runtime::Handle, time::Instant};
 
 use super::{
-    Parameter, cancel::Cancel, guard::Checked, open::Database, parameter::with_literals,
-    pool::Pool, query::classify,
+    Parameter, cancel::Cancel, guard::Checked, parameter::with_literals, pool::Pool,
+    query::classify,
 };
 use crate::Error;
 
@@ -52,14 +52,14 @@ pub struct EngineSettings {
     pub location: String,
 }
 
-impl Database {
+impl Pool {
     pub(super) fn start_engine(&self, settings: &EngineSettings) -> Result<(), Error> {
         let unusable = |why: &str| Error::Internal(format!("no engine can be started: {why}"));
         let make = MAKE_ENGINE.get().ok_or_else(|| unusable("this is not the SQL process"))?;
         let engine = make(settings.clone());
         let sql = format!("SET disabled_optimizers = {}", literal(engine.disabled_optimizers()));
-        self.pool.apart()?.execute_batch(&sql).map_err(|error| classify(&error))?;
-        self.pool.engine.set(engine).map_err(|_| unusable("there is one already"))
+        self.apart()?.execute_batch(&sql).map_err(|error| classify(&error))?;
+        self.engine.set(engine).map_err(|_| unusable("there is one already"))
     }
 }
 

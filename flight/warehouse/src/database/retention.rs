@@ -11,9 +11,8 @@ use schema::table::Table;
 use serde::{Deserialize, Serialize};
 
 use super::layout::{full_name, stored_name};
-use super::open::{Database, one_line};
 use super::person::{Selection, any, keep_digests, selections_of};
-use super::{Warehouse, results::names_below, wire};
+use super::{Warehouse, open::one_line, pool::Pool, results::names_below, wire};
 use crate::Error;
 
 /// The sweeps that this node has carried out, with the condition for the readings that go from files.
@@ -187,10 +186,10 @@ pub(super) fn warnings<'a>(
     read.map(warning).collect()
 }
 
-impl Database {
+impl Pool {
     /// How many rows of each table the sweeps would delete, in the database and in the lake. Blocks.
     pub(super) fn count_expired(&self, sweeps: &[Sweep]) -> Result<Vec<Expired>, Error> {
-        let connection = self.pool.apart()?;
+        let connection = self.apart()?;
         let count = || -> duckdb::Result<Vec<Expired>> {
             let held = Held::find(&connection, &sweeps.iter().collect::<Vec<_>>())?;
             let mut found = Vec::new();

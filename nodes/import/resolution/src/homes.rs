@@ -293,7 +293,12 @@ impl Homes {
         Ok(())
     }
 
-    pub(crate) fn describe(&mut self, cluster: &dyn Cluster, home: usize, records: &mut Vec<Record>) {
+    pub(crate) fn describe(
+        &mut self,
+        cluster: &dyn Cluster,
+        home: usize,
+        records: &mut Vec<Record>,
+    ) {
         if !self.all[home].is_changed {
             return;
         }

@@ -234,7 +234,7 @@ fn who_may_not_be_asked_rings_at_once() {
     let quiet = r#"fall = { resident_s = 50, family_s = 30, quiet = ["22:00", "07:00"] }"#;
     let changes: [&dyn Fn(&mut Street); 3] =
         [&|it| consent(it, false), &|it| drop(set_policy(it, quiet)), &|it| {
-            it.link(Linkage { version: 9, ..Linkage::default() })
+            it.link(Linkage { version: 9, ..Linkage::default() });
         }];
     for change in changes {
         let mut street = site();

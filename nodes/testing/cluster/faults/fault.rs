@@ -14,7 +14,8 @@ use std::time::{Duration, Instant};
 const NEARLY_FULL_BYTES: u64 = 64 << 20;
 /// A node looks at its disk every second.
 const DISK_IS_SEEN_WITHIN: Duration = Duration::from_millis(1_500);
-const CRASHING: &str = "SELECT (repeat('[', 600000) || repeat(']', 600000))::JSON::VARIANT::VARCHAR";
+const CRASHING: &str =
+    "SELECT (repeat('[', 600000) || repeat(']', 600000))::JSON::VARIANT::VARCHAR";
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;
 
@@ -278,7 +279,7 @@ pub(crate) async fn inject(
         Fault::FreezeSqlProcesses => signal_children(cluster, Signal::STOP),
         Fault::CrashingStatement => {
             for process in cluster.nodes.iter() {
-                process.flight().query(CRASHING).await.err().expect("the statement fails");
+                process.flight().query(CRASHING).await.unwrap_err();
             }
         }
         _ => steer(fault, node, cluster.node(node).control.as_ref().unwrap()),

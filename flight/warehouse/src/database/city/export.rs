@@ -19,7 +19,6 @@ use super::super::{
     deep::on_deep_stack,
     lake::measure,
     layout::sql_type_of,
-    open::Database,
     parquet::OPTIONS,
     pool::Pool,
     query::{begin, classify},
@@ -78,7 +77,7 @@ struct Part {
     hash: u64,
 }
 
-impl Database {
+impl Pool {
     /// Completes a manifest that has its district and class, and writes the files that are new. Blocks.
     pub(in crate::database) fn export(
         &self,
@@ -86,7 +85,7 @@ impl Database {
         manifest: &Manifest,
     ) -> Result<Manifest, Error> {
         let mut manifest = manifest.clone();
-        export.run(&self.pool, &mut manifest).map(|()| manifest)
+        export.run(self, &mut manifest).map(|()| manifest)
     }
 }
 

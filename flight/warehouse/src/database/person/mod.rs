@@ -15,7 +15,7 @@ use schema::table::{Mode, Table};
 use schema::{EntityKind, civil, derived};
 use serde::{Deserialize, Serialize};
 
-use super::open::{Database, one_line};
+use super::{open::one_line, pool::Pool};
 use crate::Error;
 
 pub(super) use erase::{erase, keep_digests};
@@ -48,14 +48,14 @@ pub struct Selection {
     pub(super) condition: String,
 }
 
-impl Database {
+impl Pool {
     /// Finds a person in the history. `erased` are the stays of an earlier erasure, which it no longer has. Blocks.
     pub(in crate::database) fn subject(
         &self,
         key: &str,
         erased: &[Stay],
     ) -> Result<Subject, Error> {
-        let connection = self.pool.apart()?;
+        let connection = self.apart()?;
         let found = residence::find(&connection, key, erased)
             .and_then(|(own, shared)| Subject::find(&connection, key, (own, shared), OPEN_END));
         found.map_err(|error| Error::Internal(one_line(&error)))
@@ -67,7 +67,7 @@ impl Database {
         key: &str,
         dwelling: &str,
     ) -> Result<String, Error> {
-        let connection = self.pool.apart()?;
+        let connection = self.apart()?;
         let spans = worn::find(&connection, key, [dwelling])
             .map_err(|error| Error::Internal(one_line(&error)))?;
         Ok(worn::own_rows(

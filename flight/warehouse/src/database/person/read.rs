@@ -7,10 +7,7 @@ use schema::sql::identifier;
 use schema::table::{Column, ColumnType};
 
 use super::Selection;
-use crate::database::{
-    layout::full_name,
-    open::{Database, one_line},
-};
+use crate::database::{layout::full_name, open::one_line, pool::Pool};
 use crate::{Checked, Error, Warehouse};
 
 impl Selection {
@@ -80,10 +77,10 @@ impl Warehouse {
     }
 }
 
-impl Database {
+impl Pool {
     /// The one row of a query for a count and a year.
     pub(in crate::database) fn count_rows(&self, sql: &str) -> Result<(u64, Option<i64>), Error> {
-        let counted = self.pool.apart()?.query_row(sql, [], |row| Ok((row.get(0)?, row.get(1)?)));
+        let counted = self.apart()?.query_row(sql, [], |row| Ok((row.get(0)?, row.get(1)?)));
         counted.map_err(|error| Error::Internal(one_line(&error)))
     }
 }
