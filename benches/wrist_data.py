@@ -82,7 +82,7 @@ def resting(samples: np.ndarray, seconds: int) -> np.ndarray:
 
 def air_pressure(row: dict[str, Any], seconds: int) -> np.ndarray:
     """In Pa. After the recording's end its last five readings repeat."""
-    return np.asarray([*row["air"], *np.resize(row["air"][-5:], seconds)][:seconds], dtype=float) + 101_300
+    return np.asarray([it + 101_300 for it in (*row["air"], *np.resize(row["air"][-5:], seconds))][:seconds], float)
 
 
 def impact(samples: np.ndarray) -> int:

@@ -188,7 +188,8 @@ def test_from_a_fall_through_hospital_and_back_to_a_death(office):
     assert office.today(she) == ["after_fall", "after_hospital"]
     office.visit(api, she, "well")
     assert office.today(she) == []
-    for change, more, why in [("return", {}, "not recorded as away"), ("hospital", {"address": "x"}, "takes no address"),
+    for change, more, why in [("return", {}, "not recorded as away"),
+                              ("hospital", {"address": "x"}, "takes no address"),
                               ("death", {"day": "2999-01-01"}, "future"), ("wedding", {}, "unknown change")]:
         with pytest.raises(grpc.RpcError, match=why):
             office.change(change, she, **more)
