@@ -39,7 +39,7 @@ impl FieldWork for FieldWorkService {
         record_absence after Linearizable => absences::record(api, request).await,
         end_absence => absences::end(api, request).await,
         list_absences after Linearizable => absences::list(api, &request),
-        get_rescue_note after Linearizable => rescue::get(api, &request.resident_key),
+        get_rescue_note after Linearizable => rescue::get(api, &request.resident_key).await,
         set_rescue_note => rescue::set(api, request).await,
         record_assessment => records::assessment(api, &request).await,
         start_evacuation after Linearizable => evacuations::start(api, request).await,

@@ -2,7 +2,7 @@
 
 use authorization::Api;
 use authorization::api::carry_out;
-use authorization::caller::check_sees;
+use authorization::caller::{check_sees, current};
 use handlers::sent;
 use proto::hearth::{RescueNote, SetRescueNoteRequest};
 use state::{CheckInStep, Command, State};
@@ -27,9 +27,19 @@ pub(crate) fn note(state: &State, resident: &str) -> RescueNote {
     }
 }
 
-pub(super) fn get(api: &Api, resident: &str) -> Result<RescueNote, Status> {
+/// Emergency access to a resident's portrait opens the note as well.
+pub(super) async fn get(api: &Api, resident: &str) -> Result<RescueNote, Status> {
+    let is_emergency = {
+        let state = api.replica.machine().read();
+        state.access().emergency_reason(&current(), resident, state.clock_us()).is_some()
+    };
+    if is_emergency {
+        authorization::residents::open(api, resident, None, true).await?;
+    }
     let state = api.replica.machine().read();
-    check_sees(&state, resident)?;
+    if !is_emergency {
+        check_sees(&state, resident)?;
+    }
     if !state.rows().has("resident", resident.as_bytes()) || state.is_restricted(resident) {
         return Err(Status::not_found(format!("no resident \"{resident:.64}\"")));
     }
@@ -46,5 +56,5 @@ pub(super) async fn set(api: &Api, request: SetRescueNoteRequest) -> Result<Resc
     let step = CheckInStep::SetRescueNote { resident: resident_key.clone(), texts, check_in };
     carry_out(api, &Command::StepCheckIn(Box::new(step))).await?;
     api.audit.record_people(("set_rescue_note", TABLE), vec![resident_key.clone()]).await?;
-    get(api, &resident_key)
+    get(api, &resident_key).await
 }

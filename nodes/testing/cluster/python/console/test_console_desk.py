@@ -459,7 +459,7 @@ def test_a_flood_is_folded_can_be_reached_case_by_case_and_is_taken_with_one_not
     desk.fill("统一说明", "小区停电后误报")
     desk.click("全部受理")
     desk.see("成功 99 条，失败 1 条")
-    desk.see("未记录 现在是“已确认”", css="tbody tr:first-child")
+    desk.see("未记录 同事已先受理了这条预警", css="tbody tr:first-child")
     desk.check("desk-flood", expected=["Alerts/Act"])
     assert sum(each.work == "l1_notified" for each in cases.open()) == FLOOD - 100, "nothing unseen is taken"
     desk.click("另有 5 条")

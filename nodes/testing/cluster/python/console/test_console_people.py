@@ -118,7 +118,7 @@ def test_an_officer_breaks_the_glass_for_somebody_outside_their_community(api, o
     browser.fill("紧急事由", "在街上昏倒")
     browser.check("people-emergency-telephone", expected=["People/GetPortrait"])
     browser.click("确认紧急查看")
-    browser.see("麴**", "癫痫", "住址未登记")
+    browser.see("麴**", "癫痫", "住址未登记", "钥匙保管人")
     browser.check("people-portrait-telephone")
     browser.resize(DESK)
     assert {"reason": "在街上昏倒"} in office.sql("SELECT reason FROM access_log WHERE who = 'portrait-night'")
