@@ -244,6 +244,7 @@ mod tests {
             "household",
             "organisation",
             "organisation_place",
+            "rescue_note",
             "resident",
             "subsidy",
         ];
