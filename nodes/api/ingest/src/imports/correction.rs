@@ -149,6 +149,20 @@ pub(super) fn row_writes(
     values: Vec<(&str, Cell)>,
     now_us: i64,
 ) -> Result<Vec<Operation>, Status> {
+    // The newest value stands, and a list may be dated at the end of today.
+    let time_us = match cell(state, table.name, key, "as_of") {
+        Cell::Time(as_of_us) => now_us.max(as_of_us + 1),
+        _ => now_us,
+    };
+    feed_writes("correction", (table, key), values, time_us)
+}
+
+fn feed_writes(
+    feed: &str,
+    (table, key): (&Table, &str),
+    values: Vec<(&str, Cell)>,
+    time_us: i64,
+) -> Result<Vec<Operation>, Status> {
     let (mut cells, mut said, mut operations) = (vec![Cell::text(key)], 0, Vec::new());
     cells.resize(table.columns.len(), Cell::Null);
     for (at, new) in values.into_iter().filter_map(|it| Some((table.position(it.0)?, it.1))) {
@@ -157,13 +171,8 @@ pub(super) fn row_writes(
     if said == 0 {
         return Ok(operations);
     }
-    // The newest value stands, and a list may be dated at the end of today.
-    let time_us = match cell(state, table.name, key, "as_of") {
-        Cell::Time(as_of_us) => now_us.max(as_of_us + 1),
-        _ => now_us,
-    };
     let row = FeedRow { seq: 0, time_us, row: encode_row(&cells).map_err(invalid)? };
-    let feed = format!("correction.{}", table.name);
+    let feed = format!("{feed}.{}", table.name);
     operations.push(Operation::Declare(FeedSpec {
         feed: feed.clone(),
         version: 1,
@@ -223,7 +232,7 @@ fn operations(
     }
     let (mut operations, mut unused) = (Vec::new(), request.values.clone());
     for (table, key, columns) in rows_of(state, resident) {
-        let mut changed = Vec::new();
+        let (mut changed, mut refuted) = (Vec::new(), Vec::new());
         for column in columns {
             let given = unused.remove(&format!("{}.{column}", table.name));
             let Some((text, at)) = given.zip(table.position(column)) else { continue };
@@ -234,12 +243,18 @@ fn operations(
             {
                 operations.extend(withdraw_deaths(state, key)?);
                 changed.push(("death_date", Cell::Null));
+                let deaths = handlers::stored_rows::table("death_case")?;
+                let mut cases = state.rows().having(deaths, "resident_key", key).into_iter();
+                let day = cases.find_map(|case| super::unchanged::day_of_death(&case).cloned());
+                refuted.extend(day.map(|day| ("death_date", day)));
             }
             if new != cell(state, table.name, key, column) {
                 changed.push((*column, new));
             }
         }
         operations.extend(row_writes(state, (table, key), changed, now_us)?);
+        // As an older value it never stands, but tells a list that repeats this death from one with another.
+        operations.extend(feed_writes("refuted", (table, key), refuted, now_us - 1)?);
     }
     match unused.keys().min() {
         Some(name) => Err(invalid(format!("this record has no field \"{name:.64}\" to correct"))),

@@ -142,7 +142,12 @@ fn corrected_columns(base: &Base, plan: &str, table: &Table, cells: &[Cell]) -> 
     Some(columns)
 }
 
-/// All columns of a death, if staff have found the person alive on or after its day.
+/// Of a row of `death_case`: the day of death, or else of the cremation.
+pub(super) fn day_of_death(cells: &[Cell]) -> Option<&Cell> {
+    cells.iter().find(|it| matches!(it, Cell::Date(_)))
+}
+
+/// All columns of a death, if it names no other day than one after which staff have found the person alive.
 fn refuted_death(base: &Base, cells: &[Cell]) -> Option<u64> {
     let (residents, resident) = (civil::table("resident")?, cells.get(1)?.as_text()?);
     let column = residents.position("death_date")?;
@@ -150,9 +155,10 @@ fn refuted_death(base: &Base, cells: &[Cell]) -> Option<u64> {
     let alive = all
         .iter()
         .find(|it| base.staff.wrote(it) && it.column == column && it.cell == Cell::Null)?;
-    let day = base.zone.day(alive.version.time_us);
-    let is_later = cells.iter().any(|it| matches!(it, Cell::Date(it) if i64::from(*it) > day));
-    (!is_later && base.registers.rows.population(base.today()).is_alive(resident))
+    let is_repeated = day_of_death(cells).is_none_or(|day| {
+        all.iter().any(|it| it.column == column && it.version < alive.version && it.cell == *day)
+    });
+    (is_repeated && base.registers.rows.population(base.today()).is_alive(resident))
         .then_some(u64::MAX)
 }
 
