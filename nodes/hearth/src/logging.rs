@@ -27,7 +27,7 @@ const USUAL: &str = "info,openraft=warn,raft_log=warn,chunked_wal=warn,ort=warn"
 /// The log targets that `nodes` stands for in `RUST_LOG`. [`MOVED`] expands `doors`.
 const NODES: [&str; 7] = ["doors", "hearth", "inference", "priority", "replica", "serving", "tls"];
 /// What verbose levels are about beside them.
-const LIBRARIES: [&str; 4] = ["backups", "city", "raft", "sources"];
+const LIBRARIES: [&str; 5] = ["backups", "city", "raft", "sources", "warehouse"];
 /// Log targets of released programs, and where that code is now.
 const MOVED: [(&str, &str); 14] = [
     ("doors", "server"),
