@@ -5,6 +5,9 @@ use std::time::Instant;
 
 /// The kernel counts in hundredths of a second where user programs read it.
 const TICK_US: f64 = 10_000.0;
+/// Where user and system time stand in `stat`, counted from behind the name.
+const OWN_FIELD: usize = 11;
+const CHILDREN_FIELD: usize = 13;
 
 /// The books at one moment.
 #[derive(Debug)]
@@ -48,18 +51,23 @@ fn with_children_us(pid: u32, own: u32) -> anyhow::Result<f64> {
     Ok(stat_us(&format!("/proc/{pid}"))? + if pid == own { 0.0 } else { children_us(pid) })
 }
 
-/// Of the children that run now, such as a node's SQL process.
+/// Of the children that run now, such as a node's SQL process, and of those that have ended.
 pub(crate) fn children_us(pid: u32) -> f64 {
-    launcher::children(pid).iter().filter_map(|it| stat_us(&format!("/proc/{it}")).ok()).sum()
+    let running = launcher::children(pid).into_iter().map(|it| stat_us(&format!("/proc/{it}")));
+    running.chain([times_us(&format!("/proc/{pid}"), CHILDREN_FIELD)]).flatten().sum()
 }
 
 /// User and system time of a thread, or of a process with all its threads, also those that have ended; by its
 /// folder in `/proc`.
 pub(crate) fn stat_us(folder: &str) -> anyhow::Result<f64> {
+    times_us(folder, OWN_FIELD)
+}
+
+fn times_us(folder: &str, field: usize) -> anyhow::Result<f64> {
     let text = std::fs::read_to_string(format!("{folder}/stat"))?;
     // The name, in parentheses, may hold anything.
     let (_, rest) = text.rsplit_once(')').context("no name in stat")?;
-    let ticks = rest.split_whitespace().skip(11).take(2).map(str::parse::<f64>);
+    let ticks = rest.split_whitespace().skip(field).take(2).map(str::parse::<f64>);
     Ok(ticks.sum::<Result<f64, _>>()? * TICK_US)
 }
 
