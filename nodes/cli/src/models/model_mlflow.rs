@@ -17,7 +17,7 @@ macro_rules! python_modules {
 const CONVERTER: &[(&str, &str)] = python_modules!(
     compare ensemble errors estimators export fitted form formula frames from_catboost from_histogram from_lightgbm
     from_skl2onnx from_xgboost graph logistic measures mlflow_folder newton preprocessing probes score scorecard
-    signature table texts thresholds verify
+    signature table texts thresholds tokenized toml_text verify
 );
 /// Takes the converter's folder as its first argument.
 const START: &str = "import sys; sys.path.insert(0, sys.argv[1]); \
