@@ -27,6 +27,7 @@ use tokio::{
 use super::{
     cancel::Cancel,
     deep::spawn_deep,
+    live_lists,
     query::{Head, Outcome, Sink, Task},
     scan::Scan,
     spill,
@@ -102,8 +103,11 @@ pub(super) fn unanswered() -> Error {
 }
 
 fn work_of(store: &Arc<Store>, task: Task) -> Work {
-    let store = Arc::clone(store);
-    Box::new(move |sink, cancel| store.run(task, sink, cancel))
+    let (store, lists) = (Arc::clone(store), live_lists::read_by(task.sql()));
+    Box::new(move |sink, cancel| {
+        let _held = lists;
+        store.run(task, sink, cancel)
+    })
 }
 
 fn rows((outcome, batches, failure): Started) -> Result<Answer, Error> {

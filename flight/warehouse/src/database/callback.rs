@@ -10,12 +10,13 @@ use arrow::{
     array::{Array, ArrayRef, BooleanArray, RecordBatch, UInt32Array, new_null_array},
     buffer::NullBuffer,
     compute::{filter_record_batch, take},
+    datatypes::{DataType, Schema},
 };
 use duckdb::{
     Connection,
     core::{DataChunkHandle, LogicalTypeHandle, LogicalTypeId},
     vscalar::{ArrowFunctionSignature, VArrowScalar},
-    vtab::{BindInfo, InitInfo, TableFunctionInfo, VTab, Value},
+    vtab::{BindInfo, InitInfo, TableFunctionInfo, VTab, Value, to_duckdb_logical_type_for_field},
 };
 
 pub(super) type Failure = Box<dyn std::error::Error>;
@@ -56,6 +57,26 @@ pub(super) trait TableFunction {
         scan: &Self::Scan,
         output: &mut DataChunkHandle,
     ) -> Result<(), Failure>;
+}
+
+pub(super) fn add_columns(bind: &BindInfo, schema: &Schema) -> Result<(), Failure> {
+    for field in schema.fields() {
+        bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
+    }
+    Ok(())
+}
+
+/// Where rows are only counted, DuckDB asks for a column that the table does not have. This fills it.
+pub(super) fn placeholder(
+    output: &DataChunkHandle,
+    place: usize,
+    rows: usize,
+) -> Result<ArrayRef, Failure> {
+    match output.flat_vector(place).logical_type().id() {
+        LogicalTypeId::Boolean => Ok(new_null_array(&DataType::Boolean, rows)),
+        LogicalTypeId::Bigint => Ok(new_null_array(&DataType::Int64, rows)),
+        other => Err(format!("the table has no column of type {other:?} there").into()),
+    }
 }
 
 pub(super) fn register_table<T: TableFunction>(

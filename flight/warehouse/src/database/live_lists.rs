@@ -10,13 +10,11 @@ use arrow::{array::RecordBatch, datatypes::SchemaRef};
 use duckdb::{
     Connection,
     core::{DataChunkHandle, LogicalTypeId},
-    vtab::{
-        BindInfo, InitInfo, record_batch_to_duckdb_data_chunk, to_duckdb_logical_type_for_field,
-    },
+    vtab::{BindInfo, InitInfo, record_batch_to_duckdb_data_chunk},
 };
 use parking_lot::Mutex;
 
-use super::callback::{Arguments, Failure, TableFunction, register_table};
+use super::callback::{Arguments, Failure, TableFunction, add_columns, register_table};
 use super::held::{CHUNK_ROWS, Held};
 use super::host;
 use crate::Error;
@@ -42,6 +40,12 @@ pub(super) fn find(handle: &str) -> Result<Arc<List>, Error> {
     LISTS.find(handle).ok_or_else(|| Error::Query("the list is gone; send it again".to_owned()))
 }
 
+/// The lists of this process that a statement reads. It holds them, so that their owner may replace them meanwhile.
+pub(crate) fn read_by(sql: &str) -> Vec<Arc<List>> {
+    let handles = sql.split("hearth_list('").skip(1).filter_map(|rest| rest.split('\'').next());
+    handles.filter_map(|handle| LISTS.find(handle)).collect()
+}
+
 /// A region's keys are held where DuckDB runs, and a caller's temporary table in the node.
 fn fetch(handle: &str, wants_rows: bool) -> Result<Arc<List>, Error> {
     find(handle).or_else(|_| Ok(Arc::new(host::list(handle.to_owned(), wants_rows)?.decode()?)))
@@ -50,13 +54,6 @@ fn fetch(handle: &str, wants_rows: bool) -> Result<Arc<List>, Error> {
 /// The handle among a function's arguments.
 pub(super) fn handle_in(arguments: &Arguments) -> Result<String, Failure> {
     Ok(arguments.text(0).ok_or("a list is named by its handle, a text")?)
-}
-
-pub(super) fn add_columns(bind: &BindInfo, list: &List) -> Result<(), Failure> {
-    for field in list.schema.fields() {
-        bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
-    }
-    Ok(())
 }
 
 /// A word that nobody guesses.
@@ -89,7 +86,7 @@ impl TableFunction for ListTable {
 
     fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<String, Failure> {
         let handle = handle_in(arguments)?;
-        add_columns(bind, fetch(&handle, false)?.as_ref())?;
+        add_columns(bind, &fetch(&handle, false)?.schema)?;
         Ok(handle)
     }
 

@@ -3,20 +3,20 @@
 use std::sync::Arc;
 
 use arrow::{
-    array::{Array, ArrayRef, BooleanArray, Int64Array, RecordBatch, RecordBatchOptions},
+    array::{Array, ArrayRef, RecordBatch, RecordBatchOptions},
     datatypes::{Field, Schema, SchemaRef},
 };
 use duckdb::{
     Connection,
     core::{DataChunkHandle, LogicalTypeId},
-    vtab::{
-        BindInfo, InitInfo, record_batch_to_duckdb_data_chunk, to_duckdb_logical_type_for_field,
-    },
+    vtab::{BindInfo, InitInfo, record_batch_to_duckdb_data_chunk},
 };
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use super::callback::{Arguments, Failure, TableFunction, register_table};
+use super::callback::{
+    Arguments, Failure, TableFunction, add_columns, placeholder, register_table,
+};
 use super::feed_source::FeedTable;
 use super::held::CHUNK_ROWS;
 use super::host;
@@ -116,9 +116,7 @@ impl<S: Source> TableFunction for LiveTable<S> {
     };
 
     fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<PageRequest, Failure> {
-        for field in S::schema().fields() {
-            bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
-        }
+        add_columns(bind, &S::schema())?;
         // Nobody has the empty key, so NULL gives no row.
         let (host, key) = (arguments.number(0)?, arguments.text(1).unwrap_or_default());
         Ok(PageRequest {
@@ -155,17 +153,12 @@ impl<S: Source> TableFunction for LiveTable<S> {
         let (left, width) = (scan.rest.num_rows(), S::schema().fields().len());
         let rows = left.min(CHUNK_ROWS);
         let mut given = scan.rest.columns().iter();
-        let array = |(place, at): (usize, &usize)| -> ArrayRef {
-            match (*at < width).then(|| given.next()).flatten() {
-                Some(array) => array.slice(0, rows),
-                // Where rows are only counted DuckDB asks for a column that is not there.
-                None if output.flat_vector(place).logical_type().id() == LogicalTypeId::Boolean => {
-                    Arc::new(BooleanArray::from(vec![true; rows]))
-                }
-                None => Arc::new(Int64Array::from(vec![0; rows])),
-            }
+        let array = |(place, at): (usize, &usize)| {
+            let array = (*at < width).then(|| given.next()).flatten();
+            array.map_or_else(|| placeholder(output, place, rows), |it| Ok(it.slice(0, rows)))
         };
-        let chunk = batch_of(scan.columns.iter().enumerate().map(array).collect(), rows)?;
+        let arrays = scan.columns.iter().enumerate().map(array).collect::<Result<_, _>>()?;
+        let chunk = batch_of(arrays, rows)?;
         scan.rest = scan.rest.slice(rows, left - rows);
         record_batch_to_duckdb_data_chunk(&chunk, output)
     }

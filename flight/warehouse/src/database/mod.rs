@@ -28,7 +28,7 @@ mod host;
 pub(crate) mod lake;
 mod layout;
 pub mod lexer;
-mod live_lists;
+pub(crate) mod live_lists;
 mod live_sources;
 mod live_tables;
 mod offsets;

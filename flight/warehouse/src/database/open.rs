@@ -2,7 +2,10 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::atomic::{AtomicU64, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::{Duration, Instant},
 };
 
@@ -21,6 +24,7 @@ use super::{
     pool::{Catalog, Pool},
     predict_function,
     record::Writer,
+    retention::cutoffs,
     scoped,
     store::Address,
     zone::{self, LocalTime},
@@ -155,13 +159,12 @@ impl Database {
             .map_err(classify)?;
         let relations =
             known.map_or_else(|| layout::relations(&connection), Ok).map_err(classify)?;
-        let world = scoped::World::new(&connection, relations, id);
-        let world = world.map_err(classify)?;
+        let world = Arc::new(scoped::World::new(&connection, relations, id).map_err(classify)?);
+        let catalog = Catalog { world, cutoffs: cutoffs(&connection).map_err(classify)? };
         let root = connection.try_clone().map_err(classify)?;
         let writer = Writer::new(connection).map_err(classify)?;
         let recorded = writer.recorded_index();
-        let pool = Pool::new(root, settings.clone(), recorded, world);
-        pool.reload_catalog()?;
+        let pool = Pool::new(root, settings.clone(), recorded, catalog);
         let (writer, durable) = (Mutex::new(writer), AtomicU64::new(recorded));
         Ok(Self { file: file.clone(), writer, lake, pool, local_time, durable, hold })
     }

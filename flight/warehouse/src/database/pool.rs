@@ -35,13 +35,18 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    pub(super) fn new(root: Connection, settings: Settings, recorded: u64, world: World) -> Self {
+    pub(super) fn new(
+        root: Connection,
+        settings: Settings,
+        recorded: u64,
+        catalog: Catalog,
+    ) -> Self {
         Self {
             root: Mutex::new(root),
             idle: Mutex::default(),
             settings,
             recorded: AtomicU64::new(recorded),
-            catalog: Mutex::new(Catalog { world: Arc::new(world), cutoffs: Vec::new() }),
+            catalog: Mutex::new(catalog),
             homes: Places::default(),
             engine: OnceLock::new(),
         }

@@ -14,9 +14,7 @@ use arrow::array::RecordBatch;
 use duckdb::{
     Connection,
     core::{DataChunkHandle, LogicalTypeId},
-    vtab::{
-        BindInfo, InitInfo, record_batch_to_duckdb_data_chunk, to_duckdb_logical_type_for_field,
-    },
+    vtab::{BindInfo, InitInfo, record_batch_to_duckdb_data_chunk},
 };
 use parking_lot::{Mutex, RwLock};
 use schema::civil;
@@ -28,7 +26,7 @@ use super::is_whole;
 use crate::{
     Error,
     database::{
-        callback::{Arguments, Failure, TableFunction, register_table},
+        callback::{Arguments, Failure, TableFunction, add_columns, register_table},
         held::Held,
         host,
         live_lists::random_handle,
@@ -151,9 +149,7 @@ impl TableFunction for FarTable {
 
     fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Bound, Failure> {
         let table = civil::table(SEALED_TABLE).ok_or(SEALED_TABLE)?;
-        for field in table_schema(table).fields() {
-            bind.add_result_column(field.name(), to_duckdb_logical_type_for_field(field)?);
-        }
+        add_columns(bind, &table_schema(table))?;
         let far = LAKES.find(&arguments.number(0)?).ok_or("the lake is closed")?;
         let (after, through, known) =
             (arguments.number(2)?, arguments.number(3)?, far.files.read());

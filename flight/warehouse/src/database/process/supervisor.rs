@@ -182,7 +182,7 @@ impl Shared {
             tracing::error!(%error, "the SQL process did not start; trying again");
             failed_starts += 1;
             if failed_starts >= FAILED_STARTS_MAX {
-                let why = format!("it cannot be started again: {error}");
+                let why = format!("it failed to start {failed_starts} times in a row: {error}");
                 self.restarts.lock().last = Some((Instant::now(), why));
                 self.publish(Err(unless_exhausted(error)));
             }

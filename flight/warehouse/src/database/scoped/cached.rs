@@ -6,7 +6,7 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering},
 };
 
-use arrow::array::{ArrayRef, BooleanArray, Int64Array, RecordBatch};
+use arrow::array::RecordBatch;
 use duckdb::{
     Connection,
     core::{DataChunkHandle, LogicalTypeId},
@@ -17,10 +17,10 @@ use schema::Class;
 use serde::{Deserialize, Serialize};
 
 use super::super::{
-    callback::{Arguments, Failure, TableFunction},
+    callback::{Arguments, Failure, TableFunction, add_columns, placeholder},
     held::CHUNK_ROWS,
     lexer::tokens,
-    live_lists::{List, ListTable, add_columns, find, handle_in, hold},
+    live_lists::{List, ListTable, find, handle_in, hold},
     query::classify,
 };
 use super::places::Places;
@@ -147,7 +147,7 @@ impl TableFunction for CachedTable {
 
     fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<Arc<List>, Failure> {
         let list = find(&handle_in(arguments)?)?;
-        add_columns(bind, &list)?;
+        add_columns(bind, &list.schema)?;
         if list.batches.iter().any(|batch| batch.num_rows() > CHUNK_ROWS) {
             return Err("this is no cached view".into());
         }
@@ -171,20 +171,13 @@ impl TableFunction for CachedTable {
             return Ok(());
         };
         let arrays = columns.iter().enumerate().map(|(place, at)| {
-            let array: ArrayRef = match usize::try_from(*at)
-                .ok()
-                .and_then(|at| batch.columns().get(at))
-            {
+            let array = match usize::try_from(*at).ok().and_then(|at| batch.columns().get(at)) {
                 Some(array) => Arc::clone(array),
-                // Where rows are only counted DuckDB asks for a column that is not there.
-                None if output.flat_vector(place).logical_type().id() == LogicalTypeId::Boolean => {
-                    Arc::new(BooleanArray::new_null(batch.num_rows()))
-                }
-                None => Arc::new(Int64Array::new_null(batch.num_rows())),
+                None => placeholder(output, place, batch.num_rows())?,
             };
-            (place.to_string(), array)
+            Ok((place.to_string(), array))
         });
-        let wanted = RecordBatch::try_from_iter(arrays)?;
+        let wanted = RecordBatch::try_from_iter(arrays.collect::<Result<Vec<_>, Failure>>()?)?;
         record_batch_to_duckdb_data_chunk(&wanted, output)
     }
 }

@@ -41,7 +41,7 @@ pub(super) async fn get(api: &Api, resident: &str) -> Result<RescueNote, Status>
         check_sees(&state, resident)?;
     }
     if !state.rows().has("resident", resident.as_bytes()) || state.is_restricted(resident) {
-        return Err(Status::not_found(format!("no resident \"{resident:.64}\"")));
+        return Err(authorization::residents::nobody(resident));
     }
     Ok(note(&state, resident))
 }

@@ -67,11 +67,6 @@ def query(site, sql):
     return site.get("/v1/sql", token_of(site.owner), {"sql": sql})
 
 
-def restarts(site):
-    _, metrics = site.get("/metrics", token_of(site.owner))
-    return int(re.search(r"^hearth_sql_restarts_total\S* (\d+)", metrics, re.M)[1])
-
-
 def is_running(node, words):
     slots = re.findall(b".{1,1024}", node.config.with_name("in-flight").read_bytes(), re.S)
     running = b"".join(slot.partition(b"\0")[0] for slot in slots).decode()
@@ -109,11 +104,11 @@ def test_hungry_queries_end_alone_under_a_memory_cap(capped):
 
 
 def test_a_statement_that_crashes_is_told_so_and_named_by_doctor(site):
-    before = restarts(site)
+    before = site.sql_restarts()
     status, text = query(site, CRASHING)
     assert status == 400 and "crashed this node's SQL process" in text, text
     assert query(site, "SELECT 1")[0] == 200
-    assert restarts(site) == before + 1
+    assert site.sql_restarts() == before + 1
     assert "it crashed while it ran: SELECT (repeat(?, ?)" in site.run("doctor").stdout
 
 

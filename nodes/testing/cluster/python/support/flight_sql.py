@@ -11,10 +11,13 @@ def rows(connection, sql, parameters=None):
         return cursor.fetch_arrow_table()
 
 
-def ingest(secure, table, data):
+def connect(secure):
     bearer = {"adbc.flight.sql.authorization_header": f"Bearer {token_of(secure.owner)}", TLS_ROOTS: secure.authority}
-    address = f"grpc+tls://{secure.cluster.flight[0]}"
-    with flightsql.connect(address, db_kwargs=bearer, autocommit=True) as connection, connection.cursor() as cursor:
+    return flightsql.connect(f"grpc+tls://{secure.cluster.flight[0]}", db_kwargs=bearer, autocommit=True)
+
+
+def ingest(secure, table, data):
+    with connect(secure) as connection, connection.cursor() as cursor:
         cursor.adbc_ingest(table, data, mode="append")
 
 

@@ -26,12 +26,14 @@ class Node:
         if self.process:
             stop(self.process, how)
 
+    def children(self):
+        tasks = Path(f"/proc/{self.process.pid}/task").glob("*/children")
+        return [int(pid) for it in tasks for pid in it.read_text().split()]
+
     def sql_process(self):
         """The id of the child that runs DuckDB, once it has the warehouse open."""
         def find():
-            tasks = Path(f"/proc/{self.process.pid}/task").glob("*/children")
-            children = [int(pid) for it in tasks for pid in it.read_text().split()]
-            files = ((pid, it.readlink().name) for pid in children for it in Path(f"/proc/{pid}/fd").iterdir())
+            files = ((pid, it.readlink().name) for pid in self.children() for it in Path(f"/proc/{pid}/fd").iterdir())
             return next((pid for pid, name in files if name == "hearth.duckdb"), None)
 
         return until(find, "the SQL process runs", ignoring=OSError)

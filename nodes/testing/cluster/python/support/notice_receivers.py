@@ -3,9 +3,12 @@
 import base64
 import hmac
 import json
+import queue
+import threading
 import time
+from contextlib import contextmanager
 from hashlib import sha256
-from http.server import BaseHTTPRequestHandler
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, quote, urlencode, urlsplit
 
 from standardwebhooks import Webhook
@@ -122,3 +125,14 @@ class Receiver(BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
+
+
+@contextmanager
+def webhook_flags(folder):
+    """The flags of a cluster whose webhook takes every notice."""
+    (folder / "webhook.key").write_text("a key that no receiver checks, of 32 bytes", "utf-8")
+    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
+        server.notices, server.status = queue.Queue(), 200
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield "--webhook", f"http://127.0.0.1:{server.server_port}/", "--webhook-secret", folder / "webhook.key"
+        server.shutdown()

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import ssl
 import subprocess
 import tomllib
@@ -97,6 +98,11 @@ class Secure:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as refused:
             return refused.code, refused.read().decode()
+
+    def sql_restarts(self) -> int:
+        """Of all nodes together."""
+        pages = [self.get("/metrics", token_of(self.owner), node=at)[1] for at in range(len(self.cluster.http))]
+        return sum(int(re.findall(r"^hearth_sql_restarts_total\S* (\d+)", it, re.M)[0]) for it in pages)
 
 
 def token_of(login: Path) -> str:
