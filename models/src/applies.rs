@@ -22,6 +22,24 @@ pub struct Span {
     pub only: Vec<f64>,
 }
 
+impl crate::Manifest {
+    /// Its alert, unless that needs a percentage of a probability, or values that its features cannot have.
+    pub fn possible_alert(&self) -> Option<&crate::Alert> {
+        let alert = self.alert.as_ref()?;
+        let is_probability =
+            !self.bands.is_empty() && self.bands.iter().all(|it| it.min_score <= 1.0);
+        let is_possible = |(name, span): (&str, &Span)| {
+            let Some([least, most]) = self.demands.get(name).and_then(|it| it.range) else {
+                return true;
+            };
+            let mut ends = span.only.iter().copied().chain(span.from).chain([least, most]);
+            ends.any(|it| (least..=most).contains(&it) && span.holds(it as f32))
+        };
+        let mut spans = self.applies.spans().chain(alert.applies.spans());
+        (!(is_probability && alert.min_score > 1.0) && spans.all(is_possible)).then_some(alert)
+    }
+}
+
 impl Applies {
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -109,6 +127,18 @@ mod tests {
              features = ['age', 'alone']\n{applies}"
         );
         Manifest::parse(&text).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn an_alert_that_no_row_can_reach_is_not_possible() {
+        let shipped = include_str!("../zoo/home_hazard_3/manifest.toml");
+        let is_possible = |from: &str, to: &str| {
+            assert!(shipped.contains(from));
+            Manifest::parse(&shipped.replace(from, to)).unwrap().possible_alert().is_some()
+        };
+        assert!(is_possible("{ from = 2.0 }", "{ from = 100.0 }"));
+        assert!(!is_possible("{ from = 2.0 }", "{ from = 120.0 }"));
+        assert!(!is_possible("min_score = 0.6778", "min_score = 67.78"));
     }
 
     #[test]

@@ -24,7 +24,7 @@ fn coverage(api: &OperationsApi, change: Option<&Command>) -> Coverage {
     for (name, versions) in serving {
         let alerts = versions.iter().map(|version| {
             let loaded = api.inference.serving.models.in_memory(&name, version)?;
-            Some(loaded.manifest().alert.clone().map(|it| (it.kind, it.severity)))
+            Some(loaded.manifest().possible_alert().cloned().map(|it| (it.kind, it.severity)))
         });
         coverage.add_model(&name, alerts.collect());
     }

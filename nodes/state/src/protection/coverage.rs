@@ -14,6 +14,9 @@ const NOTICES: &str = "notices";
 /// A rule that waits for more readings or for longer does not cover a hazard such as gas.
 const HAZARD_COUNT_MAX: u32 = 20;
 const HAZARD_FOR_S_MAX: u32 = 900;
+/// How often a detector in alarm is taken to report, and how late a reading may come.
+const READING_EVERY_S: u32 = 10;
+const LATE_S: u32 = 300;
 
 static BUILT_IN: LazyLock<Rules> = LazyLock::new(Rules::default);
 
@@ -137,7 +140,7 @@ fn is_danger(triage: &Triage, kind: &str, severity: Severity) -> bool {
 }
 
 /// Whether a rule fires when its danger is plain, and for a hazard also soon enough.
-fn fires_in_time(rule: &AlertRule) -> bool {
+fn fires_in_time(rules: &Rules, rule: &AlertRule) -> bool {
     let range = rule.kind.parse().ok().map(|kind: Kind| match kind {
         // The highest alarm points of household detectors, in %LEL and ppm.
         Kind::Gas => (0.0, 25.0),
@@ -153,11 +156,35 @@ fn fires_in_time(rule: &AlertRule) -> bool {
                 if rule.below { rule.threshold >= least } else { rule.threshold <= most }
             },
         );
-    // A slope never shows a steady leak.
-    let is_slow = rule.count > HAZARD_COUNT_MAX
+    let mut built_in =
+        BUILT_IN.alerts.iter().filter(|it| (&it.kind, &it.alert) == (&rule.kind, &rule.alert));
+    let is_reversed = built_in.next().is_some_and(|it| it.below != rule.below);
+    let paging_age_s = if rule.paging_age_s == 0 { rules.paging_age_s } else { rule.paging_age_s };
+    // Such an event comes once, and no later one confirms it.
+    let is_single = matches!(rule.kind.parse(), Ok(Kind::Sos | Kind::Help | Kind::Fall));
+    let needs_more =
+        is_single && (rule.count > 1 || rule.slope_per_min.is_some() || rule.for_s > 0);
+    let is_hazard = BUILT_IN.maintenance.hazards.contains(&rule.alert);
+    is_reached
+        && !(is_reversed || needs_more || paging_age_s < LATE_S || is_muted(rules, &rule.kind))
+        && !(is_hazard && is_slow(rule))
+}
+
+/// A slope never shows a steady leak.
+fn is_slow(rule: &AlertRule) -> bool {
+    let every_s = READING_EVERY_S.max(rule.debounce_ms.div_ceil(1_000));
+    let counted_s = rule.count.saturating_sub(1).saturating_mul(every_s);
+    rule.count > HAZARD_COUNT_MAX
+        || counted_s > rule.within_s.min(HAZARD_FOR_S_MAX)
         || rule.for_s > HAZARD_FOR_S_MAX
-        || rule.slope_per_min.is_some();
-    is_reached && !(is_slow && BUILT_IN.maintenance.hazards.contains(&rule.alert))
+        || rule.slope_per_min.is_some()
+}
+
+/// Whether a sensor is ignored as broken after fewer changes than the built-in rules allow, as in a real alarm.
+fn is_muted(rules: &Rules, kind: &str) -> bool {
+    let allowed =
+        BUILT_IN.flapping.iter().find(|it| it.kind == kind).map_or(u32::MAX, |it| it.changes);
+    rules.flapping.iter().any(|it| it.kind == kind && it.mute && it.changes < allowed)
 }
 
 fn of_rules(rules: &Rules) -> Vec<Cover> {
@@ -176,7 +203,7 @@ fn of_rules(rules: &Rules) -> Vec<Cover> {
         }
     };
     for rule in rules.alerts.iter().cloned().chain(rules::of_device_alarms(rules)) {
-        if fires_in_time(&rule) {
+        if fires_in_time(rules, &rule) {
             add(&rule.alert, rule.severity, &[&rule.kind], rule.when);
         }
     }

@@ -2,6 +2,7 @@
 //! is the usual reason for a restore.
 
 use crate::State;
+use crate::protection::{Cover, Coverage, Means, serving_after};
 use schema::calendar::DAY_US;
 use schema::table::{Cell, Table};
 use schema::{civil, utc};
@@ -33,7 +34,26 @@ pub(super) fn undone_settings(restored: &State, later: &State) -> Vec<String> {
     let scheduled: BTreeSet<&str> = later.saved.scheduled().collect();
     let unscheduled = restored.saved.scheduled().filter(|it| !scheduled.contains(it));
     let added = new.difference(&old).map(|it| format!("undone: the new {it}"));
-    added.chain(unscheduled.map(|it| format!("undone: the end of the schedule of {it}"))).collect()
+    let unscheduled = unscheduled.map(|it| format!("undone: the end of the schedule of {it}"));
+    added.chain(unscheduled).chain(uncovered(restored, later)).collect()
+}
+
+/// The dangers whose rule or model is undone.
+fn uncovered(restored: &State, later: &State) -> BTreeSet<String> {
+    let [old, new] = [restored, later].map(|state| {
+        let models = serving_after(state, None, None).into_iter().map(|it| it.0);
+        (Coverage::new(state, &state.monitor.rules), models.collect::<BTreeSet<_>>())
+    });
+    let is_lost = |cover: &&Cover| match cover.means {
+        Means::Rule => new.0.has(cover) && !old.0.has(cover),
+        Means::Model => cover.limits.iter().any(|it| new.1.contains(it) && !old.1.contains(it)),
+        Means::Source | Means::Channel => false,
+    };
+    let covers = new.0.covered();
+    let lost = covers.iter().chain(later.desk.covers.keys()).filter(is_lost);
+    let advice = "`hearth protection list` has all gaps, also those of channels and sources";
+    lost.map(|it| format!("uncovered: {} by {}; {advice}", it.danger, it.limits.join(" ")))
+        .collect()
 }
 
 /// A line for each row of [`REGISTERS`] that differs. Erased people are not named.

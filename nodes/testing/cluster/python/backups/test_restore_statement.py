@@ -166,7 +166,11 @@ def test_nobody_is_left_without_help_and_no_id_is_used_twice(tmp_path):
         api, cli = office.api, office.cli
         api("Cluster/SetChannel", name="wrong", settings='{"robot": {"service": "wecom", "url_file": "url"}}',
             secrets={"url": f"http://127.0.0.1:{office.site.port(1) + 3}/"})
+        rules = json.loads(api("Rules/Get").text)
+        no_gas = [it for it in rules["alerts"] if it["kind"] != "gas"]
+        api("Rules/Push", text=json.dumps(rules | {"version": rules["version"] + 1, "alerts": no_gas}))
         moment = archived(office.config)
+        api("Rules/Push", text=json.dumps(rules | {"version": rules["version"] + 2}))
         api("Cluster/SetChannel", name="wrong")
         api("Events/Append", events=[sos("d02")])
         (case,) = api("Alerts/List").alerts
@@ -179,7 +183,7 @@ def test_nobody_is_left_without_help_and_no_id_is_used_twice(tmp_path):
         statement = office.restore("backup", "restore", "--at", moment)
         api = office.api
         for line in (f"carried over: the open case {case.alert_id}, sos at w02", "channel wrong stays removed",
-                     f"carried over: the request for help {waiting.task_id} of r03",
+                     f"carried over: the request for help {waiting.task_id} of r03", "uncovered: gas_leak by gas",
                      "undone: device d05: dwelling_id is w05 again, not w06; wearer_key is empty again, not r06"):
             assert line in statement
         assert "wrong" not in str(api("Cluster/ListChannels"))
