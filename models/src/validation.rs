@@ -51,7 +51,11 @@ pub fn validate(runtime: &Runtime, package: &Package) -> Result<Validation, Erro
     let (mut golden_rows, mut golden_distance) = (0, 0.0);
     if let Some(golden) = package.golden_for(model.inputs())? {
         golden_rows = golden.len();
-        golden_distance = golden.check(model.as_ref(), manifest.golden.tolerance)?;
+        let check = |model: &dyn Model| golden.check(model, manifest.golden.tolerance);
+        golden_distance = check(model.as_ref()).or_else(|error| {
+            let whole = crate::loading::load_strictly(&runtime.with_whole_batches(), package)?;
+            check(whole.unchecked.as_ref()).map_err(|_| error)
+        })?;
     }
     package.checked_background()?;
     let mut footprint = Footprint {
@@ -74,14 +78,16 @@ pub fn validate(runtime: &Runtime, package: &Package) -> Result<Validation, Erro
 
 /// A model may refuse a value; it may not take more than the process has.
 fn probe(model: &dyn Model, layout: &Layout, footprint: &mut Footprint) -> Result<(), Error> {
-    for value in PROBES {
-        if let Some(inputs) = made_up(model.inputs(), 1, value) {
+    // With steps, the difference of any two columns is large too.
+    let steps = PROBES[3..].iter().flat_map(|it| [(0.0, *it), (0.0, -it)]);
+    for values in PROBES.map(|it| (it, 0.0)).into_iter().chain(steps) {
+        if let Some(inputs) = made_up(model.inputs(), 1, values) {
             succeeds(model.infer(&inputs, &[]).map(drop))?;
         }
     }
     if layout.tokenizer.is_some() {
         // It runs one row at a time, so its largest run is that of a long text.
-        let mut inputs = made_up(model.inputs(), 1, 1.0).unwrap_or_default();
+        let mut inputs = made_up(model.inputs(), 1, (1.0, 0.0)).unwrap_or_default();
         for input in inputs.iter_mut().filter(|it| it.datatype == Datatype::Bytes) {
             input.data = Data::Bytes(vec!["a ".repeat(features::TEXT_CHARS_MAX).into_bytes()]);
         }
@@ -107,7 +113,7 @@ fn probe(model: &dyn Model, layout: &Layout, footprint: &mut Footprint) -> Resul
             begun = Instant::now();
             model.score_batch(Batch::of(&rows, count)).map(drop)
         } else {
-            let Some(inputs) = made_up(model.inputs(), count, 1.0) else { break };
+            let Some(inputs) = made_up(model.inputs(), count, (1.0, 0.0)) else { break };
             begun = Instant::now();
             model.infer(&inputs, &[]).map(drop)
         };
@@ -136,7 +142,9 @@ fn succeeds(outcome: Result<(), Error>) -> Result<bool, Error> {
     }
 }
 
-fn made_up(specs: &[TensorSpec], rows: usize, value: f64) -> Option<Vec<Tensor>> {
+/// The elements of all tensors go from `first` in steps.
+fn made_up(specs: &[TensorSpec], rows: usize, (first, step): (f64, f64)) -> Option<Vec<Tensor>> {
+    let mut values = (0_u32..).map(|at| first + step * f64::from(at));
     let tensor = |spec: &TensorSpec| {
         let open = |(at, size): (usize, &i64)| match (*size, at) {
             (..0, 0) => rows as i64,
@@ -150,7 +158,7 @@ fn made_up(specs: &[TensorSpec], rows: usize, value: f64) -> Option<Vec<Tensor>>
         if elements > ELEMENTS_MAX {
             return None;
         }
-        Tensor::new(&spec.name, shape, data(spec.datatype, elements, value)).ok()
+        Tensor::new(&spec.name, shape, data(spec.datatype, values.by_ref().take(elements))).ok()
     };
     specs.iter().map(tensor).collect()
 }
@@ -173,20 +181,20 @@ fn made_up_rows(
     rows
 }
 
-fn data(datatype: Datatype, elements: usize, value: f64) -> Data {
+fn data(datatype: Datatype, values: impl Iterator<Item = f64>) -> Data {
     match datatype {
-        Datatype::Bool => Data::Bool(vec![value > 0.0; elements]),
-        Datatype::Int8 => Data::Int8(vec![value as i8; elements]),
-        Datatype::Int16 => Data::Int16(vec![value as i16; elements]),
-        Datatype::Int32 => Data::Int32(vec![value as i32; elements]),
-        Datatype::Int64 => Data::Int64(vec![value as i64; elements]),
-        Datatype::Uint8 => Data::Uint8(vec![value as u8; elements]),
-        Datatype::Uint16 => Data::Uint16(vec![value as u16; elements]),
-        Datatype::Uint32 => Data::Uint32(vec![value as u32; elements]),
-        Datatype::Uint64 => Data::Uint64(vec![value as u64; elements]),
-        Datatype::Fp32 => Data::Fp32(vec![value as f32; elements]),
-        Datatype::Fp64 => Data::Fp64(vec![value; elements]),
-        Datatype::Bytes => Data::Bytes(vec![value.to_string().into_bytes(); elements]),
+        Datatype::Bool => Data::Bool(values.map(|it| it > 0.0).collect()),
+        Datatype::Int8 => Data::Int8(values.map(|it| it as i8).collect()),
+        Datatype::Int16 => Data::Int16(values.map(|it| it as i16).collect()),
+        Datatype::Int32 => Data::Int32(values.map(|it| it as i32).collect()),
+        Datatype::Int64 => Data::Int64(values.map(|it| it as i64).collect()),
+        Datatype::Uint8 => Data::Uint8(values.map(|it| it as u8).collect()),
+        Datatype::Uint16 => Data::Uint16(values.map(|it| it as u16).collect()),
+        Datatype::Uint32 => Data::Uint32(values.map(|it| it as u32).collect()),
+        Datatype::Uint64 => Data::Uint64(values.map(|it| it as u64).collect()),
+        Datatype::Fp32 => Data::Fp32(values.map(|it| it as f32).collect()),
+        Datatype::Fp64 => Data::Fp64(values.collect()),
+        Datatype::Bytes => Data::Bytes(values.map(|it| it.to_string().into_bytes()).collect()),
     }
 }
 

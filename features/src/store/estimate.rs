@@ -68,26 +68,38 @@ impl Addition {
 
 /// What a view needs beyond what the store keeps for others.
 pub fn additions(store: &Store, view: &FeatureView) -> Vec<Addition> {
+    needs(store, &[view], true)
+}
+
+/// All that some views need, whether or not it is kept already.
+pub fn totals(store: &Store, views: &[&FeatureView]) -> Vec<Addition> {
+    needs(store, views, false)
+}
+
+fn needs(store: &Store, views: &[&FeatureView], counts_kept: bool) -> Vec<Addition> {
     let mut all = Vec::new();
-    for (&place, demand) in Demands::of([view].into_iter(), &store.kinds).iter() {
-        let kept = store.demands.matching(place, demand).map(|it| it.reach.deepest());
+    for (&place, demand) in Demands::of(views.iter().copied(), &store.kinds).iter() {
+        let kept = store.demands.matching(place, demand).filter(|_| counts_kept);
+        let kept = kept.map(|it| it.reach.deepest());
         let wanted = demand.reach.deepest();
         if kept < Some(wanted) {
             let growth = Growth::Series { part: place.2, kept, wanted };
             all.push(Addition { entity: place.0, kind: demand.kind(place.1), growth });
         }
     }
-    let mut sequences: Vec<_> = view.sequences().iter().map(|it| &it.1).collect();
-    sequences.sort_by_key(|it| (it.kind.as_str(), -it.reach_us()));
-    sequences.dedup_by_key(|it| it.kind.as_str());
-    for sequence in sequences {
+    let sequences =
+        views.iter().flat_map(|view| view.sequences().iter().map(|it| (view.entity(), &it.1)));
+    let mut sequences: Vec<_> = sequences.collect();
+    sequences.sort_by_key(|(entity, it)| (*entity as usize, it.kind.as_str(), -it.reach_us()));
+    sequences.dedup_by_key(|(entity, it)| (*entity, it.kind));
+    for (entity, sequence) in sequences {
         let Some(kind) = store.kinds.resolve(&sequence.kind) else { continue };
-        let (kept_us, wanted_us) =
-            (store.samples.reach_us(view.entity(), kind), sequence.reach_us());
+        let kept_us = if counts_kept { store.samples.reach_us(entity, kind) } else { 0 };
+        let wanted_us = sequence.reach_us();
         if kept_us < wanted_us {
             let (rate_hz, is_acceleration) = (sequence.rate_hz, sequence.is_acceleration());
             let growth = Growth::Sequence { rate_hz, is_acceleration, kept_us, wanted_us };
-            all.push(Addition { entity: view.entity(), kind: Some(kind), growth });
+            all.push(Addition { entity, kind: Some(kind), growth });
         }
     }
     all
@@ -101,9 +113,13 @@ fn series_bytes(part: Part, deepest: Option<Window>, per_day: f64) -> f64 {
         let readings = per_day * stretch_us as f64 / DAY_US as f64;
         let tiles = readings.min((stretch_us / window.hop_us()) as f64);
         // These parts keep several values of a tile.
-        let is_list =
-            matches!(part, Part::Distinct | Part::Histogram | Part::Hours | Part::Episodes);
-        bytes += 10.0 * tiles + if is_list { 4.0 * readings.min(64.0 * tiles) } else { 0.0 };
+        let (kept, each_bytes) = match part {
+            Part::Distinct | Part::Histogram | Part::Hours | Part::Episodes => (64, 4.0),
+            Part::Sample => (crate::SAMPLE_MAX, 8.0),
+            Part::Newest => (crate::NEWEST_MAX, 8.0),
+            _ => (0, 0.0),
+        };
+        bytes += 10.0 * tiles + each_bytes * readings.min(kept as f64 * tiles);
     }
     bytes
 }

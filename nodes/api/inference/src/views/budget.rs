@@ -2,7 +2,7 @@
 
 use crate::Inference;
 use features::FeatureView;
-use features::estimate::{Addition, additions};
+use features::estimate::{Addition, additions, totals};
 use metrics::process::{SMALL_BYTES, memory_budget};
 use schema::EntityKind;
 use schema::calendar::{DAY_US, HOUR_US};
@@ -68,21 +68,33 @@ pub(crate) struct Estimate {
     pub(crate) is_large: bool,
 }
 
+/// The views of a new cluster are no site's choice, and are part of its sizing.
+fn is_shipped(view: &FeatureView) -> bool {
+    scores::Purpose::parse(view.name()).is_some()
+        || view.sequences().iter().any(|it| it.1.is_acceleration())
+}
+
 #[macros::boxed]
 pub(crate) async fn check(inference: &Inference, view: &FeatureView) -> Result<Estimate, Status> {
-    let (needs, district) = {
+    let (needs, (earlier, used_bytes), district) = {
         let state = inference.replica.machine().read();
-        let named = additions(state.features(), view)
-            .into_iter()
-            .map(|it| (it.kind.map(|kind| state.features().kinds().name(kind).to_owned()), it));
+        let store = state.features();
+        let named = |all: Vec<Addition>| -> Vec<_> {
+            all.into_iter()
+                .map(|it| (it.kind.map(|kind| store.kinds().name(kind).to_owned()), it))
+                .collect()
+        };
+        let own = state.scoring().views.in_force().map(|it| &**it).filter(|it| !is_shipped(it));
+        let earlier = (named(totals(store, &own.collect::<Vec<_>>())), store.memory_bytes() as u64);
         let [homes, residents] = ["dwelling", "resident"].map(|it| state.rows().count(it) as f64);
         let planned_homes = inference.limits.planned_homes as f64;
-        (named.collect::<Vec<_>>(), District::planned(homes, residents, planned_homes))
+        (named(additions(store, view)), earlier, District::planned(homes, residents, planned_homes))
     };
     let recorded = if needs.is_empty() { BTreeMap::new() } else { last_day(inference).await? };
     let traffic = |kind: &Option<String>| recorded.get(kind).copied().unwrap_or_default();
-    let bytes =
-        needs.iter().map(|(kind, it)| district.bytes(it, traffic(kind))).sum::<f64>() as u64;
+    let [bytes, earlier_bytes] = [&needs, &earlier].map(|all| {
+        all.iter().map(|(kind, it)| district.bytes(it, traffic(kind))).sum::<f64>() as u64
+    });
     let unsent = needs.iter().filter(|it| !recorded.contains_key(&it.0));
     let unsent: BTreeSet<_> = unsent.map(|it| it.0.as_deref().unwrap_or("readings")).collect();
     let basis = if needs.is_empty() {
@@ -103,12 +115,14 @@ pub(crate) async fn check(inference: &Inference, view: &FeatureView) -> Result<E
         bytes.div_ceil(1 << 20)
     );
     // A backfill holds a second copy.
-    let budget = memory_budget();
+    let unfilled_bytes = earlier_bytes.saturating_sub(used_bytes);
+    let budget =
+        memory_budget().saturating_sub(unfilled_bytes / 2).max(SMALL_BYTES.min(memory_budget()));
     if bytes <= budget {
         return Ok(Estimate { text: estimate, is_large: bytes > SMALL_BYTES });
     }
     Err(Status::failed_precondition(format!(
-        "{estimate}; the budget is {} MiB, half of the spare memory: shorten its sequences and windows, retire \
+        "{estimate}; the budget is {} MiB, half of the memory that other views leave spare: shorten its sequences and windows, retire \
          other views, add memory, or set limits.planned_homes if fewer homes will have devices",
         budget >> 20
     )))

@@ -34,9 +34,7 @@ def memory(pid, label):
 
 def children(node):
     """The jobs that have limited themselves."""
-    tasks = Path(f"/proc/{node.process.pid}/task").glob("*/children")
-    pids = [int(pid) for it in tasks for pid in it.read_text().split()]
-    return [it for it in pids if re.search(r"Max file size +0 ", Path(f"/proc/{it}/limits").read_text())]
+    return [it for it in node.children() if re.search(r"Max file size +0 ", Path(f"/proc/{it}/limits").read_text())]
 
 
 @pytest.fixture(scope="module")
@@ -115,6 +113,14 @@ def test_a_model_with_a_wrong_shape_is_refused(capped, tmp_path, times):
     assert "memory" in refused(capped, "model", "push", model_file(tmp_path, widened(times)), "--name", "wide")
 
 
+def test_a_model_whose_shape_grows_with_the_difference_of_two_columns_is_refused(capped, tmp_path):
+    body = """<int64[1] one = {1}, int64[1] flat = {-1}> {
+        most = ReduceMax(x) least = ReduceMin(x) spread = Sub(most, least) whole = Cast <to = 7> (spread)
+        listed = Reshape(whole, flat) more = Add(listed, one) times = Concat <axis = 0> (one, more)
+        wide = Tile(x, times) y = ReduceMean <axes = [1]> (wide) }"""
+    assert "memory" in refused(capped, "model", "push", model_file(tmp_path, body), "--name", "spread")
+
+
 def test_a_model_is_measured_and_a_call_that_the_node_has_no_memory_for_is_refused(capped, tmp_path):
     activate(capped, model_file(tmp_path, widened(500)), "broad")
     measured = re.search(r"measured: .* a batch of 4096 takes (\d+) MiB", capped.done("model", "show", "broad"))
@@ -163,6 +169,17 @@ def test_a_pilots_view_is_estimated_for_the_whole_district(capped, tmp_path):
     refusal = refused(capped, "view", "push", tmp_path / "breath.toml")
     assert 2000 <= int(re.search(r"adds about (\d+) MiB .* once 3000 homes", refusal)[1]) <= 2500
 
+    pushed = []
+    for entity in ("device", "dwelling", "resident"):
+        text = f'name = "{entity}s"\nentity = "{entity}"\nversion = 1\nfeature = [{{{feature}}}]'
+        (tmp_path / "short.toml").write_text(text.replace("86400", "7200"))
+        pushed.append(capped.run("view", "push", tmp_path / "short.toml"))
+        if pushed[-1].returncode:
+            break
+    for entity in ("device", "dwelling", "resident")[:len(pushed) - 1]:
+        capped.done("view", "retire", f"{entity}s", "1")
+    assert len(pushed) > 1 and "other views leave spare" in pushed[-1].stderr, "each fits, but not all of them"
+
 
 def test_a_workbook_that_would_fill_the_memory_is_refused(capped, tmp_path):
     assert "this import needs about" in refused(capped, "import", roster(tmp_path, 160_000), "--check")
@@ -198,22 +215,17 @@ def test_a_killed_or_frozen_child_fails_only_its_request(capped, tmp_path, how, 
     assert "reading the file" not in capped.run("import", roster(tmp_path, 3), "--check").stderr
 
 
-def sql_restarts(site):
-    metrics = (site.get("/metrics", token_of(site.owner), node=at)[1] for at in range(3))
-    return sum(int(re.search(r"^hearth_sql_restarts_total\S* (\d+)", it, re.M)[1]) for it in metrics)
-
-
 @pytest.mark.parametrize(("sql", "cause"), [
     ("SELECT count(*) FROM (SELECT unnest(range(i, i + 500000)) FROM range(2000) t(i))", "too much memory"),
     ("SELECT (repeat('[', 600000) || repeat(']', 600000))::JSON::VARIANT::VARCHAR", "crashed|too much memory"),
 ])
 def test_a_guilty_statement_gets_its_cause_and_is_not_carried_to_the_next_node(capped, sql, cause):
-    before = sql_restarts(capped)
+    before = capped.sql_restarts()
     for _ in range(2):
         assert re.search(cause, capped.run("sql", sql).stderr)
-    until(lambda: sql_restarts(capped) >= before + 2)
+    until(lambda: capped.sql_restarts() >= before + 2)
     assert capped.sql("SELECT 1 AS n") == [{"n": 1}]
-    assert sql_restarts(capped) == before + 2
+    assert capped.sql_restarts() == before + 2
 
 
 @pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGSTOP])
