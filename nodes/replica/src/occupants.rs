@@ -31,7 +31,15 @@ pub fn of_case(
 ) -> (Vec<Occupant>, u64) {
     let mut keys = state.population().occupants(dwelling);
     // A wearer may have no home in the registers, or another than the device.
-    let personal = state.cases().alerts.get(alert_id).filter(|alert| is_personal(state, alert));
+    let has_moved = |alert: &Alert| {
+        keys.is_empty()
+            && state
+                .homes()
+                .dwelling_of_resident(&alert.resident_key)
+                .is_some_and(|it| it != dwelling)
+    };
+    let personal =
+        state.cases().alerts.get(alert_id).filter(|it| is_personal(state, it) || has_moved(it));
     let absent = personal.map(|alert| alert.resident_key.as_str()).filter(|it| !keys.contains(it));
     keys.extend(absent);
     keys.sort_by_key(|key| *key != resident_key);

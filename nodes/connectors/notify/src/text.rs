@@ -2,6 +2,7 @@
 
 use crate::links::Link;
 use crate::reveal::Revealed;
+use cases::check_in::LATE_HELP;
 use cases::{CheckInResult, Notice, RESIDENT, hears_the_minimum};
 use replica::occupants;
 use schema::identity::{Occupant, scrub};
@@ -57,7 +58,9 @@ impl Content {
         let (mut living, left_out) =
             occupants::of_case(state, &notice.alert_id, &notice.dwelling_id, &notice.resident_key);
         living.retain(|occupant| is_staff || occupant.resident_key == notice.resident_key);
-        let mut residents: Vec<String> = living.iter().map(|it| describe(it, revealed)).collect();
+        let described =
+            living.iter().map(|it| describe(it, revealed) + whereabouts(state, notice, it));
+        let mut residents: Vec<String> = described.collect();
         let (kind, step) = if is_test {
             residents = vec!["测** 80岁".to_owned()];
             ("测试".to_owned(), "测试通知，无需处置".to_owned())
@@ -89,7 +92,16 @@ impl Content {
         } else if !others.is_empty() {
             lines.push(format!("{label}：{}", others.join("、")));
         }
-        lines.push(format!("时间：{}", time(state, notice.raised_us)));
+        if residents.is_empty()
+            && !state.homes().residents_of_dwelling(&notice.dwelling_id).is_empty()
+        {
+            lines.push("登记的住户已去世或迁出".to_owned());
+        }
+        let reopened = state.cases().alerts.get(&notice.alert_id).filter(|it| it.reopened > 0);
+        lines.push(format!(
+            "时间：{}",
+            time(state, reopened.map_or(notice.raised_us, |it| it.opened_us))
+        ));
         lines.extend(about_check_in(state, notice).map(str::to_owned));
         if cases::doubt_in(&notice.reason).is_some() {
             lines.push("设备上报的时间或编号有误，请核实".to_owned());
@@ -120,11 +132,31 @@ fn about_check_in(state: &State, notice: &Notice) -> Option<&'static str> {
         let to_family = "尚未得到本人答复，请联系老人，并点击链接告知情况。";
         return Some(if notice.role == RESIDENT { QUESTION } else { to_family });
     }
-    match state.cases().casework.check_ins.get(&notice.alert_id)?.result? {
-        CheckInResult::Unanswered => Some("已询问，无人应答"),
-        CheckInResult::Help => Some("已询问，答复需要帮助"),
-        CheckInResult::Well | CheckInResult::Moved if notice.what == "closed" => Some("已确认平安"),
-        _ => None,
+    let alert = state.cases().alerts.get(&notice.alert_id)?;
+    let result = state.cases().casework.check_ins.get(&notice.alert_id).and_then(|it| it.result);
+    if notice.what == "closed" {
+        return matches!(result?, CheckInResult::Well | CheckInResult::Moved)
+            .then_some("已确认平安");
+    }
+    let is_late_help = alert.history.iter().any(|it| it.reason.contains(LATE_HELP));
+    // Nobody was asked about what has reopened a case.
+    match result.filter(|_| alert.reopened == 0) {
+        Some(CheckInResult::Unanswered) if !is_late_help => Some("已询问，无人应答"),
+        result => {
+            (is_late_help || result == Some(CheckInResult::Help)).then_some("已询问，答复需要帮助")
+        }
+    }
+}
+
+fn whereabouts(state: &State, notice: &Notice, occupant: &Occupant) -> &'static str {
+    let (homes, key) = (state.homes(), occupant.resident_key.as_str());
+    let is_elsewhere = |home: &str| !notice.dwelling_id.is_empty() && home != notice.dwelling_id;
+    if homes.is_away(key, state.clock_us()) {
+        "（已登记离家）"
+    } else if homes.dwelling_of_resident(key).is_some_and(is_elsewhere) {
+        "（现住别处）"
+    } else {
+        ""
     }
 }
 

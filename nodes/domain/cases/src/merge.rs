@@ -97,8 +97,8 @@ impl Writer<'_> {
         alert.condition = Condition::Firing;
         let is_news = alert.kind != raise.kind && alert.evidence.len() < EVIDENCE_MAX;
         let is_worse = raise.severity < alert.severity || raise.level > alert.level;
-        let keeps_asking =
-            alert.is_checking_in() && crate::check_in::uncertain(self, raise).is_some();
+        let keeps_asking = alert.is_checking_in()
+            && crate::check_in::uncertain(self, addition.hazard, &raise.model).is_some();
         if keeps_asking {
             self.take_over(&mut alert, addition.hazard, "");
         }

@@ -170,7 +170,6 @@ impl Writer<'_> {
 
     fn raise_anew(&mut self, at: At, mut raise: Raise) -> String {
         let (level, reason) = (raise.level, std::mem::take(&mut raise.reason));
-        let uncertain = crate::check_in::uncertain(self, &raise);
         let mut alert = self.new_case(at, raise);
         let reason = reason + absent::allow_for_absences(self, &mut alert);
         let by = if alert.model.is_empty() {
@@ -187,9 +186,7 @@ impl Writer<'_> {
         let id = alert.alert_id.clone();
         let kind = alert.kind.clone();
         let hazard = Hazard { kind: &kind, severity: alert.severity, level };
-        if !uncertain.is_some_and(|finding| {
-            crate::check_in::begin_check_in(self, at, &mut alert, finding, level)
-        }) {
+        if !crate::check_in::begin_check_in(self, at, &mut alert, level) {
             self.tell_at_once(at, &mut alert, hazard, "raised");
         }
         self.keep_alert(alert);

@@ -1,6 +1,7 @@
 //! Cases that nobody is told of, because something larger explains them or people work there: an outage,
 //! a silence. They are recorded, seen, and told when that is over and they are not.
 
+use crate::check_in::begin_check_in;
 use crate::raise::{Hazard, MACHINE, Raise};
 use crate::{Work, Writer};
 use schema::At;
@@ -37,7 +38,13 @@ impl Writer<'_> {
         if matches!(alert.work, Work::New | Work::L1Notified) {
             // Nobody could be quick before it was told.
             alert.opened_us = self.clock_us;
-            self.tell_at_once(at, &mut alert, hazard, "raised");
+            let is_first_finding = hazard.kind == alert.kind
+                && alert.told.is_empty()
+                && alert.once.iter().all(|it| *it == alert.kind)
+                && self.casework.check_ins.get(alert_id).is_none();
+            if !(is_first_finding && begin_check_in(self, at, &mut alert, hazard.level)) {
+                self.tell_at_once(at, &mut alert, hazard, "raised");
+            }
         } else {
             self.set_due(&mut alert);
         }

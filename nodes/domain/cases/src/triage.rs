@@ -86,7 +86,7 @@ impl Triage {
 
     /// Whether the desk rings, and the centre is reminded every few minutes, until somebody takes the case.
     pub fn rings(&self, alert: &Alert) -> bool {
-        self.is_urgent(alert) && !alert.is_checking_in()
+        alert.is_open() && self.is_urgent(alert) && !alert.is_checking_in()
     }
 
     /// The category, then the severity, as one number. The lowest comes first.

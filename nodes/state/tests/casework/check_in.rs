@@ -229,6 +229,34 @@ fn certain_alarms_never_wait_and_end_the_wait_of_others() {
 }
 
 #[test]
+fn stillness_that_outlasts_a_silence_is_asked_about_before_it_rings() {
+    let mut street = site();
+    let wanted = cases::SilenceWanted::new((cases::Scope::Dwelling, "w1"), 600, "fitter", "repair");
+    street.done(&Command::BeginSilence(Box::new(wanted)));
+    let id = find(&mut street, "inactivity");
+    assert!(whom(&street, &id).is_empty());
+    street.wait_s(600);
+    assert!(street.alert(&id).is_checking_in() && !street.rings(&id));
+    assert_eq!(whom(&street, &id).len(), 1);
+    street.wait_s(1_800);
+    assert!(street.rings(&id));
+}
+
+#[test]
+fn the_family_of_somebody_who_has_refused_meanwhile_is_not_asked() {
+    let mut street = site();
+    let (id, _) = asked(&mut street, "inactivity");
+    consent(&mut street, false);
+    street.wait_s(900);
+    assert!(street.rings(&id));
+    assert!(
+        whom(&street, &id).iter().all(|it| !it.ends_with("check_in")),
+        "{:?}",
+        whom(&street, &id)
+    );
+}
+
+#[test]
 fn who_may_not_be_asked_rings_at_once() {
     // The street's clock shows 22:13.
     let quiet = r#"fall = { resident_s = 50, family_s = 30, quiet = ["22:00", "07:00"] }"#;

@@ -12,6 +12,9 @@ const SAME_CALL_US: i64 = 2 * MINUTE_US;
 /// How far a sensor's clock may be behind.
 const CLOCK_SKEW_US: i64 = 5 * MINUTE_US;
 
+/// In the history of the case that a late answer has made ring, before the id of the case that asked.
+pub const LATE_HELP: &str = "help was asked for at the check-in of";
+
 // Stored by position: new ones go last.
 words! { Answer { Well "well", Help "help" } }
 
@@ -74,7 +77,7 @@ pub fn answer(
     if let Some(check_in) = cases.casework.check_ins.get_mut(alert_id) {
         check_in.late_answer = check_in.late_answer.max(Some(by.answer));
     }
-    let reason = format!("help was asked for at the check-in of {alert_id}");
+    let reason = format!("{LATE_HELP} {alert_id}");
     let raise = Raise { severity: Severity::Critical, level: 3, ..Raise::again(&alert, reason) };
     cases.keep_alert(alert);
     if by.answer == Answer::Help {

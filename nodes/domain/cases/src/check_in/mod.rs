@@ -5,7 +5,7 @@ mod answers;
 mod policy;
 mod stages;
 
-pub use answers::{Answer, Answered, answer, moved, overtake_check_in};
+pub use answers::{Answer, Answered, LATE_HELP, answer, moved, overtake_check_in};
 pub(crate) use policy::text_only;
 pub use policy::{CallLimit, CheckInPolicy, Consent, Waits};
 pub(crate) use stages::{

@@ -5,7 +5,7 @@ use crate::duty::{Duty, Person};
 use crate::notices::Telling;
 use crate::receipts::{Receipt, ReceiptStatus};
 use crate::rows::{text, time};
-use crate::{Actor, Alert, Hazard, MACHINE, Notice, RULES, Raise, Transition, Work, Writer};
+use crate::{Actor, Alert, Hazard, MACHINE, Notice, RULES, Transition, Work, Writer};
 use schema::table::Cell;
 use schema::{At, Severity, civil};
 
@@ -18,26 +18,26 @@ const FALL_TAKEN_WITHIN_S: u32 = 15;
 const STILLNESS_TAKEN_WITHIN_S: u32 = 60;
 
 /// What is critical never waits, nor does a fall that a device has reported itself.
-pub(crate) fn uncertain(cases: &Writer<'_>, raise: &Raise) -> Option<Uncertain> {
-    if raise.severity == Severity::Critical {
+pub(crate) fn uncertain(cases: &Writer<'_>, hazard: Hazard<'_>, model: &str) -> Option<Uncertain> {
+    if hazard.severity == Severity::Critical {
         None
-    } else if raise.kind == "fall" {
-        (raise.model != RULES).then_some(Uncertain::Fall)
+    } else if hazard.kind == "fall" {
+        (model != RULES).then_some(Uncertain::Fall)
     } else {
-        let is_other_danger = raise.kind != "inactivity" && crate::triage::is_danger(&raise.kind);
-        (cases.watchers.is_stillness(&raise.kind) && !is_other_danger)
+        let is_other_danger = hazard.kind != "inactivity" && crate::triage::is_danger(hazard.kind);
+        (cases.watchers.is_stillness(hazard.kind) && !is_other_danger)
             .then_some(Uncertain::Stillness)
     }
 }
 
-/// Begins the check-in of a new case. False if nobody may be asked.
+/// Begins the check-in of a case of which nobody has been notified. False if it is certain, or nobody may be asked.
 pub(crate) fn begin_check_in(
     cases: &mut Writer<'_>,
     at: At,
     alert: &mut Alert,
-    finding: Uncertain,
     level: u32,
 ) -> bool {
+    let Some(finding) = uncertain(cases, Hazard::of(alert), &alert.model) else { return false };
     let linkage = std::sync::Arc::clone(&cases.casework.linkage);
     let Some(waits) = linkage.check_in.waits(finding) else { return false };
     let is_quiet = waits.quiet.is_some_and(|span| linkage.is_between(span, cases.clock_us));
@@ -163,11 +163,25 @@ pub(crate) fn advance_check_in(cases: &mut Writer<'_>, at: At, alert: &mut Alert
     }
     let waits = cases.casework.linkage.check_in.waits(check_in.finding);
     let family_until_us = after_s(cases, waits.map_or(0, |it| it.family_s)).min(check_in.until_us);
-    let mut family = Duty::default();
+    let (residents, mut family) =
+        (residents_to_ask(cases, alert, check_in.finding), Duty::default());
+    if residents.is_empty() {
+        // They have died, gone away or refused meanwhile, so staff take over.
+        cases
+            .casework
+            .check_ins
+            .get_mut(&alert.alert_id)
+            .into_iter()
+            .for_each(|it| it.level = it.level.max(2));
+        return ring(cases, at, alert, CheckInResult::Overtaken, None);
+    }
     if !check_in.is_with_family && family_until_us > cases.clock_us {
         cases.add_relatives(alert, &mut family);
         // A spouse who lives there has been asked as a resident.
-        family.people.retain(|it| alert.known_as(&it.key).is_none());
+        family.people.retain(|it| {
+            let theirs = cases.rows.residents_of_relative(&it.key);
+            alert.known_as(&it.key).is_none() && theirs.iter().any(|it| residents.contains(it))
+        });
     }
     match cases.casework.check_ins.get_mut(&alert.alert_id) {
         Some(next) if !family.people.is_empty() => {
