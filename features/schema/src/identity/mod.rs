@@ -38,6 +38,9 @@ pub struct Identity {
     /// Accounts that a bank has reported closed, the newest last. They are stored behind `account_holder`.
     #[serde(skip)]
     pub closed_accounts: Vec<String>,
+    /// The telephones from before staff corrected them, which lists may go on naming. They are stored last.
+    #[serde(skip)]
+    pub former_phones: Vec<String>,
 }
 
 /// Shows nothing, so that no log can.
@@ -74,6 +77,21 @@ impl Identity {
             self.phones = newer.phones;
         }
         self.drop_own_holder();
+    }
+
+    /// A correction by staff.
+    pub fn correct_phones(&mut self, phones: Vec<String>) {
+        let before = std::mem::replace(&mut self.phones, phones);
+        if self.former_phones.is_empty() && before != self.phones {
+            self.former_phones = before;
+        }
+    }
+
+    /// The telephones of a list's line, unless it still says what staff have corrected.
+    pub fn list_phones(&mut self, phones: &[String]) {
+        if !phones.is_empty() && phones != self.former_phones {
+            (self.phones, self.former_phones) = (phones.to_vec(), Vec::new());
+        }
     }
 
     /// One's own account has no separate holder, which would outlast a change of name.

@@ -133,7 +133,10 @@ pub(super) async fn run(
     }
     eprintln!("open tasks that it concerns: {}", done.tasks);
     if done.correction_id != 0 {
-        eprintln!("`hearth import undo {}` reverts it", done.correction_id);
+        eprintln!(
+            "whoever may import lists reverts it with `hearth import undo {}`",
+            done.correction_id
+        );
     }
     print_table!(format, for it in done.devices.iter() => {
         device_id, kind, room, wearer_key, fate,

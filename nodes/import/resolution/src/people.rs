@@ -197,12 +197,14 @@ impl People {
             ),
             document: take(gains_number, &old.document, &new.document),
             birth: take(is_reliable || new.birth.starts_with(&old.birth), &old.birth, &new.birth),
-            phones: if corrects || old.phones.is_empty() { new.phones.clone() } else { Vec::new() },
             bank: new.bank.clone(),
             account_holder: new.account_holder.clone(),
             bank_account: new.bank_account.clone(),
             ..Identity::default()
         });
+        if corrects || old.phones.is_empty() {
+            known.identity.list_phones(&new.phones);
+        }
         if gains_number || known.is_female.is_none() {
             known.is_female = listed.is_female.or(known.is_female);
         }

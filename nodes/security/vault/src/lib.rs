@@ -47,6 +47,9 @@ fn random<const N: usize>() -> Result<[u8; N], Error> {
     Ok(bytes)
 }
 
+/// Marks a former telephone among an entry's closed accounts, which older programs keep as they are.
+const FORMER_PHONE: &str = "tel:";
+
 /// The one spelling by which a name, a number or a telephone is found.
 fn search_term(text: &str) -> String {
     let document = Document::parse(text).ok().map(|it| it.as_str().to_owned());
@@ -188,7 +191,8 @@ impl Vault {
         let mut bytes = bytes.ok_or(Error::TooLong)?;
         let later =
             [&identity.bank, &identity.account_holder].into_iter().chain(&identity.closed_accounts);
-        let later: Vec<String> = later.map(|it| it.replace('\0', "")).collect();
+        let former = identity.former_phones.iter().map(|it| format!("{FORMER_PHONE}{it}"));
+        let later: Vec<String> = later.map(|it| it.replace('\0', "")).chain(former).collect();
         bytes.extend(later.join("\0").trim_end_matches('\0').bytes());
         let ciphertext = self.encrypt(key, bytes)?;
         let mut tags = vec![self.fingerprint(identity).unwrap_or_default()];
@@ -202,7 +206,10 @@ impl Vault {
         let mut later =
             later.split(|it| *it == 0).map(|it| String::from_utf8_lossy(it).into_owned());
         let [bank, account_holder] = [(); 2].map(|()| later.next().unwrap_or_default());
-        Ok(Identity { bank, account_holder, closed_accounts: later.collect(), ..identity })
+        let (former, closed_accounts): (Vec<_>, _) =
+            later.partition(|it| it.starts_with(FORMER_PHONE));
+        let former_phones = former.iter().map(|it| it.replace(FORMER_PHONE, "")).collect();
+        Ok(Identity { bank, account_holder, closed_accounts, former_phones, ..identity })
     }
 
     pub fn get(&self, identities: &Identities, key: &str) -> Result<Option<Identity>, Error> {

@@ -181,6 +181,19 @@ fn hospital(state: &State, day: &str) -> Result<AbsenceStep, Status> {
     Ok(AbsenceStep::Record { from_us: state.clock_us(), until_us, reason: "hospital".to_owned() })
 }
 
+/// Who had a key, and how to get in, would mislead rescuers at the new home.
+fn forget_old_door(state: &State, person: &str, now_us: i64) -> Result<Vec<Operation>, Status> {
+    let noted = ["key_holder", "advice"]
+        .into_iter()
+        .filter(|it| state.rows().text("rescue_note", person, it).is_some());
+    row_writes(
+        state,
+        (table("rescue_note")?, person),
+        noted.map(|it| (it, Cell::Null)).collect(),
+        now_us,
+    )
+}
+
 impl Plan {
     /// Adds what the change means for one person, apart from a new home.
     fn add_person(
@@ -230,14 +243,15 @@ fn plan(
     now_us: i64,
 ) -> Result<Plan, Status> {
     let home = Home::of(state, request)?;
-    let devices = home.devices(state, change, &request.devices);
+    // A repeat changes nothing.
+    let is_there = |to: &Destination| home.dwelling == Some(&to.home.dwelling);
+    let moved = if to.is_some_and(is_there) { Change::Return } else { change };
+    let devices = home.devices(state, moved, &request.devices);
     let mut plan = Plan::default();
     for person in &home.people {
         plan.add_person(state, (change, request), person, now_us)?;
         plan.answer.tasks += state::tasks::of_resident(state, person).len() as u32;
     }
-    // A repeat changes nothing.
-    let is_there = |to: &Destination| home.dwelling == Some(&to.home.dwelling);
     if matches!(change, Change::Move | Change::Leave) && !to.is_some_and(is_there) {
         home.check_rest(request, &devices)?;
     }
@@ -259,6 +273,9 @@ fn plan(
                 living: &request.living,
             };
             plan.operations = relocation.operations(state, now_us)?;
+            for person in &home.people {
+                plan.operations.extend(forget_old_door(state, person, now_us)?);
+            }
         }
         plan.answer.address.clone_from(&to.home.address);
     }

@@ -7,7 +7,6 @@
 use super::base::Base;
 use registers::Registers;
 use registers::feeds::{Origin, Version, bit};
-use registers::imports::CORRECTION;
 use resolution::{Remark, Resolved, Row, TableRows};
 use schema::civil::{self, WEARER, WEARING};
 use schema::table::{Cell, Table, decode_row};
@@ -41,10 +40,7 @@ pub(super) struct StaffFeeds(BTreeMap<usize, String>);
 
 impl StaffFeeds {
     pub(super) fn of(registers: &Registers) -> Self {
-        let feeds = registers.feeds.iter().filter(|feed| {
-            let has = |column: &str| feed.spec.columns.iter().any(|it| it == column);
-            feed.spec.department == CORRECTION || (has(WEARER) && !has("kind"))
-        });
+        let feeds = registers.feeds.iter().filter(|it| it.spec.is_of_staff());
         Self(feeds.map(|it| (it.number.into(), it.spec.table.clone())).collect())
     }
 

@@ -59,8 +59,8 @@ fn corrected(
     }
     if !request.phones.is_empty() {
         let phones = request.phones.iter().map(|it| parse(it, "telephone number", identity::phone));
-        known.phones = phones.collect::<Result<_, _>>()?;
-        known.phones.retain(|it| !it.is_empty());
+        let phones = phones.filter(|it| !it.as_ref().is_ok_and(String::is_empty));
+        known.correct_phones(phones.collect::<Result<_, _>>()?);
     }
     if let Some(text) = &request.bank_account {
         known.set_bank_account(parse(text, "bank account", identity::bank_account)?);

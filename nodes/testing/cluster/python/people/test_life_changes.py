@@ -145,9 +145,13 @@ def test_a_household_that_moves_together_keeps_its_key_and_can_be_undone(office)
     households = f"SELECT DISTINCT household_id FROM resident WHERE resident_key IN ('{he.key}', '{she.key}')"
     before = office.api.secure.sql(households)
     asked = {"address": new, "housemates": [she.key], "devices": [he.watch], "rest_stays": True}
+    office.api("FieldWork/SetRescueNote", resident_key=he.key, key_holder="邻居", advice="有狗", medical="糖尿病")
     done = office.change("move", he, **asked)
+    note = office.api("FieldWork/GetRescueNote", resident_key=he.key)
+    assert (note.key_holder, note.advice, note.medical) == ("", "", "糖尿病")
     assert {it.device_id: it.fate for it in done.devices} == {he.watch: "moves", she.watch: "unused"}
-    assert office.change("move", he, **asked).correction_id == 0
+    again = office.change("move", he, **asked)
+    assert (again.correction_id, {it.fate for it in again.devices}) == (0, {"stays"})
     assert (office.alarm(he.watch).address, office.person(she).home.address) == (new, new)
     assert office.api.secure.sql(households) == before
     office.api("People/UndoCorrection", correction_id=done.correction_id)
@@ -214,6 +218,45 @@ def test_a_correction_and_a_refuted_death_outlast_unchanged_lists(office):
     she.living = "住养老机构"
     office.roster([she])
     assert office.person(she).living == "institution"
+
+
+def test_a_corrected_telephone_outlasts_an_unchanged_roster(office):
+    she = Person(door())
+    office.roster([she])
+
+    def listed(phone):
+        headings = ("姓名", "身份证号", "住址", "居住情况", "联系电话")
+        office.send("老年人花名册", headings, [(she.name, she.number, she.address, she.living, phone)])
+        return list(office.api("People/Reveal", key=she.key).people[0].phones)
+
+    assert listed("13800000001") == ["13800000001"]
+    office.api("People/SetIdentity", key=she.key, phones=["13800000002"])
+    assert listed("13800000001") == ["13800000002"]
+    assert listed("13800000003") == ["13800000003"]
+    assert listed("13800000001") == ["13800000001"]
+
+
+def test_a_feed_that_repeats_its_row_does_not_take_a_watch_back(office):
+    secure, people = office.api.secure, [Person(door()) for _ in range(3)]
+    office.roster(people)
+    watch, spec, rows = people[0].watch, secure.folder / "feed.toml", secure.folder / "rows.csv"
+    spec.write_text('feed = "watches"\nversion = 1\ndepartment = "vendor"\ntable = "device"\n'
+                    'columns = ["dwelling_id", "kind", "wearer_key"]')
+    secure.done("feed", "push", spec)
+
+    def feed(wearer):
+        (home,) = secure.sql(f"FROM resident JOIN household USING (household_id) WHERE resident_key = '{wearer.key}'")
+        rows.write_text("device_id,dwelling_id,kind,wearer_key,as_of\n"
+                        f"{watch},{home['dwelling_id']},wear,{wearer.key},{datetime.now(UTC).isoformat()}\n")
+        secure.done("feed", "load", "watches", rows)
+        case = office.alarm(watch)
+        return case.resident_key, case.address
+
+    first, second, third = ((it.key, it.address) for it in people)
+    assert feed(people[0]) == first
+    office.api("Feeds/SetDevice", device_id=watch, resident_key=people[1].key, is_worn=True)
+    assert feed(people[0]) == second
+    assert feed(people[2]) == third
 
 
 def test_a_due_visit_is_a_task_and_whoever_loses_access_releases_their_work(office):
