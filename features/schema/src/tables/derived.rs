@@ -38,3 +38,14 @@ fn shaped_like(name: &'static str, other: &str) -> Table {
     let columns = civil::table(other).map_or(&[][..], |table| table.columns);
     Table { name, mode: Mode::Current, key: 1, columns }
 }
+
+/// In a version of `register_history`, the first key if a feed has sent values that are older than the row.
+pub const EARLIER: &str = "earlier";
+
+/// Whether a register's past goes by the rows' `as_of`. A chronicle's rows have a time of their own, and a device's
+/// readings stay with the home and wearer that it had when they came.
+pub fn is_dated(table: &Table) -> bool {
+    table.position("as_of").is_some()
+        && table.name != "device"
+        && crate::Chronicle::all_of(table).is_empty()
+}

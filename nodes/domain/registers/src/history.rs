@@ -1,6 +1,7 @@
 //! What a register row said, and from which entry on: one row of `register_history` a change, so that
 //! features can be made again as of a moment in the past.
 
+use crate::feeds::{Write, bit};
 use crate::{Registers, Writer};
 use schema::table::{Cell, ColumnType, Mode, Table};
 use schema::{At, CellRef, Changes, Chronicle, EntityKind, civil, derived};
@@ -105,12 +106,34 @@ impl Writer<'_> {
     pub fn keep_history(&mut self, table: &Table, key: &str, row: Option<&[Cell]>) {
         keep_history(self.changes, (self.at.index, self.at.time_us), (table, key, row));
     }
+
+    /// Records a feed's values that are older than the stored row. The version repeats that row, and has them under
+    /// [`derived::EARLIER`], so whatever reads or erases versions by their key needs to know nothing of them.
+    pub(crate) fn keep_earlier(&mut self, table: &Table, write: &Write<'_>) -> Option<()> {
+        let held = table
+            .position("as_of")
+            .filter(|_| derived::is_dated(table) && self.has_history(table))?;
+        let row = self.registers.rows.get(table.name, &table.key_of(write.cells).ok()?)?;
+        matches!(row.get(held)?, Cell::Time(it) if *it > write.version.time_us).then_some(())?;
+        // Forgetting somebody empties these only in the row itself.
+        let identifiers = crate::forgotten::identifiers(table).fold(0, |all, at| all | bit(at));
+        let (time, stated) = (Cell::Time(write.version.time_us), write.columns & !identifiers);
+        let earlier = cells(table, |at| {
+            let is_stated = at < table.key || stated & bit(at) != 0;
+            if at == held { Some(&time) } else { write.cells.get(at).filter(|_| is_stated) }
+        });
+        let both = format!("{{\"{}\":{earlier},{}", derived::EARLIER, &whole(table, &row)[1..]);
+        let position = self.changes.next_register_row();
+        let at = (self.at.index, self.at.time_us);
+        append(self.changes, at, position, (table, &key_text(table, &row), Some(both)));
+        Some(())
+    }
 }
 
 /// A row as a table has it from an entry on; one that is gone has no cells.
 pub fn keep_history(changes: &mut Changes, at: (u64, i64), row: (&Table, &str, Option<&[Cell]>)) {
-    let position = changes.next_register_row();
-    append(changes, at, position, row);
+    let (position, (table, key, row)) = (changes.next_register_row(), row);
+    append(changes, at, position, (table, key, row.map(|row| whole(table, row))));
 }
 
 /// Records a row of [`derived::ATTRIBUTION`]. The first of its key holds from the start of the entry, which spares
@@ -118,17 +141,21 @@ pub fn keep_history(changes: &mut Changes, at: (u64, i64), row: (&Table, &str, O
 pub fn keep_attribution(changes: &mut Changes, at: At, row: &[Cell], is_first: bool) {
     let (table, (place, events)) = (&derived::ATTRIBUTION, changes.next_register_row());
     let position = (place, if is_first { 0 } else { events });
-    append(changes, (at.index, at.time_us), position, (table, &key_text(table, row), Some(row)));
+    append(
+        changes,
+        (at.index, at.time_us),
+        position,
+        (table, &key_text(table, row), Some(whole(table, row))),
+    );
 }
 
 fn append(
     changes: &mut Changes,
     (log_index, time_us): (u64, i64),
     (place, events): (u32, u32),
-    (table, key, row): (&Table, &str, Option<&[Cell]>),
+    (table, key, cells): (&Table, &str, Option<String>),
 ) {
     let Some(history) = *HISTORY else { return };
-    let cells = row.map(|row| cells(table, row));
     let said = [
         CellRef::Text(table.name),
         CellRef::Text(key),
@@ -141,15 +168,19 @@ fn append(
     changes.append_plain(history, &said);
 }
 
-/// The cells that are not empty as a JSON object: times in microseconds and dates in days since 1970.
+/// The cells that are not empty.
+fn whole(table: &Table, row: &[Cell]) -> String {
+    cells(table, |at| row.get(at).filter(|cell| !matches!(cell, Cell::Null | Cell::Reasons(_))))
+}
+
+/// Some cells as a JSON object: times in microseconds and dates in days since 1970.
 /// A real number is written so that it leads back to its bits.
-fn cells(table: &Table, row: &[Cell]) -> String {
+fn cells<'a>(table: &Table, cell_at: impl Fn(usize) -> Option<&'a Cell>) -> String {
     const USUAL_BYTES: usize = 512;
     let mut text = Vec::with_capacity(USUAL_BYTES);
     text.push(b'{');
     for (at, name) in BY_NAME.get(table.name).into_iter().flatten() {
-        let said = row.get(*at).filter(|cell| !matches!(cell, Cell::Null | Cell::Reasons(_)));
-        let Some(cell) = said else { continue };
+        let Some(cell) = cell_at(*at) else { continue };
         if text.len() > 1 {
             text.push(b',');
         }
@@ -270,6 +301,6 @@ mod tests {
             Cell::Real(f64::NAN),
         ]);
         let want = r#"{"bmi":"NaN","chronic_codes":["I10"],"drugs_n":-2,"resident_key":"居\"1"}"#;
-        assert_eq!(cells(table, &row), want);
+        assert_eq!(whole(table, &row), want);
     }
 }

@@ -1,5 +1,6 @@
 //! Rows of a department's feed into its table.
 
+use super::corrections;
 use super::spec::FeedSpec;
 use super::{Merged, Version, Write};
 use crate::Writer;
@@ -14,6 +15,8 @@ use std::sync::Arc;
 /// Feeds in one cluster. Imports need one for each plan and register.
 const FEEDS_MAX: usize = 256;
 const FEEDS_WITH_IMPORTS_MAX: usize = 4_096;
+/// From this level on a late row is kept in the history, and a repeated value replaces no correction.
+const DATED_LEVEL: u32 = 18;
 
 /// One row as it came, in the encoding of [`schema::table::encode_row`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,6 +73,8 @@ struct Feeding {
     released: Vec<u64>,
     /// All rows of an imported table have one number, so a known number does not make a repeat.
     shares_seq: bool,
+    /// The feeds whose values this one's repeated values do not replace. An import leaves those out itself.
+    staff: Vec<usize>,
 }
 
 enum Outcome {
@@ -142,7 +147,12 @@ impl Writer<'_> {
             return Err(Refusal::Precondition(said));
         };
         let released = self.registers.feeds.released(&spec.table);
-        Ok(Feeding { number, spec, table, released, shares_seq })
+        let mut staff = Vec::new();
+        if self.registers.level >= DATED_LEVEL && !shares_seq && !spec.is_of_staff() {
+            let feeds = self.registers.feeds.iter().filter(|it| it.spec.table == spec.table);
+            staff.extend(feeds.filter(|it| it.spec.is_of_staff()).map(|it| usize::from(it.number)));
+        }
+        Ok(Feeding { number, spec, table, released, shares_seq, staff })
     }
 
     /// A row with the site's own columns is stored as several, and counts as applied if one of them is.
@@ -295,8 +305,15 @@ impl Writer<'_> {
         let version = if told.gone { version.taking_back() } else { version };
         let said = if told.gone { u64::MAX } else { told.said };
         let columns = feeding.spec.owned(table) & said & self.registers.agreed_columns(table.name);
-        let write = Write { cells, columns, version, released: &feeding.released };
+        let mut write = Write { cells, columns, version, released: &feeding.released };
         let key = table.key_of(cells).map_err(|error| error.to_string())?;
+        if !feeding.staff.is_empty()
+            && !told.gone
+            && let Some(stored) = self.registers.rows.standing(table, &key)
+        {
+            write.columns &=
+                !corrections::corrected_columns(table, &stored, &write, &feeding.staff);
+        }
         self.announce_row(table, cells);
         crate::past::keep_late(self, table, &write);
         let was_gone = self.put_back(table, cells);
@@ -317,6 +334,10 @@ impl Writer<'_> {
         {
             self.learn_row(table, row);
             self.changes.upsert(table, row);
+        }
+        let is_news = matches!(merged, Ok(Merged::Written { .. } | Merged::Superseded));
+        if is_news && !told.gone && self.registers.level >= DATED_LEVEL {
+            self.keep_earlier(table, &write);
         }
         merged.map_err(|error| error.to_string())
     }

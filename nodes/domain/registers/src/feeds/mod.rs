@@ -1,5 +1,6 @@
 //! Department feeds: what each may write, how far it has come, and which row of two is the newer one.
 
+mod corrections;
 mod delta;
 mod ingest_rows;
 mod merge;
