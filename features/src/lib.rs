@@ -22,7 +22,9 @@ pub mod views;
 pub mod windows;
 
 pub use aggregates::aggregate::Aggregate;
-pub use aggregates::part::{DEVICES_MAX, DeviceId, DeviceReading, EPISODE_GAP_US, Part};
+pub use aggregates::part::{
+    DEVICES_MAX, DeviceId, DeviceReading, EPISODE_GAP_US, NEWEST_MAX, Part, SAMPLE_MAX,
+};
 pub use aggregates::summary::{Reading, Summary, Tile};
 pub use expressions::{CLOCK_HOUR, Expression, ExpressionError, Operation, Step};
 pub use sequences::{

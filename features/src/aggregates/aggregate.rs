@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::aggregates::part::Part;
+use crate::aggregates::part::{NEWEST_MAX, Part};
 use crate::aggregates::rhythm::Rhythm;
 use crate::windows::window::Window;
 use schema::EntityKind;
@@ -16,25 +16,35 @@ macro_rules! aggregates {
             $($(#[$doc])* $name,)*
             /// From 1 to 99.
             Percentile(u8),
+            /// A percentile of readings in a view with `exact_quantiles`. It has the same name.
+            Quantile(u8),
+            /// The value of the reading that is so many from the end, from 2 to [`NEWEST_MAX`].
+            NthLast(u8),
         }
 
         impl fmt::Display for Aggregate {
             fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
                     $(Self::$name => out.write_str($text),)*
-                    Self::Percentile(50) => out.write_str("median"),
-                    Self::Percentile(percent) => write!(out, "p{percent}"),
+                    Self::Percentile(50) | Self::Quantile(50) => out.write_str("median"),
+                    Self::Percentile(percent) | Self::Quantile(percent) => write!(out, "p{percent}"),
+                    Self::NthLast(nth) => write!(out, "last{nth}"),
                 }
             }
         }
 
         impl Aggregate {
-            /// With the median for all percentiles.
-            pub const ALL: &[Self] = &[$(Self::$name,)* Self::Percentile(50)];
+            /// With one each for the percentiles and for the readings before the last.
+            pub const ALL: &[Self] = &[$(Self::$name,)* Self::Percentile(50), Self::NthLast(2)];
 
             /// What has to be kept of the readings for it.
             pub const fn part(self) -> Part {
-                match self { $(Self::$name => Part::$part,)* Self::Percentile(_) => Part::Histogram }
+                match self {
+                    $(Self::$name => Part::$part,)*
+                    Self::Percentile(_) => Part::Histogram,
+                    Self::Quantile(_) => Part::Sample,
+                    Self::NthLast(_) => Part::Newest,
+                }
             }
         }
 
@@ -131,6 +141,12 @@ impl Aggregate {
     }
 
     /// Whether a feature has to say which hour of the day it is about.
+    pub(crate) const fn make_exact(&mut self) {
+        if let Self::Percentile(percent) = *self {
+            *self = Self::Quantile(percent);
+        }
+    }
+
     pub const fn wants_hour(self) -> bool {
         matches!(self, Self::HourShare)
     }
@@ -138,7 +154,9 @@ impl Aggregate {
 
 /// Text that names no aggregate.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("aggregate {0:?} is unknown: it is one of {NAMES}median p1 to p99 sequence")]
+#[error(
+    "aggregate {0:?} is unknown: it is one of {NAMES}median p1 to p99 last2 to last{NEWEST_MAX} sequence"
+)]
 pub struct UnknownAggregate(pub String);
 
 impl FromStr for Aggregate {
@@ -149,8 +167,10 @@ impl FromStr for Aggregate {
             .strip_prefix('p')
             .and_then(|it| it.parse().ok())
             .filter(|it| (1..100).contains(it));
+        let nth = text.strip_prefix("last").and_then(|it| it.parse().ok());
         let found = percent
             .map(Self::Percentile)
+            .or(nth.filter(|it| (2..=NEWEST_MAX as u8).contains(it)).map(Self::NthLast))
             .or_else(|| Self::ALL.iter().copied().find(|each| each.to_string() == text));
         found.ok_or_else(|| UnknownAggregate(text.chars().take(64).collect()))
     }

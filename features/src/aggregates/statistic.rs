@@ -2,8 +2,8 @@
 
 use crate::aggregates::aggregate::Aggregate;
 use crate::aggregates::part::{
-    Distinct, Episodes, First, Gaps, Histogram, Hours, Part, Profile, Span, Squares, TilePart,
-    Trend, gap_max_s, join_spans, percentile,
+    Distinct, Episodes, First, Gaps, Histogram, Hours, Newest, Part, Profile, Sample, Span,
+    Squares, TilePart, Trend, gap_max_s, join_spans, percentile,
 };
 use crate::aggregates::rhythm::Rhythm;
 use crate::views::clock::Clock;
@@ -50,6 +50,14 @@ pub(crate) fn statistic(
             series.tiles::<Histogram>(from_min).flat_map(Histogram::values).collect(),
             percent,
         ),
+        Aggregate::Quantile(percent) => percentile(
+            sum::<Sample>(series, from_min)?.values().map(|it| (it, 1)).collect(),
+            percent,
+        ),
+        Aggregate::NthLast(nth) => {
+            let value = sum::<Newest>(series, from_min)?.values().nth(usize::from(nth) - 1)?;
+            Some(fixed::from_micros(value))
+        }
         Aggregate::TrendPerDay => sum::<Trend>(series, from_min)?.slope_per_day(),
         Aggregate::Episodes | Aggregate::Incidents => Some(episodes(series, start_us).len() as f64),
         _ => None,

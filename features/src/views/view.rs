@@ -36,6 +36,7 @@ pub struct FeatureView {
     entity: EntityKind,
     entity_name: Arc<str>,
     exact_rows: Option<bool>,
+    exact_quantiles: Option<bool>,
     version: u32,
     utc_offset_h: i8,
     request: Vec<RequestValue>,
@@ -64,6 +65,8 @@ pub struct Head<'a> {
     pub entity: &'a str,
     /// Without it, row aggregates read as many rows as the releases up to 4d47a23b did.
     pub exact_rows: Option<bool>,
+    /// Without it, percentiles round each reading to three digits, as the releases up to e0ef926e did.
+    pub exact_quantiles: Option<bool>,
     pub version: u32,
     /// What has to be added to UTC for the view's time of day, in hours.
     pub utc_offset_h: i8,
@@ -116,8 +119,16 @@ pub enum Source {
 
 impl FeatureView {
     pub fn new(head: Head<'_>, mut features: Vec<FeatureDef>) -> Result<Self, ViewError> {
-        let Head { name, entity: entity_name, exact_rows, version, utc_offset_h, request, helpers } =
-            head;
+        let Head {
+            name,
+            entity: entity_name,
+            exact_rows,
+            exact_quantiles,
+            version,
+            utc_offset_h,
+            request,
+            helpers,
+        } = head;
         let (entity, site_table) =
             (entity_name.parse()?, entity_name.strip_prefix(schema::site::PREFIX));
         check_name(name)?;
@@ -140,6 +151,9 @@ impl FeatureView {
                     path.bind(entity, site_table, transform);
                 }
                 Source::Rows { of, .. } => of.is_exact = exact_rows == Some(true),
+                Source::Window { aggregate, .. } if exact_quantiles == Some(true) => {
+                    aggregate.make_exact()
+                }
                 _ => {}
             }
         }
@@ -165,6 +179,7 @@ impl FeatureView {
             entity,
             entity_name: entity_name.into(),
             exact_rows,
+            exact_quantiles,
             version,
             utc_offset_h,
             request,
@@ -216,6 +231,10 @@ impl FeatureView {
     /// The declared table whose rows are its entities. Their readings are kept as those of devices.
     pub fn site_table(&self) -> Option<&str> {
         self.entity_name.strip_prefix(schema::site::PREFIX)
+    }
+
+    pub fn exact_quantiles(&self) -> Option<bool> {
+        self.exact_quantiles
     }
 
     pub fn exact_rows(&self) -> Option<bool> {
@@ -408,6 +427,9 @@ fn fingerprint(
             Source::Score(score) => part(&score.to_string()),
             Source::Window { filter: Some(filter), .. } => part(&filter.to_string()),
             _ => {}
+        }
+        if let Source::Window { aggregate: Aggregate::Quantile(_), .. } = feature.source {
+            part("exact");
         }
         if let Some(hour) = text.hour {
             part("hour");

@@ -9,7 +9,7 @@ use crate::views::column::Transform;
 use crate::views::view::{
     FeatureDef, FeatureError, FeatureView, Head, RequestValue, Source, ViewError,
 };
-use crate::{ModelScore, Window};
+use crate::{Aggregate, ModelScore, Window};
 
 /// What a feature's `kind` says when it means every kind.
 const ANY_KIND: &str = "any";
@@ -23,6 +23,8 @@ pub(crate) struct ViewText {
     pub(crate) version: u32,
     #[serde(default)]
     pub(crate) exact_rows: Option<bool>,
+    #[serde(default)]
+    pub(crate) exact_quantiles: Option<bool>,
     #[serde(default)]
     pub(crate) utc_offset_h: i8,
     #[serde(default)]
@@ -89,6 +91,7 @@ impl TryFrom<ViewText> for FeatureView {
             name: &text.name,
             entity: &text.entity,
             exact_rows: text.exact_rows,
+            exact_quantiles: text.exact_quantiles,
             version: text.version,
             utc_offset_h: text.utc_offset_h,
             request: text.request,
@@ -99,6 +102,14 @@ impl TryFrom<ViewText> for FeatureView {
 }
 
 impl FeatureView {
+    /// Whether it has anything that programs below level 18 cannot read.
+    pub fn needs_level_18(&self) -> bool {
+        let is_new = |it: &FeatureDef| {
+            matches!(it.source, Source::Window { aggregate: Aggregate::NthLast(_), .. })
+        };
+        self.exact_quantiles().is_some() || self.definitions().iter().any(is_new)
+    }
+
     /// Whether the text of a valid view has anything that programs below level 17 cannot read.
     pub fn needs_level_17(text: &str) -> bool {
         let (Ok(written), Ok(view)) = (toml::from_str::<ViewText>(text), Self::parse(text)) else {
@@ -131,6 +142,7 @@ impl From<FeatureView> for ViewText {
             name: view.name().to_owned(),
             entity: view.entity_name().to_owned(),
             exact_rows: view.exact_rows(),
+            exact_quantiles: view.exact_quantiles(),
             version: view.version(),
             utc_offset_h: view.utc_offset_h(),
             request: view.request().to_vec(),

@@ -10,8 +10,8 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use crate::aggregates::part::{
-    DeviceReading, Devices, Distinct, Episodes, First, Gaps, Histogram, Hours, Part, Squares,
-    TilePart, Trend,
+    DeviceReading, Devices, Distinct, Episodes, First, Gaps, Histogram, Hours, Newest, Part,
+    Sample, Squares, TilePart, Trend,
 };
 use crate::aggregates::summary::{Reading, Summary, Tile};
 use crate::store::demands::{Demand, Heritage};
@@ -61,6 +61,14 @@ macro_rules! by_part {
             }
             Part::Histogram => {
                 type $tile = Histogram;
+                $does
+            }
+            Part::Sample => {
+                type $tile = Sample;
+                $does
+            }
+            Part::Newest => {
+                type $tile = Newest;
                 $does
             }
             Part::Trend => {

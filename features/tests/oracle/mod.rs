@@ -86,6 +86,10 @@ pub(crate) fn recompute(
             None
         }
         Aggregate::Percentile(percent) => Some(percentile(values(), percent)),
+        Aggregate::Quantile(_) => unreachable!("these views round their readings"),
+        Aggregate::NthLast(nth) => {
+            inside.iter().rev().nth(usize::from(nth) - 1).map(|it| one(it.1))
+        }
         Aggregate::Mean => Some(sum as f64 / 1e6 / count as f64),
         Aggregate::Min => values().min().map(|value| one(value as i64)),
         Aggregate::Max => values().max().map(|value| one(value as i64)),

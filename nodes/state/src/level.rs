@@ -244,6 +244,11 @@ fn text_since(command: &[u8]) -> Level {
         Command::PushRules(push) if Rules::parse(&push.text).is_ok_and(names_alarms) => {
             Level::DEVICES
         }
+        Command::PushView { text, .. }
+            if FeatureView::parse(&text).is_ok_and(|it| it.needs_level_18()) =>
+        {
+            Level::DEVICES
+        }
         Command::PushView { text, .. } if FeatureView::needs_level_17(&text) => Level::ATTRIBUTION,
         Command::PushView { text, .. }
             if FeatureView::parse(&text).is_ok_and(|view| {

@@ -8,6 +8,7 @@ mod first;
 mod gaps;
 mod histogram;
 mod hours;
+mod ranked;
 mod squares;
 mod trend;
 mod values;
@@ -21,6 +22,8 @@ pub(crate) use first::First;
 pub(crate) use gaps::{Gaps, gap_max_s};
 pub(crate) use histogram::{Histogram, percentile};
 pub(crate) use hours::{Hours, Profile};
+pub use ranked::{NEWEST_MAX, SAMPLE_MAX};
+pub(crate) use ranked::{Newest, Sample};
 pub(crate) use squares::Squares;
 pub(crate) use trend::Trend;
 pub(crate) use values::of_version_4;
@@ -44,10 +47,12 @@ pub enum Part {
     Devices,
     Episodes,
     Histogram,
+    Sample,
+    Newest,
 }
 
 impl Part {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 12] = [
         Self::Values,
         Self::Squares,
         Self::First,
@@ -58,6 +63,8 @@ impl Part {
         Self::Devices,
         Self::Episodes,
         Self::Histogram,
+        Self::Sample,
+        Self::Newest,
     ];
     /// How many of them programs below level 17 know.
     pub(crate) const ORIGINAL: usize = 7;
@@ -78,6 +85,8 @@ impl Part {
             Self::Devices => "devices",
             Self::Episodes => "episodes",
             Self::Histogram => "histogram",
+            Self::Sample => "sample",
+            Self::Newest => "newest",
         }
     }
 

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use features::{Aggregate, Window};
+use features::{Aggregate, NEWEST_MAX, SAMPLE_MAX, Window};
 use schema::KindName;
 use schema::calendar::HOUR_US;
 use schema::sql::identifier;
@@ -103,6 +103,8 @@ impl Statistics {
             Aggregate::Percentile(percent) => {
                 percentile(&column("all", "list(micros)"), percent, ROUNDED)
             }
+            Aggregate::Quantile(percent) => quantile(&mut column, percent),
+            Aggregate::NthLast(nth) => nth_last(&mut column, nth),
             Aggregate::TrendPerDay => trend(&mut column),
             _ => "CAST(NULL AS DOUBLE)".to_owned(),
         }
@@ -211,6 +213,24 @@ pub(super) fn percentile(list: &str, percent: u8, value: &str) -> String {
         "list_transform({nearest}, lambda x, nth: ({value})::HUGEINT * if(nth = 1, 100 - {position} % 100, {position} % 100))"
     );
     format!("{} / 100", units(&format!("list_sum({weighted})")))
+}
+
+/// The percentile of the readings, or of the online store's sample of them.
+fn quantile(column: &mut impl FnMut(&str, &str) -> String, percent: u8) -> String {
+    let (all, rank) =
+        (column("readings", "list({'us': us, 'micros': micros})"), hash("(r.us + r.micros)"));
+    let ranked = format!("list_sort(list_transform({all}, lambda r: [{rank}::BIGINT, r.micros]))");
+    let sample = format!(
+        "CASE WHEN len({all}) <= {SAMPLE_MAX} THEN list_transform({all}, lambda r: r.micros) \
+         ELSE list_transform({ranked}[:{SAMPLE_MAX}], lambda r: r[2]) END"
+    );
+    // A list of one keeps the sample from being written several times.
+    format!("list_transform([{sample}], lambda kept: {})[1]", percentile("kept", percent, "x"))
+}
+
+fn nth_last(column: &mut impl FnMut(&str, &str) -> String, nth: u8) -> String {
+    let newest = column("newest", &format!("max({}, {NEWEST_MAX})", Packed::of_columns()));
+    Packed::value_of(&format!("{newest}[{nth}]"))
 }
 
 /// Slope of the least-squares line a day, over whole seconds.

@@ -1,10 +1,11 @@
-//! New views read all rows of a row aggregate. Versions from before that keep their limit, and so their values.
+//! New views read all rows of a row aggregate, and do not round readings for a percentile. Versions from before that
+//! keep their values.
 //!
 //! The difference is a line in the stored text, so whoever parses that text computes the same.
 
 use crate::Inference;
 use authorization::status::from_raft;
-use features::{FeatureView, Source};
+use features::{Aggregate, FeatureView, Source};
 use raft::ReadLevel;
 use state::{Command, Level};
 use tonic::Status;
@@ -24,9 +25,12 @@ pub(crate) async fn push_command(
     author: String,
 ) -> Result<Command, Status> {
     let replica = &inference.replica;
-    if let Ok(view) = FeatureView::parse(&text)
-        && leaves_limit_open(&view)
-    {
+    let Ok(view) = FeatureView::parse(&text) else { return Ok(Command::PushView { text, author }) };
+    let keys = [
+        leaves_limit_open(&view).then_some(("exact_rows", Level::ATTRIBUTION)),
+        leaves_rounding_open(&view).then_some(("exact_quantiles", Level::DEVICES)),
+    ];
+    for (key, needed) in keys.into_iter().flatten() {
         let current = replica::reading::reach_level(replica, ReadLevel::Linearizable).await;
         current.map_err(|error| from_raft(&error))?;
         let is_stored = {
@@ -37,8 +41,8 @@ pub(crate) async fn push_command(
                 .get(view.name(), view.version())
                 .is_some_and(|it| it.record.text == text)
         };
-        if !is_stored && replica.until_level(|level| level >= Level::ATTRIBUTION).await.is_ok() {
-            text = format!("exact_rows = true\n{}", text.trim_start_matches('\u{feff}'));
+        if !is_stored && replica.until_level(|level| level >= needed).await.is_ok() {
+            text = format!("{key} = true\n{}", text.trim_start_matches('\u{feff}'));
         }
     }
     Ok(Command::PushView { text, author })
@@ -49,4 +53,11 @@ fn leaves_limit_open(view: &FeatureView) -> bool {
     view.exact_rows().is_none()
         && view.definitions().iter().any(|it| matches!(it.source, Source::Rows { .. }))
         && shipped.all(|it| it.fingerprint() != view.fingerprint())
+}
+
+fn leaves_rounding_open(view: &FeatureView) -> bool {
+    let mut sources = view.definitions().iter().map(|it| &it.source);
+    view.exact_quantiles().is_none()
+        && sources
+            .any(|it| matches!(it, Source::Window { aggregate: Aggregate::Percentile(_), .. }))
 }
