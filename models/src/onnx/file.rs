@@ -41,6 +41,8 @@ pub struct OnnxModel {
     pub(super) fixed_rows: Option<usize>,
     /// Whether a row alone is run as a batch of two.
     pub(super) pairs: bool,
+    /// Whether a row's score would depend on the other rows of its batch. Each row is then run alone.
+    pub(super) mixes_rows: bool,
     /// Whether the file says what becomes of a missing value.
     says_gaps: bool,
     encoder: Option<TextEncoder>,
@@ -113,6 +115,7 @@ impl OnnxModel {
             classes,
             fixed_rows,
             pairs: false,
+            mixes_rows: false,
             says_gaps: !unsaid_gaps,
             encoder,
             runs: Frequent::default(),
@@ -135,7 +138,11 @@ impl OnnxModel {
                 .push(Mutex::new(Worker { session: runtime.open(&bytes)?, score_only: None }));
         }
         model.warm_up()?;
-        model.pairs = if model.encoder.is_some() {
+        model.mixes_rows = runtime.isolates_rows
+            && model.encoder.is_none()
+            && model.own.is_none()
+            && model.finds_mixing(&bytes, golden);
+        model.pairs = if model.encoder.is_some() || model.mixes_rows {
             false
         } else if layout.has_payloads() {
             model.any_differs_alone(golden)
@@ -190,6 +197,9 @@ impl OnnxModel {
                 return by_rows(1, inputs, &|row| self.run(row));
             }
             return self.run_tokens(encoder, &encoder.encode(inputs)?.iter().collect::<Vec<_>>());
+        }
+        if rows > 1 && self.mixes_rows {
+            return by_rows(1, inputs, &|row| self.run(row));
         }
         if rows == 1 && self.pairs && self.fixed_rows.is_none() {
             return self.run_pair(inputs);

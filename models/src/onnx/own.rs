@@ -85,6 +85,24 @@ impl OnnxModel {
         Some(Own { evaluator, answers, order })
     }
 
+    /// Whether the file takes a scale or a statistic from the whole batch. Dynamic quantisation always does. Otherwise
+    /// a row is tried beside itself and beside a row of large numbers.
+    pub(super) fn finds_mixing(&self, bytes: &[u8], golden: Batch<'_>) -> bool {
+        const OPERATOR: &[u8] = b"DynamicQuantize";
+        let mut ends = self.inputs.iter().chain(&self.outputs[..self.own_outputs]);
+        let has_rows = ends.all(|it| it.shape.first() == Some(&-1));
+        if has_rows && bytes.windows(OPERATOR.len()).any(|it| it == OPERATOR) {
+            return true;
+        }
+        let Some(width) = self.width.filter(|_| has_rows && self.has_score()) else { return false };
+        let row = golden.values().get(..width).map_or_else(|| vec![1.0; width], <[f32]>::to_vec);
+        let large: Vec<f32> = row.iter().map(|it| 100.0 * it + 100.0).collect();
+        let beside = |other: &[f32]| {
+            self.score_batch(Batch::numbers(&[&row, other].concat(), 2)).ok()?.first().copied()
+        };
+        matches!((beside(&row), beside(&large)), (Some(one), Some(other)) if (one - other).abs() > 1e-5 * one.abs().max(1.0))
+    }
+
     /// Whether ONNX Runtime gives a row alone other bits than in a batch, as it does where it
     /// multiplies matrices. Such a row is then run twice over, as a batch of two.
     pub(super) fn differs_alone(&self, golden: &[f32]) -> bool {

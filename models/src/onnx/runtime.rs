@@ -26,6 +26,8 @@ pub struct Runtime {
     pub(super) sessions: usize,
     /// Whether models may get our own evaluator.
     pub(super) own_evaluator: bool,
+    /// Whether a file that mixes the rows of a batch runs them one by one.
+    pub(super) isolates_rows: bool,
 }
 
 /// A process can hold one environment, and never a second one after the first is dropped.
@@ -53,8 +55,13 @@ impl Runtime {
             .map_err(|error| wrong(one_line(&error)))?;
         environment.set_log_level(LogLevel::Warning);
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let runtime =
-            Self { environment, path, sessions: cores.clamp(1, SESSIONS_MAX), own_evaluator: true };
+        let runtime = Self {
+            environment,
+            path,
+            sessions: cores.clamp(1, SESSIONS_MAX),
+            own_evaluator: true,
+            isolates_rows: true,
+        };
         Ok(loaded.insert(runtime).clone())
     }
 
@@ -77,6 +84,11 @@ impl Runtime {
     pub fn without_own_evaluator(mut self) -> Self {
         self.own_evaluator = false;
         self
+    }
+
+    /// For golden rows whose answers were computed in one batch.
+    pub(crate) fn with_whole_batches(&self) -> Self {
+        Self { isolates_rows: false, ..self.clone() }
     }
 
     pub(super) fn open(&self, bytes: &[u8]) -> Result<Session, Error> {

@@ -85,7 +85,8 @@ impl OnnxModel {
         n: usize,
         width: usize,
     ) -> Result<Vec<f32>, Error> {
-        if let (Some(_), Some(scored)) = (self.fixed_rows.filter(|size| *size != n), self.scored) {
+        let is_split = self.fixed_rows.is_some_and(|size| size != n) || (n > 1 && self.mixes_rows);
+        if let Some(scored) = self.scored.filter(|_| is_split) {
             let name = &self.inputs[0].name;
             let input = Tensor::new(name, [n as i64, width as i64], Data::Fp32(rows.to_vec()))?;
             return self.pick(&self.run(&[&input])?[scored.output]);
