@@ -122,7 +122,11 @@ impl Analyst {
     pub(super) async fn check_written(&self, caller: &Caller, sql: &str) -> Result<Checked, Error> {
         let (sql, models) = expand_predict(sql, &|model| self.live.predictor(model))?;
         let sql = self.lists.name_in(&caller.session, &sql);
-        let view = |name: &str| self.live.feature_view(name);
+        let view = |name: &str| {
+            let view = self.live.feature_view(name)?;
+            let expiry = self.live.expiry(&view);
+            Ok((view, expiry))
+        };
         let (who, reader) = (&caller.visitor, self.reader(caller));
         let checked = if who.sight.is_all() {
             reader.check(&expand_features_at(&who.sight, &sql, &view)?).await

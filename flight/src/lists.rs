@@ -214,6 +214,7 @@ fn plain_type(kind: &DataType) -> Option<DataType> {
         DataType::Date32 | DataType::Date64 => DataType::Date32,
         DataType::Timestamp(..) => DataType::Timestamp(TimeUnit::Microsecond, None),
         DataType::Float32 => DataType::Float32,
+        DataType::Decimal128(_, 0..) => kind.clone(),
         kind if kind.is_integer() => DataType::Int64,
         kind if kind.is_numeric() => DataType::Float64,
         _ => return None,
@@ -229,7 +230,9 @@ fn plain_schema(schema: &Schema) -> Result<SchemaRef, Status> {
                  dates and truths"
             ))
         })?;
-        Ok(Field::new(field.name(), kind, true))
+        let is_naive = matches!(field.data_type(), DataType::Timestamp(_, None) | DataType::Date32);
+        let marks = is_naive.then(|| (warehouse::ZONELESS_KEY.to_owned(), String::new()));
+        Ok(Field::new(field.name(), kind, true).with_metadata(marks.into_iter().collect()))
     };
     let fields = schema.fields().iter().map(field).collect::<Result<Vec<_>, Status>>()?;
     Ok(Arc::new(Schema::new(fields)))

@@ -431,12 +431,18 @@ SELECT coalesce(a.purpose, t.model) AS purpose, 'task' AS source, t.task_id AS i
 FROM hearth.civil.task t LEFT JOIN (SELECT DISTINCT purpose, model FROM hearth.civil.model_assignment) a ON a.model = t.model
 WHERE t.model IS NOT NULL AND t.outcome IN ('confirmed', 'not_confirmed')
 UNION ALL
--- An examination says how often somebody fell in the year before it.
-SELECT 'fall_risk', 'examination', key, key, key, make_timestamp(max(examined) - 31536000000000), arg_max(falls, examined) > 0
-FROM (SELECT key, TRY(CAST(json_extract_string(cells, '$.as_of') AS BIGINT)) AS examined,
-             TRY(CAST(json_extract_string(cells, '$.falls_12m') AS BIGINT)) AS falls
-      FROM hearth.civil.register_history WHERE register = 'health_summary')
-WHERE examined IS NOT NULL AND falls IS NOT NULL GROUP BY key
+-- An examination says how often somebody fell in the year before it. That year begins with the examination before it,
+-- if that was 270 to 365 days earlier.
+SELECT 'fall_risk', 'examination', key, key, key,
+       make_timestamp(greatest(max(examined) - 31536000000000, max(examined) FILTER (examined <= newest - 23328000000000))),
+       arg_max(falls, examined) > 0
+FROM (SELECT *, max(examined) OVER (PARTITION BY key) AS newest
+      FROM (SELECT key, TRY(CAST(json_extract_string(stated, '$.as_of') AS BIGINT)) AS examined,
+                   TRY(CAST(json_extract_string(stated, '$.falls_12m') AS BIGINT)) AS falls
+            FROM (SELECT key, coalesce(json_extract_string(cells, '$.earlier'), cells) AS stated
+                  FROM hearth.civil.register_history WHERE register = 'health_summary'))
+      WHERE examined IS NOT NULL AND falls IS NOT NULL)
+GROUP BY key
 UNION ALL
 SELECT 'home_hazard', 'visit', visit_id, dwelling_id, resident_key, done_ts, finding = 'needs_help'
 FROM hearth.civil.visit JOIN hearth.civil.resident USING (resident_key) JOIN hearth.civil.household USING (household_id)

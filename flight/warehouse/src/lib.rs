@@ -55,8 +55,8 @@ pub use online::{
     CLOCK_KEY, Online, OnlineRow, VIEW_KEY, online_batch, online_rows, online_schema, status_code,
 };
 pub use point_in_time::{
-    Apart, Give, Question, RecordedBatches, RecordedInput, RecordedInputs, RecordedReadings,
-    expand as expand_features_at, features_sql, take_apart,
+    Apart, Expiry, Give, Options, Question, RecordedBatches, RecordedInput, RecordedInputs,
+    RecordedReadings, ZONELESS_KEY, expand as expand_features_at, features_sql, take_apart,
 };
 pub use portrait::{
     DeviceState, Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_batch,

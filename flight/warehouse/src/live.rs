@@ -47,6 +47,11 @@ pub trait Live: Send + Sync + 'static {
         (page == 0).then(|| self.features())
     }
 
+    /// What the model that reads a view gets for expired values. Without one, it is what a new model would get.
+    fn expiry(&self, view: &FeatureView) -> crate::Expiry {
+        vec![Some(i64::MAX); view.features().len()]
+    }
+
     /// A feature view that is in force.
     fn feature_view(&self, name: &str) -> Result<Arc<FeatureView>, Error> {
         Err(Error::NotFound(format!("there is no view {name:?}")))

@@ -59,6 +59,11 @@ impl RowRules {
         self.0.iter().any(|rule| Missing::Refuse == rule.missing || Missing::Refuse == rule.stale)
     }
 
+    /// For each feature whose old value gives way to the default, the manifest's greatest age in microseconds.
+    pub fn expiry(&self) -> Vec<Option<i64>> {
+        self.0.iter().map(|it| (it.stale == Missing::Default).then_some(it.max_age_us)).collect()
+    }
+
     /// The features whose measured value gives way to the default when it grows old.
     pub fn replaced_when_old<'a>(&self, view: &'a FeatureView) -> Vec<&'a str> {
         // An expression is stale when one of its inputs is, and these are defined before it.

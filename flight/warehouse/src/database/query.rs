@@ -35,7 +35,10 @@ use super::{
     shown::{renamed, shown_batch, shown_schema, with_log_index},
     wire,
 };
-use crate::{Error, Lineage, WARNING_KEY, point_in_time::of_the_list};
+use crate::{
+    Error, Lineage, WARNING_KEY,
+    point_in_time::{of_the_list, zone_warning},
+};
 
 /// DuckDB gives 2,048 rows at a time; a message should be worth its journey.
 const BATCH_ROWS: usize = 64 * 1024;
@@ -263,6 +266,8 @@ impl Run<'_> {
             checked.scoped().into_iter().flat_map(Scoped::feature_texts).chain([checked.sql()]);
         let expired = retention::warnings(&self.pool.cutoffs(), texts, is_past).into_iter();
         let expired = expired.map(|(_, [text, _])| (WARNING_KEY, text));
+        let zone = zone_warning(checked.runs()).or_else(|| zone_warning(checked.sql()));
+        let expired = expired.chain(zone.map(|text| (WARNING_KEY, text)));
         let (mut all, more) = (BTreeMap::new(), expired.chain(crate::units::of(checked.runs())));
         let world = self.pool.world();
         for (key, text) in

@@ -9,7 +9,7 @@ use schema::EntityKind;
 use schema::sql::identifier;
 
 use super::{
-    Give, Question,
+    Give, Options, Question,
     call::{Call, Views, each_replaced},
     sql::written,
 };
@@ -32,6 +32,7 @@ pub struct Apart {
     view: Arc<FeatureView>,
     has_known: bool,
     give: Give,
+    options: Options,
 }
 
 /// The statement with a table in the place of each call, and the calls in the order in which they are made.
@@ -45,6 +46,7 @@ pub fn take_apart<'a>(sql: &'a str, view: Views<'_>) -> Result<(Cow<'a, str>, Ve
             view: Arc::clone(&call.view),
             has_known: call.known_at.is_some(),
             give: call.give,
+            options: call.options.clone(),
             table: table.clone(),
         });
         Ok(format!("temp.main.{}", identifier(&table)))
@@ -67,6 +69,7 @@ impl Apart {
             known_at: self.has_known.then_some(KNOWN),
             through: None,
             give: self.give,
+            options: &self.options,
         };
         let hidden = if self.has_known { format!(" EXCLUDE ({KNOWN})") } else { String::new() };
         format!("SELECT *{hidden} FROM {}", written(&question, Some(seen)))
@@ -120,10 +123,12 @@ fn named_before(sql: &str, at: usize) -> String {
 mod tests {
     use super::*;
 
-    fn fall_risk(name: &str) -> Result<Arc<FeatureView>, Error> {
+    fn fall_risk(name: &str) -> Result<(Arc<FeatureView>, crate::Expiry), Error> {
         let views = features::builtin::views().unwrap();
         let found = views.into_iter().find(|view| view.name() == name);
-        found.map(Arc::new).ok_or_else(|| Error::Query(format!("no view {name}")))
+        found
+            .map(|it| (Arc::new(it), Vec::new()))
+            .ok_or_else(|| Error::Query(format!("no view {name}")))
     }
 
     #[test]

@@ -6,7 +6,8 @@ use std::{borrow::Cow, ops::Range, sync::Arc};
 use features::FeatureView;
 
 use super::{
-    Give, Question, features_sql,
+    Expiry, Give, Options, Question, features_sql,
+    options::{ZONELESS, has_zoneless_time},
     worked::{DEPTH_MAX, Worked},
 };
 use crate::{
@@ -19,7 +20,7 @@ const NAME: &str = "features_at";
 /// Each call is a query of its own.
 pub(crate) const CALLS_MAX: usize = 8;
 const USAGE: &str = "write features_at('view', list), features_at('view', (SELECT key, time FROM ...)), \
-     and behind it known_at := TIME or provenance := true";
+     and behind it known_at := TIME, zone := 'local', expired := 'keep' or provenance := true";
 
 /// One call as it is written.
 pub(super) struct Call<'a> {
@@ -28,22 +29,26 @@ pub(super) struct Call<'a> {
     pub(super) list: Cow<'a, str>,
     pub(super) known_at: Option<&'a str>,
     pub(super) give: Give,
+    pub(super) options: Options,
+    /// The caller has brought a time without a zone, and has not said what it means.
+    is_zoneless: bool,
     /// Where it stands, with the schema before it.
     pub(super) place: Range<usize>,
 }
 
-/// How a view is found by its name.
-pub(crate) type Views<'a> = &'a dyn Fn(&str) -> Result<Arc<FeatureView>, Error>;
+/// Finds a view by its name, and what the model that reads it gets for expired values.
+pub(crate) type Views<'a> = &'a dyn Fn(&str) -> Result<(Arc<FeatureView>, Expiry), Error>;
 
 /// The statement with every call written out, without the rows of restricted people if the sight hides them.
 pub fn expand<'a>(sight: &Sight, sql: &'a str, view: Views<'_>) -> Result<Cow<'a, str>, Error> {
     each_replaced(Cow::Borrowed(sql), view, |_, call| {
-        let Call { view, list, known_at, give, .. } = call;
+        let Call { view, list, known_at, give, options, .. } = call;
         let kind = view.entity().as_str();
         let filtered = (sight.hides_restricted && restricted_entities(kind).is_some())
             .then(|| format!("({})", without_keys(list, &format!("FROM {ENTITIES_PREFIX}{kind}"))));
         let list = filtered.as_deref().unwrap_or(list);
-        let question = Question { view, list, known_at: *known_at, through: None, give: *give };
+        let question =
+            Question { view, list, known_at: *known_at, through: None, give: *give, options };
         Ok(features_sql(&question))
     })
 }
@@ -63,7 +68,8 @@ pub(super) fn each_replaced<'a>(
         };
         let call = read(&sql, &words, at, view)?;
         let written = written(&sql, &call)?;
-        let next = format!("{}{written}{}", &sql[..call.place.start], &sql[call.place.end..]);
+        let mark = if call.is_zoneless { ZONELESS } else { "" };
+        let next = format!("{}{mark}{written}{}", &sql[..call.place.start], &sql[call.place.end..]);
         drop(call);
         sql = Cow::Owned(next);
     }
@@ -84,28 +90,43 @@ fn read<'a>(
     };
     let name =
         string_value(name).ok_or_else(|| wrong("the view comes first, in quotation marks"))?;
-    let view = view(&name)?;
+    let (view, mut expiry) = view(&name)?;
     if Worked::of(&view).depth() > DEPTH_MAX {
         return Err(Error::Query(format!(
             "{NAME}: view {} has more than {DEPTH_MAX} expressions that each read the one before",
             view.name()
         )));
     }
-    let (mut known_at, mut give) = (None, Give::Values);
+    let (mut known_at, mut give, mut is_local, mut keeps_expired) =
+        (None, Give::Values, None, None);
     for option in options {
         let (key, value) = option
             .split_once(":=")
             .or_else(|| option.split_once("=>"))
             .ok_or_else(|| wrong("of a view and a list there is one each"))?;
-        match (key.trim().to_ascii_lowercase().as_str(), value.trim()) {
-            ("known_at", time) if !time.is_empty() => known_at = Some(time),
-            ("provenance", value) if value.eq_ignore_ascii_case("true") => give = Give::Provenance,
-            ("provenance", value) if value.eq_ignore_ascii_case("false") => {}
+        match (key.trim().to_ascii_lowercase().as_str(), value.trim().to_ascii_lowercase().as_str())
+        {
+            ("known_at", time) if !time.is_empty() => known_at = Some(value.trim()),
+            ("provenance", "true") => give = Give::Provenance,
+            ("provenance", "false") => {}
+            ("zone", zone @ ("'local'" | "'utc'")) => is_local = Some(zone == "'local'"),
+            ("expired", how @ ("'keep'" | "'default'")) => keeps_expired = Some(how == "'keep'"),
             _ => return Err(wrong("an option is not known")),
         }
     }
-    let place = words[qualifiers(words, at)].start..end;
-    Ok(Call { view, list: table(list), known_at, give, place })
+    // With their status, expired values can be told from others.
+    if let Some(keeps) = keeps_expired.or((give == Give::Provenance).then_some(true)) {
+        expiry = vec![(!keeps).then_some(i64::MAX); view.features().len()];
+    }
+    Ok(Call {
+        view,
+        is_zoneless: is_local.is_none() && has_zoneless_time(sql, list),
+        list: table(list),
+        known_at,
+        give,
+        options: Options { is_local: is_local == Some(true), expiry },
+        place: words[qualifiers(words, at)].start..end,
+    })
 }
 
 /// The list as something that a FROM takes.
@@ -158,10 +179,12 @@ pub(crate) fn arguments<'a>(sql: &'a str, words: &[Token<'a>]) -> Option<(Vec<&'
 mod tests {
     use super::*;
 
-    fn fall_risk(name: &str) -> Result<Arc<FeatureView>, Error> {
+    fn fall_risk(name: &str) -> Result<(Arc<FeatureView>, Expiry), Error> {
         let views = features::builtin::views().unwrap();
         let found = views.into_iter().find(|view| view.name() == name);
-        found.map(Arc::new).ok_or_else(|| Error::Query(format!("no view {name}")))
+        found
+            .map(|it| (Arc::new(it), Vec::new()))
+            .ok_or_else(|| Error::Query(format!("no view {name}")))
     }
 
     fn expanded(sql: &str) -> Result<String, String> {

@@ -4,11 +4,11 @@
 use std::fmt::Write as _;
 
 use features::{ColumnPath, FeatureView, Transform};
-use schema::derived::{CLAIM, CORRECTION};
+use schema::derived::{CLAIM, CORRECTION, is_dated};
 use schema::table::{Column, ColumnType, Table};
 use schema::{civil, site};
 
-use super::{sql::Made, text};
+use super::{earlier, sql::Made, text};
 
 /// Where a change stands in the log: no two changes of one entry fall together.
 pub(super) const PLACE: &str = "h.log_index * 16777216 + h.seq";
@@ -90,7 +90,8 @@ impl Registers {
         Made { value: number(&cell, column.kind, &transform), event_us: held }
     }
 
-    pub(super) fn write(&self, sql: &mut String, through: Option<u64>) {
+    /// Only `with_hindsight` can something count that came after a row's own time.
+    pub(super) fn write(&self, sql: &mut String, through: Option<u64>, with_hindsight: bool) {
         let cut = through.map_or_else(String::new, |last| format!(" AND h.log_index <= {last}"));
         for (at, row) in self.rows.iter().enumerate() {
             let key =
@@ -120,6 +121,19 @@ impl Registers {
                 )
             };
             let mut found = newest(row.table.name, &held);
+            if with_hindsight && is_dated(row.table) {
+                let register = text(row.table.name);
+                let versions =
+                    format!("hearth.civil.register_history AS h WHERE register = {register}{cut}");
+                let joined = format!(
+                    "hearth_ask AS a{join} JOIN ({}) AS h ON {stored} = {key} WHERE h.recv_ts <= a.known",
+                    earlier::values(&versions)
+                );
+                found = earlier::patched(&found, &earlier::patches(&joined));
+            }
+            if with_hindsight && row.table.name == "resident" {
+                found = earlier::patched(&found, &birth_and_sex(&newest("resident", "")));
+            }
             if row.table.name == "resident" {
                 // A correction holds from the moment at which it was derived.
                 found = format!(
@@ -159,6 +173,14 @@ impl Registers {
         let all: Vec<String> = (0..self.rows.len()).map(|at| format!("r{at}.log_index")).collect();
         if all.is_empty() { "NULL".to_owned() } else { all.join(", ") }
     }
+}
+
+/// Birth and sex hold for all time, so the newest version's count also before its date.
+fn birth_and_sex(newest: &str) -> String {
+    format!(
+        "SELECT ask, json_merge_patch('{{}}', json_object('birth_ym', cells -> 'birth_ym', 'sex', cells -> 'sex')) \
+         AS cells, log_index FROM ({newest}) WHERE cells IS NOT NULL"
+    )
 }
 
 /// [`site::entity_key`] of the history's key `SUBJECT|ABOUT|FIELD|ITEM`; null for other fields.

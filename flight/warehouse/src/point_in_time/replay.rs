@@ -8,15 +8,14 @@ use arrow::{
     datatypes::Int64Type,
 };
 use features::{FeatureView, Source, Window};
-use schema::derived::{CASE, CLAIM, CORRECTION};
-use schema::site::ENTITY_REGISTER;
-use schema::{EntityKind, Kind, KindName};
+use schema::derived::{CASE, CLAIM, CORRECTION, is_dated};
+use schema::{EntityKind, Kind, KindName, civil};
 
 use super::{
     filters::is_of,
     readings::{self, event_us},
-    registers::PLACE,
     text,
+    timeline::Timeline,
 };
 use crate::{Checked, Error, Warehouse};
 
@@ -62,12 +61,12 @@ pub struct RecordedInputs {
     pub kinds: BTreeMap<Option<KindName>, i64>,
     pub has_packets: bool,
     pub models: BTreeSet<String>,
-    registers: String,
-    /// A declared table whose rows count from the start, since older events may have been loaded with them.
+    registers: Vec<&'static str>,
+    /// A declared table whose undated rows count from the start, since older events may have been loaded with them.
     backdated: Option<String>,
     /// The start of the period.
     pub from_us: i64,
-    /// The registers of this time stand for all earlier times.
+    /// The undated registers of this time stand for all earlier times.
     pub registers_from_us: i64,
 }
 
@@ -124,7 +123,7 @@ impl RecordedInputs {
                 .flat_map(|view| view.scores())
                 .map(|it| it.model.clone())
                 .collect(),
-            registers: list(tables.chain(POPULATION).chain([CORRECTION.name])),
+            registers: tables.chain(POPULATION).chain([CORRECTION.name]).collect(),
             from_us,
             registers_from_us: from_us,
         })
@@ -153,8 +152,19 @@ impl RecordedInputs {
         format!("{us} < {} AND ({kinds})", slice.end)
     }
 
-    /// The rows of a slice in `sensor_event`, `sample_packet`, `register_history` and `score`.
-    fn sources(&self, slice: &Range<i64>) -> [String; 4] {
+    fn timeline(&self) -> Timeline {
+        let dated = self.registers.iter().filter(|it| civil::table(it).is_some_and(is_dated));
+        Timeline {
+            registers: list(&self.registers),
+            dated: list(dated),
+            own_table: list(&self.backdated),
+            from_us: self.from_us,
+            loaded_us: self.registers_from_us,
+        }
+    }
+
+    /// The rows of a slice in `sensor_event`, `sample_packet` and `score`.
+    fn sources(&self, slice: &Range<i64>) -> [String; 3] {
         let Range { start, end } = *slice;
         let since = |from_us: i64| start.max(from_us)..end;
         [
@@ -168,11 +178,6 @@ impl RecordedInputs {
                 within(&format!("make_timestamp({PACKET_US})"), &since(self.from_us))
             ),
             format!(
-                "hearth.civil.register_history AS h WHERE register IN ({}) AND {}",
-                self.registers,
-                within("recv_ts", &since(self.registers_from_us))
-            ),
-            format!(
                 "hearth.civil.score WHERE model IN ({}) AND {}",
                 list(&self.models),
                 within("ts", &since(self.from_us))
@@ -182,27 +187,23 @@ impl RecordedInputs {
 
     /// A query for the time `us` and the `weight` of each input.
     pub fn times_sql(&self, slice: &Range<i64>) -> String {
-        let [events, packets, rows, scores] = self.sources(slice);
+        let [events, packets, scores] = self.sources(slice);
+        let (rows, row_us) =
+            self.timeline().stated_within(slice.start.max(self.from_us)..slice.end);
         format!(
             "SELECT {} AS us, 1 AS weight FROM {events} UNION ALL SELECT {PACKET_US}, {PACKET_WEIGHT} FROM {packets} \
-             UNION ALL SELECT epoch_us(recv_ts), 4 FROM {rows} UNION ALL SELECT epoch_us(ts), 1 FROM {scores}",
+             UNION ALL SELECT {row_us}, 4 FROM {rows} UNION ALL SELECT epoch_us(ts), 1 FROM {scores}",
             event_us()
         )
     }
 
     /// What takes today's registers back to the start, and the scores that stood then.
     pub async fn read_start(&self, warehouse: &Warehouse) -> Result<RecordedBatches, Error> {
-        let (registers, start) =
-            (&self.registers, format!("make_timestamp({})", self.registers_from_us));
-        let is_backdated = format!(
-            "register = '{ENTITY_REGISTER}' AND split_part(other ->> 'field', '.', 1) IN ({})",
-            list(&self.backdated)
-        );
+        let (changes, start) = (self.timeline().changes(self.from_us..i64::MAX), self.from_us);
         let sql = format!(
-            "SELECT 0, 0, key, register, (old IS NULL AND ({is_backdated}) IS NOT TRUE)::BIGINT, coalesce(old, other), NULL::BIGINT[], 0 FROM (\
-             SELECT register, key, arg_max_null(cells, {PLACE}) FILTER (recv_ts < {start}) AS old, arg_min(cells, {PLACE}) AS other \
-             FROM hearth.civil.register_history AS h SEMI JOIN (SELECT register, key FROM hearth.civil.register_history \
-             WHERE register IN ({registers}) AND recv_ts >= {start}) USING (register, key) GROUP BY register, key) \
+            "SELECT 0, 0, key, register, (old IS NULL)::BIGINT, coalesce(old, other), NULL::BIGINT[], 0 FROM (\
+             SELECT register, key, other, arg_max_null(cells, at_us) FILTER (at_us < {start}) AS old \
+             FROM ({changes}) GROUP BY register, key, other) \
              UNION ALL SELECT {SCORE_COLUMNS} FROM hearth.civil.score WHERE model IN ({}) AND ts < make_timestamp({}) \
              QUALIFY row_number() OVER (PARTITION BY model, entity ORDER BY log_index DESC, seq DESC) = 1",
             list(&self.models),
@@ -216,15 +217,16 @@ impl RecordedInputs {
         warehouse: &Warehouse,
         slice: Range<i64>,
     ) -> Result<RecordedBatches, Error> {
-        let [events, packets, rows, scores] = self.sources(&slice);
+        let [events, packets, scores] = self.sources(&slice);
+        let Range { start, end } = slice.start.max(self.from_us)..slice.end;
+        let rows = self.timeline().changes(start..end);
         let entity = if self.entity.has_readings() { self.entity } else { EntityKind::Device };
         let sql = format!(
             "{} SELECT us, 2, entity, kind, micros, device_id, NULL::BIGINT[], 0 FROM hearth_own WHERE us < {} \
              UNION ALL SELECT {PACKET_US}, 3, device_id, '', interval_us, '', x || y || z, seq FROM {packets} \
              UNION ALL SELECT {SCORE_COLUMNS} FROM {scores} \
-             UNION ALL SELECT epoch_us(recv_ts), 0, key, register, 0, cells, NULL, {PLACE} FROM {rows} AND cells IS NOT NULL \
-             UNION ALL SELECT epoch_us(h.recv_ts), 0, key, register, 1, any_value(o.cells), NULL, {PLACE} \
-             FROM hearth.civil.register_history AS o JOIN (FROM {rows} AND cells IS NULL) AS h USING (register, key) GROUP BY ALL \
+             UNION ALL SELECT at_us, 0, key, register, (cells IS NULL)::BIGINT, coalesce(cells, other), NULL, place \
+             FROM ({rows}) WHERE at_us >= {start} AND at_us < {end} \
              ORDER BY 1, 2, 8",
             readings::of_everybody(entity, None, &events),
             slice.end

@@ -7,8 +7,14 @@ use features::{Aggregate, FeatureDef, FeatureView, Part, Source, ValueType};
 use schema::sql::identifier;
 
 use super::{
-    chronicles::Chronicles, episodes::Episodes, readings, registers::Registers, scores, sequences,
-    text, windows::Windows, worked::Worked,
+    Options,
+    chronicles::Chronicles,
+    episodes::Episodes,
+    readings,
+    registers::Registers,
+    scores, sequences, text,
+    windows::Windows,
+    worked::{Worked, reads_score},
 };
 
 /// What is asked for.
@@ -23,6 +29,7 @@ pub struct Question<'a> {
     /// Nothing that was recorded behind this log index counts.
     pub through: Option<u64>,
     pub give: Give,
+    pub options: &'a Options,
 }
 
 /// What stands behind the columns of the list.
@@ -83,8 +90,8 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
             Source::Expression(_) => None,
         })
         .collect();
-    let at = moment("#3");
-    let known = question.known_at.map_or_else(|| at.clone(), moment);
+    let at = question.options.moment("#3");
+    let known = question.known_at.map_or_else(|| at.clone(), |it| question.options.moment(it));
     let mut ask = format!(
         "SELECT hearth_row AS ask, CAST(#2 AS VARCHAR) AS entity, epoch_us({at}) AS at_us, \
          {known} AS known FROM hearth_list"
@@ -106,7 +113,7 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
         windows.write(&mut sql);
         sequences::write(&mut sql, view, question.through);
     }
-    registers.write(&mut sql, question.through);
+    registers.write(&mut sql, question.through, question.known_at.is_some());
     chronicles.write(&mut sql, question.through);
     episodes.write(&mut sql);
     let joins = scores::write(&mut sql, view, &mut registers, question.through);
@@ -117,11 +124,6 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
     sequences::join(&mut sql, view, "v.ask");
     sql.push_str(" ORDER BY l.hearth_row)");
     sql
-}
-
-/// A time of whatever type as one without a zone, in UTC. Only as text does every type keep its zone.
-fn moment(time: &str) -> String {
-    format!("CAST(CAST(CAST(({time}\n) AS VARCHAR) AS TIMESTAMPTZ) AS TIMESTAMP)")
 }
 
 /// What the database says of a caller's list, in the caller's words.
@@ -158,6 +160,8 @@ fn write_made(
         chronicles.indexes()
     );
     let worked = Worked::of(view);
+    let (requested, request_join) = worked.request_values();
+    sql.push_str(&requested);
     let read = || view.definitions().iter().zip(made).enumerate();
     let read = || read().filter_map(|(at, (feature, made))| Some((at, feature, made.as_ref()?)));
     for (at, feature, made) in read() {
@@ -186,8 +190,12 @@ fn write_made(
     chronicles.join(sql);
     episodes.join(sql);
     sql.push_str(score_joins);
+    sql.push_str(&request_join);
     sequences::join(sql, view, "a.ask");
     sql.push_str("),\nhearth_read AS (SELECT ask, at_us, known, is_known, log_index");
+    for at in 0..view.request().len() {
+        let _ = write!(sql, ", q{at}");
+    }
     for (at, feature, _) in read() {
         let stale = feature.ttl_us.map_or_else(
             || "false".to_owned(),
@@ -216,15 +224,28 @@ fn value_of(at: usize, feature: &FeatureDef) -> String {
     narrow(&format!("coalesce(v.v{at}, CAST('{:?}' AS DOUBLE))", feature.default))
 }
 
-/// Empty where nobody knew the entity: a training set of nothing but defaults would look like one.
-fn known_value_of(at: usize, feature: &FeatureDef) -> String {
+/// The value that a model is served. It is empty where nobody knew the entity, because a training set of nothing but
+/// defaults would look like one, and where a score is missing, because the default would look like a score.
+fn known_value_of(question: &Question<'_>, at: usize, feature: &FeatureDef) -> String {
     if feature.sequence_shape().is_some() {
         return sequences::samples(at);
     }
-    if feature.value_type() == ValueType::Text {
-        return format!("CASE WHEN v.is_known THEN v.text{at} END");
-    }
-    format!("CASE WHEN v.is_known THEN {} END", value_of(at, feature))
+    let (value, default) = match feature.value_type() {
+        ValueType::Text => (format!("v.text{at}"), "''".to_owned()),
+        _ => (value_of(at, feature), format!("CAST('{:?}' AS FLOAT)", feature.default)),
+    };
+    let expired = question.options.expiry.get(at).copied().flatten().map(|age_us| {
+        format!("WHEN v.s{at} OR v.t{at} <> 0 AND v.at_us - v.t{at} > {age_us} THEN {default} ")
+    });
+    let unscored = if reads_score(question.view, feature) {
+        format!(" OR v.v{at} IS NULL")
+    } else {
+        String::new()
+    };
+    format!(
+        "CASE WHEN NOT v.is_known{unscored} THEN NULL {}ELSE {value} END",
+        expired.unwrap_or_default()
+    )
 }
 
 /// The value as the online store narrows it: what is too large for the type is infinite there, and what is
@@ -251,7 +272,12 @@ fn give(sql: &mut String, question: &Question<'_>) {
     // Writing into a string cannot fail.
     let _ = match question.give {
         Give::Values => features().try_for_each(|(at, feature)| {
-            write!(sql, ",\n{} AS {}", known_value_of(at, feature), identifier(&feature.name))
+            write!(
+                sql,
+                ",\n{} AS {}",
+                known_value_of(question, at, feature),
+                identifier(&feature.name)
+            )
         }),
         Give::Provenance => {
             let words = ["'present'", "'default'", "'stale'", "'not_found'"];
@@ -259,7 +285,7 @@ fn give(sql: &mut String, question: &Question<'_>) {
                 let _ = write!(
                     sql,
                     ",\n{} AS {}, make_timestamp(nullif(v.t{at}, 0)) AS {}, {} AS {}",
-                    known_value_of(at, feature),
+                    known_value_of(question, at, feature),
                     identifier(&feature.name),
                     identifier(&format!("{}_event_time", feature.name)),
                     status_of(at, words),

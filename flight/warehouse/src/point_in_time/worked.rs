@@ -2,9 +2,13 @@
 //! beside each other in one table, those that rest on them in the next: a table for each feature would be
 //! nested as deep as the view is long.
 
-use std::{collections::BTreeMap, fmt::Write as _};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write as _,
+};
 
-use features::{CLOCK_HOUR, Expression, FeatureView, Source};
+use features::{CLOCK_HOUR, Expression, FeatureDef, FeatureView, Source};
+use schema::sql::identifier;
 
 use super::{expression::expression_sql, sql::narrow};
 
@@ -123,13 +127,44 @@ impl<'a> Worked<'a> {
         );
     }
 
-    /// Nobody sends values along with the past: the view's own stand in.
+    /// Columns `q{n}` with the request values, and the join that they need. Each is the list's column of its name, or
+    /// else its default. The empty union adds the columns that the list lacks.
+    pub(super) fn request_values(&self) -> (String, String) {
+        let (mut columns, mut lacking) = (String::new(), String::new());
+        for (at, value) in self.view.request().iter().enumerate() {
+            let name = identifier(&value.name);
+            let default = value.default.map_or_else(|| "NULL".to_owned(), |it| format!("'{it:?}'"));
+            let _ = write!(
+                columns,
+                ", coalesce(CAST(q.{name} AS FLOAT)::DOUBLE, CAST({default} AS DOUBLE)) AS q{at}"
+            );
+            let _ = write!(lacking, "NULL AS {name}, ");
+        }
+        if columns.is_empty() {
+            return Default::default();
+        }
+        let list = format!("FROM hearth_list UNION ALL BY NAME SELECT {lacking} WHERE false");
+        (columns, format!(" JOIN ({list}) AS q ON q.hearth_row = a.ask"))
+    }
+
     fn of_request(&self, name: &str) -> String {
         let wanted = name.strip_prefix("request.").unwrap_or(name);
-        let found = self.view.request().iter().find(|value| value.name == wanted);
-        found.and_then(|value| value.default).map_or_else(
-            || "CAST(NULL AS DOUBLE)".to_owned(),
-            |default| format!("CAST('{default:?}' AS DOUBLE)"),
-        )
+        let found = self.view.request().iter().position(|value| value.name == wanted);
+        found.map_or_else(|| "CAST(NULL AS DOUBLE)".to_owned(), |at| format!("q{at}"))
     }
+}
+
+/// Whether a feature is another model's score, or is computed from one.
+pub(super) fn reads_score(view: &FeatureView, feature: &FeatureDef) -> bool {
+    let mut scored = BTreeSet::new();
+    for each in view.helpers().iter().chain(view.features()) {
+        let reads = match &each.source {
+            Source::Expression(expression) => {
+                expression.names().iter().any(|it| scored.contains(it))
+            }
+            source => matches!(source, Source::Score(_)),
+        };
+        scored.extend(reads.then_some(&each.name));
+    }
+    scored.contains(&feature.name)
 }

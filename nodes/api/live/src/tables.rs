@@ -111,6 +111,21 @@ impl Live for LiveTables {
         })
     }
 
+    fn expiry(&self, view: &FeatureView) -> warehouse::Expiry {
+        let mut readers = self.api.inference.serving.models.all_loaded();
+        readers.retain(|it| it.view().is_some_and(|own| own.fingerprint() == view.fingerprint()));
+        let state = self.api.replica.machine().read();
+        let is_active = |model: &serving::Loaded| {
+            state
+                .scoring()
+                .registry
+                .resolve(model.name(), "")
+                .is_ok_and(|it| it.version == model.version())
+        };
+        let reader = readers.iter().min_by_key(|it| (!is_active(it), it.name(), it.version()));
+        reader.map_or_else(|| vec![Some(i64::MAX); view.features().len()], |it| it.rules().expiry())
+    }
+
     fn predictor(&self, model: &str) -> Result<Box<dyn warehouse::Predictor>, Error> {
         inference::predictor(&self.api.inference, model)
     }

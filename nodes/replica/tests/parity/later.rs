@@ -72,6 +72,7 @@ async fn asked(warehouse: &Warehouse, view: &str, key: &str, days_ago: i64, now:
         known_at: now.then_some(known.as_str()),
         through: None,
         give: Give::Provenance,
+        options: &warehouse::Options::default(),
     };
     let name = &view.features()[0].name;
     let sql = format!(

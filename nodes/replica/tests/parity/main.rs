@@ -72,7 +72,14 @@ async fn made(
     list: &str,
     through: Option<u64>,
 ) -> BTreeMap<usize, OnlineRow> {
-    let question = Question { view, list, known_at: Some("known"), through, give: Give::Lists };
+    let question = Question {
+        view,
+        list,
+        known_at: Some("known"),
+        through,
+        give: Give::Lists,
+        options: &warehouse::Options::default(),
+    };
     let sql = format!("FROM {}", features_sql(&question));
     let answer = street.warehouse.reader().query(&sql, Vec::new()).await;
     let answer = answer.unwrap_or_else(|error| panic!("{error}\n{sql}"));

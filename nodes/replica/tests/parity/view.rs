@@ -39,7 +39,8 @@ pub(crate) fn worked() -> FeatureView {
 
 /// Every aggregate of filtered readings over windows between the tiers, beside all readings together.
 fn filtered() -> FeatureView {
-    let mut text = "name = 'filtered'\nentity = 'resident'\nversion = 1\n".to_owned();
+    let mut text =
+        "name = 'filtered'\nentity = 'resident'\nversion = 1\nexact_quantiles = true\n".to_owned();
     let percentiles = [1, 95].map(Aggregate::Percentile);
     for aggregate in
         Aggregate::ALL.iter().chain(&percentiles).filter(|it| **it != Aggregate::Incidents)

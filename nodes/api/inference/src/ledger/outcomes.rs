@@ -185,7 +185,11 @@ async fn write(
     };
     let observed_us =
         if observed_us == 0 { inference.replica.raft().now_us() } else { observed_us };
-    let record = ObservedRecord { observed, observed_us, source, ..score };
+    let mut record = ObservedRecord { observed, observed_us, source, ..score };
+    // A forest's votes may add up to a rounding error over 1, and calibration counts only probabilities.
+    if (1.0..1.000_01).contains(&record.score) {
+        record.score = 1.0;
+    }
     let groups = serving::watch::groups_of(&inference.serving, &record.entity);
     let observed = Box::new(record.clone());
     let command = if outcome_id.is_empty() {

@@ -120,6 +120,7 @@ fn part_sql(copied: &Copied, at: usize, view: &FeatureView, only: &str) -> Strin
         known_at: None,
         through: Some(copied.log_index),
         give: Give::Lists,
+        options: &warehouse::Options::default(),
     };
     format!("FROM {}", features_sql(&question))
 }

@@ -52,7 +52,8 @@ pub(super) async fn fit_period(
         ));
     }
     // The registers limit the period only where no other input does.
-    sources.push(("registers", "recv_ts", "register_history".to_owned(), inputs.from_us));
+    let held = "least(recv_ts, make_timestamp(coalesce(cells ->> '$.earlier.as_of', cells ->> 'as_of')::BIGINT))";
+    sources.push(("registers", held, "register_history".to_owned(), inputs.from_us));
     let (mut gaps, mut has_input) = (Vec::new(), false);
     for (input, time, rows, needed_from_us) in sources {
         if input == "registers" && has_input {
