@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use arrow::datatypes::{DataType, Field, Schema, SchemaRef};
+use arrow::ipc::writer::EncodedData;
 use arrow_flight::{
     FlightData, FlightDescriptor, FlightInfo,
     sql::{
@@ -180,15 +181,24 @@ pub(super) async fn get(
             statement::rows(analyst, caller, &checked, vec![Vec::new()]).await
         }
         Prepared::PortraitOf(key) => Ok(ready(statement::portrait(analyst, &caller, &key).await?)),
-        Prepared::Portrait => match sets.first().map(Vec::as_slice) {
-            Some([Parameter::Cell(Cell::Text(key))]) => {
-                Ok(ready(statement::portrait(analyst, &caller, key).await?))
-            }
-            _ => {
-                Err(Error::Query("portrait(?) takes one text, a resident's key".to_owned()).into())
-            }
-        },
+        Prepared::Portrait => Ok(ready(portraits(analyst, &caller, &sets).await?)),
     }
+}
+
+/// One schema, and the row of each bound key that has one.
+async fn portraits(
+    analyst: &Analyst,
+    caller: &Caller,
+    sets: &[Vec<Parameter>],
+) -> Result<Vec<EncodedData>, Error> {
+    let wrong = || Error::Query("portrait(?) takes one text, a resident's key".to_owned());
+    let mut all = Vec::new();
+    for set in sets {
+        let [Parameter::Cell(Cell::Text(key))] = set.as_slice() else { return Err(wrong()) };
+        let schemas = usize::from(!all.is_empty());
+        all.extend(statement::portrait(analyst, caller, key).await?.into_iter().skip(schemas));
+    }
+    if all.is_empty() { Err(wrong()) } else { Ok(all) }
 }
 
 /// The columns that a run with the bound parameters would give.
