@@ -8,7 +8,7 @@ from typing import Any, Optional
 import numpy as np
 
 from .. import view_store
-from ..errors import HearthError, warn
+from ..errors import HearthError
 from . import columns, rows
 from .columns import Frame, Time
 from .events import Events, by_attribute
@@ -66,9 +66,7 @@ class Entity:
         if isinstance(time, str) and not session.call("Feeds/ListCodes", columns=[f"{self._name}.{time}"]).unknown \
                 and time != "as_of":
             values[time] = given[time]
-        receipt, superseded = self._append(self._cells(values), times_us, None)
-        self._warn_superseded(superseded)
-        return receipt.checked(self._name)
+        return self._append(self._cells(values), times_us, None).checked(self._name)
 
     def events(self, frame: Optional[Frame] = None, *, time: Optional[Time] = None, key: Optional[str] = None,
                name: str = "") -> Events:
@@ -102,7 +100,7 @@ class Entity:
                 for plain, name in columns.plain_names(values).items()}
 
     def _append(self, cells: Mapping[str, Sequence[Any]], times_us: np.ndarray,
-                keys: Optional[Sequence[str]]) -> tuple[Receipt, int]:
+                keys: Optional[Sequence[str]]) -> Receipt:
         records = [dict(zip(cells, row)) for row in zip(*cells.values())]
         order = rows.in_order(records, times_us, keys)
         if keys is not None and (times_us > rows.BEGINNING_US).any():
@@ -114,24 +112,9 @@ class Entity:
         cells = {**self._cells(values), self._key.names[0]: keys}
         for empty in rows.declare_columns(session, session.site_table(self._name) or {}, values):
             del cells[empty]
-        receipt, superseded = self._append(cells, times_us, keys)
-        receipt.checked(self._name)
+        receipt = self._append(cells, times_us, keys).checked(self._name)
         self._added_keys.update(keys)
-        if superseded and session.caller.free_sql:
-            lost = rows.unrecorded(session, self._name, keys, times_us, values)
-            receipt.known -= min(len(lost), superseded)
-            receipt.rejected = dict.fromkeys(lost, "its key has a newer row")
-            if lost:
-                warn(f"{len(lost):,} rows of {self._name} are not kept, and training sets will lack them "
-                     f"({receipt.reasons()}): load a history in one frame, or its oldest part first")
-        else:
-            self._warn_superseded(superseded)
         return receipt
-
-    def _warn_superseded(self, count: int) -> None:
-        if count:
-            warn(f"{count:,} rows of {self._name} are older than their key's newest row and were passed over; "
-                 "training sets have them only if they were loaded before")
 
     def _add_keys(self, keys: Sequence[str]) -> None:
         """Lets the entities exist from the beginning, since the events of an unknown one count in no feature."""
@@ -139,5 +122,5 @@ class Entity:
             return
         new = {key: at for at, key in enumerate(keys) if key not in self._added_keys}
         bare = ((at, rows.BEGINNING_US, {self._key.names[0]: key}) for key, at in new.items())
-        rows.append(self._session, self._name, bare)[0].checked(f"keys of {self._name}")
+        rows.append(self._session, self._name, bare).checked(f"keys of {self._name}")
         self._added_keys.update(new)

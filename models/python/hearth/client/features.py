@@ -163,8 +163,9 @@ class Field:
     def count(self, window: Optional[Duration] = None) -> Feature:
         return self.aggregate("count", window)
 
-    def last(self, window: Optional[Duration] = None) -> Feature:
-        return self.aggregate("last", window)
+    def last(self, window: Optional[Duration] = None, *, nth: int = 1) -> Feature:
+        """The newest value, or with `nth=2` the one before it, up to 32. Those need a window."""
+        return self.aggregate("last" if nth == 1 else f"last{nth}", window)
 
     def seconds_since(self, window: Optional[Duration] = None) -> Feature:
         return self.aggregate("time_since_s", window)

@@ -20,13 +20,6 @@ INTEGER_KEY_LIMIT = 10**15
 UNTYPED = "{} (no values yet)"
 LINES_PER_CALL = 2_000
 BYTES_PER_CALL = 2 << 20
-# Of the numbers that were sent, those that the table's history lacks. A field named as the table says "has a row".
-UNRECORDED = """
-SELECT DISTINCT position FROM {sent} ANTI JOIN (
-    SELECT cells ->> 'item' AS item, cells ->> 'field' AS field, (cells ->> 'as_of')::BIGINT AS as_of,
-           (cells ->> 'number')::DOUBLE AS number
-    FROM register_history WHERE register = 'site_value' AND contains(key, ?)
-) AS recorded USING (item, field, as_of, number) ORDER BY position"""
 
 
 def declare_table(session: Session, name: str, key: str, keys: Any, data_class: str) -> None:
@@ -78,41 +71,27 @@ def in_order(rows: Sequence[Mapping[str, Any]], times_us: np.ndarray, keys: Opti
     return list(np.argsort(times_us, kind="stable").tolist())
 
 
-def append(session: Session, table: str, rows: Iterable[tuple[int, int, Mapping[str, Any]]]) -> tuple[Receipt, int]:
-    """Each row is its position in the frame, its time and its cells. Also gives how many were older than the newest."""
+def append(session: Session, table: str, rows: Iterable[tuple[int, int, Mapping[str, Any]]]) -> Receipt:
+    """Each row is its position in the frame, its time and its cells."""
     positions, lines = [], []
     for position, time_us, row in rows:
         positions.append(position)
         lines.append(json.dumps({"time_us": time_us, "row": row}, default=str))
-    receipt, superseded, first_index = Receipt(), 0, 0
+    receipt, first_index = Receipt(), 0
     if not lines:
-        return receipt, superseded
+        return receipt
     feed, size = _feed(session, table), min(LINES_PER_CALL, max(1, BYTES_PER_CALL // max(map(len, lines))))
     for part in batches(range(len(lines)), size, f"loading {table}"):
         answer = session.call("Feeds/AppendRows", feed=feed, lines=[lines[at] for at in part])
         receipt.added += answer.applied
-        receipt.known += answer.duplicates + answer.superseded
+        receipt.known += answer.duplicates
+        receipt.earlier += answer.superseded
         receipt.rejected.update((positions[part[each.position]], each.reason) for each in answer.rejected)
-        superseded += answer.superseded
         first_index = first_index or (answer.log_index if answer.applied else 0)
         for warning in answer.warnings[:1]:
             warn(f"{table}: {warning}")
     session.changed_at = first_index or session.changed_at
-    return receipt, superseded
-
-
-def unrecorded(session: Session, table: str, keys: Sequence[str], times_us: np.ndarray,
-               values: Mapping[str, Any]) -> list[int]:
-    """The positions of the rows that the history of a table of the site's own does not have."""
-    fields = {f"{table}.{columns.plain_name(name)}": column.cast(pa.float64(), safe=False)
-              for name, column in values.items() if columns.is_number(column) and not _has_long_integers(column)}
-    row = {"position": np.arange(len(keys)), "item": pa.array(keys, pa.string()), "as_of": times_us}
-    lacking: set[int] = set()
-    for field, numbers in {table: pa.array(np.ones(len(keys))), **fields}.items():
-        sent = pa.table({**row, "field": pa.repeat(field, len(keys)), "number": numbers}).drop_null()
-        for found in session.query_in_parts(UNRECORDED, sent, f"checking {field}", [f"|{field}|"]):
-            lacking.update(found["position"].to_pylist())
-    return sorted(lacking)
+    return receipt
 
 
 def _feed(session: Session, table: str) -> str:

@@ -51,15 +51,19 @@ class Key:
 
 @dataclass
 class Receipt:
-    """What became of the rows or events of one call. `known` ones were in the cluster already."""
+    """What became of the rows or events of one call. `known` ones were in the cluster already.
+
+    `earlier` rows are older than their key's newest. Training sets have them, but they change no present value."""
 
     added: int = 0
     known: int = 0
+    earlier: int = 0
     # The reasons, by position in the frame.
     rejected: dict[int, str] = field(default_factory=dict)
 
     def __repr__(self) -> str:
-        return f"{self.added:,} added, {self.known:,} known, {len(self.rejected):,} rejected"
+        earlier = f"{self.earlier:,} earlier, " if self.earlier else ""
+        return f"{self.added:,} added, {earlier}{self.known:,} known, {len(self.rejected):,} rejected"
 
     def reasons(self) -> str:
         return "; ".join(f"position {at}: {reason}" for at, reason in sorted(self.rejected.items())[:3])

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Optional
 
@@ -17,8 +16,8 @@ from .session import Session, note
 # The key of pandas' `attrs` under which a training set names its view.
 VIEW_ATTRIBUTE = "hearth.view"
 OUTCOMES = {"measured": "present", "defaulted": "default", "expired": "stale", "unknown": "not_found"}
+EXPIRED = "expired := 'default'"
 FLOAT_MAX = float(np.finfo(np.float32).max)
-REQUEST = re.compile(r"request\.(\w+)")
 
 
 class View:
@@ -87,55 +86,36 @@ class View:
         return demands, notes
 
     def read(self, keys: Sequence[str], times_us: np.ndarray,
-             as_known: bool = False) -> tuple[dict[str, Any], dict[str, Any]]:
+             as_known: bool = False,
+             requested: Optional[Mapping[str, Any]] = None) -> tuple[dict[str, Any], dict[str, Any]]:
         """The values that a model is served, and their statuses, as Arrow columns by feature."""
-        asked = pa.table({"key": pa.array(keys, pa.string()), "us": times_us, "position": np.arange(len(keys))})
-        listed = "SELECT key, make_timestamp(us) AS row_time, position FROM {sent}"
+        # No request value can have such a name.
+        own = {"the key": pa.array(keys, pa.string()), "the time": times_us, "the position": np.arange(len(keys))}
+        asked = pa.table({**own, **(requested or {})})
+        listed = 'SELECT * REPLACE (make_timestamp("the time") AS "the time") FROM {sent}'
         known_at = "" if as_known else ", known_at := now()"
-        statement = f"SELECT * FROM features_at('{self}', ({listed}){known_at}, provenance := true)"
+        statement = f"SELECT * FROM features_at('{self}', ({listed}){known_at}, provenance := true, {EXPIRED})"
         # Each part reads the whole history of its entities, so it should have few of them.
-        parts = self._session.query_in_parts(statement, asked.sort_by("key"), f"reading {self}")
+        parts = self._session.query_in_parts(statement, asked.sort_by("the key"), f"reading {self}")
         found = pa.concat_tables(parts)
         # By position, since a feature may have the name of another column. Each has its time and status after it.
         found = found.take(pc.sort_indices(found.column(2)))
         values, statuses = {}, {}
         for at, feature in enumerate(self._message.features):
-            value, _, status = (found.column(3 + 3 * at + each).combine_chunks() for each in range(3))
-            is_text = pa.types.is_string(value.type)
-            if is_text or pa.types.is_floating(value.type):
-                default = pa.scalar("" if is_text else feature.default, value.type)
-                value = pc.if_else(pc.equal(status, OUTCOMES["expired"]), default, value)
-            values[feature.name], statuses[feature.name] = value, status
+            first = asked.num_columns + 3 * at
+            values[feature.name], statuses[feature.name] = (found.column(first + it).combine_chunks() for it in (0, 2))
         return values, statuses
 
     def _read_rows(self, rows: Frame, time: Optional[Time], key: Optional[str],
                    as_known: bool) -> tuple[dict[str, Any], dict[str, Any]]:
         session, given = self._session, columns.read(rows)
         key = session.key_of(self._message.entity).require(given, key)
-        requested = self._requested(given)
+        declared = [each["name"] for each in toml_text.loads(self._message.text).get("request", [])]
+        requested = {name: given[name] for name in declared if name in given}
+        for name in (name for name, column in requested.items() if not columns.is_number(column)):
+            raise HearthError(f"column {name} is a request value, and needs numbers")
         times_us = session.times(given, session.time_column(given, time))
-        values, statuses = self.read(columns.keys(given[key], key), times_us, as_known)
-        for name, column in requested.items():
-            is_given = pc.and_(column.is_valid(), pc.not_equal(statuses[name], OUTCOMES["unknown"]))
-            values[name] = pc.if_else(is_given, column.cast(values[name].type, safe=False), values[name])
-            statuses[name] = pc.if_else(is_given, OUTCOMES["measured"], statuses[name])
-        return values, statuses
-
-    def _requested(self, given: Mapping[str, Any]) -> dict[str, Any]:
-        """The columns of the features that are request values. `features_at` would give their defaults."""
-        definition, requested = toml_text.loads(self._message.text), {}
-        for each in definition.get("helper", []) + definition["feature"]:
-            expression = each.get("expression", "")
-            for name in set(REQUEST.findall(expression)) & set(given):
-                if expression.strip() != f"request.{name}" or each["name"] not in self.features or any(
-                        each["name"] in view_store.NAME.findall(other.get("expression", ""))
-                        for other in definition["feature"]):
-                    raise HearthError(f"a training set cannot compute with the request value {name}: make it a feature "
-                                      "by itself, and compute with it in the model")
-                if not columns.is_number(given[name]):
-                    raise HearthError(f"column {name} is a request value, and needs numbers")
-                requested[each["name"]] = given[name]
-        return requested
+        return self.read(columns.keys(given[key], key), times_us, as_known, requested)
 
 
 def _coverage(values: Mapping[str, Any], statuses: Mapping[str, Any]) -> list[dict[str, Any]]:

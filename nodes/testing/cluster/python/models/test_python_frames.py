@@ -91,7 +91,7 @@ def test_a_training_set_equals_pandas(h, kind):
                   name=f"shop_{kind}").state == "validated"
 
 
-def test_a_shuffled_history_is_kept_and_a_late_row_is_named(h):
+def test_a_shuffled_history_and_its_late_rows_are_kept(h):
     months = pd.DataFrame({"day": [(NOW - 30 * DAY * n).date() for n in range(1, 13)]})
     balances = pd.DataFrame({"id": [f"a-{n}" for n in range(10)]}).merge(months, how="cross")
     balances = balances.assign(due=np.where(np.arange(120) % 7, np.arange(120) / 3, np.nan))
@@ -107,8 +107,8 @@ def test_a_shuffled_history_is_kept_and_a_late_row_is_named(h):
     assert view.at(asked, as_known=True).due.isna().all()
     assert debtors.load(balances, time="day").added == 0
     late = pd.DataFrame({"id": "a-1", "day": [months.day[3], months.day[3] + DAY], "due": [1e6, 5]})
-    with pytest.warns(hearth.HearthWarning, match="2 rows of debtor are not kept"):
-        assert list(debtors.load(late, time="day").rejected) == [0, 1]
+    assert debtors.load(late, time="day").earlier == 2
+    assert list(view.at(late.assign(day=pd.to_datetime(late.day) + DAY / 2)).due) == [1e6, 5]
 
 
 def test_local_times_follow_summer_time(h):
@@ -180,8 +180,8 @@ def test_more_training_sets_than_a_node_has_temporary_tables(h):
     (lambda it: it.events().heat, "no events have the column heat"),
     (lambda it: it.weight, "has no column weight"),
     (lambda it: it.view(size=3), "not a feature"),
-    (lambda it: it.view(total=it.size + hearth.request("more")).at({"id": [1], "ts": [NOW], "more": [1]}),
-     "cannot compute with the request value more"),
+    (lambda it: it.view(total=it.size + hearth.request("more")).at({"id": [1], "ts": [NOW], "more": ["x"]}),
+     "more is a request value, and needs numbers"),
 ])
 def test_a_wrong_frame_is_refused_with_its_cause(h, call, cause):
     with pytest.raises(hearth.HearthError, match=cause):
