@@ -75,11 +75,14 @@ def copy(cluster: Cluster, view: Any, names: Sequence[str], author: str) -> Any:
                       helper=helpers, feature=kept)
     if any("rows" in each for each in helpers + kept):
         definition.setdefault("exact_rows", False)  # Otherwise the push would make it true.
+    if any(re.fullmatch(r"median|p\d+", each.get("aggregate", "")) for each in helpers + kept if "kind" in each):
+        definition.setdefault("exact_quantiles", False)
     digest = sha256(toml_text.dumps(definition).encode()).hexdigest()[:8]
     return declare(cluster, {"name": f"{view.name[:STEM_BYTES_MAX]}_{digest}", **definition}, author)
 
 
 def _content(definition: Definition) -> str:
     """Without what a push adds. It is compared as text, because a default may be NaN."""
-    kept = {key: value for key, value in definition.items() if key not in ("version", "exact_rows") and value != []}
+    added = ("version", "exact_rows", "exact_quantiles")
+    kept = {key: value for key, value in definition.items() if key not in added and value != []}
     return toml_text.dumps(dict(sorted(kept.items())))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -13,7 +14,7 @@ from ..cluster import Cluster
 from ..errors import HearthError
 from ..pushing import Pushed, push
 from . import (
-    activity_index, fall_detect, fall_risk, home_hazard, organisations, residents, service_satisfaction,
+    activity_index, coverage, fall_detect, fall_risk, home_hazard, organisations, residents, service_satisfaction,
     subsidy_approval,
 )
 from .candidate import Candidate, Options
@@ -94,19 +95,42 @@ def train(
         raise HearthError(f"recordings are for fall_detect, not for {model}")
     options = Options(capacity, ceiling, people_most, Path(recordings) if recordings else None)
     with Cluster(address) as cluster, Source(cluster, author) as source:
-        candidates = [TRAINERS[model][family](source, options, family) for family in wanted]
-        views = [cluster.call("hearth.v1.Views/Get", [{"name": each.view}]).text for each in candidates]
+        candidates, remarks = _fit_each(source, model, wanted, options)
+        views = [cluster.call("hearth.v1.Views/Get", [{"name": each.view}]).text for each in candidates.values()]
     trained = []
-    for family, each, view in zip(wanted, candidates, views):
+    for (family, each), view in zip(candidates.items(), views):
         folder = None if out is None else Path(out) / f"{name}_{family}"
         pushed = push(
             each.model, each.rows, name=name, view=each.view, intended_use=each.purpose, manifest=each.manifest,
-            card=each.card, address=address, author=author, out=folder, answers=each.answers,
+            card=_with_rows(each.card, remarks[family]), address=address, author=author, out=folder, answers=each.answers,
             held_out=None if each.measured is None else each.measured.figures.area,
         )
+        pushed.notes += [it for it in remarks[family] if "Dropped" in it or it.startswith(coverage.CONSTANT)]
         if each.caveat:
             pushed.notes.append(each.caveat)
         if folder is not None:
             (folder / "view.toml").write_text(view, "utf-8")
         trained.append(Trained(pushed, family, each.measured))
     return trained
+
+
+def _fit_each(
+    source: Source, model: str, families: Sequence[str], options: Options
+) -> tuple[dict[str, Candidate], dict[str, list[str]]]:
+    """By family, the candidate and the remarks on its rows. Of several families, those that the data allow."""
+    candidates, remarks, errors = {}, {}, {}
+    for family in families:
+        source.remarks = remarks[family] = []
+        try:
+            candidates[family] = TRAINERS[model][family](source, options, family)
+        except HearthError as error:
+            errors[family] = error
+    if not candidates:
+        raise errors[families[0]]
+    for family, failure in errors.items():
+        print(f"{model} as {family} is left out: {failure}", file=sys.stderr)
+    return candidates, remarks
+
+
+def _with_rows(card: str, remarks: list[str]) -> str:
+    return "\n\n".join([card, "## Training rows", *remarks]) if remarks else card

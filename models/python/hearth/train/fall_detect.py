@@ -9,7 +9,7 @@ import onnx
 
 from ..errors import HearthError
 from ..table import Table
-from . import gates, sensor_rows, wrist_classifier, wrist_examples, wrist_network, wrist_recordings
+from . import gates, sensor_rows, wrist_answers, wrist_classifier, wrist_examples, wrist_network, wrist_recordings
 from .candidate import Candidate, Feature, Options, manifest_text
 from .measured import Measured
 from .source import Rows, Source
@@ -54,7 +54,7 @@ min_peak = {int(10 * IMPACT_G * GRAVITY) / 10}
 {manifest_text(FEATURES, {"low": 0.0, "suspected": SUSPECTED, "high": CONFIRMED}, min_change=0.05)}
 air = {{ missing = "default", stale = "default" }}"""
 
-# A `fall` event of a watch marks the moment of a confirmed fall. Samples far from any are daily life.
+# A `fall` event of a watch marks a confirmed fall. Samples far from any, and from check-ins, are daily life.
 WINDOWS = f"""
 WITH falls AS (SELECT device_id, ts FROM sensor_event WHERE kind = 'fall' AND value > 0),
 sent AS (SELECT device_id, ts FROM sensor_event
@@ -64,6 +64,7 @@ sent AS (SELECT device_id, ts FROM sensor_event
 UNION ALL
 (SELECT s.device_id, s.ts + INTERVAL {SECONDS} SECOND, false FROM sent s
  ANTI JOIN falls f ON f.device_id = s.device_id AND abs(epoch(f.ts) - epoch(s.ts)) < 600
+ ANTI JOIN check_in_sample c ON c.device_id = s.device_id AND abs(epoch(c.ts) - epoch(s.ts)) < 600
  ORDER BY s.ts::DATE DESC, hash(s.device_id, s.ts) LIMIT {RECORDINGS_MOST})"""
 
 LIMITS = """## Limits
@@ -79,7 +80,14 @@ a barometer was at hand, so the false cases of such watches are not measured."""
 def fit(source: Source, options: Options, family: str) -> Candidate:
     recordings = wrist_recordings.read(options.recordings) if options.recordings else None
     source.use_view(sensor_rows.view("fall_detect"))
-    return fit_recordings(recordings or _recorded(source), options, FALSE_A_DAY[family])
+    answered = wrist_answers.read(source)
+    recordings = (recordings or _recorded(source)) + answered
+    if not any(each.is_fall for each in recordings):
+        raise HearthError(
+            "the cluster holds no samples around a `fall` event of a watch, or of a check-in; by default samples "
+            f"expire after a day. Give a file with --recordings. {sensor_rows.SIMULATED_PAST}"
+        )
+    return fit_recordings(recordings, options, FALSE_A_DAY[family], len(answered))
 
 
 def _recorded(source: Source) -> list[Recording]:
@@ -88,19 +96,14 @@ def _recorded(source: Source) -> list[Recording]:
         "known_at := now(), provenance := true) WHERE wrist IS NOT NULL "
         "AND (NOT fell OR wrist_event_time > ends - INTERVAL 1 SECOND) ORDER BY device_id, ends"
     )
-    if not found["fell"].any():
-        raise HearthError(
-            "the cluster holds no samples around a `fall` event of a watch; by default samples expire after a day. "
-            f"Give a file with --recordings. {sensor_rows.SIMULATED_PAST}"
-        )
     return [
         Recording(device, bool(fell), np.arange(STEPS) / RATE_HZ, np.reshape(samples, (STEPS, 3)) / GRAVITY)
         for device, fell, samples in zip(*found.values())
     ]
 
 
-def fit_recordings(recordings: list[Recording], options: Options, false_a_day: float) -> Candidate:
-    """Cross-validates by person, then fits on everybody."""
+def fit_recordings(recordings: list[Recording], options: Options, false_a_day: float, answered: int = 0) -> Candidate:
+    """Cross-validates by person, then fits on everybody. `answered` of the recordings come from check-ins."""
     fell, subjects = np.array([each.is_fall for each in recordings]), np.array([each.subject for each in recordings])
     gates.enough(int(fell.sum()), int((~fell).sum()), "recordings of falls", RECORDINGS_LEAST)
     if len(set(subjects[fell])) < FOLDS:
@@ -124,6 +127,7 @@ def fit_recordings(recordings: list[Recording], options: Options, false_a_day: f
     model = onnx.load_from_string(wrist_network.assemble(confirming(examples, is_learnt, days), suspecting, cuts).onnx)
     origin = options.recordings.name if options.recordings else "the cluster's samples"
     origin = f"{len(fell):,} recordings of {len(set(subjects))} people from {origin}"
+    origin += f", {answered:,} of them labelled by check-ins" if answered else ""
     card = _card(origin, highest[fell] - cuts[0], logits[is_life] - cuts[0], days, false_a_day)
     return Candidate(model, _golden(recordings, fell), "fall_detect", PURPOSE, MANIFEST, card, measured)
 

@@ -115,7 +115,10 @@ def fit(source: Source, options: Options, _family: str) -> Candidate:
             f"the cluster knows no {FALL_RISK.cases} of whom it also knows what was known before: it needs two "
             f"examinations a year apart. {sensor_rows.SIMULATED_PAST}"
         )
-    rows = rows.take(np.flatnonzero(rows.table.matrix()[:, rows.table.names.index("age")] >= AGE_FROM))
+    is_old = rows.table.matrix()[:, rows.table.names.index("age")] >= AGE_FROM
+    if not is_old.all():
+        source.remarks.append(f"Dropped: {np.sum(~is_old):,} rows of people under {AGE_FROM}.")
+    rows = rows.take(np.flatnonzero(is_old))
     fallers, best = int(rows.labels.sum()), gates.best(options.ceiling, FALL_RISK.ceiling)
     gates.enough(fallers, len(rows) - fallers, FALL_RISK.cases)
     gates.refuse_leaks(rows.table, rows.labels, FALL_RISK.single)

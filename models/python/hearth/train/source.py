@@ -11,6 +11,7 @@ import numpy as np
 from ..cluster import Cluster, Refused
 from ..sql import Sql
 from ..table import Table
+from . import coverage
 
 
 def outcomes(purpose: str) -> str:
@@ -24,6 +25,8 @@ class Source(AbstractContextManager["Source"]):
 
     def __init__(self, cluster: Cluster, user: str) -> None:
         self._cluster, self._user, self._sql = cluster, user, Sql(cluster, user)
+        # What the training sets lack, as lines of a card.
+        self.remarks: list[str] = []
 
     def use_view(self, text: str) -> None:
         """Pushes a view unless the cluster has this version of it, or a newer one."""
@@ -58,9 +61,9 @@ class Source(AbstractContextManager["Source"]):
             f"SELECT entity, row_at, label, CASE WHEN row_at < {first} THEN now()::TIMESTAMP ELSE row_at END AS "
             f"row_known FROM ({rows}) AS listed(entity, row_at, label) ORDER BY md5(entity) LIMIT {int(most)}"
         )
-        found = self.ask(f"SELECT * FROM features_at('{view}', ({listed}), known_at := row_known)")
-        own = ("entity", "row_at", "label", "row_known")
-        names = [name for name in found if name not in own]
+        # The models that are trained by this are served expired values as they are.
+        found = self._training_set(view, (rows, listed), "known_at := row_known, expired := 'keep'")
+        names = list(found)[4:]
         columns = [found[name].astype(np.float64) for name in names]
         is_known = ~np.all([np.isnan(column) for column in columns], axis=0)
         if not is_known.any():
@@ -69,6 +72,15 @@ class Source(AbstractContextManager["Source"]):
         table = Table(names, list(matrix.T), matrix, False)
         return Rows(found["entity"][is_known], table, found["label"][is_known].astype(np.float64))
 
+    def _training_set(self, view: str, rows: tuple[str, str], options: str) -> dict[str, np.ndarray]:
+        """`rows` are the query of all outcomes, and that of the four columns of those that are read."""
+        found = self.ask(f"SELECT * FROM features_at('{view}', ({rows[1]}), {options}, provenance := true)")
+        own, names = list(found)[:4], list(found)[4:-3:3]
+        total = int(self.ask(f"SELECT count(*) AS n FROM ({rows[0]})")["n"][0])
+        statuses = {name: found[f"{name}_status"] for name in names}
+        self.remarks += coverage.markdown(view, total, {name: found[name] for name in names}, statuses)
+        return {name: found[name] for name in own + names}
+
     def labelled(self, view: str, query: str, most: int, known_at: str = "now()") -> Rows:
         """A view's features, texts too, for a query of `entity`, `row_at`, `person` and `label`. The rows are named
         by person, so that a split keeps each person's rows together."""
@@ -76,7 +88,7 @@ class Source(AbstractContextManager["Source"]):
             "SELECT entity, row_at, coalesce(person, entity) AS person, label::DOUBLE AS label "
             f"FROM ({query}) ORDER BY md5(entity) LIMIT {int(most)}"
         )
-        found = self.ask(f"SELECT * FROM features_at('{view}', ({listed}), known_at := {known_at})")
+        found = self._training_set(view, (query, listed), f"known_at := {known_at}, expired := 'default'")
         names = list(found)[4:]
         columns = [found[name] if found[name].dtype == object else found[name].astype(np.float64) for name in names]
         table = Table(names, columns, np.stack(columns, axis=1), False)

@@ -7,10 +7,13 @@ import numpy as np
 import pytest
 from flight_sql import upsert
 from launcher import until
+from notice_receivers import webhook_flags
 from secure_cluster import secure_cluster
 from sensor_events import HOUR, SECOND, WITHIN_S, event, now_us, packet, send, wait_scored
 
-from hearth.train import wrist_network, wrist_variants
+from hearth.cluster import Cluster
+from hearth.train import wrist_answers, wrist_network, wrist_variants
+from hearth.train.source import Source
 
 MODELS = ("fall_detect", "home_hazard")
 
@@ -104,6 +107,38 @@ def test_every_kind_of_home_and_silence_is_asked_about_and_none_too_early(site):
     for step in ("feedback", "close"):
         site.done("alert", "act", case, step, "--outcome", "false_alarm")
     assert score() < 0.02
+
+
+def test_answers_and_what_staff_found_label_the_samples_for_training(tmp_path, zoo, monkeypatch):
+    rows = csv.DictReader((zoo / "fall_detect_3/golden.csv").read_text("utf-8").splitlines())
+    windows = np.array([np.float32(row["wrist"].split()).reshape(-1, 3) for row in rows])
+    fall = windows[wrist_network.Network((zoo / "fall_detect_3/model.onnx").read_bytes()).scores(windows).argmax()]
+    answers = {"help": "help", "well": "well", "joke": "help", "silent": None}
+    with webhook_flags(tmp_path) as flags, secure_cluster(tmp_path / "site", flags=("--bare", *flags)) as site:
+        take(site, "fall_detect", "--check-in")
+        (tmp_path / "policy.toml").write_text(
+            'version = 9\n[check_in]\nconsent = "presumed"\nwebhook = true\nfall = { resident_s = 80, family_s = 0 }')
+        site.done("alert", "linkage", "set", tmp_path / "policy.toml")
+        names = list(answers)
+        upsert(site, "dwelling", dwelling_id=names)
+        upsert(site, "household", household_id=names, dwelling_id=names)
+        upsert(site, "resident", resident_key=names, household_id=names)
+        upsert(site, "device", device_id=names, dwelling_id=names, kind=["wear"] * 4, wearer_key=names)
+        send(site, [packet(name, now_us() - 33 * SECOND, fall, 50_000) for name in names])
+        until(lambda: len(cases(site, "fall_detect")) == 4, "all are asked", WITHIN_S)
+        send(site, [event(name, "heartbeat", now_us(), value=1, attributes={"check_in": answer})
+                    for name, answer in answers.items() if answer])
+        joke = cases(site, "fall_detect")["joke"]["alert_id"]
+        site.done("alert", "act", joke, "ack")
+        for step in ("feedback", "close"):
+            site.done("alert", "act", joke, step, "--outcome", "false_alarm")
+        monkeypatch.setenv("HEARTH_LOGIN", str(site.person("sam", "data_scientist")))
+        monkeypatch.delenv("HEARTH_ADDR", raising=False)
+        with Cluster(None) as cluster:
+            recordings = wrist_answers.read(Source(cluster, "sam"))
+    assert {it.subject: it.is_fall for it in recordings} == {"help": True, "well": False, "joke": False}
+    for it in recordings:
+        np.testing.assert_allclose(it.samples * wrist_network.GRAVITY, fall, atol=0.02)
 
 
 def test_air_pressure_decides_a_doubtful_fall_unless_it_is_missing_or_old(site, zoo):

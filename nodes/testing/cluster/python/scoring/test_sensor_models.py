@@ -224,7 +224,7 @@ def test_real_falls_from_another_watch_open_cases(site):
     opened = cases(site, "wrist-")
     found = np.array([(key, "fall", "fall_detect") in opened for key in keys])
     fell = np.array([each.is_fall for each in recordings])
-    assert len(opened) == found.sum()
+    assert set(opened) <= {(key, "fall", "fall_detect") for key in keys} and len(opened) == found.sum()
     assert found[fell].mean() >= 0.85 and found[~fell].mean() <= 0.05
 
 
