@@ -4,7 +4,7 @@ use arrow::{
     array::{Array, ArrayRef, AsArray, RecordBatch},
     compute::{CastOptions, cast, cast_with_options},
     datatypes::{
-        DataType, IntervalMonthDayNano, IntervalMonthDayNanoType, IntervalUnit,
+        DataType, Decimal128Type, IntervalMonthDayNano, IntervalMonthDayNanoType, IntervalUnit,
         Time64MicrosecondType, TimeUnit, UInt64Type,
     },
 };
@@ -56,6 +56,24 @@ fn values(array: &ArrayRef) -> Result<Vec<Parameter>, Error> {
                 nanos: nanoseconds,
             };
             return Ok(each(spans.as_primitive::<IntervalMonthDayNanoType>(), span));
+        }
+        DataType::Timestamp(_, Some(_)) => {
+            let times = read_column(ColumnType::Time, array).map_err(unreadable)?.into_iter();
+            let instant = |it| if let Cell::Time(us) = it { Parameter::Instant(us) } else { NULL };
+            return Ok(times.map(instant).collect());
+        }
+        &(DataType::Decimal32(width, scale @ 1..)
+        | DataType::Decimal64(width, scale @ 1..)
+        | DataType::Decimal128(width, scale @ 1..)) => {
+            let numbers = exactly(DataType::Decimal128(width, scale))?;
+            let number = |digits| Parameter::Decimal { digits, width, scale: scale.unsigned_abs() };
+            return Ok(each(numbers.as_primitive::<Decimal128Type>(), number));
+        }
+        DataType::List(item) | DataType::LargeList(item) | DataType::FixedSizeList(item, _) => {
+            let lists = exactly(DataType::List(item.clone()))?;
+            let list =
+                |it: Option<ArrayRef>| it.map_or(Ok(NULL), |it| values(&it).map(Parameter::List));
+            return lists.as_list::<i32>().iter().map(list).collect();
         }
         DataType::Null | DataType::Utf8 | DataType::LargeUtf8 | DataType::Utf8View => {
             ColumnType::Text

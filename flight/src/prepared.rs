@@ -169,7 +169,7 @@ pub(super) async fn get(
     let caller = analyst.admit(metadata, Operation::Statement).await?;
     let (prepared, Bind { sets, .. }) =
         analyst.handles.find(&caller.session, &command.prepared_statement_handle)?;
-    match prepared {
+    match for_sets(prepared, &sets)? {
         Prepared::Session | Prepared::Change(_) => Ok(one_batch(session::done())),
         Prepared::Statement(text, checked, _) => {
             let checked = analyst.renewed(&caller, &text, checked).await?;
@@ -183,6 +183,15 @@ pub(super) async fn get(
         Prepared::PortraitOf(key) => Ok(ready(statement::portrait(analyst, &caller, &key).await?)),
         Prepared::Portrait => Ok(ready(portraits(analyst, &caller, &sets).await?)),
     }
+}
+
+/// A statement with a list among its values has them written in.
+fn for_sets(prepared: Prepared, sets: &[Vec<Parameter>]) -> Result<Prepared, Error> {
+    let has_list = sets.iter().flatten().any(|it| matches!(it, Parameter::List(_)));
+    Ok(match prepared {
+        Prepared::Statement(sql, ..) if has_list => Prepared::Template(Template::of(&sql)?.into()),
+        other => other,
+    })
 }
 
 /// One schema, and the row of each bound key that has one.
@@ -219,7 +228,7 @@ async fn columns(
     prepared: Prepared,
     bind: Bind,
 ) -> Result<SchemaRef, Error> {
-    match prepared {
+    match for_sets(prepared, &bind.sets)? {
         Prepared::Session | Prepared::Change(_) => Ok(session::schema()),
         Prepared::Statement(_, _, Some(schema)) => Ok(schema),
         Prepared::Statement(text, checked, None) => {

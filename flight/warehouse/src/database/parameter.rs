@@ -1,7 +1,7 @@
 //! What a statement is run with.
 
 use arrow::temporal_conversions::{date32_to_datetime, timestamp_us_to_datetime};
-use duckdb::types::{TimeUnit, Value};
+use duckdb::types::{Decimal, TimeUnit, Value};
 use schema::sql::literal;
 use schema::table::Cell;
 use serde::{Deserialize, Serialize};
@@ -21,6 +21,16 @@ pub enum Parameter {
         days: i32,
         nanos: i64,
     },
+    /// Microseconds since 1970 of a time that was sent with a zone.
+    Instant(i64),
+    /// `digits` over ten to the power of `scale`.
+    Decimal {
+        digits: i128,
+        width: u8,
+        scale: u8,
+    },
+    /// DuckDB's driver binds none, so its statement is run as a [`crate::Template`].
+    List(Vec<Self>),
 }
 
 impl From<Cell> for Parameter {
@@ -30,18 +40,25 @@ impl From<Cell> for Parameter {
 }
 
 impl Parameter {
-    pub(crate) fn cell(&self) -> Option<&Cell> {
-        if let Self::Cell(cell) = self { Some(cell) } else { None }
+    pub(crate) fn cell(&self) -> Option<Cell> {
+        match self {
+            Self::Cell(cell) => Some(cell.clone()),
+            Self::Instant(us) => Some(Cell::Time(*us)),
+            _ => None,
+        }
     }
 
     /// The value as an expression that DuckDB and DataFusion read alike.
-    fn literal(&self) -> Result<String, Error> {
+    pub(crate) fn literal(&self) -> Result<String, Error> {
         let typed = |text: String, kind: &str| Some(format!("CAST('{text}' AS {kind})"));
         let written = match self.bound()? {
             Value::Null => Some("NULL".to_owned()),
             Value::Boolean(value) => Some(value.to_string()),
             Value::BigInt(value) => Some(format!("CAST({value} AS BIGINT)")),
             Value::Double(value) => typed(format!("{value:?}"), "DOUBLE"),
+            Value::Decimal(it) => {
+                typed(it.to_string(), &format!("DECIMAL({}, {})", it.width(), it.scale()))
+            }
             Value::Text(value) => (!value.contains('\0')).then(|| literal(&value)),
             Value::Timestamp(_, us) => {
                 timestamp_us_to_datetime(us).and_then(|it| typed(it.to_string(), "TIMESTAMP(6)"))
@@ -76,9 +93,14 @@ impl Parameter {
             Self::Cell(Cell::Int(value)) => Value::BigInt(value),
             Self::Cell(Cell::Real(value)) => Value::Double(value),
             Self::Cell(Cell::Text(ref value)) => Value::Text(value.clone()),
-            Self::Cell(Cell::Time(value)) => Value::Timestamp(TimeUnit::Microsecond, value),
+            Self::Cell(Cell::Time(us)) | Self::Instant(us) => {
+                Value::Timestamp(TimeUnit::Microsecond, us)
+            }
+            Self::Decimal { digits, width, scale } => Decimal::new(width, scale, digits)
+                .map(Value::Decimal)
+                .map_err(|error| Error::Query(format!("a parameter cannot be read: {error}")))?,
             Self::Cell(Cell::Date(value)) => Value::Date32(value),
-            Self::Cell(Cell::Texts(_) | Cell::Ints(_) | Cell::Reasons(_)) => {
+            Self::List(_) | Self::Cell(Cell::Texts(_) | Cell::Ints(_) | Cell::Reasons(_)) => {
                 return Err(Error::Query(
                     "a list cannot be a parameter; pass its items one by one".to_owned(),
                 ));

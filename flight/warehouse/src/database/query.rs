@@ -13,7 +13,7 @@ use arrow::{
     compute::concat_batches,
     datatypes::{DataType, Schema, SchemaRef},
 };
-use duckdb::{Connection, Statement, params_from_iter};
+use duckdb::{Connection, Statement, params_from_iter, types::Value};
 use futures::TryStreamExt as _;
 use schema::Class;
 use serde::{Deserialize, Serialize};
@@ -348,7 +348,18 @@ pub(super) fn execute(
             "the statement has {wanted} parameters, {given} were given"
         )));
     }
-    drop(statement.stream_arrow(params_from_iter(values)).map_err(|error| classify(&error))?);
+    let started = match statement.stream_arrow(params_from_iter(&values)).map(drop) {
+        // Clients send every integer in 64 bits, which functions such as a date's `-` do not take.
+        Err(error) if one_line(&error).starts_with("Binder Error: No function matches") => {
+            let narrow = values.into_iter().map(|value| match value {
+                Value::BigInt(it) => i32::try_from(it).map_or(value, Value::Int),
+                other => other,
+            });
+            statement.stream_arrow(params_from_iter(narrow)).map(drop).map_err(|_| error)
+        }
+        started => started,
+    };
+    started.map_err(|error| classify(&error))?;
     let schema = shown_schema(statement, sql);
     let is_nested = schema.fields().iter().any(|field| field.data_type().is_nested());
     if is_nested && wire::Encoded::new(&schema, &[])?.decode().is_err() {

@@ -1,4 +1,4 @@
-//! Prepared statements with parameters in the arguments of a named query.
+//! Prepared statements with parameters in the arguments of a named query, or with lists for parameters.
 //!
 //! Arguments decide which SQL a name stands for, so such a statement is expanded only once its values are known.
 
@@ -25,11 +25,14 @@ impl Template {
     /// `None` if no argument has a parameter.
     pub fn read(whole: &str) -> Result<Option<Self>, Error> {
         let sql = moment_of(whole)?.map_or(whole, |(sql, _)| sql);
+        (!bound_arguments(&tokens(sql)).is_empty()).then(|| Self::of(whole)).transpose()
+    }
+
+    /// Any statement as a template.
+    pub fn of(whole: &str) -> Result<Self, Error> {
+        let sql = moment_of(whole)?.map_or(whole, |(sql, _)| sql);
         let (moment, sql) = (whole[sql.len()..].to_owned(), trimmed(sql));
         let words = tokens(sql);
-        if bound_arguments(&words).is_empty() {
-            return Ok(None);
-        }
         let (mut edits, mut parameters) = (Vec::new(), 0);
         let mut named = std::collections::BTreeMap::new();
         for word in &words {
@@ -48,7 +51,7 @@ impl Template {
             parameters = parameters.max(number);
             edits.push((word.start..word.end(), format!(" ${number} ")));
         }
-        Ok(Some(Self { sql: edited(sql, edits), moment, parameters }))
+        Ok(Self { sql: edited(sql, edits), moment, parameters })
     }
 
     /// A statement to describe instead: it has the same parameters, and NULL for the bound arguments.
@@ -67,7 +70,7 @@ impl Template {
             [values] => self.with(values)?,
             _ if sets.len() > SETS_MAX => {
                 return Err(Error::TooMuch(format!(
-                    "arguments take at most {SETS_MAX} sets of parameters at once"
+                    "arguments and lists take at most {SETS_MAX} sets of parameters at once"
                 )));
             }
             _ => {
@@ -86,11 +89,22 @@ impl Template {
                 "the statement has {wanted} parameters, {given} were given"
             )));
         }
+        let words = tokens(&self.sql);
+        let arguments = bound_arguments(&words);
         let edit = |word: &Token<'_>| {
             let value = values.get(word.parameter()?.parse::<usize>().ok()?.checked_sub(1)?)?;
-            Some(constant(value).map(|sql| (word.start..word.end(), format!("({sql})"))))
+            let written = constant(value).map(|sql| match value {
+                // Behind IN a list in brackets would be one item.
+                Parameter::List(_) => sql,
+                // An argument takes the local day of an instant.
+                Parameter::Instant(_) if arguments.iter().any(|it| it.contains(&word.start)) => {
+                    format!("({sql}::TIMESTAMPTZ)")
+                }
+                _ => format!("({sql})"),
+            });
+            Some(written.map(|sql| (word.start..word.end(), sql)))
         };
-        Ok(edited(&self.sql, tokens(&self.sql).iter().filter_map(edit).collect::<Result<_, _>>()?))
+        Ok(edited(&self.sql, words.iter().filter_map(edit).collect::<Result<_, _>>()?))
     }
 }
 
@@ -112,7 +126,13 @@ fn constant(value: &Parameter) -> Result<String, Error> {
         Parameter::Cell(Cell::Int(value)) => value.to_string(),
         Parameter::Cell(Cell::Real(value)) => format!("'{value}'::DOUBLE"),
         Parameter::Cell(Cell::Text(text)) => literal(text),
-        Parameter::Cell(Cell::Time(us)) => format!("make_timestamp({us}::BIGINT)"),
+        Parameter::Cell(Cell::Time(us)) | Parameter::Instant(us) => {
+            format!("make_timestamp({us}::BIGINT)")
+        }
+        Parameter::Decimal { .. } => value.literal()?,
+        Parameter::List(items) => {
+            format!("[{}]", items.iter().map(constant).collect::<Result<Vec<_>, _>>()?.join(", "))
+        }
         Parameter::Cell(Cell::Date(days)) => format!("DATE '1970-01-01' + ({days})"),
         Parameter::TimeOfDay(us) => format!("TIME '00:00:00' + to_microseconds({us})"),
         Parameter::Interval { months, days, nanos } => {
@@ -120,7 +140,7 @@ fn constant(value: &Parameter) -> Result<String, Error> {
         }
         Parameter::Bytes(_) | Parameter::Cell(_) => {
             return Err(Error::Query(
-                "a statement with bound arguments takes no bytes or lists; pass text".to_owned(),
+                "a statement with bound arguments or lists takes no bytes; pass text".to_owned(),
             ));
         }
     })

@@ -101,7 +101,7 @@ fn with_values<'a>(
         highest = highest.max(name.as_ref().and_then(|it| it.parse().ok()).unwrap_or(0));
         let value = name.and_then(|name| values.get(&name).copied());
         let text = match value.and_then(Parameter::cell) {
-            Some(Cell::Text(text)) => Some(text.clone()),
+            Some(Cell::Text(text)) => Some(text),
             _ => word.quoted(),
         };
         if let Some(text) = text.filter(|text| has_offset(text) && !is_zoned(words, at)) {
@@ -134,9 +134,10 @@ fn as_sql(parameter: &Parameter) -> String {
         Parameter::Cell(Cell::Bool(value)) => value.to_string(),
         Parameter::Cell(Cell::Int(value)) => format!("({value})"),
         Parameter::Cell(Cell::Real(value)) => format!("CAST('{value}' AS DOUBLE)"),
-        Parameter::Cell(Cell::Time(us)) => format!("make_timestamp({us})"),
+        Parameter::Cell(Cell::Time(us)) | Parameter::Instant(us) => format!("make_timestamp({us})"),
         Parameter::Cell(Cell::Date(days)) => format!("make_date({days})"),
-        Parameter::Cell(_) => "NULL".to_owned(),
+        Parameter::Decimal { width, scale, .. } => format!("CAST(0 AS DECIMAL({width}, {scale}))"),
+        Parameter::Cell(_) | Parameter::List(_) => "NULL".to_owned(),
         Parameter::Bytes(_) => "BLOB ''".to_owned(),
         Parameter::TimeOfDay(_) => "TIME '00:00:00'".to_owned(),
         Parameter::Interval { .. } => "to_days(1)".to_owned(),

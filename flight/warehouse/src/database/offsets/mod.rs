@@ -28,7 +28,7 @@ fn has_offset(text: &str) -> bool {
 }
 
 fn is_offset_parameter(parameter: &Parameter) -> bool {
-    matches!(parameter.cell(), Some(Cell::Text(text)) if has_offset(text))
+    matches!(parameter.cell(), Some(Cell::Text(text)) if has_offset(&text))
 }
 
 fn is_offset_literal(token: &Token<'_>) -> bool {

@@ -211,7 +211,7 @@ impl Operand {
             _ => format!("TRY_CAST({} AS {kind})", text(value)),
         };
         match (self, kind) {
-            (Self::Parameter(place), _) => cell(bound?.get(*place)?.cell()?).sql(kind, None),
+            (Self::Parameter(place), _) => cell(&bound?.get(*place)?.cell()?).sql(kind, None),
             (Self::Text(value), DataType::Utf8) => Some(text(value)),
             (Self::Text(value), DataType::Date32) => Some(moment(value, "DATE")),
             (Self::Text(value), DataType::Timestamp(TimeUnit::Microsecond, None)) => {

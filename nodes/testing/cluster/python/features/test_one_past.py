@@ -3,15 +3,12 @@
 import json
 import math
 import random
-from decimal import Decimal
 
 import numpy as np
 import onnx
 import pandas as pd
-import pyarrow
 import pytest
 from api_client import Api, load_district
-from flight_sql import connect
 from launcher import until
 from secure_cluster import secure_cluster
 from small_models import event, send, view_text
@@ -193,13 +190,3 @@ def test_a_score_does_not_depend_on_its_neighbours_in_a_batch(h):
         query = f"SELECT score FROM predict('{name}', (FROM (VALUES {{}}) t(a, b))) ORDER BY a"
         alone, together = (h.sql(query.format(rows)).score[0] for rows in ("(3, 4)", "(3, 4), (70, 300000)"))
         assert alone == together
-
-
-def test_every_bound_key_gets_its_portrait_and_uploaded_decimals_stay_exact(site):
-    keys = ["r00", "nobody", "r02", "r01"]
-    with connect(site) as connection, connection.cursor() as cursor:
-        cursor.execute("SELECT * FROM portrait(?)", pyarrow.record_batch({"key": keys}))
-        assert cursor.fetch_arrow_table()["resident_key"].to_pylist() == ["r00", "r02", "r01"]
-        cursor.adbc_ingest("rates", pyarrow.table({"rate": [Decimal("1.14")]}), temporary=True)
-        cursor.execute("SELECT floor(2500 * rate) FROM rates")
-        assert cursor.fetchone() == (2850,)

@@ -11,8 +11,9 @@ def rows(connection, sql, parameters=None):
         return cursor.fetch_arrow_table()
 
 
-def connect(secure):
-    bearer = {"adbc.flight.sql.authorization_header": f"Bearer {token_of(secure.owner)}", TLS_ROOTS: secure.authority}
+def connect(secure, login=None):
+    token = token_of(login or secure.owner)
+    bearer = {"adbc.flight.sql.authorization_header": f"Bearer {token}", TLS_ROOTS: secure.authority}
     return flightsql.connect(f"grpc+tls://{secure.cluster.flight[0]}", db_kwargs=bearer, autocommit=True)
 
 
