@@ -140,13 +140,13 @@ impl Aggregate {
         )
     }
 
-    /// Whether a feature has to say which hour of the day it is about.
     pub(crate) const fn make_exact(&mut self) {
         if let Self::Percentile(percent) = *self {
             *self = Self::Quantile(percent);
         }
     }
 
+    /// Whether a feature has to say which hour of the day it is about.
     pub const fn wants_hour(self) -> bool {
         matches!(self, Self::HourShare)
     }

@@ -152,7 +152,7 @@ impl FeatureView {
                 }
                 Source::Rows { of, .. } => of.is_exact = exact_rows == Some(true),
                 Source::Window { aggregate, .. } if exact_quantiles == Some(true) => {
-                    aggregate.make_exact()
+                    aggregate.make_exact();
                 }
                 _ => {}
             }

@@ -92,16 +92,11 @@ impl Content {
         } else if !others.is_empty() {
             lines.push(format!("{label}：{}", others.join("、")));
         }
-        if residents.is_empty()
-            && !state.homes().residents_of_dwelling(&notice.dwelling_id).is_empty()
-        {
+        let had_residents = !state.homes().residents_of_dwelling(&notice.dwelling_id).is_empty();
+        if is_staff && had_residents && residents.is_empty() && left_out == 0 {
             lines.push("登记的住户已去世或迁出".to_owned());
         }
-        let reopened = state.cases().alerts.get(&notice.alert_id).filter(|it| it.reopened > 0);
-        lines.push(format!(
-            "时间：{}",
-            time(state, reopened.map_or(notice.raised_us, |it| it.opened_us))
-        ));
+        lines.push(format!("时间：{}", time(state, alarm_us(state, notice))));
         lines.extend(about_check_in(state, notice).map(str::to_owned));
         if cases::doubt_in(&notice.reason).is_some() {
             lines.push("设备上报的时间或编号有误，请核实".to_owned());
@@ -120,6 +115,12 @@ impl Content {
         let lines = lines.iter().map(|line| inert(line)).collect::<Vec<_>>().join("\n");
         Self { kind, step, is_sequel: notice.what != "raised", address, residents, lines, link }
     }
+}
+
+/// A case that was reopened is about its new alarm.
+fn alarm_us(state: &State, notice: &Notice) -> i64 {
+    let reopened = state.cases().alerts.get(&notice.alert_id).filter(|it| it.reopened > 0);
+    reopened.map_or(notice.raised_us, |it| it.opened_us)
 }
 
 pub(crate) fn time(state: &State, at_us: i64) -> String {
