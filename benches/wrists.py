@@ -1,6 +1,6 @@
 """Streams real wrists that `fall_detect` has not learnt from through a node, and counts its cases.
 
-usage: wrists.py HEARTH [--check-in]   prints tables; `make bench-wrists` runs it
+usage: wrists.py HEARTH [--check-in fall_detect]   prints tables; `make bench-wrists` runs it
 """
 
 import json
