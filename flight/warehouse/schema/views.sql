@@ -439,7 +439,7 @@ SELECT 'fall_risk', 'examination', key, key, key,
 FROM (SELECT *, max(examined) OVER (PARTITION BY key) AS newest
       FROM (SELECT key, TRY(CAST(json_extract_string(stated, '$.as_of') AS BIGINT)) AS examined,
                    TRY(CAST(json_extract_string(stated, '$.falls_12m') AS BIGINT)) AS falls
-            FROM (SELECT key, coalesce(json_extract_string(cells, '$.earlier'), cells) AS stated
+            FROM (SELECT key, coalesce(TRY(json_extract_string(cells, '$.earlier')), cells) AS stated
                   FROM hearth.civil.register_history WHERE register = 'health_summary'))
       WHERE examined IS NOT NULL AND falls IS NOT NULL)
 GROUP BY key

@@ -179,7 +179,7 @@ impl Registers {
 fn birth_and_sex(newest: &str) -> String {
     format!(
         "SELECT ask, json_merge_patch('{{}}', json_object('birth_ym', cells -> 'birth_ym', 'sex', cells -> 'sex')) \
-         AS cells, log_index FROM ({newest}) WHERE cells IS NOT NULL"
+         AS cells, log_index FROM ({newest}) WHERE coalesce(cells ->> 'birth_ym', cells ->> 'sex') IS NOT NULL"
     )
 }
 

@@ -89,8 +89,10 @@ fn of(entity: &str, columns: &str) -> FeatureView {
     for kind in ["door", "gas", "any"] {
         for aggregate in Aggregate::ALL {
             // A view has no room for the rhythm of every kind, and a resident's has none for the median.
+            // The readings before the last are in `filtered`.
             if !aggregate.applies(entity.parse().unwrap(), kind != "any")
                 || (aggregate.is_rhythm() && kind != "door")
+                || matches!(aggregate, Aggregate::NthLast(_))
                 || (matches!(aggregate, Aggregate::Percentile(_))
                     && (kind != "door" || entity == "resident"))
             {
