@@ -5,7 +5,7 @@ use schema::sql::literal;
 
 use super::demo_wrist::Recording;
 use super::simulate::{load_district, wait_recorded, write_district};
-use super::{demo_check_in, demo_city, demo_scores, demo_subsidy};
+use super::{demo_check_in, demo_city, demo_scores, demo_subsidy, demo_tasks};
 use crate::analytics::report;
 use crate::analytics::sql::{connect, failure};
 use crate::args::Remote;
@@ -131,9 +131,11 @@ async fn tour(args: &DemoArgs, cluster: &DevCluster) -> anyhow::Result<()> {
     demo_scores::show_models(&tour.client, &tour.remote, (&home, &resident)).await?;
     step("Alarms and benefits");
     let alert = gas_leak(&mut tour, &leaky).await?;
+    let detector = alert.devices.first().cloned().unwrap_or_default();
     follow(&tour, alert).await?;
     demo_check_in::show(&tour.client, &home, &Recording::of_a_fall(&args.data)?).await?;
     demo_subsidy::run(&tour.client, &district_dir).await?;
+    demo_tasks::prepare(&tour.client, &detector).await?;
     crate::models::shipped::challenge(&tour.client).await?;
     write_files(args, &tour, &resident).await?;
     where_to_look(cluster, args);

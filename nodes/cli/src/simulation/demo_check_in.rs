@@ -1,11 +1,11 @@
 //! The demo's check-ins: a still resident answers on her watch, and one who has fallen does not.
 
 use super::demo::wait_for_case;
-use super::demo_scores::{WATCH, append};
+use super::demo_scores::{WATCH, append, reading};
 use super::demo_wrist::Recording;
 use crate::operations::dev::DevArgs;
 use client::{Client, rpc};
-use proto::hearth::{Alert, Event, SetLinkageRequest};
+use proto::hearth::{Alert, SetLinkageRequest};
 use replica::clock::now_us;
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -39,32 +39,15 @@ async fn set_policy(client: &Client, version: u32, fall_s: u32) -> anyhow::Resul
     Ok(())
 }
 
-async fn send(
-    client: &Client,
-    id: &str,
-    (kind, value): (&str, f64),
-    answer: Option<&str>,
-) -> anyhow::Result<()> {
-    let event = Event {
-        event_id: id.to_owned(),
-        source: WATCH.to_owned(),
-        device_id: WATCH.to_owned(),
-        kind: kind.to_owned(),
-        event_time_us: now_us(),
-        value,
-        attributes: answer.map(|it| ("check_in".to_owned(), it.to_owned())).into_iter().collect(),
-        ..Event::default()
-    };
-    append(client, vec![event]).await
-}
-
 /// Leaves the case of the fall open.
 pub(super) async fn show(client: &Client, dwelling: &str, fall: &Recording) -> anyhow::Result<()> {
     set_policy(client, 1, TOUR_WAIT_S).await?;
-    send(client, "still", ("inactivity.alarm", 1.0), None).await?;
+    append(client, vec![reading(WATCH, "inactivity.alarm", 1.0)]).await?;
     let is_asked = |case: &Alert| case.told.iter().any(|told| told.reached_us > 0);
     wait_for_case(client, "inactivity", dwelling, is_asked).await?;
-    send(client, "well", ("inactivity.alarm", 0.0), Some("well")).await?;
+    let mut answer = reading(WATCH, "inactivity.alarm", 0.0);
+    answer.attributes.insert("check_in".to_owned(), "well".to_owned());
+    append(client, vec![answer]).await?;
     wait_for_case(client, "inactivity", dwelling, |case| case.outcome == "well").await?;
     println!("  still    the watch asks, the resident answers \"I am well\"; nothing rings");
 

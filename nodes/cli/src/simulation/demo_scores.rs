@@ -56,15 +56,7 @@ pub(crate) async fn show_models(
         ("fall_risk", resident, "a resident walks at only 0.3 m/s", "gait_speed", 0.3),
         ("home_hazard", dwelling, "a room heats up to 38 °C", "temperature", 38.0),
     ] {
-        let event = Event {
-            event_id: kind.to_owned(),
-            source: WATCH.to_owned(),
-            device_id: WATCH.to_owned(),
-            kind: kind.to_owned(),
-            event_time_us: now_us(),
-            value,
-            ..Event::default()
-        };
+        let event = reading(WATCH, kind, value);
         show(client, (model, entity, what), append(client, vec![event])).await?;
     }
     for [model, what, table, which, cells] in ROW_CHANGES {
@@ -107,6 +99,18 @@ async fn subscribe(client: &Client, model: &str, entity: &str) -> anyhow::Result
 
 async fn next(scores: &mut Subscriber) -> anyhow::Result<ScoreUpdate> {
     Ok(tokio::time::timeout(SCORE_WITHIN, scores.next()).await.context("no score came")??)
+}
+
+pub(super) fn reading(device: &str, kind: &str, value: f64) -> Event {
+    Event {
+        event_id: format!("{kind}:{value}"),
+        source: device.to_owned(),
+        device_id: device.to_owned(),
+        kind: kind.to_owned(),
+        event_time_us: now_us(),
+        value,
+        ..Event::default()
+    }
 }
 
 pub(super) async fn append(client: &Client, events: Vec<Event>) -> anyhow::Result<()> {

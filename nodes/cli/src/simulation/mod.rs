@@ -6,6 +6,7 @@ mod demo_check_in;
 mod demo_city;
 mod demo_scores;
 mod demo_subsidy;
+mod demo_tasks;
 mod demo_wrist;
 mod folder;
 mod office;
