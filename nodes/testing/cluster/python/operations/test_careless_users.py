@@ -9,6 +9,7 @@ import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from itertools import product
 from pathlib import Path
 
 import grpc
@@ -169,16 +170,19 @@ def test_a_pilots_view_is_estimated_for_the_whole_district(capped, tmp_path):
     refusal = refused(capped, "view", "push", tmp_path / "breath.toml")
     assert 2000 <= int(re.search(r"adds about (\d+) MiB .* once 3000 homes", refusal)[1]) <= 2500
 
-    pushed = []
-    for entity in ("device", "dwelling", "resident"):
-        text = f'name = "{entity}s"\nentity = "{entity}"\nversion = 1\nfeature = [{{{feature}}}]'
-        (tmp_path / "short.toml").write_text(text.replace("86400", "7200"))
-        pushed.append(capped.run("view", "push", tmp_path / "short.toml"))
-        if pushed[-1].returncode:
+    # Each of these views fits, but not all of them.
+    kinds, pushed = ("respiration", "temperature", "humidity"), []
+    send(capped, [event("d00", it, now - minute * 60 * SECOND, value=16) for it in kinds[1:] for minute in range(61)])
+    capped.wait_recorded()
+    for kind, entity in product(kinds, ("device", "dwelling")):
+        text = f'name = "{kind}_{entity}"\nentity = "{entity}"\nversion = 1\nfeature = [{{{feature}}}]'
+        (tmp_path / "short.toml").write_text(text.replace("86400", "3600").replace('"respiration"', f'"{kind}"'))
+        if (ended := capped.run("view", "push", tmp_path / "short.toml")).returncode:
             break
-    for entity in ("device", "dwelling", "resident")[:len(pushed) - 1]:
-        capped.done("view", "retire", f"{entity}s", "1")
-    assert len(pushed) > 1 and "other views leave spare" in pushed[-1].stderr, "each fits, but not all of them"
+        pushed.append(f"{kind}_{entity}")
+    for view in pushed:
+        capped.done("view", "retire", view, "1")
+    assert pushed and "other views leave spare" in ended.stderr, ended.stderr
 
 
 def test_a_workbook_that_would_fill_the_memory_is_refused(capped, tmp_path):
