@@ -7,23 +7,17 @@ import itertools
 import json
 import re
 import time
-from datetime import UTC, datetime
 
 import pytest
 from conftest import REPOSITORY, connect, free_base_port, hearth
 from node import Node
 from plain_http import lines, post
-from released_data import check_tables, moved, stored_nodes, unpacked, with_addresses
+from released_data import START, check_tables, moved, stored_nodes, unpacked, with_addresses
 from shim import DAY_S, shifted_clock
 
 pytestmark = pytest.mark.always
 
 RELEASED = sorted(path.parent for path in (REPOSITORY / "nodes/testing/released").glob("*/answers.json"))
-# Shortly after a release's answers were recorded. Models read ages, so scores change with the month.
-START = dict.fromkeys(["a796ad9", "5e8836c"], datetime(2026, 12, 31, 6, tzinfo=UTC))
-# On the same local day: a new leader scores again, and org_month shows the live score of activity.
-START["4d47a23b"] = datetime(2026, 12, 30, 15, tzinfo=UTC)
-START["e0ef926e"] = datetime(2027, 1, 2, 8, tzinfo=UTC)
 
 
 def restored_nodes(kit, folder):

@@ -10,14 +10,16 @@ import pytest
 from conftest import HEARTH, READY_WITHIN_S, REPOSITORY, Cluster, free_base_port, hearth
 from launcher import until
 from node import Node
-from released_data import moved, unpacked, with_addresses
+from released_data import START, moved, unpacked, with_addresses
 from released_site import Site
 from secure_cluster import token_of
+from shim import DAY_S, shifted_clock
 
 pytestmark = pytest.mark.always
 
 KIT = REPOSITORY / "nodes/testing/released/e0ef926e/secure"
 ANSWERS = json.loads((KIT / "answers.json").read_text("utf-8"))
+START_S = START["e0ef926e"].timestamp()
 IDENTITY_FIELDS = ("name", "document", "birth", "phones", "bank_account", "bank")
 
 
@@ -29,8 +31,16 @@ def sign_in(site, name):
     return login if done.returncode == 0 else None
 
 
+@pytest.fixture(scope="module")
+def day_of_release(tmp_path_factory):
+    """A day later its homes have been still for long, and get tasks."""
+    with pytest.MonkeyPatch.context() as patch:
+        shifted_clock(tmp_path_factory.mktemp("clock"), patch)((START_S - time.time()) / DAY_S)
+        yield
+
+
 @pytest.fixture(scope="module", params=["folder", "backup"])
-def site(request, tmp_path_factory):
+def site(request, tmp_path_factory, day_of_release):
     folder = tmp_path_factory.mktemp("vault")
     for name in ("etc", "backups"):
         unpacked(KIT / f"{name}.tar.zst", folder)
@@ -90,9 +100,9 @@ def test_every_table_has_its_rows(site):
 def test_accounts_and_the_gateway_token_are_kept(site):
     assert {name: bool(sign_in(site, name)) for name in ANSWERS["signs_in"]} == ANSWERS["signs_in"]
     event = {"event_id": "t", "source": "kit", "device_id": "none", "kind": "heartbeat",
-             "event_time_us": int(time.time() * 1e6)}
+             "event_time_us": int(START_S * 1e6)}
     status, text = site.get("/v1/events", (site.folder / "etc/gateway.token").read_text().strip(), event)
-    assert status == 200 or (time.time() > ANSWERS["token_asked_until"] and "ended at" in text), text
+    assert status == 200, text
 
 
 def test_the_vault_reveals_and_finds_the_same_people(site):

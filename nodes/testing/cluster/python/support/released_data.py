@@ -5,10 +5,17 @@ import json
 import re
 import tarfile
 import tomllib
+from datetime import UTC, datetime
 
 import pyarrow
 from conftest import free_base_port
 from node import Node
+
+# Shortly after a release's answers were recorded. Models read ages, so scores change with the month.
+START = dict.fromkeys(["a796ad9", "5e8836c"], datetime(2026, 12, 31, 6, tzinfo=UTC))
+# On the same local day: a new leader scores again, and org_month shows the live score of activity.
+START["4d47a23b"] = datetime(2026, 12, 30, 15, tzinfo=UTC)
+START["e0ef926e"] = datetime(2027, 1, 2, 8, tzinfo=UTC)
 
 
 def unpacked(archive, folder):
