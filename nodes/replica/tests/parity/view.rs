@@ -15,7 +15,7 @@ pub(crate) fn all() -> Vec<FeatureView> {
     views.push(of("dwelling", ""));
     views.push(FeatureView::parse(APPLICATION).unwrap());
     views.push(worked());
-    views.push(filtered());
+    views.extend([false, true].map(filtered));
     views.push(FeatureView::parse(EXACT).unwrap());
     views.push(FeatureView::parse(SERVICE).unwrap());
     views.push(FeatureView::parse(CARE).unwrap());
@@ -38,9 +38,10 @@ pub(crate) fn worked() -> FeatureView {
 }
 
 /// Every aggregate of filtered readings over windows between the tiers, beside all readings together.
-fn filtered() -> FeatureView {
-    let mut text =
-        "name = 'filtered'\nentity = 'resident'\nversion = 1\nexact_quantiles = true\n".to_owned();
+fn filtered(is_exact: bool) -> FeatureView {
+    let mut text = format!(
+        "name = 'filtered_{is_exact}'\nentity = 'resident'\nversion = 1\nexact_quantiles = {is_exact}\n"
+    );
     let percentiles = [1, 95].map(Aggregate::Percentile);
     for aggregate in
         Aggregate::ALL.iter().chain(&percentiles).filter(|it| **it != Aggregate::Incidents)
