@@ -14,7 +14,7 @@ use std::sync::Arc;
 use crate::store::Store;
 use crate::store::lookahead::{OWN_ROWS, own_rows};
 use crate::views::clock::Clock;
-use crate::views::column::Transform;
+use crate::views::column::{SiteField, Transform};
 use crate::views::plan::Plan;
 use crate::views::vector::{FeatureRows, FeatureVector, Payload, Status};
 use crate::views::view::FeatureView;
@@ -300,13 +300,19 @@ impl<'a> Row<'a> {
         };
         let mut is_known = false;
         for (at, row) in plan.rows.iter().enumerate() {
-            let key = match row.key.map(|cell| cells[cell]) {
+            let linked;
+            let key = match row.key.map(|at| (at, cells[at])) {
                 None => entity,
-                Some(CellRef::Text(key)) => Key::of(key),
+                Some((_, CellRef::Text(key))) => Key::of(key),
+                Some((at, text)) if row.site.as_ref().is_some_and(SiteField::has_own_key) => {
+                    let Some(key) = site::linked_key(cells[at - 1], text) else { continue };
+                    linked = key;
+                    Key::of(&*linked)
+                }
                 Some(_) => continue,
             };
             let found = match (&row.site, own.get_mut(at)) {
-                (Some(own), _) if own.about == site::NOTHING => {
+                (Some(own), _) if own.has_own_key() => {
                     site::entity_value(source, &own.field, &String::from_utf8_lossy(key.bytes()))
                 }
                 (Some(site), _) => {

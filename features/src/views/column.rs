@@ -17,17 +17,30 @@ pub const STEPS_MAX: usize = 4;
 pub struct ColumnPath {
     text: String,
     steps: Vec<Step>,
-    site: Option<SiteField>,
+    /// One for each of the last steps. All but the last hold the key of the next one's table.
+    site: Vec<SiteField>,
 }
 
-/// A column of the site's own at the end of a path: `site:resident.veteran`. The last step is in a value register.
+/// A column of the site's own at the end of a path, as in `site:resident.veteran` or `site:loan.zip>site:zip.income`.
+/// Its step is in a value register.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SiteField {
     /// `TABLE.COLUMN`, or a table for "has a row in it".
     pub field: String,
     /// The table whose key the path leads to; empty until the path is part of a view.
-    /// [`site::NOTHING`] for a column of the declared table whose rows are the view's entities.
+    /// [`site::NOTHING`] for a column of a declared table that is found by its own key.
     pub about: &'static str,
+}
+
+impl SiteField {
+    /// Whether its row is found by the declared table's own key.
+    pub fn has_own_key(&self) -> bool {
+        self.about == site::NOTHING
+    }
+
+    pub fn table(&self) -> &str {
+        self.field.split_once('.').map_or(&self.field, |(table, _)| table)
+    }
 }
 
 /// One column on the way.
@@ -96,24 +109,39 @@ impl ColumnPath {
         &self.steps
     }
 
-    pub fn site(&self) -> Option<&SiteField> {
-        self.site.as_ref()
+    /// The columns of the site's own that it reads, in its order.
+    pub fn site_fields(&self) -> &[SiteField] {
+        &self.site
     }
 
-    /// Like `parse`, but the path may end in a column of the site's own.
+    /// Each step, with its column if that is of the site's own.
+    pub fn steps_with_fields(&self) -> impl Iterator<Item = (&Step, Option<&SiteField>)> {
+        let built_in = std::iter::repeat_n(None, self.built_in_steps().len());
+        self.steps.iter().zip(built_in.chain(self.site.iter().map(Some)))
+    }
+
+    pub fn built_in_steps(&self) -> &[Step] {
+        &self.steps[..self.steps.iter().take_while(|it| it.table.key == 1).count()]
+    }
+
+    /// Like `parse`, but the path may end in columns of the site's own.
     pub(crate) fn of_feature(text: &str) -> Result<Self, PathError> {
-        let Some((before, field)) = text.split_once("site:") else { return text.parse() };
-        let is_field = field.splitn(2, '.').all(site::is_name);
+        let Some((before, fields)) = text.split_once("site:") else { return text.parse() };
+        let fields: Vec<&str> = fields.split(">site:").collect();
+        if fields.len() > STEPS_MAX {
+            return Err(PathError::Long(fields.len()));
+        }
+        let are_fields = fields.iter().all(|it| it.splitn(2, '.').all(site::is_name));
         let steps = match before.strip_suffix('>') {
-            Some(before) if is_field => before.parse::<Self>()?.steps,
-            None if is_field && before.is_empty() => Vec::new(),
+            Some(before) if are_fields => before.parse::<Self>()?.steps,
+            None if are_fields && before.is_empty() => Vec::new(),
             _ => return Err(PathError::Form(text.chars().take(128).collect())),
         };
-        let site = Some(SiteField { field: field.to_owned(), about: "" });
-        Ok(Self { text: text.to_owned(), steps, site })
+        let site = fields.iter().map(|it| SiteField { field: (*it).to_owned(), about: "" });
+        Ok(Self { text: text.to_owned(), steps, site: site.collect() })
     }
 
-    /// Adds the step into the value register. Views are parsed without the declarations, so the transform says
+    /// Adds the steps into the value registers. Views are parsed without the declarations, so the transform says
     /// which type is read.
     pub(crate) fn bind(
         &mut self,
@@ -121,52 +149,71 @@ impl ColumnPath {
         site_table: Option<&str>,
         transform: &Transform,
     ) -> Option<()> {
-        let own = self.site.as_mut().filter(|own| own.about.is_empty())?;
+        let first = self.site.first().filter(|own| own.about.is_empty())?;
         let key = self.steps.last().map_or(entity.table()?.columns[0].name, |it| it.column().name);
         let mut subjects = site::SUBJECTS.into_iter().filter_map(civil::table);
-        own.about = if self.steps.is_empty() && own.field.split('.').next() == site_table {
+        let mut about = if self.steps.is_empty() && Some(first.table()) == site_table {
             site::NOTHING
         } else {
             subjects.find(|table| table.columns[0].name == key)?.name
         };
-        let column = match transform {
+        for own in &mut self.site {
+            own.about = std::mem::replace(&mut about, site::NOTHING);
+            let table = civil::table(site::register_of(own.about))?;
+            self.steps.push(Step { table, column: site::TEXT });
+        }
+        self.steps.last_mut()?.column = match transform {
             Transform::Number | Transform::IsTrue | Transform::Length => site::NUMBER,
             Transform::YearsSince => site::DAY,
             Transform::Equals(_) | Transform::OneOf(_) | Transform::AnyOf(_) | Transform::Text => {
                 site::TEXT
             }
         };
-        self.steps.push(Step { table: civil::table(site::register_of(own.about))?, column });
         Some(())
     }
 
     /// Whether the site has declared what the path reads.
     pub fn check_declared(&self, site: &Site, transform: &Transform) -> Result<(), PathError> {
-        let Some((own, step)) = self.site.as_ref().zip(self.steps.last()) else { return Ok(()) };
-        let why = match site.field(&own.field) {
-            None => "is not declared: see `hearth site list`",
-            Some((table, ..)) if table.has_own_key && own.about != site::NOTHING => {
-                "is of a table with its own key: a feature needs one row a subject"
-            }
-            Some((table, ..)) if table.about != own.about && !table.has_own_key => {
-                "is about another table: lead to its key first, with >"
-            }
-            Some((_, ValueType::Timestamp, _)) => "holds timestamps: a feature needs a date",
-            Some((_, kind, _))
-                if kind.position() == step.column && transform.reads(kind.column_type()) =>
-            {
-                return Ok(());
-            }
-            Some((_, ValueType::Text, _)) => "holds text: its transform is text or equals:TEXT",
-            Some((_, ValueType::Date, _)) => "holds dates: its transform is years_since",
-            Some(_) => "holds no text: leave the transform out, and compare it in an expression",
-        };
-        Err(PathError::Site(own.field.clone(), why))
+        let column = self.steps.last().map(|step| step.column);
+        for (at, own) in self.site.iter().enumerate() {
+            let is_last = at + 1 == self.site.len();
+            let why = match site.field(&own.field) {
+                None => "is not declared: see `hearth site list`",
+                Some((table, ..)) if at > 0 && !table.can_be_linked() => {
+                    "can follow another column only if its table is about nothing, and is not limited to a role or by region"
+                }
+                Some((table, ..)) if table.has_own_key && own.about != site::NOTHING => {
+                    "is of a table with its own key: a feature needs one row a subject, so lead to it from a column that holds its key, as in site:loan.zip>site:zip.income"
+                }
+                Some((table, ..)) if table.about != own.about && !table.has_own_key => {
+                    "is about another table: lead to its key first, with >"
+                }
+                Some((_, ValueType::Text | ValueType::Integer | ValueType::Number, _))
+                    if !is_last =>
+                {
+                    continue;
+                }
+                Some(_) if !is_last => "cannot hold a key, which is a text or a whole number",
+                Some((_, ValueType::Timestamp, _)) => "holds timestamps: a feature needs a date",
+                Some((_, kind, _))
+                    if Some(kind.position()) == column && transform.reads(kind.column_type()) =>
+                {
+                    continue;
+                }
+                Some((_, ValueType::Text, _)) => "holds text: its transform is text or equals:TEXT",
+                Some((_, ValueType::Date, _)) => "holds dates: its transform is years_since",
+                Some(_) => {
+                    "holds no text: leave the transform out, and compare it in an expression"
+                }
+            };
+            return Err(PathError::Site(own.field.clone(), why));
+        }
+        Ok(())
     }
 
     /// Whether the path begins at the entity's own key and `transform` can read what it ends at.
     pub fn check(&self, entity: EntityKind, transform: &Transform) -> Result<(), PathError> {
-        if let Some(own) = self.site.as_ref().filter(|own| own.about.is_empty()) {
+        if let Some(own) = self.site.first().filter(|own| own.about.is_empty()) {
             return Err(PathError::Site(
                 own.field.clone(),
                 "does not follow the key of a table that takes such columns",
@@ -175,7 +222,7 @@ impl ColumnPath {
         let (Some(first), Some(last)) = (self.steps.first(), self.steps.last()) else {
             return Err(PathError::Form(self.text.clone()));
         };
-        let is_direct = self.site.is_some() && self.steps.len() == 1;
+        let is_direct = self.built_in_steps().is_empty();
         if !is_direct && entity.table().is_none_or(|table| table.columns[0].name != first.key()) {
             return Err(PathError::Entity { table: first.table.name, key: first.key(), entity });
         }
@@ -184,7 +231,7 @@ impl ColumnPath {
             return Err(PathError::Identifier(last.column().name));
         }
         let kind = last.column().kind;
-        if self.site.is_none() && !transform.reads(kind) {
+        if self.site.is_empty() && !transform.reads(kind) {
             let column = format!("{}.{}", last.table.name, last.column().name);
             return Err(PathError::Transform { transform: transform.clone(), column, kind });
         }
@@ -219,7 +266,7 @@ impl FromStr for ColumnPath {
                 return Err(PathError::Foreign { from, to: to.table.name, key: to.key() });
             }
         }
-        Ok(Self { text: text.to_owned(), steps, site: None })
+        Ok(Self { text: text.to_owned(), steps, site: Vec::new() })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Which register rows a view reads, and the way from an entity to each of them.
 
-use crate::views::column::{Step, Transform};
+use crate::views::column::{ColumnPath, Step, Transform};
 use crate::views::view::{FeatureView, Source};
 use schema::{EntityKind, civil, site};
 use std::collections::BTreeSet;
@@ -30,7 +30,9 @@ impl FeatureView {
         if entity.includes_claims() {
             all.push(by_key("benefit_claim", &[]));
         }
-        all.extend(self.site_table().map(|_| by_key(site::ENTITY_REGISTER, &[])));
+        if self.site_table().is_some() || self.linked_paths().next().is_some() {
+            all.push(by_key(site::ENTITY_REGISTER, &[]));
+        }
         let mut add = |dependency| {
             if !all.contains(&dependency) {
                 all.push(dependency);
@@ -39,7 +41,10 @@ impl FeatureView {
         for feature in self.definitions() {
             let cases = feature.source.cases();
             let steps = match (&feature.source, &cases) {
-                (Source::Column { path, .. }, _) => path.steps(),
+                // The rest is in `linked_paths`.
+                (Source::Column { path, .. }, _) => {
+                    path.steps().get(..=path.built_in_steps().len()).unwrap_or(path.steps())
+                }
                 (Source::Score(score), _) => {
                     add(Dependency {
                         column: civil::SCORE_ENTITY,
@@ -67,6 +72,19 @@ impl FeatureView {
         all
     }
 
+    /// The paths that lead from a column of the site's own to another of its tables.
+    pub fn linked_paths(&self) -> impl Iterator<Item = &ColumnPath> {
+        self.definitions().iter().filter_map(|feature| match &feature.source {
+            Source::Column { path, .. } if path.site_fields().len() > 1 => Some(path),
+            _ => None,
+        })
+    }
+
+    /// Whether one of its paths leads to the rows of a declared table.
+    pub fn links_to(&self, table: &str) -> bool {
+        self.linked_paths().flat_map(|it| &it.site_fields()[1..]).any(|it| it.table() == table)
+    }
+
     /// Whether a change to this table can change a value of the view, or add an entity to it.
     pub fn reads_table(&self, table: &str) -> bool {
         self.dependencies().iter().any(|dependency| dependency.table == table)
@@ -82,14 +100,23 @@ impl FeatureView {
             })
     }
 
-    /// Refuses a view that reads columns of the site's own which are not declared so.
+    /// Refuses a view that reads columns of the site's own which are not declared so, or another table's events.
     pub fn check_declared(&self, site: &site::Site) -> Result<(), String> {
         self.site_table().map_or(Ok(()), |table| site.check_entities(table))?;
         self.definitions().iter().try_for_each(|feature| match &feature.source {
             Source::Column { path, transform } => path
                 .check_declared(site, transform)
                 .map_err(|why| format!("feature {}: {why}", feature.name)),
-            _ => Ok(()),
+            source => {
+                let owner = source.kind().and_then(|kind| site.table_of_kind(kind.as_str()));
+                match owner.zip(self.site_table()).filter(|(owner, own)| owner.name != *own) {
+                    Some((owner, own)) => Err(format!(
+                        "feature {}: its events have the keys of {}, which are not those of {own}: send them for {own} too",
+                        feature.name, owner.name
+                    )),
+                    None => Ok(()),
+                }
+            }
         })
     }
 
@@ -108,9 +135,9 @@ impl FeatureView {
                     );
                 }
                 Source::Column { path, .. } => {
-                    columns.extend(path.steps().iter().filter(|it| it.table.key == 1).map(named));
-                    let field = path.site().map(|it| it.field.as_str());
-                    columns.extend(field.map(|it| it.split_once('.').unwrap_or((it, "*"))));
+                    columns.extend(path.built_in_steps().iter().map(named));
+                    let fields = path.site_fields().iter().map(|it| it.field.as_str());
+                    columns.extend(fields.map(|it| it.split_once('.').unwrap_or((it, "*"))));
                 }
                 Source::Rows { of, .. } => {
                     let table = of.table();

@@ -242,8 +242,7 @@ impl<'a> Draft<'a> {
     fn add(&mut self, feature: usize, path: &'a ColumnPath, transform: &'a Transform) {
         let mut from = None;
         let mut row = 0;
-        for step in path.steps() {
-            let site = path.site().filter(|_| step.table.key > 1);
+        for (number, (step, site)) in (1..).zip(path.steps_with_fields()) {
             let table = civil::TABLES.iter().position(|each| each.name == step.table.name);
             let table = table.unwrap_or_default();
             row = place(
@@ -256,8 +255,12 @@ impl<'a> Draft<'a> {
                 },
             );
             let columns = &mut self.rows[row].columns;
-            if let Err(at) = columns.binary_search(&step.column) {
-                columns.insert(at, step.column);
+            // A key of the site's own is a text, or the number in the cell before it.
+            let is_link = site.is_some() && number < path.steps().len();
+            for column in [step.column].into_iter().chain(is_link.then_some(schema::site::NUMBER)) {
+                if let Err(at) = columns.binary_search(&column) {
+                    columns.insert(at, column);
+                }
             }
             from = Some((row, step.column));
         }

@@ -107,7 +107,9 @@ impl FeatureView {
         let is_new = |it: &FeatureDef| {
             matches!(it.source, Source::Window { aggregate: Aggregate::NthLast(_), .. })
         };
-        self.exact_quantiles().is_some() || self.definitions().iter().any(is_new)
+        self.exact_quantiles().is_some()
+            || self.definitions().iter().any(is_new)
+            || self.linked_paths().next().is_some()
     }
 
     /// Whether the text of a valid view has anything that programs below level 17 cannot read.

@@ -183,6 +183,10 @@ impl<'a> Entities<'a> {
                 .filter_map(|row| site::entity_key(own, |at| row.as_ref().get(at)?.as_text()));
             keys.extend(named.filter(|key| !seen.contains(key.as_str())).collect::<BTreeSet<_>>());
         }
+        if table.name == site::ENTITY_REGISTER {
+            let Some(linking) = self.linking(view, &rows) else { return Affected::All };
+            keys.extend(linking.into_iter().filter(|key| !seen.contains(key.as_str())));
+        }
         if view.entity().includes_claims() {
             for row in &rows {
                 let cells: &[Cell] = row.as_ref();
@@ -192,6 +196,26 @@ impl<'a> Entities<'a> {
             }
         }
         Affected::Keys(keys)
+    }
+
+    /// The entities whose paths lead to these rows of values through the site's own tables.
+    fn linking(self, view: &FeatureView, rows: &[impl AsRef<[Cell]>]) -> Option<BTreeSet<String>> {
+        let mut found = BTreeSet::new();
+        for path in view.linked_paths() {
+            let mut keys = BTreeSet::new();
+            for pair in path.site_fields().windows(2).rev() {
+                let texts = rows.iter().map(|row| |at: usize| row.as_ref().get(at)?.as_text());
+                let changed = texts.filter(|text| text(site::FIELD) == Some(&pair[1].field));
+                keys.extend(changed.filter_map(|text| site::entity_key(pair[1].table(), text)));
+                keys = keys.iter().flat_map(|key| self.rows.linking(&pair[0].field, key)).collect();
+            }
+            let mut readers = Vec::new();
+            for key in &keys {
+                self.walk_back(path.built_in_steps(), (key, 0), &mut readers)?;
+            }
+            found.extend(readers.into_iter().map(str::to_owned));
+        }
+        Some(found)
     }
 
     /// Follows one dependency backwards.

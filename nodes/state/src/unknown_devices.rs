@@ -1,7 +1,7 @@
 //! Bounds the memory of device ids that no register knows.
 
 use super::{Level, State};
-use schema::{EntityKind, EventRef, Kind};
+use schema::{EntityKind, EventRef, Kind, site};
 
 /// Past this many, a further unknown id gets features and rules only with its first alarm. Its events are still
 /// recorded.
@@ -19,7 +19,9 @@ pub(crate) fn slot(state: &mut State, event: &EventRef<'_>, kind: Kind) -> Optio
         || unknown_devices(state) < UNKNOWN_DEVICES_MAX
         || plan.is_alarm(kind, event.value)
         || (kind.device_alarm().is_some() && event.value > 0.0)
-        || state.rows().has("device", event.device_id.as_bytes());
+        || state.rows().has("device", event.device_id.as_bytes())
+        || (state.rows().site().tables.iter())
+            .any(|table| site::has_entity(state.rows(), &table.name, event.device_id));
     if is_admitted {
         state.features.slot(EntityKind::Device, event.device_id)
     } else {

@@ -2,9 +2,10 @@
 //!
 //! An entity's key is the row's own key, or `SUBJECT/KEY` in a table about a building or an organisation.
 
-use super::value::item_key;
+use super::value::{INTEGER_LIMIT, item_key};
 use super::{FIELD, ITEM, NOTHING, NUMBER, REGISTERS, Site, SiteTable};
 use crate::{CellRef, Cells, Key, RowSource, civil};
+use std::borrow::Cow;
 use std::sync::LazyLock;
 
 /// What views write before the name of a declared table.
@@ -15,6 +16,11 @@ pub const ENTITY_REGISTER: &str = REGISTERS[2];
 const IMPERSONAL: [&str; 2] = ["building", "organisation"];
 
 impl SiteTable {
+    /// Whether a path may lead to its rows. Their values then reach whoever may read the path's entity.
+    pub fn can_be_linked(&self) -> bool {
+        self.about == NOTHING && self.role.is_none() && self.region.is_none()
+    }
+
     /// Why its rows cannot be entities, if they cannot.
     pub fn why_no_entities(&self) -> Option<&'static str> {
         if !self.has_own_key {
@@ -32,6 +38,15 @@ impl SiteTable {
 }
 
 impl Site {
+    /// The declared table whose keys the events of a kind have: that of `TABLE__FIELD`.
+    pub fn table_of_kind(&self, kind: &str) -> Option<&SiteTable> {
+        let has_kind = |table: &&SiteTable| {
+            table.has_own_key
+                && kind.strip_prefix(&table.name).is_some_and(|rest| rest.starts_with("__"))
+        };
+        self.tables.iter().filter(has_kind).max_by_key(|table| table.name.len())
+    }
+
     pub fn check_entities(&self, table: &str) -> Result<(), String> {
         let why = self
             .table(table)
@@ -72,4 +87,15 @@ pub fn entity_key<'a>(table: &str, text: impl Fn(usize) -> Option<&'a str>) -> O
 pub fn listed_key(table: &str, row: &Cells<'_>) -> Option<String> {
     let text = |at| std::str::from_utf8(row.clone().text_at(at)?).ok();
     (text(FIELD)? == table && is_listed(row.clone())).then(|| entity_key(table, text))?
+}
+
+/// The key of another table's row that a stored value names: its text, or its number if that is whole.
+pub fn linked_key<'a>(number: CellRef<'_>, text: CellRef<'a>) -> Option<Cow<'a, str>> {
+    match (number, text) {
+        (_, CellRef::Text(text)) => Some(text.into()),
+        (CellRef::Real(number), _) if number.fract() == 0.0 && number.abs() < INTEGER_LIMIT => {
+            Some((number as i64).to_string().into())
+        }
+        _ => None,
+    }
 }

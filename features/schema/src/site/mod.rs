@@ -16,7 +16,9 @@ use crate::table::{ColumnType, Table};
 use crate::{Class, civil};
 
 pub use change::{Change, is_name, parse_word, word_of};
-pub use entity::{ENTITY_REGISTER, PREFIX, entity_key, entity_value, has_entity, listed_key};
+pub use entity::{
+    ENTITY_REGISTER, PREFIX, entity_key, entity_value, has_entity, linked_key, listed_key,
+};
 pub use value::{DAY, FIELD, ITEM, NUMBER, TEXT, ValueType, value_key};
 
 /// The table of declarations, and the position of their text in it.

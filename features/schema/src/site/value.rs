@@ -17,7 +17,7 @@ const WIDTH: usize = 9;
 
 const TEXT_BYTES_MAX: usize = 4_096;
 /// Integers are stored as real numbers, which hold 15 digits exactly.
-const INTEGER_LIMIT: f64 = 1e15;
+pub(super) const INTEGER_LIMIT: f64 = 1e15;
 /// The year 10000. Whole seconds are exact up to there.
 const TIME_LIMIT_US: f64 = 2.535e17;
 

@@ -22,7 +22,7 @@ struct Row {
     from: Option<(usize, &'static str)>,
     /// SQL that appends the rest of the key, in a value register.
     key_suffix: String,
-    /// The field, if it is of the declared table whose rows are the entities.
+    /// The field, if it is of a declared table that is found by its own key.
     own_field: Option<String>,
 }
 
@@ -49,9 +49,8 @@ impl Registers {
     /// Adds the rows on a path; gives the last of them, and the column where the path ends.
     pub(super) fn follow(&mut self, path: &ColumnPath) -> Option<(usize, &'static Column)> {
         let (mut from, mut at, mut last) = (None, 0, None);
-        for step in path.steps() {
-            let site = path.site().filter(|_| step.table.key > 1);
-            let own_field = site.filter(|it| it.about == site::NOTHING).map(|it| it.field.clone());
+        for (step, site) in path.steps_with_fields() {
+            let own_field = site.filter(|it| it.has_own_key()).map(|it| it.field.clone());
             let key_suffix = site
                 .filter(|_| own_field.is_none())
                 .map(|it| format!(" || {}", text(&format!("|{}|{}|", it.about, it.field))));
@@ -94,9 +93,11 @@ impl Registers {
     pub(super) fn write(&self, sql: &mut String, through: Option<u64>, with_hindsight: bool) {
         let cut = through.map_or_else(String::new, |last| format!(" AND h.log_index <= {last}"));
         for (at, row) in self.rows.iter().enumerate() {
-            let key =
-                row.from.map_or_else(|| "a.entity".to_owned(), |(row, column)| cell(row, column))
-                    + row.key_suffix.as_str();
+            let key = match row.from {
+                None => "a.entity".to_owned(),
+                Some((from, _)) if row.own_field.is_some() => linked_key(from),
+                Some((from, column)) => cell(from, column),
+            } + row.key_suffix.as_str();
             let join = row.from.map_or_else(String::new, |(row, _)| {
                 format!(" JOIN hearth_row_{row} AS r{row} ON r{row}.ask = a.ask")
             });
@@ -189,6 +190,15 @@ fn entity_key(field: &str) -> String {
     format!(
         "CASE WHEN contains(h.key, {alone}) THEN split_part(h.key, {alone}, 2) \
          WHEN contains(h.key, '|{field}|') THEN regexp_replace(h.key, '[|][a-z]+[|]{field}[|]', '/') END"
+    )
+}
+
+/// [`site::linked_key`] of a row of values.
+fn linked_key(row: usize) -> String {
+    let number = format!("CAST({} AS DOUBLE)", cell(row, "number"));
+    format!(
+        "coalesce({}, if({number} = trunc({number}) AND abs({number}) < 1e15, TRY_CAST({number} AS BIGINT)::VARCHAR, NULL))",
+        cell(row, "text")
     )
 }
 

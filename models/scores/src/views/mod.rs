@@ -126,13 +126,19 @@ impl Views {
         self.all.values().filter(|known| !known.record.retired).map(|known| &known.view)
     }
 
-    /// Refuses to drop a declared table, or to limit it to a role, while its rows are the entities of a view.
+    /// Refuses to drop a declared table, or to limit it to a role, while its rows are the entities of a view. One that a
+    /// path leads to cannot be limited by region either.
     pub fn allow(&self, change: &Change) -> Result<(), Refusal> {
         let closes = matches!(
             change,
             Change::Drop { column: None, .. } | Change::Limit { role: Some(_), .. }
         );
-        match self.in_force().find(|view| closes && view.site_table() == Some(change.table())) {
+        let unlinks = closes || matches!(change, Change::Limit { region: Some(_), .. });
+        let is_broken = |view: &&Arc<FeatureView>| {
+            (closes && view.site_table() == Some(change.table()))
+                || (unlinks && view.links_to(change.table()))
+        };
+        match self.in_force().find(is_broken) {
             Some(view) => Err(Refusal::Precondition(format!(
                 "view {} reads {}: retire it first",
                 view.name(),

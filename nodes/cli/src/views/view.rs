@@ -45,8 +45,8 @@ pub(crate) async fn run(command: ViewCommand, remote: &Remote) -> anyhow::Result
                 .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))?;
             let request = PushViewRequest { text, author };
             let pushed = rpc!(client, views_client.push(request)).await?;
-            if !pushed.memory.is_empty() {
-                eprintln!("{}", pushed.memory);
+            for note in [&pushed.memory, &pushed.warning].into_iter().filter(|it| !it.is_empty()) {
+                eprintln!("{note}");
             }
             if let Some(backfill) = &pushed.backfill {
                 let line = progress_line(&pushed.name, backfill);

@@ -25,6 +25,7 @@ mod homes;
 pub mod identities;
 pub mod imports;
 mod index;
+mod links;
 mod page;
 mod past;
 mod people;

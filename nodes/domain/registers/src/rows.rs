@@ -29,6 +29,7 @@ pub struct Rows {
     pub(super) moves: u32,
     relation_changes: u64,
     pub(crate) upkeep: crate::upkeep::Upkeep,
+    pub(crate) links: crate::links::Links,
     /// Parsed from the rows of `site_table`.
     pub(crate) site: Arc<schema::site::Site>,
     /// Stored in a section of its own.
@@ -45,6 +46,7 @@ impl Default for Rows {
             moves: 0,
             relation_changes: 0,
             upkeep: crate::upkeep::Upkeep::default(),
+            links: crate::links::Links::default(),
             site: Arc::default(),
             past: crate::Past::default(),
         }
@@ -176,8 +178,10 @@ impl Rows {
         self.relation_changes += u64::from(table.name == RELATION);
         if let Some(old) = old {
             self.upkeep.note(table, &shelf.cells(old), false);
+            self.links.note(table, &shelf.cells(old), false);
         }
         self.upkeep.note(table, &shelf.cells(&brief), true);
+        self.links.note(table, &shelf.cells(&brief), true);
         let put = shelf.put(spot, &brief);
         for index in &mut self.indexes[place] {
             index.follow(shelf, &put, Some(&brief));
@@ -248,7 +252,9 @@ impl Rows {
     pub(crate) fn remove(&mut self, table: &Table, key: &[u8]) -> Option<()> {
         let place = place_of(table.name)?;
         let shelf = self.shelves.get_mut(place)?;
-        self.upkeep.note(table, &shelf.cells(shelf.get(key)?), false);
+        let cells = shelf.cells(shelf.get(key)?);
+        self.upkeep.note(table, &cells, false);
+        self.links.note(table, &cells, false);
         let taken = shelf.take(key)?;
         for index in &mut self.indexes[place] {
             index.follow(shelf, &taken, None);

@@ -150,3 +150,16 @@ async fn last_day(inference: &Inference) -> Result<BTreeMap<Option<String>, Traf
     }
     Ok(all)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn planned_homes_replace_those_of_the_register_and_keep_their_size() {
+        let sizes = |it: District| (it.homes as u64, it.residents as u64);
+        assert_eq!(sizes(District::planned(1_000.0, 1_500.0, 0.0)), (1_000, 1_500));
+        assert_eq!(sizes(District::planned(1_000.0, 1_500.0, 100.0)), (100, 150));
+        assert_eq!(sizes(District::planned(0.0, 0.0, 100.0)), (100, 100));
+    }
+}

@@ -5,3 +5,4 @@ pub(crate) mod budget;
 pub(crate) mod exact_rows;
 pub(crate) mod feast;
 pub(crate) mod service;
+mod shared_keys;

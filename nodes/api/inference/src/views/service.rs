@@ -79,7 +79,9 @@ impl Views for ViewsService {
         self.change(&command, view.name(), view.version()).await?;
         let deadline = Some(Instant::now() + SHORT_BACKFILL);
         backfill::wait(&self.inference, deadline, |state| backfill::of_view(state, &view)).await;
-        Ok(Response::new(View { memory, ..self.find(view.name(), view.version())? }))
+        let warning = super::shared_keys::warning(&self.inference.replica.machine().read(), &view);
+        let warning = warning.unwrap_or_default();
+        Ok(Response::new(View { memory, warning, ..self.find(view.name(), view.version())? }))
     }
 
     async fn list(
@@ -177,6 +179,7 @@ fn message(state: &State, KnownView { record, view }: &KnownView, whole: bool) -
         request: view.request().iter().map(|value| value.name.clone()).collect(),
         backfill: backfill::of_view(state, view).filter(|_| !record.retired),
         memory: String::new(),
+        warning: String::new(),
         text: if whole { record.text.clone() } else { String::new() },
     }
 }
