@@ -20,6 +20,7 @@ mod scores;
 mod sequences;
 mod sql;
 mod statistics;
+mod tiles;
 mod timeline;
 mod windows;
 mod worked;

@@ -28,14 +28,20 @@ pub(crate) fn zone_warning(sql: &str) -> Option<String> {
 }
 
 impl Options {
-    /// A time of whatever type as one without a zone, in UTC. Only as text does every type keep its zone.
+    /// A column of times of whatever type as one without a zone, in UTC. Only as text does every type keep its zone.
     pub(super) fn moment(&self, time: &str) -> String {
-        let text = format!("CAST(({time}\n) AS VARCHAR)");
+        let text = format!("CAST({time} AS VARCHAR)");
         let utc = format!("CAST(CAST({text} AS TIMESTAMPTZ) AS TIMESTAMP)");
-        if !self.is_local {
-            return utc;
-        }
-        format!("if(regexp_matches({text}, '{HAS_ZONE}'), {utc}, hearth.civil.utc_time({utc}))")
+        // The planner drops the branch that a type does not take, and the text is the slow one.
+        let zoneless = if self.is_local { "" } else { ", 'TIMESTAMP'" };
+        let any = if self.is_local {
+            format!("if(regexp_matches({text}, '{HAS_ZONE}'), {utc}, hearth.civil.utc_time({utc}))")
+        } else {
+            utc
+        };
+        format!(
+            "if(typeof({time}) IN ('TIMESTAMP WITH TIME ZONE'{zoneless}), CAST(TRY_CAST({time} AS TIMESTAMPTZ) AS TIMESTAMP), {any})"
+        )
     }
 }
 

@@ -9,7 +9,6 @@ use schema::derived::ATTRIBUTION;
 use schema::event::{CLOCK_AHEAD_US, NO_SIGNAL};
 
 use super::filters::Filters;
-use super::windows::{Packed, Windows};
 use crate::database::lake::{IN_ORDER, MIXED};
 
 /// Room for the events of one log entry between it and the next.
@@ -19,21 +18,22 @@ const END: i64 = i64::MAX;
 /// The time given to a reading that counts for nothing. It is in no window, but makes its entity known, as online.
 const NEVER_US: i64 = 1 << 60;
 
-/// Adds `hearth_seen`: a row for each row of the list and each reading that was received in time, or for
-/// many of them together. Whether the reading's own time is in a window is said by columns of the windows.
-/// One from a clock that runs ahead is in none yet, but its entity is known by it; what both happened and
-/// came later is not there.
-pub(super) fn write(sql: &mut String, entity: EntityKind, through: Option<u64>, windows: &Windows) {
-    attribute(sql, entity, through, "hearth.civil.sensor_event", &windows.filters);
-    match windows.tile_us() {
-        Some(tile_us) => together(sql, tile_us),
-        None => sql.push_str(
-            ",\nhearth_heard AS (SELECT a.ask, a.at_us, e.kind, e.log_index, e.us, e.micros \
-             FROM hearth_ask AS a JOIN hearth_own AS e ON e.entity = a.entity \
-             WHERE e.got_us <= epoch_us(a.known) AND (e.us <= a.at_us OR e.got_us <= a.at_us))",
-        ),
-    }
-    let _ = write!(sql, ",\nhearth_seen AS (SELECT *, {} FROM hearth_heard)", windows.flags());
+/// Adds `hearth_own`: the recorded readings of the list's entities.
+pub(super) fn write(sql: &mut String, entity: EntityKind, through: Option<u64>, filters: &Filters) {
+    attribute(sql, entity, through, "hearth.civil.sensor_event", filters);
+}
+
+/// Adds `hearth_heard`: the rows of the list whose entity is not in its register, but is known by a reading. So is one
+/// whose clock runs ahead, although that reading is in no window yet.
+pub(super) fn write_heard(sql: &mut String) {
+    sql.push_str(
+        ",\nhearth_unlisted AS MATERIALIZED (SELECT a.* FROM hearth_ask AS a LEFT JOIN hearth_row_0 USING (ask) WHERE cells IS NULL),\n\
+         hearth_heard AS (SELECT ask, log_index FROM hearth_unlisted AS a ASOF JOIN (\
+         SELECT entity, got_us, min(min(least(us, got_us))) OVER so_far AS first_us, min(min(log_index)) OVER so_far AS log_index \
+         FROM hearth_own SEMI JOIN hearth_unlisted USING (entity) GROUP BY entity, got_us \
+         WINDOW so_far AS (PARTITION BY entity ORDER BY got_us)) AS e \
+         ON e.entity = a.entity AND epoch_us(a.known) >= e.got_us WHERE first_us <= at_us)",
+    );
 }
 
 /// The time by which an event counts. Past five minutes ahead a clock is not believed, and that is its receipt.
@@ -106,29 +106,6 @@ fn wearers(sql: &mut String, through: Option<u64>) {
          hearth_worn AS MATERIALIZED (SELECT * FROM (SELECT *, \
          lead(since, 1, {END}) OVER (PARTITION BY device_id, kind ORDER BY since, seq) AS until \
          FROM hearth_attribution) WHERE entity IN (SELECT entity FROM hearth_ask))"
-    );
-}
-
-/// Readings of a stretch of time that no window's beginning cuts are put together once for an entity, not
-/// for each row of the list. Only where a row's own time, or what was known, falls into a stretch are its
-/// readings looked at one by one.
-fn together(sql: &mut String, tile_us: i64) {
-    let packed = Packed::of_columns();
-    let _ = write!(
-        sql,
-        ",\nhearth_each AS MATERIALIZED (SELECT *, us // {tile_us} AS tile, {packed} AS newest FROM hearth_own),\n\
-         hearth_tile AS MATERIALIZED (SELECT entity, kind, tile, count(*) AS n, sum(micros) AS total, \
-         min(micros) AS least, max(micros) AS most, max(newest) AS newest, max(log_index) AS log_index, \
-         min(got_us) AS first_us, max(got_us) AS last_us FROM hearth_each GROUP BY entity, kind, tile),\n\
-         hearth_met AS MATERIALIZED (SELECT a.ask, a.at_us, epoch_us(a.known) AS known_us, t.*, \
-         (t.tile + 1) * {tile_us} <= a.at_us AND t.last_us <= epoch_us(a.known) AS is_whole \
-         FROM hearth_ask AS a JOIN hearth_tile AS t ON t.entity = a.entity \
-         WHERE t.first_us <= epoch_us(a.known) AND (t.tile * {tile_us} <= a.at_us OR t.first_us <= a.at_us)),\n\
-         hearth_heard AS (SELECT ask, at_us, kind, log_index, tile * {tile_us} AS us, n, total, least, most, newest \
-         FROM hearth_met WHERE is_whole UNION ALL \
-         SELECT m.ask, m.at_us, e.kind, e.log_index, e.us, 1, e.micros, e.micros, e.micros, e.newest \
-         FROM hearth_met AS m JOIN hearth_each AS e ON e.entity = m.entity AND e.kind = m.kind AND e.tile = m.tile \
-         WHERE NOT m.is_whole AND e.got_us <= m.known_us AND (e.us <= m.at_us OR e.got_us <= m.at_us))"
     );
 }
 

@@ -90,11 +90,11 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
             Source::Expression(_) => None,
         })
         .collect();
-    let at = question.options.moment("#3");
-    let known = question.known_at.map_or_else(|| at.clone(), |it| question.options.moment(it));
+    let [at, known] = ["own_time", "known_time"].map(|it| question.options.moment(it));
     let mut ask = format!(
-        "SELECT hearth_row AS ask, CAST(#2 AS VARCHAR) AS entity, epoch_us({at}) AS at_us, \
-         {known} AS known FROM hearth_list"
+        "SELECT ask, entity, epoch_us({at}) AS at_us, {known} AS known FROM (SELECT hearth_row AS ask, \
+         CAST(#2 AS VARCHAR) AS entity, #3 AS own_time, ({}\n) AS known_time FROM hearth_list)",
+        question.known_at.unwrap_or("#3")
     );
     if let Some(seen) = seen {
         ask = format!(
@@ -109,11 +109,14 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
     );
     // Of all else no readings are kept; a window of it is empty.
     if view.entity().has_readings() {
-        readings::write(&mut sql, view.entity(), question.through, &windows);
+        readings::write(&mut sql, view.entity(), question.through, &windows.filters);
         windows.write(&mut sql);
         sequences::write(&mut sql, view, question.through);
     }
     registers.write(&mut sql, question.through, question.known_at.is_some());
+    if is_known_by_readings(view) {
+        readings::write_heard(&mut sql);
+    }
     chronicles.write(&mut sql, question.through);
     episodes.write(&mut sql);
     let joins = scores::write(&mut sql, view, &mut registers, question.through);
@@ -124,6 +127,10 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
     sequences::join(&mut sql, view, "v.ask");
     sql.push_str(" ORDER BY l.hearth_row)");
     sql
+}
+
+fn is_known_by_readings(view: &FeatureView) -> bool {
+    view.entity().has_readings() && view.site_table().is_none()
 }
 
 /// What the database says of a caller's list, in the caller's words.
@@ -146,7 +153,7 @@ fn write_made(
     score_joins: &str,
 ) {
     let has_readings = view.entity().has_readings();
-    let heard = |words: &'static str| if has_readings { words } else { "" };
+    let heard = |words: &'static str| if is_known_by_readings(view) { words } else { "" };
     let is_known = match view.site_table() {
         Some(_) => "((r0.cells->>'number') IS NOT NULL)".to_owned(),
         None => format!("({}{})", heard("w.ask IS NOT NULL OR "), registers.any_found()),
@@ -154,8 +161,9 @@ fn write_made(
     // Writing into a string cannot fail.
     let _ = write!(
         sql,
-        ",\nhearth_raw AS (SELECT a.ask, a.at_us, a.known, {is_known} AS is_known, greatest({}{}{}) AS log_index",
+        ",\nhearth_raw AS (SELECT a.ask, a.at_us, a.known, {is_known} AS is_known, greatest({}{}{}{}) AS log_index",
         heard("w.log_index, "),
+        if has_readings { windows.indexes() } else { String::new() },
         registers.indexes(),
         chronicles.indexes()
     );
@@ -183,6 +191,7 @@ fn write_made(
         let _ = write!(sql, ",\ncoalesce({text}, '') AS text{at}");
     }
     sql.push_str("\nFROM hearth_ask AS a");
+    sql.push_str(heard(" LEFT JOIN hearth_heard AS w ON w.ask = a.ask"));
     if has_readings {
         windows.join(sql);
     }
@@ -234,8 +243,11 @@ fn known_value_of(question: &Question<'_>, at: usize, feature: &FeatureDef) -> S
         ValueType::Text => (format!("v.text{at}"), "''".to_owned()),
         _ => (value_of(at, feature), format!("CAST('{:?}' AS FLOAT)", feature.default)),
     };
-    let expired = question.options.expiry.get(at).copied().flatten().map(|age_us| {
-        format!("WHEN v.s{at} OR v.t{at} <> 0 AND v.at_us - v.t{at} > {age_us} THEN {default} ")
+    let expired = question.options.expiry.get(at).copied().flatten().map(|age_us| match age_us {
+        i64::MAX => format!("WHEN v.s{at} THEN {default} "),
+        _ => {
+            format!("WHEN v.s{at} OR v.t{at} <> 0 AND v.at_us - v.t{at} > {age_us} THEN {default} ")
+        }
     });
     let unscored = if reads_score(question.view, feature) {
         format!(" OR v.v{at} IS NULL")

@@ -4,14 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use features::{Aggregate, NEWEST_MAX, SAMPLE_MAX, Window};
+use features::{Aggregate, SAMPLE_MAX, Window};
 use schema::KindName;
 use schema::calendar::HOUR_US;
 use schema::sql::identifier;
 
 use super::{
     clock::Clock,
-    filters::is_of,
+    filters::{is_any_of, is_of},
     rhythm::Rhythms,
     windows::{Packed, start_of, units},
 };
@@ -29,17 +29,12 @@ pub(super) struct Statistics {
     /// The columns of `hearth_more`, by name.
     columns: BTreeMap<String, String>,
     /// What those are of.
-    windows: BTreeSet<Window>,
+    read: BTreeSet<Profile>,
     profiles: Vec<Profile>,
     rhythms: Rhythms,
 }
 
 impl Statistics {
-    pub(super) fn windows(&self) -> impl Iterator<Item = Window> {
-        let profiles = self.profiles.iter().map(|(_, window)| *window);
-        self.windows.iter().copied().chain(profiles)
-    }
-
     /// The value of an aggregate, empty where the window holds too little to say.
     pub(super) fn make(
         &mut self,
@@ -126,12 +121,13 @@ impl Statistics {
         if !more.is_empty() {
             let _ = write!(only, " AND {more}");
         }
-        self.windows.insert(window);
+        self.read.insert((kind, window));
         self.columns.insert(name.clone(), format!("{made} FILTER ({only})"));
         format!("m.{}", identifier(&name))
     }
 
     fn profile(&mut self, of: Profile, aggregate: Aggregate) -> String {
+        self.read.insert(of);
         let at = self.profiles.iter().position(|each| *each == of).unwrap_or_else(|| {
             self.profiles.push(of);
             self.profiles.len() - 1
@@ -151,15 +147,37 @@ impl Statistics {
         )
     }
 
+    /// Adds `hearth_windowed`, with a row for each row of the list and each reading in one of its windows. Joining by
+    /// periods of the longest window keeps the rest of the history out of the join.
+    fn write_pairs(&self, sql: &mut String) {
+        let windows: BTreeSet<Window> = self.read.iter().map(|it| it.1).collect();
+        let Some(period_us) = windows.iter().map(|it| it.length_us()).max() else { return };
+        let starts: Vec<String> = windows.iter().map(|it| start_of(*it, "at_us")).collect();
+        let (start, kinds) = (starts.join(", "), is_any_of(self.read.iter().map(|it| &it.0)));
+        sql.push_str(",\nhearth_windowed AS NOT MATERIALIZED (SELECT ask, at_us, kind, us, micros");
+        for (window, start) in windows.iter().zip(&starts) {
+            let _ = write!(sql, ", us >= {start} AS in_{window}");
+        }
+        let _ = write!(
+            sql,
+            " FROM (SELECT *, unnest(range(start_us // {period_us}, at_us // {period_us} + 1)) AS period \
+             FROM (SELECT *, least({start}) AS start_us FROM hearth_ask)) AS a \
+             JOIN hearth_own AS e ON e.entity = a.entity AND us // {period_us} = period \
+             WHERE us BETWEEN start_us AND at_us AND got_us <= epoch_us(known) AND {})",
+            kinds.as_deref().unwrap_or("true")
+        );
+    }
+
     /// Adds `hearth_more`, a row of the list, and a table for each profile.
     pub(super) fn write(&self, sql: &mut String) {
         self.rhythms.write(sql);
+        self.write_pairs(sql);
         if !self.columns.is_empty() {
             sql.push_str(",\nhearth_more AS (SELECT ask");
             for (name, made) in &self.columns {
                 let _ = write!(sql, ",\n {made} AS {}", identifier(name));
             }
-            sql.push_str(" FROM hearth_seen GROUP BY ask)");
+            sql.push_str(" FROM hearth_windowed GROUP BY ask)");
         }
         for (at, (kind, window)) in self.profiles.iter().enumerate() {
             let only = format!(" AND {}", is_of(*kind));
@@ -180,7 +198,7 @@ impl Statistics {
                  SELECT ask, us // 86400000000 AS day, hour_us // 86400000000 AS today, \
                  count(*) FILTER (us % 86400000000 // 3600000000 = hour_us % 86400000000 // 3600000000) AS n \
                  FROM (SELECT ask, {us} AS us, at_us - at_us % 3600000000 - 3600000000 AS hour_us, \
-                 {start} AS since_us FROM hearth_seen \
+                 {start} AS since_us FROM hearth_windowed \
                  WHERE in_{window}{only}) \
                  WHERE us // 86400000000 >= (since_us - hour_us % 86400000000 + 86399999999) // 86400000000 \
                  AND us // 86400000000 <= hour_us // 86400000000 \
@@ -229,7 +247,10 @@ fn quantile(column: &mut impl FnMut(&str, &str) -> String, percent: u8) -> Strin
 }
 
 fn nth_last(column: &mut impl FnMut(&str, &str) -> String, nth: u8) -> String {
-    let newest = column("newest", &format!("max({}, {NEWEST_MAX})", Packed::of_columns()));
+    // A power of two lets several features share one list, which is not much longer than they need.
+    let kept = nth.next_power_of_two().max(8);
+    let newest =
+        column(&format!("newest {kept}"), &format!("max({}, {kept})", Packed::of_columns()));
     Packed::value_of(&format!("{newest}[{nth}]"))
 }
 

@@ -1,19 +1,18 @@
 //! Windows in SQL: what each kind had in each window, in whole millionths as the online store counts,
 //! and what an aggregate makes of it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use features::{Aggregate, Window};
 use schema::KindName;
-use schema::calendar::DAY_US;
-use schema::sql::identifier;
 
 use super::{
     devices::Devices,
-    filters::{Filters, is_of},
+    filters::{Filters, is_any_of, is_of},
     sql::Made,
     statistics::Statistics,
+    tiles::{self, Pairs},
 };
 
 /// 2^64: the time stands before it and the value, made positive, behind.
@@ -24,7 +23,7 @@ const HALF: &str = "9223372036854775808::HUGEINT";
 pub(super) struct Packed;
 
 impl Packed {
-    /// Of the columns of `hearth_seen`.
+    /// Of the columns of `hearth_own`.
     pub(super) fn of_columns() -> String {
         Self::of("us", "micros")
     }
@@ -34,11 +33,11 @@ impl Packed {
     }
 
     pub(super) fn time_of(packed: &str) -> String {
-        format!("CAST({packed} // {WIDE} AS BIGINT)")
+        format!("CAST({packed} >> 64 AS BIGINT)")
     }
 
     pub(super) fn value_of(packed: &str) -> String {
-        units(&format!("CAST({packed} % {WIDE} - {HALF} AS BIGINT)"))
+        format!("(CAST(CAST(({packed} & ({WIDE} - 1)) - {HALF} AS BIGINT) AS DOUBLE) / 1e6)")
     }
 }
 
@@ -49,79 +48,64 @@ enum Base {
     Sum,
     Min,
     Max,
-    /// The newest reading, as one number: its time before its value.
-    Last,
 }
 
 impl Base {
-    const fn as_str(self) -> &'static str {
+    /// Its column in a tile, and the function that puts tiles together.
+    const fn of_tiles(self) -> (&'static str, &'static str) {
         match self {
-            Self::Count => "n",
-            Self::Sum => "sum",
-            Self::Min => "min",
-            Self::Max => "max",
-            Self::Last => "last",
+            Self::Count => ("n", "sum"),
+            Self::Sum => ("total", "sum"),
+            Self::Min => ("least", "min"),
+            Self::Max => ("most", "max"),
         }
     }
 
-    /// Of readings one by one, or of many put together.
-    fn of_readings(self, flag: &str, are_together: bool) -> String {
-        let of = match (self, are_together) {
-            (Self::Count, false) => "count(*)",
-            (Self::Sum, false) => "sum(micros)",
-            (Self::Min, false) => "min(micros)",
-            (Self::Max, false) => "max(micros)",
-            (Self::Last, false) => &format!("max({})", Packed::of_columns()),
-            (Self::Count, true) => "sum(n)",
-            (Self::Sum, true) => "sum(total)",
-            (Self::Min, true) => "min(least)",
-            (Self::Max, true) => "max(most)",
-            (Self::Last, true) => "max(newest)",
-        };
-        format!("{of} FILTER ({flag})")
-    }
-
-    /// Of several kinds together.
-    const fn of_kinds(self) -> &'static str {
-        match self {
-            Self::Count | Self::Sum => "sum",
-            Self::Min => "min",
-            Self::Max | Self::Last => "max",
-        }
+    fn column(self, reach: Reach) -> String {
+        let reach = reach.map_or_else(|| "life".to_owned(), |it| it.to_string());
+        format!("{}_{reach}", self.of_tiles().0)
     }
 }
 
 /// A window, or the whole life.
 type Reach = Option<Window>;
 
-fn name_of(reach: Option<&Window>) -> String {
-    reach.map_or_else(|| "life".to_owned(), Window::to_string)
-}
-
 /// The windows that a view reads.
 #[derive(Default)]
 pub(super) struct Windows {
-    /// What is counted of every kind.
+    /// What is counted of every topic.
     counted: BTreeSet<(Reach, Base)>,
-    /// What is looked at of one kind, or of all.
-    read: BTreeMap<(Option<KindName>, Reach, Base), String>,
+    /// The kinds that are read, by their numbers. `None` is all kinds together.
+    topics: Vec<Option<KindName>>,
+    /// The windows in which only the newest reading is asked for.
+    of_newest: BTreeSet<Window>,
     statistics: Statistics,
     devices: Devices,
     pub(super) filters: Filters,
 }
 
 impl Windows {
-    /// The column of `hearth_wide` with this.
+    /// The name under which the row of a topic is joined.
+    fn table(&mut self, kind: Option<KindName>) -> String {
+        let at = self.topics.iter().position(|it| *it == kind).unwrap_or_else(|| {
+            self.topics.push(kind);
+            self.topics.len() - 1
+        });
+        format!("topic_{at}")
+    }
+
     fn column(&mut self, kind: Option<KindName>, reach: Reach, base: Base) -> String {
         self.counted.insert((reach, base));
-        let name = format!(
-            "{} {} {}",
-            kind.as_ref().map_or("any", KindName::as_str),
-            name_of(reach.as_ref()),
-            base.as_str()
-        );
-        self.read.insert((kind, reach, base), name.clone());
-        format!("w.{}", identifier(&name))
+        let column = format!("{}.{}", self.table(kind), base.column(reach));
+        // Only sums need 128 bits, which are slow to convert.
+        if base == Base::Count { format!("CAST({column} AS BIGINT)") } else { column }
+    }
+
+    /// A value of the newest reading, if that is within reach.
+    fn if_within(&mut self, table: &str, reach: Reach, value: String) -> String {
+        let Some(window) = reach else { return value };
+        self.of_newest.insert(window);
+        format!("CASE WHEN {table}.newest_us >= {} THEN {value} END", start_of(window, "a.at_us"))
     }
 
     pub(super) fn in_view(view: &features::FeatureView) -> Self {
@@ -139,8 +123,7 @@ impl Windows {
         filter: Option<features::EventFilter>,
     ) -> Made {
         // A sensor that never spoke says nothing, whatever is asked; a silent one counts 0.
-        let newest = self.column(kind, None, Base::Last);
-        let event_us = Packed::time_of(&newest);
+        let event_us = format!("{}.newest_us", self.table(kind));
         let kind = kind.map(|kind| self.filters.kind(kind, filter));
         let value = match aggregate {
             Aggregate::Count => {
@@ -158,10 +141,14 @@ impl Windows {
             }
             Aggregate::Min => units(&self.column(kind, reach, Base::Min)),
             Aggregate::Max => units(&self.column(kind, reach, Base::Max)),
-            Aggregate::Last => Packed::value_of(&self.column(kind, reach, Base::Last)),
+            Aggregate::Last => {
+                let table = self.table(kind);
+                self.if_within(&table, reach, format!("{table}.newest_value"))
+            }
             Aggregate::TimeSinceS => {
-                let last = self.column(kind, reach, Base::Last);
-                format!("CAST(a.at_us - {} AS DOUBLE) / 1e6", Packed::time_of(&last))
+                let table = self.table(kind);
+                let seconds = format!("CAST(a.at_us - {table}.newest_us AS DOUBLE) / 1e6");
+                self.if_within(&table, reach, seconds)
             }
             Aggregate::RatePerH => match reach {
                 Some(window) => {
@@ -182,61 +169,101 @@ impl Windows {
                 None => "CAST(NULL AS DOUBLE)".to_owned(),
             },
         };
-        Made { value: format!("CASE WHEN {newest} IS NOT NULL THEN {value} END"), event_us }
+        Made { value: format!("CASE WHEN {event_us} IS NOT NULL THEN {value} END"), event_us }
     }
 
-    /// Of each reading, in which windows it is: the edge rule of `features::windows::window`.
-    pub(super) fn flags(&self) -> String {
-        let mut flags = String::from("us <= at_us AS in_life");
-        for window in self.reaches().into_iter().flatten() {
-            let start = start_of(window, "at_us");
-            let _ = write!(flags, ", us <= at_us AND us >= {start} AS in_{window}");
+    /// A query for the readings of `hearth_own` under the number of each topic that they belong to.
+    fn readings(&self) -> String {
+        let select = |topic: &str, test: &str| {
+            format!(
+                "SELECT entity, CAST({topic} AS USMALLINT) AS topic, log_index, got_us, us, micros FROM hearth_own WHERE {test}"
+            )
+        };
+        let (mut numbers, mut queries) = (String::new(), Vec::new());
+        for (at, kind) in self.topics.iter().enumerate() {
+            match kind {
+                Some(_) => drop(write!(numbers, " WHEN {} THEN {at}", is_of(*kind))),
+                None => {
+                    queries
+                        .push(select(&at.to_string(), &format!("kind <> '' AND {}", is_of(None))));
+                }
+            }
         }
-        flags
+        let named = is_any_of(self.topics.iter().filter(|it| it.is_some()));
+        let named = named.filter(|_| !numbers.is_empty());
+        queries.extend(named.map(|test| select(&format!("CASE{numbers} END"), &test)));
+        queries.join(" UNION ALL ")
     }
 
-    /// A stretch of time that none of the windows begins within, where the readings in it need not be told
-    /// apart.
-    pub(super) fn tile_us(&self) -> Option<i64> {
-        let hops = self.reaches().into_iter().flatten().map(Window::hop_us);
-        self.statistics.windows().next().is_none().then(|| hops.min().unwrap_or(DAY_US))
-    }
-
-    fn reaches(&self) -> BTreeSet<Reach> {
-        let counted = self.counted.iter().map(|(reach, _)| *reach);
-        counted.chain(self.statistics.windows().map(Some)).collect()
-    }
-
-    /// Adds `hearth_kind`, a row for each row of the list and kind, and `hearth_wide`, a row of the list.
+    /// Adds `hearth_topic`, with a row for each row of the list and each topic of which it can see a reading.
+    ///
+    /// Readings before the longest window are looked at only where that window is empty, for the newest of them.
     pub(super) fn write(&self, sql: &mut String) {
-        let are_together = self.tile_us().is_some();
-        sql.push_str(",\nhearth_kind AS (SELECT ask, kind, max(log_index) AS log_index");
-        for (reach, base) in &self.counted {
-            let reach = name_of(reach.as_ref());
-            let name = format!("{reach} {}", base.as_str());
-            let made = base.of_readings(&format!("in_{reach}"), are_together);
-            let _ = write!(sql, ", {made} AS {}", identifier(&name));
+        if self.topics.is_empty() {
+            return;
         }
-        sql.push_str(" FROM hearth_seen GROUP BY ask, kind)");
-        sql.push_str(",\nhearth_wide AS (SELECT ask, max(log_index) AS log_index");
-        for ((kind, reach, base), name) in &self.read {
-            let from = format!("{} {}", name_of(reach.as_ref()), base.as_str());
-            let only = format!(" FILTER ({})", is_of(*kind));
+        tiles::write(sql, &self.readings());
+        let windows =
+            self.counted.iter().filter_map(|it| it.0).chain(self.of_newest.iter().copied());
+        let windows = Vec::from_iter(windows.collect::<BTreeSet<_>>());
+        sql.push_str(",\nhearth_edges AS MATERIALIZED (SELECT ask, entity, at_us, epoch_us(known) AS known_us");
+        for window in &windows {
+            let _ = write!(sql, ", {} AS start_{window}", start_of(*window, "at_us"));
+        }
+        sql.push_str(" FROM hearth_ask)");
+        let longest = windows.last().filter(|_| self.counted.iter().all(|it| it.0.is_some()));
+        let since = &longest.map_or_else(|| "0".to_owned(), |window| format!("start_{window}"));
+        let (asks, windows) = ("hearth_edges", &windows);
+        Pairs { name: "hearth_seen", asks, keys: "entity", windows, since }.write(sql);
+        let newest = "SELECT ask, topic, max(log_index) AS log_index, max(newest) AS newest";
+        let _ = write!(sql, ",\nhearth_recent AS ({newest}");
+        for (reach, base) in &self.counted {
+            let (column, function) = base.of_tiles();
+            // DuckDB computes this faster than a FILTER.
+            let within = reach.filter(|it| Some(it) != longest);
+            let within = within.map(|window| format!("if(us >= start_{window}, {column}, NULL)"));
+            let within = within.as_deref().unwrap_or(column);
+            let _ = write!(sql, ", {function}({within}) AS {}", base.column(*reach));
+        }
+        sql.push_str(" FROM hearth_seen GROUP BY ask, topic)");
+        let mut older = String::new();
+        if longest.is_some() {
             let _ = write!(
                 sql,
-                ",\n {}({}){only} AS {}",
-                base.of_kinds(),
-                identifier(&from),
-                identifier(name)
+                ",\nhearth_quiet AS MATERIALIZED (FROM (SELECT *, CAST(unnest(range({})) AS USMALLINT) AS topic \
+                 FROM hearth_edges) ANTI JOIN hearth_recent USING (ask, topic))",
+                self.topics.len()
             );
+            let (asks, keys) = ("hearth_quiet", "entity, topic");
+            Pairs { name: "hearth_older", asks, keys, windows: &[], since: "0" }.write(sql);
+            older = format!(" UNION ALL BY NAME {newest} FROM hearth_older GROUP BY ask, topic");
         }
-        sql.push_str(" FROM hearth_kind GROUP BY ask)");
+        let _ = write!(
+            sql,
+            ",\nhearth_topic AS MATERIALIZED (SELECT * EXCLUDE (newest), {} AS newest_us, {} AS newest_value \
+             FROM (FROM hearth_recent{older}))",
+            Packed::time_of("newest"),
+            Packed::value_of("newest")
+        );
         self.statistics.write(sql);
         self.devices.write(sql);
     }
 
+    /// The entries that the readings of each topic came with, each followed by a comma.
+    pub(super) fn indexes(&self) -> String {
+        (0..self.topics.len())
+            .map(|at| format!("topic_{at}.log_index, "))
+            .collect::<Vec<_>>()
+            .concat()
+    }
+
     pub(super) fn join(&self, sql: &mut String) {
-        sql.push_str(" LEFT JOIN hearth_wide AS w ON w.ask = a.ask");
+        for at in 0..self.topics.len() {
+            let _ = write!(
+                sql,
+                " LEFT JOIN (FROM hearth_topic WHERE topic = {at}) AS topic_{at} ON topic_{at}.ask = a.ask"
+            );
+        }
         self.statistics.join(sql);
         self.devices.join(sql);
     }
