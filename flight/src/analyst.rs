@@ -103,6 +103,9 @@ impl Analyst {
     /// Keeps, renames or drops a view or a report. A view is tried first, as it will be read.
     pub(super) async fn change(&self, caller: &Caller, change: &Change) -> Result<(), Error> {
         self.authorize(&caller.visitor, Operation::Save)?;
+        if let Change::DropTemporary { name, if_there } = change {
+            return self.lists.drop(&caller.session, name, *if_there);
+        }
         caller.visitor.sight.check_free_sql()?;
         let names = self.live.names().ok_or_else(|| Error::Invalid(NO_UPDATES.to_owned()))?;
         if let Change::Keep(Definition { name, text, is_report: false, .. }) = change {

@@ -101,6 +101,14 @@ impl Lists {
         Ok(added as i64)
     }
 
+    pub(super) fn drop(&self, session: &str, name: &str, if_there: bool) -> Result<(), Error> {
+        let dropped = self.held.lock().remove(&(session.to_owned(), name.to_lowercase()));
+        if dropped.is_none() && !if_there {
+            return Err(Error::NotFound(format!("there is no temporary table {name:.64}")));
+        }
+        Ok(())
+    }
+
     fn known(&self, session: &str, name: &str) -> Option<Arc<List>> {
         let held = self.held.lock();
         held.get(&(session.to_owned(), name.to_owned())).map(|held| Arc::clone(&held.list))
@@ -120,7 +128,7 @@ impl Lists {
         if count >= LISTS_MAX || all + bytes > ALL_BYTES_MAX {
             return Err(Error::TooMuch(format!(
                 "this node holds {LISTS_MAX} temporary tables of {ALL_BYTES_MAX} bytes together; \
-                 try again when some have been idle for {} min",
+                 drop yours by DROP TABLE temp.NAME, or try again when some have been idle for {} min",
                 IDLE_MAX.as_secs() / 60
             )));
         }

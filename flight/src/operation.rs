@@ -38,4 +38,5 @@ operations! {
     History "DoGet history",
     RulesTrial "DoGet rules_trial",
     Ingest "DoPut ingest",
+    IngestEvents "DoPut events",
 }

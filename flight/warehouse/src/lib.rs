@@ -47,7 +47,7 @@ pub use hidden::{
     Dependencies, HIDDEN_COLUMNS_KEY, Lineage, REGIONAL_PAST_MARK, WARNING_KEY, as_analysis,
 };
 pub use history::{export_history, export_history_to_peer};
-pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Live, NodeRow};
+pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Ingested, Live, NodeRow};
 pub use named::listed::{Listed, ListedColumns, Probe, catalogue_views, with_catalogue_views};
 pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, write_out};
 pub use named::{METRICS, Template, for_columns, wants_rows};

@@ -100,6 +100,21 @@ pub trait Live: Send + Sync + 'static {
         rows: Vec<Vec<u8>>,
     ) -> Result<u64, Status>;
 
+    /// Replicates rows of a declared table, as a feed does. Each has a cell for each of `columns`.
+    async fn ingest_own(
+        &self,
+        _table: &str,
+        _columns: &[String],
+        _rows: Vec<Vec<Cell>>,
+    ) -> Result<Ingested, Status> {
+        Err(Status::unimplemented("this node has no feeds"))
+    }
+
+    /// Checks and replicates events, as every other way in does.
+    async fn ingest_events(&self, _events: Vec<schema::Event>) -> Result<Ingested, Status> {
+        Err(Status::unimplemented("this node takes no events"))
+    }
+
     /// Returns once the warehouse has recorded `index`, or [`Error::Late`] after `timeout`.
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error>;
 
@@ -160,6 +175,14 @@ pub trait Live: Send + Sync + 'static {
     async fn note_seen(&self, _seen: Seen) -> Result<(), Error> {
         Ok(())
     }
+}
+
+/// What became of one portion of a load.
+#[derive(Clone, Debug, Default)]
+pub struct Ingested {
+    pub log_index: u64,
+    /// The position and the reason of each that was not taken.
+    pub rejected: Vec<(usize, String)>,
 }
 
 /// One row of `feature_current`. The repeated words are shared, since there are millions of rows.

@@ -24,6 +24,11 @@ pub enum Change {
         name: String,
         if_there: bool,
     },
+    /// `DROP TABLE temp.name`. This name has no schema.
+    DropTemporary {
+        name: String,
+        if_there: bool,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,6 +115,12 @@ impl Change {
                 // What rests on a view stays, and says what it misses when it is asked.
                 words.take(&["cascade"]);
                 name.filter(|_| words.0.is_empty()).map(|name| Self::Drop { name, if_there })
+            }
+            ("drop", "table") => {
+                let if_there = words.take(&["if", "exists"]);
+                let name = words.take(&["temp", "."]).then(|| words.next(Token::name)).flatten();
+                let name = name.filter(|_| words.0.is_empty());
+                return Ok(name.map(|name| Self::DropTemporary { name, if_there }));
             }
             _ => return Ok(None),
         };

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tonic::{Code, Extensions, Status};
 use warehouse::{
-    CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Live, Names, NodeRow, Online,
-    Portrait, RegisterRows, Visitor,
+    CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Ingested, Live, Names, NodeRow,
+    Online, Portrait, RegisterRows, Visitor,
 };
 
 /// How the tokens of a cluster that asks nobody begin.
@@ -199,6 +199,19 @@ impl Live for LiveTables {
         rows: Vec<Vec<u8>>,
     ) -> Result<u64, Status> {
         ingest_api::feeds::load(&self.api.ingest, table, columns, rows).await
+    }
+
+    async fn ingest_own(
+        &self,
+        table: &str,
+        columns: &[String],
+        rows: Vec<Vec<Cell>>,
+    ) -> Result<Ingested, Status> {
+        ingest_api::feeds::load_own(&self.api.ingest, table, columns, rows).await
+    }
+
+    async fn ingest_events(&self, events: Vec<schema::Event>) -> Result<Ingested, Status> {
+        ingest_api::events::service::load(&self.api.ingest, events).await
     }
 
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error> {

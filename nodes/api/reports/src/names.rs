@@ -213,7 +213,7 @@ impl<A: Deref<Target = Api> + Send + Sync> Names for SavedNames<A> {
             .await
             .map_err(|why| Error::Unavailable(why.to_string()))?;
         let step = match change {
-            Change::Nothing => return Ok(()),
+            Change::Nothing | Change::DropTemporary { .. } => return Ok(()),
             Change::Drop { name, if_there: true } if find(&self.0, name).is_none() => return Ok(()),
             Change::Drop { name, .. } => SavedStep::Drop { name: name.clone() },
             Change::Rename { name, to } => SavedStep::Rename { name: name.clone(), to: to.clone() },

@@ -24,7 +24,7 @@ pub(crate) enum EventsCommand {
     /// Lists rejected input with the reason, newest first.
     DeadLetters {
         /// Only what arrived at this endpoint.
-        #[arg(long, value_parser = ["mqtt", "kafka", "http", "grpc", "feed"])]
+        #[arg(long, value_parser = ["mqtt", "kafka", "http", "grpc", "flight", "feed"])]
         door: Option<String>,
         /// The maximum number, newest first; 0 for all. By default 100 are listed, and --retry resends all
         #[arg(long)]

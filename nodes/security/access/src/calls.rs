@@ -215,8 +215,7 @@ mod tests {
         assert_eq!(rights("/hearth.v1.Subsidies/StepClaim new"), "operate");
         let flight = "/arrow.flight.protocol.FlightService";
         assert_eq!(rights(&format!("{flight}/DoPut ingest")), "send_rows");
-        let whoever =
-            "send_rows, read_features, see_figures, see_people, set_duty, operate, back_up";
+        let whoever = "send_events, send_rows, read_features, see_figures, see_people, set_duty, operate, back_up";
         assert_eq!(rights(&format!("{flight}/GetFlightInfo")), whoever);
     }
 }

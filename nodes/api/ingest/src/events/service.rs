@@ -3,6 +3,7 @@
 use super::alarms::{Alarms, denies_replay};
 use super::notes;
 use crate::IngestApi;
+use crate::feeds::{for_flight, ingested};
 use access::{Area, Caller};
 use authorization::caller::{current, within};
 use authorization::reading::APPLY_WITHIN;
@@ -24,6 +25,7 @@ use state::{IngestCounts, Reply, ingest_bytes};
 use std::sync::Arc;
 use std::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
+use warehouse::Ingested;
 
 /// Rejected events of one request that become dead letters; their sender is told of all of them.
 const LETTERS_PER_REQUEST: usize = 16;
@@ -83,6 +85,7 @@ enum Door {
     /// The same, in a stream that can be kept waiting.
     Stream,
     Http,
+    Flight,
 }
 
 impl Door {
@@ -90,6 +93,7 @@ impl Door {
         match self {
             Self::Grpc | Self::Stream => "grpc",
             Self::Http => "http",
+            Self::Flight => "flight",
         }
     }
 }
@@ -100,10 +104,25 @@ pub(super) async fn append_posted(
     events: Vec<Event>,
     parent: Option<TraceParent>,
 ) -> Result<AppendResponse, Status> {
+    append_owned(api, events, Door::Http, parent).await
+}
+
+/// The same for a portion of a load over Flight.
+pub async fn load(api: &IngestApi, events: Vec<Event>) -> Result<Ingested, Status> {
+    let answer = append_owned(api, events, Door::Flight, None).await.map_err(for_flight)?;
+    Ok(ingested(answer.log_index, answer.rejected))
+}
+
+async fn append_owned(
+    api: &IngestApi,
+    events: Vec<Event>,
+    door: Door,
+    parent: Option<TraceParent>,
+) -> Result<AppendResponse, Status> {
     let begun = Instant::now();
-    let checked = check(events.iter().map(EventRef::from).collect(), api, Door::Http);
+    let checked = check(events.iter().map(EventRef::from).collect(), api, door);
     drop(events);
-    admit(api, (begun, String::new()), checked, Door::Http).await?.commit(api, parent).await
+    admit(api, (begun, String::new()), checked, door).await?.commit(api, parent).await
 }
 
 /// A batch that was checked and has its room on the way into the log.
@@ -141,9 +160,9 @@ async fn admit(
     let taken = match door {
         _ if bytes == 0 => None,
         // What may be a hazard needs no room, unless it could be used to fill the memory.
-        Door::Grpc | Door::Http if checked.is_critical => None,
+        Door::Grpc | Door::Http | Door::Flight if checked.is_critical => None,
         Door::Stream if checked.is_critical && bytes <= SMALL_BYTES => None,
-        Door::Grpc | Door::Http => Some(budget.take_in_turn(bytes).await),
+        Door::Grpc | Door::Http | Door::Flight => Some(budget.take_in_turn(bytes).await),
         Door::Stream => Some(budget.wait(bytes).await),
     };
     let taken = taken.transpose().map_err(|full| Status::resource_exhausted(full.to_string()))?;

@@ -4,6 +4,7 @@ use super::door::await_added_columns;
 use crate::IngestApi;
 use authorization::caller::current;
 use authorization::status::from_raft;
+use proto::hearth::Rejection;
 use raft::ReadLevel;
 use registers::feeds::bit;
 use registers::{FeedRow, FeedSpec, ToldRow};
@@ -13,6 +14,7 @@ use schema::table::{Cell, Table, decode_row};
 use state::Command;
 use std::sync::Arc;
 use tonic::{Code, Status};
+use warehouse::Ingested;
 
 /// Commits encoded rows and returns their log index. `columns` has a bit for each column that was sent.
 pub async fn load(
@@ -38,12 +40,21 @@ pub async fn load(
     } else {
         load_into_feeds(api, table, columns, rows).await
     };
-    // Flight clients retry UNAVAILABLE only.
-    loaded.map_err(|status| match status.code() {
+    loaded.map_err(for_flight)
+}
+
+/// Flight clients retry UNAVAILABLE only.
+pub(crate) fn for_flight(status: Status) -> Status {
+    match status.code() {
         Code::ResourceExhausted | Code::DeadlineExceeded => Status::unavailable(status.message()),
         Code::FailedPrecondition => Status::invalid_argument(status.message()),
         _ => status,
-    })
+    }
+}
+
+pub(crate) fn ingested(log_index: u64, rejected: Vec<Rejection>) -> Ingested {
+    let rejected = rejected.into_iter().map(|it| (it.position as usize, it.reason));
+    Ingested { log_index, rejected: rejected.collect() }
 }
 
 async fn load_into_feeds(
