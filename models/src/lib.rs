@@ -73,7 +73,7 @@ pub use onnx::{OnnxModel, Runtime, check_score_meaning};
 pub use oversight::{Effect, WatchRules};
 pub use package::{CARD, PACKAGE_BYTES_MAX, PACKAGE_FILES_MAX, Package, VIEW};
 pub use repository::Repository;
-pub use score::unordered_classes;
+pub use score::{RANKING_OUTPUTS, unordered_classes};
 pub use scoring_policy::ScoringPolicy;
 pub use signature::{Acceptance, Binding, Category, Column, ColumnType, SIGNATURE, Signature};
 pub use tensor::{Data, Datatype, TENSOR_BYTES_MAX, TENSOR_ELEMENTS_MAX, Tensor};

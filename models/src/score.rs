@@ -2,6 +2,9 @@
 
 use crate::{Data, Datatype, Error, TensorSpec};
 
+/// Outputs that rise with the risk, but are no probabilities.
+pub const RANKING_OUTPUTS: [&str; 3] = ["anomaly_score", "distance", "residual"];
+
 /// The name under which a score stands beside a file's own outputs.
 pub(crate) const SCORE: &str = "score";
 

@@ -13,6 +13,7 @@ from .graph import ML, Feature, Graph
 from .thresholds import Rule, unscale, unscaled_value
 
 TRANSFORMS = {"Sigmoid": "LOGISTIC", "Softmax": "SOFTMAX"}
+REGRESSOR_OUTPUT = "variable"
 
 
 class Split(NamedTuple):
@@ -34,7 +35,7 @@ class Prediction(NamedTuple):
 
     values: str
     label: Optional[str] = None
-    name: str = "variable"  # Of a regressor's output.
+    name: str = REGRESSOR_OUTPUT
 
 
 @dataclass
@@ -49,6 +50,7 @@ class Ensemble:
     # By feature: a number that counts as missing.
     missing: dict[int, float] = field(default_factory=dict)
     gain: float = 1.0  # Multiplies the leaves before the link.
+    output: str = REGRESSOR_OUTPUT
 
     def margins(self, graph: Graph) -> str:
         return replace(self, link="Identity", gain=1.0).predict(graph, None).values
@@ -56,7 +58,7 @@ class Ensemble:
     def predict(self, graph: Graph, labels: Optional[list[Any]]) -> Prediction:
         if labels is None:
             sums = self._write(graph, "TreeEnsembleRegressor", "target", n_targets=len(self.base))
-            return Prediction(sums if self.link == "Identity" else graph.add(self.link, sums))
+            return Prediction(sums if self.link == "Identity" else graph.add(self.link, sums), name=self.output)
         if self.link not in TRANSFORMS:
             raise HearthError("the classifier's objective gives no probabilities: fit it with a logistic one")
         if len(self.base) == 2:  # ONNX Runtime's classifier reads only one sum for two classes.

@@ -14,6 +14,7 @@ from typing import Any, Optional
 import numpy as np
 import onnx
 
+from . import from_xgboost
 from .errors import HearthError, converting, load
 from .estimators import classes_of, write_outputs
 from .fitted import consumers, is_fitted, kind, libraries, parts, reader
@@ -25,11 +26,14 @@ from .from_skl2onnx import SKL2ONNX as SKL2ONNX
 from .graph import Feature, Graph
 from .scorecard import Scorecard
 from .signature import Column
+from .skill import ANOMALY, HAZARD
 from .table import Table
 from .texts import fix_sublinear_tf
 
 # These rows go through a pipeline to show what each step receives.
 SAMPLE_ROWS = 50
+MEANINGS = {ANOMALY: "`-score_samples`: from 0 to 1, higher for unusual rows, and no probability",
+            HAZARD: "a hazard ratio: higher for those who fail sooner"}
 
 
 @dataclass(frozen=True)
@@ -46,6 +50,7 @@ class Exported:
     meaning: str = ""
     linfa: bytes = b""  # If set, the package holds this file instead of the ONNX one.
     is_unsupervised: bool = False  # It labels rows as outliers or clusters, so its numbers have no fixed direction.
+    ranks: str = ""  # ANOMALY or HAZARD, if its score only orders the rows.
     columns: dict[str, Column] = field(default_factory=dict)
     tokenizer: bytes = b""  # If set, the file takes the tokens of a text.
     suspects: str = ""  # Appended to the message if the comparison fails.
@@ -114,7 +119,9 @@ def _tabular(model: Any, table: Table) -> Exported:
         raise HearthError(
             f"{title} gives no probabilities: fit sklearn.calibration.CalibratedClassifierCV({title}()) and push that"
         )
-    if classes is None and (hasattr(last, "fit_predict") or not hasattr(last, "predict")):
+    ranks = ANOMALY if title == "IsolationForest" else HAZARD if reader(last) is from_xgboost \
+        and from_xgboost.objective(last) == "survival:cox" else ""
+    if classes is None and not ranks and (hasattr(last, "fit_predict") or not hasattr(last, "predict")):
         raise no_direction(title)
     if table.sequences:
         raise HearthError(f"{title} takes rows and columns, X has sequences: give a PyTorch module or an .onnx file")
@@ -131,8 +138,10 @@ def _tabular(model: Any, table: Table) -> Exported:
                              marks=sorted(set(filter(np.isfinite, graph.marks[name]))))
                for name, column in columns.items()}
     steps = ", ".join(dict.fromkeys(graph.delegated))
-    return Exported(graph.to_bytes(), title, partial(_predict, model, classes is not None), classes, columns=columns,
-                    suspects=steps and f" (the likely cause is skl2onnx's FP32 conversion of {steps})")
+    cause = steps and f" (the likely cause is skl2onnx's FP32 conversion of {steps})"
+    answers = partial(_anomaly_scores, model) if ranks == ANOMALY else partial(_predict, model, classes is not None)
+    return Exported(graph.to_bytes(), title, answers, classes, meaning=MEANINGS.get(ranks, ""), ranks=ranks,
+                    columns=columns, suspects=cause)
 
 
 def _inputs(graph: Graph, model: Any, table: Table) -> tuple[list[Feature], dict[str, Column]]:
@@ -169,10 +178,15 @@ def _predict(model: Any, is_classifier: bool, rows: Any) -> np.ndarray:
     return np.stack([1 - given, given], axis=1) if is_classifier and given.ndim == 1 else given
 
 
+def _anomaly_scores(model: Any, rows: Any) -> np.ndarray:
+    return -np.asarray(model.score_samples(rows.source if isinstance(rows, Table) else rows))
+
+
 def no_direction(title: str) -> HearthError:
     return HearthError(
         f"{title} is neither a classifier nor a regressor, so nothing says which of its numbers rises with the risk: "
-        "export it as ONNX, and name the output in [output] score of the manifest")
+        "export it as ONNX, and name the output in [output] score of the manifest. An outlier detector scores normal "
+        "rows highest, so end its graph in a Neg, or push a fitted IsolationForest")
 
 
 def _torch(model: Any, table: Table, title: str) -> Exported:

@@ -9,7 +9,7 @@ from typing import Any, Optional
 
 import numpy as np
 
-from . import from_catboost, from_histogram, from_lightgbm, from_xgboost
+from . import from_catboost, from_histogram, from_isolation_forest, from_lightgbm, from_xgboost
 from .errors import HearthError
 from .frames import pandas, select
 from .scorecard import Scorecard
@@ -29,9 +29,11 @@ def kind(model: Any) -> str:
 
 
 def reader(model: Any) -> Any:
-    """The module that reads this model's boosted trees, or None."""
+    """The module that reads this model's trees, or None."""
     if kind(model).startswith("HistGradientBoosting"):
         return from_histogram
+    if kind(model) == "IsolationForest":
+        return from_isolation_forest
     return next((READERS[each] for each in libraries(model) if each in READERS), None)
 
 

@@ -24,6 +24,10 @@ def names(model: Any) -> list[str]:
     return list(booster.feature_names or (f"f{at}" for at in range(booster.num_features())))
 
 
+def objective(model: Any) -> str:
+    return str(json.loads(_booster(model).save_config())["learner"]["objective"]["name"])
+
+
 def class_count(booster: Any) -> int:
     learner = json.loads(booster.save_config())["learner"]
     is_classifier = learner["objective"]["name"] in ("binary:logistic", "multi:softprob")

@@ -58,6 +58,11 @@ def midranks(values: np.ndarray) -> np.ndarray:
     return np.asarray((np.cumsum(counts) - (counts - 1) / 2)[where])
 
 
+def rank_correlation(scores: np.ndarray, truth: np.ndarray) -> float:
+    """Spearman's; 0 where either side has only one value."""
+    return float(np.corrcoef(midranks(scores), midranks(truth))[0, 1]) if np.ptp(scores) and np.ptp(truth) else 0.0
+
+
 def area(scores: np.ndarray, truth: np.ndarray) -> Area:
     """With the 95 % interval of DeLong et al., Biometrics 1988, 44:837."""
     cases, others = scores[truth == 1], scores[truth == 0]

@@ -10,13 +10,14 @@ from typing import Any, Optional
 
 import numpy as np
 
-from . import tokenized
+from . import from_isolation_forest, tokenized, toml_text
 from .card import card
 from .compare import Compared
 from .errors import HearthError
 from .export import Exported
 from .score import EXACT, Score
 from .signature import text as text
+from .skill import ANOMALY
 from .table import Table
 
 GOLDEN_MOST = 200
@@ -47,7 +48,7 @@ def write(version: Version, view: Any, exported: Exported, score: Score, table: 
     file_format = "linfa" if exported.linfa else "onnx"
     files = {
         f"model.{file_format}": exported.linfa or exported.onnx,
-        "card.md": card(heading, version.intended_use, made_by, table, compared.scores, truth),
+        "card.md": card(heading, version.intended_use, made_by, table, compared.scores, truth, exported.ranks),
     }
     if exported.tokenizer:
         files[tokenized.FILE] = exported.tokenizer
@@ -72,6 +73,8 @@ def write(version: Version, view: Any, exported: Exported, score: Score, table: 
                   f"features = [{', '.join(map(text, table.names))}]"]
     if table.gaps().any():
         lines.append("input.gaps = true")  # The file was seen to answer them as the library does.
+    if exported.ranks == ANOMALY and "output" not in toml_text.loads(version.manifest):
+        lines.append(f"output.score = {text(from_isolation_forest.OUTPUT)}")
     if score.is_named:
         lines.append(f"output.class = {text(score.positive)}")
     files["manifest.toml"] = "\n".join([*lines, version.manifest, ""]).encode()

@@ -17,6 +17,7 @@ import onnx
 
 from . import signature, toml_text, view_store
 from .asking import ask
+from .card import constant_note
 from .cluster import Cluster, Refused
 from .compare import Runner, compare, inputs_of, with_tokenizer
 from .errors import HearthError
@@ -29,7 +30,7 @@ from .measures import Area
 from .mlflow_folder import MlflowFolder
 from .package import Version, spread, to_bytes, write, write_without_rows
 from .score import Score
-from .skill import lack_of_skill
+from .skill import ANOMALY, lack_of_skill
 from .table import Table
 from .verify import Verified, unverified_file, verify
 from .view import as_view_gives, in_order
@@ -84,6 +85,7 @@ def push(
     bands: Optional[Mapping[str, float]] = None,
     tokenizer: Any = None,
     reuse: bool = False,
+    is_reference: bool = False,
 ) -> Pushed:
     """Compares a fitted model, written as ONNX, with itself on the rows of X, and pushes it as a package.
 
@@ -108,6 +110,7 @@ def push(
     bands      the least score of each band, by name
     tokenizer  for a transformer's .onnx file: the path of tokenizer.json, or a tokenizer; X is then a column of texts
     reuse      if a version has this content already, return it instead of pushing another
+    is_reference  X is a sample of those whom it will score, and not what it learnt from
     """
     author = author or os.environ.get("USER") or "operator"
     steps = ["approve"] * (approve or activate) + ["activate"] * activate
@@ -120,7 +123,7 @@ def push(
             def converted_files(about: Version, _: Any) -> dict[str, bytes]:
                 return {**write_without_rows(about, replace(made.exported, about=card), positive), **made.files}
 
-            with _connected(address) as cluster:
+            with connected(address) as cluster:
                 about = Version(name, version or "", author, intended_use, _manifest(manifest, name, alert, bands))
                 told = _send(cluster, converted_files, about, None, out, reuse)
                 pushed = Pushed(name, told.version, told.state, made.difference, made.how, [*made.notes, *told.notes])
@@ -137,7 +140,8 @@ def push(
         raise HearthError("a tokenizer goes with an ONNX file: export the transformer, and give the file's path")
     exported = export(model, rows)
     exported = exported if tokenizer is None else with_tokenizer(exported, tokenizer)
-    exported = replace(exported, about="\n\n".join(filter(None, [exported.about, card])))
+    constant = [] if is_reference else constant_note(rows.names, rows.columns)
+    exported = replace(exported, about="\n\n".join(filter(None, [exported.about, card, *constant])))
     score = Score.among(exported.classes, positive)
     if exported.is_unsupervised and answers is None and positive is None and not _has_key(manifest, "output"):
         raise no_direction(exported.title)
@@ -146,12 +150,14 @@ def push(
         raise HearthError(f"the classes are {', '.join(map(str, score.classes or []))}: bands and alerts need to know "
                           "whose probability is the score; name it with positive=")
     truth = None if y is None else score.truth(y)
+    if exported.ranks == ANOMALY and truth is not None and set(truth) == {-1, 1}:
+        truth = (truth < 0).astype(np.float64)  # As scikit-learn labels outliers.
     for what, values in (("y", truth), ("answers", answers)):
         if values is not None and len(values) != len(rows):
             raise HearthError(f"X has {len(rows):,} rows, {what} has {len(values):,}")
     truth = None if truth is None else truth[chosen]
     answers = None if answers is None else np.asarray(answers)[chosen]
-    with _connected(address) as cluster:
+    with connected(address) as cluster:
         known = view_store.find(cluster, view) if view else None
         converted, as_trained = exported, table
         if known is not None:
@@ -160,13 +166,13 @@ def push(
             exported = replace(exported, onnx=in_order(exported.onnx, table, known.name, features))
             table = table.ordered(features)
         compared = compare(exported, table, score, answers, tolerance)
-        score.check(compared.scores, truth, exported.title)
+        score.check(compared.scores, None if exported.ranks else truth, exported.title)
         if exported.answers is not None:
             verified = verify(converted, as_trained, score, compared, tolerance)
         else:
             takes_gaps = re.search(r"\bgaps\s*=\s*true", manifest)
             verified = Verified() if takes_gaps else unverified_file(exported.onnx, table)
-        no_skill = lack_of_skill(compared.scores, truth, held_out)
+        no_skill = lack_of_skill(compared.scores, truth, held_out, exported.ranks)
         about = Version(name, version or "", author, intended_use, manifest, no_skill)
         if isinstance(model, Linear):
             ordered = replace(model, weights=model.weights[[rows.names.index(each) for each in table.names]])
@@ -181,7 +187,7 @@ def push(
         whose = exported.title if answers is not None or exported.answers else "ONNX Runtime here"
         pushed = Pushed(name, version, told.state, float(compared.away.max()),
                         f"ONNX Runtime beside {whose} on {len(table):,} rows",
-                        [*compared.notes, *verified.notes, *told.notes], partial(_run, exported, score))
+                        [*constant, *compared.notes, *verified.notes, *told.notes], partial(_run, exported, score))
         if no_skill:
             pushed.notes.insert(0, f"no skill: {no_skill}; the cluster will not activate it without --force")
         if _take(cluster, pushed, steps, author):
@@ -203,7 +209,7 @@ def _has_key(manifest: str, pattern: str) -> bool:
     return re.search(rf"^[\s\[]*({pattern})\s*[\].=]", manifest, re.MULTILINE) is not None
 
 
-def _connected(address: Union[str, Cluster, None]) -> AbstractContextManager[Cluster]:
+def connected(address: Union[str, Cluster, None]) -> AbstractContextManager[Cluster]:
     return nullcontext(address) if isinstance(address, Cluster) else Cluster(address)
 
 

@@ -160,8 +160,7 @@ def test_models_score_their_own_rows():
 
 
 def test_what_cannot_be_measured_is_told():
-    assert "no probabilities" in refused(SCORES * 9)
-    assert "no probabilities" in refused(np.where(SCORES > 0.5, np.nan, SCORES))
+    assert "without gaps" in refused(np.where(SCORES > 0.5, np.nan, SCORES))
     assert "positive='well'" in refused(labels=np.where(TRUTH == 1, "fell", "well"))
     assert "all alike" in refused(labels=np.zeros(COUNT))
     assert "1 labels are missing" in refused(labels=[None, *TRUTH[1:]])
@@ -191,3 +190,25 @@ def test_the_command_reads_a_file_and_writes_the_page(tmp_path):
     assert (tmp_path / "report.html").exists()
     wrong = run(tmp_path, "people.csv", "--label", "fall", "--score", "score")
     assert (wrong.returncode, wrong.stderr) == (1, "error: people.csv has no column fall, only score, fell, street\n")
+
+
+def test_scores_that_are_no_probabilities_get_an_auc_and_no_calibration():
+    plain, stretched = (hearth.report(each, TRUTH, out=None) for each in (SCORES, SCORES * 9))
+    assert stretched.figures.area == plain.figures.area
+    assert "Brier" in plain.html() and "Brier" not in stretched.html() and "no probabilities" in repr(stretched)
+
+
+def test_a_regression_has_the_errors_that_scikit_learn_gives():
+    from scipy.stats import spearmanr
+    from sklearn import metrics
+
+    days = 200 * SCORES + np.random.default_rng(0).normal(0, 9, COUNT)
+    made = hearth.report(200 * SCORES, days, groups={"odd": np.arange(COUNT) % 2}, out=None)
+    found = made.figures
+    assert found.mean_absolute_error == pytest.approx(metrics.mean_absolute_error(days, 200 * SCORES))
+    assert found.r2 == pytest.approx(metrics.r2_score(days, 200 * SCORES))
+    assert found.rank_correlation == pytest.approx(spearmanr(days, SCORES).statistic)
+    assert made.html().count("<circle") == COUNT and "NO SKILL" not in repr(made)
+    assert "ANOTHER SCALE" in repr(hearth.report(-SCORES, days, out=None))
+    assert "NO SKILL" in repr(hearth.report(np.full(COUNT, 3.0), days, out=None))
+    assert "needs cases" in refused(labels=days, capacity=5)

@@ -221,6 +221,11 @@ fn of_score(loaded: &Loaded, golden: Option<&Golden>) -> Option<String> {
             outputs.join(", ")
         ));
     }
+    // These are what converters call a regressor's value, and what rises with the risk without being a probability.
+    let is_number = |name: &str| name == "variable" || models::RANKING_OUTPUTS.contains(&name);
+    if model.outputs().iter().any(|output| is_number(&output.name)) {
+        return None;
+    }
     let drawn = drawn(model.features());
     let drawn = Batch::numbers(&drawn, drawn.len().checked_div(model.features())?);
     let scores = model.score_batch(golden.map_or(drawn, Golden::batch)).ok()?;

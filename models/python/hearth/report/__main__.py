@@ -24,7 +24,9 @@ def main(arguments: Optional[list[str]] = None) -> int:
     parser.add_argument("file", help="people as CSV with a heading; - reads standard input")
     parser.add_argument("--label", required=True, help="column of what came true")
     parser.add_argument("--positive", help="the label that is the case; else 1")
-    parser.add_argument("--score", help="column of probabilities")
+    parser.add_argument("--score", help="column of scores")
+    parser.add_argument("--ranking", action="store_true", help="the scores are no probabilities")
+    parser.add_argument("--things", action="store_true", help="what is scored is not a person")
     parser.add_argument(
         "--model", help="an .onnx file that scores the other columns, in their order"
     )
@@ -74,6 +76,8 @@ def _report(asked: argparse.Namespace) -> Report:
         title=asked.title,
         language=asked.language,
         out=asked.out,
+        ranking=asked.ranking,
+        of_people=not asked.things,
     )
 
 

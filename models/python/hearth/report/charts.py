@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from html import escape
+from math import floor, log10
+from typing import Optional
 
 WIDTH, HEIGHT = 400, 330
 LEFT, RIGHT, TOP, BOTTOM = 56, 18, 12, 46
@@ -17,18 +19,20 @@ DASHED, DOTTED = "stroke-dasharray='6 4'", "stroke-width='1.5' stroke-dasharray=
 
 
 class Chart:
-    """Two shares, each from 0 to `most`."""
+    """Two shares, each from 0 to `most`; or with `least`, two numbers in one unit."""
 
-    def __init__(self, across: str, up: str, most: float = 1.0) -> None:
-        self._most = next((end for end in ENDS if most <= end), 1.0)
+    def __init__(self, across: str, up: str, most: float = 1.0, least: Optional[float] = None) -> None:
+        self._least, self._most = (0, next((end for end in ENDS if most <= end), 1.0)) if least is None \
+            else _round_ends(least, most)
+        self._is_share = least is None
         self._parts = [*self._axes(), *self._titles(across, up)]
 
     def line(self, points: Iterable[Sequence[float]], style: str = THICK) -> None:
         places = " ".join(f"{self._x(x):.1f},{self._y(y):.1f}" for x, y in points)
         self._parts.append(f"<polyline points='{places}' fill='none' stroke='#000' {style}/>")
 
-    def point(self, x: float, y: float) -> None:
-        self._parts.append(f"<circle cx='{self._x(x):.1f}' cy='{self._y(y):.1f}' r='3.5'/>")
+    def point(self, x: float, y: float, style: str = "r='3.5'") -> None:
+        self._parts.append(f"<circle cx='{self._x(x):.1f}' cy='{self._y(y):.1f}' {style}/>")
 
     def note(self, x: float, text: str) -> None:
         """Beside a place on the lower axis: right of it, or left where there is no room."""
@@ -40,7 +44,7 @@ class Chart:
         )
 
     def diagonal(self) -> None:
-        self.line([(0, 0), (self._most, self._most)], DASHED)
+        self.line([(self._least, self._least), (self._most, self._most)], DASHED)
 
     def svg(self, title: str) -> str:
         return (
@@ -49,16 +53,16 @@ class Chart:
         )
 
     def _x(self, value: float) -> float:
-        return LEFT + value / self._most * (WIDTH - LEFT - RIGHT)
+        return LEFT + (value - self._least) / (self._most - self._least) * (WIDTH - LEFT - RIGHT)
 
     def _y(self, value: float) -> float:
-        return HEIGHT - BOTTOM - value / self._most * (HEIGHT - TOP - BOTTOM)
+        return HEIGHT - BOTTOM - (value - self._least) / (self._most - self._least) * (HEIGHT - TOP - BOTTOM)
 
     def _axes(self) -> Iterable[str]:
         right, bottom = WIDTH - RIGHT, HEIGHT - BOTTOM
         for tick in range(TICKS + 1):
-            value = self._most * tick / TICKS
-            x, y, text = self._x(value), self._y(value), f"{value * 100:g}%"
+            value = self._least + (self._most - self._least) * tick / TICKS
+            x, y, text = self._x(value), self._y(value), f"{value * 100:g}%" if self._is_share else f"{value:g}"
             colour = "#ccc" if tick else "#000"
             yield f"<path d='M{LEFT} {y:.1f}H{right}M{x:.1f} {TOP}V{bottom}' stroke='{colour}'/>"
             yield f"<text x='{LEFT - 6}' y='{y + 4:.1f}' text-anchor='end'>{text}</text>"
@@ -74,3 +78,10 @@ class Chart:
             f"<text transform='translate(11 {middle}) rotate(-90)' "
             f"text-anchor='middle'>{escape(up)}</text>"
         )
+
+
+def _round_ends(least: float, most: float) -> tuple[float, float]:
+    """The ends of an axis that holds both numbers, and whose ticks are round."""
+    power = 10.0 ** floor(log10((most - least) / TICKS or 1))
+    ends = ((floor(least / step) * step, step) for step in (power * it for it in (1, 2, 2.5, 5, 10, 20)))
+    return next((start, start + TICKS * step) for start, step in ends if start + TICKS * step >= most)

@@ -51,6 +51,8 @@ class Figures:
     left_out: int
     ceiling: Optional[float]
     suspects: list[tuple[str, float]]
+    # Otherwise the scores only order the cases, and `brier` is NaN.
+    are_probabilities: bool = True
 
     @property
     def rate(self) -> float:
@@ -72,6 +74,7 @@ def figures(
     capacity: Optional[int],
     ceiling: Optional[float],
     rows: Optional[Table],
+    are_probabilities: bool = True,
 ) -> Figures:
     """Without a capacity, a tenth of the people is visited."""
     people = len(scores)
@@ -79,24 +82,17 @@ def figures(
     if not 1 <= capacity <= people:
         raise HearthError(f"capacity={capacity} is no number of visits to {people:,} people")
     visits = measures.visits(scores, capacity)
-    tables: dict[str, list[Group]] = {}
-    left_out = 0
-    for name, values in groups.items():
-        where = np.array(values, dtype=object)
-        found = [(value, where == value) for value in sorted(set(values), key=_by_number)]
-        large = [(value, inside) for value, inside in found if inside.sum() >= LEAST_PEOPLE]
-        left_out += len(found) - len(large)
-        tables[name] = [
-            _group(value, scores[inside], truth[inside], visits[inside]) for value, inside in large
-        ]
+    members, left_out = large_groups(groups)
+    tables = {name: [_group(value, scores[inside], truth[inside], visits[inside]) for value, inside in large.items()]
+              for name, large in members.items()}
     area = measures.area(scores, truth)
     return Figures(
         people,
         int(truth.sum()),
         area,
-        measures.brier(scores, truth),
-        measures.calibration(scores, truth),
-        measures.reliability(scores, truth),
+        measures.brier(scores, truth) if are_probabilities else np.nan,
+        measures.calibration(scores, truth) if are_probabilities else None,
+        measures.reliability(scores, truth) if are_probabilities else [],
         measures.gain(scores, truth),
         capacity,
         float(visits @ truth / truth.sum()),
@@ -104,7 +100,19 @@ def figures(
         left_out,
         ceiling,
         _suspects(rows, truth) if rows is not None and exceeds(area, ceiling) else [],
+        are_probabilities,
     )
+
+
+def large_groups(groups: dict[str, list[str]]) -> tuple[dict[str, dict[str, np.ndarray]], int]:
+    """By column and value, who is in each group that may be shown; and how many groups are too small."""
+    members, left_out = {}, 0
+    for name, values in groups.items():
+        where = np.array(values, dtype=object)
+        found = {value: where == value for value in sorted(set(values), key=_by_number)}
+        members[name] = {value: inside for value, inside in found.items() if inside.sum() >= LEAST_PEOPLE}
+        left_out += len(found) - len(members[name])
+    return members, left_out
 
 
 def named_groups(groups: Any, people: int) -> dict[str, list[str]]:

@@ -9,7 +9,7 @@ from ..errors import HearthError
 
 LANGUAGES = {"en": 0, "zh": 1}
 
-WORDS = {
+WORDS: dict[str, tuple[str, ...]] = {
     "title": ("How good is the model?", "模型效果报告"),
     "people": (
         "{people:,} people, {cases:,} of them cases ({rate:.1%})",
@@ -91,19 +91,60 @@ WORDS = {
         "已略去 {groups:,} 个不足 {least} 人的组。",
     ),
     "unknown": ("not known", "未知"),
+    "ranking": (
+        "The scores order the cases and are no probabilities, so they have no calibration.",
+        "得分只用于排序，不是概率，因此不评估校准。",
+    ),
+    "mean_score": ("Mean score", "平均得分"),
+    "outcomes": ("{count:,} outcomes from {least:.4g} to {most:.4g}", "共 {count:,} 个结果，范围 {least:.4g} 至 {most:.4g}"),
+    "absolute": ("Mean absolute error", "平均绝对误差"),
+    "absolute_means": ("in the outcome's unit; {base:.4g} without a model", "单位与结果相同；不用模型时为 {base:.4g}"),
+    "squared": ("Root mean square error", "均方根误差"),
+    "squared_means": ("large errors weigh more; {base:.4g} without a model", "大误差权重更高；不用模型时为 {base:.4g}"),
+    "bias": ("Mean error", "平均偏差"),
+    "bias_means": ("0 is right; above 0 the scores are too high", "0 为理想；大于 0 表示预测整体偏高"),
+    "r2": ("R²", "R²"),
+    "r2_means": ("1 is perfect; 0 is as good as always predicting the mean", "1 为理想；0 等于总是预测平均值"),
+    "rank": ("Rank correlation", "秩相关系数"),
+    "rank_means": ("1 if the order is right, -1 if it is reversed", "1 表示排序完全正确，-1 表示完全相反"),
+    "no_fit_why": ("Always predicting the mean does as well.", "总是预测平均值也能达到同样效果。"),
+    "other scale": ("ANOTHER SCALE", "尺度不符"),
+    "other_scale_why": (
+        "The order of the scores follows the outcomes, but their values do not predict them.",
+        "得分的排序与结果相关，但其数值不能预测结果。",
+    ),
+    "scatter_note": ("Each point is an outcome. On the dashed line the score is right.", "每点代表一个结果；落在虚线上表示预测准确。"),
+    "predicted": ("predicted", "预测值"),
+    "observed": ("observed", "实际值"),
+    "outcome_count": ("Outcomes", "结果数"),
+    "mean_outcome": ("Observed", "实际平均"),
+}
+# In place of the above, where what is scored is not a person.
+OF_THINGS: dict[str, tuple[str, ...]] = {
+    "people": ("{people:,} outcomes, {cases:,} of them cases ({rate:.1%})", "共 {people:,} 个结果，其中发生 {cases:,} 个（{rate:.1%}）"),
+    "area_means": ("how often a case has a higher score than another; .5 is chance", WORDS["area_means"][1]),
+    "reached": ("{capacity:,} checks reach", "检查 {capacity:,} 个可覆盖"),
+    "reached_means": ("checks without a model reach {random:.1%}", "随机检查只能覆盖 {random:.1%}"),
+    "reliability_note": tuple(it.replace("people", "outcomes").replace("的人", "的结果") for it in WORDS["reliability_note"]),
+    "gain": ("What checks reach", "检查的覆盖效果"),
+    "gain_note": (
+        "Checks begin with the highest score. The dashed line is chance, the dotted one a model that knows all.",
+        "按得分从高到低检查。虚线为随机检查，点线为完全准确的模型。",
+    ),
+    "visited_axis": ("share checked", "已检查占比"),
 }
 
 
 class Words:
     """Texts of one language, by key."""
 
-    def __init__(self, language: str) -> None:
+    def __init__(self, language: str, of_people: bool = True) -> None:
         if language not in LANGUAGES:
             raise HearthError(f"language={language!r} is none of {', '.join(LANGUAGES)}")
-        self.language = language
+        self.language, self._words = language, WORDS if of_people else {**WORDS, **OF_THINGS}
 
     def __call__(self, key: str, **values: Any) -> str:
-        return WORDS[key][LANGUAGES[self.language]].format(**values)
+        return self._words[key][LANGUAGES[self.language]].format(**values)
 
 
 def padded(text: str, width: int) -> str:

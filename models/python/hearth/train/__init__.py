@@ -12,12 +12,13 @@ from typing import Optional, Union
 
 from ..cluster import Cluster
 from ..errors import HearthError
-from ..pushing import Pushed, push
+from ..pushing import Pushed, connected, push
 from . import (
-    activity_index, coverage, fall_detect, fall_risk, home_hazard, organisations, residents, service_satisfaction,
+    activity_index, fall_detect, fall_risk, home_hazard, organisations, residents, service_satisfaction,
     subsidy_approval,
 )
 from .candidate import Candidate, Options
+from .coverage import Remarks
 from .measured import Measured
 from .recipes import FALL_RISK, SATISFACTION, SUBSIDY_TRIAGE
 from .recipes import Recipe as Recipe
@@ -51,19 +52,23 @@ class Trained:
     measured: Optional[Measured]
 
     def __repr__(self) -> str:
-        lines = [f"{self.pushed!r}", f"  {self.family}"]
+        return "\n  ".join([repr(self.pushed), *self.summary()])
+
+    def summary(self) -> list[str]:
+        """The family, how it did on held-out people, and for whom it did worse."""
+        lines = [self.family]
         if self.measured is not None:
             area = self.measured.figures.area
             bounds = "" if area.low is None else f", 95 %: {area.low:.3f} to {area.high:.3f}"
-            lines[1] += f": AUC {area.value:.3f}{bounds}, on {self.measured.figures.people:,} {self.measured.unit} it never saw"
-            lines += [f"  worse for {each}" for each in self.measured.worse]
-        return "\n".join(lines)
+            lines[0] += f": AUC {area.value:.3f}{bounds}, on {self.measured.figures.people:,} {self.measured.unit} it never saw"
+            lines += [f"worse for {each}" for each in self.measured.worse]
+        return lines
 
 
 def train(
     model: str,
     *,
-    address: Optional[str] = None,
+    address: Union[str, Cluster, None] = None,
     author: Optional[str] = None,
     name: Optional[str] = None,
     families: Sequence[str] = (),
@@ -72,6 +77,7 @@ def train(
     people_most: int = PEOPLE_MOST,
     out: Optional[Union[str, Path]] = None,
     recordings: Optional[Union[str, Path]] = None,
+    reuse: bool = False,
 ) -> list[Trained]:
     """Reads what was known and what came true, fits, measures on people it never saw, and pushes a version.
 
@@ -83,6 +89,7 @@ def train(
     people_most of how many people is read
     out         a folder for the packages
     recordings  for fall_detect: a CSV file of labelled recordings, in place of the cluster's samples
+    reuse       if a version has this content already, return it instead of pushing another
     """
     if model not in MODELS:
         raise HearthError(f"{model} is none of {', '.join(MODELS)}")
@@ -94,7 +101,7 @@ def train(
     if recordings and model != "fall_detect":
         raise HearthError(f"recordings are for fall_detect, not for {model}")
     options = Options(capacity, ceiling, people_most, Path(recordings) if recordings else None)
-    with Cluster(address) as cluster, Source(cluster, author) as source:
+    with connected(address) as cluster, Source(cluster, author) as source:
         candidates, remarks = _fit_each(source, model, wanted, options)
         views = [cluster.call("hearth.v1.Views/Get", [{"name": each.view}]).text for each in candidates.values()]
     trained = []
@@ -103,9 +110,9 @@ def train(
         pushed = push(
             each.model, each.rows, name=name, view=each.view, intended_use=each.purpose, manifest=each.manifest,
             card=_with_rows(each.card, remarks[family]), address=address, author=author, out=folder, answers=each.answers,
-            held_out=None if each.measured is None else each.measured.figures.area,
+            held_out=None if each.measured is None else each.measured.figures.area, is_reference=True, reuse=reuse,
         )
-        pushed.notes += [it for it in remarks[family] if "Dropped" in it or it.startswith(coverage.CONSTANT)]
+        pushed.notes += remarks[family].notes
         if each.caveat:
             pushed.notes.append(each.caveat)
         if folder is not None:
@@ -116,11 +123,11 @@ def train(
 
 def _fit_each(
     source: Source, model: str, families: Sequence[str], options: Options
-) -> tuple[dict[str, Candidate], dict[str, list[str]]]:
+) -> tuple[dict[str, Candidate], dict[str, Remarks]]:
     """By family, the candidate and the remarks on its rows. Of several families, those that the data allow."""
     candidates, remarks, errors = {}, {}, {}
     for family in families:
-        source.remarks = remarks[family] = []
+        source.remarks = remarks[family] = Remarks()
         try:
             candidates[family] = TRAINERS[model][family](source, options, family)
         except HearthError as error:
@@ -132,5 +139,5 @@ def _fit_each(
     return candidates, remarks
 
 
-def _with_rows(card: str, remarks: list[str]) -> str:
-    return "\n\n".join([card, "## Training rows", *remarks]) if remarks else card
+def _with_rows(card: str, remarks: Remarks) -> str:
+    return "\n\n".join([card, "## Training rows", *remarks.paragraphs]) if remarks.paragraphs else card

@@ -117,7 +117,7 @@ def fit(source: Source, options: Options, _family: str) -> Candidate:
         )
     is_old = rows.table.matrix()[:, rows.table.names.index("age")] >= AGE_FROM
     if not is_old.all():
-        source.remarks.append(f"Dropped: {np.sum(~is_old):,} rows of people under {AGE_FROM}.")
+        source.remarks.note(f"Dropped: {np.sum(~is_old):,} rows of people under {AGE_FROM}.")
     rows = rows.take(np.flatnonzero(is_old))
     fallers, best = int(rows.labels.sum()), gates.best(options.ceiling, FALL_RISK.ceiling)
     gates.enough(fallers, len(rows) - fallers, FALL_RISK.cases)

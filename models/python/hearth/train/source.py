@@ -11,7 +11,7 @@ import numpy as np
 from ..cluster import Cluster, Refused
 from ..sql import Sql
 from ..table import Table
-from . import coverage
+from .coverage import Remarks
 
 
 def outcomes(purpose: str) -> str:
@@ -25,8 +25,8 @@ class Source(AbstractContextManager["Source"]):
 
     def __init__(self, cluster: Cluster, user: str) -> None:
         self._cluster, self._user, self._sql = cluster, user, Sql(cluster, user)
-        # What the training sets lack, as lines of a card.
-        self.remarks: list[str] = []
+        # What the training sets lack.
+        self.remarks = Remarks()
 
     def use_view(self, text: str) -> None:
         """Pushes a view unless the cluster has this version of it, or a newer one."""
@@ -78,7 +78,7 @@ class Source(AbstractContextManager["Source"]):
         own, names = list(found)[:4], list(found)[4:-3:3]
         total = int(self.ask(f"SELECT count(*) AS n FROM ({rows[0]})")["n"][0])
         statuses = {name: found[f"{name}_status"] for name in names}
-        self.remarks += coverage.markdown(view, total, {name: found[name] for name in names}, statuses)
+        self.remarks.add(view, total, {name: found[name] for name in names}, statuses)
         return {name: found[name] for name in own + names}
 
     def labelled(self, view: str, query: str, most: int, known_at: str = "now()") -> Rows:

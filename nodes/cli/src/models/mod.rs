@@ -10,6 +10,7 @@ pub(crate) mod score;
 mod score_file;
 pub(crate) mod shipped;
 pub(crate) mod train;
+mod train_coverage;
 mod train_package;
 mod train_table;
 mod train_view;

@@ -4,6 +4,8 @@ use crate::analytics::sql::{connect, failure};
 use crate::args::Remote;
 use crate::terminal::output::Failure;
 use arrow::array::AsArray;
+use client::rpc;
+use proto::hearth::ListModelsRequest;
 use std::path::PathBuf;
 use std::process::Stdio;
 use tokio::io::AsyncWriteExt;
@@ -33,31 +35,52 @@ pub(crate) struct ReportArgs {
 }
 
 pub(crate) async fn run(asked: ReportArgs, remote: &Remote) -> anyhow::Result<()> {
-    let answered = connect(remote).await?.query(&sql(&asked.name, asked.version.as_deref())).await;
-    let answered = answered.map_err(|error| failure(&error))?;
-    let mut table = HEADING.to_owned();
-    for batch in &answered.batches {
-        let lines = batch.columns().first().and_then(|column| column.as_string_opt::<i32>());
-        for line in lines.into_iter().flatten().flatten() {
-            table.push('\n');
-            table.push_str(line);
-        }
-    }
-    if table == HEADING {
+    let (name, version) = (&asked.name, asked.version.as_deref());
+    let model = schema::sql::literal(name);
+    let only = version.map(|it| format!(" AND version = {}", schema::sql::literal(it)));
+    let newest = format!(
+        "SELECT arg_max(version, seq) FROM decision_outcome WHERE model = {model}{}",
+        only.unwrap_or_default()
+    );
+    let Some(version) = texts(remote, &newest).await?.pop() else {
         return Err(Failure::refused(format!(
-            "nobody has recorded what became of scores of {}: `hearth audit outcome` does",
-            asked.name
+            "nobody has recorded what became of scores of {name}: `hearth audit outcome` does"
         ))
         .into());
+    };
+    let lines = texts(remote, &sql(name, &version)).await?;
+    let request = ListModelsRequest { name: name.clone(), version, detail: true };
+    let record = rpc!(remote.client()?, models_client.list(request)).await?.models.pop();
+    let record = record.unwrap_or_default();
+    let mut options = Vec::new();
+    if lines.iter().any(|line| !line.ends_with(",,,")) {
+        options.extend(GROUPS.iter().flat_map(|group| ["--group", *group]));
+    } else if !matches!(record.entity.as_str(), "" | "resident") {
+        options.push("--things");
     }
-    draw(&asked, table).await
+    let output = models::Manifest::parse(&record.manifest_text).ok().and_then(|it| it.output.score);
+    if output.is_some_and(|it| models::RANKING_OUTPUTS.contains(&it.as_str())) {
+        options.push("--ranking");
+    }
+    // Without groups, the page would take their empty columns for the model's inputs.
+    let width = if options.contains(&"--group") { usize::MAX } else { 2 };
+    let lines = [HEADING].into_iter().chain(lines.iter().map(String::as_str));
+    let lines = lines.map(|line| line.split(',').take(width).collect::<Vec<_>>().join(","));
+    draw(&asked, &options, lines.collect::<Vec<_>>().join("\n")).await
+}
+
+/// The first column of a query, without nulls.
+async fn texts(remote: &Remote, sql: &str) -> anyhow::Result<Vec<String>> {
+    let answered = connect(remote).await?.query(sql).await.map_err(|error| failure(&error))?;
+    let columns = answered.batches.iter().filter_map(|it| it.column(0).as_string_opt::<i32>());
+    Ok(columns.flatten().flatten().map(str::to_owned).collect())
 }
 
 /// Hands the rows to the page, whose words and exit status are those of this command.
-async fn draw(asked: &ReportArgs, table: String) -> anyhow::Result<()> {
+async fn draw(asked: &ReportArgs, options: &[&str], table: String) -> anyhow::Result<()> {
     let mut command = Command::new(&asked.python);
     command.args(["-m", "hearth.report", "-", "--label", "observed", "--score", "score"]);
-    command.args(GROUPS.iter().flat_map(|group| ["--group", *group]));
+    command.args(options);
     command.arg("--title").arg(&asked.name).arg("--language").arg(&asked.language);
     command.arg("--out").arg(&asked.out);
     if let Some(capacity) = asked.capacity {
@@ -82,27 +105,19 @@ async fn draw(asked: &ReportArgs, table: String) -> anyhow::Result<()> {
 }
 
 /// A line for each outcome that stands: of several about one score the newest counts.
-fn sql(name: &str, version: Option<&str>) -> String {
-    let text = schema::sql::literal;
-    let version = version.map_or_else(
-        || {
-            format!(
-                "(SELECT arg_max(version, seq) FROM decision_outcome WHERE model = {})",
-                text(name)
-            )
-        },
-        text,
-    );
+fn sql(name: &str, version: &str) -> String {
+    let [name, version] = [name, version].map(schema::sql::literal);
+    let of_version = format!("model = {name} AND version = {version}");
     format!(
         "WITH told AS (SELECT entity, scored_ts, arg_max(score, seq) AS score, arg_max(observed, seq) AS observed \
-         FROM decision_outcome WHERE model = {} AND version = {version} GROUP BY entity, scored_ts) \
-         SELECT concat_ws(',', t.score, t.observed::BIGINT, coalesce(r.sex, ''), coalesce(r.living, ''), \
-         coalesce(CASE WHEN r.age < 60 THEN 'below 60' WHEN r.age < 70 THEN '60 to 69' WHEN r.age < 80 THEN '70 to 79' \
-         ELSE '80 on' END, '')) AS line \
+         FROM decision_outcome WHERE {of_version} GROUP BY entity, scored_ts) \
+         SELECT concat_ws(',', t.score, t.observed, coalesce(r.sex, ''), coalesce(r.living, ''), \
+         CASE WHEN r.age < 60 THEN 'below 60' WHEN r.age < 70 THEN '60 to 69' WHEN r.age < 80 THEN '70 to 79' \
+         WHEN r.age >= 80 THEN '80 on' ELSE '' END) AS line \
          FROM told AS t LEFT JOIN (SELECT resident_key, replace(sex, ',', ' ') AS sex, replace(living, ',', ' ') AS living, \
-         date_diff('month', CAST(birth_ym || '-01' AS DATE), local_day()) // 12 AS age FROM v_portrait_head) AS r \
-         ON r.resident_key = t.entity WHERE t.observed IN (0, 1) ORDER BY t.entity, t.scored_ts",
-        text(name)
+         date_diff('month', CAST(birth_ym || '-01' AS DATE), local_day()) // 12 AS age FROM v_portrait_head \
+         WHERE NOT EXISTS (FROM model_version WHERE {of_version} AND entity NOT IN ('', 'resident', 'health_summary'))) AS r \
+         ON r.resident_key = t.entity WHERE t.score IS NOT NULL AND t.observed IS NOT NULL ORDER BY t.entity, t.scored_ts"
     )
 }
 
@@ -112,7 +127,7 @@ mod tests {
 
     #[test]
     fn a_name_stays_text() {
-        let sql = sql("o'neill", Some("1'"));
+        let sql = sql("o'neill", "1'");
         assert!(sql.contains("model = 'o''neill' AND version = '1'''"), "{sql}");
     }
 }

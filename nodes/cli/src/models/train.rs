@@ -1,6 +1,6 @@
 //! `hearth train`: a model by linfa from the answer of a query, as a package to be pushed.
 
-use super::{train_package, train_table, train_view};
+use super::{train_coverage, train_package, train_table, train_view};
 use crate::analytics::sql::{connect, failure};
 use crate::args::Remote;
 use crate::terminal::output::Failure;
@@ -140,6 +140,7 @@ pub(crate) struct Trained {
     pub(crate) measures: Vec<Measure>,
     pub(crate) no_skill: Option<String>,
     pub(crate) log_index: u64,
+    pub(crate) coverage: train_coverage::Coverage,
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "it stands where an error is mapped")]
@@ -159,14 +160,13 @@ pub(crate) async fn run(mut args: TrainArgs) -> anyhow::Result<()> {
     if !(0.0..1.0).contains(&args.holdout) {
         return Err(Failure::usage("--holdout must be at least 0 and below 1").into());
     }
-    args.asked = match &args.rows {
-        Some(rows) => {
-            let view = schema::sql::literal(&args.view);
-            let known_at = args.known_at.as_ref();
-            let known_at =
-                known_at.map_or_else(String::new, |time| format!(", known_at := {time}"));
-            format!("SELECT * FROM features_at({view}, (\n{rows}\n){known_at})")
-        }
+    let call = args.rows.as_ref().map(|rows| {
+        let known_at = args.known_at.as_ref().map(|time| format!(", known_at := {time}"));
+        let view = schema::sql::literal(&args.view);
+        format!("{view}, (\n{rows}\n){}", known_at.unwrap_or_default())
+    });
+    args.asked = match &call {
+        Some(arguments) => format!("SELECT * FROM features_at({arguments})"),
         None => args.query.clone().unwrap_or_default(),
     };
     let answered =
@@ -183,6 +183,7 @@ pub(crate) async fn run(mut args: TrainArgs) -> anyhow::Result<()> {
             args.entity = view.entity;
         }
     }
+    let coverage = train_coverage::of(&args.remote, call.as_deref(), &table).await?;
     let (train, test) = if args.holdout > 0.0 {
         table.split(args.holdout, args.seed).map_err(refused)?
     } else {
@@ -191,7 +192,7 @@ pub(crate) async fn run(mut args: TrainArgs) -> anyhow::Result<()> {
     let model = models::fit(args.family, &train, &args.settings()).map_err(refused)?;
     let measures = models::measure(&model, &test).map_err(refused)?;
     let no_skill = models::lack_of_skill(&measures, &test);
-    let trained = Trained { model, train, test, measures, no_skill, log_index };
+    let trained = Trained { model, train, test, measures, no_skill, log_index, coverage };
     train_package::write(&args, &trained)?;
     let measured = if args.holdout > 0.0 { "held out" } else { "the training rows themselves" };
     println!(
@@ -205,6 +206,7 @@ pub(crate) async fn run(mut args: TrainArgs) -> anyhow::Result<()> {
     for Measure { name, value } in &trained.measures {
         println!("  {name}: {value:.4}");
     }
+    trained.coverage.notes().for_each(|note| println!("{note}"));
     if let Some(evidence) = &trained.no_skill {
         println!("no skill: {evidence}; the cluster will not activate it without --force");
     }

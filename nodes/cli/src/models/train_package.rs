@@ -95,7 +95,7 @@ fn golden(model: &LinfaModel, trained: &Trained) -> Result<(String, f64), Failur
 }
 
 fn card(args: &TrainArgs, trained: &Trained) -> String {
-    let Trained { model, train, test, measures, no_skill, log_index } = trained;
+    let Trained { model, train, test, measures, no_skill, log_index, coverage } = trained;
     let mut text = format!("# {} {}\n\n", args.name, args.version);
     let intended = match args.intended_use.as_str() {
         "" => {
@@ -135,7 +135,7 @@ fn card(args: &TrainArgs, trained: &Trained) -> String {
         }
         let _ = writeln!(text, ".");
     }
-    let _ = writeln!(text, "\nSettings: {}.\n", settings_of(args));
+    let _ = writeln!(text, "{}\nSettings: {}.\n", coverage.markdown(), settings_of(args));
     let measured = if held > 0 {
         "rows that it has not seen"
     } else {

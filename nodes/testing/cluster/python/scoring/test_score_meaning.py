@@ -11,8 +11,8 @@ import tritonclient.http as triton_http
 from flight_sql import load
 from onnx_files import one_node
 from secure_cluster import authority_file, secure_cluster, token_of
-from sklearn.ensemble import IsolationForest
 from sklearn.linear_model import LogisticRegression
+from sklearn.svm import OneClassSVM
 from small_models import package
 from tensors import tensor
 from tritonclient.utils import InferenceServerException
@@ -96,8 +96,7 @@ def test_a_package_says_what_its_score_is(secure, tmp_path):
 def test_python_guesses_no_direction_either(secure, monkeypatch):
     monkeypatch.setenv("HEARTH_LOGIN", str(secure.sam))
     monkeypatch.delenv("HEARTH_ADDR", raising=False)
-    forest = IsolationForest(n_estimators=2).fit(exports.X)
-    for model in (forest, exports.one_class_svm().model, exports.mixture().model):
+    for model in (OneClassSVM().fit(exports.X), exports.one_class_svm().model, exports.mixture().model):
         with pytest.raises(hearth.HearthError, match="neither a classifier nor a regressor"):
             hearth.push(model, exports.X, name="odd")
     words = LogisticRegression().fit(exports.X, FELL)
