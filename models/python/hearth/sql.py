@@ -4,15 +4,22 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import Future, wait
 from contextlib import ExitStack, suppress
+from functools import partial
+from threading import Thread
 from typing import Any, Optional, TypeVar
 
-from .cluster import LINEARIZABLE, Cluster, Refused, UnavailableError
+from .cluster import LINEARIZABLE, PING_AFTER_S, Cluster, Refused, UnavailableError
 from .errors import HearthError, Library
 
 flightsql = Library("adbc_driver_flightsql.dbapi", "adbc-driver-flightsql pyarrow", "SQL")
 T = TypeVar("T")
 MESSAGE_BYTES_MAX = 256 << 20
+
+
+class TooLargeError(Refused):
+    """A statement has reached the node's limit of time or memory."""
 
 
 class Sql:
@@ -27,41 +34,63 @@ class Sql:
         self._ports = {node: each.strip() for node, each in zip(nodes, given)}
 
     def query(self, statement: str, parameters: Sequence[Any] = (), tables: Optional[Mapping[str, Any]] = None) -> Any:
-        """Returns an Arrow table. `tables` are Arrow tables, which are uploaded as temporary tables."""
+        """Returns an Arrow table. `tables` are Arrow tables, which are temporary tables while it runs."""
         def execute(cursor: Any) -> Any:
-            for name, table in (tables or {}).items():
-                cursor.adbc_ingest(name, table, mode="replace", temporary=True)
-            cursor.execute(statement, tuple(parameters) or None)
-            return cursor.fetch_arrow_table()
+            with ExitStack() as uploaded:
+                for name, table in (tables or {}).items():
+                    cursor.adbc_ingest(name, table, mode="replace", temporary=True)
+                    uploaded.callback(_drop, cursor, name)
+                cursor.execute(statement, tuple(parameters) or None)
+                return cursor.fetch_arrow_table()
 
         return self.run(execute)
 
     def run(self, work: Callable[[Any], T]) -> T:
         """Calls `work` with an ADBC cursor, and again at another node if this one fails."""
-        def attempt() -> T:
-            address = self._address()
+        def at(address: str, cursors: list[Any]) -> T:
             try:
                 with ExitStack() as opened:
                     connection = flightsql.connect(address, db_kwargs=self._options(), autocommit=True)
                     opened.callback(_close, connection)
                     cursor = connection.cursor()
                     opened.callback(_close, cursor)
+                    cursors.append(cursor)
                     return work(cursor)
             # An error in the middle of a result comes from Arrow.
             except (flightsql.Error, OSError) as error:
                 said = re.sub(r"^[A-Z_]+: \[FlightSQL\] | \(\w+; \w+.*$", "", " ".join(str(error).split()))[:600]
                 if "(Unavailable;" in str(error):
                     raise UnavailableError(said, False) from error
-                raise Refused(said, False) from error
+                is_too_large = re.search(r"DeadlineExceeded|ResourceExhausted", str(error))
+                raise (TooLargeError if is_too_large else Refused)(said, False) from error
 
-        return self._cluster.retry(attempt)
+        return self._cluster.retry(lambda: self._while_alive(partial(at, self._address())))
+
+    def _while_alive(self, call: Callable[[list[Any]], T]) -> T:
+        """The driver would wait for a frozen node for ever, so it runs in a thread while this one pings the node."""
+        outcome: Future[T] = Future()
+        cursors: list[Any] = []
+
+        def run() -> None:
+            try:
+                outcome.set_result(call(cursors))
+            except BaseException as error:
+                outcome.set_exception(error)
+
+        Thread(target=run, daemon=True).start()
+        try:
+            while not wait([outcome], PING_AFTER_S).done:
+                self._cluster.call_once("hearth.v1.Access/GetMyself", [{}])
+        except BaseException:
+            for cursor in cursors:
+                with suppress(flightsql.Error, RuntimeError):
+                    cursor.adbc_cancel()
+            raise
+        return outcome.result()
 
     def _address(self) -> str:
-        """The driver does not notice a frozen node, so a call that does comes first."""
         cluster = self._cluster
-        if cluster.address in self._ports:
-            cluster.call_once("hearth.v1.Access/GetMyself", [{}])
-        else:
+        if cluster.address not in self._ports:
             status = cluster.call_once("hearth.v1.Cluster/Status", [{}])
             port = next((each.flight for each in status.members if each.id == status.node_id), "")
             if not port:
@@ -79,6 +108,12 @@ class Sql:
             options["authorization_header"] = f"Bearer {login.token}"
         name = {} if login.token else {"username": self._user, "password": ""}
         return {**name, **{f"adbc.flight.sql.{key}": value for key, value in options.items()}}
+
+
+def _drop(cursor: Any, name: str) -> None:
+    """A node has room for few temporary tables. If this fails, the table expires."""
+    with suppress(flightsql.Error):
+        cursor.execute(f'DROP TABLE temp."{name}"')
 
 
 def _close(resource: Any) -> None:

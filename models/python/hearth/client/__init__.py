@@ -11,6 +11,7 @@ from ..cluster import signed_in
 from ..errors import HearthError
 from ..login import Login
 from ..pushing import push
+from ..train import FAMILIES, train
 from . import analysis, columns, monitoring, rows, scores
 from .columns import Frame, FrameKind, Time
 from .entities import Entity
@@ -121,6 +122,15 @@ class Client:
         if options.get("activate") and pushed.state == "active":
             record = self._session.call("Models/List", name=pushed.name, version=pushed.version).models[0]
             self._session.changed_at = max(self._session.changed_at, record.log_index)
+        return Model(self._session, pushed.name, pushed.version, pushed)
+
+    def retrain(self, model: str, *, family: str = "", **options: Any) -> Model:
+        """Fits a shipped model on the cluster's own history and pushes it, with the options of `hearth.train.train`."""
+        families = [family] if family else FAMILIES.get(model, ())[:1]
+        [trained] = train(model, address=self._session.cluster, families=families,
+                          **{"author": self._session.user, "reuse": True, **options})
+        pushed = trained.pushed
+        pushed.notes = [*trained.summary(), *(each for each in pushed.notes if "hearth model approve" not in each)]
         return Model(self._session, pushed.name, pushed.version, pushed)
 
     def model(self, name: str, version: Union[str, int, None] = None) -> Model:

@@ -8,7 +8,7 @@ from typing import Any, Optional
 import numpy as np
 
 from .. import view_store
-from ..errors import HearthError
+from ..errors import HearthError, warn
 from . import columns, rows
 from .columns import Frame, Time
 from .events import Events, by_attribute
@@ -89,8 +89,22 @@ class Entity:
         """A view of these features, by default named as the entity. Other features make it a new version."""
         if not features:
             raise HearthError('a view needs features, as in view(heat=events.heat.mean("1h"))')
-        wanted = {"name": name or self._name, "entity": self._entity, **definition(features)}
-        return View(self._session, view_store.declare(self._session.cluster, wanted, self._session.user))
+        wanted = {"name": name or self._name, "entity": self._entity, **definition(features, self._reach)}
+        declared = view_store.declare(self._session.cluster, wanted, self._session.user)
+        if declared.warning:
+            warn(declared.warning)
+        return View(self._session, declared)
+
+    def _reach(self, path: str) -> str:
+        """A column of another table is reached through this table's column that is named as its key."""
+        name = path.removeprefix("site:").partition(".")[0]
+        table = self._session.site_table(name) if path.startswith("site:") and name != self._name else None
+        if table is None or not table["has_own_key"]:
+            return path
+        key = table["columns"][0]["name"]
+        if key not in self._declared() or (self._is_own and key == self._key.names[0] == "id"):
+            raise HearthError(f"{self._name} has no column that holds the {key} of {name}: name one with .via()")
+        return f"site:{self._name}.{key}>{path}"
 
     def _declared(self) -> dict[str, Any]:
         return {each["name"]: each for each in (self._session.site_table(self._name) or {}).get("columns", [])}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from hashlib import sha256
@@ -51,6 +51,12 @@ class Feature:
 
     def years_since(self) -> Feature:
         return self._transformed("years_since")
+
+    def via(self, link: Feature) -> Feature:
+        """This column of the row whose key `link` holds, as in `zips.income.via(loans.home_zip)`."""
+        if "column" not in self.keys or "column" not in link.keys:
+            raise HearthError("via leads from a column of one table to a column of another")
+        return self._with(column=f"{link.keys['column']}>{self.keys['column']}")
 
     def fill(self, other: Operand) -> Feature:
         """`other` where this one is missing."""
@@ -201,14 +207,18 @@ class Field:
         return self.aggregate("trend_per_day", window)
 
 
-def definition(features: Mapping[str, Feature]) -> dict[str, Any]:
-    """The features, helpers and request values of a view. What an expression reads becomes a helper."""
+def definition(features: Mapping[str, Feature], reach: Callable[[str], str]) -> dict[str, Any]:
+    """The features, helpers and request values of a view. What an expression reads becomes a helper.
+
+    `reach` completes the path to a column."""
     helpers: dict[str, dict[str, Any]] = {}
     requests: dict[str, Mapping[str, Any]] = {}
 
     def keys_of(each: Feature) -> dict[str, Any]:
         if each.request is not None and requests.setdefault(each.request["name"], each.request) != each.request:
             raise HearthError(f"the request value {each.request['name']} has two defaults")
+        if "column" in each.keys:
+            return {**each.keys, "column": reach(each.keys["column"])}
         if "expression" not in each.keys:
             return dict(each.keys)
         return {**each.keys, "expression": each.keys["expression"].format(*map(term, each.operands))}

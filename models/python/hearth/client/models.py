@@ -6,16 +6,18 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from hashlib import sha256
+from pathlib import Path
 from time import monotonic, sleep
 from typing import Any, Optional, Union
 
 import numpy as np
 
-from .. import view_store
+from .. import toml_text, view_store
 from ..cluster import Refused
 from ..errors import HearthError, warn
 from ..progress import Progress
 from ..pushing import ANSWERING, Pushed
+from ..report import Report, report
 from ..subscription import Subscription
 from ..table import Table
 from . import columns, monitoring, scores
@@ -24,12 +26,15 @@ from .features import Duration, seconds
 from .monitoring import Backtest, Drift
 from .scores import Entities, Watch
 from .session import Key, Session, batches
-from .views import View
+from .views import OUTCOMES, View
 
 OUTCOMES_PER_CALL = 500
 OUTCOME_SOURCE = "python"
 # How often an entity is scored within the lead before an outcome.
 LEAD_STEPS = 24
+SCORED_OUTCOMES = ("SELECT arg_max(score, seq) AS score, arg_max(observed, seq) AS observed FROM decision_outcome "
+                   "WHERE model = ? AND version = ? GROUP BY entity, scored_ts ORDER BY entity, scored_ts")
+RANKING_OUTPUTS = ("anomaly_score", "distance", "residual")
 
 
 @dataclass(frozen=True)
@@ -186,6 +191,16 @@ class Model:
         return monitoring.drift(self._session, self._session.call("Scores/GetWatch", model=self.name,
                                                                   version=self.version))
 
+    def report(self, out: Optional[Union[str, Path]] = None, *, language: str = "en") -> Report:
+        """How well the scores have matched the recorded outcomes, be they cases or numbers. `out` gets a page."""
+        found, record = self._session.sql.query(SCORED_OUTCOMES, [self.name, self.version]), self._record(detail=True)
+        if not len(found):
+            raise HearthError(f"{self.name} {self.version} has no outcomes yet: record some with outcomes()")
+        output = toml_text.loads(record.manifest_text).get("output", {}).get("score")
+        return report(found["score"].to_numpy(), found["observed"].to_numpy(), title=f"{self.name} {self.version}",
+                      language=language, out=out, ranking=output in RANKING_OUTPUTS,
+                      of_people=record.entity in ("", "resident"))
+
     def backtest(self, outcomes: Optional[Frame] = None, *, days: int = 28, lead: Duration = "24h",
                  thresholds: Sequence[float] = (), kinds: Sequence[str] = (), observed: Union[str, float, None] = None,
                  time: Optional[Time] = None, key: Optional[str] = None) -> Backtest:
@@ -287,7 +302,7 @@ class Model:
         asked_us = times_us[:, None] - (np.array(leads_h) * 3_600 * columns.SECOND_US).astype(np.int64)
         view = View(self._session, self._view(record))
         values, statuses = view.read([key for key in keys for _ in leads_h], asked_us.ravel())
-        is_known = pc.not_equal(statuses[view.features[0]], "not_found")
+        is_known = pc.not_equal(statuses[view.features[0]], OUTCOMES["unknown"])
         known = {name: values[name].filter(is_known) for name in record.features}
         found, places = np.full(asked_us.size, np.nan), np.flatnonzero(is_known.to_numpy(zero_copy_only=False))
         if len(places) and record.state not in ANSWERING and self.pushed and self.pushed.run:

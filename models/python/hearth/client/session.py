@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import os
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Optional, TypeVar, get_args
+from uuid import uuid4
 
 import numpy as np
 
@@ -16,7 +16,7 @@ from ..cluster import LINEARIZABLE, Cluster
 from ..errors import HearthError
 from ..login import Login
 from ..progress import Progress
-from ..sql import Sql
+from ..sql import Sql, TooLargeError
 from . import columns
 from .columns import Frame, FrameKind, Time, pa
 
@@ -24,8 +24,8 @@ T = TypeVar("T")
 # That of a cluster whose zone has not been set.
 DEFAULT_ZONE = "+08:00"
 WITHIN_S = 120
-# With keys of 128 bytes, these still fit a request.
-ROWS_PER_QUERY = 40_000
+# Each part of a long list scans the events once, so there are few. One that takes too long is halved.
+ROWS_PER_QUERY, HALVED_ROWS_MIN = 250_000, 1_000
 
 
 @dataclass(frozen=True)
@@ -97,17 +97,23 @@ class Session:
         return self.cluster.call(f"hearth.v1.{method}", [request], WITHIN_S, [LINEARIZABLE])
 
     def query_in_parts(self, statement: str, rows: Any, label: str, parameters: Sequence[Any] = ()) -> list[Any]:
-        """Runs a statement on each slice of an Arrow table of texts and numbers, which it reads as `{sent}`.
-
-        The rows are the first parameters. A temporary table cannot be dropped, and a node has room for only 64.
-        """
-        types = {"string": "VARCHAR", "int64": "BIGINT", "double": "DOUBLE"}
-        listed = ", ".join(f"""unnest(from_json(?, '["{types[str(each.type)]}"]')) AS "{each.name}\""""
-                           for each in rows.schema)
-        found = []
-        for part in batches(range(max(len(rows), 1)), ROWS_PER_QUERY, label):
-            values = [json.dumps(it.to_pylist(), ensure_ascii=False) for it in rows.slice(part[0], len(part)).columns]
-            found.append(self.sql.query(statement.format(sent=f"(SELECT {listed})"), [*values, *parameters]))
+        """Runs a statement on each slice of an Arrow table, which it reads as `{sent}`."""
+        # All connections of one token share their temporary tables.
+        name, found, done, size = f"rows_{uuid4().hex}", [], 0, ROWS_PER_QUERY
+        # A table without rows cannot be sent.
+        sent = name if len(rows) else f"(FROM {name} LIMIT 0)"
+        rows = rows if len(rows) else pa.Table.from_pylist([{}], rows.schema)
+        with Progress(label, len(rows)) as progress:
+            while done < len(rows):
+                progress.show(done)
+                part = rows.slice(done, size)
+                try:
+                    found.append(self.sql.query(statement.format(sent=sent), parameters, {name: part}))
+                    done += len(part)
+                except TooLargeError:
+                    if len(part) <= HALVED_ROWS_MIN:
+                        raise
+                    size = len(part) // 2
         return found
 
     def frame(self, values: Any, like: Any = None) -> Frame:

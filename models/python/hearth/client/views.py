@@ -15,7 +15,8 @@ from .session import Session, note
 
 # The key of pandas' `attrs` under which a training set names its view.
 VIEW_ATTRIBUTE = "hearth.view"
-OUTCOMES = {"measured": "present", "defaulted": "default", "expired": "stale", "unknown": "not_found"}
+# A status travels as the code of its first letter.
+OUTCOMES = {"measured": ord("p"), "defaulted": ord("d"), "expired": ord("s"), "unknown": ord("n")}
 EXPIRED = "expired := 'default'"
 FLOAT_MAX = float(np.finfo(np.float32).max)
 
@@ -52,7 +53,7 @@ class View:
         seen = self._session.trained_on.setdefault(str(self), {})
         for name, column in values.items():
             if columns.is_number(column):
-                seen[name] = np.union1d(seen.get(name, []), column.drop_null().to_numpy())
+                seen[name] = np.union1d(seen.get(name, []), np.unique(column.drop_null().to_numpy()))
         for line in _remarks(_coverage(values, statuses)):
             note(f"{self}: {line}")
         frame = self._session.frame(values, rows)
@@ -88,23 +89,21 @@ class View:
     def read(self, keys: Sequence[str], times_us: np.ndarray,
              as_known: bool = False,
              requested: Optional[Mapping[str, Any]] = None) -> tuple[dict[str, Any], dict[str, Any]]:
-        """The values that a model is served, and their statuses, as Arrow columns by feature."""
+        """The values that a model is served, and their statuses as in OUTCOMES, as Arrow columns by feature."""
         # No request value can have such a name.
         own = {"the key": pa.array(keys, pa.string()), "the time": times_us, "the position": np.arange(len(keys))}
         asked = pa.table({**own, **(requested or {})})
         listed = 'SELECT * REPLACE (make_timestamp("the time") AS "the time") FROM {sent}'
         known_at = "" if as_known else ", known_at := now()"
-        statement = f"SELECT * FROM features_at('{self}', ({listed}){known_at}, provenance := true, {EXPIRED})"
+        # By position, since a feature may have the name of another column. Each has its time and status after it.
+        places = range(asked.num_columns + 1, asked.num_columns + 3 * len(self.features), 3)
+        selected = ", ".join(f"#{at} AS v{at}, ascii(#{at + 2})::UTINYINT AS s{at}" for at in places)
+        statement = f"SELECT #3, {selected} FROM features_at('{self}', ({listed}){known_at}, provenance := true, {EXPIRED})"
         # Each part reads the whole history of its entities, so it should have few of them.
         parts = self._session.query_in_parts(statement, asked.sort_by("the key"), f"reading {self}")
         found = pa.concat_tables(parts)
-        # By position, since a feature may have the name of another column. Each has its time and status after it.
-        found = found.take(pc.sort_indices(found.column(2)))
-        values, statuses = {}, {}
-        for at, feature in enumerate(self._message.features):
-            first = asked.num_columns + 3 * at
-            values[feature.name], statuses[feature.name] = (found.column(first + it).combine_chunks() for it in (0, 2))
-        return values, statuses
+        ordered = [each.combine_chunks() for each in found.take(pc.sort_indices(found.column(0))).columns]
+        return dict(zip(self.features, ordered[1::2])), dict(zip(self.features, ordered[2::2]))
 
     def _read_rows(self, rows: Frame, time: Optional[Time], key: Optional[str],
                    as_known: bool) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -120,10 +119,10 @@ class View:
 
 def _coverage(values: Mapping[str, Any], statuses: Mapping[str, Any]) -> list[dict[str, Any]]:
     def counts(name: str) -> dict[str, Any]:
-        found = {each["values"]: each["counts"] for each in statuses[name].value_counts().to_pylist()}
-        known = values[name].drop_null()
-        is_constant = len(known) > 1 and not pa.types.is_nested(known.type) and len(known.unique()) == 1
-        return {"feature": name, **{key: found.get(it, 0) for key, it in OUTCOMES.items()}, "constant": is_constant}
+        found, known = np.bincount(statuses[name].to_numpy(), minlength=128), values[name].drop_null()
+        is_constant = len(known) > 1 and not pa.types.is_nested(known.type) \
+            and len(known[:100].unique()) == 1 and len(known.unique()) == 1
+        return {"feature": name, **{key: int(found[it]) for key, it in OUTCOMES.items()}, "constant": is_constant}
 
     return [counts(name) for name in values]
 

@@ -91,20 +91,40 @@ def test_the_rows_that_were_served_in_order_are_the_training_rows_after_a_shuffl
     assert " 0 differ" in site.done("verify-parity", "--view", "health")
 
 
-def test_a_backtest_sees_each_dated_row_when_it_held_in_any_order(h):
-    dice = np.random.default_rng(4)
-    times = [NOW - at * 4 * HOUR for at in range(12, 0, -1)]
-    wear = pd.DataFrame({"id": np.repeat(range(5), 12), "ts": times * 5, "wear": dice.choice([0.1, 0.9], 60)})
-    wear.loc[wear.ts == wear.ts.min(), "wear"] = 0.1
-    rises = int((wear.groupby("id").wear.diff() > 0).sum())
-    for name, parts in (("sorted", [wear]), ("shuffled", [wear.loc[[it]] for it in dice.permutation(60)])):
-        pumps = h.entity(name, parts[0], key="id", time="ts")
-        for part in parts[1:]:
-            pumps.load(part, time="ts")
-        rows = pumps.view(wear=pumps.wear).at(wear[["id"]].assign(ts=wear.ts + HOUR))
-        np.testing.assert_allclose(rows.wear, wear.wear, rtol=1e-6)
-        result = h.push(weighted_sum([1]), rows, name=name, alert=0.5).backtest(days=3, thresholds=[0.5])
-        assert list(result.table.cases) == [rises], name
+@pytest.mark.parametrize("seed", [4, 5])
+def test_served_rows_training_rows_and_backtest_rows_are_equal_for_a_lived_and_a_shuffled_history(h, seed):
+    """Each step changes a pump's row or its maker's, or is a reading. A backtest shows its rows by their cases."""
+    dice, weights, thresholds = random.Random(seed), [1, 1, 1, 1, 1, 0.25], [it + 0.1 for it in range(4, 28, 3)]
+    steps = [(dice.choice(["pump", "pump", "maker", "heat", "heat"]), dice.randrange(2), NOW - at * 4 * HOUR,
+              dice.randrange(9)) for at in range(36, 0, -1)]
+    asked = pd.DataFrame([(key, at + HOUR) for _, _, at, _ in steps for key in range(2)], columns=["id", "ts"])
+    served = []
+    for side, order in (("lived", steps), ("loaded", dice.sample(steps * 2, 2 * len(steps)))):
+        name = f"{side}{seed}"
+        makers = h.entity(f"{name}_maker", {"maker": [0, 1], "faults": [0, 0]}, key="maker")
+        pumps = h.entity(name, {"id": [0, 1], "wear": [0, 0], "maker": [0, 1]}, key="id")
+        sensors = pumps.events({"id": [0], "ts": [NOW], "heat": [None]})
+        heat = sensors.heat
+        view = pumps.view(wear=pumps.wear, faults=makers.faults, heat=heat.last(), before=heat.last("30d", nth=2),
+                          usual=heat.median("30d"), total=heat.sum("30d") + pumps.wear)
+        for what, key, at, value in order:
+            if what == "heat":
+                sensors.load({"id": [key], "heat": [value]}, time=at)
+            elif what == "maker":
+                makers.load({"maker": [key], "faults": [value]}, time=at)
+            else:
+                pumps.load({"id": [key], "wear": [value], "maker": [value % 2]}, time=at)
+            if side == "lived":
+                now = h.sql("FROM feature_current WHERE view = ?", name).pivot(
+                    index="entity_key", columns="feature", values="value")
+                served += now[view.features].values.tolist()
+        rows = view.at(asked)
+        assert rows.values.tolist() == served, side
+        scores = np.vstack([[0, 0], (np.array(served) @ weights).reshape(-1, 2)])
+        rises = [int(((scores[1:] >= it) & (scores[:-1] < it)).sum()) for it in thresholds]
+        model = h.push(weighted_sum(weights), rows, name=name, alert=thresholds[0])
+        assert list(model.backtest(days=7, thresholds=thresholds).table.cases) == rises, side
+    assert sum(rises) > 10
 
 
 def test_birth_and_sex_hold_before_the_roster_and_the_rest_does_not(site):

@@ -19,6 +19,7 @@ from tokenizers import Tokenizer, models, pre_tokenizers
 
 import hearth
 from hearth import progress
+from hearth.sql import Sql, TooLargeError
 
 pytestmark = pytest.mark.filterwarnings("error::hearth.HearthWarning")
 
@@ -268,3 +269,20 @@ def test_a_node_with_a_folder_is_started_once_and_keeps_its_data(h, tmp_path):
         assert hearth.local(tmp_path / "node").grpc == first.grpc
     with hearth.local(tmp_path / "node", bare=True) as again:
         assert again.sql("SELECT id FROM valve").id.tolist() == [1]
+
+
+def test_frames_leave_no_temporary_table_and_a_part_that_is_too_large_is_halved(h, monkeypatch):
+    for number in range(70):
+        assert h.sql("FROM given", given={"n": [number]}).n.tolist() == [number]
+    things = h.entity("halved", {"id": range(3), "size": [5, 6, 7]}, key="id")
+    view, query, sizes = things.view(size=things.size), Sql.query, []
+
+    def limited(sql, statement, parameters, tables):
+        sizes.extend(map(len, tables.values()))
+        if sizes[-1] > 1_500:
+            raise TooLargeError("a query may take 30 s", False)
+        return query(sql, statement, parameters, tables)
+
+    monkeypatch.setattr(Sql, "query", limited)
+    assert view.at(now("id", [2, 0, 1] * 1_000))["size"].tolist() == [7, 5, 6] * 1_000
+    assert sizes == [3_000, 1_500, 1_500]

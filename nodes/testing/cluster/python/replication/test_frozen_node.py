@@ -106,6 +106,8 @@ def test_clients_leave_a_frozen_node(nodes, tmp_path):
         for step in (["ack"], ["dispatch", "--to", "li"], ["feedback", "--outcome", "aired"]):
             done(hearth("alert", "act", closed, *step, address=everyone))
 
+        notebook = running.enter_context(package.connect(everyone))
+        notebook.sql("SELECT 1")
         frozen.process.send_signal(signal.SIGSTOP)
         deadline = time.monotonic() + NOTICED_WITHIN_S
         status = pool.submit(hearth, "alert", "list", address=everyone)
@@ -114,6 +116,7 @@ def test_clients_leave_a_frozen_node(nodes, tmp_path):
         early = pool.submit(hearth, "sql", "SELECT 1", address=other.grpc)
         inferred = pool.submit(lambda: [example["client"].infer("home_hazard", [example["entity"]]) for _ in range(6)])
         by_driver = pool.submit(sql_example["query"], "SELECT 1 AS one")
+        by_client = pool.submit(notebook.sql, "SELECT 1 AS one")
         # The relative's node is frozen when this case is closed.
         until(lambda: hearth("alert", "act", closed, "close", "--outcome", "aired", address=other.grpc).returncode == 0)
         leak(HOMES[1])
@@ -123,6 +126,7 @@ def test_clients_leave_a_frozen_node(nodes, tmp_path):
         until(lambda: (closed, "closed") in [(it["alert_id"], it["state"]) for it in printed("family")],
               within_s=deadline - time.monotonic())
         assert by_driver.result(deadline - time.monotonic()).to_pylist() == [{"one": 1}]
+        assert list(by_client.result(deadline - time.monotonic()).one) == [1]
         assert HOMES[0] in done(status.result(deadline - time.monotonic()))
         assert "answered" in done(query.result(deadline - time.monotonic()))
         assert early.result(deadline - time.monotonic()).returncode in (0, 4)
