@@ -9,14 +9,15 @@ use futures::TryStreamExt;
 use schema::Event;
 use schema::event::REPLAY;
 use schema::table::{Cell, ColumnType};
+use sha2::{Digest as _, Sha256};
 use tonic::Status;
 use warehouse::{Error, read_column};
 
 use super::{Analyst, EVENT_TABLE, Progress};
 
 const EVENTS_AT_ONCE: usize = 4_096;
-/// Of events that have no source of their own.
-const SOURCE: &str = "flight";
+/// Of events that have no source of their own. The Python client has the same, and makes the same ids.
+const SOURCE: &str = "frame";
 /// Equal events are counted among so many, which bounds the memory of a load.
 const COUNTED_MAX: usize = 1 << 20;
 const COLUMNS: [(&str, ColumnType); 10] = [
@@ -39,7 +40,7 @@ pub(super) async fn load(
     progress: &mut Progress,
 ) -> Result<(), Status> {
     let mut ids = Ids::default();
-    while let Some(batch) = batches.try_next().await? {
+    while let Some(batch) = batches.try_next().await?.map(super::without_index) {
         let step = (EVENTS_AT_ONCE / kind_columns(&batch)?.len().max(1)).max(1);
         for from in (0..batch.num_rows()).step_by(step) {
             let (part, first) =
@@ -155,7 +156,8 @@ impl Ids {
         }
         let (time, value) = (event.event_time_us.to_le_bytes(), event.value.to_le_bytes());
         let content = [&time, &value, event.kind.as_bytes(), b" ", event.device_id.as_bytes()];
-        let hash = schema::hash_of(&content.concat());
+        let digest = Sha256::digest(content.concat());
+        let hash = u64::from_be_bytes(std::array::from_fn(|at| digest[at]));
         let count = self.counts.entry(hash).or_default();
         *count += 1;
         event.event_id = format!("{hash:016x}-{}-{count}", self.generation);

@@ -4,8 +4,10 @@ mod events;
 mod own_table;
 mod registers;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use arrow::array::RecordBatch;
 use arrow_flight::sql::{
     CommandStatementIngest, TableExistsOption, server::PeekableFlightDataStream,
 };
@@ -41,11 +43,19 @@ impl Progress {
         row_of: impl Fn(usize) -> usize,
     ) -> Result<(), Status> {
         self.log_index = self.log_index.max(ingested.log_index);
-        let first = ingested.rejected.into_iter().next();
-        self.rows = first.as_ref().map_or(end, |(at, _)| row_of(*at));
-        first.map_or(Ok(()), |(_, reason)| {
-            Err(Status::invalid_argument(format!("row {}: {reason}", self.rows + 1)))
-        })
+        let Some((at, reason)) = ingested.rejected.first() else {
+            self.rows = end;
+            return Ok(());
+        };
+        // Rows after the refused one are in too, so this message does the counting.
+        self.rows = 0;
+        let refused: BTreeSet<usize> = ingested.rejected.iter().map(|it| row_of(it.0)).collect();
+        Err(Status::invalid_argument(format!(
+            "row {}: {reason}; the load has stopped after {end} rows, of which {} had something refused, \
+             and the rest of them is in",
+            row_of(*at) + 1,
+            refused.len()
+        )))
     }
 }
 
@@ -96,6 +106,17 @@ pub(super) async fn ingest(
         }
     }
     Ok(progress.rows as i64)
+}
+
+/// pyarrow adds a column for the unnamed index of a pandas frame that has been filtered or shuffled.
+fn without_index(mut batch: RecordBatch) -> RecordBatch {
+    let names = batch.schema();
+    for (at, field) in names.fields().iter().enumerate().rev() {
+        if field.name().starts_with("__index_level_") {
+            batch.remove_column(at);
+        }
+    }
+    batch
 }
 
 fn check_place(command: &CommandStatementIngest) -> Result<(), Status> {

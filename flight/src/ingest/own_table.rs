@@ -18,7 +18,7 @@ pub(super) async fn load(
     batches: &mut FlightRecordBatchStream,
     progress: &mut Progress,
 ) -> Result<(), Status> {
-    while let Some(batch) = batches.try_next().await? {
+    while let Some(batch) = batches.try_next().await?.map(super::without_index) {
         let names: Vec<String> =
             batch.schema_ref().fields().iter().map(|it| it.name().clone()).collect();
         // Also a batch without rows has columns that may be wrong.

@@ -37,7 +37,7 @@ pub(super) async fn load(
 ) -> Result<(), Status> {
     let site = analyst.warehouse.site();
     let encode = |batch: Result<RecordBatch, FlightError>| {
-        let begun = batch.map(|batch| {
+        let begun = batch.map(super::without_index).map(|batch| {
             let declared = site.table(table.name).and_then(|own| {
                 let column = own.columns.iter().find(|it| batch.column_by_name(&it.name).is_some())?;
                 Some(own.field(column))

@@ -29,7 +29,7 @@ from .login import ADDRESS as ADDRESS
 from .measures import Area
 from .mlflow_folder import MlflowFolder
 from .package import Version, spread, to_bytes, write, write_without_rows
-from .score import Score
+from .score import EXACT, Score
 from .skill import ANOMALY, lack_of_skill
 from .table import Table
 from .verify import Verified, unverified_file, verify
@@ -53,6 +53,8 @@ class Pushed:
     notes: list[str] = field(default_factory=list)
     # Scores rows with the pushed file, in this process.
     run: Optional[Callable[[Table], np.ndarray]] = field(default=None, compare=False)
+    # For a backtest of scores that do not lie from 0 to 1: some percentiles of those of X.
+    thresholds: list[float] = field(default_factory=list)
 
     def __repr__(self) -> str:
         difference = f"largest difference {self.difference:.2g}, {self.compared}"
@@ -187,7 +189,8 @@ def push(
         whose = exported.title if answers is not None or exported.answers else "ONNX Runtime here"
         pushed = Pushed(name, version, told.state, float(compared.away.max()),
                         f"ONNX Runtime beside {whose} on {len(table):,} rows",
-                        [*constant, *compared.notes, *verified.notes, *told.notes], partial(_run, exported, score))
+                        [*constant, *compared.notes, *([] if is_reference else verified.notes), *told.notes],
+                        partial(_run, exported, score), _thresholds(compared.scores))
         if no_skill:
             pushed.notes.insert(0, f"no skill: {no_skill}; the cluster will not activate it without --force")
         if _take(cluster, pushed, steps, author):
@@ -203,6 +206,12 @@ def push(
     if pushed.state == "validated" and not no_skill:
         pushed.notes.append(f"for whoever has read its card: hearth model approve {pushed.name} {pushed.version}")
     return pushed
+
+
+def _thresholds(scores: np.ndarray) -> list[float]:
+    if np.nanmin(scores) >= -EXACT and np.nanmax(scores) <= 1 + EXACT:
+        return []
+    return sorted({float(f"{it:.3g}") for it in np.nanpercentile(scores, (10, 25, 50, 75, 90, 95, 99))})
 
 
 def _has_key(manifest: str, pattern: str) -> bool:

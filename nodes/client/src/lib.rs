@@ -69,6 +69,16 @@ impl IntoChannel for transport::Channel {
     }
 }
 
+/// A server that does not know a call says nothing more.
+fn reason_of(status: &Status) -> &str {
+    match status.message() {
+        "" if status.code() == Code::Unimplemented => {
+            "the node does not know this call: it is older, or the address is not its gRPC port"
+        }
+        message => message,
+    }
+}
+
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
     #[error("{0}")]
@@ -80,7 +90,7 @@ pub enum ClientError {
         waited.as_secs()
     )]
     Unavailable { addresses: String, last: String, waited: Duration },
-    #[error("{}", .0.message())]
+    #[error("{}", reason_of(.0))]
     Refused(Box<Status>),
 }
 

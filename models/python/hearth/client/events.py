@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from hashlib import blake2b
+from hashlib import sha256
+from struct import pack
+from time import time as now_s
 from typing import Any, Optional
 
 import numpy as np
@@ -14,7 +16,9 @@ from .columns import Frame, Time, pa
 from .features import VALUE_MAX, Field, category_code
 from .session import Key, Receipt, Session, batches
 
-SOURCE = "python"
+# As `adbc_ingest` has it, with the same ids: flight/src/ingest/events.rs.
+SOURCE = "frame"
+AHEAD_MAX_S = 300
 KIND_BYTES_MAX = 32
 KINDS_MAX = 64
 EVENTS_PER_CALL = 5_000
@@ -74,6 +78,9 @@ class Events:
         key = self._key.require(given, key or (self._key_column if self._key_column in given else None))
         time = session.time_column(given, time or (self._time_column if self._time_column in given else None))
         keys, times_us = columns.keys(given[key], key), session.times(given, time)
+        ahead = np.flatnonzero(times_us > (now_s() + AHEAD_MAX_S) * columns.SECOND_US)
+        if len(ahead):
+            raise HearthError(f"{len(ahead):,} events lie in the future, first at position {ahead[0]}: check the zone")
         fields = {name: column for name, column in given.items() if name not in (key, time)}
         columns.plain_names(fields)
         values = self._values(fields or {OCCURRENCE: pa.array(np.ones(len(keys)))})
@@ -84,7 +91,7 @@ class Events:
         rows, places = np.nonzero(~np.isnan(matrix))
         receipt, first_index = Receipt(), 0
         # Equal events count separately within a frame, and are the same when the frame is sent again.
-        repeats: dict[str, int] = {}
+        repeats: dict[bytes, int] = {}
         newest_us = None
         for part in batches(range(len(rows)), CHECKED_AT_ONCE if is_history else EVENTS_PER_CALL, "sending events"):
             cut, events = slice(part[0], part[-1] + 1), []
@@ -93,9 +100,9 @@ class Events:
                                                  places[cut].tolist(), matrix[rows[cut], places[cut]].tolist()):
                 if time_us != newest_us:
                     repeats, newest_us = {}, time_us
-                content = f"{kinds[place]} {time_us} {value!r} {keys[at]}"
+                content = pack("<qd", time_us, value) + f"{kinds[place]} {keys[at]}".encode()
                 repeats[content] = repeats.get(content, 0) + 1
-                event_id = blake2b(f"{repeats[content]} {content}".encode(), digest_size=16).hexdigest()
+                event_id = f"{sha256(content).hexdigest()[:16]}-0-{repeats[content]}"
                 events.append((at, {"source": SOURCE, "event_id": event_id, "device_id": keys[at],
                                     "kind": kinds[place], "event_time_us": time_us, "value": value}))
             index = self._send(self._unrecorded(events, receipt) if is_history else events, is_history, receipt)

@@ -21,6 +21,7 @@ Operand = Union["Feature", float]
 UNITS_S = {"w": 604_800, "d": 86_400, "h": 3_600, "m": 60, "s": 1}
 # Events carry numbers up to this one.
 VALUE_MAX = 10**9
+NTH_MAX = 32
 
 
 @dataclass(frozen=True, eq=False)
@@ -171,6 +172,8 @@ class Field:
 
     def last(self, window: Optional[Duration] = None, *, nth: int = 1) -> Feature:
         """The newest value, or with `nth=2` the one before it, up to 32. Those need a window."""
+        if nth not in range(1, NTH_MAX + 1) or (nth > 1 and window is None):
+            raise HearthError(f'nth goes from 1 to {NTH_MAX}, and from 2 on needs a window, as in last("90d", nth=2)')
         return self.aggregate("last" if nth == 1 else f"last{nth}", window)
 
     def seconds_since(self, window: Optional[Duration] = None) -> Feature:

@@ -34,6 +34,7 @@ OUTCOME_SOURCE = "python"
 LEAD_STEPS = 24
 SCORED_OUTCOMES = ("SELECT arg_max(score, seq) AS score, arg_max(observed, seq) AS observed FROM decision_outcome "
                    "WHERE model = ? AND version = ? GROUP BY entity, scored_ts ORDER BY entity, scored_ts")
+ALREADY_ABOVE = "a score that stays above a threshold opens no further case, but its outcomes count as found"
 RANKING_OUTPUTS = ("anomaly_score", "distance", "residual")
 
 
@@ -188,18 +189,17 @@ class Model:
     def drift(self) -> Drift:
         """Drift, group rates and calibration."""
         self._wait_for_counts()
-        return monitoring.drift(self._session, self._session.call("Scores/GetWatch", model=self.name,
-                                                                  version=self.version))
+        watch = self._session.call("Scores/GetWatch", model=self.name, version=self.version)
+        return monitoring.drift(self._session, watch, not self._is_ranking())
 
     def report(self, out: Optional[Union[str, Path]] = None, *, language: str = "en") -> Report:
         """How well the scores have matched the recorded outcomes, be they cases or numbers. `out` gets a page."""
-        found, record = self._session.sql.query(SCORED_OUTCOMES, [self.name, self.version]), self._record(detail=True)
+        found = self._session.sql.query(SCORED_OUTCOMES, [self.name, self.version])
         if not len(found):
             raise HearthError(f"{self.name} {self.version} has no outcomes yet: record some with outcomes()")
-        output = toml_text.loads(record.manifest_text).get("output", {}).get("score")
         return report(found["score"].to_numpy(), found["observed"].to_numpy(), title=f"{self.name} {self.version}",
-                      language=language, out=out, ranking=output in RANKING_OUTPUTS,
-                      of_people=record.entity in ("", "resident"))
+                      language=language, out=out, ranking=self._is_ranking(),
+                      of_people=self._record().entity in ("", "resident"))
 
     def backtest(self, outcomes: Optional[Frame] = None, *, days: int = 28, lead: Duration = "24h",
                  thresholds: Sequence[float] = (), kinds: Sequence[str] = (), observed: Union[str, float, None] = None,
@@ -215,7 +215,8 @@ class Model:
             raise HearthError("a backtest needs at least a day, and a lead of whole hours")
         if isinstance(kinds, str) or (kinds and given):
             raise HearthError("kinds is a list of kinds of confirmed cases, and does not go with outcomes")
-        result = self._replay({"days": days, "lead_hours": int(lead_h), "kinds": kinds, "thresholds": thresholds})
+        tried_at = list(thresholds) or (self.pushed.thresholds if self.pushed else [])
+        result = self._replay({"days": days, "lead_hours": int(lead_h), "kinds": kinds, "thresholds": tried_at})
 
         def local(time_us: int) -> datetime:
             return datetime.fromtimestamp(time_us / columns.SECOND_US, session.zone)
@@ -238,12 +239,17 @@ class Model:
                        "lie outside the period whose cases are counted": times_us < result.from_us}
             notes += [f"{int(which.sum()):,} of {len(keys):,} outcomes {text}"
                       for text, which in remarks.items() if which.any()]
+            notes += [ALREADY_ABOVE] * any(row["found"] > row["cases"] for own in rows for row in own)
         table = session.frame(pa.Table.from_pylist([row for own in rows for row in own]))
         return Backtest(f"{self.name} {self.version}", local(result.from_us), local(result.until_us), table, listed,
                         notes)
 
     def _record(self, detail: bool = False) -> Any:
         return self._session.call("Models/List", name=self.name, version=self.version, detail=detail).models[0]
+
+    def _is_ranking(self) -> bool:
+        manifest = toml_text.loads(self._record(detail=True).manifest_text)
+        return manifest.get("output", {}).get("score") in RANKING_OUTPUTS
 
     def _wait_for_counts(self) -> None:
         sleep(max(0.0, self._session.counted_at - monotonic()))
@@ -323,5 +329,5 @@ def _observed(others: Mapping[str, Any], observed: Union[str, float, None], coun
         values = column.cast(pa.float64(), safe=False).to_numpy(zero_copy_only=False)
         if observed or (len(others) == 1 and np.isin(values[~np.isnan(values)], (0, 1)).all()):
             return np.asarray(values)
-    raise HearthError(f"say what was observed: observed= takes a column of numbers among {', '.join(others)}, "
-                      "or 1 if every row is a case")
+    raise HearthError(f"say what was observed: observed= takes the name of a column of numbers, such as "
+                      f"observed={next(iter(others))!r}, or 1 if every row is a case")

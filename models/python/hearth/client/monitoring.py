@@ -83,7 +83,7 @@ class Drift:
 
     def __repr__(self) -> str:
         quality = [f"{self.outcomes:,} outcomes: Brier score {self.brier:.3f}, calibration error {self.ece:.3f}"
-                   ] if self.outcomes else []
+                   ] if self.brier is not None else []
         return "\n".join([self._heading(), _printed(self.table), *quality])
 
     def plot(self, ax: Any = None) -> Any:
@@ -111,8 +111,8 @@ class Drift:
         return f"Drift of {self.title}: {self.scores:,} scores {against}{caveat}"
 
 
-def drift(session: Session, watch: Any) -> Drift:
-    measured = watch.outcomes > 0
+def drift(session: Session, watch: Any, is_probability: bool) -> Drift:
+    measured = watch.outcomes > 0 and is_probability
     return Drift(
         title=f"{watch.model} {watch.version}", scores=watch.window_scores, reference=watch.reference,
         table=session.frame(records(watch, "drift")), groups=session.frame(records(watch, "groups")),

@@ -17,7 +17,7 @@ from .session import Session, note
 VIEW_ATTRIBUTE = "hearth.view"
 # A status travels as the code of its first letter.
 OUTCOMES = {"measured": ord("p"), "defaulted": ord("d"), "expired": ord("s"), "unknown": ord("n")}
-EXPIRED = "expired := 'default'"
+OPTIONS = "provenance := true, expired := 'default'"
 FLOAT_MAX = float(np.finfo(np.float32).max)
 
 
@@ -98,7 +98,7 @@ class View:
         # By position, since a feature may have the name of another column. Each has its time and status after it.
         places = range(asked.num_columns + 1, asked.num_columns + 3 * len(self.features), 3)
         selected = ", ".join(f"#{at} AS v{at}, ascii(#{at + 2})::UTINYINT AS s{at}" for at in places)
-        statement = f"SELECT #3, {selected} FROM features_at('{self}', ({listed}){known_at}, provenance := true, {EXPIRED})"
+        statement = f"SELECT #3, {selected} FROM features_at('{self}', ({listed}){known_at}, {OPTIONS})"
         # Each part reads the whole history of its entities, so it should have few of them.
         parts = self._session.query_in_parts(statement, asked.sort_by("the key"), f"reading {self}")
         found = pa.concat_tables(parts)

@@ -13,6 +13,8 @@ FONT = 12
 TICKS = 5
 # Where an axis may end; each has round fifths.
 ENDS = (0.05, 0.1, 0.25, 0.5, 1.0)
+# What an axis of numbers may have between two ticks, times a power of ten.
+STEPS = (1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10, 12, 15, 20)
 
 THICK, THIN = "stroke-width='2'", "stroke-width='1'"
 DASHED, DOTTED = "stroke-dasharray='6 4'", "stroke-width='1.5' stroke-dasharray='1.5 3.5'"
@@ -62,7 +64,7 @@ class Chart:
         right, bottom = WIDTH - RIGHT, HEIGHT - BOTTOM
         for tick in range(TICKS + 1):
             value = self._least + (self._most - self._least) * tick / TICKS
-            x, y, text = self._x(value), self._y(value), f"{value * 100:g}%" if self._is_share else f"{value:g}"
+            x, y, text = self._x(value), self._y(value), f"{value * 100:g}%" if self._is_share else _short(value)
             colour = "#ccc" if tick else "#000"
             yield f"<path d='M{LEFT} {y:.1f}H{right}M{x:.1f} {TOP}V{bottom}' stroke='{colour}'/>"
             yield f"<text x='{LEFT - 6}' y='{y + 4:.1f}' text-anchor='end'>{text}</text>"
@@ -83,5 +85,10 @@ class Chart:
 def _round_ends(least: float, most: float) -> tuple[float, float]:
     """The ends of an axis that holds both numbers, and whose ticks are round."""
     power = 10.0 ** floor(log10((most - least) / TICKS or 1))
-    ends = ((floor(least / step) * step, step) for step in (power * it for it in (1, 2, 2.5, 5, 10, 20)))
+    ends = ((floor(least / step) * step, step) for step in (power * it for it in STEPS))
     return next((start, start + TICKS * step) for start, step in ends if start + TICKS * step >= most)
+
+
+def _short(value: float) -> str:
+    size, suffix = next((it for it in ((1e9, "G"), (1e6, "M"), (1e4, "k")) if abs(value) >= it[0]), (1, ""))
+    return f"{round(value / (1e3 if suffix == 'k' else size), 9):g}{suffix}"

@@ -47,17 +47,17 @@ class Regression:
     def page(self, words: Words) -> Page:
         truth = self.truth
         figures = [
-            ("absolute", f"{self.mean_absolute_error:.4g}", np.mean(np.abs(truth - np.median(truth)))),
-            ("squared", f"{self.root_mean_square_error:.4g}", truth.std()),
-            ("bias", f"{self.bias:+.4g}", 0), ("r2", f"{self.r2:.3f}", 0), ("rank", f"{self.rank_correlation:.3f}", 0),
+            ("absolute", _plain(self.mean_absolute_error), np.mean(np.abs(truth - np.median(truth)))),
+            ("squared", _plain(self.root_mean_square_error), truth.std()),
+            ("bias", _plain(self.bias), 0), ("r2", f"{self.r2:.3f}", 0), ("rank", f"{self.rank_correlation:.3f}", 0),
         ]
         members, small = large_groups(self.groups)
         heads = tuple(map(words, ("outcome_count", "mean_outcome", "score", "bias", "absolute")))
         groups = [[(name or words("group"), *heads),
                    *((value or words("unknown"), *self._cells(inside)) for value, inside in large.items())]
                   for name, large in members.items()]
-        return Page(words("outcomes", count=len(truth), least=truth.min(), most=truth.max()),
-                    [(words(key), value, words(f"{key}_means", base=base)) for key, value, base in figures],
+        return Page(words("outcomes", count=len(truth), least=_plain(truth.min()), most=_plain(truth.max())),
+                    [(words(key), value, words(f"{key}_means", base=_plain(base))) for key, value, base in figures],
                     self._verdict(words), [(words("reliability"), self._scatter(words), words("scatter_note"))],
                     groups, [], left_out(small, words))
 
@@ -70,7 +70,7 @@ class Regression:
     def _cells(self, inside: np.ndarray) -> list[str]:
         group = Regression(self.scores[inside], self.truth[inside], {})
         means = (group.truth.mean(), group.scores.mean(), group.bias, group.mean_absolute_error)
-        return [f"{len(group.truth):,}", *(f"{each:.4g}" for each in means)]
+        return [f"{len(group.truth):,}", *map(_plain, means)]
 
     def _scatter(self, words: Words) -> Chart:
         both = np.concatenate([self.scores, self.truth])
@@ -79,3 +79,7 @@ class Regression:
         for at in np.random.default_rng(0).permutation(len(self.truth))[:POINTS_MAX]:
             chart.point(self.scores[at], self.truth[at], "r='2' fill-opacity='.5'")
         return chart
+
+
+def _plain(value: float) -> str:
+    return f"{value:,.0f}" if abs(value) >= 1_000 else f"{value:.4g}"

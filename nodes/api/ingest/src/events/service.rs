@@ -20,6 +20,7 @@ use proto::json::event as event_json;
 use proto::sent_events::events_server::Events;
 use registers::DeadLetter;
 use replica::{Machine, Since};
+use schema::event::{CLOCK_AHEAD_US, REPLAY};
 use schema::{Event, EventRef};
 use state::{IngestCounts, Reply, ingest_bytes};
 use std::sync::Arc;
@@ -107,8 +108,21 @@ pub(super) async fn append_posted(
     append_owned(api, events, Door::Http, parent).await
 }
 
-/// The same for a portion of a load over Flight.
+/// The same for a portion of a load over Flight. There a time in the future is a wrong zone rather than a device's
+/// clock, so it is refused, unless the portion has an alarm that must be heard.
 pub async fn load(api: &IngestApi, events: Vec<Event>) -> Result<Ingested, Status> {
+    let alarms = Alarms::new(api);
+    let ahead = events.iter().find(|it| it.event_time_us > alarms.now_us + CLOCK_AHEAD_US);
+    let is_live_alarm = |event: &Event| {
+        let event = EventRef::from(event);
+        event.event_time_us >= alarms.oldest_us && alarms.is_alarm(&event) && !event.has(REPLAY)
+    };
+    if let Some(event) = ahead.filter(|_| !events.iter().any(is_live_alarm)) {
+        return Err(Status::invalid_argument(format!(
+            "ts {} is in the future: a time without a zone is read as UTC, so give the column its zone",
+            schema::utc::text(event.event_time_us)
+        )));
+    }
     let answer = append_owned(api, events, Door::Flight, None).await.map_err(for_flight)?;
     Ok(ingested(answer.log_index, answer.rejected))
 }

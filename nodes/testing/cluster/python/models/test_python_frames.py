@@ -3,6 +3,7 @@
 import datetime
 import decimal
 
+import adbc_driver_flightsql.dbapi as flightsql
 import numpy as np
 import onnx
 import pandas as pd
@@ -286,3 +287,13 @@ def test_frames_leave_no_temporary_table_and_a_part_that_is_too_large_is_halved(
     monkeypatch.setattr(Sql, "query", limited)
     assert view.at(now("id", [2, 0, 1] * 1_000))["size"].tolist() == [7, 5, 6] * 1_000
     assert sizes == [3_000, 1_500, 1_500]
+
+
+def test_the_client_and_adbc_give_the_same_events_the_same_ids(h):
+    sales = pd.DataFrame({"id": [1, 1, 2], "ts": NOW - DAY, "paid": [2.5, 2.5, 7]})
+    events = h.entity("till", {"id": [1, 2]}, key="id").events(sales)
+    with flightsql.connect(f"grpc://{h.flight}", autocommit=True) as connection, connection.cursor() as cursor:
+        cursor.adbc_ingest("sensor_event", pa.table(sales).rename_columns(["device_id", "ts", "till__paid"]), "append")
+    assert h.sql("SELECT count(*) AS n FROM sensor_event WHERE kind = 'till__paid'").n[0] == 3
+    with pytest.raises(hearth.HearthError, match="3 events lie in the future"):
+        events.load(sales.assign(ts=NOW + DAY))

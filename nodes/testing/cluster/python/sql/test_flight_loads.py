@@ -41,12 +41,14 @@ def test_a_gateway_loads_events_once_and_a_live_alarm_among_them_opens_its_case(
     long = {"device_id": ["d1"] * 3, "ts": [NOW - DAY] * 3, "kind": ["temperature"] * 3, "value": [20, 20, 21]}
     wide = {"device_id": [7, 8], "ts": [NOW] * 2, "lift__jolt": [3.5, None], "gas": [0, 60]}
     assert [load("sensor_event", it) for it in (long, wide, long, wide)] == [3, 2, 3, 2]
+    assert load("sensor_event", pd.DataFrame(long).iloc[[2, 0, 1]]) == 3
     found = site.sql("SELECT kind, list(value ORDER BY value)::VARCHAR AS v FROM sensor_event GROUP BY ALL ORDER BY 1")
     assert [tuple(it.values()) for it in found] == [
         ("gas", "[0.0, 60.0]"), ("lift__jolt", "[3.5]"), ("temperature", "[20.0, 20.0, 21.0]")]
     load("sensor_event", {**wide, "device_id": [9, 10], "replay": [True, True]})
     assert site.sql("SELECT kind FROM alert") == [{"kind": "gas_leak"}]
-    for rows, said in [({**wide, "lift__jolt": [1, 100]}, "row 2: value 100 .* 1 rows before it are in"),
+    for rows, said in [({**wide, "lift__jolt": [1, 100]}, "row 2: value 100 .* after 2 rows, of which 1 had"),
+                       ({**long, "ts": [NOW + DAY / 3] * 3}, "is in the future"),
                        ({**wide, "gaz": [1, 1]}, 'row 1: kind "gaz" is unknown'),
                        ({**long, "value": [1, None, 1]}, "row 2: temperature has no value"),
                        ({**long, "quality": ["good"] * 3}, "sets quality itself"),
