@@ -91,7 +91,7 @@ class Entity:
             raise HearthError('a view needs features, as in view(heat=events.heat.mean("1h"))')
         wanted = {"name": name or self._name, "entity": self._entity, **definition(features, self._reach)}
         declared = view_store.declare(self._session.cluster, wanted, self._session.user)
-        if declared.warning:
+        if getattr(declared, "warning", ""):  # Older nodes have no such field.
             warn(declared.warning)
         return View(self._session, declared)
 
