@@ -48,7 +48,7 @@ pub(super) async fn load(
             let (rows, events): (Vec<usize>, Vec<Event>) =
                 events_of(&part, &mut ids)?.into_iter().unzip();
             let ingested = analyst.live.ingest_events(events).await?;
-            progress.add(ingested, first + part.num_rows(), |at| first + rows[at])?;
+            progress.add(&ingested, first + part.num_rows(), |at| first + rows[at])?;
         }
     }
     Ok(())

@@ -38,7 +38,7 @@ impl Progress {
     /// Notes a portion that ends before the row `end`. `row_of` gives the row of a position in the portion.
     fn add(
         &mut self,
-        ingested: Ingested,
+        ingested: &Ingested,
         end: usize,
         row_of: impl Fn(usize) -> usize,
     ) -> Result<(), Status> {

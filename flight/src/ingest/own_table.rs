@@ -27,7 +27,7 @@ pub(super) async fn load(
                 rows_of(table, &batch.slice(from, ROWS_AT_ONCE.min(batch.num_rows() - from)))?;
             let (first, count) = (progress.rows, rows.len());
             let ingested = analyst.live.ingest_own(&table.name, &names, rows).await?;
-            progress.add(ingested, first + count, |at| first + at)?;
+            progress.add(&ingested, first + count, |at| first + at)?;
         }
     }
     Ok(())
