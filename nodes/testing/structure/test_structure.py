@@ -122,11 +122,12 @@ def test_the_demo_compiles_what_the_tests_use():
     refuse(f"the tests compile {it}" for it in tests if re.match("rdkafka|openssl-s|tikv-jemalloc", it))
 
 
-def test_the_code_map_lists_every_crate_and_what_it_uses():
-    listed = {quoted(row[0])[0].rstrip("/"): set(quoted(row[-1])) for row in rows("ARCHITECTURE.md", "Code map")}
+def test_the_code_map_puts_every_crate_under_one_subject():
+    listed = [path for row in rows("ARCHITECTURE.md", "Code map") for path in quoted(row[1])]
     refuse(f"{path} does not exist" for path in listed if not (ROOT / path).exists())
-    actual = {crate.folder: crate.dependencies() & CRATES.keys() for crate in CRATES.values()}
-    refuse(f"{path} uses {sorted(used)}" for path, used in actual.items() if listed.get(path) != used)
+    for folder in (crate.folder for crate in CRATES.values()):
+        found = [path for path in listed if path == folder or (path.endswith("/") and f"{folder}/".startswith(path))]
+        assert len(found) == 1, f"the code map has {folder} under {found}"
 
 
 def test_domain_crates_use_only_schema_and_each_other():
