@@ -42,6 +42,8 @@ class Benchmark:
     # One that only serves to tune a part prints its figures, and `make bench` leaves it out.
     on_page: bool = True
     baselines: dict[str, list[str]] = field(default_factory=dict)
+    # A regular expression for the printed lines that the page leaves out.
+    omit: str = ""
 
 
 def make_target(name: str, benchmark: Benchmark) -> str:
@@ -111,7 +113,8 @@ def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
             for line in process.stdout or ():
                 print(line, end="", flush=True)
-                output.append(line)
+                if not (benchmark.omit and re.match(benchmark.omit, line)):
+                    output.append(line)
         if process.returncode:
             return ""
         if table := criterion_table(Path(folder), benchmark.baselines):
