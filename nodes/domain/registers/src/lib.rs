@@ -14,6 +14,7 @@ mod absences;
 mod by_slot;
 mod dead_letters;
 mod derived;
+mod device_versions;
 mod directory;
 mod erasure;
 pub mod feeds;

@@ -4,6 +4,7 @@
 //! Derived from [`Homes`] and the entities' slots; never stored, and nothing depends on what of it is
 //! known already: looking a place up gives slots to exactly those residents who are recorded next.
 
+use crate::device_versions::DeviceVersion;
 use crate::{Homes, extend_to};
 use schema::{EntityKind, EntitySlots, prefetch};
 
@@ -32,7 +33,7 @@ const UNPLACED: u32 = u32::MAX - 1;
 /// As of which state of the registers, and the slot of the dwelling.
 #[derive(Clone, Copy, Debug)]
 struct Known {
-    seen: u32,
+    version: DeviceVersion,
     dwelling: u32,
 }
 
@@ -47,15 +48,16 @@ pub struct Places {
 impl Places {
     /// Asks for the places of some devices, a step at a time; gives those that are known as the registers stand
     /// now, each with its dwelling's slot.
-    pub fn prefetch_each<T>(
-        &self,
+    pub fn prefetch_each<'a, T>(
+        &'a self,
         devices: impl Iterator<Item = (usize, T)> + Clone,
-        homes: Homes<'_>,
-    ) -> impl Iterator<Item = (usize, &Place, T)> + Clone {
+        homes: Homes<'a>,
+    ) -> impl Iterator<Item = (usize, &'a Place, T)> + Clone {
         devices.clone().for_each(|(slot, _)| prefetch::at(&self.devices, slot));
-        let seen = homes.changes();
+        let versions = &homes.rows.upkeep.devices;
         let places = devices.filter_map(move |(slot, with)| {
-            let home = self.devices.get(slot).filter(|known| known.seen == seen)?.dwelling as usize;
+            let known = self.devices.get(slot).filter(|it| versions.is_current(it.version))?;
+            let home = known.dwelling as usize;
             Some((home, self.all.get(home)?, with))
         });
         places.clone().for_each(|(_, place, _)| prefetch::one(place));
@@ -76,17 +78,18 @@ impl Places {
         homes: Homes<'_>,
         store: &mut dyn EntitySlots,
     ) -> Hung<'_> {
-        let seen = homes.changes();
-        extend_to(&mut self.devices, slot + 1, Known { seen: 0, dwelling: NOWHERE });
+        let (seen, versions) = (homes.rows.resident_moves, &homes.rows.upkeep.devices);
+        let unknown = Known { version: DeviceVersion::default(), dwelling: NOWHERE };
+        extend_to(&mut self.devices, slot + 1, unknown);
         let Some(known) = self.devices.get_mut(slot) else { return Hung::Nowhere };
-        if known.seen != seen {
+        if !versions.is_current(known.version) || known.dwelling == UNPLACED {
             let dwelling = match homes.dwelling_of_device(device) {
                 None => NOWHERE,
                 Some(dwelling) => {
                     store.slot(EntityKind::Dwelling, dwelling).map_or(UNPLACED, |slot| slot as u32)
                 }
             };
-            *known = Known { seen, dwelling };
+            *known = Known { version: versions.of(device), dwelling };
         }
         let dwelling = match known.dwelling {
             NOWHERE => return Hung::Nowhere,
@@ -103,5 +106,66 @@ impl Places {
             *place = Place { is_partial: residents.len() < all.len(), residents, seen };
         }
         Hung::In(dwelling, place)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Rows;
+    use schema::civil;
+    use schema::table::Cell;
+
+    /// Counts the lookups that a cached place saves.
+    #[derive(Debug, Default)]
+    struct Slots {
+        kinds: schema::Kinds,
+        keys: Vec<String>,
+        lookups: usize,
+    }
+
+    impl EntitySlots for Slots {
+        fn slot(&mut self, entity: EntityKind, key: &str) -> Option<usize> {
+            self.lookups += 1;
+            if self.find(entity, key).is_none() {
+                self.keys.push(key.to_owned());
+            }
+            self.find(entity, key)
+        }
+
+        fn kinds(&self) -> &schema::Kinds {
+            &self.kinds
+        }
+
+        fn find(&self, _: EntityKind, key: &str) -> Option<usize> {
+            self.keys.iter().position(|it| it == key)
+        }
+
+        fn key(&self, _: EntityKind, slot: usize) -> &str {
+            &self.keys[slot]
+        }
+    }
+
+    #[test]
+    fn a_moved_device_is_looked_up_again_and_no_other() {
+        let (mut rows, mut places, mut slots) =
+            (Rows::default(), Places::default(), Slots::default());
+        let table = civil::table("device").unwrap();
+        let mut install = |device: &str, home: &str| {
+            let mut row = vec![Cell::text(device), Cell::text(home)];
+            row.resize(table.columns.len(), Cell::Null);
+            rows.upsert(table, &row).unwrap();
+            let before = slots.lookups;
+            let homes = ["a", "b"].into_iter().enumerate().map(|(slot, device)| {
+                match places.of_device(slot, device, rows.homes(), &mut slots) {
+                    Hung::In(home, _) => slots.keys[home as usize].clone(),
+                    _ => String::new(),
+                }
+            });
+            (homes.collect::<Vec<_>>().join(" "), slots.lookups - before)
+        };
+        assert_eq!(install("a", "1"), ("1 ".to_owned(), 1));
+        assert_eq!(install("b", "2"), ("1 2".to_owned(), 1));
+        assert_eq!(install("a", "3"), ("3 2".to_owned(), 1));
     }
 }

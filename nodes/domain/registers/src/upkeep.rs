@@ -16,8 +16,9 @@ pub(crate) struct Upkeep {
     pub(crate) today: Option<i32>,
     /// Since when somebody is gone, by their key and by whether a correction says so.
     gone: BTreeMap<(String, bool), i32>,
-    /// Counts the changes of rows that decide who wears a device.
+    /// Counts the changes of residents and households, which decide who wears a device.
     pub(crate) wearer_changes: u64,
+    pub(crate) devices: crate::device_versions::DeviceVersions,
     links: Links,
     hierarchy: Hierarchy,
     /// What the command that is being applied has changed.
@@ -33,8 +34,9 @@ impl Upkeep {
         let marked = |column| self.today.and_then(|_| text(row, column)).map(str::to_owned);
         let is_correction = table.name == CORRECTION.name;
         self.wearer_changes +=
-            u64::from(is_correction || matches!(table.name, "device" | "resident" | "household"));
+            u64::from(is_correction || matches!(table.name, "resident" | "household"));
         match table.name {
+            "device" => self.devices.advance(text(row, 0).unwrap_or_default()),
             "resident" => {
                 let household = marked(HOUSEHOLD);
                 if !arrives || household.is_none() {

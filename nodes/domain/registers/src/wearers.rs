@@ -1,5 +1,6 @@
 //! Whose body a device measures: the wearer of a watch, or the sleeper on a mat.
 
+use crate::device_versions::DeviceVersion;
 use crate::{Homes, SlotMap};
 use schema::table::Cell;
 use schema::{EntityKind, EntitySlots, civil, dictionary};
@@ -54,9 +55,12 @@ pub struct Assignment {
     pub is_wearable: bool,
 }
 
-/// Caches [`Assignment`]s by device slot until a row or the day changes. It is never stored.
+/// Caches [`Assignment`]s by device slot until its row, a resident, a household or the day changes. It is never stored.
 #[derive(Clone, Debug, Default)]
-pub struct Assignments(SlotMap<((u64, i32), Assignment)>);
+pub struct Assignments(SlotMap<(CacheKey, Assignment)>);
+
+/// The version of the residents and households with the day, and the version of the device.
+type CacheKey = ((u64, i32), DeviceVersion);
 
 impl Assignments {
     pub fn prefetch(&self, devices: impl Iterator<Item = usize> + Clone) {
@@ -70,9 +74,11 @@ impl Assignments {
         homes: Homes<'_>,
         store: &mut dyn EntitySlots,
     ) -> &Assignment {
-        let version = (homes.rows.upkeep.wearer_changes, day);
-        if self.0.get(slot).is_none_or(|(cached, _)| *cached != version) {
+        let (people, devices) =
+            ((homes.rows.upkeep.wearer_changes, day), &homes.rows.upkeep.devices);
+        if self.0.get(slot).is_none_or(|(it, _)| it.0 != people || !devices.is_current(it.1)) {
             let device = store.key(EntityKind::Device, slot as usize);
+            let version = (people, devices.of(device));
             let room = homes.rows.text("device", device, "room").filter(|room| !room.is_empty());
             let (wearer, is_wearable) = (homes.wearer(device, day), homes.is_wearable(device));
             let wearer = wearer.and_then(|key| store.slot(EntityKind::Resident, key));
