@@ -157,6 +157,7 @@ test-doc: native ## The Rust examples in the crates' documentation
 	@$(CARGO) test $(TARGETS) --doc --quiet --no-fail-fast | grep -Ev '^$$|^running 0 tests|ok. 0 passed'
 
 test-structure: $(VENV)/.ready .native/shim.so ## The rules of the workspace
+	@$(PYTHON) deploy/set-version --check
 	@$(PYTEST) nodes/testing/structure
 
 test-ci: venv-all .native/shim.so

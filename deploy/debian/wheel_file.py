@@ -38,13 +38,14 @@ def record_line(tree: Path, file: Path) -> str:
     return f"{file.relative_to(tree)},sha256={digest},{file.stat().st_size}\n"
 
 
-def build(native: Path, platform: str, out: Path, *, compress: bool) -> Path:
-    """`native` has the folders bin and lib, and `platform` is a tag such as manylinux_2_28_x86_64."""
+def build(native: Path, documents: Path, platform: str, out: Path, *, compress: bool) -> Path:
+    """`native` has bin and lib, `documents` the licences, and `platform` is a tag such as manylinux_2_28_x86_64."""
     with tempfile.TemporaryDirectory(prefix="hearth-wheel-") as folder:
         tree = unpack_client(Path(folder))
         shutil.copytree(native, tree / "hearth/native")
         info, tag = next(tree.glob("*.dist-info")), f"py3-none-{platform}"
-        shutil.copyfile(Path(__file__).with_name("copyright"), info / "copyright")
+        for name in ("LICENSE", "NOTICES"):
+            shutil.copyfile(documents / name, info / name)
         sources = shutil.ignore_patterns("src", "tests", "*.rs", "Cargo.toml", "__pycache__")
         for path in EXAMPLES:
             shutil.copytree(REPOSITORY / path, info.with_suffix(".data") / "data/share/hearth" / path, ignore=sources)

@@ -56,7 +56,7 @@ class Registered:
 
 
 def _need(module: str) -> Any:
-    return load(module, "'hearth[iceberg]'", "Registering Iceberg tables")
+    return load(module, "pyarrow 'pyiceberg[sql-sqlite]'", "Registering Iceberg tables")
 
 
 class Bucket:

@@ -184,6 +184,12 @@ def test_the_wheel_runs_the_demo_on_one_screen_without_a_compiler(packages, tmp_
     subprocess.run([sys.executable, "-m", "pip", "--python", tmp_path / "venv/bin/python", "install", "--quiet",
                     "--no-deps", "--no-index", *packages.glob("*.whl")], check=True)
     assert (tmp_path / "venv/share/hearth/deploy/examples/mapping.toml").exists()
+    (info,) = tmp_path.glob("venv/lib/*/site-packages/hearth_cluster-*.dist-info")
+    assert info.stem == f"hearth_cluster-{hearth('--version').stdout.split()[1]}"
+    assert "Apache License" in (info / "LICENSE").read_text()
+    notices = (info / "NOTICES").read_text("utf-8")
+    assert [it for it in ("UMAFall", "librdkafka", "openssl/LICENSE", "arrow (NOTICE", "imbl (LICENCE", "DuckDB Foundation",
+                          "ThirdPartyNotices") if it not in notices] == []
     words = [tmp_path / "venv/bin/hearth", "demo", "--once", "--base-port", str(free_base_port(3))]
     printed = subprocess.check_output(words, env={"HEARTH_KEEP_PRIORITY": "true"}, cwd=tmp_path, text=True)
     lines = printed.splitlines()
