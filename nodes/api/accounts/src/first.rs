@@ -36,15 +36,17 @@ pub fn still_works(api: &AccountsApi) -> bool {
     })
 }
 
-/// Setting the first password again would end the warning of `doctor` while its file still works.
+/// Somebody else knows a temporary password. Setting the first one again would also end the warning of `doctor`
+/// while its file still works.
 pub(super) async fn refuse_kept(api: &AccountsApi, name: &str, new: &str) -> Result<(), Status> {
     let known =
         api.replica.machine().read().access().account(name).and_then(|it| it.password.clone());
-    if name == OWNER
-        && still_works(api)
-        && api.guard.passwords.fits(new, known.map(|it| it.phc)).await?
-    {
-        return Err(Status::invalid_argument("the new password must differ from the first one"));
+    let is_given =
+        known.as_ref().is_some_and(|it| it.is_temporary) || name == OWNER && still_works(api);
+    if is_given && api.guard.passwords.fits(new, known.map(|it| it.phc)).await? {
+        return Err(Status::invalid_argument(
+            "the new password must differ from the one that you were given",
+        ));
     }
     Ok(())
 }
@@ -96,7 +98,7 @@ async fn make(api: &AccountsApi) -> Result<(), Status> {
     std::fs::rename(&draft, &file).map_err(trouble)?;
     tracing::warn!(
         file = %file.display(),
-        "the first administrator is `{OWNER}`; the password stands in this file"
+        "the first administrator is `{OWNER}`; the password is in this file"
     );
     Ok(())
 }

@@ -57,6 +57,14 @@ def end_of(call):
     return ended.value.code()
 
 
+def test_a_temporary_password_is_refused_as_the_new_one(secure):
+    login, given = secure.person("forgetful", "analyst"), secure.folder / "forgetful.first"
+    secure.done("account", "password", "forgetful", "--password-file", given)
+    secure.done("login", secure.cluster.grpc[0], "--ca", secure.folder / "authority.pem", "--name", "forgetful",
+                "--password-file", given, login=login)
+    assert "must differ" in secure.run("account", "password", "--password-file", given, login=login).stderr
+
+
 def test_a_temporary_role_ends_with_its_day(secure):
     token = token_of(secure.person("temp", f"caseworker@{EAST} until {day(1)}"))
     assert secure.get("/v1/portrait/r00", token)[0] == 200
