@@ -175,9 +175,15 @@ impl Subject {
 
     /// One for each rule that can find rows.
     pub fn selections(&self) -> Vec<Selection> {
+        self.selections_with(&[])
+    }
+
+    /// The same, with the rows under the keys of duplicates that were merged into the person.
+    pub fn selections_with(&self, duplicates: &[Self]) -> Vec<Selection> {
         let select = |&(name, link, fate): &(&str, Link, Fate)| {
             let table = civil::table(name)?;
-            let mut condition = Some(self.condition(name, link)).filter(|it| it != "false")?;
+            let all = std::iter::once(self).chain(duplicates).map(|it| it.condition(name, link));
+            let mut condition = Some(any(all)).filter(|it| it != "false")?;
             if table.position("log_index").is_some() {
                 condition = format!("({condition}) AND log_index <= {}", self.through);
             }

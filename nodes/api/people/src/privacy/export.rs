@@ -24,6 +24,7 @@ pub(super) fn records(
     replica: &Replica,
     key: &str,
     subject: &Subject,
+    duplicates: &[Subject],
 ) -> Result<BoxStream<'static, Result<PersonRecords, Status>>, Status> {
     let entry = messages(VAULT, false, vault_entries(replica, key)?);
     let kept = stream::iter(in_state(&replica.machine().read(), key));
@@ -31,24 +32,25 @@ pub(super) fn records(
         .chain(kept.flat_map(|(name, outcome, rows)| messages(name, outcome != "erased", rows)));
     let windows = messages("feature_window", false, windows(&replica.machine().read(), key));
     let warehouse = Arc::clone(replica.warehouse());
-    let tables = stream::iter(subject.selections()).then(move |selection: Selection| {
-        let warehouse = Arc::clone(&warehouse);
-        async move {
-            let shared = matches!(
-                selection.link,
-                Link::SharedHome | Link::SharedHousehold | Link::Mention(_)
-            );
-            let (table, batches) =
-                (selection.table.name, warehouse.export_selection(&selection).await?);
-            Ok::<_, Status>(
-                batches
-                    .map_err(Status::from)
-                    .map_ok(move |rows| messages(table, shared, rows))
-                    .try_flatten()
-                    .boxed(),
-            )
-        }
-    });
+    let tables =
+        stream::iter(subject.selections_with(duplicates)).then(move |selection: Selection| {
+            let warehouse = Arc::clone(&warehouse);
+            async move {
+                let shared = matches!(
+                    selection.link,
+                    Link::SharedHome | Link::SharedHousehold | Link::Mention(_)
+                );
+                let (table, batches) =
+                    (selection.table.name, warehouse.export_selection(&selection).await?);
+                Ok::<_, Status>(
+                    batches
+                        .map_err(Status::from)
+                        .map_ok(move |rows| messages(table, shared, rows))
+                        .try_flatten()
+                        .boxed(),
+                )
+            }
+        });
     Ok(entry.chain(tables.try_flatten()).chain(windows).boxed())
 }
 

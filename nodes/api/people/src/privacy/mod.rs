@@ -74,6 +74,16 @@ impl PrivacyService {
         found.await.map_err(|_| Status::internal("the search ended early"))?
     }
 
+    /// Readings, scores and history stay under the key of a duplicate that was merged into the person.
+    async fn find_duplicates(&self, key: &str) -> Result<Vec<Subject>, Status> {
+        let keys = self.0.replica.machine().read().registers().imports.duplicates_of(key);
+        let warehouse = Arc::clone(self.0.replica.warehouse());
+        let found = tokio::task::spawn_blocking(move || {
+            keys.iter().map(|key| Ok(warehouse.subject(key, &[])?)).collect()
+        });
+        found.await.map_err(|_| Status::internal("the search ended early"))?
+    }
+
     /// Returns once SQL on this node shows the change.
     async fn commit(&self, command: &Command, action: &str, key: &str) -> Result<u64, Status> {
         let (index, _) = self.0.commit(command).await?;
@@ -94,8 +104,9 @@ impl Privacy for PrivacyService {
         let key = request.into_inner().resident_key;
         registers::check_key(&key).map_err(from_refusal)?;
         let (subject, _) = self.find(&key).await?;
+        let duplicates = self.find_duplicates(&key).await?;
         self.audit("export_person", &key).await?;
-        Ok(Response::new(export::records(&self.0.replica, &key, &subject)?))
+        Ok(Response::new(export::records(&self.0.replica, &key, &subject, &duplicates)?))
     }
 
     async fn restrict(
