@@ -35,6 +35,8 @@ pub enum Error {
     Damaged { file: String, reason: String },
     #[error("{0}")]
     NotFound(String),
+    #[error("{0}")]
+    UnknownVersion(String),
     /// A request that no state would allow.
     #[error("{0}")]
     Invalid(String),
@@ -57,6 +59,7 @@ impl From<registry::Error> for Error {
             registry::Error::Name(said) => Self::Manifest(said),
             registry::Error::Limit(said) => Self::Limit(said),
             registry::Error::NotFound(said) => Self::NotFound(said),
+            registry::Error::UnknownVersion(said) => Self::UnknownVersion(said),
             registry::Error::Invalid(said) => Self::Invalid(said),
             registry::Error::Illegal(said) => Self::Illegal(said),
         }

@@ -151,7 +151,7 @@ impl Package {
     }
 
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, Error> {
-        let rest = bytes.strip_prefix(MAGIC).ok_or_else(|| refuse("the bytes are no package"))?;
+        let rest = bytes.strip_prefix(MAGIC).ok_or_else(|| refuse("this is not a model package: push a folder with manifest.toml, an .onnx file, or a fitted model from Python"))?;
         if rest.first() != Some(&BYTES_VERSION) {
             return Err(refuse(&format!(
                 "version {:?} of the package is not known; update hearth",

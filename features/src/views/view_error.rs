@@ -12,7 +12,7 @@ use schema::{EntityKind, UnknownKind};
 /// Why a view was refused.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum ViewError {
-    #[error("the text of the view is no TOML of a view: {0}")]
+    #[error("the view is not valid TOML, or has a wrong key: {0}")]
     Text(String),
     #[error("the text of the view has {got} bytes: it may have {VIEW_TEXT_BYTES_MAX}")]
     Long { got: usize },

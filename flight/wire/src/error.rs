@@ -75,7 +75,10 @@ impl Error {
 
 impl From<Error> for Status {
     fn from(error: Error) -> Self {
-        Self::new(error.code(), error.to_string())
+        match error {
+            Error::Query(message) => proto::ErrorCode::InvalidSql.status(message),
+            _ => Self::new(error.code(), error.to_string()),
+        }
     }
 }
 

@@ -10,7 +10,7 @@ import os
 # Unless this is set when it is imported, ONNX Runtime collects usage data for its maker.
 os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
 
-from . import activity, linfa, ordinal, satisfaction, scorecard, survival
+from . import activity, linfa, ordinal, refusals, satisfaction, scorecard, survival
 from .client import Client, connect
 from .client.entities import Entity
 from .client.events import Events
@@ -29,5 +29,5 @@ from .subscription import watch
 
 __all__ = ["Backtest", "Client", "Drift", "Entity", "Events", "Feature", "Field", "HearthError", "HearthWarning",
            "LocalNode", "Model", "Pushed", "Receipt", "Score", "View", "Watch", "activity", "connect", "feature",
-           "linfa", "local", "ordinal", "push", "report", "request", "satisfaction", "scorecard", "sign_in", "survival",
-           "watch"]
+           "linfa", "local", "ordinal", "push", "refusals", "report", "request", "satisfaction", "scorecard", "sign_in",
+           "survival", "watch"]

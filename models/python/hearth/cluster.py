@@ -14,6 +14,8 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, te
 from .errors import HearthError
 from .login import Login
 from .progress import Progress
+from .refusals import Refused as Refused
+from .refusals import UnavailableError as UnavailableError
 
 # What is needed of grpc.reflection.v1 to ask for everything else.
 REFLECTION = """
@@ -54,26 +56,15 @@ Headers = Iterable[tuple[str, str]]
 T = TypeVar("T")
 
 
-class Refused(HearthError):
-    """A node said no; `is_unknown` where it does not know what was asked for."""
-
-    def __init__(self, said: str, is_unknown: bool) -> None:
-        super().__init__(said)
-        self.is_unknown = is_unknown
-
-
-class UnavailableError(Refused):
-    """Another node may take the call."""
-
-
 def _answers(call: Iterable[Any]) -> Iterator[Any]:
     try:
         yield from call
     except grpc.RpcError as error:
         said = " ".join((error.details() or str(error.code())).split())
-        is_final = any(key == "hearth-final" for key, _ in error.trailing_metadata() or ())
-        kind = UnavailableError if error.code() is grpc.StatusCode.UNAVAILABLE and not is_final else Refused
-        raise kind(said, error.code() is grpc.StatusCode.NOT_FOUND) from error
+        headers = dict(error.trailing_metadata() or ())
+        is_away = error.code() is grpc.StatusCode.UNAVAILABLE and "hearth-final" not in headers
+        kind = UnavailableError if is_away else Refused
+        raise kind.from_headers(said, error.code() is grpc.StatusCode.NOT_FOUND, headers) from error
 
 
 class Stream(Iterator[Any]):
@@ -149,6 +140,7 @@ class Cluster:
         begun, limit_s = time.monotonic(), min(patience_s, RESTART_WITHIN_S)
         refusals: dict[str, str] = {}
         was_reached: dict[str, bool] = {}
+        kind = UnavailableError
         while len(refusals) < len(set(self._nodes)) or time.monotonic() - begun < limit_s:
             if self.address in refusals:
                 time.sleep(RETRY_AFTER_S)
@@ -161,11 +153,12 @@ class Cluster:
                 return attempt()
             except UnavailableError as error:
                 refusals[self.address] = f"{self.address}: {error}"
+                kind = type(error) if was_reached[self.address] else kind
                 self.leave()
         said = "; ".join(refusals.values())
         if not any(was_reached.values()):
             said = f"no node answered at {self.login.addresses} ({said}); start one, or name others with address="
-        raise UnavailableError(said, False)
+        raise kind(said, False)
 
     def _open(self) -> None:
         if self.login.authority:

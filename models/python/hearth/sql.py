@@ -62,7 +62,8 @@ class Sql:
                 if "(Unavailable;" in str(error):
                     raise UnavailableError(said, False) from error
                 is_too_large = re.search(r"DeadlineExceeded|ResourceExhausted", str(error))
-                raise (TooLargeError if is_too_large else Refused)(said, False) from error
+                kind = TooLargeError if is_too_large else Refused
+                raise kind.from_headers(said, "(NotFound;" in str(error), _headers(error)) from error
 
         return self._cluster.retry(lambda: self._while_alive(partial(at, self._address())))
 
@@ -108,6 +109,14 @@ class Sql:
             options["authorization_header"] = f"Bearer {login.token}"
         name = {} if login.token else {"username": self._user, "password": ""}
         return {**name, **{f"adbc.flight.sql.{key}": value for key, value in options.items()}}
+
+
+def _headers(error: Exception) -> dict[str, str]:
+    """The driver hands on a failed call's headers as the details of its error."""
+    def text(value: str | bytes) -> str:
+        return value.decode(errors="replace") if isinstance(value, bytes) else value
+
+    return {text(key): text(value) for key, value in getattr(error, "details", None) or ()}
 
 
 def _drop(cursor: Any, name: str) -> None:

@@ -11,6 +11,9 @@ pub enum Error {
     Limit(String),
     #[error("{0}")]
     NotFound(String),
+    /// The model is known, and this version is not.
+    #[error("{0}")]
+    UnknownVersion(String),
     /// A request that no state would allow.
     #[error("{0}")]
     Invalid(String),

@@ -232,7 +232,7 @@ impl Registry {
         entry.versions.get(version).ok_or_else(|| {
             let known: Vec<&str> =
                 entry.versions.keys().rev().take(8).map(String::as_str).collect();
-            Error::NotFound(format!(
+            Error::UnknownVersion(format!(
                 "model {name} has no version {}; it has {}",
                 version.escape_debug(),
                 known.join(", ")
@@ -424,7 +424,7 @@ pub(crate) fn illegal(name: &str, record: &Version, next: Status) -> Error {
                 record.not_ready().into_iter().map(|(node, _)| node.to_string()).collect();
             let nodes =
                 if nodes.is_empty() { String::new() } else { format!(" {}", nodes.join(", ")) };
-            format!(": the word of node{nodes} is waited for")
+            format!(": node{nodes} has not finished checking it; try again shortly")
         }
         Status::Refused => format!(": {}", record.reason),
         Status::Validated => "; approve it first".to_owned(),

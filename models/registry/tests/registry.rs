@@ -338,6 +338,6 @@ fn the_switch_stops_every_version() {
     registry.revive("m", &by("wang")).unwrap();
     registry.resolve("m", "").unwrap();
     assert!(matches!(registry.resolve("n", ""), Err(Error::NotFound(_))));
-    assert!(matches!(registry.resolve("m", "9"), Err(Error::NotFound(_))));
+    assert!(matches!(registry.resolve("m", "9"), Err(Error::UnknownVersion(_))));
     assert!(registry.register("../m", push("1", "a", "ann"), &at(US)).is_err());
 }

@@ -232,7 +232,7 @@ fn hearth(at: At) -> By<'static> {
 fn refuse(error: &Error) -> Refusal {
     let said = error.to_string();
     match error {
-        Error::NotFound(_) => Refusal::NotFound(said),
+        Error::NotFound(_) | Error::UnknownVersion(_) => Refusal::NotFound(said),
         Error::Illegal(_) => Refusal::Precondition(said),
         Error::Limit(_) => Refusal::Exhausted(said),
         _ => Refusal::Invalid(said),

@@ -7,11 +7,15 @@ pub enum ServingError {
     #[error("{said}")]
     NotFound { said: String },
     #[error("{said}")]
+    UnknownVersion { said: String },
+    #[error("{said}")]
     NotReady { said: String },
     /// Not served until a person changes that: switched off, or not active.
     #[error("{said}")]
     Off { said: String },
-    #[error("{entity:?} is no {kind} that the registers or events know")]
+    #[error(
+        "there is no {kind} {entity:?} in the registers or the events: check the key, or load it first"
+    )]
     UnknownEntity { kind: String, entity: String },
     #[error(
         "{model} is not run for {entity:?}, by its manifest: missing or too old: {}",
@@ -34,6 +38,7 @@ impl From<models::Error> for ServingError {
         let said = error.to_string();
         match error {
             models::Error::NotFound(_) => Self::NotFound { said },
+            models::Error::UnknownVersion(_) => Self::UnknownVersion { said },
             models::Error::Illegal(_) => Self::Off { said },
             models::Error::Runtime { .. } => Self::NotReady { said },
             models::Error::Damaged { .. } | models::Error::Run(_) | models::Error::Io { .. } => {

@@ -90,7 +90,9 @@ impl Sent {
 fn unknown(view: &FeatureView, name: &str) -> String {
     let known: Vec<&str> = view.request().iter().map(|value| value.name.as_str()).collect();
     match known.as_slice() {
-        [] => format!("view {} takes no request values, so not `{name}`", view.name()),
+        [] => {
+            format!("view {} takes no request values, so not `{name}`: leave it out", view.name())
+        }
         known => {
             format!(
                 "view {} has no request value `{name}`; it takes {}",

@@ -373,6 +373,7 @@ fn is_away(status: &Status) -> bool {
 fn is_passing(status: &Status) -> bool {
     match status.code() {
         Code::DeadlineExceeded => true,
+        Code::FailedPrecondition => proto::error_code::is_retryable(status),
         // The transport's word for a request over its limit, which no waiting makes smaller.
         Code::ResourceExhausted => !status.message().contains("too large"),
         _ => is_away(status),

@@ -1,5 +1,6 @@
 //! The one place where an outcome becomes a gRPC status.
 
+use proto::ErrorCode;
 use replica::identities::Error as VaultError;
 use schema::Refusal;
 use tonic::{Code, Status};
@@ -12,10 +13,9 @@ pub fn from_raft(error: &raft::Error) -> Status {
         | raft::Error::Stopped
         | raft::Error::Fatal(_) => Status::unavailable(said),
         raft::Error::DeadlineExceeded { .. } => Status::deadline_exceeded(said),
-        raft::Error::Overloaded { .. } | raft::Error::DiskFull { .. } => {
-            Status::resource_exhausted(said)
-        }
-        raft::Error::TooLarge { .. } => Status::invalid_argument(said),
+        raft::Error::Overloaded { .. } => ErrorCode::Overloaded.status(said),
+        raft::Error::DiskFull { .. } => ErrorCode::StorageFull.status(said),
+        raft::Error::TooLarge { .. } => ErrorCode::RequestTooLarge.status(said),
         raft::Error::Refused(_) => Status::failed_precondition(said),
         raft::Error::Damaged { .. } => Status::data_loss(said),
         raft::Error::Io { .. } => Status::internal(said),

@@ -1,15 +1,16 @@
-//! Gives an error its code and arguments from `messages.json`, as it leaves the node.
+//! Gives an error its code as it leaves the node.
 //!
-//! The code is found from the text, because refusals are stored as text in the replicated state.
+//! A declared [`ErrorCode`] comes first. The offices' refusals are stored as text in the replicated state, so their
+//! codes and arguments are found from the text, in `messages.json`.
 
 use crate::short::short;
+use proto::error_code::{self, CODE_HEADER, ErrorCode, RETRY_HEADER};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 
-pub(crate) const CODE_HEADER: &str = "hearth-error-code";
 /// Clients limit all headers of a response to 8 KiB, and the text is among them.
 const ARGUMENTS_BYTES_MAX: usize = 1_024;
 
@@ -96,11 +97,16 @@ pub struct CodedError {
     pub(crate) error: String,
     pub(crate) error_code: &'static str,
     arguments: Vec<String>,
+    pub(crate) retry: bool,
 }
 
 impl CodedError {
     pub fn of(status: &Status) -> Self {
         let error = short(status.message());
+        let retry = error_code::is_retryable(status);
+        if let Some(code) = ErrorCode::of(status) {
+            return Self { error, error_code: code.name(), arguments: Vec::new(), retry };
+        }
         let general = match status.code() {
             Code::InvalidArgument
             | Code::OutOfRange
@@ -120,7 +126,7 @@ impl CodedError {
             Some((it.code.as_str(), found))
         });
         let (error_code, arguments) = known.unwrap_or((general, Vec::new()));
-        Self { error, error_code, arguments }
+        Self { error, error_code, arguments, retry }
     }
 }
 
@@ -131,6 +137,7 @@ pub fn with_error_code<B>(mut response: http::Response<B>) -> http::Response<B> 
     {
         let (coded, mut metadata) = (CodedError::of(&status), MetadataMap::new());
         metadata.insert(CODE_HEADER, MetadataValue::from_static(coded.error_code));
+        metadata.insert(RETRY_HEADER, error_code::retry_value(coded.retry));
         let json = serde_json::to_vec(&coded.arguments).unwrap_or_default();
         if json.len() <= ARGUMENTS_BYTES_MAX {
             metadata.insert_bin("hearth-error-arguments-bin", MetadataValue::from_bytes(&json));

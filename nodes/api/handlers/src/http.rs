@@ -1,11 +1,12 @@
 //! Refusals as HTTP responses, and the extractors that routes share.
 
-use crate::error_codes::{CODE_HEADER, CodedError};
+use crate::error_codes::CodedError;
 use axum::Extension;
 use axum::extract::Query;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use proto::Permit;
+use proto::error_code::{CODE_HEADER, RETRY_HEADER};
 use proto::hearth::Rejection;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -48,8 +49,9 @@ pub fn http_status(status: &Status) -> StatusCode {
 /// For the HTTP statuses that gRPC does not have.
 pub fn refuse_as(code: StatusCode, status: &Status) -> Response {
     let coded = CodedError::of(status);
-    (code, [(CODE_HEADER, coded.error_code)], Extension(coded.clone()), axum::Json(coded))
-        .into_response()
+    let headers =
+        [(CODE_HEADER, coded.error_code.to_owned()), (RETRY_HEADER, coded.retry.to_string())];
+    (code, headers, Extension(coded.clone()), axum::Json(coded)).into_response()
 }
 
 /// The Open Inference Protocol defines the body of an error as its text alone.

@@ -2,6 +2,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "a test may stop at once"))]
 
 mod actions;
+pub mod error_code;
 mod event;
 mod finding;
 mod generated;
@@ -12,6 +13,7 @@ mod sent;
 mod unary;
 
 pub use actions::{WARNING_HEADER, check as check_fields, check_same_record, rename_unread_fields};
+pub use error_code::ErrorCode;
 pub use generated::{calls, feast, feast_server, hearth, inference, sent_events};
 pub use permit::{Permit, Policy};
 pub use sent::SentEvents;

@@ -10,6 +10,7 @@ use ledger::{
     DecisionRecord, EFFECT_BENEFIT, Entry, OUTCOME_ADVISED, OUTCOME_PROPOSED, ObservedRecord,
     Reading, ReviewRecord, VERDICTS, What, Written,
 };
+use proto::ErrorCode;
 use proto::hearth::{
     Decision, FeatureReading, ObservedOutcome, RecordReviewRequest, Review, ScoreResponse,
 };
@@ -117,7 +118,7 @@ pub(crate) async fn find(
         return Err(Status::invalid_argument("say which decision: decision_id is empty"));
     }
     let entries = entries_of(inference, id).await?;
-    let none = || Status::not_found(format!("no decision {id:?}"));
+    let none = || ErrorCode::DecisionNotFound.status(format!("no decision {id:?}"));
     let first = entries.first().cloned().ok_or_else(none)?;
     let view = &first.decision().ok_or_else(none)?.view;
     let kind =

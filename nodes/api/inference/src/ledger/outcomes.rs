@@ -6,6 +6,7 @@ use authorization::asked_about;
 use authorization::status::from_raft;
 use futures::{StreamExt as _, stream};
 use ledger::{OUTCOME_ID_BYTES_MAX, ObservedRecord, What};
+use proto::ErrorCode;
 use proto::hearth::{ObservedOutcome, RecordOutcomeRequest as Request};
 use raft::ReadLevel;
 use schema::EntityKind;
@@ -146,7 +147,8 @@ async fn newest_scores(
 
 async fn of_decision(inference: &Inference, request: &Request) -> Result<ObservedRecord, Status> {
     let (entry, _) = find(inference, &request.decision_id).await?;
-    let decision = entry.decision().ok_or_else(|| Status::not_found("no such decision"))?;
+    let decision =
+        entry.decision().ok_or_else(|| ErrorCode::DecisionNotFound.status("no such decision"))?;
     let state = inference.replica.machine().read();
     let merges = &state.registers().imports;
     let fields = [

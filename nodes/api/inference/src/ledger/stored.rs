@@ -3,6 +3,7 @@
 use crate::Inference;
 use handlers::stored_rows::{level, rows, table};
 use ledger::{ENTRY_TABLES, Entry, entry_of};
+use proto::ErrorCode;
 use schema::table::Cell;
 use std::sync::Arc;
 use tonic::Status;
@@ -26,7 +27,7 @@ pub(crate) async fn entries_of(inference: &Inference, id: &str) -> Result<Vec<Ar
             found.push(Arc::new(entry));
         }
         if found.is_empty() {
-            return Err(Status::not_found(format!(
+            return Err(ErrorCode::DecisionNotFound.status(format!(
                 "no decision {id:?}: only those made with record=true are kept; for a subsidy, see hearth claim again"
             )));
         }

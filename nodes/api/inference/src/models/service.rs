@@ -3,7 +3,7 @@
 use super::message::{Detail, describe};
 use super::upload::{Upload, receive};
 use crate::Inference;
-use crate::errors::from_serving;
+use crate::errors::{check_exists, from_push, from_serving};
 use crate::views::{backfill, exact_rows::push_command};
 use authorization::caller::acting;
 use authorization::protection::Reviewed;
@@ -11,6 +11,7 @@ use authorization::reading::reach;
 use authorization::status::from_raft;
 use bytes::Bytes;
 use models::{CARD, Outcome, Package, Status as Stage};
+use proto::ErrorCode;
 use proto::hearth::models_server::Models;
 use proto::hearth::{
     BacktestRequest, ChangeModelRequest, GetOutcomesRequest, ListModelsRequest, ListModelsResponse,
@@ -90,10 +91,7 @@ impl Models for ModelsService {
             named.map(|record| (record.name.clone(), record.version.clone())).collect()
         };
         if records.is_empty() && !name.is_empty() {
-            let version = if version.is_empty() { version } else { format!(" {version:?}") };
-            return Err(Status::not_found(format!(
-                "no model {name:?}{version}: list them with `hearth model list`"
-            )));
+            check_exists(&self.inference, &name, &version)?;
         }
         let detail = if detail { Detail::Whole } else { Detail::Line };
         let models = records
@@ -156,11 +154,10 @@ pub(crate) async fn register(
         )));
     }
     let package = push_check::with_typed_view(&inference.serving, package)
-        .map_err(|error| from_serving(&error))?;
+        .map_err(|error| from_push(&error))?;
     let manifest = package.manifest();
     let push_check::BoundView { new_text: new_view, view } =
-        push_check::bind_view(&inference.serving, &package)
-            .map_err(|error| from_serving(&error))?;
+        push_check::bind_view(&inference.serving, &package).map_err(|error| from_push(&error))?;
     check_card(inference, &package)?;
     let (name, version) = (manifest.name.clone(), manifest.version.clone());
     let gates = manifest.gates;
@@ -188,14 +185,14 @@ pub(crate) async fn register(
     let verdict = inference.serving.models.validate(blob, bytes.clone()).await.verdict;
     match verdict.outcome {
         Outcome::Ready => {}
-        Outcome::Refused => return Err(Status::invalid_argument(verdict.said)),
+        Outcome::Refused => return Err(ErrorCode::InvalidModel.status(verdict.said)),
         Outcome::Unable => {
             return Err(from_serving(&ServingError::NotReady { said: verdict.said }));
         }
     }
-    let package = push_check::read_tables(package).await.map_err(|error| from_serving(&error))?;
+    let package = push_check::read_tables(package).await.map_err(|error| from_push(&error))?;
     let mut notes = push_check::of_view(&inference.serving, &package, view.as_deref())
-        .map_err(|error| from_serving(&error))?;
+        .map_err(|error| from_push(&error))?;
     notes.extend(push_check::of_ignored(&package).into_iter().chain(estimate));
     if let Some(required) = required_level(&package) {
         let known = inference.replica.until_level(|level| level >= required).await;
@@ -204,7 +201,7 @@ pub(crate) async fn register(
     let (golden, footprint) =
         (package.golden().ok().flatten(), verdict.footprint.unwrap_or_default());
     let meaning = Box::pin(push_check::of_meaning(&inference.serving, package, footprint)).await;
-    meaning.map_err(|error| from_serving(&error))?;
+    meaning.map_err(|error| from_push(&error))?;
     inference.replica.raft().put_blob(bytes).await.map_err(|error| from_raft(&error))?;
     if let Some(text) = new_view {
         // The model is bound to it when it is pushed.
@@ -212,7 +209,7 @@ pub(crate) async fn register(
     }
     propose(inference, &Command::PushModel(Box::new(ModelPush { record: record.clone(), gates })))
         .await?;
-    judged(inference, &name, &version).await?;
+    validated(inference, &name, &version, None).await?;
     let pushed = describe(inference, &name, &version, Detail::Line)
         .ok_or_else(|| Status::unavailable("registered; this node is still catching up"))?;
     // These notes would load the model, and the program does not read them when it pushes its own.
@@ -289,7 +286,7 @@ fn check_space(inference: &Inference, record: &ModelRecord) -> Result<(), Status
     }
     let held: u64 = packages.values().sum();
     if held + record.size_bytes > most {
-        return Err(Status::resource_exhausted(format!(
+        return Err(ErrorCode::StorageFull.status(format!(
             "the packages of all models take {} MiB, this one would take {} more, and models.packages_mib is {}: they stay, because \
              decisions are replayed by them; where the disks have room, raise it on every node",
             held >> 20,
@@ -300,29 +297,34 @@ fn check_space(inference: &Inference, record: &ModelRecord) -> Result<(), Status
     Ok(())
 }
 
-/// Waits until the nodes have said what they think of a version.
-async fn judged(inference: &Inference, name: &str, version: &str) -> Result<(), Status> {
+/// Waits until the nodes have validated a version. False if the time ends first.
+async fn validated(
+    inference: &Inference,
+    name: &str,
+    version: &str,
+    deadline: Option<Instant>,
+) -> Result<bool, Status> {
     let mut applied = inference.replica.machine().watch_applied();
-    let until = tokio::time::Instant::now() + JUDGED_WITHIN;
+    let left = deadline.map(|end| end.saturating_duration_since(Instant::now()) / 2);
+    let until = tokio::time::Instant::now() + left.unwrap_or(JUDGED_WITHIN).min(JUDGED_WITHIN);
     loop {
         applied.mark_unchanged();
         let (stage, reason) = {
             let state = inference.replica.machine().read();
             let known = state.scoring().registry.version(name, version);
-            let known = known.map_err(|error| Status::not_found(error.to_string()))?;
+            let known = known.map_err(|error| from_serving(&error.into()))?;
             (known.status, known.reason.clone())
         };
         match stage {
             Stage::Pushed => {}
             Stage::Refused => {
-                return Err(Status::invalid_argument(format!(
-                    "model {name} {version} is refused by {reason}"
-                )));
+                return Err(ErrorCode::InvalidModel
+                    .status(format!("model {name} {version} is refused by {reason}")));
             }
-            _ => return Ok(()),
+            _ => return Ok(true),
         }
         if !matches!(tokio::time::timeout_at(until, applied.changed()).await, Ok(Ok(()))) {
-            return Ok(());
+            return Ok(false);
         }
     }
 }
@@ -382,7 +384,16 @@ async fn step(
     // A follower may not have applied the push, or the step before this one.
     let current = replica::reading::reach_by(&inference.replica, ReadLevel::Linearizable, deadline);
     current.await.map_err(|error| from_raft(&error))?;
+    if !name.is_empty() {
+        check_exists(inference, &name, &version)?;
+    }
     if action == ModelAction::Approve {
+        // Of a refused version, the step itself gives the reason.
+        if matches!(validated(inference, &name, &version, deadline).await, Ok(false)) {
+            return Err(ErrorCode::ModelValidating.status(format!(
+                "the nodes are still checking model {name} {version}: try again; `hearth model show {name}` says which"
+            )));
+        }
         match serving::watch::not_compared(&inference.serving, &name, &version)
             .await
             .map_err(Status::unavailable)?
@@ -391,7 +402,7 @@ async fn step(
                 reason.insert_str(0, "Accepted without a comparison. ");
             }
             Some(why) => {
-                return Err(Status::failed_precondition(format!(
+                return Err(ErrorCode::ModelStepRefused.status(format!(
                     "model {name} {version} was not compared with the library that trained it ({why}): push it with an example, or approve it with --accept-not-compared"
                 )));
             }
@@ -419,7 +430,7 @@ async fn step(
     };
     let change = Reviewed::new(inference, Command::StepModel(Box::new(step)))?;
     if !change.must_ask(request.ask_first) {
-        change.commit(inference).await?;
+        change.commit(inference).await.map_err(|it| ErrorCode::ModelStepRefused.by_default(it))?;
     }
     Ok(change.uncovered())
 }
@@ -427,7 +438,8 @@ async fn step(
 /// Skill and the gates of what was watched are checked here, by this node's figures; those of the shadow in the log.
 async fn check_promotion(inference: &Inference, name: &str, version: &str) -> Result<(), Status> {
     let refuse = |cause: &str, advice: &str| {
-        Status::failed_precondition(format!("{cause}; {advice}, or use --force with a --reason"))
+        ErrorCode::ModelStepRefused
+            .status(format!("{cause}; {advice}, or use --force with a --reason"))
     };
     let skill = serving::watch::check_skill(&inference.serving, name, version).await;
     skill.map_err(|cause| refuse(&cause, "train it on better data"))?;

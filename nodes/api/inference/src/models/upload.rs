@@ -1,7 +1,8 @@
 //! A pushed model as it arrives: one package, its files one by one, or a bare ONNX file.
 
-use crate::errors::from_serving;
+use crate::errors::from_push;
 use models::{PACKAGE_BYTES_MAX, Package};
+use proto::ErrorCode;
 use proto::hearth::PushRequest;
 use std::collections::BTreeMap;
 use tonic::{Status, Streaming};
@@ -29,14 +30,16 @@ pub(super) async fn receive(mut stream: Streaming<PushRequest>) -> Result<Upload
         if !file.is_empty() {
             if files.contains_key(&file) || files.len() >= FILES_MAX || file.len() > NAME_BYTES_MAX
             {
-                return Err(Status::invalid_argument("a file comes twice, or there are too many"));
+                return Err(
+                    ErrorCode::InvalidModel.status("a file comes twice, or there are too many")
+                );
             }
             head.file = file;
         }
         bytes += chunk.len();
         if bytes > PACKAGE_BYTES_MAX {
             let why = format!("a package may have {PACKAGE_BYTES_MAX} bytes");
-            return Err(Status::invalid_argument(why));
+            return Err(ErrorCode::InvalidModel.status(why));
         }
         handlers::office_files::check_upload(bytes, crate::PACKAGE_COPIES)?;
         if !(chunk.is_empty() && head.file.is_empty()) {
@@ -47,7 +50,8 @@ pub(super) async fn receive(mut stream: Streaming<PushRequest>) -> Result<Upload
     let package = if is_bare {
         let only = files.pop_first().filter(|_| files.is_empty());
         let (_, model) = only.ok_or_else(|| {
-            Status::invalid_argument("name and version are for one ONNX file without a manifest")
+            ErrorCode::InvalidModel
+                .status("name and version are for one ONNX file without a manifest")
         })?;
         Package::from_bare_onnx(&head.name, &head.version, model)
     } else if head.file.is_empty() {
@@ -55,6 +59,6 @@ pub(super) async fn receive(mut stream: Streaming<PushRequest>) -> Result<Upload
     } else {
         Package::from_files(files)
     };
-    let package = package.map_err(|error| from_serving(&error.into()))?;
+    let package = package.map_err(|error| from_push(&error.into()))?;
     Ok(Upload { package, author: head.author, is_loose: is_bare || !head.file.is_empty() })
 }

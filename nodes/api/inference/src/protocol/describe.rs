@@ -31,11 +31,7 @@ pub fn resolve(inference: &Inference, name: &str, version: &str) -> Result<Arc<L
 
 /// Refuses a name that no model has.
 pub(super) fn known(inference: &Inference, name: &str) -> Result<(), Status> {
-    let state = inference.replica.machine().read();
-    if state.scoring().registry.names().any(|each| each == name) {
-        return Ok(());
-    }
-    Err(Status::not_found(format!("no model {name:?}")))
+    crate::errors::check_exists(inference, name, "")
 }
 
 /// The tensors as a caller sees them: a model of features takes them, a bare file its own inputs.

@@ -5,6 +5,7 @@ use crate::Inference;
 use crate::models::service::{change, register};
 use formats::model_config;
 use models::{Format, Package, Status as Stage};
+use proto::ErrorCode;
 use proto::WARNING_HEADER;
 use proto::hearth::Uncovered;
 use proto::inference::model_repository_parameter::ParameterChoice;
@@ -159,7 +160,7 @@ fn package(
         files.extend(package.files().clone());
         Package::from_files(files)
     });
-    package.map_err(|error| Status::invalid_argument(error.to_string()))
+    package.map_err(|error| ErrorCode::InvalidModel.status(error.to_string()))
 }
 
 /// The version that was pushed last and not retired.
@@ -173,7 +174,8 @@ fn newest(inference: &Inference, name: &str) -> Result<String, Status> {
     let newest =
         versions.max_by_key(|(_, known)| known.pushed_us).map(|(_, known)| known.version.clone());
     newest.ok_or_else(|| {
-        Status::not_found(format!("no model {name:?}: push it, or send its file with the call"))
+        ErrorCode::ModelNotFound
+            .status(format!("no model {name:?}: push it, or send its file with the call"))
     })
 }
 
@@ -189,7 +191,7 @@ async fn take_up(
             .scoring()
             .registry
             .version(name, version)
-            .map_err(|error| Status::not_found(error.to_string()))?;
+            .map_err(|error| crate::errors::from_serving(&error.into()))?;
         (known.status, state.scoring().registry.is_killed(name))
     };
     if stage == Stage::Validated {

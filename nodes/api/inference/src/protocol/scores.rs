@@ -12,6 +12,7 @@ use authorization::deadline;
 use authorization::reading::reach;
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 use models::Priority;
+use proto::ErrorCode;
 use proto::hearth::scores_server::Scores;
 use proto::hearth::{
     Decision, GetDecisionRequest, LedgerHead, LedgerHeadRequest, LedgerPart, ModelWatch,
@@ -60,7 +61,7 @@ impl ScoresService {
                 models.route(&*state, model, version).map_err(|error| from_serving(&error))?;
             let loaded = routed.of(entity.as_bytes()).map_err(|error| from_serving(&error))?;
             let loaded = Arc::clone(loaded);
-            let sent = sent(&loaded, request).map_err(Status::invalid_argument)?;
+            let sent = sent(&loaded, request).map_err(|it| ErrorCode::InvalidInput.status(it))?;
             let row = models.read_row(&*state, &loaded, (entity, sent.row(0)));
             (routed, loaded, row.map_err(|error| from_serving(&error))?, sent)
         };
@@ -184,10 +185,10 @@ impl Scores for ScoresService {
         let limit = self.inference.limits.entities_per_request;
         if request.entities.len() > limit {
             let said = format!(
-                "a request may name {limit} entities, this one names {}",
+                "a request may name {limit} entities, this one names {}: send them in parts",
                 request.entities.len()
             );
-            return Err(Status::invalid_argument(said));
+            return Err(ErrorCode::RequestTooLarge.status(said));
         }
         let this = self.clone();
         // A wrong model is one error for all; a wrong entity is said in its own answer.

@@ -2,6 +2,7 @@
 
 use super::shared_memory::{Place, Regions};
 use models::{Data, Datatype, Tensor};
+use proto::ErrorCode;
 use proto::inference::model_infer_request::InferInputTensor;
 use proto::inference::model_infer_response::InferOutputTensor;
 use proto::inference::{InferTensorContents, ModelInferRequest, ModelInferResponse};
@@ -21,7 +22,7 @@ pub(super) fn read(
     for input in &request.inputs {
         if request.inputs.len() > 1 && !names.insert(&input.name) {
             let said = format!("input `{}` is there twice: send it once", input.name);
-            return Err(Status::invalid_argument(said));
+            return Err(ErrorCode::InvalidInput.status(said));
         }
         let tensor = if let Some(place) = regions.place(&input.name, &input.parameters)? {
             in_memory += 1;
@@ -33,7 +34,7 @@ pub(super) fn read(
         } else {
             Tensor::new(&input.name, input.shape.clone(), typed(input)?)
         };
-        tensors.push(tensor.map_err(|error| Status::invalid_argument(error.to_string()))?);
+        tensors.push(tensor.map_err(|error| ErrorCode::InvalidInput.status(error.to_string()))?);
     }
     if contents.next().is_some() {
         return Err(uneven(request, in_memory));
@@ -57,7 +58,7 @@ fn of_bytes(
     let (halves, rest) = bytes.as_chunks::<2>();
     if !rest.is_empty() {
         let said = format!("input `{}` {} ends inside a number", input.name, input.datatype);
-        return Err(Status::invalid_argument(said));
+        return Err(ErrorCode::InvalidInput.status(said));
     }
     let values = halves.iter().map(|half| widen(u16::from_le_bytes(*half))).collect();
     Ok(Tensor::new(&input.name, input.shape.clone(), Data::Fp32(values)))
@@ -83,12 +84,12 @@ fn only_once(input: &InferInputTensor) -> Result<(), Status> {
         "input `{}` has typed contents beside raw bytes or shared memory: send one of them",
         input.name
     );
-    Err(Status::invalid_argument(said))
+    Err(ErrorCode::InvalidInput.status(said))
 }
 
 fn uneven(request: &ModelInferRequest, in_memory: usize) -> Status {
     let inputs = request.inputs.len() - in_memory;
-    Status::invalid_argument(format!(
+    ErrorCode::InvalidInput.status(format!(
         "{inputs} inputs and {} raw_input_contents: with any raw input all must be raw, in the order of inputs",
         request.raw_input_contents.len()
     ))
@@ -96,19 +97,19 @@ fn uneven(request: &ModelInferRequest, in_memory: usize) -> Status {
 
 fn datatype(input: &InferInputTensor) -> Result<Datatype, Status> {
     input.datatype.parse().map_err(|error: models::Error| {
-        Status::invalid_argument(format!("input `{}`: {error}", input.name))
+        ErrorCode::InvalidInput.status(format!("input `{}`: {error}", input.name))
     })
 }
 
 fn typed(input: &InferInputTensor) -> Result<Data, Status> {
     let contents = input.contents.clone().unwrap_or_default();
     let narrow = || {
-        Status::invalid_argument(format!(
+        ErrorCode::InvalidInput.status(format!(
             "input `{}` holds a number that {} cannot hold",
             input.name, input.datatype
         ))
     };
-    Ok(match datatype(input)? {
+    let data = match datatype(input)? {
         Datatype::Bool => Data::Bool(contents.bool_contents),
         Datatype::Int8 => Data::Int8(fit(&contents.int_contents).ok_or_else(narrow)?),
         Datatype::Int16 => Data::Int16(fit(&contents.int_contents).ok_or_else(narrow)?),
@@ -121,7 +122,16 @@ fn typed(input: &InferInputTensor) -> Result<Data, Status> {
         Datatype::Fp32 => Data::Fp32(contents.fp32_contents),
         Datatype::Fp64 => Data::Fp64(contents.fp64_contents),
         Datatype::Bytes => Data::Bytes(contents.bytes_contents),
-    })
+    };
+    if data.is_empty()
+        && input.contents.as_ref().is_some_and(|it| *it != InferTensorContents::default())
+    {
+        return Err(ErrorCode::InvalidInput.status(format!(
+            "input `{}` is declared as {}, but its values are in another field of contents: make the two agree",
+            input.name, input.datatype
+        )));
+    }
+    Ok(data)
 }
 
 fn fit<From: Copy, To: TryFrom<From>>(values: &[From]) -> Option<Vec<To>> {

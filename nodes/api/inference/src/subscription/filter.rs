@@ -1,6 +1,7 @@
 //! Which scores a subscriber has asked for.
 
 use crate::Inference;
+use proto::ErrorCode;
 use proto::hearth::{ScoreReason, ScoreUpdate, WatchScoresRequest};
 use schema::Cells;
 use schema::civil::{SCORE_ENTITY, SCORE_MODEL};
@@ -22,18 +23,17 @@ impl Filter {
         let WatchScoresRequest { model, entities, region, bands, .. } = request;
         let limit = inference.limits.entities_per_request;
         if entities.len() > limit {
-            return Err(Status::invalid_argument(format!(
+            return Err(ErrorCode::InvalidSubscription.status(format!(
                 "a subscription names at most {limit} entities, this one {}",
                 entities.len()
             )));
         }
         if entities.iter().any(String::is_empty) {
-            return Err(Status::invalid_argument("an entity's key is empty"));
+            return Err(ErrorCode::InvalidSubscription.status("an entity's key is empty"));
         }
         if region.len() > 12 || !region.bytes().all(|byte| byte.is_ascii_digit()) {
-            return Err(Status::invalid_argument(format!(
-                "region {region:?} must be a division code or its first digits"
-            )));
+            return Err(ErrorCode::InvalidSubscription
+                .status(format!("region {region:?} must be a division code or its first digits")));
         }
         check_model(inference, &model)?;
         let mut versions = inference.serving.models.all_loaded();
@@ -44,7 +44,7 @@ impl Filter {
         if let Some(band) =
             bands.iter().find(|band| !versions.is_empty() && !known.contains(band.as_str()))
         {
-            return Err(Status::invalid_argument(format!(
+            return Err(ErrorCode::InvalidSubscription.status(format!(
                 "unknown band {band:?}: the bands are {:?}",
                 Vec::from_iter(known)
             )));
@@ -79,9 +79,8 @@ pub(super) fn check_model(inference: &Inference, model: &str) -> Result<(), Stat
         return Ok(());
     }
     let known = Vec::from_iter(scored).join(", ");
-    Err(Status::not_found(format!(
-        "no model {model:?} with a feature view: the cluster scores {known}"
-    )))
+    Err(ErrorCode::ModelNotFound
+        .status(format!("no model {model:?} with a feature view: the cluster scores {known}")))
 }
 
 /// A row of the table `score` as a message.

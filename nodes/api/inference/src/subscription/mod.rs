@@ -13,6 +13,7 @@ use authorization::status::from_raft;
 use filter::{Filter, update_of};
 use futures::stream;
 use futures::stream::{BoxStream, StreamExt as _};
+use proto::ErrorCode;
 use proto::hearth::{ScoreUpdate, WatchScoresRequest};
 use replica::{NextScores, out_of_service};
 use schema::table::{Cell, decode_row};
@@ -47,14 +48,16 @@ pub async fn subscribe(
 ) -> Result<(u64, Pages), Status> {
     check_rights(&current())?;
     let slot = SLOTS.try_acquire().map_err(|_| {
-        Status::resource_exhausted(format!(
+        ErrorCode::Overloaded.status(format!(
             "this node serves {SUBSCRIPTIONS_MAX} subscriptions already: use another node"
         ))
     })?;
     let replica = &inference.replica;
     let next = match (request.from_log_index, request.from_seq) {
         (0, 0) => (replica.machine().applied() + 1, 0),
-        (0, _) => return Err(Status::invalid_argument("from_seq needs from_log_index")),
+        (0, _) => {
+            return Err(ErrorCode::InvalidSubscription.status("from_seq needs from_log_index"));
+        }
         position => position,
     };
     authorization::reading::check_resumed(replica, next.0 - u64::from(next.1 == 0)).await?;
@@ -237,7 +240,7 @@ impl Cursor {
         }
         let sent = tokio::time::timeout(STALLED_AFTER, self.pages.send(page)).await;
         sent.map(drop).map_err(|_| {
-            Status::resource_exhausted(format!(
+            ErrorCode::SubscriberTooSlow.status(format!(
                 "this subscriber is too slow: scores have waited {} s for it",
                 STALLED_AFTER.as_secs()
             ))
@@ -258,9 +261,10 @@ impl Cursor {
     fn with_position(&self, status: &Status) -> Status {
         tracing::info!(reason = status.message(), "a subscription to scores was ended");
         let (index, seq) = self.next;
-        Status::new(
+        Status::with_metadata(
             status.code(),
             format!("{}; resume with from_log_index={index} and from_seq={seq}", status.message()),
+            status.metadata().clone(),
         )
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::Inference;
 use features::FeatureView;
+use proto::ErrorCode;
 use proto::hearth::Backfill;
 use state::State;
 use std::time::{Duration, Instant};
@@ -46,7 +47,7 @@ pub(crate) async fn before_serving(
 ) -> Result<(), Status> {
     let deadline = deadline.map(|end| end.checked_sub(ANSWER_MARGIN).unwrap_or(end));
     match wait(inference, deadline, |state| of_model(state, name, version)).await {
-        Some(Backfill { percent, error }) if error.is_empty() => Err(Status::unavailable(format!(
+        Some(Backfill { percent, error }) if error.is_empty() => Err(ErrorCode::ViewBackfilling.status(format!(
             "the windows of {name} {version} are still being backfilled ({percent} %): ask again"
         ))),
         Some(Backfill { error, .. }) if !force => Err(Status::failed_precondition(format!(

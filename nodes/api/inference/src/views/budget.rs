@@ -4,6 +4,7 @@ use crate::Inference;
 use features::FeatureView;
 use features::estimate::{Addition, additions, totals};
 use metrics::process::{SMALL_BYTES, memory_budget};
+use proto::ErrorCode;
 use schema::EntityKind;
 use schema::calendar::{DAY_US, HOUR_US};
 use schema::table::{Cell, ColumnType};
@@ -121,7 +122,7 @@ pub(crate) async fn check(inference: &Inference, view: &FeatureView) -> Result<E
     if bytes <= budget {
         return Ok(Estimate { text: estimate, is_large: bytes > SMALL_BYTES });
     }
-    Err(Status::failed_precondition(format!(
+    Err(ErrorCode::ViewOverBudget.status(format!(
         "{estimate}; the budget is {} MiB, half of the memory that other views leave spare: shorten its sequences and windows, retire \
          other views, add memory, or set limits.planned_homes if fewer homes will have devices",
         budget >> 20

@@ -6,6 +6,7 @@ use authorization::caller::acting;
 use authorization::reading::reach;
 use authorization::status::from_raft;
 use features::{FeatureView, Source};
+use proto::ErrorCode;
 use proto::hearth::views_server::Views;
 use proto::hearth::{
     GetViewRequest, ListViewsRequest, ListViewsResponse, PushViewRequest, RetireViewRequest, View,
@@ -49,14 +50,16 @@ impl ViewsService {
 
     fn find(&self, name: &str, version: u32) -> Result<View, Status> {
         let state = self.inference.replica.machine().read();
+        let of_version =
+            if version == 0 { String::new() } else { format!(" of version {version}") };
         let version = match version {
             0 => state.scoring().views.current(name).map_or(0, |view| view.version()),
             version => version,
         };
         let known = state.scoring().views.get(name, version);
         known.map(|known| message(&state, known, true)).ok_or_else(|| {
-            Status::not_found(format!(
-                "no such version of a view {name:?}: list them with `hearth view list`"
+            ErrorCode::ViewNotFound.status(format!(
+                "there is no view {name:?}{of_version}: list them with `hearth view list`"
             ))
         })
     }
@@ -70,10 +73,10 @@ impl Views for ViewsService {
         check_name("author", &author)?;
         // Checked here, so that what cannot be read costs no entry; the log decides.
         let view = FeatureView::parse(&text)
-            .map_err(|error| Status::invalid_argument(error.to_string()))?;
+            .map_err(|error| ErrorCode::InvalidView.status(error.to_string()))?;
         let kinds = self.inference.replica.machine().event_check().kinds;
         view.check_kinds(&kinds, std::iter::empty())
-            .map_err(|error| Status::invalid_argument(error.to_string()))?;
+            .map_err(|error| ErrorCode::InvalidView.status(error.to_string()))?;
         let memory = super::budget::check(&self.inference, &view).await?.text;
         let command = super::exact_rows::push_command(&self.inference, text, author).await?;
         self.change(&command, view.name(), view.version()).await?;
@@ -98,9 +101,8 @@ impl Views for ViewsService {
             .filter(|known| name.is_empty() || known.view.name() == name);
         let views: Vec<View> = named.map(|known| message(&state, known, false)).collect();
         if views.is_empty() {
-            return Err(Status::not_found(format!(
-                "no view {name:?}: list them with `hearth view list`"
-            )));
+            return Err(ErrorCode::ViewNotFound
+                .status(format!("no view {name:?}: list them with `hearth view list`")));
         }
         Ok(Response::new(ListViewsResponse { views }))
     }

@@ -14,6 +14,7 @@ use futures::stream::{BoxStream, StreamExt as _};
 use handlers::limits::byte_budget::{SMALL_BYTES, Taken};
 use http::HeaderMap;
 use metrics::{Stage, TraceParent};
+use proto::ErrorCode;
 use proto::SentEvents;
 use proto::hearth::{AppendResponse, Rejection};
 use proto::json::event as event_json;
@@ -118,7 +119,7 @@ pub async fn load(api: &IngestApi, events: Vec<Event>) -> Result<Ingested, Statu
         event.event_time_us >= alarms.oldest_us && alarms.is_alarm(&event) && !event.has(REPLAY)
     };
     if let Some(event) = ahead.filter(|_| !events.iter().any(is_live_alarm)) {
-        return Err(Status::invalid_argument(format!(
+        return Err(ErrorCode::InvalidEvent.status(format!(
             "ts {} is in the future: a time without a zone is read as UTC, so give the column its zone",
             schema::utc::text(event.event_time_us)
         )));
@@ -155,7 +156,7 @@ async fn admit_sent(api: &IngestApi, mut sent: SentEvents, door: Door) -> Result
             "a request may hold {events_per_request} events, this one has {}: send it in parts",
             sent.count()
         );
-        return Err(Status::invalid_argument(said));
+        return Err(ErrorCode::RequestTooLarge.status(said));
     }
     let checked = sent.read(|events| check(events, api, door))?;
     let request_id = std::mem::take(&mut sent.request_id);
@@ -179,7 +180,7 @@ async fn admit(
         Door::Grpc | Door::Http | Door::Flight => Some(budget.take_in_turn(bytes).await),
         Door::Stream => Some(budget.wait(bytes).await),
     };
-    let taken = taken.transpose().map_err(|full| Status::resource_exhausted(full.to_string()))?;
+    let taken = taken.transpose().map_err(|full| ErrorCode::Overloaded.status(full.to_string()))?;
     Ok(Admitted { begun, request_id, checked, _taken: taken })
 }
 

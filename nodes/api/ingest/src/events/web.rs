@@ -13,6 +13,7 @@ use formats::envelope::salvage;
 use formats::events::{Parsed, cloud_event, cloud_event_of, cloud_events, lines};
 use handlers::http::refuse;
 use handlers::limits::http_body::{HttpBody, too_large};
+use proto::ErrorCode;
 use proto::hearth::{AppendResponse, Rejection};
 use registers::DeadLetter;
 use schema::Event;
@@ -50,11 +51,11 @@ pub(crate) async fn events(
 ) -> Response {
     let Query(asked) = match asked {
         Ok(asked) => asked,
-        Err(error) => return refuse(&Status::invalid_argument(error.body_text())),
+        Err(error) => return refuse(&ErrorCode::InvalidEvent.status(error.body_text())),
     };
     let parsed = match parse_keeping_alarms(&api, &posted.headers, &posted.body) {
         Ok(parsed) => parsed,
-        Err(said) => return refuse(&Status::invalid_argument(said)),
+        Err(said) => return refuse(&ErrorCode::InvalidEvent.status(said)),
     };
     let mut events = Vec::with_capacity(parsed.len());
     let mut bad = Vec::new();
@@ -94,11 +95,15 @@ async fn take_only_alarms(api: &IngestApi, events: &[Event], reason: &str) -> St
     let most = events.len().min(api.limits.events_per_request);
     let alarms = Alarms::new(api).live(&events[..most]);
     if alarms.is_empty() {
-        return Status::invalid_argument(reason);
+        return ErrorCode::InvalidEvent.status(reason);
     }
     match append_posted(api, alarms, None).await {
-        Ok(answer) if answer.accepted + answer.duplicates == 0 => Status::invalid_argument(reason),
-        Ok(_) => Status::invalid_argument(format!("{reason}; only the body's alarms were taken")),
+        Ok(answer) if answer.accepted + answer.duplicates == 0 => {
+            ErrorCode::InvalidEvent.status(reason)
+        }
+        Ok(_) => {
+            ErrorCode::InvalidEvent.status(format!("{reason}; only the body's alarms were taken"))
+        }
         Err(status) => status,
     }
 }

@@ -148,7 +148,7 @@ impl Tensor<'_> {
                 let all = *behind;
                 let (own, rest) = all.split_at_checked(size).ok_or_else(|| {
                     format!(
-                        "{size} bytes are to stand behind the JSON, and {} are there",
+                        "binary_data_size is {size}, but only {} bytes follow the JSON: correct the size or send the rest",
                         all.len()
                     )
                 })?;
@@ -210,7 +210,10 @@ mod tests {
             Parameter::Text("r".into())
         );
         let short = Request::read(&body[..body.len() - 1], Some(json.len())).unwrap_err();
-        assert_eq!(short, "input `d`: 3 bytes are to stand behind the JSON, and 2 are there");
+        assert_eq!(
+            short,
+            "input `d`: binary_data_size is 3, but only 2 bytes follow the JSON: correct the size or send the rest"
+        );
         let long = [&body[..], &[0]].concat();
         assert!(Request::read(&long, Some(json.len())).unwrap_err().starts_with("1 bytes stand"));
         assert!(Request::read(&body, Some(9_999)).unwrap_err().contains("by the header"));

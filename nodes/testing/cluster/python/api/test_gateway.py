@@ -74,7 +74,8 @@ def test_an_error_has_the_same_code_and_arguments_over_grpc_and_http(secure):
         Api(secure).raw("/hearth.v1.Alerts/Act", field(1, "无此预警".encode()) + field(2, b"ack"))
     metadata = dict(refused.value.trailing_metadata())
     assert body == {"error": refused.value.details(), "error_code": metadata["hearth-error-code"],
-                    "arguments": json.loads(metadata["hearth-error-arguments-bin"])}
+                    "arguments": json.loads(metadata["hearth-error-arguments-bin"]), "retry": False}
+    assert metadata["hearth-retry"] == "false"
     assert json.loads(send(secure, "POST /v1/rpc/Alerts/Act", request)[1])["error_code"] == "unauthenticated"
     assert json.loads(send(secure, "GET /nothing")[1])["error_code"] == "not_found"
     _, text, headers = send(secure, "GET /v2")

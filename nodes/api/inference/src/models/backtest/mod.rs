@@ -77,7 +77,7 @@ fn versions(
 ) -> Result<Vec<Arc<Loaded>>, Status> {
     let state = inference.replica.machine().read();
     let registry = &state.scoring().registry;
-    registry.version(name, version).map_err(|error| Status::not_found(error.to_string()))?;
+    registry.version(name, version).map_err(|error| crate::errors::from_serving(&error.into()))?;
     let loaded = |version: &str| {
         let found = inference.serving.models.in_memory(name, version);
         found.ok_or_else(|| {

@@ -1,6 +1,7 @@
 //! What a request of Feast's asks for, whichever way it came.
 
 use features::FeatureView;
+use proto::ErrorCode;
 use proto::feast::serving::GetOnlineFeaturesRequest;
 use proto::feast::serving::get_online_features_request::Kind;
 use proto::feast::types::{RepeatedValue, Value, value::Val};
@@ -166,11 +167,13 @@ impl Asked {
         let (called, feature) = text.split_once(':').ok_or_else(|| {
             Status::invalid_argument(format!("{text:?} is no feature: write view:feature"))
         })?;
-        let view = find(state, called)
-            .ok_or_else(|| Status::not_found(format!("there is no feature view {called:?}")))?;
+        let view = find(state, called).ok_or_else(|| {
+            ErrorCode::ViewNotFound.status(format!("there is no feature view {called:?}"))
+        })?;
         let place = view.features().iter().position(|each| each.name == feature);
         let feature = place.ok_or_else(|| {
-            Status::not_found(format!("view {} has no feature {feature:?}", view.name()))
+            ErrorCode::FeatureNotFound
+                .status(format!("view {} has no feature {feature:?}", view.name()))
         })?;
         let keys = self.keys_of(&view)?;
         Ok(Wanted { view, called: called.to_owned(), feature, keys })
@@ -232,7 +235,8 @@ fn of_service(state: &State, name: &str) -> Result<Arc<FeatureView>, Status> {
         state.scoring().views.of_model(&record.view, name, &version).cloned()
     };
     find(state, name).or_else(of_model).ok_or_else(|| {
-        Status::not_found(format!("feature service {name:?} is neither a view nor an active model"))
+        ErrorCode::ViewNotFound
+            .status(format!("feature service {name:?} is neither a view nor an active model"))
     })
 }
 

@@ -1,0 +1,133 @@
+//! The error codes that programs can act on. Each is declared where its error arises, with its gRPC status and with
+//! whether to retry.
+
+use tonic::metadata::{MetadataMap, MetadataValue};
+use tonic::{Code, Status};
+
+/// The response header with an error's code.
+pub const CODE_HEADER: &str = "hearth-error-code";
+/// The response header that says whether the same request can succeed later: `true` or `false`.
+pub const RETRY_HEADER: &str = "hearth-retry";
+
+macro_rules! error_codes {
+    ($($variant:ident = $name:literal, $status:ident, retry: $retry:literal;)*) => {
+        /// `docs/reference/errors.md` says what each means.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum ErrorCode {
+            $($variant),*
+        }
+
+        impl ErrorCode {
+            pub const ALL: &[Self] = &[$(Self::$variant),*];
+
+            const fn declaration(self) -> (&'static str, Code, bool) {
+                match self {
+                    $(Self::$variant => ($name, Code::$status, $retry)),*
+                }
+            }
+        }
+    };
+}
+
+error_codes! {
+    ModelNotFound = "model_not_found", NotFound, retry: false;
+    VersionNotFound = "version_not_found", NotFound, retry: false;
+    EntityNotFound = "entity_not_found", NotFound, retry: false;
+    ViewNotFound = "view_not_found", NotFound, retry: false;
+    FeatureNotFound = "feature_not_found", NotFound, retry: false;
+    DecisionNotFound = "decision_not_found", NotFound, retry: false;
+    ModelNotServing = "model_not_serving", Unavailable, retry: false;
+    ModelNotReady = "model_not_ready", Unavailable, retry: true;
+    ModelValidating = "model_validating", FailedPrecondition, retry: true;
+    ModelStepRefused = "model_step_refused", FailedPrecondition, retry: false;
+    ModelNotApplicable = "model_not_applicable", FailedPrecondition, retry: false;
+    ModelFailed = "model_failed", Internal, retry: false;
+    FeaturesMissing = "features_missing", FailedPrecondition, retry: false;
+    InvalidInput = "invalid_input", InvalidArgument, retry: false;
+    InvalidModel = "invalid_model", InvalidArgument, retry: false;
+    InvalidView = "invalid_view", InvalidArgument, retry: false;
+    InvalidEvent = "invalid_event", InvalidArgument, retry: false;
+    InvalidSubscription = "invalid_subscription", InvalidArgument, retry: false;
+    InvalidSql = "invalid_sql", InvalidArgument, retry: false;
+    ViewBackfilling = "view_backfilling", Unavailable, retry: true;
+    ViewOverBudget = "view_over_budget", FailedPrecondition, retry: false;
+    RequestTooLarge = "request_too_large", InvalidArgument, retry: false;
+    SubscriberTooSlow = "subscriber_too_slow", ResourceExhausted, retry: true;
+    Overloaded = "overloaded", ResourceExhausted, retry: true;
+    StorageFull = "storage_full", ResourceExhausted, retry: false;
+}
+
+impl ErrorCode {
+    pub const fn name(self) -> &'static str {
+        self.declaration().0
+    }
+
+    /// Whether the same request can succeed later without anybody's action.
+    pub const fn is_retryable(self) -> bool {
+        self.declaration().2
+    }
+
+    /// An error with this code.
+    pub fn status(self, message: impl Into<String>) -> Status {
+        let (name, code, is_retryable) = self.declaration();
+        let mut metadata = MetadataMap::new();
+        metadata.insert(CODE_HEADER, MetadataValue::from_static(name));
+        metadata.insert(RETRY_HEADER, retry_value(is_retryable));
+        if code == Code::Unavailable && !is_retryable {
+            metadata.insert(crate::FINAL, MetadataValue::from_static("true"));
+        }
+        Status::with_metadata(code, message, metadata)
+    }
+
+    /// The declared code of an error, if it has one.
+    pub fn of(status: &Status) -> Option<Self> {
+        let name = status.metadata().get(CODE_HEADER)?;
+        Self::ALL.iter().copied().find(|code| name == code.name())
+    }
+
+    /// Gives this code to an error that has this code's gRPC status and no code yet.
+    pub fn by_default(self, status: Status) -> Status {
+        if status.code() == self.declaration().1 && Self::of(&status).is_none() {
+            return self.status(status.message());
+        }
+        status
+    }
+}
+
+/// Whether to retry any error. Without a declared code, the gRPC status decides.
+pub fn is_retryable(status: &Status) -> bool {
+    let by_status = || match status.code() {
+        Code::Unavailable => !status.metadata().contains_key(crate::FINAL),
+        code => matches!(code, Code::DeadlineExceeded | Code::ResourceExhausted),
+    };
+    ErrorCode::of(status).map_or_else(by_status, ErrorCode::is_retryable)
+}
+
+pub fn retry_value(is_retryable: bool) -> MetadataValue<tonic::metadata::Ascii> {
+    MetadataValue::from_static(if is_retryable { "true" } else { "false" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manual_lists_every_code_as_it_is_declared() {
+        let manual =
+            include_str!("../../../../docs/reference/errors.md").replace('_', "").to_lowercase();
+        for code in ErrorCode::ALL {
+            let (name, status, is_retryable) = code.declaration();
+            let retry = if is_retryable { "yes" } else { "no" };
+            let row = format!("| `{}` | {status:?} | {retry} |", name.replace('_', ""));
+            assert!(manual.contains(&row.to_lowercase()), "{row}");
+        }
+    }
+
+    #[test]
+    fn a_default_replaces_neither_a_code_nor_a_status() {
+        let default = |status| ErrorCode::of(&ErrorCode::InvalidModel.by_default(status));
+        assert_eq!(default(Status::invalid_argument("x")), Some(ErrorCode::InvalidModel));
+        assert_eq!(default(ErrorCode::InvalidView.status("x")), Some(ErrorCode::InvalidView));
+        assert_eq!(default(Status::unavailable("x")), None);
+    }
+}
