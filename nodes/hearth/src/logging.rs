@@ -29,10 +29,11 @@ const NODES: [&str; 7] = ["doors", "hearth", "inference", "priority", "replica",
 /// What verbose levels are about beside them.
 const LIBRARIES: [&str; 5] = ["backups", "city", "raft", "sources", "warehouse"];
 /// Log targets of released programs, and where that code is now.
-const MOVED: [(&str, &str); 14] = [
+const MOVED: [(&str, &str); 15] = [
     ("doors", "server"),
     ("doors", "handlers"),
     ("doors", "ingest_api"),
+    ("doors", "live_api"),
     ("doors", "operations_api"),
     ("doors::access", "accounts_api"),
     ("server", "handlers"),

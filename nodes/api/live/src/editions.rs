@@ -159,9 +159,15 @@ impl Delivery {
             return Err(Status::failed_precondition(reason));
         }
         let title = named.report.title.of(parse_language(language)?);
+        let mut title = format!("{title} {}", local.replace('T', " "));
+        // CSV has no place for them.
+        for warning in file.warnings.iter().filter(|_| format == "csv") {
+            tracing::warn!(edition = name, warning, "a report was made from doubtful inputs");
+            title = format!("{title}; {warning}");
+        }
         Ok(Edition {
             file_name: format!("{name}-{}.{format}", local.replace(':', "")),
-            title: format!("{title} {}", local.replace('T', " ")),
+            title,
             content_type: file.content_type,
             bytes: file.bytes,
             to: to.clone(),

@@ -20,7 +20,7 @@ pub struct Figure {
     pub(crate) new_sessions: AtomicU64,
     pub(crate) messages: AtomicU64,
     /// Messages with quality of service 0, which a broker keeps for nobody.
-    pub(crate) unkept: AtomicU64,
+    pub unkept: AtomicU64,
     pub(crate) acknowledged: AtomicU64,
     pub events: AtomicU64,
     duplicates: AtomicU64,

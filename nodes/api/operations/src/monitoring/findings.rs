@@ -329,7 +329,14 @@ fn brokers(api: &OperationsApi) -> Vec<Finding> {
         let advice = "Check that the broker runs; the leader's log says why it is not connected.";
         Finding::problem("mqtt", format!("broker {} is not connected", broker.name), advice)
     });
-    away.collect()
+    let unkept = api.ingest.mqtt.iter().filter_map(|broker| {
+        let count = broker.unkept.load(std::sync::atomic::Ordering::Relaxed);
+        let summary = format!("broker {} has sent {count} messages with QoS 0", broker.name);
+        let advice =
+            "The broker drops these during an election, alarms included. Publish with QoS 1.";
+        (count > 0).then(|| Finding::warning("mqtt", summary, advice))
+    });
+    away.chain(unkept).collect()
 }
 
 fn storage_and_models(api: &OperationsApi) -> Vec<Finding> {
