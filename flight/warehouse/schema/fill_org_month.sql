@@ -1,7 +1,7 @@
 -- Fills activity_idx, rank and dormant_p of the organisations that the model `activity` has scored.
 WITH org_month AS (FROM hearth.civil.org_month),
 scored AS (
-  SELECT entity AS org_id, arg_max(score, (log_index, seq)) AS score, hearth.civil.local_day(max(ts)) AS scored_on
+  SELECT entity AS org_id, hearth.civil.newest_score(score, log_index, seq) AS score, hearth.civil.local_day(max(ts)) AS scored_on
   FROM hearth.civil.score
   WHERE model = (SELECT coalesce(arg_max(model, seq), 'activity') FROM hearth.civil.model_assignment WHERE purpose = 'activity')
     AND entity_kind = 'organisation' GROUP BY entity

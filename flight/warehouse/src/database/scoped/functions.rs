@@ -11,7 +11,8 @@ static LISTED: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
 });
 
 /// What `schema/views.sql` and the lake add.
-const OWN: [&str; 5] = ["local_day", "local_time", "near_since", "utc_time", "whole_years"];
+const OWN: [&str; 6] =
+    ["local_day", "local_time", "near_since", "newest_score", "utc_time", "whole_years"];
 
 const OF_REGIONS: [&str; 4] = ["current_region", "district_of", "in_region", "street_of"];
 
