@@ -16,6 +16,9 @@ CREATE OR REPLACE MACRO hearth.civil.local_day() AS hearth.civil.local_time(make
 -- Years lived, as an age is counted. A birth that is known to the month only is on its first day.
 CREATE OR REPLACE MACRO hearth.civil.whole_years(born, until) AS
     year(until) - year(born) - (month(until) * 32 + day(until) < month(born) * 32 + day(born))::INT;
+-- The newest score is the one that was stored last, also if its value is NULL. Within one log entry, `place` decides:
+-- `seq` of `score`, or `ts` of `risk_score`.
+CREATE OR REPLACE MACRO hearth.civil.newest_score(figure, log_index, place) AS arg_max_null(figure, (log_index, place));
 
 CREATE OR REPLACE VIEW hearth.civil.sensor_sample AS
 SELECT p.source, p.event_id, p.device_id, p.dwelling_id,
@@ -283,10 +286,12 @@ SELECT resident_key, "date" AS since,
        level1_5 AS level
 FROM hearth.civil.assessment WHERE level1_5 IS NOT NULL AND "date" IS NOT NULL;
 
--- Finding nobody at home is no visit. The dictionary classes this view itself: `met` says nothing about health.
+-- Finding nobody at home is no visit, and a department's unknown word leaves it open. Staff who write their own words
+-- have met somebody. The dictionary classes this view itself: `met` says nothing about health.
 CREATE OR REPLACE VIEW hearth.civil.v_visit AS
 SELECT visit_id, resident_key, tier, due, done_ts, worker, finding,
-       done_ts IS NOT NULL AND finding IS DISTINCT FROM 'not_at_home' AS met
+       done_ts IS NOT NULL AND CASE WHEN finding = 'not_at_home' THEN false
+           WHEN coalesce(finding, '') IN ('', 'well', 'needs_help') OR src_dept = 'field_work' THEN true END AS met
 FROM hearth.civil.visit;
 
 -- The name is the register's, else that of the newest text that came into force.
@@ -311,14 +316,17 @@ FROM hearth.civil.entitlement;
 
 CREATE OR REPLACE MACRO hearth.internal.has_ended(state) AS
     coalesce(state IN ('ended', 'expired', 'stopped', 'closed', 'cancelled', 'revoked', 'withdrawn'), false);
--- Some departments send the state of a payment, others its time.
-CREATE OR REPLACE MACRO hearth.internal.is_paid(state, paid_ts) AS paid_ts IS NOT NULL OR state IS NOT DISTINCT FROM 'paid';
+-- Some departments send the state of a payment, others its time. An unknown state leaves it open.
+CREATE OR REPLACE MACRO hearth.internal.is_paid(state, paid_ts) AS CASE
+    WHEN state = 'paid' THEN true WHEN state IN ('unpaid', 'refused', 'rejected') THEN false
+    WHEN coalesce(state, '') IN ('', 'review', 'granted', 'approved') OR hearth.internal.has_ended(state)
+        THEN paid_ts IS NOT NULL END;
 
 -- A grant that the register has, or that was decided here.
 CREATE OR REPLACE VIEW hearth.civil.v_grant AS
 SELECT resident_key, policy_id, bool_or(is_paid) AS is_paid
 FROM (
-    SELECT resident_key, policy_id, hearth.internal.is_paid(state, paid_ts) AND coalesce(state = 'paid', true) AS is_paid
+    SELECT resident_key, policy_id, coalesce(state = 'paid', paid_ts IS NOT NULL) AS is_paid
     FROM hearth.civil.subsidy WHERE NOT hearth.internal.has_ended(state)
     UNION ALL
     SELECT arg_max(resident_key, seq), policy_id, arg_max(to_state, seq) = 'granted' FROM hearth.civil.benefit_claim
@@ -497,9 +505,10 @@ QUALIFY row_number() OVER (PARTITION BY c.alert_id
     ORDER BY coalesce(s.entity IN (c.resident_key, c.dwelling_id), false) DESC, s.score DESC) = 1;
 
 CREATE OR REPLACE VIEW hearth.civil.v_indicators AS
-SELECT resident_key, model AS name, p AS "value", band, model, ver AS version, coverage FROM (
-    SELECT * FROM hearth.civil.risk_score
-    QUALIFY row_number() OVER (PARTITION BY resident_key, model ORDER BY log_index DESC, ts DESC) = 1)
+SELECT resident_key, model AS name, hearth.civil.newest_score(p, log_index, ts) AS "value",
+       hearth.civil.newest_score(band, log_index, ts) AS band, model,
+       hearth.civil.newest_score(ver, log_index, ts) AS version, hearth.civil.newest_score(coverage, log_index, ts) AS coverage
+FROM hearth.civil.risk_score GROUP BY resident_key, model
 UNION ALL
 SELECT r.resident_key, 'hardship', h.idx, h.verified_state, NULL, NULL, NULL
 FROM hearth.civil.resident r JOIN hearth.civil.hardship h USING (household_id)
@@ -551,6 +560,7 @@ UNION ALL
 SELECT s.resident_key, 'subsidy', NULL, s.policy_id || ': ' || s.match, s.grant_id
 FROM hearth.civil.subsidy s ANTI JOIN over USING (policy_id)
 WHERE s.match IN ('full', 'partial') AND s.paid_ts IS NULL AND NOT hearth.internal.has_ended(s.state)
+  AND s.state IS DISTINCT FROM 'granted'
 UNION ALL
 SELECT o.resident_key, 'device', v.last_seen, v.kind || ': ' || v.health, v.device_id
 FROM hearth.civil.device v

@@ -67,6 +67,15 @@ pub(crate) fn update(state: &mut State, at: At) {
     }
 }
 
+/// The values of `subsidy.match` and `subsidy.missing`.
+pub(crate) fn match_of(outcome: Outcome) -> (&'static str, Vec<String>) {
+    match outcome {
+        Outcome::Full { .. } => ("full", Vec::new()),
+        Outcome::Partial(missing) => ("partial", missing.into_iter().map(|it| it.fact).collect()),
+        Outcome::None => ("none", Vec::new()),
+    }
+}
+
 /// A claim in the columns and codes of `subsidy`. Once it is decided, `match` and `missing` stay as they were.
 fn claim_row(state: &State, claim: &Claim) -> Vec<Cell> {
     let previous = state.rows().get(CLAIM.name, claim.id.as_bytes());
@@ -93,14 +102,12 @@ fn claim_row(state: &State, claim: &Claim) -> Vec<Cell> {
     let standing = claim.acts.iter().filter(|act| act.annulled.is_none());
     if claim.state == ClaimState::Waiting {
         let assessment = state.answers().today((&claim.policy, &claim.resident), &claim.facts);
-        let (matched, missing, amount) = match assessment.map(|it| it.answer.outcome) {
-            Some(Outcome::Full { fen }) => ("full", Vec::new(), Cell::Int(fen)),
-            Some(Outcome::Partial(missing)) => ("partial", missing, Cell::Null),
-            // No assessment: no version of the policy is in force this month.
-            Some(Outcome::None) | None => ("none", Vec::new(), Cell::Null),
-        };
+        // No assessment: no version of the policy is in force this month.
+        let outcome = assessment.map_or(Outcome::None, |it| it.answer.outcome);
+        let amount = if let Outcome::Full { fen } = outcome { Cell::Int(fen) } else { Cell::Null };
+        let (matched, missing) = match_of(outcome);
         set("match", Cell::text(matched));
-        set("missing", Cell::Texts(missing.into_iter().map(|it| it.fact).collect()));
+        set("missing", Cell::Texts(missing));
         set("amount_fen", amount);
     } else if let Some(rate) = standing.rev().find_map(|act| act.rates.last()) {
         set("amount_fen", Cell::Int(rate.fen));

@@ -101,7 +101,6 @@ impl Level {
             && (self >= Self::ATTRIBUTION || !extends_registers(command, self))
             && (self >= Self::IMPORTS || !names_table_from(command, "address"))
             && (self >= Self::DEVICES || !names_table_from(command, "rescue_note"))
-            && (self >= Self::DEVICES || !names_table_from(command, "former_home"))
             && (self >= Self::ATTRIBUTION || !needs_pauses(command))
             && (self >= Self::ATTRIBUTION || !withdraws_under_policy(command))
             && (self >= Self::BENEFITS || !extends_subsidies(command))

@@ -75,6 +75,7 @@ pub use retention::{Hold, HoldScope, Retention, RetentionStep};
 pub use scores::{Affected, Cursor, Touch};
 pub use snapshot::FrozenState;
 pub use subsidies::casework::{CASE_STEPS_MAX, files as stored_files, rehearse};
+pub use subsidies::outlook::{Amounts, Outlook};
 pub use subsidies::standing::{claim_standing, next_list};
 pub use subsidies::{Answers, SetBy, SettingChange, Settings, Subsidies, claim_month};
 pub use unknown_devices::{UNKNOWN_DEVICES_MAX, unknown_devices};

@@ -14,14 +14,19 @@ registered AS MATERIALIZED (
     count(*) AS people
   FROM person GROUP BY ALL
 ),
--- A census cohort is spread evenly over its ages, and over the streets as their registered residents are.
+-- A census cohort is spread over its ages as a stationary population is, and over the streets as their registered
+-- residents are.
+surviving AS (
+  SELECT age AS years, exp(-sum(avg(last_hazard)) OVER (ORDER BY age)) AS share FROM schedule GROUP BY age
+),
 census AS MATERIALIZED (
   SELECT years, CASE WHEN count(*) = 1 THEN sum(people) ELSE error('census has an age twice') END AS people FROM (
-    SELECT unnest(range(n[1], n[2] + 1)) AS years, n[3] / (n[2] - n[1] + 1) AS people FROM (
+    SELECT years, n[3] * share / sum(share) OVER (PARTITION BY n) AS people FROM (
       SELECT TRY_CAST(regexp_split_to_array(part, '[-:：]') AS BIGINT[]) AS given,
         CASE WHEN len(given) = 3 AND given[2] BETWEEN given[1] AND 100 AND given[3] >= 0 THEN given
           ELSE error('write census as 50-54:31200,55-59:29800, with ages up to 100') END AS n
-      FROM (SELECT unnest(regexp_extract_all($census::VARCHAR, '[^,，;； ]+')) AS part)))
+      FROM (SELECT unnest(regexp_extract_all($census::VARCHAR, '[^,，;； ]+')) AS part))
+    JOIN surviving ON years BETWEEN n[1] AND n[2])
   GROUP BY years
 ),
 tally AS MATERIALIZED (

@@ -53,7 +53,8 @@ fn visits(state: &State, rows: Vec<Vec<Cell>>) -> impl Iterator<Item = NextActio
 /// A grant that matches and was never paid.
 fn waiting(row: &[Cell]) -> Option<NextAction> {
     let matches = matches!(text("subsidy", row, "match"), Some("full" | "partial"));
-    (matches && time("subsidy", row, "paid_ts").is_none()).then(|| NextAction {
+    let is_open = text("subsidy", row, "state") != Some("granted");
+    (matches && is_open && time("subsidy", row, "paid_ts").is_none()).then(|| NextAction {
         action: "subsidy".to_owned(),
         due_us: None,
         what: text("subsidy", row, "policy_id").map(str::to_owned),

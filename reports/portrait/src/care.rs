@@ -55,7 +55,7 @@ pub(crate) fn of(state: &State, in_force: &InForce<'_>, resident: &str) -> Care 
     let minutes = is_whole.then(|| minutes.sum::<f64>());
     let met_us = newest("visit", 0).into_iter().find_map(|(at_us, key)| {
         let row = state.rows().get("visit", key.as_bytes())?;
-        (text("visit", &row, "finding") != Some("not_at_home")).then_some(at_us)
+        crate::visit_rule::has_met(&row).then_some(at_us)
     });
     let visited =
         met_us.map(|at_us| (i64::from(in_force.today()) - state.zone().day(at_us)) as f64);

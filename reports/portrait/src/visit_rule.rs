@@ -13,9 +13,19 @@ fn day_done(state: &State, visit: &Row) -> Option<i32> {
         .filter(|day| *day <= state.today())
 }
 
+/// The same as `v_visit.met`. A department's unknown word may mean that nobody was there; staff who write their own
+/// words have chosen them instead of `not_at_home`.
+pub(crate) fn has_met(visit: &Row) -> bool {
+    match text("visit", visit, "finding") {
+        None | Some("" | "well" | "needs_help") => true,
+        Some("not_at_home") => false,
+        Some(_) => text("visit", visit, "src_dept") == Some("field_work"),
+    }
+}
+
 /// The day of the last visit that met the person. It settles the visits that were planned up to then.
 pub(crate) fn last_seen(state: &State, visits: &[Row]) -> Option<i32> {
-    let met = visits.iter().filter(|row| text("visit", row, "finding") != Some("not_at_home"));
+    let met = visits.iter().filter(|row| has_met(row));
     met.filter_map(|row| day_done(state, row)).max()
 }
 

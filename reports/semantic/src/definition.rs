@@ -45,8 +45,24 @@ pub struct Fact {
     pub complete: bool,
     pub optional: Vec<String>,
     pub coverage: BTreeMap<String, String>,
+    pub lists: Option<Lists>,
     #[serde(skip)]
     pub file: String,
+}
+
+/// Says that a fact's rows come in lists, so that a month or a street without any is unknown.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Lists {
+    /// The value of `list_coverage.table_name`.
+    pub table: String,
+    /// The column that names the benefit, where each has lists of its own.
+    pub benefit: Option<String>,
+    /// Its rows are so rare that a street without any has none.
+    #[serde(default)]
+    pub sparse: bool,
+    /// A query for what else is covered, with the columns `month`, `region` and `benefit` of `list_coverage`.
+    pub also: Option<String>,
 }
 
 impl Fact {

@@ -84,7 +84,7 @@ impl Model {
             "`stale_after_days` needs `time`, `day` or `updated`",
         )?;
         Sources::new(self).add(name)?;
-        for sql in fact.start_queries() {
+        for sql in fact.start_queries().chain(fact.lists.iter().flat_map(|it| &it.also)) {
             Sources::new(self).query(sql)?;
         }
         require(

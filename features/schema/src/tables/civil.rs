@@ -149,6 +149,8 @@ tables! {
     History check_in [2] { alert_id Text, seq Int, resident_key Text, dwelling_id Text, kind Text, model Text, version Text, event_ts Time, asked_ts Time, ts Time, result Text, late Bool, actor Text, via Text, log_index Int }
     History check_in_sample [3] { alert_id Text, device_id Text, ts Time, resident_key Text, dwelling_id Text, offsets_us Ints, x Ints, y Ints, z Ints, recv_ts Time, log_index Int }
     Reference former_home [2] { resident_key Text, dwelling_id Text, moved_on Date, src_dept Text, as_of Time }
+    Reference list_coverage [5] { table_name Text, month Text, region Text, benefit Text, list Text, covered Bool, stray_rows Int, left_out Int, src_dept Text, as_of Time }
+    Reference listed_amount [2] { resident_key Text, benefit Text, month Text, amount_fen Int, src_dept Text, as_of Time }
 }
 
 /// Positions in the table `score`.

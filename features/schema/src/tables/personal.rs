@@ -104,6 +104,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("visit", OWN, Fate::Erase),
     ("absence", OWN, Fate::Erase),
     ("former_home", OWN, Fate::Erase),
+    ("listed_amount", OWN, Fate::Erase),
     ("task", OWN, Fate::Erase),
     ("rescue_note", OWN, Fate::Erase),
     ("check_in", OWN, Fate::Erase),
@@ -323,7 +324,7 @@ mod tests {
         organisation_place region_outline region_path region_successor \
         org_month cemetery model_registry report_catalog metric_def linkage_policy time_zone
         model_version model_history model_assignment \
-        model_validation model_shadow feature_view report_edition lake_file site_table event_kind erased_entry";
+        model_validation model_shadow feature_view report_edition lake_file site_table event_kind erased_entry list_coverage";
 
     #[test]
     fn every_table_says_what_an_erasure_does_to_it() {

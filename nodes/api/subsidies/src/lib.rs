@@ -24,6 +24,7 @@ mod fast_track;
 mod files;
 mod letters;
 mod list_answers;
+mod listed_amounts;
 mod meals;
 mod papers;
 mod payouts;

@@ -10,6 +10,8 @@ use serde_json::{Value, json};
 
 /// More of the absent are in the JSON.
 const ABSENT_SHOWN: usize = 50;
+/// For each kind of consequence.
+const PEOPLE_SHOWN: usize = 20;
 
 fn kind(plan: &Plan) -> &str {
     plan.table.as_deref().unwrap_or(plan.kind.name())
@@ -55,12 +57,18 @@ pub(super) fn plan(plan: &Plan, format: Format) {
         let line =
             format!("plan {}: {} of {}{snapshot}{datum}", plan.name, kind(plan), plan.department);
         println!("{}", on_a_line(&line));
+        let settings = [("a row is identified by", &plan.key), ("it covers", &plan.covers)];
+        for (what, values) in settings.iter().filter(|it| !it.1.is_empty()) {
+            println!("{what} {}", on_a_line(&values.join(", ")));
+        }
     }
     let columns = plan.columns.iter().map(|column| {
         let target = match &column.target {
             Target::Ignored => "(ignored)".to_owned(),
             Target::Unknown => "(unknown: left out)".to_owned(),
-            target => target.to_string(),
+            target => {
+                column.unit.iter().fold(target.to_string(), |it, unit| format!("{it}, in {unit}"))
+            }
         };
         let words = column
             .words
@@ -79,7 +87,7 @@ pub(super) fn plan_list(plans: &[ImportPlan], format: Format) -> anyhow::Result<
     print_table!(format, for plan in plans?.into_iter() => {
         name,
         kind: kind(&plan),
-        title, department, snapshot,
+        title, department, snapshot, version,
     });
     Ok(())
 }
@@ -123,7 +131,7 @@ struct Section {
     rows: Vec<Vec<Value>>,
 }
 
-fn sections(receipt: &ImportReceipt) -> [Section; 3] {
+fn sections(receipt: &ImportReceipt) -> [Section; 6] {
     let lists = receipt.lists.iter().map(|it| {
         let day = (it.as_of_us != 0).then(|| day_text(it.as_of_us));
         let mut row = cells(json!([it.source, it.plan, it.department, day]));
@@ -137,6 +145,17 @@ fn sections(receipt: &ImportReceipt) -> [Section; 3] {
         let name = shown(&it.hidden, "name_mask", it.name_mask.as_str());
         vec![json!(it.plan), shown(&it.hidden, "key", it.key.as_str()), name]
     });
+    let yuan = |fen: Option<i64>| json!(fen.map(|it| it as f64 / 100.0));
+    let consequences = receipt.consequences.iter().map(|it| {
+        let text = |field, value: &str| shown(&it.hidden, field, value);
+        let who = [json!(it.kind), text("key", &it.key), text("name_mask", &it.name_mask)];
+        [who, [text("policy_id", &it.policy_id), yuan(it.before_fen), yuan(it.after_fen)]].concat()
+    });
+    let totals = receipt
+        .consequence_totals
+        .iter()
+        .map(|it| cells(json!([it.kind, it.people, yuan(Some(it.fen).filter(|fen| *fen != 0))])));
+    let words = receipt.new_words.iter().map(|it| cells(json!([it.subject, it.choices.join(" ")])));
     [
         Section {
             name: "lists",
@@ -163,6 +182,17 @@ fn sections(receipt: &ImportReceipt) -> [Section; 3] {
             headings: &["absent_from", "key", "name"],
             rows: absent.collect(),
         },
+        Section {
+            name: "consequences",
+            headings: &["consequence", "key", "name", "policy", "yuan_before", "yuan_after"],
+            rows: consequences.collect(),
+        },
+        Section {
+            name: "consequence_totals",
+            headings: &["consequence", "people", "yuan_a_month"],
+            rows: totals.collect(),
+        },
+        Section { name: "new_words", headings: &["new_word", "can_mean"], rows: words.collect() },
     ]
 }
 
@@ -186,7 +216,7 @@ pub(super) fn receipt_json(receipt: &ImportReceipt) -> Value {
 }
 
 pub(super) fn receipt(receipt: &ImportReceipt, format: Format) {
-    let [lists, tables, mut absent] = sections(receipt);
+    let [lists, tables, mut absent, mut people, sums, words] = sections(receipt);
     match format {
         Format::Json => println!("{}", receipt_json(receipt)),
         Format::Csv | Format::RawCsv => {
@@ -195,9 +225,19 @@ pub(super) fn receipt(receipt: &ImportReceipt, format: Format) {
         }
         Format::Table => {
             absent.rows.truncate(ABSENT_SHOWN);
-            for section in [lists, tables, absent].iter().filter(|it| !it.rows.is_empty()) {
+            let kinds = people.rows.chunk_by(|one, next| one[0] == next[0]);
+            people.rows = kinds.flat_map(|it| it.iter().take(PEOPLE_SHOWN).cloned()).collect();
+            let has_more = people.rows.len() < receipt.consequences.len();
+            for section in
+                [lists, tables, absent, people, sums, words].iter().filter(|it| !it.rows.is_empty())
+            {
                 print_rows(format, section.headings, &section.rows);
                 println!();
+            }
+            if has_more {
+                println!(
+                    "more people are affected: --check --format json names up to 1,000 of each kind"
+                );
             }
             if receipt.absent.len() > ABSENT_SHOWN {
                 println!("more are absent: --check --format json names up to 1,000");

@@ -21,7 +21,7 @@ pub(super) struct UploadArgs {
     /// Lists (.csv, .txt, .xlsx, .xls, .geojson) or folders of them, in any order
     #[arg(value_name = "FILE", required = true)]
     paths: Vec<PathBuf>,
-    /// Shows the plans and what would change, and changes nothing
+    /// Changes nothing, and shows the plans, who would die or leave, whose money and monitoring would change, and new words
     #[arg(long)]
     check: bool,
     /// The day on which the lists held [default: the day or month in each title or file name, else today]
@@ -45,6 +45,12 @@ pub(super) struct UploadArgs {
     /// The plan's name, to keep apart lists that look alike [default: recognised]
     #[arg(long)]
     plan: Option<String>,
+    /// The streets that the lists cover even where they have no row, or all; kept with their plans [default: rows]
+    #[arg(long, value_name = "STREET,…")]
+    covers: Option<String>,
+    /// The months that the lists are about, like 2026-10,2026-11 [default: those in each title, else those of the rows]
+    #[arg(long, value_name = "MONTH,…")]
+    months: Option<String>,
     /// Answers a question, sets what a column becomes, or translates a word: 证件=number, 备注=ignore, 评价:还行=3; may be repeated
     #[arg(long = "answer", value_name = "KEY=CHOICE")]
     answers: Vec<String>,
@@ -75,7 +81,13 @@ impl Outcome {
 
 impl UploadArgs {
     fn options(&self) -> ImportOptions {
-        let flags = [("datum", &self.datum), ("kind", &self.kind), ("plan", &self.plan)];
+        let flags = [
+            ("datum", &self.datum),
+            ("kind", &self.kind),
+            ("plan", &self.plan),
+            ("covers", &self.covers),
+            ("months", &self.months),
+        ];
         let flags = flags.iter().filter_map(|(key, it)| Some(format!("{key}={}", it.as_ref()?)));
         ImportOptions {
             check: self.check,
@@ -100,6 +112,13 @@ impl UploadArgs {
                 continue;
             };
             let returned = self.report(&outcome, receipt, format)?;
+            if is_interactive() && !receipt.new_words.is_empty() {
+                let answers = translate(&receipt.new_words)?;
+                if !answers.is_empty() {
+                    options.answers.extend(answers);
+                    continue;
+                }
+            }
             let open = receipt.lists.iter().filter(|list| list.needs_confirmation);
             let absent: u64 = open.map(|list| list.absent).sum();
             if absent > 0 && !self.check {
@@ -115,6 +134,10 @@ impl UploadArgs {
             }
             let rejected: u64 = receipt.lists.iter().map(|list| list.rejected).sum();
             let advice = match returned {
+                _ if !receipt.new_words.is_empty() => {
+                    "say once what each new word means, with --answer, and import the list again"
+                        .to_owned()
+                }
                 Some(path) => format!("correct them in {}, and import that", path.display()),
                 None => "--rejected FILE writes them to a workbook".to_owned(),
             };
@@ -217,14 +240,33 @@ fn answer(plans: &[ImportPlan]) -> anyhow::Result<String> {
         );
     }
     eprintln!("{}: {}", on_a_line(source), on_a_line(text));
+    loop {
+        if let Some(choice) = choose(choices)? {
+            return Ok(format!("{subject}={choice}"));
+        }
+    }
+}
+
+/// `None` for an empty line.
+fn choose(choices: &[String]) -> anyhow::Result<Option<&String>> {
     for (number, choice) in (1_usize..).zip(choices) {
         eprintln!("  {number}  {}", on_a_line(choice));
     }
     loop {
         let typed = prompt("Your choice: ")?;
-        let mut numbered = (1_usize..).zip(choices);
-        if let Some((_, choice)) = numbered.find(|it| typed.parse() == Ok(it.0) || *it.1 == typed) {
-            return Ok(format!("{subject}={choice}"));
+        let found = (1_usize..).zip(choices).find(|it| typed.parse() == Ok(it.0) || *it.1 == typed);
+        if found.is_some() || typed.is_empty() {
+            return Ok(found.map(|it| it.1));
         }
     }
+}
+
+/// Asks for the meaning of each new word. An empty line leaves the word unknown.
+fn translate(words: &[ImportQuestion]) -> anyhow::Result<Vec<String>> {
+    let mut answers = Vec::new();
+    for ImportQuestion { subject, text, choices } in words {
+        eprintln!("{} (Enter leaves it unknown)", on_a_line(text));
+        answers.extend(choose(choices)?.map(|choice| format!("{subject}={choice}")));
+    }
+    Ok(answers)
 }

@@ -7,6 +7,7 @@ use clap::Args;
 use client::Client;
 use client::rpc;
 use proto::hearth::{BatchReview, ListBatchesRequest, PayoutBatch, ReviewBatchRequest};
+use std::io::IsTerminal as _;
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 #[group(multiple = false)]
@@ -77,8 +78,20 @@ pub(super) async fn review(
         name: it.name_mask, account: it.account_mask, exceptions: it.exceptions.join(" "),
         changes: it.changes.join(" "),
     });
+    // A review that is saved for the approver keeps its summary of exceptions.
+    let is_saved = matches!(format, Format::Table) && !std::io::stdout().is_terminal();
     for total in totals {
-        eprintln!("{} {}: {} lines, {} yuan", total.kind, total.name, total.lines, yuan(total.fen));
+        let line = format!(
+            "{} {}: {} lines, {} yuan",
+            total.kind,
+            total.name,
+            total.lines,
+            yuan(total.fen)
+        );
+        if is_saved && total.kind == "exception" {
+            println!("{line}");
+        }
+        eprintln!("{line}");
     }
     for warning in warnings {
         eprintln!("warning: {warning}");

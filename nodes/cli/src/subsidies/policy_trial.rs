@@ -82,15 +82,15 @@ pub(crate) fn print(result: &str, remote: &Remote) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Counts of under ten people are not shown.
+/// A count is hidden if it is under ten, or if it would reveal such a count.
 fn row(by: &str, group: &Value) -> Vec<Value> {
-    let few = || json!("<10");
+    let hidden = || json!("hidden");
     let part = |name: &str| match group.get(name).filter(|of| !of.is_null()) {
         Some(of) => [json!(fen(of, "people")), json!(yuan(fen(of, "fen")))],
-        None => [few(), json!("")],
+        None => [hidden(), json!("")],
     };
     let people =
-        group.get("people").filter(|people| !people.is_null()).cloned().unwrap_or_else(few);
+        group.get("people").filter(|people| !people.is_null()).cloned().unwrap_or_else(hidden);
     let name = group.get("name").cloned().unwrap_or_default();
     let [gain, gain_yuan] = part("gain");
     let [lose, lose_yuan] = part("lose");

@@ -1,6 +1,7 @@
 //! The day of a whole file, as its name or its title has it.
 
 use schema::dictionary::plain;
+use std::ops::RangeInclusive;
 
 /// Words behind which a title says since when the rows hold. Any other day in it may be that of printing.
 const SINCE: [&str; 2] = ["截至", "截止"];
@@ -51,6 +52,8 @@ pub fn day_in(text: &str) -> Option<String> {
         text[left.0 + left.1.len()..right.0].trim().chars().count() <= 1
     };
     let in_three = digits.windows(3).filter_map(|parts| match parts {
+        // `2026年1-11月` is a range of months.
+        [_, _, last] if text[last.0 + last.1.len()..].trim_start().starts_with('月') => None,
         [year, month, last] if one_between(year, month) && one_between(month, last) => {
             day(year.1, month.1, last.1)
         }
@@ -87,6 +90,34 @@ pub fn month_end_in(text: &str) -> Option<String> {
                 .filter(|_| !is_bound && year >= "2015")
         });
     months.next().filter(|first| months.all(|it| it == *first))
+}
+
+/// The last day of each month that a title names: `2026年9月`, `2026年1-9月`, `2026年7月至9月`, `2026年第三季度`.
+pub fn month_ends_in(text: &str) -> Vec<String> {
+    let plain = plain(text).replace(' ', "");
+    let range = plain.match_indices('年').find_map(|(at, _)| {
+        let (year, behind) = (plain.get(at.checked_sub(4)?..at)?, &plain[at + '年'.len_utf8()..]);
+        Some((year, quarter_at(behind).or_else(|| range_at(behind))?))
+    });
+    match range {
+        Some((year, months)) => {
+            months.filter_map(|month| month_end_in(&format!("{year}年{month}月"))).collect()
+        }
+        None => month_end_in(text).into_iter().collect(),
+    }
+}
+
+fn quarter_at(text: &str) -> Option<RangeInclusive<usize>> {
+    let number = text.trim_start_matches('第').split_once("季度")?.0;
+    let at = ["一", "二", "三", "四", "1", "2", "3", "4"].iter().position(|it| *it == number)? % 4;
+    Some(3 * at + 1..=3 * at + 3)
+}
+
+fn range_at(text: &str) -> Option<RangeInclusive<usize>> {
+    let (first, last) = text.split_once(['-', '—', '~', '至', '到'])?;
+    let first = first.trim_end_matches('月').parse().ok()?;
+    let last = last.split_once('月')?.0.parse().ok()?;
+    (1 <= first && first < last && last <= 12).then_some(first..=last)
 }
 
 fn day(year: &str, month: &str, day: &str) -> Option<String> {
@@ -134,6 +165,16 @@ mod tests {
         ] {
             assert_eq!(month_end_in(name), None, "{name}");
         }
+    }
+
+    #[test]
+    fn a_range_of_months_is_no_day() {
+        for title in ["2026年7-9月发放表", "2026年7月至9月", "2026年第三季度", "2026 年 3 季度"]
+        {
+            assert_eq!(day_in(title), None, "{title}");
+            assert_eq!(month_ends_in(title), ["2026-07-31", "2026-08-31", "2026-09-30"], "{title}");
+        }
+        assert_eq!(month_ends_in("2026年9月"), ["2026-09-30"]);
     }
 
     #[test]

@@ -17,8 +17,8 @@ pub struct Options {
     pub department: Option<String>,
     pub snapshot: Option<bool>,
     pub datum: Option<String>,
-    /// `HEADING=TARGET`, `TARGET=HEADING`, `HEADING:WORD=WORD`, `kind=`, `datum=` or `plan=`. A key that begins with `FILE:` holds for
-    /// that file only.
+    /// `HEADING=TARGET`, `TARGET=HEADING`, `HEADING:WORD=WORD`, `kind=`, `datum=`, `plan=`, `key=`, `unit=`, `covers=`
+    /// or `months=`. A key that begins with `FILE:` holds for that file only.
     pub answers: Vec<(String, String)>,
 }
 

@@ -207,7 +207,9 @@ impl<'a> Candidate<'a> {
         if self.missing().is_some() || self.is_refuted(roster) {
             return None;
         }
-        let read = |it: &Self| it.targets.iter().filter(|target| target.is_read()).count();
+        // Lists of many kinds state amounts.
+        let counts = |target: &&Target| target.is_read() && **target != Target::listed_amount();
+        let read = |it: &Self| it.targets.iter().filter(counts).count();
         let is_titled = self.kind.list.titles.found_in(title).is_some();
         let titled = usize::from(is_titled);
         let bonus = match self.kind.list_kind() {

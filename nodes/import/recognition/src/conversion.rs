@@ -12,8 +12,11 @@ const FEN: &str = "0.01 CNY";
 pub enum Conversion {
     Unchanged,
     Unit(Factor),
-    /// A yearly amount for a monthly column.
-    Twelfth,
+    /// An income in units of so many yuan, for so many months.
+    Income {
+        yuan: u32,
+        months: u8,
+    },
     /// A yes stands for this code, and a no for none.
     Flag(&'static str),
 }
@@ -24,9 +27,37 @@ pub fn money_unit(heading: &str) -> Option<&'static str> {
     ["万元", "千元", "元"].into_iter().find(|it| heading.contains(it)).or(is_fen.then_some("分"))
 }
 
+/// The unit of money in a remark like `单位：万元、人` or `金额单位：元/年`.
+pub(crate) fn stated_unit(text: &str) -> Option<String> {
+    let values = text.split("单位:").skip(1).filter_map(|it| it.split('\t').next());
+    let mut words = values.flat_map(|it| it.split(['、', ',', '，', ' ', ')', '）', ';', '；']));
+    words.find(|it| is_money_unit(it)).map(str::to_owned)
+}
+
+pub(crate) fn is_money_unit(text: &str) -> bool {
+    ["元", "千元", "万元"].contains(&text.split('/').next().unwrap_or_default())
+}
+
+fn is_income(target: &Target) -> bool {
+    *target == Target::column("household", "income_pc")
+}
+
 impl PlannedColumn {
     pub fn conversion(&self) -> Conversion {
-        Conversion::of(&self.heading, &self.target).unwrap_or(Conversion::Unchanged)
+        let (heading, target) = (&self.heading, &self.target);
+        let is_money = is_income(target)
+            || target.described().is_some_and(|it| it.unit.as_deref() == Some(FEN));
+        let unit = self.unit.as_deref().filter(|_| {
+            is_money && money_unit(heading).is_none() && !key(heading).ends_with("fen")
+        });
+        let heading = match unit {
+            Some(unit) if heading.contains(['月', '年']) => {
+                format!("{heading}（{}）", money_unit(unit).unwrap_or(unit))
+            }
+            Some(unit) => format!("{heading}（{unit}）"),
+            None => heading.clone(),
+        };
+        Conversion::of(&heading, target).unwrap_or(Conversion::Unchanged)
     }
 }
 
@@ -42,8 +73,12 @@ impl Conversion {
             return Some(Self::Unchanged);
         };
         let (_, stated) = split_brackets(heading);
-        if heading.contains('年') && *target == Target::column("household", "income_pc") {
-            return (!heading.contains(['月', '万', '半'])).then_some(Self::Twelfth);
+        if is_income(target) && heading.contains(['年', '万', '千']) {
+            let yuan =
+                [('万', 10_000), ('千', 1_000)].into_iter().find(|it| heading.contains(it.0));
+            let months = if heading.contains('年') { 12 } else { 1 };
+            let is_clear = months == 1 || !heading.contains(['月', '半']);
+            return is_clear.then_some(Self::Income { yuan: yuan.map_or(1, |it| it.1), months });
         }
         let factor = stated.split([':', '/']).find_map(|it| Factor::between(it, wanted).ok());
         // Offices write money in yuan.
@@ -67,9 +102,11 @@ impl Conversion {
                 let converted = factor.apply(number.trim_start_matches(['¥', '￥']));
                 converted.unwrap_or_else(|| format!("{cell} (no plain number)")).into()
             }
-            Self::Twelfth => {
-                let yearly = cell.trim_end_matches('元').parse::<f64>();
-                yearly.map_or(cell.into(), |it| format!("{:.2}", it / 12.0).into())
+            Self::Income { yuan, months } => {
+                let (number, yuan) = cell.strip_suffix('元').map_or((cell, yuan), |it| (it, 1));
+                let monthly =
+                    number.parse().map(|it: f64| it * f64::from(yuan) / f64::from(months));
+                monthly.map_or(cell.into(), |it| format!("{it:.2}").into())
             }
             Self::Flag(code) => {
                 schema::dictionary::truth(cell).map_or(cell, |it| if it { code } else { "" }).into()

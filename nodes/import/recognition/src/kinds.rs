@@ -1,7 +1,7 @@
 //! Everything that a table can be: a kind of list, a register, or a table of the site's own.
 
 use crate::words::{List, WORDS, WordList, key, split_brackets, unnumbered};
-use crate::{ContactField, Conversion, ListKind, Target};
+use crate::{ContactField, Conversion, ListKind, PaymentColumn, PaymentList, Target};
 use schema::site::{self, Site, SiteTable};
 use schema::table::{Mode, Table};
 use schema::{civil, dictionary};
@@ -104,6 +104,12 @@ impl Kind {
                 kind.add_column(table.name, column.name);
             }
         }
+        if matches!(list.kind, Some(ListKind::Assistance | ListKind::Disability)) {
+            let amounts = &WORDS.payments[&PaymentList::Recipients][&PaymentColumn::Amount];
+            for (rank, word) in amounts.iter().enumerate() {
+                kind.add(word, &Target::listed_amount(), rank);
+            }
+        }
         for flag in &WORDS.flag {
             if kind.reads(&flag.target) {
                 flag.headings.iter().for_each(|word| kind.add(word, &flag.target, FLAG));
@@ -138,6 +144,7 @@ impl Kind {
             kind.list.titles.0.extend_from_slice(&more.titles.0);
             kind.list.headings.0.splice(0..0, more.headings.0.clone());
             kind.list.marks.clone_from(&more.marks);
+            kind.list.key.clone_from(&more.key);
         }
         kind.add_groups();
         kind

@@ -11,6 +11,7 @@ mod payments;
 mod plan;
 mod read;
 mod recognise;
+mod settings;
 mod standing;
 mod table;
 mod unread;

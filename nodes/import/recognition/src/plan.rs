@@ -1,6 +1,6 @@
 //! What a list is, and what each of its columns becomes.
 
-use crate::words::{WORDS, key};
+use crate::words::{WORDS, WordList, key};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -173,17 +173,36 @@ impl Target {
         code(word).or_else(|| code(self.keyword_in(word)?))
     }
 
-    /// The one value of this column that a text stands for, or that a longer one names: 烟感 in 独立式烟感.
+    /// The value of this column that a text stands for although it is no code. Only a device's name may say more,
+    /// like 独立式烟感.
     pub fn keyword_in(&self, text: &str) -> Option<&'static str> {
-        let same =
-            WORDS.values.get(self).and_then(|words| words.pairs().find(|it| it.0 == key(text)));
+        let text = key(text);
+        let same = WORDS.values.get(self).and_then(|words| words.pairs().find(|it| it.0 == text));
         if let Some((_, value)) = same {
             return Some(value);
         }
-        let (keywords, text) = (WORDS.keywords.get(self)?, key(text));
-        let mut values = keywords.pairs().filter(|it| text.contains(it.0)).map(|it| it.1);
-        let first = values.next().filter(|_| WORDS.negations.found_in(&text).is_none())?;
-        values.all(|it| it == first).then_some(first)
+        let all = WORDS.keywords.values().flat_map(WordList::pairs);
+        let rest = || all.fold(text.replace("残疾", ""), |text, it| text.replace(it.0, ""));
+        let mut values = WORDS.keywords.get(self)?.pairs().filter(|it| text.contains(it.0));
+        let first = values.next().filter(|_| WORDS.negations.found_in(&text).is_none())?.1;
+        let is_whole = *self == Self::column("device", "kind") || rest().is_empty();
+        (is_whole && values.all(|it| it.1 == first)).then_some(first)
+    }
+
+    /// The closed list of what a column's words can mean. It is empty where any text is a value.
+    pub fn meanings(&self) -> Vec<&'static str> {
+        let Some(column) = self.described() else { return Vec::new() };
+        let is_closed = !column.open || WORDS.closed.has(&self.to_string());
+        let is_level =
+            column.codes.iter().all(|it| it.value.parse::<u8>().is_ok() && it.value.len() == 1);
+        let codes =
+            column.codes.iter().filter(|it| !it.value.is_empty() && (is_closed || is_level));
+        codes.map(|it| it.words.zh.as_str()).collect()
+    }
+
+    /// The monthly amount in a list of assistance or disability.
+    pub fn listed_amount() -> Self {
+        Self::column("listed_amount", "amount_fen")
     }
 
     pub fn is_read(&self) -> bool {
@@ -251,11 +270,15 @@ pub struct PlannedColumn {
     /// The site's own words, each with the word that it stands for.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub words: BTreeMap<String, String>,
+    /// The unit of money that is stated for the whole table. One in the heading goes first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unit: Option<String>,
 }
 
 impl PlannedColumn {
     pub fn new(heading: &str, target: Target) -> Self {
-        Self { heading: heading.to_owned(), target, answered: false, words: BTreeMap::new() }
+        let (heading, words) = (heading.to_owned(), BTreeMap::new());
+        Self { heading, target, answered: false, words, unit: None }
     }
 }
 
@@ -266,11 +289,14 @@ pub struct Constant {
     pub value: String,
 }
 
-/// How a list is read. It is stored as TOML, and holds no cell of the list.
+/// The layout of a kind of list: how it is read. It is stored as TOML, and holds no cell of the list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
     /// The name of its feed: `roster`, `roster-2`.
     pub name: String,
+    /// Counts from 1 how often what it says has changed.
+    #[serde(default = "first_version")]
+    pub version: u32,
     pub kind: ListKind,
     /// For [`ListKind::Table`].
     pub table: Option<String>,
@@ -282,6 +308,17 @@ pub struct Plan {
     pub snapshot: bool,
     /// Of its coordinates, as `schema::geo::Datum` parses it.
     pub datum: Option<String>,
+    /// The columns of its register that identify a row, so that a later row corrects it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub key: Vec<String>,
+    /// The unit of money of lists that state none, if it is not yuan.
+    pub unit: Option<String>,
+    /// The streets that the list covers even where it has no row, or `all`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub covers: Vec<String>,
+    /// The months that this one list is about, as `2026-11`. They are not kept.
+    #[serde(skip)]
+    pub months: Vec<String>,
     /// One for each heading of the table, in its order.
     pub columns: Vec<PlannedColumn>,
     /// What the title or a heading says of all rows: 特困 for `household.assist_class`.
@@ -289,7 +326,19 @@ pub struct Plan {
     pub constants: Vec<Constant>,
 }
 
+fn first_version() -> u32 {
+    1
+}
+
 impl Plan {
+    /// The version that it gets in place of an earlier plan of its name.
+    pub fn version_after(&self, earlier: Option<&Self>) -> u32 {
+        let Some(earlier) = earlier else { return first_version() };
+        let (version, title) = (earlier.version, earlier.title.clone());
+        let is_same = Self { version, title, months: Vec::new(), ..self.clone() } == *earlier;
+        version.saturating_add((!is_same).into())
+    }
+
     /// The index of the cell with this target.
     pub fn position(&self, target: &Target) -> Option<usize> {
         self.columns.iter().position(|column| column.target == *target)

@@ -230,7 +230,8 @@ fn read_title(table: &mut SourceTable, above: &[String]) {
             day - end > 31 && !text.contains('截') && !table.is_correction()
         })
     };
-    table.day = table.month_end().filter(is_reprint).or(day);
+    table.day = table.month_ends().pop().filter(is_reprint).or(day);
+    table.unit = crate::conversion::stated_unit(&text);
 }
 
 /// A list of communities may give the code and name of their streets and district beside them.

@@ -343,9 +343,14 @@ impl Planner<'_> {
         let snapshot = self.options.snapshot.unwrap_or(earlier.is_some_and(|plan| plan.snapshot));
         let datum = self.datum(&candidate, earlier, found)?;
         let columns = candidate.targets.into_iter().enumerate();
-        Ok(Plan {
+        let mut plan = Plan {
             name: earlier.map_or_else(|| self.new_name(kind), |plan| Ok(plan.name.clone()))?,
+            version: 1,
             kind: kind.list_kind(),
+            key: kind.list.key.0.clone(),
+            unit: None,
+            covers: Vec::new(),
+            months: Vec::new(),
             table: kind.list.kind.is_none().then(|| kind.name.clone()),
             title: self.title.clone(),
             department: department.unwrap_or(&kind.list.department).clone(),
@@ -358,7 +363,10 @@ impl Planner<'_> {
                 .chain(implied)
                 .chain(self.registration(earlier)?)
                 .collect(),
-        })
+        };
+        crate::settings::apply(&mut plan, self.table, self.answers, earlier)
+            .map_err(|it| self.error(&it))?;
+        Ok(Plan { version: plan.version_after(earlier), ..plan })
     }
 
     /// Refuses answers that the plan could not follow.

@@ -21,31 +21,44 @@ pub enum Standing {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct StandingWords {
-    uncertain: WordList,
+    prefixes: WordList,
     relatives: WordList,
     negations: WordList,
     words: BTreeMap<Standing, WordList>,
 }
 
 impl Standing {
-    /// None if the cell is unknown, uncertain or contradictory. A yes or no is read with its heading.
+    /// None unless the whole cell is known. A yes or no is read with its heading.
     pub fn of(heading: &str, cell: &str) -> Option<Self> {
         let is_question = heading.contains("是否") || !cell.is_ascii();
         match schema::dictionary::truth(cell).filter(|_| is_question) {
             Some(true) => Self::mentioned(heading).first().copied(),
             Some(false) => Some(Self::mentioned(heading).first()?.negated()),
-            None if WORDS.standing.uncertain.found_in(cell).is_some() => None,
             None => {
-                let all = Self::mentioned(cell);
-                let first = *all.first()?;
-                all.iter()
-                    .all(|it| *it == Self::Confirmed || it.goes_on() == first.goes_on())
-                    .then_some(first)
+                let text = key(cell);
+                let bare = WORDS.standing.prefixes.iter().filter_map(|it| text.strip_prefix(it));
+                [text.as_str()].into_iter().chain(bare).find_map(Self::of_phrase)
             }
         }
     }
 
-    /// All that a text mentions, unless it is about a relative.
+    fn of_word(text: &str) -> Option<Self> {
+        WORDS.standing.words.iter().find(|it| it.1.has(text)).map(|it| *it.0)
+    }
+
+    /// A word, a negated word, or two that agree, such as 正常发放 and 死亡注销.
+    fn of_phrase(text: &str) -> Option<Self> {
+        let mut negated = WORDS.standing.negations.iter().filter_map(|it| text.strip_prefix(it));
+        let pair = |(at, _)| match (Self::of_word(&text[..at])?, Self::of_word(&text[at..])?) {
+            (loss @ (Self::Dead | Self::Moved), Self::Ended) => Some(loss),
+            (first, second) => (first.goes_on() && second.goes_on()).then(|| first.min(second)),
+        };
+        Self::of_word(text)
+            .or_else(|| negated.find_map(Self::of_word).map(Self::negated))
+            .or_else(|| text.char_indices().find_map(pair))
+    }
+
+    /// All that a text mentions, unless it is about a relative. It is a reason to ask, and never decides a row.
     pub fn mentioned(text: &str) -> Vec<Self> {
         let (known, text) = (&WORDS.standing, key(text).replace("是否", ""));
         if known.relatives.found_in(&text).is_some() {
@@ -96,6 +109,11 @@ mod tests {
             ("状态", "不再享受", Some(Ended)),
             ("状态", "inactive", Some(Ended)),
             ("死亡标志", "1", None),
+            ("原因", "家庭成员死亡，收入超标", None),
+            ("原因", "领取死亡抚恤金", None),
+            ("状态", "发放失败", None),
+            ("状态", "取消停发", None),
+            ("状态", "正常发放", Some(Running)),
         ] {
             assert_eq!(Standing::of(heading, cell), standing, "{heading} {cell}");
         }

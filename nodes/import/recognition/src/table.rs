@@ -14,6 +14,8 @@ pub struct SourceTable {
     pub day: Option<String>,
     /// Who made the list, as written behind 填报单位.
     pub department: Option<String>,
+    /// The unit of money that is stated above the headings, such as `万元` or `元/年`.
+    pub unit: Option<String>,
     /// All different.
     pub headings: Vec<String>,
     pub rows: Vec<SourceRow>,
@@ -92,6 +94,13 @@ impl SourceTable {
     pub fn month_end(&self) -> Option<String> {
         let file = self.file.rsplit(['/', '\\']).next().unwrap_or_default();
         [&self.title, &self.sheet, file].into_iter().find_map(formats::month_end_in)
+    }
+
+    /// The last day of each month that they name.
+    pub(crate) fn month_ends(&self) -> Vec<String> {
+        let file = self.file.rsplit(['/', '\\']).next().unwrap_or_default();
+        let mut all = [&self.title, &self.sheet, file].into_iter().map(formats::month_ends_in);
+        all.find(|it| !it.is_empty()).unwrap_or_default()
     }
 
     /// The file and the sheet, for messages.

@@ -172,6 +172,49 @@ fn headings_state_units_and_flags() {
     }
 }
 
+#[test]
+fn a_unit_above_the_table_holds_for_money_without_its_own() {
+    for (remark, heading, cell, value) in [
+        ("单位：万元", "活动经费", "1.5", "1500000"),
+        ("填报单位：元通街道", "活动经费", "1.5", "150"),
+        ("（单位：万元、人）", "活动经费（元）", "1.5", "150"),
+        ("单位：万元", "本月活动次数", "3", "3"),
+    ] {
+        let text =
+            format!("活动月报,,\n{remark},,\n社会组织名称,服务人次,{heading}\n春晖,1,{cell}\n");
+        let plan = answered(&tables("a.csv", &text), &[], &[]).unwrap().plan.unwrap();
+        assert!(plan.columns[2].target.is_read(), "{heading}");
+        assert_eq!(plan.columns[2].conversion().apply(cell), value, "{remark} {heading}");
+    }
+    for (unit, heading, value) in [
+        ("元/年", "人均收入", "0.10"),
+        ("万元/年", "人均收入", "1000.00"),
+        ("元/年", "月人均收入", "1.2"),
+    ] {
+        let list = tables(
+            "低保.csv",
+            &format!("单位：{unit},,\n姓名,身份证号,家庭{heading}\n王芳,{{id}},1.2\n"),
+        );
+        let plan = answered(&list, &[], &[]).unwrap().plan.unwrap();
+        assert_eq!(plan.columns[2].conversion().apply("1.2"), value, "{unit} {heading}");
+    }
+}
+
+#[test]
+fn a_plan_gets_a_new_version_when_an_answer_changes_it() {
+    let list = |month: u8| {
+        tables(&format!("2026年{month}月低保.csv"), "姓名,身份证号,状态\n王芳,{id},A\n")
+    };
+    let mut stored = Vec::new();
+    for (month, answers, version) in
+        [(1, &[][..], 1), (2, &[], 1), (3, &[("状态:A", "在保")], 2), (4, &[], 2)]
+    {
+        let plan = answered(&list(month), &stored, answers).unwrap().plan.unwrap();
+        assert_eq!((plan.version, &plan.months[0]), (version, &format!("2026-0{month}")));
+        stored = vec![Plan::from_toml(&plan.to_toml()).unwrap()];
+    }
+}
+
 fn any_list(input: &[u8]) -> fuzz::Said {
     let tables = read("a.csv", input, &Site::default()).map_err(|_| "no table")?.tables;
     let found = recognise(&tables, &[], &Site::default(), &Options::default()).unwrap();

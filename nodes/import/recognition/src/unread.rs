@@ -1,7 +1,7 @@
 //! Whether a cell of a column that nobody reads could change somebody's life, entitlement or payment.
 
 use crate::words::{WORDS, WordList, key};
-use crate::{Field, ListKind, Standing};
+use crate::{Field, ListKind, PaymentColumn, PaymentList, Standing};
 use schema::calendar::Day;
 use serde::Deserialize;
 
@@ -173,6 +173,17 @@ impl Unread {
         let month = |day: Day| (day.year(), day.month());
         self.heading.contains(['起', '始'])
             && start().is_some_and(|it| month(it) > month(Day::of_days(today)))
+    }
+
+    /// Whether it could be what a list pays. Beside a column that is read as that, only an amount's usual heading can.
+    pub fn could_be_paid(&self, cell: &str, has_amount: bool) -> bool {
+        let is_usual = || {
+            PaymentList::Recipients
+                .column(&self.heading)
+                .is_some_and(|it| it.0 == PaymentColumn::Amount)
+        };
+        let is_money = self.says(&WORDS.unread.amounts) && !self.heading.ends_with("标准");
+        self.is_payment(cell) && if has_amount { is_usual() } else { is_money }
     }
 
     pub fn is_income(&self, cell: &str) -> bool {

@@ -59,6 +59,7 @@ pub(crate) struct Words {
     pub(crate) others: WordList,
     pub(crate) parts: WordList,
     pub(crate) closed_account: WordList,
+    pub(crate) closed: WordList,
     pub(crate) standing: crate::standing::StandingWords,
     pub(crate) unread: crate::unread::UnreadWords,
     pub(crate) payments: BTreeMap<PaymentList, BTreeMap<PaymentColumn, WordList>>,
@@ -113,6 +114,7 @@ pub(crate) struct List {
     /// `WORD`, or `WORD=VALUE`.
     pub(crate) values: WordList,
     pub(crate) template: WordList,
+    pub(crate) key: WordList,
 }
 
 impl List {

@@ -95,6 +95,9 @@ fn write_top(
         let value = value.as_deref().unwrap_or_default();
         sheet.write_string(1, column, fitted(&format!("{label}：{value}")))?;
     }
+    if let Some(unit) = &table.unit {
+        sheet.write_string(1, 1, format!("单位：{unit}"))?;
+    }
     for (column, heading) in (0..).zip(headings) {
         sheet.set_column_format(column, &text)?.set_column_width(column, 21)?;
         sheet.write_string_with_format(HEADING_ROW, column, fitted(heading), &bold)?;

@@ -129,8 +129,7 @@ pub(crate) struct Batch<'a> {
     resolved: Vec<Resolved>,
     /// The positions of the list, the table and the row.
     written: HashMap<RowId, [u32; 3]>,
-    /// The keys that were derived from records' values, each with the key of the whole line that has it.
-    pub(crate) content_keys: HashMap<String, String>,
+    pub(crate) keys: crate::record_keys::RecordKeys,
 }
 
 impl<'a> Batch<'a> {
@@ -139,7 +138,7 @@ impl<'a> Batch<'a> {
             lists,
             resolved: lists.iter().map(|_| Resolved::default()).collect(),
             written: HashMap::new(),
-            content_keys: HashMap::new(),
+            keys: crate::record_keys::RecordKeys::default(),
         }
     }
 
@@ -280,6 +279,11 @@ impl<'a> Batch<'a> {
                         .binary_search_by_key(&warning.source, |it| it.source)
                         .is_err()
             });
+            let asked = list.asked.borrow();
+            let is_asked =
+                |it: &&Remark| asked.contains(&it.source) || list.doubts.contains_key(&it.source);
+            resolved.asked = resolved.rejected.iter().filter(is_asked).count();
+            resolved.new_words = list.new_words.take();
             resolved.taken =
                 list.table.rows.len() - resolved.rejected.len() - resolved.reviews.len();
         }

@@ -1,11 +1,11 @@
-//! Service orders, monthly reports and applications: what their rows name in words, and their keys.
+//! Service orders, monthly reports and applications: what their rows name in words, and which months they are of.
 
 use crate::World;
 use crate::batch::{Batch, Record};
 use crate::entry::Entry;
 use crate::list::{Line, code};
-use crate::states::unknown_word;
 use recognition::{Field, Standing, Target};
+use schema::calendar::Day;
 use schema::table::Cell;
 
 pub(crate) fn complete(
@@ -40,67 +40,81 @@ pub(crate) fn complete(
     Ok(())
 }
 
-fn complete_application(
-    world: &World<'_>,
-    line: Line<'_>,
-    record: &mut Record,
-) -> Result<(), String> {
-    let (table, stated) = (line.list.table, record.text("policy_id"));
-    let mut named: Vec<_> = world.cluster.policies().iter().collect();
-    named.retain(|(_, name)| {
+/// The one policy that a cell names or, without a cell, the title.
+fn named_policy<'w>(world: &'w World<'_>, line: Line<'_>, stated: &str) -> Option<&'w str> {
+    let table = line.list.table;
+    let mut named = world.cluster.policies().iter().filter(|(_, name)| {
         if stated.is_empty() {
             table.title.contains(name) || table.file.contains(name)
         } else {
             name == stated
         }
     });
-    if let Some((id, _)) = named.first().filter(|first| named.iter().all(|it| it.0 == first.0)) {
+    named.next().filter(|first| named.all(|it| it.0 == first.0)).map(|it| it.0.as_str())
+}
+
+fn complete_application(
+    world: &World<'_>,
+    line: Line<'_>,
+    record: &mut Record,
+) -> Result<(), String> {
+    if let Some(id) = named_policy(world, line, record.text("policy_id")) {
         record.set("policy_id", Cell::text(id));
     }
     // Any state that the register does not know counts as a grant, so a refusal must not be stored in words.
-    let word = record.text("state");
-    if !word.is_ascii() && code("subsidy", "state", word).is_none() {
-        let plan = line.list.plan;
-        let heading = plan
-            .position(&Target::column("subsidy", "state"))
-            .map_or("", |at| &plan.columns[at].heading);
-        let standing = Standing::of(heading, word)
-            .ok_or_else(|| unknown_word(heading, word, "审核中, 通过 or 不通过"))?;
-        record.set("state", Cell::text(if standing.goes_on() { "granted" } else { "closed" }));
+    let (word, target) = (record.text("state"), Target::column("subsidy", "state"));
+    if let Some(at) = line.list.plan.position(&target)
+        && !word.is_empty()
+        && code("subsidy", "state", word).is_none()
+    {
+        let is_payment = record.get("paid_ts").is_some();
+        let state = match Standing::of(&line.list.plan.columns[at].heading, word) {
+            Some(standing) if standing.goes_on() => "granted",
+            Some(_) if !is_payment => "closed",
+            Some(Standing::Denied) => "unpaid",
+            _ => return Err(line.ask(at, &target.meanings())),
+        };
+        record.set("state", Cell::text(state));
     }
     Ok(())
 }
 
-/// A record without an id of its own, such as a visit, is known by its values. Where those do not tell it from
-/// another, its unread cells do.
-pub(crate) fn content_key(
-    world: &World<'_>,
-    line: Line<'_>,
-    record: &Record,
-    batch: &mut Batch<'_>,
-) -> String {
-    let values =
-        record.values.iter().map(|(column, cell)| format!("{column}={}", formats::cell_text(cell)));
-    let key = world.cluster.pseudonym("r", &values.collect::<Vec<_>>().join("|"));
-    let cells = line.cells().iter().zip(&line.list.plan.columns);
-    let unread = cells.filter(|(cell, it)| {
-        !cell.is_empty() && (it.target == Target::Unknown || !it.target.is_read() && it.answered)
-    });
-    let unread: Vec<&str> =
-        unread.map(|it| it.0.as_str()).chain([line.field(Field::Organisation)]).collect();
-    let exact = world.cluster.pseudonym("r", &[key.clone(), unread.join("|")].concat());
-    let is_dated = record
-        .values
-        .iter()
-        .any(|it| matches!(it.1, Cell::Date(_) | Cell::Time(_)) || it.0 == "period");
-    let is_enough = is_dated || unread == [""] || world.cluster.row(record.table, &key).is_some();
-    if batch.content_keys.insert(exact.clone(), String::new()).is_some() {
-        batch.warn(line, "an earlier row is the same, and both are one record");
-    }
-    if is_enough && *batch.content_keys.entry(key.clone()).or_insert_with(|| exact.clone()) == exact
-    {
-        key
-    } else {
-        exact
-    }
+/// Names the benefit and the month of the amount that a list of assistance or disability states.
+pub(crate) fn complete_amount(world: &World<'_>, line: Line<'_>, records: &mut Vec<Record>) {
+    let class = records.iter().find_map(|it| it.get("assist_class")?.as_text());
+    let benefit = named_policy(world, line, "").or(class).unwrap_or("*").to_owned();
+    let today = world.cluster.local_day();
+    let month = month_text(line.list.day().map_or(today, |it| it.min(today)));
+    let record = Record::among(records, "listed_amount");
+    record.set("benefit", Cell::Text(benefit));
+    record.set("month", Cell::Text(month));
+}
+
+fn month_text(day: i64) -> String {
+    let day = Day::of_days(day);
+    format!("{:04}-{:02}", day.year(), day.month())
+}
+
+/// Counts a record in the month in which figures count it.
+pub(crate) fn count(line: Line<'_>, record: &Record, community: &str, batch: &mut Batch<'_>) {
+    let columns: &[&str] = match record.table {
+        "service_record" | "meal" => &["ts"],
+        "visit" => &["done_ts"],
+        "subsidy" if record.get("paid_ts").is_some() => &["paid_ts"],
+        "subsidy" if !matches!(record.text("state"), "paid" | "unpaid") => &[],
+        "subsidy" | "payment_leg" => &["period"],
+        "org_month" | "hardship" => &["ym"],
+        "death_case" => &["died", "cremated"],
+        _ => &[],
+    };
+    let month = match columns.iter().find_map(|it| record.get(it)) {
+        Some(Cell::Time(at_us)) => month_text(line.list.zone.day(*at_us)),
+        Some(Cell::Date(day)) => month_text((*day).into()),
+        Some(Cell::Text(month)) => month.clone(),
+        _ => return,
+    };
+    let provider = record.get("org_id").or(record.get("canteen_id")).and_then(Cell::as_text);
+    let [community, policy, provider] =
+        [community, record.text("policy_id"), provider.unwrap_or_default()].map(str::to_owned);
+    *batch.of(line).records.entry([month, community, policy, provider]).or_default() += 1;
 }

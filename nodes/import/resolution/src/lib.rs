@@ -15,6 +15,7 @@ mod moves;
 mod numbers;
 mod output;
 mod people;
+mod record_keys;
 mod regions;
 mod rows;
 mod states;
@@ -33,7 +34,7 @@ use entry::{Entry, Outcome};
 use homes::Homes;
 use list::{Line, List};
 use people::People;
-use recognition::{Field, ListKind, Plan, SourceTable};
+use recognition::{ListKind, Plan, SourceTable};
 use regions::Regions;
 use schema::{Zone, civil};
 use std::cell::OnceCell;
@@ -58,6 +59,7 @@ pub fn resolve(
     order.sort_by_key(|at| (edition(*at), &lists[*at].0.file));
     let divisions = lists.iter().filter(|it| it.1.kind == ListKind::Divisions).count();
     let (mut world, mut resolved, mut steps) = (World::new(cluster), Vec::new(), 0);
+    let mut keys = record_keys::RecordKeys::default();
     // Reading a line is one step, and writing it another.
     let mut step = || {
         steps += 1;
@@ -75,6 +77,8 @@ pub fn resolve(
             })
             .collect();
         let mut batch = Batch::new(&group);
+        batch.keys = keys;
+        world.has_later_lists = world.lists_done + group.len() < lists.len();
         if kind <= ListKind::Outlines {
             let is_last = world.lists_done + group.len() == divisions;
             world.add_regions(&group, is_last, &mut batch);
@@ -82,6 +86,7 @@ pub fn resolve(
             world.load();
             world.add_lines(&group, &mut batch, &mut step);
         }
+        keys = std::mem::take(&mut batch.keys);
         resolved.extend(batch.finish());
         world.lists_done = resolved.len();
     }
@@ -107,6 +112,7 @@ struct World<'c> {
     awaits_roster: bool,
     by_name: OnceCell<HashMap<String, Vec<usize>>>,
     lists_done: usize,
+    has_later_lists: bool,
     is_loaded: bool,
 }
 
@@ -123,6 +129,7 @@ impl<'c> World<'c> {
             awaits_roster: false,
             by_name: OnceCell::new(),
             lists_done: 0,
+            has_later_lists: false,
             is_loaded: false,
         }
     }
@@ -195,6 +202,7 @@ impl<'c> World<'c> {
         if !ended.is_empty() {
             stops::write(self, ended, &entries.iter().filter_map(Entry::person).collect(), batch);
         }
+        batch.keys.begin(self, &entries);
         for mut entry in entries {
             step();
             if entry.outcome == Outcome::Dropped {
@@ -232,8 +240,10 @@ impl<'c> World<'c> {
             step();
             let mut entry = rows::read(self, line, batch);
             if entry.effect == states::Effect::Nothing {
-                let said = line.first_of(&[Field::State, Field::Ended]);
-                batch.warn(line, &format!("left out the row, which says {said:.32}"));
+                match states::contradiction(self, &entry) {
+                    Some(reason) => batch.reject(line, reason),
+                    None => states::leave_out(line, batch),
+                }
                 continue;
             }
             if entry

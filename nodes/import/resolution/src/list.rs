@@ -4,13 +4,18 @@ use crate::batch::Record;
 use formats::{Factor, FeedReading, Numbering};
 use recognition::{Conversion, Field, ListKind, Plan, SourceTable, Target};
 use schema::calendar::Day;
+use schema::identity::scrub;
 use schema::table::{Cell, Table};
 use schema::{Zone, civil, dictionary};
 use serde_json::{Value, json};
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Converting is slow and most columns have few different values, so this many are converted once.
 const CONVERTED_MAX: usize = 256;
+/// Of one list. More than that are free text, whose column is to be ignored.
+const NEW_WORDS_MAX: usize = 50;
+const WORD_LETTERS_MAX: usize = 100;
 const DISABILITY: [&str; 2] = ["disab_type", "disab_level"];
 
 /// Where a target's value is: in a cell, or else in the plan.
@@ -26,6 +31,8 @@ struct Column<'a> {
     at: usize,
     source: Source<'a>,
     conversion: Option<Conversion>,
+    /// Empty unless the column has a closed list.
+    meanings: Vec<&'static str>,
     converted: BTreeMap<&'a str, Result<Cell, String>>,
 }
 
@@ -39,6 +46,10 @@ pub(crate) struct List<'a> {
     pub(crate) implies_registration: bool,
     /// By row: the first unread column that could change it, with the targets that it may be.
     pub(crate) doubts: BTreeMap<usize, (usize, &'static str)>,
+    /// See [`crate::Resolved::new_words`].
+    pub(crate) new_words: RefCell<BTreeMap<(String, String), Vec<&'static str>>>,
+    /// The rows that have such a word.
+    pub(crate) asked: RefCell<BTreeSet<usize>>,
     fields: Vec<Option<Source<'a>>>,
     sources: BTreeMap<&'a Target, Source<'a>>,
     columns: Vec<Column<'a>>,
@@ -74,6 +85,7 @@ impl<'a> List<'a> {
                             at,
                             source,
                             conversion,
+                            meanings: target.meanings(),
                             converted: BTreeMap::new(),
                         };
                         Some(column.prepared(table, zone))
@@ -90,6 +102,8 @@ impl<'a> List<'a> {
             contacts,
             implies_registration: false,
             doubts: BTreeMap::new(),
+            new_words: RefCell::default(),
+            asked: RefCell::default(),
             fields,
             sources,
             columns,
@@ -190,7 +204,7 @@ impl<'a> Column<'a> {
         // A cell's own unit goes before its heading's.
         let in_yuan = text
             .strip_suffix('元')
-            .filter(|_| self.conversion != Some(Conversion::Twelfth))
+            .filter(|_| !matches!(self.conversion, Some(Conversion::Income { .. })))
             .and_then(|number| {
                 let factor =
                     Factor::between("元", dictionary::column(table, name)?.unit.as_deref()?);
@@ -278,12 +292,9 @@ impl<'a> Line<'a> {
         let mut records: Vec<Record> = Vec::new();
         for column in &self.list.columns {
             let text = column.source.read(self.cells());
-            match column
-                .converted
-                .get(text)
-                .cloned()
-                .unwrap_or_else(|| column.convert(text, self.list.zone))
-            {
+            let known = column.converted.get(text).cloned();
+            let converted = known.unwrap_or_else(|| column.convert(text, self.list.zone));
+            match self.check_meaning(column, converted) {
                 Ok(Cell::Null) => {}
                 Ok(cell) => Record::among(&mut records, column.table.name)
                     .set(column.table.columns[column.at].name, cell),
@@ -304,6 +315,42 @@ impl<'a> Line<'a> {
         }
         records.shrink_to_fit();
         Ok(records)
+    }
+
+    /// Turns a word that is none of its column's meanings into a question. An application's state has more words.
+    fn check_meaning(
+        self,
+        column: &Column<'_>,
+        cell: Result<Cell, String>,
+    ) -> Result<Cell, String> {
+        let (table, name) = (column.table.name, column.table.columns[column.at].name);
+        let Some(at) = column.source.cell.filter(|_| !column.meanings.is_empty()) else {
+            return cell;
+        };
+        let is_word = || !self.cells()[at].bytes().all(|it| it.is_ascii_digit());
+        match &cell {
+            Ok(Cell::Text(text)) if table != "subsidy" && code(table, name, text).is_none() => {}
+            Err(_) if is_word() && !formats::is_formula_error(&self.cells()[at]) => {}
+            _ => return cell,
+        }
+        let is_flag = matches!(column.conversion, Some(Conversion::Flag(_)));
+        Err(self.ask(at, if is_flag { &["是", "否"] } else { &column.meanings }))
+    }
+
+    /// Notes that the word in a cell is not understood, and returns the reason for leaving it out.
+    pub(crate) fn ask(self, at: usize, meanings: &[&'static str]) -> String {
+        let heading = &self.list.plan.columns[at].heading;
+        let word = scrub(&format!("{:.WORD_LETTERS_MAX$}", self.cells()[at]));
+        let reason = format!(
+            "{heading} says {word}, which is not understood: add --answer '{heading}:{word}=WORD' with one of {}",
+            meanings.join(", ")
+        );
+        self.list.asked.borrow_mut().insert(self.at);
+        let mut words = self.list.new_words.borrow_mut();
+        if words.len() < NEW_WORDS_MAX {
+            words.entry((heading.clone(), word)).or_insert_with(|| meanings.to_vec());
+        }
+        reason
     }
 
     /// The table, the column and the [`Conversion::denial`] of each no.

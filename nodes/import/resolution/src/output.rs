@@ -18,6 +18,12 @@ pub struct Resolved {
     /// By table: keys that a rejected or held row may mean. Neither they, nor rows whose key begins with one of
     /// them, nor the keys in `tables` are absent from a snapshot.
     pub mentioned: BTreeMap<&'static str, BTreeSet<String>>,
+    /// The words that were not understood, by heading and word, each with what it can mean.
+    pub new_words: BTreeMap<(String, String), Vec<&'static str>>,
+    /// How many rows were rejected for such a word, or for a column that is not read.
+    pub asked: usize,
+    /// How many dated records there are of each month, community, policy and provider. Any but the month may be empty.
+    pub records: BTreeMap<[String; 4], u64>,
     /// The number of source rows that were neither rejected nor held.
     pub taken: usize,
     /// How many of them were matched by record linkage.

@@ -5,12 +5,15 @@ use crate::batch::{Batch, Record, row_id};
 use crate::entry::Entry;
 use crate::list::Line;
 use crate::people::{Status, is_assistance};
+use crate::states::Effect;
 use address::Address;
 use recognition::{Field, ListKind};
 use schema::identity::{mask_document, mask_name};
 use schema::table::{Cell, ColumnType, Table};
 use schema::{civil, dictionary};
 
+/// From this level on there is the register `listed_amount`.
+const LISTED_AMOUNTS_LEVEL: u32 = 18;
 /// The place of registration of somebody from a district whose code is not known.
 const ELSEWHERE: &str = "000000000000";
 
@@ -139,7 +142,23 @@ pub(crate) fn write<'a>(
     } else if !line.list.contacts.is_empty() {
         batch.warn(line, "left out the contacts, since the row names no known person");
     }
+    if cluster.level() < LISTED_AMOUNTS_LEVEL || person.is_none() && line.kind() != ListKind::Table
+    {
+        records.retain(|it| it.table != "listed_amount");
+    } else if line.kind() != ListKind::Table && records.iter().any(|it| it.table == "listed_amount")
+    {
+        crate::ledgers::complete_amount(world, line, &mut records);
+    }
     add_keys(world, line, (person, home), &mut records, batch)?;
+    let main =
+        line.list.register().and_then(|table| records.iter().find(|it| it.table == table.name));
+    if entry.effect == Effect::Withdrawn {
+        return withdraw(world, line, main, batch);
+    }
+    if let Some(record) = main {
+        let community = home.map_or("", |it| &world.homes.index.address(it).area.code);
+        crate::ledgers::count(line, record, community, batch);
+    }
     let own = line.list.register().filter(|_| person.is_none()).map(|table| {
         (table.name, Record::among(&mut records, table.name).text(table.columns[0].name).to_owned())
     });
@@ -157,6 +176,26 @@ pub(crate) fn write<'a>(
         world.homes.mark_written(home);
     }
     Ok(())
+}
+
+/// Takes back the record that an earlier list gave, if there is one.
+fn withdraw<'a>(
+    world: &World<'_>,
+    line: Line<'a>,
+    record: Option<&Record>,
+    batch: &mut Batch<'a>,
+) -> Result<(), String> {
+    let stored = record.zip(line.list.register()).and_then(|(record, table)| {
+        let key = [(table.columns[0].name, record.text(table.columns[0].name))];
+        let is_known =
+            world.has_row(table.name, key[0].1) || batch.keys.repeats(table.name, key[0].1);
+        is_known.then(|| Record { deleted: true, ..Record::new(table.name, &key) })
+    });
+    let Some(stored) = stored else {
+        crate::states::leave_out(line, batch);
+        return Ok(());
+    };
+    batch.write(line, vec![stored])
 }
 
 fn add_keys(
@@ -194,6 +233,7 @@ fn add_keys(
     for record in records.iter_mut() {
         let Some(table) = civil::table(record.table) else { continue };
         let is_entity = schema::site::SUBJECTS.contains(&table.name);
+        let has_id = Some(table.name) == register && record.get(table.columns[0].name).is_some();
         for (at, column) in table.columns.iter().enumerate().rev() {
             let is_subject = matches!(
                 (table.name, column.name),
@@ -206,12 +246,15 @@ fn add_keys(
             let cell = match keys(column.name) {
                 key if !key.is_empty() => Cell::Text(key),
                 _ if is_id && column.kind == ColumnType::Text => {
-                    Cell::Text(crate::ledgers::content_key(world, line, record, batch))
+                    Cell::Text(crate::record_keys::derive(world, line, record, batch))
                 }
                 _ if column.name == "ver" => Cell::Int(1),
                 _ => return Err(format!("the row gives no {}.{}", table.name, column.name)),
             };
             record.set(column.name, cell);
+        }
+        if has_id {
+            crate::record_keys::qualify(world, line, record, batch);
         }
     }
     records.extend(site_records(world, line, &keys)?);

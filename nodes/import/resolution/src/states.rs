@@ -1,8 +1,9 @@
 //! A row outweighs the title of its list: 健在 is no death, and 已停保 is no 低保.
 
-use crate::batch::Record;
+use crate::batch::{Batch, Record};
 use crate::entry::Entry;
 use crate::list::{Line, List};
+use crate::people::Status;
 use address::Address;
 use recognition::{Field, ListKind, Standing, Target, Unread};
 use schema::table::Cell;
@@ -13,6 +14,8 @@ pub(crate) enum Effect {
     AsListed,
     /// The row says that what the list is about does not hold for it.
     Nothing,
+    /// The row takes back a record, such as a cancelled order.
+    Withdrawn,
     /// The person's benefit has ended, from this day on if the row has one.
     Ended(Option<i32>),
 }
@@ -37,8 +40,31 @@ pub(crate) fn doubts(list: &List<'_>, today: i64) -> BTreeMap<usize, (usize, &'s
                 known.entry(cell).or_insert_with(|| column.doubt(kind, &has, cell, today));
             found.extend(targets.map(|it| (row, (at, it))));
         }
+        found.extend(other_amounts(list, at, &column));
     }
     found
+}
+
+/// The rows in which an unread column may be what is paid, and differs from the amount that is read.
+fn other_amounts(
+    list: &List<'_>,
+    at: usize,
+    column: &Unread,
+) -> Vec<(usize, (usize, &'static str))> {
+    let name = match (list.plan.kind, list.plan.table.as_deref()) {
+        (ListKind::Assistance | ListKind::Disability, _) => "listed_amount.amount_fen",
+        (_, Some("subsidy")) => "subsidy.amount_fen",
+        _ => return Vec::new(),
+    };
+    let read = name.parse().ok().and_then(|it| list.plan.position(&it));
+    let number = |cell: &String| cell.trim_end_matches('元').parse::<f64>().ok();
+    let mut known = HashMap::new();
+    let rows = list.table.rows.iter().enumerate().filter(|(_, row)| {
+        let cell = &row.cells[at];
+        *known.entry(cell).or_insert_with(|| column.could_be_paid(cell, read.is_some()))
+            && read.map_or(Some(0.0), |it| number(&row.cells[it])) != number(cell)
+    });
+    rows.map(|it| (it.0, (at, name))).collect()
 }
 
 fn standing(line: Line<'_>, field: Field) -> Option<Standing> {
@@ -47,10 +73,17 @@ fn standing(line: Line<'_>, field: Field) -> Option<Standing> {
         .and_then(|it| Standing::of(line.list.heading(field), it))
 }
 
-pub(crate) fn unknown_word(heading: &str, word: &str, examples: &str) -> String {
-    format!(
-        "{heading} says {word:.32}, which is not understood: add --answer '{heading}:{word:.32}=WORD' with a word like {examples}"
-    )
+/// Asks what the word in a field means.
+fn ask(line: Line<'_>, field: Field) -> String {
+    let meanings: &[&str] = match line.kind() {
+        ListKind::Deaths => &["死亡", "健在"],
+        ListKind::Departures => &["迁出", "健在"],
+        ListKind::Roster => &["健在", "死亡", "迁出"],
+        ListKind::Table => &["完成", "取消"],
+        _ if field == Field::Reason => &["停发", "死亡", "迁出"],
+        _ => &["正常", "停发", "死亡", "迁出"],
+    };
+    line.list.plan.field(field).map(|at| line.ask(at, meanings)).unwrap_or_default()
 }
 
 /// Whether an unread column of a departure names a destination among the known regions.
@@ -76,8 +109,7 @@ pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), String> {
         return Err(Unread::question(&line.list.plan.columns[*at].heading, targets));
     }
     let (state, word) = (standing(line, Field::State), line.field(Field::State));
-    let unknown =
-        || unknown_word(line.list.heading(Field::State), word, "正常, 停发, 死亡 or 迁出");
+    let unknown = || ask(line, Field::State);
     let end = line.day(Field::Ended).map_err(|_| "write the day of the end as 2026-11-22")?;
     let is_over = end.is_some_and(|day| i64::from(day) <= today);
     let is_dated = || {
@@ -111,14 +143,35 @@ pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), String> {
         (ListKind::Stops, _) => Effect::Ended(end),
         (_, Some(Running | Confirmed)) if is_over => return Err(CONTRADICTS.to_owned()),
         _ if !is_over && (end.is_some() || state.is_none_or(Standing::goes_on)) => Effect::AsListed,
-        (ListKind::Assistance, _) => Effect::Ended(end),
-        _ => Effect::Nothing,
+        (ListKind::Disability, Some(Denied)) => Effect::Nothing,
+        (ListKind::Assistance | ListKind::Disability, _) => Effect::Ended(end),
+        _ => Effect::Withdrawn,
     };
     let reason = standing(line, Field::Reason).filter(|_| entry.effect != Effect::AsListed);
+    let may_be_loss = || Unread::new("").could_end_residence(line.field(Field::Reason));
+    if matches!(entry.effect, Effect::Ended(_)) && reason.is_none() && may_be_loss() {
+        return Err(ask(line, Field::Reason));
+    }
     let loss = [state, reason].into_iter().flatten().find(|it| matches!(it, Dead | Moved));
     if let Some(loss) = loss.filter(|_| kind != ListKind::Deaths) {
         let status = if loss == Dead { "deceased" } else { "moved" };
         Record::among(&mut entry.records, "resident").fill("status", Cell::text(status));
     }
     Ok(())
+}
+
+/// Why a row that denies a death or a departure cannot simply be left out.
+pub(crate) fn contradiction(world: &crate::World<'_>, entry: &Entry<'_>) -> Option<&'static str> {
+    let person = world.people.with_number(&entry.described.identity.document)?;
+    match (entry.line.kind(), world.people.all[person].status) {
+        (ListKind::Deaths, Status::Dead) | (ListKind::Departures, Status::Moved) => Some(
+            "the row denies a death or a departure that is recorded: reverse it with `hearth person reinstate`",
+        ),
+        _ => None,
+    }
+}
+
+pub(crate) fn leave_out(line: Line<'_>, batch: &mut Batch<'_>) {
+    let said = line.first_of(&[Field::State, Field::Ended]);
+    batch.warn(line, &format!("left out the row, which says {said:.32}"));
 }

@@ -26,7 +26,7 @@ pub(crate) fn separate<'a>(entries: &mut Vec<Entry<'a>>) -> Vec<Entry<'a>> {
             }
         }
     }
-    entries.extract_if(.., |it| it.effect != Effect::AsListed).collect()
+    entries.extract_if(.., |it| matches!(it.effect, Effect::Ended(_))).collect()
 }
 
 /// `running` are the people whom other rows of the list still name.
@@ -48,7 +48,7 @@ pub(crate) fn write<'a>(
             for record in records.iter().filter(|it| it.get("death_date").is_none()) {
                 // Whoever died or left did so before the first day without the benefit.
                 let before = entry.line.day(Field::Departed)?.or(day.map(|it| it - 1));
-                if let Some(day) = if record.table == "resident" { before } else { day } {
+                if let Some(day) = if record.get("status").is_some() { before } else { day } {
                     batch.write_since(entry.line, record.clone(), day)?;
                 }
             }
@@ -75,6 +75,21 @@ fn records(
         resident.set(column, entry.value(column).cloned().unwrap_or(Cell::Null));
     }
     let is_gone = Status::of(&resident) != Status::Here;
+    let is_head = entry.line.list.heading(Field::Name).contains("户主");
+    let has_company = person.household.is_some_and(|it| people.present(it).any(|it| it != at));
+    let is_own = entry.value("death_date").is_some() || entry.line.field(Field::Reason).is_empty();
+    if is_gone && is_head && has_company && !is_own && person.status == Status::Here {
+        return Err("the row names a household, and does not say which member died or left: record that with `hearth person`, or in a list of deaths".to_owned());
+    }
+    if let Effect::Ended(Some(day)) = entry.effect
+        && resident.text("status") == "deceased"
+        && i64::from(day) <= world.cluster.local_day() + 1
+    {
+        resident.fill("death_date", Cell::Date(day - 1));
+    }
+    if !is_gone && entry.line.kind() == ListKind::Disability {
+        return Ok(end_certificate(world, entry, resident).into_iter().collect());
+    }
     let class = entry.value("assist_class").and_then(Cell::as_text).filter(|it| is_assistance(it));
     if !is_gone && class.is_none() {
         return Err("its reason is neither a death nor a move: a clerk decides it with `hearth claim do stop`".to_owned());
@@ -95,8 +110,7 @@ fn records(
     {
         return Err("the end is in the future: import the row once it has come".to_owned());
     }
-    let is_household =
-        entry.value("size").is_some() || entry.line.list.heading(Field::Name).contains("户主");
+    let is_household = entry.value("size").is_some() || is_head;
     if !is_household && !people.present(household).all(|it| ended.contains(&it)) {
         return Err(
             "others in the household are not listed: add them, or the number of people".to_owned()
@@ -104,4 +118,17 @@ fn records(
     }
     records.push(Record::new("household", &[("household_id", key), ("assist_class", "none")]));
     Ok(records)
+}
+
+/// Level 0 says that there is no certificate. One of another type or level has replaced the one in the row.
+fn end_certificate(world: &World<'_>, entry: &Entry<'_>, mut resident: Record) -> Option<Record> {
+    let stored =
+        Record::of_row("resident", world.cluster.row("resident", resident.text("resident_key"))?);
+    let is_replaced = ["disab_type", "disab_level"]
+        .iter()
+        .any(|it| entry.value(it).zip(stored.get(it)).is_some_and(|(listed, held)| listed != held));
+    stored.get("disab_level").or(stored.get("disab_type")).filter(|_| !is_replaced)?;
+    resident.set("disab_level", Cell::Int(0));
+    resident.clear("disab_type");
+    Some(resident)
 }

@@ -154,6 +154,7 @@ const TABLE: &[Entry] = &[
         |to, it| to.parts.registry.restore_footprints(it)),
     section!("restores" DEVICES Tagged |from| Some((&from.parts.ledger.restores, from.imports.id_floor)),
         |to, it| (to.parts.ledger.restores, to.imports.id_floor) = it),
+    section!("successions" DEVICES Tagged underway.owed.bases.succeeded),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

@@ -6,6 +6,7 @@ pub(crate) mod casework;
 mod circumstances;
 mod declared;
 mod drafting;
+pub(crate) mod outlook;
 mod paying;
 mod recomputing;
 mod settings;
@@ -152,6 +153,7 @@ impl Subsidies {
     pub(crate) fn copy_merges(&mut self, registers: &registers::Registers) {
         if registers.level >= Level::ATTRIBUTION.0 {
             self.claims.follows_corrections = true;
+            self.claims.reverts_succession = registers.level >= Level::DEVICES.0;
             self.claims.merges.follow(registers.imports.merged());
         }
     }

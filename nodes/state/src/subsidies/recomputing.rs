@@ -39,7 +39,7 @@ pub(crate) struct Pending {
 /// The section of a snapshot.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Owed {
-    pub(super) bases: Bases,
+    pub(crate) bases: Bases,
     pub(super) dossiers: claims::Dossiers,
     pub(super) pending: Pending,
     pub(super) payouts: payouts::Extension,

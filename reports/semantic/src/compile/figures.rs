@@ -48,7 +48,7 @@ pub enum Disclosure {
     },
 }
 
-/// Further conditions: the records of all these measures begin before the period does.
+/// Further conditions: the records of all these measures cover the whole period and region.
 fn covered(bases: &[Base<'_>], shift: &str) -> String {
     join(bases, "", |it| format!(" AND NOT \"{}@{shift}#late\"", it.name))
 }
@@ -231,11 +231,9 @@ impl Compiler<'_> {
         let filled = super::status::coverage_status(&join(&bases, ", ", |it| {
             format!("\"{}@#filled\"", it.name)
         }));
-        let known = if bases.iter().any(Base::is_flow) {
-            &format!("CASE WHEN _is_whole{} THEN 'ok' ELSE 'partial' END", covered(&bases, ""))
-        } else {
-            "'ok'"
-        };
+        let is_whole = if bases.iter().any(Base::is_flow) { "_is_whole" } else { "true" };
+        let known =
+            format!("CASE WHEN {is_whole}{} THEN 'ok' ELSE 'partial' END", covered(&bases, ""));
         format!(
             "coalesce({}, {filled}, {known})",
             join(bases, ", ", |it| format!("\"{}@#status\"", it.name))

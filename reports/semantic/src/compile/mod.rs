@@ -5,6 +5,7 @@
 //! where there are no data. `_result` has a row for each period and group, comparisons side by side.
 
 mod figures;
+mod gaps;
 mod lines;
 mod output;
 mod periods;
@@ -193,11 +194,9 @@ impl<'a> Compiler<'a> {
 
     /// Defines `_state`, which has each measure's status in each slot, and `_cells`.
     fn fill(&mut self, bases: &[Base<'_>]) -> Result<(), String> {
-        let mut statuses = Vec::new();
-        for base in bases {
-            statuses.push(self.status(base)?);
-        }
-
+        let statuses = bases.iter().map(|base| self.status(base));
+        let (statuses, gaps): (Vec<_>, Vec<_>) = statuses.collect::<Result<_, _>>()?;
+        let prefix = gaps::street_prefix("$region::VARCHAR");
         let checks = join(&self.checks, "", |it| it.definition(&it.expression));
         let values = join(bases, ", ", |base| {
             join(self.parts(base), ", ", |part| {
@@ -210,16 +209,17 @@ impl<'a> Compiler<'a> {
             })
         });
         let same = join(self.keys(), "", |key| {
-            format!(" AND _measured.{key} IS NOT DISTINCT FROM _groups.{key}")
+            format!(" AND _measured.{key} IS NOT DISTINCT FROM _grid.{key}")
         });
         self.tables.push(format!(
             "_checks AS (SELECT{checks} 1 AS _one),\n\
-             _state AS MATERIALIZED (SELECT _slots.*, {} FROM _slots, _checks),\n_groups AS ({}),\n\
-             _cells AS (SELECT _state.*, _groups.*, {values} FROM _state CROSS JOIN _groups LEFT JOIN _measured \
-             ON _measured._first = _state._first AND _measured._last = _state._last \
-             AND _measured.is_total = _groups.is_total{same})",
+             _state AS MATERIALIZED (SELECT _slots.*, {} FROM _slots, _checks, (SELECT {prefix} AS _prefix)),\n\
+             _groups AS ({}),\n_cells AS (SELECT _grid.*, {values} FROM ({}) _grid LEFT JOIN _measured \
+             ON _measured._first = _grid._first AND _measured._last = _grid._last \
+             AND _measured.is_total = _grid.is_total{same})",
             statuses.join(", "),
             self.groups(bases),
+            Self::grid(bases, &gaps),
         ));
         Ok(())
     }

@@ -4,7 +4,7 @@ use super::{Compiler, periods};
 use crate::lexer::{join, literal};
 use crate::model::{Base, Timing};
 use crate::scope::Scope;
-use crate::{Aggregate, Format, Measure, Query};
+use crate::{Aggregate, Filter, Format, Measure, Query};
 
 impl Compiler<'_> {
     /// Queries with a row for each window and group that has data.
@@ -155,11 +155,17 @@ pub(super) fn dimensions(
         columns.push(format!("{} AS \"{name}\"", scope.dimension(fact, name)?));
     }
     for filter in &query.filters {
-        let value = scope.dimension(fact, &filter.dimension)?;
-        let test = format!("{value} IN ({})", join(&filter.values, ", ", |it| literal(it)));
-        filters.push(if filter.negated { format!("({test}) IS NOT TRUE") } else { test });
+        filters.push(filter.test(scope, fact)?);
     }
     Ok((columns, filters))
+}
+
+impl Filter {
+    pub(super) fn test(&self, scope: &mut Scope<'_>, fact: &str) -> Result<String, String> {
+        let value = scope.dimension(fact, &self.dimension)?;
+        let test = format!("{value} IN ({})", join(&self.values, ", ", |it| literal(it)));
+        Ok(if self.negated { format!("({test}) IS NOT TRUE") } else { test })
+    }
 }
 
 /// Whether a row counts for a measure, and with what value.

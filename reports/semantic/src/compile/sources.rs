@@ -83,7 +83,8 @@ impl<'a> Sources<'a> {
     /// A statement that selects one value, with only the facts that it needs.
     pub(crate) fn select(&self, value: &str) -> String {
         self.tables.iter().rev().fold(format!("SELECT {value}"), |sql, table| {
-            let is_read = table.split(' ').next().is_some_and(|name| sql.contains(name));
+            let name = table.split(' ').next().unwrap_or_default();
+            let is_read = sql.contains(&name.replace("_repeated_", "_spells_"));
             if is_read { format!("WITH {table} FROM ({sql})") } else { sql }
         })
     }

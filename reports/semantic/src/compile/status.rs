@@ -1,11 +1,12 @@
 //! Decides whether a measure is known in a window.
 
+use super::gaps::{Gaps, street_prefix};
 use super::scan::{dimensions, operands};
 use super::{Check, Compiler};
-use crate::Words;
-use crate::lexer::join;
+use crate::lexer::{join, literal};
 use crate::model::{Base, Timing};
 use crate::scope::{Scope, fact_of};
+use crate::{Fact, Words};
 use schema::sql::identifier;
 
 /// The statuses of a figure with their Chinese and English names. All but the last two mean NULL.
@@ -17,7 +18,7 @@ pub(super) const STATUSES: [(&str, &str, &str); 9] = [
     ("no_history", "没有当时的记录", "no records of that time"),
     ("future", "尚未到来", "in the future"),
     ("hidden", "不予公布", "hidden"),
-    ("partial", "本期未满", "part of the period"),
+    ("partial", "不完整", "incomplete"),
     ("ok", "完整", "complete"),
 ];
 
@@ -40,6 +41,20 @@ pub(super) fn coverage_status(shares: &str) -> String {
     format!(
         "CASE WHEN least({shares}) < {COMPLETE_SHARE} THEN 'filled_' || (floor(least({shares}) * 10)::INT * 10)::VARCHAR END"
     )
+}
+
+/// The codes that a column of a register can have, unless they are numbers.
+fn codes(fact: &Fact, column: &str) -> Option<String> {
+    let table = fact.required_inputs().first()?.split(' ').next()?;
+    let codes = &schema::dictionary::column(table, column)?.codes;
+    let is_register = schema::civil::table(table)?.mode == schema::table::Mode::Reference;
+    (is_register && codes.iter().any(|it| it.value.starts_with(char::is_alphabetic)))
+        .then(|| join(codes, ", ", |it| literal(&it.value)))
+}
+
+/// A share of known words that is complete only if all are known.
+fn strict(share: &str) -> String {
+    format!("CASE WHEN {share} < 1 THEN greatest(least({share}, 0.9), 0.01) END")
 }
 
 impl Compiler<'_> {
@@ -81,13 +96,19 @@ impl Compiler<'_> {
                 )
             };
             shares.push(self.check(format!("({sql})::DOUBLE")));
+            if let Some(codes) = codes(fact, column).filter(|_| !fact.coverage.contains_key(column))
+            {
+                let known = format!("avg((nullif({value}::VARCHAR, '') IN ({codes}))::INT)");
+                let rows = self.sources.aliased(name)?;
+                shares.push(self.check(format!("(SELECT {} FROM {rows})::DOUBLE", strict(&known))));
+            }
         }
         Ok(format!("least({})", shares.join(", ")))
     }
 
     /// Three columns of `_state`: why the measure is unknown, whether its records begin within the window, and its
-    /// coverage.
-    pub(super) fn status(&mut self, base: &Base<'_>) -> Result<String, String> {
+    /// coverage. With them come the gaps that are left to judge for each region.
+    pub(super) fn status(&mut self, base: &Base<'_>) -> Result<(String, Vec<Gaps>), String> {
         let name = base.fact_name;
         let mut cases = vec![("_last > local_day()".to_owned(), "future")];
         cases.extend(self.faults(name, base, false)?);
@@ -101,6 +122,7 @@ impl Compiler<'_> {
                 cases.push((format!("_last < {}", self.check(first)), "no_history"));
             }
         }
+        let mut gaps = self.gaps(base, &scope)?;
         dimensions(&mut scope, name, self.query)?;
         let always = if self.query.by_region { usize::MAX } else { scope.joins.len() };
         match &base.fact.region {
@@ -129,6 +151,8 @@ impl Compiler<'_> {
             Timing::Stock { .. } => "NULL".to_owned(),
         };
         cases.push((format!("_last < {first_day}"), "no_history"));
+        let tests: Vec<_> = gaps.iter().map(|it| it.tests("_prefix")).collect();
+        cases.extend(tests.iter().map(|it| (it[0].clone(), "missing")));
         let cases = join(cases, " ", |(test, status)| format!("WHEN {test} THEN '{status}'"));
         // The first row of a regular feed marks its start. That of a rare event does not.
         let is_regular = base.is_flow() && base.fact.stale_after_days.is_some();
@@ -137,11 +161,37 @@ impl Compiler<'_> {
             let first = format!("({})::DATE", self.sources.query(sql)?);
             starts.push(self.check(first));
         }
-        let begins_late = join(starts, "", |day| format!("(_first < {day}) IS TRUE OR ")) + "false";
-        Ok(format!(
-            "CASE {cases} END AS \"{0}#status\", {begins_late} AS \"{0}#late\", {coverage} AS \"{0}#filled\"",
+        let mut is_partial = join(starts, "", |day| format!("(_first < {day}) IS TRUE OR "));
+        if !self.query.by_region {
+            is_partial += &join(tests, "", |it| format!("{} OR ", it[1]));
+            gaps.clear();
+        }
+        let columns = format!(
+            "CASE {cases} END AS \"{0}#status\", {is_partial}false AS \"{0}#late\", {coverage} AS \"{0}#filled\"",
             base.name
-        ))
+        );
+        Ok((columns, gaps))
+    }
+
+    /// Every slot with every group, and in it the statuses of the group's own streets.
+    pub(super) fn grid(bases: &[Base<'_>], gaps: &[Vec<Gaps>]) -> String {
+        let judged = bases.iter().zip(gaps).filter(|it| !it.1.is_empty());
+        let statuses = join(judged, ", ", |(base, gaps)| {
+            let [missing, partial] =
+                [0, 1].map(|at| join(gaps, " OR ", |it| it.tests("_own")[at].clone()));
+            format!(
+                "coalesce(\"{0}#status\", CASE WHEN {missing} THEN 'missing' END) AS \"{0}#status\", \
+                 \"{0}#late\" OR {partial} AS \"{0}#late\"",
+                base.name
+            )
+        });
+        if statuses.is_empty() {
+            return "FROM _state, _groups".to_owned();
+        }
+        let prefix = street_prefix("coalesce(region, $region::VARCHAR)");
+        format!(
+            "SELECT * REPLACE ({statuses}) FROM _state, (SELECT *, {prefix} AS _own FROM _groups), _checks"
+        )
     }
 
     /// The conditions under which a fact cannot be used, each with its status.
@@ -202,7 +252,7 @@ impl Compiler<'_> {
     }
 
     /// The column of `_checks` that evaluates this subquery once.
-    fn check(&mut self, expression: String) -> String {
+    pub(super) fn check(&mut self, expression: String) -> String {
         if let Some(known) = self.checks.iter().find(|it| it.expression == expression) {
             return known.column.clone();
         }

@@ -20,6 +20,9 @@ pub(super) struct Base {
     pub(super) plans: Vec<Plan>,
     pub(super) staff: super::unchanged::StaffFeeds,
     policies: Vec<(String, String)>,
+    pub(super) outlook: state::Outlook,
+    /// Nothing is going to be written.
+    pub(super) is_check: bool,
     pub(super) vault: Vault,
     pub(super) caller: Arc<Caller>,
     pub(super) zone: Zone,
@@ -54,13 +57,15 @@ impl Base {
         if !is_check {
             unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
         }
-        let (registers, vault, zone, policies) = {
+        let now_us = api.replica.raft().now_us();
+        let (registers, vault, zone, policies, outlook) = {
             let state = api.replica.machine().read();
             (
                 state.registers().clone(),
                 unlock(&api.replica, &state),
                 state.input_zone(),
                 policies(&state),
+                state.subsidies().outlook(now_us),
             )
         };
         let vault = vault.and_then(|vault| vault.map_or_else(Vault::generate, Ok));
@@ -75,7 +80,9 @@ impl Base {
             vault,
             caller: current(),
             zone,
-            now_us: api.replica.raft().now_us(),
+            now_us,
+            outlook,
+            is_check,
         })
     }
 

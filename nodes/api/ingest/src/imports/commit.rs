@@ -117,9 +117,9 @@ pub(super) async fn run(
         operations.push(Operation::Finish(header.lists.clone()));
         if let Outcome::Begun(id) = propose(api, Step::Begin { header, generation }).await? {
             drop(tokio::task::spawn_blocking(move || drop(again)));
-            let absent = std::mem::take(&mut result.receipt.absent);
-            result.receipt =
-                ImportReceipt { absent, ..write(api, id, operations, progress).await? };
+            let ImportReceipt { absent, new_words, .. } = std::mem::take(&mut result.receipt);
+            let written = write(api, id, operations, progress).await?;
+            result.receipt = ImportReceipt { absent, new_words, ..written };
             audit(api, "import", id).await?;
             return Ok(Some(result));
         }

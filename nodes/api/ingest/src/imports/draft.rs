@@ -2,11 +2,11 @@
 
 use super::Imported;
 use super::base::Base;
+use super::consequences::Affected;
 use access::Caller;
 use authorization::status::from_refusal;
 use registers::imports::{Header, Kind, Operation, Step, apply};
-use registers::{Follower, Registers, Rows, ToldRow};
-use schema::table::Table;
+use registers::{Registers, ToldRow};
 use schema::{At, Changes};
 use tonic::Status;
 
@@ -23,13 +23,8 @@ pub(super) struct Draft {
     /// With the first `previewed` operations applied.
     registers: Registers,
     previewed: usize,
+    pub(super) affected: Affected,
     today: i32,
-}
-
-struct Unfollowed;
-
-impl Follower for Unfollowed {
-    fn row_changed(&mut self, _: &Table, _: &str, _: &Rows) {}
 }
 
 pub(super) fn header(kind: Kind, caller: &Caller) -> Header {
@@ -73,6 +68,7 @@ impl Draft {
             result,
             registers: registers.clone(),
             previewed: 0,
+            affected: Affected(base.is_check.then(Default::default)),
             today: base.today(),
         };
         draft.apply(&begin)?;
@@ -82,8 +78,8 @@ impl Draft {
     fn apply(&mut self, step: &Step) -> Result<(), Status> {
         // At this time every other import's lease has ended.
         let at = At { index: 0, term: 0, time_us: i64::MAX / 2 };
-        let (mut changes, mut follower) = (Changes::default(), Unfollowed);
-        let mut writer = self.registers.writer(at, &mut changes, &mut follower);
+        let mut changes = Changes::default();
+        let mut writer = self.registers.writer(at, &mut changes, &mut self.affected);
         apply(&mut writer, step).map_err(from_refusal)?;
         registers::derive_population_and_regions(&mut writer, self.today);
         Ok(())

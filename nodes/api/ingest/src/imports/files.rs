@@ -8,7 +8,7 @@ use super::{Imported, invalid, lists, reading};
 use crate::IngestApi;
 use access::Area;
 use proto::hearth::{ImportColumn, ImportOptions, ImportPlan, ImportQuestion, ImportResponse};
-use recognition::{Options, Plan, Recognised, SourceTable};
+use recognition::{Options, Plan, Recognised, SourceTable, Target};
 use registers::imports::{Kind, Operation};
 use schema::event::TIME_MIN_US;
 use schema::site::Site;
@@ -92,7 +92,9 @@ impl Job {
                 // One partial file does not change what next month's is.
                 let before = base.plan(&plan.name).filter(|_| self.options.snapshot == Some(false));
                 let snapshot = before.map_or(plan.snapshot, |it| it.snapshot);
-                kept.insert(plan.name.clone(), Plan { snapshot, ..plan.clone() }.to_toml());
+                let mut own = Plan { snapshot, ..plan.clone() };
+                own.version = own.version_after(base.plan(&plan.name));
+                kept.insert(plan.name.clone(), own.to_toml());
             }
             let time_us = effective_time(base, table, &self.options.day)?;
             table.notes.retain(|note| !recognised.notes.contains(note));
@@ -196,7 +198,9 @@ fn authorise(base: &Base, plan: &mut Plan) -> Result<bool, Status> {
         plan.columns.iter().map(|it| it.target.clone()).chain(constants).collect()
     };
     let own = targets(kept);
-    let added = targets(plan).into_iter().find(|it| it.is_read() && !own.contains(it));
+    // A listed amount changes no payment, and only marks one that differs.
+    let is_new = |it: &Target| it.is_read() && !own.contains(it) && *it != Target::listed_amount();
+    let added = targets(plan).into_iter().find(is_new);
     let added = added.filter(|_| !caller.may_send_any_feed());
     if added.is_some() || (plan.kind, &plan.table) != (kept.kind, &kept.table) {
         let what = added.map_or_else(|| plan.kind.name().to_owned(), String::from);

@@ -5,17 +5,17 @@ use super::base::Base;
 use super::commit::Progress;
 use super::draft::{Draft, batches, row_operations};
 use super::receipt::source_name;
-use super::{absent, internal, invalid, review};
+use super::{absent, applications, consequences, coverage, internal, invalid, review};
 use access::Area;
 use authorization::write_scope::outside;
 use authorization::write_scope::rows::check_row;
-use proto::hearth::ImportOptions;
+use proto::hearth::{ImportOptions, ImportQuestion};
 use recognition::{ListKind, Plan, RejectedRow, SourceTable};
 use registers::feeds::bit;
 use registers::imports::{Kind, List, Operation, PLACES};
 use registers::{FeedRow, FeedSpec, Rows, ToldRow};
 use resolution::{Resolved, Row, TableRows};
-use schema::table::{Table, decode_row};
+use schema::table::{Table, decode_row, encode_row};
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
@@ -24,6 +24,8 @@ const MONTHLY_H: u32 = 45 * 24;
 const TEN_YEARS_H: u32 = 10 * 365 * 24;
 /// Of each table.
 const REMARKS_SHOWN: usize = 20;
+/// Of one import.
+const NEW_WORDS_MAX: usize = 500;
 /// Rejecting rows outside the sender's regions can uncover others that depend on them.
 const ROUNDS_MAX: usize = 8;
 
@@ -70,6 +72,12 @@ pub(super) fn draft(
             let shown = if options.remarks == 0 { REMARKS_SHOWN } else { options.remarks as usize };
             builder.report(&lists, &resolved, shown)?;
             builder.end_absent(&lists, &resolved, options.confirm)?;
+            if kind == Kind::Files && base.registers.level >= state::Level::DEVICES.0 {
+                builder.record_coverage(&lists, &resolved)?;
+            }
+            if base.is_check {
+                consequences::add(base, &mut builder.draft)?;
+            }
             return Ok(builder.draft);
         }
     }
@@ -142,6 +150,16 @@ impl Builder<'_> {
             if list.plan.kind == ListKind::Roster && table.name == "resident" {
                 absent::bring_back(base, table, &mut rows);
             }
+            if table.name == "subsidy" {
+                let stored = if base.outlook.has_policies() {
+                    self.draft.preview()?
+                } else {
+                    &base.registers
+                };
+                for note in applications::fill(base, &stored.rows, table, &mut rows)? {
+                    self.draft.note(&source_name(&list.table.name()), &note);
+                }
+            }
             let mut fed = Vec::with_capacity(rows.len());
             for row in rows {
                 let mut time_us = list.time_us;
@@ -159,7 +177,7 @@ impl Builder<'_> {
                 let (said, gone) = (row.columns, row.deleted);
                 fed.push(ToldRow { row: FeedRow { seq: 0, time_us, row: row.cells }, said, gone });
             }
-            if table.name == "relation" {
+            if table.name == "relation" || list.plan.table.is_some() {
                 self.withdraw_from_peers(&list.plan, table, &fed)?;
             }
             self.deliver(&list.plan, table, fed)?;
@@ -167,7 +185,7 @@ impl Builder<'_> {
         Ok(strays)
     }
 
-    /// A feed withdraws only its own rows, and the department's earlier roster may have had another plan.
+    /// A feed withdraws only its own rows, and the department's earlier list may have had another plan.
     fn withdraw_from_peers(
         &mut self,
         plan: &Plan,
@@ -176,7 +194,7 @@ impl Builder<'_> {
     ) -> Result<(), Status> {
         let base = self.base;
         for peer in &base.plans {
-            if peer.kind == ListKind::Roster
+            if (peer.kind == ListKind::Roster || peer.table.is_some() && peer.table == plan.table)
                 && peer.name != plan.name
                 && peer.department == plan.department
                 && base.caller.may_send_feed(&peer.name, &peer.department)
@@ -225,6 +243,30 @@ impl Builder<'_> {
         Ok(())
     }
 
+    fn record_coverage(
+        &mut self,
+        lists: &[Planned<'_>],
+        resolved: &[Resolved],
+    ) -> Result<(), Status> {
+        let (base, Some(table)) = (self.base, schema::civil::table(coverage::TABLE)) else {
+            return Ok(());
+        };
+        for list in lists.iter().zip(resolved) {
+            // A declared street may come with this import.
+            let stored = if list.0.plan.covers.is_empty() {
+                &base.registers
+            } else {
+                self.draft.preview()?
+            };
+            let rows = coverage::rows(base, (&stored.rows, table), list)?.into_iter().map(|row| {
+                let row = encode_row(&row).map_err(internal)?;
+                Ok(ToldRow::whole(FeedRow { seq: 0, time_us: base.now_us, row }))
+            });
+            self.deliver(&list.0.plan, table, rows.collect::<Result<_, Status>>()?)?;
+        }
+        Ok(())
+    }
+
     /// Adds the receipt's lines, the notes and the workbook of rejected rows.
     fn report(
         &mut self,
@@ -247,6 +289,14 @@ impl Builder<'_> {
             for note in &table.notes {
                 self.draft.note(&source, note);
             }
+            let words =
+                resolved.new_words.iter().map(|((heading, word), meanings)| ImportQuestion {
+                    subject: format!("{}:{heading}:{word}", table.name()),
+                    text: format!("what does {word} mean in the column {heading}?"),
+                    choices: meanings.iter().copied().map(str::to_owned).collect(),
+                });
+            let known = &mut self.draft.result.receipt.new_words;
+            known.extend(words.take(NEW_WORDS_MAX.saturating_sub(known.len())));
             let warnings = resolved
                 .warnings
                 .iter()
@@ -375,6 +425,7 @@ pub(super) fn without_rows(table: &SourceTable) -> SourceTable {
         title: table.title.clone(),
         day: table.day.clone(),
         department: table.department.clone(),
+        unit: table.unit.clone(),
         headings: table.headings.clone(),
         ..SourceTable::default()
     }

@@ -4,9 +4,12 @@
 //! small commands. The log refuses to begin it if another import came between, and it is drafted again.
 
 mod absent;
+mod applications;
 mod base;
 mod commit;
+mod consequences;
 pub mod correction;
+mod coverage;
 mod draft;
 mod files;
 pub mod life_change;

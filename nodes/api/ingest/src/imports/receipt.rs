@@ -68,7 +68,7 @@ pub(super) fn message(id: u64, import: &Import, now_us: i64) -> ImportReceipt {
         lists: import.header.lists.iter().map(list).collect(),
         tables: tables(import),
         changed_since: import.changed_since,
-        absent: Vec::new(),
+        ..ImportReceipt::default()
     }
 }
 
@@ -96,7 +96,7 @@ fn tables(import: &Import) -> Vec<ImportedTable> {
         let Counts { added, changed, unchanged, removed, superseded } = *counts;
         ImportedTable { table: table.clone(), added, changed, unchanged, removed, superseded }
     };
-    import.tables.iter().map(message).collect()
+    import.tables.iter().filter(|it| it.0 != super::coverage::TABLE).map(message).collect()
 }
 
 /// A file's name as it is stored.

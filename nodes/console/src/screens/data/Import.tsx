@@ -13,6 +13,7 @@ import { Field, type Draft } from "../../ui/forms";
 import { Panel } from "../../ui/layout";
 import { Problem } from "../../ui/Loaded";
 import { Progression } from "../../ui/Progression";
+import { Consequences } from "./Consequences";
 import { Guide, Templates } from "./Guide";
 import { change, job, send, setFiles, startOver, type Job } from "./job";
 import { LeftOut, Plans, Questions } from "./Plans";
@@ -128,6 +129,7 @@ function Decision({ state }: { state: Job }): ReactNode {
         </p>
       )}
       {outcome && <Summary outcome={outcome} />}
+      {outcome && <Consequences receipt={outcome.receipt} />}
       {outcome && <LeftOut state={state} />}
       <div className="actions">
         <BusyButton isBusy={false} onClick={() => void send(!outcome)}>

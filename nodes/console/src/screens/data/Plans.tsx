@@ -36,11 +36,12 @@ const draftOf = (values: Record<string, string>): Draft => ({ values, set: answe
 export function Questions({ state }: { state: Job }): ReactNode {
   const { questions, answers, plans, running } = state;
   const topicOf = (subject: string): string => subject.slice(subject.lastIndexOf(":") + 1);
+  const isWord = (text: string): boolean => text.startsWith("what does");
   const titleOf = useTitles(
-    questions.flatMap(({ subject, choices }) => (topicOf(subject) === "kind" ? choices : topicOf(subject))),
+    questions.flatMap(({ subject, text, choices }) => (isWord(text) ? [] : topicOf(subject) === "kind" ? choices : topicOf(subject))),
   );
   function field({ subject, text, choices }: Api["ImportQuestion"]): ReactNode {
-    const [topic, sheet] = [topicOf(subject), subject.slice(0, subject.lastIndexOf(":"))];
+    const [topic, sheet] = [topicOf(subject), subject.slice(0, isWord(text) ? subject.indexOf(":") : subject.lastIndexOf(":"))];
     const asked = text.startsWith("which column has")
       ? t(`哪一列是本人的“${titleOf(topic)}”？`, `Which column has the person's own “${titleOf(topic)}”?`)
       : text.endsWith("do its rows have?")
@@ -52,7 +53,7 @@ export function Questions({ state }: { state: Job }): ReactNode {
       <Field key={subject} draft={draftOf(answers)} name={subject} label={`${sheet}${t("：", ": ")}${asked}`} options={options} />
     );
   }
-  const isOpen = plans.some((plan) => plan.questions.length > 0);
+  const isOpen = plans.some((plan) => plan.questions.length > 0) || questions.some(({ subject }) => !answers[subject]);
   return (
     questions.length > 0 && (
       <fieldset disabled={running !== undefined} className={isOpen ? "alert alert-warning m-0 stack" : "stack"}>

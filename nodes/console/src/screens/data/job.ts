@@ -107,12 +107,12 @@ async function messagesOf({ files, answers, options }: Job, check: boolean, repo
   return [{ ...first, options: chosen }, ...rest];
 }
 
-function takePlans(plans: Api["ImportPlan"][]): void {
-  const asked = plans.flatMap((plan) => plan.questions);
+/** Earlier questions stay if they have an answer. */
+function ask(asked: Api["ImportQuestion"][]): void {
   const earlier = job
     .get()
     .questions.filter(({ subject }) => job.get().answers[subject] && !asked.some((it) => it.subject === subject));
-  update({ plans, questions: [...earlier, ...asked] });
+  update({ questions: [...earlier, ...asked] });
 }
 
 const askBeforeLeaving = (event: Event): void => event.preventDefault();
@@ -129,7 +129,8 @@ export async function send(isCheck: boolean): Promise<void> {
     const [notes, workbook]: [string[], BlobPart[]] = [[], []];
     for await (const message of rpcStream("Imports/Import", messages)) {
       const { plans, stage, receipt, rejected_workbook } = message;
-      if (plans.length > 0) takePlans(plans);
+      if (plans.length > 0) update({ plans });
+      if (plans.length > 0 || receipt) ask(receipt?.new_words ?? plans.flatMap((plan) => plan.questions));
       if (stage) report(stage, message.done / (message.total || 1));
       if (rejected_workbook) workbook.push(fromBase64(rejected_workbook));
       notes.push(...message.notes);

@@ -45,6 +45,9 @@ pub struct Claims {
     /// All nodes follow merges, movers and withdrawn policies, and withdraw unpaid raises.
     #[serde(skip)]
     pub follows_corrections: bool,
+    /// All nodes give a household's grant back to an applicant whose death or departure is undone.
+    #[serde(skip)]
+    pub reverts_succession: bool,
 }
 
 impl Claims {

@@ -120,6 +120,19 @@ impl Entitlements {
         restored
     }
 
+    /// A copy that answers questions about single people. It has nobody's match, and so costs little.
+    #[must_use]
+    pub fn without_matches(&self) -> Self {
+        Self {
+            texts: self.texts.clone(),
+            policies: Arc::clone(&self.policies),
+            district: self.district.clone(),
+            zone: self.zone.clone(),
+            is_joined: self.is_joined,
+            ..Self::default()
+        }
+    }
+
     /// Everybody is matched anew, since today may become yesterday.
     pub fn change_zone(&mut self, zone: Zone) {
         self.zone = zone;

@@ -149,7 +149,7 @@ impl Proposal {
             }
             let mut old = Kept::default();
             let mut is_taken = false;
-            let of = groups_of(records, key, today);
+            let of = groups_of(records, key, month);
             let numbers = groups.numbers(of.each_ref().map(String::as_str));
             round.ask((key, &row), &mut None, &mut |placed, _, facts| {
                 if placed.slot == newest {
@@ -183,16 +183,18 @@ fn representative<'a>(round: &mut Round<'a>, records: Records<'a>, key: &str) ->
     ranked.min().map(|it| it.1)
 }
 
-/// Street, class of help, age in tens of years, and sex.
-fn groups_of(records: Records<'_>, key: &str, today: Date) -> [String; 4] {
+/// Street, class of help, age at the end of the month in tens of years, and sex.
+fn groups_of(records: Records<'_>, key: &str, month: Month) -> [String; 4] {
     let rows = records.rows;
     let text =
         |table, key: &str, column| rows.text(table, key, column).unwrap_or_default().to_owned();
     let street = street_of(records, key).unwrap_or_default();
     let household = text("resident", key, "household_id");
-    let born = text("resident", key, "birth_ym");
-    let born = born.get(..4).and_then(|year| year.parse::<i32>().ok());
-    let age = born.map(|year| (today.month().year() - year).max(0) / 10 * 10);
+    let age = crate::source::born(&text("resident", key, "birth_ym")).map(|born| {
+        let (year, has_birthday_ahead) =
+            (born.month().year(), month.number() < born.month().number());
+        (month.year() - year - i32::from(has_birthday_ahead)).max(0) / 10 * 10
+    });
     [
         text("region", street, "name"),
         text("household", &household, "assist_class"),

@@ -5,7 +5,7 @@ use crate::Decision;
 
 const PROVIDERS: &str = "社会组织名录 社会组织名称,统一社会信用代码 春晖服务社,A1 秋实服务社,A2";
 
-fn office() -> Store {
+pub(super) fn office() -> Store {
     let mut store = district();
     store.policies.push(("old_age".to_owned(), "高龄津贴".to_owned()));
     store.import_all(&[ASSISTANCE, PROVIDERS]);

@@ -1,4 +1,5 @@
 mod columns;
+mod corrections;
 mod store;
 mod wearers;
 

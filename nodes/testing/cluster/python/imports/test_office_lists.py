@@ -9,71 +9,19 @@ from functools import partial
 import grpc
 import pandas
 import pytest
-from api_client import EAST, POLICY, Api
+from api_client import EAST, POLICY, Api, sos
 from launcher import until
 from office_lists import name, number, upload
-from secure_cluster import secure_cluster
+from paying_office import DIBAO, OFFSET, account, key, month, paying_office, roster, take_over, who
 
-# A zone in which it is about noon, so that the month does not change during the tests.
-OFFSET = 12 - datetime.now(UTC).hour
 LAYOUT = """columns = [{ title = "流水号", holds = "reference" }, { title = "户名", holds = "name" },
     { title = "账号", holds = "account" }, { title = "金额", holds = "yuan" }]"""
-DIBAO = """
-id = "dibao"
-name.zh = "最低生活保障金"
-for = "household"
-engine = 1
-case = [{ on = "2026-06", given = { "人均月收入" = "700元" }, members = [{}], gives = "400元" },
-        { on = "2026-06", given = { "人均月收入" = "1100元" }, members = [{}], gives = "0元" }]
-[[version]]
-from = 2020-01-01
-known_from = 2020-01-01
-basis.document = "区民〔2019〕31号"
-need = [{ if = "人均月收入 < 1100元/月", clause = "1", say = "收入低于标准" }]
-amount = { give = "(1100元/月 - 人均月收入) * count()", clause = "2" }
-"""
-
-
-def month(ago=0):
-    return str(pandas.Period((datetime.now(UTC) + timedelta(hours=OFFSET)).date(), "M") - ago)
-
-
-def account(at):
-    return f"990000100000000{at:04}"
-
-
-def who(at):
-    return f"{name(at)},{number(at)}"
-
-
-def roster(people):
-    return ["姓名,身份证号,社区代码,住址,银行账号",
-            *(f"{who(at)},{EAST},桂语苑{at + 1}幢101室,{account(at)}" for at in people)]
 
 
 @pytest.fixture(scope="module")
 def api(tmp_path_factory):
-    with secure_cluster(tmp_path_factory.mktemp("lists")) as secure:
-        api = Api(secure)
-        secure.done("settings", "time-zone", "--", f"{OFFSET:+03}:00")
-        api.second = api.account("li", "owner")
-        upload(api, "区划.csv", ["code,name", "990201,临江区", f"{EAST[:9]},东湖街道", f"{EAST},银河社区"])
-        upload(api, "花名册.csv", roster(range(20)), day=f"{month(8)}-01")
-        for text in (POLICY, DIBAO):
-            pushed = api("Subsidies/PushPolicy", text=text)
-            api.second("Subsidies/ChangePolicy", policy_id=pushed.policy_id, digest=pushed.digest, action="approve")
+    with paying_office(tmp_path_factory.mktemp("lists")) as api:
         yield api
-
-
-def key(api, at):
-    return api("People/Find", words=number(at)).people[0].resident_key
-
-
-def take_over(api, people, ago=0, policy="old_age"):
-    table = "\n".join(["姓名,身份证号", *map(who, people)]).encode()
-    runs = [it("Subsidies/GrantMany", policy_id=policy, table=table, month=month(ago), reason="接管").outcomes
-            for it in (api, api.second)]
-    return [it.claim_id for it in runs[0]]
 
 
 def send(api, batch):
@@ -277,3 +225,12 @@ def test_a_later_visit_settles_a_missed_one_and_the_list_has_its_day(api):
     assert due.last_seen == f"{met + timedelta(hours=OFFSET):%F}"
     assert "missed" not in str(api.secure.sql(f"SELECT actions FROM portrait('{resident}')"))
     assert api.secure.sql("FROM v_next_actions WHERE id = 'missed'") == []
+
+
+def test_an_export_has_the_readings_of_a_merged_duplicate(api):
+    duplicate, survivor = key(api, 18), key(api, 19)
+    api.load(device=[{"device_id": "watch-18", "kind": "wearable", "wearer_key": duplicate}])
+    api("Events/Append", events=[sos("watch-18") | {"kind": "heart_rate", "value": 71}])
+    api("Imports/Merge", duplicate=duplicate, survivor=survivor)
+    exported = [row for it in api("Privacy/Export", resident_key=survivor) if it.table == "sensor_event" for row in it.rows]
+    assert len(exported) == 1 and "watch-18" in exported[0]

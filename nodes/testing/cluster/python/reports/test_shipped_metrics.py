@@ -361,6 +361,48 @@ def test_a_change_of_assistance_or_disability_leaves_earlier_months_as_they_were
     assert months() == [august, (households + 1, disabled + 1)]
 
 
+def left_out(office, table, rows):
+    """Withdraws rows from a register, as if their list had never come."""
+    def line(row):
+        cells = {key: cell for key, cell in row.items() if key == next(iter(row))}
+        return json.dumps({"seq": time_ns() // 1000, "deleted": True, "row": cells})
+
+    office("Feeds/AppendRows", feed=table, lines=list(map(line, rows)))
+
+
+@pytest.mark.parametrize(("table", "time", "column", "word"), [
+    ("service_record", "ts", None, None), ("meal", "ts", None, None), ("visit", "done_ts", "finding", "敲门无人应答"),
+    ("subsidy", "paid_ts", "state", "发放失败")])
+def test_no_figure_changes_and_stays_complete_without_a_month_a_street_or_a_word(office, table, time, column, word):
+    facts = {name for name, it in FACTS.items() if it.get("lists", {}).get("table") == table}
+    readers = [name for name in MEASURES if facts_of(name) & facts]
+    rows, people = office.tables[table], people_of(office)
+    office("Feeds/Push", spec=f'feed = "{table}"\nversion = 1\ndepartment = "民政局"\ntable = "{table}"')
+
+    def figures():
+        office.secure.wait_recorded()
+        parts = (readers[at:at + BATCH] for at in range(0, len(readers), BATCH))
+        answers = (ask(office, it, since="2025-04-01", until=LAST, level="street", total="true") for it in parts)
+        return {(row["region"], name): (row[name], row[f"{name}_status"])
+                for answer in answers for row in answer for name in readers if name in row}
+
+    def assert_no_silent_change():
+        after = figures()
+        changed = [key for key, (value, _) in before.items() if after[key][0] != pytest.approx(value)]
+        assert changed and [key for key in changed if after[key][1] == "ok"] == []
+        office.load(**{table: [row | {"as_of": None} for row in rows]})
+
+    in_may = [row for row in rows if row[time] and f"{local_day(row[time]):%Y-%m}" == "2025-05"]
+    before = figures()
+    assert any(status == "ok" for _, status in before.values())
+    for missing in (in_may, [row for row in in_may if people[row["resident_key"]]["community"] == VILLAGE]):
+        left_out(office, table, missing)
+        assert_no_silent_change()
+    if column:
+        office.load(**{table: [row | {column: word, "as_of": None} for row in in_may[::2]]})
+        assert_no_silent_change()
+
+
 def test_no_measure_becomes_a_complete_zero_when_a_column_is_emptied(office):
     """It rewrites the registers, and so comes last."""
     derived = {"birth_ym": "age|elder|counts", "level1_5": "level"}

@@ -14,6 +14,10 @@ pub struct Bases {
     #[serde(with = "stored::some_month")]
     pub(super) since: Option<Month>,
     pub(super) by_claim: OrdMap<String, Arc<Basis>>,
+    /// The grants whose applicant nobody chose, since they succeeded somebody who died or left. It is stored in a
+    /// section of its own.
+    #[serde(skip)]
+    pub succeeded: imbl::OrdSet<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

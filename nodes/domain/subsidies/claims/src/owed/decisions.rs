@@ -57,6 +57,9 @@ pub(crate) fn carry_out(
         _ => return Ok(false),
     }
     drop(account);
+    if matches!(step, ClaimStep::Applicant(..)) {
+        claims.bases.succeeded.remove(&before.id);
+    }
     claims.bases.by_claim.insert(before.id, Arc::new(basis));
     Ok(true)
 }

@@ -218,6 +218,17 @@ impl Claims {
         })
     }
 
+    /// What the policy gives a grant in a month, whatever was decided; `None` where facts are missing.
+    pub fn policy_fen(
+        &self,
+        claim: &Claim,
+        month: Month,
+        today: Date,
+        assessor: &dyn Assessor,
+    ) -> Option<i64> {
+        self.account(claim, today, assessor)?.gives(month)
+    }
+
     /// How the policy arrives at a month's amount.
     pub fn assess(
         &self,

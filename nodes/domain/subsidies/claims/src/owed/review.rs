@@ -87,7 +87,13 @@ impl Review {
         if account.basis.household != account.household {
             claims.bases.by_claim.insert(id.to_owned(), Arc::new(account.basis_to_store()));
         }
-        let succeeded = self.succeed(&account).map(|(claim, basis)| {
+        let succeeded = self.revert_succession(&account).or_else(|| self.succeed(&account));
+        let succeeded = succeeded.map(|(claim, basis)| {
+            if basis.former.len() > account.basis.former.len() && claims.reverts_succession {
+                claims.bases.succeeded.insert(claim.id.clone());
+            } else if basis.former.len() < account.basis.former.len() {
+                claims.bases.succeeded.remove(&claim.id);
+            }
             claims.bases.by_claim.insert(claim.id.clone(), Arc::new(basis));
             (claim, "applicant")
         });
@@ -171,6 +177,29 @@ impl Review {
         desk.note(&mut claim, &line);
         claims.keep(claim);
         self.cost += NOTE_COST;
+    }
+
+    /// Gives a household's grant back if its former applicant was there after all, and nothing is sealed since.
+    fn revert_succession(&mut self, account: &Account<'_>) -> Option<(Claim, Basis)> {
+        let Account { claim, context, .. } = *account;
+        context.claims.bases.succeeded.contains(&claim.id).then_some(())?;
+        let mut basis = account.basis_to_store();
+        let FormerApplicant { resident, last } = basis.former.pop()?;
+        let (from, household) = (last.plus(1), account.household.as_deref()?);
+        let mut months = from.up_to(from.max(context.today.month().plus(1)));
+        let has_stayed = months.all(|month| {
+            context.facts.members(household, (account.policy.life, month)).contains(&&*resident)
+        });
+        let since = || account.payments.iter().filter(|it| it.month >= from);
+        if !has_stayed
+            || since().any(|it| it.paid_fen + it.sent_fen > 0)
+            || !can_take_over(account, &resident, from)
+        {
+            return None;
+        }
+        self.cuts
+            .extend(since().map(|it| amount(claim, &claim.resident, it.month, it.drafted_fen)));
+        Some((Claim { resident, ..claim.clone() }, basis))
     }
 
     /// Passes a household's grant to its eldest member once the applicant has died or left. Sealed months stay.

@@ -1,0 +1,179 @@
+//! The rows of `list_coverage` that say which months, streets and policies a list covers.
+
+use super::base::Base;
+use super::invalid;
+use super::lists::Planned;
+use recognition::ListKind;
+use resolution::Resolved;
+use schema::table::{Cell, Table};
+use std::collections::{BTreeMap, BTreeSet};
+use tonic::Status;
+
+pub(super) const TABLE: &str = "list_coverage";
+const ALL: &str = "*";
+const NO_STREET: &str = "-";
+/// A list is incomplete if more than one row in this many is left out, or any for a question.
+const TOLERATED_ONE_IN: usize = 100;
+
+#[derive(Default)]
+struct Coverage {
+    is_covered: bool,
+    stray_rows: u64,
+}
+
+/// The streets that the plan declares.
+fn declared(
+    base: &Base,
+    list: &Planned<'_>,
+    rows: &registers::Rows,
+) -> Result<Vec<String>, Status> {
+    let street = |word: &String| {
+        if word == "all" {
+            return Ok(ALL.to_owned());
+        }
+        let code = schema::regions::full_region_code(word);
+        let mut named = rows.keys("region").filter(|it| {
+            schema::regions::is_street(it)
+                && (*it == code || rows.text("region", it, "name") == Some(word))
+        });
+        let only = named.next().filter(|it| named.next().is_none() && base.caller.sees_region(it));
+        only.map(str::to_owned).ok_or_else(|| {
+            invalid(format!("{word:.64} is not one street of yours: --covers takes their names or codes, all, or rows"))
+        })
+    };
+    let streets = list.plan.covers.iter().map(street).collect::<Result<Vec<_>, _>>()?;
+    Ok(streets
+        .into_iter()
+        .filter(|it| it != ALL || base.caller.area == access::Area::Whole)
+        .collect())
+}
+
+/// By month, street and policy. Rows outside the months of the title are strays, unless they are the majority.
+fn dated(
+    rows: &registers::Rows,
+    (list, resolved): (&Planned<'_>, &Resolved),
+    declared: &[String],
+) -> BTreeMap<[String; 3], Coverage> {
+    let (records, titled) = (&resolved.records, &list.plan.months);
+    let inside: u64 = records.iter().filter(|it| titled.contains(&it.0[0])).map(|it| it.1).sum();
+    let is_titled = 2 * inside >= records.values().sum();
+    let titled = if is_titled { titled.as_slice() } else { &[] };
+    let mut cells = BTreeMap::<_, Coverage>::new();
+    let mut cover = |month: &String, street: &String, policy: &str| {
+        for month in if titled.contains(month) { titled } else { std::slice::from_ref(month) } {
+            cells
+                .entry([month.clone(), street.clone(), policy.to_owned()])
+                .or_default()
+                .is_covered = true;
+        }
+    };
+    // A list without rows reports that there was nothing.
+    if let Some(month) =
+        titled.first().filter(|_| list.table.rows.len() + list.table.rejected.len() == 0)
+    {
+        for street in declared {
+            cover(month, street, ALL);
+        }
+    }
+    let mut strays = Vec::new();
+    for ([month, community, policy, _], count) in records {
+        let street = rows.regions().street(community).filter(|it| schema::regions::is_street(it));
+        let street = street.unwrap_or_else(|| NO_STREET.to_owned());
+        let policy = if policy.is_empty() { ALL } else { policy };
+        if is_titled && !titled.contains(month) {
+            strays.push(([month.clone(), street, policy.to_owned()], count));
+        } else {
+            declared.iter().chain([&street]).for_each(|street| cover(month, street, policy));
+        }
+    }
+    for (key, count) in strays {
+        cells.entry(key).or_default().stray_rows += count;
+    }
+    cells
+}
+
+/// The rows for one list, and those of earlier lists whose left-out rows it settles.
+pub(super) fn rows(
+    base: &Base,
+    (stored, table): (&registers::Rows, &Table),
+    (list, resolved): (&Planned<'_>, &Resolved),
+) -> Result<Vec<Vec<Cell>>, Status> {
+    let (plan, declared) = (&list.plan, declared(base, list, stored)?);
+    let (name, mut cells) = match plan.kind {
+        ListKind::Roster
+        | ListKind::Assistance
+        | ListKind::Disability
+        | ListKind::Organisations => {
+            let cell = |it: &String| {
+                (
+                    [ALL.to_owned(), it.clone(), ALL.to_owned()],
+                    Coverage { is_covered: true, stray_rows: 0 },
+                )
+            };
+            (plan.kind.name(), declared.iter().map(cell).collect())
+        }
+        ListKind::Deaths | ListKind::Table
+            if plan.kind == ListKind::Deaths
+                || !plan.key.is_empty()
+                || !resolved.records.is_empty() =>
+        {
+            (super::absent::main_table(plan), dated(stored, (list, resolved), &declared))
+        }
+        _ if declared.is_empty() => return Ok(Vec::new()),
+        _ => return Err(invalid(format!("--covers does not apply to a list like {}", plan.name))),
+    };
+    let unread = list.table.rejected.len();
+    let left_out = resolved.rejected.len() + resolved.reviews.len() + unread;
+    let is_tolerated =
+        resolved.asked == 0 && left_out * TOLERATED_ONE_IN <= list.table.rows.len() + unread;
+    let left_out = if is_tolerated { 0 } else { left_out as i64 };
+    if left_out > 0 && cells.is_empty() && (plan.kind < ListKind::Table || resolved.taken == 0) {
+        let months = if plan.months.is_empty() || plan.kind < ListKind::Table {
+            &[ALL.to_owned()][..]
+        } else {
+            &plan.months
+        };
+        for month in months {
+            cells.entry([month.clone(), ALL.to_owned(), ALL.to_owned()]).or_default();
+        }
+    }
+    let providers: BTreeSet<&str> = resolved.records.keys().map(|it| it[3].as_str()).collect();
+    let provider = providers.first().filter(|_| providers.len() == 1).copied().unwrap_or_default();
+    let period =
+        plan.months.last().filter(|_| plan.kind >= ListKind::Table).map_or("", String::as_str);
+    let label = format!("{} {period} {provider}", plan.name).trim_end().to_owned();
+    let mut settled = stored.with_first_key(table, name, usize::MAX);
+    settled.retain_mut(|row| {
+        let [
+            _,
+            Cell::Text(month),
+            Cell::Text(region),
+            _,
+            Cell::Text(of),
+            _,
+            _,
+            Cell::Int(open @ 1..),
+            ..,
+        ] = row.as_mut_slice()
+        else {
+            return false;
+        };
+        *open = 0;
+        of.split(' ').next() == Some(&plan.name)
+            && (month == ALL || cells.keys().any(|it| it[0] == *month))
+            && (region == ALL || list.table.is_correction())
+    });
+    let own = cells.into_iter().map(|([month, street, policy], it)| {
+        let left_out = if it.stray_rows == 0 { left_out } else { 0 };
+        let texts = [name.to_owned(), month, street, policy, label.clone()].map(Cell::Text);
+        let counts =
+            [Cell::Bool(it.is_covered), Cell::Int(it.stray_rows as i64), Cell::Int(left_out)];
+        texts.into_iter().chain(counts).collect()
+    });
+    let all = settled.into_iter().chain(own).map(|mut row: Vec<Cell>| {
+        row.truncate(table.columns.len() - 2);
+        row.resize(table.columns.len(), Cell::Null);
+        (table.key_of(&row).unwrap_or_default(), row)
+    });
+    Ok(all.collect::<BTreeMap<_, _>>().into_values().collect())
+}

@@ -1,0 +1,91 @@
+//! Compares what hearth would pay with the amounts that the offices' lists state.
+
+use claims::{Claim, MonthDue};
+use policies::{Month, Policy, Subject};
+use schema::table::Cell;
+use schema::{civil, dictionary};
+use state::State;
+
+/// Whether a row of `listed_amount` is about a policy. A class of assistance means the policies that are named after
+/// it, and without such a policy all for households.
+fn is_about(state: &State, benefit: &str, policy: &Policy) -> bool {
+    let names = dictionary::spellings("household", "assist_class", benefit);
+    if names.is_empty() {
+        return benefit == policy.id || (benefit == "*" && policy.subject != Subject::Household);
+    }
+    let is_named =
+        |it: &Policy| it.id == benefit || names.iter().any(|name| it.name.zh.contains(name));
+    let entitlements = &state.subsidies().entitlements;
+    let mut all =
+        entitlements.texts().in_force().filter_map(|it| entitlements.policy(&it.policy_id));
+    is_named(policy) || (policy.subject == Subject::Household && !all.any(is_named))
+}
+
+/// The amounts of the newest list up to a month, and that list's month.
+fn newest(
+    state: &State,
+    people: &[&str],
+    policy: &Policy,
+    until: Month,
+) -> Option<(Month, Vec<i64>)> {
+    let table = civil::table("listed_amount")?;
+    let rows = people.iter().flat_map(|it| state.rows().with_first_key(table, it, usize::MAX));
+    let amounts = rows.filter_map(|row| match row.as_slice() {
+        [_, Cell::Text(benefit), Cell::Text(month), Cell::Int(fen), ..] => {
+            let month = Month::parse(month).filter(|it| *it <= until)?;
+            is_about(state, benefit, policy).then_some((month, *fen))
+        }
+        _ => None,
+    });
+    let amounts: Vec<_> = amounts.collect();
+    let month = amounts.iter().map(|it| it.0).max()?;
+    Some((month, amounts.iter().filter(|it| it.0 == month).map(|it| it.1).collect()))
+}
+
+/// The amounts that the register of payments has for the same policy and month.
+fn registered(state: &State, people: &[&str], policy: &str, month: Month) -> Vec<i64> {
+    let (rows, month) = (state.rows(), month.to_string());
+    let ids = people.iter().flat_map(|it| rows.homes().subsidies_of(it)).filter(|id| {
+        let text = |column| rows.text("subsidy", id, column);
+        text("policy_id") == Some(policy)
+            && text("period") == Some(&month)
+            && text("state") != Some("review")
+    });
+    let amount = |id: &str| {
+        let at = civil::table("subsidy")?.position("amount_fen")?;
+        if let Cell::Int(fen) = rows.get("subsidy", id.as_bytes())?.get(at)? {
+            Some(*fen)
+        } else {
+            None
+        }
+    };
+    ids.filter_map(amount).filter(|fen| *fen > 0).collect()
+}
+
+/// Whether a list states another amount for a month. A list that agreed in its own month is merely older than a raise.
+pub(super) fn differs(
+    state: &State,
+    (claim, policy): (&Claim, &Policy),
+    due: &MonthDue,
+    due_in: &dyn Fn(Month) -> Option<MonthDue>,
+) -> bool {
+    let rows = state.rows();
+    if rows.count("listed_amount") + rows.count("subsidy") == 0 {
+        return false;
+    }
+    let household = rows.text("resident", &claim.resident, "household_id");
+    let people = match household.filter(|_| policy.subject == Subject::Household) {
+        Some(household) => rows.homes().residents_of_household(household),
+        None => vec![claim.resident.as_str()],
+    };
+    // A list gives the household's amount on each line, or each member's share.
+    let agrees = |amounts: &[i64], fen: i64| {
+        amounts.iter().all(|it| *it == fen) || amounts.iter().sum::<i64>() == fen
+    };
+    let contradicts = |(month, amounts): (Month, Vec<i64>)| {
+        !agrees(&amounts, due.due_fen)
+            && due_in(month).is_none_or(|then| !agrees(&amounts, then.due_fen))
+    };
+    !agrees(&registered(state, &people, &claim.policy, due.month), due.due_fen)
+        || newest(state, &people, policy, due.month).is_some_and(contradicts)
+}

@@ -1,0 +1,92 @@
+"""What `import --check` announces is what the import then does to people and to their money."""
+
+from collections import Counter
+
+import pytest
+from office_lists import number, upload
+from paying_office import key, month, paying_office, take_over, who
+
+
+@pytest.fixture(scope="module")
+def api(tmp_path_factory):
+    with paying_office(tmp_path_factory.mktemp("consequences")) as api:
+        upload(api, "低保名册.csv", incomes({5: 700, 6: 600, 7: 500}), day=f"{month(6)}-01")
+        upload(api, "设备.csv", ["IMEI,设备类型,姓名,身份证号", f"860000000000001,紧急按钮,{who(1)}"], day=f"{month(6)}-01")
+        take_over(api, range(4), ago=4)
+        take_over(api, [5, 6, 7], ago=4, policy="dibao")
+        yield api
+
+
+def incomes(of):
+    return ["户主姓名,身份证号,保障人口,人均收入", *(f"{who(at)},1,{yuan}" for at, yuan in of.items())]
+
+
+def review(api):
+    """The lines of a draft for this month, which is cancelled again."""
+    api.drafts = getattr(api, "drafts", 0) + 1
+    batch = f"draft-{api.drafts}"
+    api("Subsidies/StepPayout", action="draft", batch_id=batch, month=month())
+    lines = [line for it in api("Subsidies/ReviewBatch", batch_id=batch) for line in it.lines]
+    api("Subsidies/StepPayout", action="cancel", batch_id=batch, reason="only a look")
+    return lines
+
+
+def due_this_month(api):
+    """By the policy: a cut is still paid until a clerk decides it."""
+    due = Counter()
+    for line in review(api):
+        due[line.resident, line.policy_id] += line.policy_fen * (line.month == month())
+    return due
+
+
+def living_here(api):
+    return {it["resident_key"] for it in api.secure.sql("FROM v_population WHERE lives_here")}
+
+
+@pytest.mark.parametrize(("file", "lines", "expected"), [
+    ("死亡名单.csv", ["姓名,身份证号,死亡日期", f"{who(0)},{month(2)}-05"], {"dies": 1, "money_stops": 1}),
+    ("迁出名单.csv", ["姓名,身份证号,迁出日期", f"{who(1)},{month(2)}-05"],
+     {"leaves": 1, "money_stops": 1, "loses_monitoring": 1}),
+    ("低保名册.csv", incomes({5: 800, 6: 1200, 7: 500}), {"money_changes": 1, "money_stops": 1}),
+    ("低保名册.csv", incomes({6: 900}), {"money_starts": 1}),
+])
+def test_the_check_announces_what_the_import_does(api, file, lines, expected):
+    due, here = due_this_month(api), living_here(api)
+    checked = upload(api, file, lines, check=True, day=f"{month(1)}-01")
+    assert {it.kind: it.people for it in checked.consequence_totals} == expected
+    assert (due_this_month(api), living_here(api)) == (due, here)
+    upload(api, file, lines, day=f"{month(1)}-01")
+    after = due_this_month(api)
+    announced = {(it.key, it.policy_id): (it.before_fen, it.after_fen) for it in checked.consequences if it.policy_id}
+    assert announced == {it: (due[it], after[it]) for it in {*due, *after} if due[it] != after[it]}
+    assert {it.key for it in checked.consequences if it.kind in ("dies", "leaves")} == here - living_here(api)
+
+
+def test_a_list_with_another_amount_marks_the_line_before_approval(api):
+    def marked():
+        return [line.resident for line in review(api) if "list_differs" in line.exceptions]
+
+    for stated, expected in ((450, [key(api, 7)]), (600, [])):
+        upload(api, "低保名册.csv", ["户主姓名,身份证号,保障人口,人均收入,月保障金", f"{who(7)},1,500,{stated}"])
+        assert marked() == expected
+
+
+def test_a_new_word_is_asked_about_once(api):
+    def visits(ago, **options):
+        lines = ["身份证号,探访时间,探访结果", *(f"{number(at)},{month(ago)}-03,{word}"
+                                                 for at, word in ((8, "正常"), (9, "敲门无人应答")))]
+        return upload(api, "探访记录.csv", lines, **options)
+
+    assert [it.subject for it in visits(2).new_words] == ["探访记录.csv:探访结果:敲门无人应答"]
+    assert visits(2, answers=["探访结果:敲门无人应答=not_at_home"]).new_words == []
+    assert visits(1).new_words == []
+    assert api.secure.sql("SELECT count(*) AS n, count(*) FILTER (met) AS met FROM v_visit") == [{"n": 4, "met": 2}]
+
+
+def test_an_ordinary_ledger_of_applications_gets_the_policys_conditions_and_names_what_is_missing(api):
+    lines = ["姓名,身份证号,补贴类型,申请日期,审批状态", f"{who(10)},old_age,{month()}-01,待审核",
+             f"{who(11)},dibao,{month()}-01,待审核"]
+    answers = api("Imports/Import", file="申请台账.csv", data="\n".join(lines).encode())
+    found = api.secure.sql('SELECT policy_id, "match" FROM subsidy ORDER BY 1')
+    assert [it["match"] == "full" for it in found] == [False, True]
+    assert "1 applications lack 人均月收入" in str(answers)

@@ -1,0 +1,207 @@
+//! Finds the months and streets for which no list has come.
+//!
+//! A month, street and benefit is covered if `list_coverage` says so, or if it has rows that are no strays of another
+//! month's list. The gaps of a whole fact are one check, so that they are cached until its tables change.
+
+use super::Compiler;
+use crate::definition::Lists;
+use crate::lexer::{join, literal};
+use crate::model::{Base, Timing};
+use crate::scope::Scope;
+use schema::sql::identifier;
+
+/// Months before that are not judged, so that a mistyped year costs nothing.
+const YEARS_JUDGED: u8 = 10;
+/// It stands for the whole district, and for rows without a street.
+const ANY_STREET: &str = "'-'";
+
+/// The streets with homes, and the others of their districts.
+const STREETS: &str = "SELECT _street FROM (SELECT street_of(community) AS _street FROM v_grid \
+    UNION SELECT code12 FROM region WHERE coalesce(valid_to >= local_day(), true) AND current_region(code12) = code12 \
+    AND left(code12, 6) IN (SELECT left(community, 6) FROM v_grid)) \
+    WHERE length(_street) = 12 AND regexp_full_match(_street, '[0-9]*000') AND NOT ends_with(_street, '000000')";
+
+/// The columns of `_checks` that have a fact's gaps.
+pub(super) struct Gaps {
+    /// Each is the number of its month in five digits, `m` for missing or `p` for partial, and its street.
+    list: String,
+    streets: String,
+    /// The number of the first month that is judged. A fact without dates has none, and all its gaps are in month 0.
+    since: Option<String>,
+    is_sparse: bool,
+}
+
+fn month_number(day: &str) -> String {
+    format!("(year({day}) * 12 + month({day}))")
+}
+
+/// The digits with which the codes of a region's streets begin.
+pub(super) fn street_prefix(region: &str) -> String {
+    format!(
+        "regexp_replace(left(CASE WHEN length({region}) > 9 AND NOT ends_with({region}, '000') \
+         THEN street_of({region}) ELSE {region} END, 9), '^(?:(..)0000000|(....)00000|(......)000)$', '\\1\\2\\3')"
+    )
+}
+
+impl Gaps {
+    /// The conditions that nothing, and that not everything, is known of a window and the streets with a prefix.
+    pub(super) fn tests(&self, prefix: &str) -> [String; 2] {
+        let Self { list: gaps, streets, .. } = self;
+        let prefix = if self.is_sparse { "''" } else { prefix };
+        let (first, last) = self.since.as_ref().map_or(("0".to_owned(), "0".to_owned()), |since| {
+            (format!("greatest({}, {since})", month_number("_first")), month_number("_last"))
+        });
+        let count = |kinds: &str| {
+            format!(
+                "len(list_filter({gaps}, lambda _gap: left(_gap, 5)::INT BETWEEN {first} AND {last} \
+                 AND contains('{kinds}', _gap[6]) AND starts_with(_gap[7:], {prefix})))"
+            )
+        };
+        let all = format!(
+            "({last} - {first} + 1) * len(list_filter({streets}, lambda _street: starts_with(_street, {prefix})))"
+        );
+        [format!("nullif({}, 0) = {all}", count("m")), format!("({} > 0) IS TRUE", count("mp"))]
+    }
+}
+
+impl Compiler<'_> {
+    /// The gaps of a measure's own fact and, for a stock, of the undated facts that it reads.
+    pub(super) fn gaps(&mut self, base: &Base<'_>, scope: &Scope<'_>) -> Result<Vec<Gaps>, String> {
+        let mut names = vec![base.fact_name];
+        names.extend(scope.needs.iter().map(|it| it.0.as_str()).filter(|_| !base.is_flow()));
+        names.sort_unstable();
+        names.dedup();
+        let mut all = Vec::new();
+        for name in names {
+            let fact = self.model.fact(name)?;
+            let is_own_flow = name == base.fact_name
+                && base.measure.date().is_none()
+                && matches!(base.timing(), Timing::Flow(_));
+            if let Some(lists) =
+                fact.lists.as_ref().filter(|_| is_own_flow || fact.date().is_none())
+            {
+                all.push(self.gaps_of(name, lists, base)?);
+            }
+        }
+        Ok(all)
+    }
+
+    /// Defines `_covered_NAME`: by month, street and benefit, whether it is covered and whether rows were left out.
+    fn define_covered(&mut self, name: &str, lists: &Lists) -> Result<String, String> {
+        let (fact, table) = (self.model.fact(name)?, format!("_covered_{name}"));
+        if self.sources.tables.iter().any(|it| it.starts_with(&format!("{table} "))) {
+            return Ok(table);
+        }
+        let mut recorded = format!(
+            "SELECT month, region, benefit, covered, stray_rows, left_out FROM list_coverage WHERE table_name = {}",
+            literal(&lists.table)
+        );
+        if let Some(sql) = &lists.also {
+            let also = self.sources.query(sql)?;
+            recorded =
+                format!("{recorded} UNION ALL BY NAME SELECT *, true AS covered FROM ({also})");
+        }
+        let undated = if fact.date().is_some() { "NULL" } else { "0" };
+        let mut parts = vec![format!(
+            "SELECT coalesce({}, {undated}) AS _month, region AS _code, coalesce(benefit, '*') AS _benefit, covered, \
+             -stray_rows AS _rows, left_out FROM ({recorded})",
+            month_number("try_strptime(month, '%Y-%m')")
+        )];
+        if let Some(day) = fact.date() {
+            let mut scope = Scope::new(self.model);
+            let region = fact.region.as_deref().filter(|_| !lists.sparse).unwrap_or("NULL");
+            let (region, day) = (scope.expand(name, region)?, Scope::own(self.model, name, &day)?);
+            let benefit = lists
+                .benefit
+                .as_deref()
+                .map_or_else(|| "'*'".to_owned(), |it| format!("\"{name}\".{}", identifier(it)));
+            let rows = format!(
+                "SELECT {} AS _month, {region}::VARCHAR AS _code, coalesce({benefit}, '*') AS _benefit, count(*) AS _rows \
+                 FROM (SELECT *, {day} AS _day FROM {}) AS \"{name}\"{} WHERE _window._day <= local_day() GROUP BY ALL",
+                month_number("_window._day"),
+                self.sources.aliased(name)?,
+                self.sources.joins(&scope.joins)?,
+            );
+            parts.push(rows.replace("_window._day", &format!("\"{name}\"._day")));
+        }
+        let streets = if lists.sparse { String::new() } else { format!(" UNION ALL {STREETS}") };
+        self.sources.tables.push(format!(
+            "{table} AS MATERIALIZED (SELECT _month, _street, _benefit, \
+             coalesce(bool_or(covered), false) OR coalesce(sum(_rows), 0) > 0 AS _has, coalesce(max(left_out), 0) > 0 AS _lacks \
+             FROM (SELECT {ANY_STREET} AS _street{streets}) LEFT JOIN (SELECT *, street_of(_code) AS _own FROM ({})) \
+             ON _street = {ANY_STREET} OR _code = '*' OR _own = _street GROUP BY ALL)",
+            parts.join(" UNION ALL BY NAME ")
+        ));
+        Ok(table)
+    }
+
+    /// The joins and the conditions of a measure and its query that depend on the benefit alone.
+    fn benefits(
+        &mut self,
+        name: &str,
+        column: &str,
+        base: &Base<'_>,
+    ) -> Result<(String, String), String> {
+        let (own, mut scope) =
+            (format!("\"{name}\".{}", identifier(column)), Scope::new(self.model));
+        let filter = base.measure.filter.as_deref().unwrap_or("true");
+        let first = filter
+            .split(" AND ")
+            .next()
+            .filter(|_| !filter.contains(" OR ") && !filter.contains(" BETWEEN "));
+        let tests = |scope: &mut Scope<'_>| -> Vec<Option<String>> {
+            let filters = self.query.filters.iter().map(|it| it.test(scope, name).ok());
+            let mut tests: Vec<_> = filters.collect();
+            tests.push(scope.expand(name, first.unwrap_or(filter)).ok());
+            tests
+        };
+        let all = tests(&mut scope);
+        let (joins, others): (Vec<_>, Vec<_>) =
+            scope.joins.into_iter().partition(|it| it.foreign_key == format!("({own})"));
+        let is_of_benefit = |test: &String| {
+            !test.replace(&own, "").contains(&format!("\"{name}\"."))
+                && others.iter().all(|it| !test.contains(&format!("\"{}\".", it.path)))
+        };
+        let tests: Vec<_> = all.into_iter().flatten().filter(is_of_benefit).collect();
+        Ok((self.sources.joins(&joins)?, join(tests, "", |it| format!(" AND {it}"))))
+    }
+
+    fn gaps_of(&mut self, name: &str, lists: &Lists, base: &Base<'_>) -> Result<Gaps, String> {
+        let (covered, is_dated) =
+            (self.define_covered(name, lists)?, self.model.fact(name)?.date().is_some());
+        let (mut chosen, mut lapses) = (format!("FROM {covered}"), "");
+        if let Some(column) = &lists.benefit {
+            let (joins, tests) = self.benefits(name, column, base)?;
+            chosen = format!(
+                "SELECT \"{name}\".* FROM (SELECT *, _benefit AS {} FROM {covered}) AS \"{name}\"{joins} \
+                 WHERE _benefit = '*' OR true{tests}",
+                identifier(column)
+            );
+            // A benefit that is paid month after month, and then not.
+            lapses = " UNION ALL SELECT _month + 1, _street, NULL, true FROM _chosen WHERE _has AND _benefit <> '*' \
+                 WINDOW _series AS (PARTITION BY _street, _benefit ORDER BY _month) \
+                 QUALIFY coalesce(lead(_month) OVER _series > _month + 1, true) \
+                 AND (lead(_month) OVER _series = _month + 2 OR lag(_month) OVER _series = _month - 1)";
+        }
+        let today = month_number("local_day()");
+        let since =
+            format!("(SELECT greatest(min(_month), {today} - 12 * {YEARS_JUDGED}) FROM {covered})");
+        let months =
+            if is_dated { format!("unnest(range({since}, {today} + 1))") } else { "0".to_owned() };
+        let gaps = format!(
+            "(WITH _chosen AS ({chosen}) \
+             SELECT list(lpad(_at::VARCHAR, 5, '0') || if(_known, 'p', 'm') || _street ORDER BY _at, _street) FROM (\
+             SELECT _at, _street, coalesce(bool_or(_has AND _month = _at), false) AS _known, bool_or(_lacks) AS _open \
+             FROM (SELECT DISTINCT _street FROM {covered}) CROSS JOIN (SELECT {months} AS _at) \
+             LEFT JOIN (SELECT _month, _street AS _in, _has, _lacks FROM _chosen{lapses}) \
+             ON _in = _street AND coalesce(_month, _at) = _at GROUP BY ALL) WHERE NOT _known OR _open)"
+        );
+        Ok(Gaps {
+            list: self.check(gaps),
+            streets: self
+                .check(format!("(SELECT list(DISTINCT _street ORDER BY _street) FROM {covered})")),
+            since: is_dated.then(|| self.check(since)),
+            is_sparse: lists.sparse,
+        })
+    }
+}
