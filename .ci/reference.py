@@ -90,7 +90,8 @@ def hearth(*words: str) -> str:
 def help_texts(*words: str) -> Iterator[tuple[tuple[str, ...], str]]:
     text = hearth(*words, "-h")
     yield words, text
-    for name in re.findall(r"^  (?!help )([\w-]+)", first(r"^Commands:\n(.*?)\n\n", text), re.M):
+    listed = first(r"^Commands:\n(.*?)\n\n", text) if words else text.partition("\nOptions:")[0]
+    for name in re.findall(r"^  (?!help )([\w-]+)", listed, re.M):
         yield from help_texts(*words, name)
 
 

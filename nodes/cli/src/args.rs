@@ -301,7 +301,7 @@ fn check_arguments(matches: &clap::ArgMatches) -> Result<(), String> {
 }
 
 fn parse(version: &'static str) -> Result<Cli, clap::Error> {
-    let mut command = Cli::command().version(version);
+    let mut command = crate::help::grouped(Cli::command().version(version));
     let matches = command.try_get_matches_from_mut(std::env::args_os())?;
     ignored_options::remember(&command, &matches);
     check_arguments(&matches)

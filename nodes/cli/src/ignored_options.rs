@@ -8,7 +8,7 @@ use std::sync::{Once, OnceLock};
 const RENAMED: [(&str, &str); 7] = [
     ("fen", "yuan"),
     ("amount_fen", "yuan"),
-    ("reason", "why"),
+    ("why", "reason"),
     ("word", "how"),
     ("silence_s", "minutes"),
     ("assignee", "to"),

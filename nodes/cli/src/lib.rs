@@ -17,6 +17,7 @@ mod auditing;
 mod city;
 pub mod exit;
 mod files;
+mod help;
 mod ignored_options;
 mod import;
 mod ingestion;

@@ -15,8 +15,8 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ModelCommand {
-    /// Validates and registers a package: a folder with manifest.toml and the model file, a bare .onnx file, or an
-    /// MLflow model folder.
+    /// Validates and registers a package: a folder with manifest.toml and the model file, a bare .onnx file, an
+    /// MLflow model folder, or the name of a shipped model for its current version.
     Push {
         path: PathBuf,
         /// Who pushes
@@ -129,7 +129,7 @@ pub(crate) struct By {
     #[arg(long, actor_or_user = "operator")]
     actor: String,
     /// The reason, which is recorded in the history.
-    #[arg(long, default_value = "")]
+    #[arg(long, alias = "why", default_value = "")]
     reason: String,
     #[command(flatten)]
     confirmation: Confirmation,
@@ -229,8 +229,20 @@ fn read_package(
         return Ok(package.with_file(models::SIGNATURE, signature).map_err(refused)?);
     }
     ignored_options::warn("python", "this is not an MLflow folder");
-    if path.is_dir() {
-        let package = Package::read_dir(path).map_err(refused)?;
+    let package = if path.is_dir() {
+        Some(Package::read_dir(path).map_err(refused)?)
+    } else if path.exists() {
+        None
+    } else {
+        shipped::current(&path.to_string_lossy())?
+    };
+    if let Some(package) = package {
+        if let Some(newer) = shipped::superseded_by(&package)? {
+            let name = &package.manifest().name;
+            eprintln!(
+                "hearth: warning: this is a superseded version of {name}; `hearth model push {name}` pushes version {newer}"
+            );
+        }
         let own = package.manifest();
         if name.is_some_and(|name| name != own.name)
             || (ignored_options::is_typed("version") && version != own.version)

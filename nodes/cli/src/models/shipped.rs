@@ -66,6 +66,21 @@ pub(crate) fn packages() -> anyhow::Result<Vec<Vec<Package>>> {
     MODELS.iter().map(|versions| versions.iter().copied().map(packed).collect()).collect()
 }
 
+/// The current version of the shipped model with this name.
+pub(crate) fn current(name: &str) -> anyhow::Result<Option<Package>> {
+    let mut newest = packages()?.into_iter().filter_map(|mut versions| versions.pop());
+    Ok(newest.find(|it| it.manifest().name == name))
+}
+
+/// The current version, if the package is an older shipped one.
+pub(crate) fn superseded_by(package: &Package) -> anyhow::Result<Option<String>> {
+    let digests = package.digests();
+    Ok(packages()?.iter().find_map(|versions| {
+        let (newest, older) = versions.split_last()?;
+        older.iter().any(|it| it.digests() == digests).then(|| newest.manifest().version.clone())
+    }))
+}
+
 /// The model's version for a site that asks its residents first.
 pub(crate) fn for_check_in(name: &str) -> anyhow::Result<Option<Package>> {
     let packages: anyhow::Result<Vec<_>> = FOR_CHECK_IN.iter().copied().map(packed).collect();

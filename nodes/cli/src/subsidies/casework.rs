@@ -77,7 +77,7 @@ pub(crate) struct Signed {
     #[arg(long, actor())]
     by: String,
     /// Why, in plain words
-    #[arg(long)]
+    #[arg(long = "reason", alias = "why", value_name = "REASON")]
     why: String,
 }
 

@@ -174,7 +174,7 @@ pub(crate) struct Said {
     #[arg(long, actor_or_user = "operator")]
     by: String,
     /// The reason
-    #[arg(long, default_value = "")]
+    #[arg(long = "reason", alias = "why", value_name = "REASON", default_value = "")]
     why: String,
 }
 

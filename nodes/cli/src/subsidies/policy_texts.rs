@@ -65,7 +65,7 @@ pub(crate) struct ChangeArgs {
     #[arg(long, actor())]
     actor: String,
     /// The reason
-    #[arg(long, default_value = "")]
+    #[arg(long = "reason", alias = "why", value_name = "REASON", default_value = "")]
     why: String,
 }
 
