@@ -70,8 +70,8 @@ def timed(work: Callable[[], pa.Table]) -> tuple[float, pa.Table]:
 
 
 def by_hand(folder: Path, events: pa.Table, rows: pa.Table) -> tuple[float, pa.Table]:
-    """The faster of one join for all kinds and a join for each, with the warehouse's memory limit."""
-    with duckdb.connect(str(folder / "peer.duckdb"), config={"memory_limit": "1024MiB"}) as database:
+    """The faster of one join for all kinds and a join for each, with the memory limit of a local node's warehouse."""
+    with duckdb.connect(str(folder / "peer.duckdb"), config={"memory_limit": "512MiB"}) as database:
         database.execute("SET TimeZone = 'UTC'; SET enable_progress_bar = false")
         database.register("given_events", events)
         database.register("given_rows", rows.append_column("n", pa.array(np.arange(len(rows)))))

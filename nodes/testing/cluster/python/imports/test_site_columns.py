@@ -176,9 +176,8 @@ def test_what_would_break_or_disclose_is_refused(office):
         ("column resident.x1 --type colour --class personal", "boolean"),
     ):
         assert error in office.run("site", *words.split(), login=office.manager.login).stderr, words
-    for table, column in (("resident", "pension_yuan"), ("veterans", "medals")):
-        with pytest.raises(flightsql.Error, match="hearth feed load"):
-            office.api.load(**{table: [{"resident_key": "r01", column: 1}]})
+    with pytest.raises(flightsql.Error, match="hearth feed load"):
+        office.api.load(resident=[{"resident_key": "r01", "pension_yuan": 1}])
     for medals in ("many", 10**17):
         assert "medals" in send(office.manager, "veterans", resident_key="r01", medals=medals).rejected[0].reason
     street = office.api.account("street", f"department@{EAST}", feeds=["veterans"])

@@ -29,6 +29,8 @@ FIRST, LAST = date(2025, 6, 1), date(2025, 6, 30)
 # A zone in which it is about noon, so that the day does not change during the tests.
 OFFSET = timedelta(hours=12 - datetime.now(UTC).hour)
 BATCH = 32
+UNLISTED_BENEFITS = (r"(nursing|combined|disability_living)_recipients"
+                     r"|(child_welfare|orphan|unsupported_child|temporary)_spending")
 
 
 def facts_of(measure):
@@ -204,8 +206,9 @@ def test_regions_add_up_and_a_street_reads_only_its_own(office, measures):
     assert [row["region"] for row in seen] == [TOWN]
     streets = {row["region"]: row for row in streets}
     for name in measures:
-        # Nobody has been asked to repay anything here.
-        expected = {"missing"} if facts_of(name) == {"recovery_step"} else {"ok", "partial", "filled"}
+        # Nobody has been asked to repay anything here, and some benefits have no list of payments.
+        is_unlisted = facts_of(name) == {"recovery_step"} or re.match(UNLISTED_BENEFITS, name)
+        expected = {"missing"} if is_unlisted else {"ok", "partial", "filled"}
         assert district[f"{name}_status"].split("_")[0] in expected, name
         assert_parts_make_whole(name, streets.values(), district)
         for code in (STREET, TOWN):
@@ -334,8 +337,8 @@ def test_the_quarterly_form_fills_itself_and_leaves_the_unknown_empty(office):
     assert by_code["JZH011212100"] == pytest.approx(dibao_fen / 1e6) and dibao_fen
     assert by_code["JZH011310000"] == pytest.approx(by_code["JZH011211000"] + by_code["JZH011212000"])
     assert [by_name[name] for name in ("marriages", "occupied_beds", "associations")] == [2, 30, 1]
-    # Administration, and the three numbers of children.
-    assert [row.get("value") for row in rows if row.get("data_status") == "missing"] == [None] * 4
+    # Administration, the three numbers of children, and the benefits without a list of payments.
+    assert [row.get("value") for row in rows if row.get("data_status") == "missing"] == [None] * 11
 
 
 def test_a_planner_gets_every_shape_of_a_family(office):
@@ -361,46 +364,43 @@ def test_a_change_of_assistance_or_disability_leaves_earlier_months_as_they_were
     assert months() == [august, (households + 1, disabled + 1)]
 
 
-def left_out(office, table, rows):
-    """Withdraws rows from a register, as if their list had never come."""
-    def line(row):
-        cells = {key: cell for key, cell in row.items() if key == next(iter(row))}
-        return json.dumps({"seq": time_ns() // 1000, "deleted": True, "row": cells})
-
-    office("Feeds/AppendRows", feed=table, lines=list(map(line, rows)))
-
-
 @pytest.mark.parametrize(("table", "time", "column", "word"), [
     ("service_record", "ts", None, None), ("meal", "ts", None, None), ("visit", "done_ts", "finding", "敲门无人应答"),
     ("subsidy", "paid_ts", "state", "发放失败")])
-def test_no_figure_changes_and_stays_complete_without_a_month_a_street_or_a_word(office, table, time, column, word):
+def test_no_figure_differs_and_is_complete_without_a_month_a_street_or_a_word(office, table, time, column, word):
+    """A quarter's lists come one by one. A figure that is called complete at any step must be the final one."""
     facts = {name for name, it in FACTS.items() if it.get("lists", {}).get("table") == table}
     readers = [name for name in MEASURES if facts_of(name) & facts]
-    rows, people = office.tables[table], people_of(office)
-    office("Feeds/Push", spec=f'feed = "{table}"\nversion = 1\ndepartment = "民政局"\ntable = "{table}"')
+    models = [row for row in office.tables[table] if row[time]][:20]
+    key = next(iter(models[0]))
 
-    def figures():
+    def listed(month, street):
+        people = [it for it in people_of(office).values() if it["here"] and it["community"][:9] == street[:9]]
+        day = datetime.fromisoformat(f"{month}-15")
+        dated = {time: day, "due": day.date(), "period": month}
+        return [row | {name: cell for name, cell in dated.items() if name in row}
+                | {key: f"{month}-{street}-{at}", "resident_key": person["resident_key"]}
+                for at, (row, person) in enumerate(zip(models, people, strict=False))]
+
+    def figures_after(rows):
+        office.load(**{table: rows})
         office.secure.wait_recorded()
         parts = (readers[at:at + BATCH] for at in range(0, len(readers), BATCH))
-        answers = (ask(office, it, since="2025-04-01", until=LAST, level="street", total="true") for it in parts)
+        answers = (ask(office, it, since="2025-07-01", until="2025-09-30", level="street", total="true") for it in parts)
         return {(row["region"], name): (row[name], row[f"{name}_status"])
                 for answer in answers for row in answer for name in readers if name in row}
 
-    def assert_no_silent_change():
-        after = figures()
-        changed = [key for key, (value, _) in before.items() if after[key][0] != pytest.approx(value)]
-        assert changed and [key for key in changed if after[key][1] == "ok"] == []
-        office.load(**{table: [row | {"as_of": None} for row in rows]})
-
-    in_may = [row for row in rows if row[time] and f"{local_day(row[time]):%Y-%m}" == "2025-05"]
-    before = figures()
-    assert any(status == "ok" for _, status in before.values())
-    for missing in (in_may, [row for row in in_may if people[row["resident_key"]]["community"] == VILLAGE]):
-        left_out(office, table, missing)
-        assert_no_silent_change()
+    outer = [row for month in ("2025-07", "2025-09") for street in (STREET, TOWN) for row in listed(month, street)]
+    first, second = listed("2025-08", STREET), listed("2025-08", TOWN)
+    steps = [figures_after(outer), figures_after(first)]
     if column:
-        office.load(**{table: [row | {column: word, "as_of": None} for row in in_may[::2]]})
-        assert_no_silent_change()
+        steps.append(figures_after([row | {column: word} for row in second]))
+    final = figures_after(second)
+    office.tables[table] += outer + first + second
+    assert any(status == "ok" for _, status in final.values())
+    for step in steps:
+        changed = [it for it, (value, _) in step.items() if final[it][0] != pytest.approx(value)]
+        assert changed and [it for it in changed if step[it][1] == "ok"] == []
 
 
 def test_no_measure_becomes_a_complete_zero_when_a_column_is_emptied(office):
