@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import Any
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-LICENCE_FILE = re.compile(r"(licen[cs]es?|copying|copyright|notice|unlicense|thirdpartynotices)\b(?!.*\.(rs|py)$)", re.I)
+LICENCE_FILE = re.compile(r"(licen[cs]es?|copying|copyright|notice|unlicense|thirdpartynotices)\b(?!.*\.(rs|py)$)",
+                          re.I)
 RULE = "=" * 100
 
 # What a notice is about, and its text.
@@ -55,7 +56,8 @@ def of_wheel(name: str, version: str) -> Iterator[Notice]:
     """A native library's makers publish its licences in their wheel."""
     with tempfile.TemporaryDirectory(prefix="hearth-notices-") as folder:
         subprocess.run([sys.executable, "-m", "pip", "download", "--quiet", "--disable-pip-version-check", "--no-deps",
-                        "--only-binary=:all:", "--python-version", "3.11", f"{name}=={version}"], cwd=folder, check=True)
+                        "--only-binary=:all:", "--python-version", "3.11", f"{name}=={version}"],
+                       cwd=folder, check=True)
         with zipfile.ZipFile(next(Path(folder).glob("*.whl"))) as wheel:
             for path in wheel.namelist():
                 if LICENCE_FILE.match(path.rpartition("/")[2]) and "/experimental/" not in path:
@@ -84,4 +86,5 @@ def generate(machine: str) -> str:
     for subject, text in [*of_models(), *of_libraries(), ("the web console's libraries", console), *of_crates(machine)]:
         parts.setdefault(text.strip(), []).append(subject)
     sections = ("\n".join([RULE, *subjects, RULE, "", text, ""]) for text, subjects in parts.items())
-    return "\n".join(["hearth is under the Apache License 2.0; see LICENSE. It contains these works of others.\n", *sections])
+    opening = "hearth is under the Apache License 2.0; see LICENSE. It contains these works of others.\n"
+    return "\n".join([opening, *sections])

@@ -11,7 +11,7 @@ CODE_HEADER = "hearth-error-code"
 RETRY_HEADER = "hearth-retry"
 
 
-class Refused(HearthError):  # noqa: N818 (a released name)
+class Refused(HearthError):
     """A node refused a call. `retry` says whether it can succeed later; `is_unknown` is true for NOT_FOUND."""
 
     code = "refused"

@@ -245,6 +245,7 @@ fn assess(state: &State, batch: payouts::Month, lines: &mut [PayoutLine]) {
             ("review_overdue", is_past(dossier.review_due(claim, procedure))),
             ("proof_of_life_overdue", is_past(dossier.proof_of_life_due(claim, procedure))),
             ("challenged", dossier.is_challenged()),
+            ("listed_as_paid", crate::listed_amounts::is_paid(state, (claim, policy), &due)),
             ("list_differs", crate::listed_amounts::differs(state, (claim, policy), &due, &due_in)),
         ];
         mark(&mut line.exceptions, &marks);

@@ -42,8 +42,22 @@ fn newest(
     Some((month, amounts.iter().filter(|it| it.0 == month).map(|it| it.1).collect()))
 }
 
-/// The amounts that the register of payments has for the same policy and month.
-fn registered(state: &State, people: &[&str], policy: &str, month: Month) -> Vec<i64> {
+/// The people whose rows in a list are about a claim.
+fn beneficiaries<'a>(state: &'a State, claim: &'a Claim, policy: &Policy) -> Vec<&'a str> {
+    let household = state.rows().text("resident", &claim.resident, "household_id");
+    match household.filter(|_| policy.subject == Subject::Household) {
+        Some(household) => state.rows().homes().residents_of_household(household),
+        None => vec![claim.resident.as_str()],
+    }
+}
+
+/// The ids that the register of payments has for the same policy and month.
+fn registered_ids<'a>(
+    state: &'a State,
+    people: &[&str],
+    policy: &str,
+    month: Month,
+) -> Vec<&'a str> {
     let (rows, month) = (state.rows(), month.to_string());
     let ids = people.iter().flat_map(|it| rows.homes().subsidies_of(it)).filter(|id| {
         let text = |column| rows.text("subsidy", id, column);
@@ -51,15 +65,34 @@ fn registered(state: &State, people: &[&str], policy: &str, month: Month) -> Vec
             && text("period") == Some(&month)
             && text("state") != Some("review")
     });
-    let amount = |id: &str| {
-        let at = civil::table("subsidy")?.position("amount_fen")?;
-        if let Cell::Int(fen) = rows.get("subsidy", id.as_bytes())?.get(at)? {
-            Some(*fen)
-        } else {
-            None
-        }
+    ids.collect()
+}
+
+fn subsidy_cell(state: &State, id: &str, column: &str) -> Option<Cell> {
+    let at = civil::table("subsidy")?.position(column)?;
+    state.rows().get("subsidy", id.as_bytes())?.get(at).cloned()
+}
+
+/// Their amounts.
+fn registered(state: &State, people: &[&str], policy: &str, month: Month) -> Vec<i64> {
+    let amount = |id| match subsidy_cell(state, id, "amount_fen")? {
+        Cell::Int(fen @ 1..) => Some(fen),
+        _ => None,
     };
-    ids.filter_map(amount).filter(|fen| *fen > 0).collect()
+    registered_ids(state, people, policy, month).into_iter().filter_map(amount).collect()
+}
+
+/// Whether an office's list says that a month was paid, of which hearth has sent nothing.
+pub(super) fn is_paid(state: &State, (claim, policy): (&Claim, &Policy), due: &MonthDue) -> bool {
+    let is_paid = |id: &str| match state.rows().text("subsidy", id, "state") {
+        Some(word) => word == "paid",
+        None => matches!(subsidy_cell(state, id, "paid_ts"), Some(Cell::Time(_))),
+    };
+    state.rows().count("subsidy") > 0
+        && due.sent_fen == 0
+        && registered_ids(state, &beneficiaries(state, claim, policy), &claim.policy, due.month)
+            .into_iter()
+            .any(is_paid)
 }
 
 /// Whether a list states another amount for a month. A list that agreed in its own month is merely older than a raise.
@@ -73,11 +106,7 @@ pub(super) fn differs(
     if rows.count("listed_amount") + rows.count("subsidy") == 0 {
         return false;
     }
-    let household = rows.text("resident", &claim.resident, "household_id");
-    let people = match household.filter(|_| policy.subject == Subject::Household) {
-        Some(household) => rows.homes().residents_of_household(household),
-        None => vec![claim.resident.as_str()],
-    };
+    let people = beneficiaries(state, claim, policy);
     // A list gives the household's amount on each line, or each member's share.
     let agrees = |amounts: &[i64], fen: i64| {
         amounts.iter().all(|it| *it == fen) || amounts.iter().sum::<i64>() == fen

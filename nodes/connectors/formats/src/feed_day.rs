@@ -107,6 +107,18 @@ pub fn month_ends_in(text: &str) -> Vec<String> {
     }
 }
 
+/// Whether a title names less than a month, as 5月上半月, 5月中旬 and 5月1日至10日 do.
+pub fn names_part_of_month(text: &str) -> bool {
+    let plain = plain(text).replace(' ', "");
+    let days = || {
+        let (first, last) = plain.split_once('月')?.1.split_once(['-', '—', '~', '至', '到'])?;
+        let last = last.split_once('日')?.0.rsplit('月').next()?.parse::<u8>().ok()?;
+        Some((first.trim_end_matches('日').parse::<u8>().ok()?, last))
+    };
+    ["半月", "上旬", "中旬", "下旬"].iter().any(|it| plain.contains(it))
+        || days().is_some_and(|it| it.0 > 1 || it.1 < 28)
+}
+
 fn quarter_at(text: &str) -> Option<RangeInclusive<usize>> {
     let number = text.trim_start_matches('第').split_once("季度")?.0;
     let at = ["一", "二", "三", "四", "1", "2", "3", "4"].iter().position(|it| *it == number)? % 4;

@@ -67,7 +67,7 @@ pub use csv_rows::CsvRows;
 pub use encoding::{Encoding, TextError, open_text};
 pub use event_id::{content_id, minute};
 pub use feed_columns::{FeedColumns, Told};
-pub use feed_day::{Around, day_in, month_end_in, month_ends_in};
+pub use feed_day::{Around, day_in, month_end_in, month_ends_in, names_part_of_month};
 pub use feed_lines::{FeedLines, check_keys};
 pub use feed_reading::{Day, FeedReading, Rest, Unit};
 pub use feed_record::{cell_json, cell_text};

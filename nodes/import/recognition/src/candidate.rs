@@ -183,6 +183,20 @@ impl<'a> Candidate<'a> {
         self.samples.iter().find_map(|it| WORDS.of_the_dead.found_in(it.heading))
     }
 
+    /// A word that may turn a title into its opposite: a negation just before the word that names the kind, or an
+    /// ending in a list that grants or pays.
+    fn reversal_in(&self, title: &str) -> Option<&'static str> {
+        let is_money = matches!(self.kind.list_kind(), ListKind::Assistance | ListKind::Disability)
+            || self.kind.name == "subsidy";
+        let negation = || {
+            let before = &title[..title.find(self.kind.list.titles.found_in(title)?)?];
+            let start = before.char_indices().rev().nth(2).map_or(0, |it| it.0);
+            WORDS.standing.negations.found_in(&before[start..])
+        };
+        let ending = || WORDS.unread.ends.found_in(title).filter(|_| is_money);
+        (is_money || self.ends_people()).then(negation).flatten().or_else(ending)
+    }
+
     /// Why to ask, although this candidate is the best of all.
     pub(crate) fn doubt(&self, title: &str, all: &[Self]) -> Option<String> {
         let has_status = self.targets.contains(&Target::column("resident", "status"));
@@ -190,12 +204,26 @@ impl<'a> Candidate<'a> {
         if let Some(word) = self.kind.list.doubts.found_in(title).or(removal) {
             return Some(format!("its title says {word}"));
         }
+        if let Some(word) = self.reversal_in(title) {
+            return Some(format!("its title says {word}"));
+        }
         let is_titled = |it: &Self| it.kind.list.titles.found_in(title).is_some();
+        if self.ends_people() && !is_titled(self) && self.word_of_the_dead().is_none() {
+            let mut samples = self.samples.iter();
+            let other = samples.find(|it| it.is_about_others() && it.heading.ends_with("姓名"));
+            if let Some(other) = other {
+                return Some(format!("its dates may be about the person in {}", other.heading));
+            }
+        }
         if self.kind.list_kind() != ListKind::Roster || is_titled(self) {
             return self.lacks_dates().then(|| "most rows have no date".to_owned());
         }
         if let Some(word) = self.word_of_the_dead().filter(|_| !has_status) {
             return Some(format!("a heading says {word}"));
+        }
+        let read = self.targets.iter().filter(|it| it.is_read()).count();
+        if read <= 2 && self.targets.iter().filter(|it| **it == Target::Unknown).count() > read {
+            return Some("most of its columns are not read".to_owned());
         }
         // Without its one telling column, any list of people looks like a roster.
         let other = all.iter().find(|it| it.kind.has_contacts() && is_titled(it))?;

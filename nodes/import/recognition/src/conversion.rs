@@ -73,6 +73,10 @@ impl Conversion {
             return Some(Self::Unchanged);
         };
         let (_, stated) = split_brackets(heading);
+        let is_other_period = |per: &str| !per.contains(['月', '年']) && per != "人";
+        if is_income(target) && stated.split('/').skip(1).any(is_other_period) {
+            return None;
+        }
         if is_income(target) && heading.contains(['年', '万', '千']) {
             let yuan =
                 [('万', 10_000), ('千', 1_000)].into_iter().find(|it| heading.contains(it.0));

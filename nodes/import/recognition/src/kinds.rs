@@ -194,6 +194,12 @@ impl Kind {
         for (target, words) in groups.iter().filter_map(|it| WORDS.headings.get(it)).flatten() {
             words.iter().enumerate().for_each(|(rank, word)| self.add(word, target, rank));
         }
+        if self.name == "subsidy" {
+            let amounts = WORDS.payments[&PaymentList::Recipients][&PaymentColumn::Amount].iter();
+            for word in amounts.filter(|it| !it.ends_with("标准")) {
+                self.add(word, &Target::column("subsidy", "amount_fen"), DICTIONARY);
+            }
+        }
     }
 
     fn add_column(&mut self, table: &str, column: &'static str) {

@@ -319,6 +319,9 @@ pub struct Plan {
     /// The months that this one list is about, as `2026-11`. They are not kept.
     #[serde(skip)]
     pub months: Vec<String>,
+    /// Its title names some days of a month, and nobody has said that the month is complete with it.
+    #[serde(skip)]
+    pub is_part_of_month: bool,
     /// One for each heading of the table, in its order.
     pub columns: Vec<PlannedColumn>,
     /// What the title or a heading says of all rows: 特困 for `household.assist_class`.
@@ -335,7 +338,8 @@ impl Plan {
     pub fn version_after(&self, earlier: Option<&Self>) -> u32 {
         let Some(earlier) = earlier else { return first_version() };
         let (version, title) = (earlier.version, earlier.title.clone());
-        let is_same = Self { version, title, months: Vec::new(), ..self.clone() } == *earlier;
+        let lasting = Self { months: Vec::new(), is_part_of_month: false, ..self.clone() };
+        let is_same = Self { version, title, ..lasting } == *earlier;
         version.saturating_add((!is_same).into())
     }
 

@@ -351,6 +351,7 @@ impl Planner<'_> {
             unit: None,
             covers: Vec::new(),
             months: Vec::new(),
+            is_part_of_month: false,
             table: kind.list.kind.is_none().then(|| kind.name.clone()),
             title: self.title.clone(),
             department: department.unwrap_or(&kind.list.department).clone(),

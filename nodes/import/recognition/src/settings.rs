@@ -70,5 +70,9 @@ pub(crate) fn apply(
     let ends =
         ends.ok_or_else(|| format!("write up to {MONTHS_MAX} months like 2026-10,2026-11"))?;
     plan.months = ends.iter().filter_map(|it| it.get(..7)).map(str::to_owned).collect();
+    plan.is_part_of_month = answers.get(table, "months").is_none()
+        && [&table.title, &table.sheet, &table.file]
+            .into_iter()
+            .any(|it| formats::names_part_of_month(it));
     Ok(())
 }

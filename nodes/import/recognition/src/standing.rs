@@ -23,7 +23,7 @@ pub enum Standing {
 pub(crate) struct StandingWords {
     prefixes: WordList,
     relatives: WordList,
-    negations: WordList,
+    pub(crate) negations: WordList,
     words: BTreeMap<Standing, WordList>,
 }
 

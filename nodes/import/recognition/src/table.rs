@@ -64,7 +64,7 @@ impl SourceTable {
     }
 
     /// The title, and the file's name where that says more about the kind of list.
-    pub(crate) fn caption(&self) -> String {
+    pub fn caption(&self) -> String {
         let title = self.title.trim_end_matches(REJECTION_MARK);
         let file = formats::usual_name(self.file.rsplit(['/', '\\']).next().unwrap_or_default());
         let stem = file.rsplit_once('.').map_or(file.as_str(), |(stem, _)| stem);

@@ -11,7 +11,7 @@ pub(crate) struct UnreadWords {
     unrelated: WordList,
     states: WordList,
     remarks: WordList,
-    ends: WordList,
+    pub(crate) ends: WordList,
     clerical_dates: WordList,
     incomes: WordList,
     amounts: WordList,
@@ -103,6 +103,10 @@ impl Unread {
             }
             (_, Some("subsidy")) if !has("state") => {
                 self.could_end_benefit(cell).then_some("subsidy.state")
+            }
+            (_, Some("service_record")) if !has("state") => {
+                let is_denied = Standing::of(&self.heading, cell).is_some_and(|it| !it.goes_on());
+                (!self.is_unrelated && is_denied).then_some("state")
             }
             _ => None,
         }

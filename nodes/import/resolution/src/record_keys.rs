@@ -88,8 +88,8 @@ impl RecordKeys {
     }
 
     /// The record that is about the same thing and most alike, unless another line has it. A payment with another
-    /// amount on another day is a second one.
-    fn earlier(&self, key: &[String], record: &Record) -> Option<String> {
+    /// amount on another day is a second one. With its id comes whether its amount or day changes.
+    fn earlier(&self, key: &[String], record: &Record) -> Option<(String, bool)> {
         let differs = |other: &Record, column: &str| {
             record.get(column).zip(other.get(column)).is_some_and(|(new, old)| new != old)
         };
@@ -100,7 +100,7 @@ impl RecordKeys {
         });
         let best =
             same.min_by_key(|other| record.values.iter().filter(|it| differs(other, it.0)).count());
-        best.map(|it| id_of(it).to_owned())
+        best.map(|it| (id_of(it).to_owned(), differs(it, "amount_fen") || differs(it, "paid_ts")))
     }
 }
 
@@ -131,8 +131,14 @@ pub(crate) fn derive(
         .iter()
         .any(|it| matches!(it.1, Cell::Date(_) | Cell::Time(_)) || it.0 == "period");
     let is_enough = is_dated || unread == [""] || world.cluster.row(record.table, &plain).is_some();
-    let (keys, columns) = (&mut batch.keys, &line.list.plan.key);
-    let earlier = keys.earlier(columns, record);
+    let columns = &line.list.plan.key;
+    let earlier = batch.keys.earlier(columns, record).map(|(id, is_changed)| {
+        if is_changed && record.table == "subsidy" {
+            batch.warn(line, "it replaces an earlier payment of this person, benefit and month; for a further payment, give the rows ids");
+        }
+        id
+    });
+    let keys = &mut batch.keys;
     keys.repeated.extend(earlier.iter().map(|it| row_id(record.table, it.as_bytes())));
     let key = earlier.unwrap_or_else(|| {
         let mut key = if is_enough && !keys.taken.contains(&plain) { plain } else { exact.clone() };

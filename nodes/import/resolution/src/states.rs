@@ -90,7 +90,7 @@ fn ask(line: Line<'_>, field: Field) -> String {
 pub(crate) fn stays_in_district(world: &crate::World<'_>, line: Line<'_>) -> bool {
     let is_local = |text: &str| {
         Address::parse(&world.regions.gazetteer, "", "", text)
-            .is_some_and(|it| world.regions.smallest(&it).is_some_and(|it| it.level > 3))
+            .is_some_and(|it| world.regions.smallest(&it).is_some_and(|it| it.level >= 3))
     };
     let mut cells =
         line.list.plan.columns.iter().zip(line.cells()).filter(|it| it.0.target == Target::Unknown);

@@ -3,7 +3,7 @@
 use super::base::Base;
 use super::invalid;
 use super::lists::Planned;
-use recognition::ListKind;
+use recognition::{ListKind, Plan};
 use resolution::Resolved;
 use schema::table::{Cell, Table};
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +12,8 @@ use tonic::Status;
 pub(super) const TABLE: &str = "list_coverage";
 const ALL: &str = "*";
 const NO_STREET: &str = "-";
+/// In the name of a list that one street has sent, before the street's code.
+const OF_STREET: &str = " of street ";
 /// A list is incomplete if more than one row in this many is left out, or any for a question.
 const TOLERATED_ONE_IN: usize = 100;
 
@@ -19,6 +21,49 @@ const TOLERATED_ONE_IN: usize = 100;
 struct Coverage {
     is_covered: bool,
     stray_rows: u64,
+}
+
+/// Whether its rows are about months.
+pub(super) fn is_dated(plan: &Plan) -> bool {
+    plan.kind == ListKind::Deaths || !plan.key.is_empty()
+}
+
+/// The streets with homes.
+fn inhabited(rows: &registers::Rows) -> BTreeSet<String> {
+    let homes = rows.homes();
+    let regions: BTreeSet<_> = rows.keys("dwelling").filter_map(|it| homes.region_of(it)).collect();
+    regions.into_iter().filter_map(|it| rows.regions().street(it)).collect()
+}
+
+/// The one street that the title of a list of deaths or assistance names. Such rows are rare, so a list is otherwise
+/// taken to be about the whole district.
+fn titled_street(list: &Planned<'_>, rows: &registers::Rows) -> Option<String> {
+    let is_rare = matches!(list.plan.kind, ListKind::Deaths | ListKind::Assistance);
+    let caption = (is_rare && list.plan.covers.is_empty()).then(|| list.table.caption())?;
+    let mut named = rows.keys("region").filter(|it| {
+        schema::regions::is_street(it)
+            && rows.text("region", it, "name").is_some_and(|name| caption.contains(name))
+    });
+    named.next().filter(|_| named.next().is_none()).map(str::to_owned)
+}
+
+/// How many streets have sent no list for a month, where lists come street by street. `earlier` are the recorded rows
+/// of the same kind of list.
+fn streets_missing(
+    rows: &registers::Rows,
+    earlier: &[Vec<Cell>],
+    month: &str,
+    street: &str,
+) -> i64 {
+    let mut missing = inhabited(rows);
+    missing.remove(street);
+    for row in earlier.iter().filter(|it| it[1].as_text() == Some(month)) {
+        match row[4].as_text().and_then(|label| label.split_once(OF_STREET)) {
+            Some((_, street)) => drop(missing.remove(street)),
+            None => return 0,
+        }
+    }
+    missing.len() as i64
 }
 
 /// The streets that the plan declares.
@@ -92,13 +137,43 @@ fn dated(
     cells
 }
 
+/// The rows that keep a list from being complete. A part of a month counts as one.
+fn left_out(list: &Planned<'_>, resolved: &Resolved) -> i64 {
+    let unread = list.table.rejected.len();
+    let left_out = resolved.rejected.len() + resolved.reviews.len() + unread;
+    let is_tolerated =
+        resolved.asked == 0 && left_out * TOLERATED_ONE_IN <= list.table.rows.len() + unread;
+    let left_out = if is_tolerated { 0 } else { left_out as i64 };
+    left_out.max((list.plan.is_part_of_month && is_dated(&list.plan)).into())
+}
+
+/// Those of a plan's recorded rows whose left-out rows a list about these months settles.
+fn settle(
+    mut earlier: Vec<Vec<Cell>>,
+    months: &BTreeSet<String>,
+    is_correction: bool,
+) -> Vec<Vec<Cell>> {
+    earlier.retain_mut(|row| {
+        let [_, Cell::Text(month), Cell::Text(region), _, _, _, _, Cell::Int(open @ 1..), ..] =
+            row.as_mut_slice()
+        else {
+            return false;
+        };
+        *open = 0;
+        (month == ALL || months.contains(month)) && (region == ALL || is_correction)
+    });
+    earlier
+}
+
 /// The rows for one list, and those of earlier lists whose left-out rows it settles.
 pub(super) fn rows(
     base: &Base,
     (stored, table): (&registers::Rows, &Table),
     (list, resolved): (&Planned<'_>, &Resolved),
 ) -> Result<Vec<Vec<Cell>>, Status> {
-    let (plan, declared) = (&list.plan, declared(base, list, stored)?);
+    let (plan, mut declared) = (&list.plan, declared(base, list, stored)?);
+    let sender = titled_street(list, stored);
+    declared.extend(sender.clone());
     let (name, mut cells) = match plan.kind {
         ListKind::Roster
         | ListKind::Assistance
@@ -112,21 +187,13 @@ pub(super) fn rows(
             };
             (plan.kind.name(), declared.iter().map(cell).collect())
         }
-        ListKind::Deaths | ListKind::Table
-            if plan.kind == ListKind::Deaths
-                || !plan.key.is_empty()
-                || !resolved.records.is_empty() =>
-        {
+        ListKind::Deaths | ListKind::Table if is_dated(plan) || !resolved.records.is_empty() => {
             (super::absent::main_table(plan), dated(stored, (list, resolved), &declared))
         }
         _ if declared.is_empty() => return Ok(Vec::new()),
         _ => return Err(invalid(format!("--covers does not apply to a list like {}", plan.name))),
     };
-    let unread = list.table.rejected.len();
-    let left_out = resolved.rejected.len() + resolved.reviews.len() + unread;
-    let is_tolerated =
-        resolved.asked == 0 && left_out * TOLERATED_ONE_IN <= list.table.rows.len() + unread;
-    let left_out = if is_tolerated { 0 } else { left_out as i64 };
+    let left_out = left_out(list, resolved);
     if left_out > 0 && cells.is_empty() && (plan.kind < ListKind::Table || resolved.taken == 0) {
         let months = if plan.months.is_empty() || plan.kind < ListKind::Table {
             &[ALL.to_owned()][..]
@@ -142,27 +209,36 @@ pub(super) fn rows(
     let period =
         plan.months.last().filter(|_| plan.kind >= ListKind::Table).map_or("", String::as_str);
     let label = format!("{} {period} {provider}", plan.name).trim_end().to_owned();
-    let mut settled = stored.with_first_key(table, name, usize::MAX);
-    settled.retain_mut(|row| {
-        let [
-            _,
-            Cell::Text(month),
-            Cell::Text(region),
-            _,
-            Cell::Text(of),
-            _,
-            _,
-            Cell::Int(open @ 1..),
-            ..,
-        ] = row.as_mut_slice()
-        else {
-            return false;
+    let label = sender.iter().fold(label, |label, street| format!("{label}{OF_STREET}{street}"));
+    let mut earlier = stored.with_first_key(table, name, usize::MAX);
+    let months: BTreeSet<String> = cells.keys().map(|it| it[0].clone()).collect();
+    let is_of_plan =
+        |row: &Vec<Cell>| row[4].as_text().and_then(|it| it.split(' ').next()) == Some(&plan.name);
+    earlier
+        .retain(|row| plan.kind == ListKind::Deaths && row[7] == Cell::Int(0) || is_of_plan(row));
+    // These rows keep the month partial until every street has sent its list, or the district has.
+    let mut gaps = Vec::new();
+    for month in
+        months.iter().map(String::as_str).chain((plan.kind == ListKind::Assistance).then_some(ALL))
+    {
+        let (label, missing) = match &sender {
+            Some(street) => (
+                format!("{}{OF_STREET}{ALL}", plan.name),
+                streets_missing(stored, &earlier, month, street),
+            ),
+            None if plan.kind == ListKind::Assistance => (format!("{} {ALL}", plan.name), 0),
+            None => continue,
         };
-        *open = 0;
-        of.split(' ').next() == Some(&plan.name)
-            && (month == ALL || cells.keys().any(|it| it[0] == *month))
-            && (region == ALL || list.table.is_correction())
-    });
+        let texts = [name, month, ALL, ALL, &label].map(Cell::text);
+        gaps.push(
+            texts
+                .into_iter()
+                .chain([Cell::Bool(false), Cell::Int(0), Cell::Int(missing)])
+                .collect(),
+        );
+    }
+    earlier.retain(is_of_plan);
+    let settled = settle(earlier, &months, list.table.is_correction());
     let own = cells.into_iter().map(|([month, street, policy], it)| {
         let left_out = if it.stray_rows == 0 { left_out } else { 0 };
         let texts = [name.to_owned(), month, street, policy, label.clone()].map(Cell::Text);
@@ -170,7 +246,7 @@ pub(super) fn rows(
             [Cell::Bool(it.is_covered), Cell::Int(it.stray_rows as i64), Cell::Int(left_out)];
         texts.into_iter().chain(counts).collect()
     });
-    let all = settled.into_iter().chain(own).map(|mut row: Vec<Cell>| {
+    let all = settled.into_iter().chain(own).chain(gaps).map(|mut row: Vec<Cell>| {
         row.truncate(table.columns.len() - 2);
         row.resize(table.columns.len(), Cell::Null);
         (table.key_of(&row).unwrap_or_default(), row)

@@ -162,7 +162,8 @@ impl Builder<'_> {
             }
             let mut fed = Vec::with_capacity(rows.len());
             for row in rows {
-                let mut time_us = list.time_us;
+                // A stop comes after a list of recipients that has the same date.
+                let mut time_us = list.time_us + i64::from(list.plan.kind == ListKind::Stops);
                 if let Some(day) = row.since {
                     time_us = base.zone.day_start_us(day.into()).max(schema::event::TIME_MIN_US);
                     // The list states the same for its own day.
@@ -252,6 +253,10 @@ impl Builder<'_> {
             return Ok(());
         };
         for list in lists.iter().zip(resolved) {
+            if list.0.plan.is_part_of_month && coverage::is_dated(&list.0.plan) {
+                let note = "it has only a part of its month, which stays partial; import the last part with --months";
+                self.draft.note(&source_name(&list.0.table.name()), note);
+            }
             // A declared street may come with this import.
             let stored = if list.0.plan.covers.is_empty() {
                 &base.registers

@@ -83,6 +83,7 @@ export const markLabel = labels({
   ...GROUNDS,
   not_due: t("已不应发放", "No longer due"),
   unsupported: t("政策不支持此金额", "Not supported by the policy"),
+  listed_as_paid: t("名单显示该月已发放", "A list says that this month is paid"),
   list_differs: t("与名单所列金额不符", "A list states another amount"),
   above_ceiling: t("超过限额", "Above the ceiling"),
   challenged: t("有群众异议", "Challenged"),

@@ -3,15 +3,17 @@
 from collections import Counter
 
 import pytest
+from api_client import EAST, WEST
 from office_lists import number, upload
-from paying_office import key, month, paying_office, take_over, who
+from paying_office import key, month, paying_office, roster, take_over, who
 
 
 @pytest.fixture(scope="module")
 def api(tmp_path_factory):
     with paying_office(tmp_path_factory.mktemp("consequences")) as api:
         upload(api, "低保名册.csv", incomes({5: 700, 6: 600, 7: 500}), day=f"{month(6)}-01")
-        upload(api, "设备.csv", ["IMEI,设备类型,姓名,身份证号", f"860000000000001,紧急按钮,{who(1)}"], day=f"{month(6)}-01")
+        upload(api, "设备.csv", ["IMEI,设备类型,姓名,身份证号", f"860000000000001,紧急按钮,{who(1)}"],
+               day=f"{month(6)}-01")
         take_over(api, range(4), ago=4)
         take_over(api, [5, 6, 7], ago=4, policy="dibao")
         yield api
@@ -90,3 +92,60 @@ def test_an_ordinary_ledger_of_applications_gets_the_policys_conditions_and_name
     found = api.secure.sql('SELECT policy_id, "match" FROM subsidy ORDER BY 1')
     assert [it["match"] == "full" for it in found] == [False, True]
     assert "1 applications lack 人均月收入" in str(answers)
+
+
+def test_a_stop_ends_what_the_same_months_list_of_recipients_says(api):
+    title = f"{month().replace('-', '年')}月低保"
+    upload(api, f"{title}名册.csv", incomes({12: 900}))
+    upload(api, f"{title}停保名单.csv", ["户主姓名,身份证号,家庭人口,停保原因", f"{who(12)},1,停发"])
+    assert api.secure.sql("SELECT assist_class FROM household JOIN resident USING (household_id) "
+                          f"WHERE resident_key = '{key(api, 12)}'") == [{"assist_class": "none"}]
+
+
+def test_a_month_that_a_list_has_paid_is_marked(api):
+    upload(api, "高龄津贴发放名单.csv", ["姓名,身份证号,补贴项目,所属月份,发放金额,发放时间",
+                                         f"{who(2)},old_age,{month()},100,{month()}-01"])
+    marked = [(it.resident, it.month) for it in review(api) if "listed_as_paid" in it.exceptions]
+    assert marked == [(key(api, 2), month())]
+
+
+@pytest.mark.parametrize(("file", "headings", "cells"), [
+    ("未死亡人员名单.csv", "", ""), ("未纳入低保人员名单.csv", ",家庭人口", ",1"),
+    ("失独家庭名单.csv", ",子女姓名,死亡时间", f",郑小明,{month(1)}-01"),
+    ("残疾证到期未换证名单.csv", ",残疾类别,残疾等级", ",肢体,一级"),
+    ("高龄津贴退票名单.csv", ",补贴项目,所属月份,金额,发放时间", f",old_age,{month(1)},100,{month(1)}-10"),
+    ("助餐记录.csv", ",食堂名称,餐次,菜品", ",银河食堂,午餐,套餐"),
+])
+def test_a_list_that_may_mean_something_else_is_asked_about(api, file, headings, cells):
+    answers = api("Imports/Import", file=file, data=f"姓名,身份证号{headings}\n{who(13)}{cells}".encode())
+    assert not answers[-1].HasField("receipt") and "which kind of list" in str(answers)
+
+
+@pytest.mark.parametrize(("file", "headings", "cells"), [
+    ("低保名册.csv", "保障人口,人均收入(元/季)", "1,1800"),
+    (f"{month(1)}服务工单.csv", "服务项目,服务日期,是否完成", f"助洁,{month(1)}-02,否"),
+    ("迁出名单.csv", "迁出日期,迁往地", f"{month(1)}-02,临江区"),
+])
+def test_a_row_that_an_unread_cell_puts_in_doubt_stays_out(api, file, headings, cells):
+    assert [it.rejected for it in upload(api, file, [f"姓名,身份证号,{headings}", f"{who(13)},{cells}"]).lists] == [1]
+
+
+def test_lists_of_one_street_or_half_a_month_leave_the_figure_partial(api):
+    def status_after(measure, file, headings, rows, **options):
+        upload(api, f"{file}.csv", [f"姓名,身份证号,{headings}", *(f"{who(at)},{it}" for at, it in rows)], **options)
+        return api.secure.sql(f"SELECT {measure}_status AS it FROM metrics('{measure}', until := '{last}')")[0]["it"]
+
+    def orders(day):
+        return "服务项目,服务日期", [(at, f"助洁,{day}") for at in (15, 21)]
+
+    last, title, before = month(3), f"{month(3).replace('-', '年')}月", f"{month(4)}-01"
+    upload(api, "区划.csv", ["code,name", f"{WEST[:9]},西山街道", f"{WEST},西山社区"])
+    upload(api, "花名册.csv", [it.replace(EAST, WEST) for it in roster([20, 21])], day=f"{month(8)}-01")
+    assert status_after("deaths", f"{title}东湖街道死亡名单", "死亡日期", [(14, f"{last}-05")]) == "partial"
+    assert status_after("deaths", f"{title}西山街道死亡名单", "死亡日期", [(20, f"{last}-05")]) == "ok"
+    status_after("services", "服务工单", *orders(before))
+    assert status_after("services", f"{title}上半月服务工单", *orders(f"{last}-05")) == "partial"
+    assert status_after("services", f"{title}下半月服务工单", *orders(f"{last}-20"), answers=[f"months={last}"]) == "ok"
+    upload(api, "低保名册.csv", incomes({5: 800}), day=before)  # Settles the rows that another test left out.
+    assert status_after("tekun_people", "东湖街道特困人员名单", "家庭人口", [(16, 1)], day=before) == "partial"
+    assert status_after("tekun_people", "西山街道特困人员名单", "家庭人口", [(21, 1)], day=before) == "ok"

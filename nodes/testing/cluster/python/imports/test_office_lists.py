@@ -7,12 +7,11 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import grpc
-import pandas
 import pytest
-from api_client import EAST, POLICY, Api, sos
+from api_client import sos
 from launcher import until
-from office_lists import name, number, upload
-from paying_office import DIBAO, OFFSET, account, key, month, paying_office, roster, take_over, who
+from office_lists import number, upload
+from paying_office import OFFSET, account, key, month, paying_office, roster, take_over, who
 
 LAYOUT = """columns = [{ title = "流水号", holds = "reference" }, { title = "户名", holds = "name" },
     { title = "账号", holds = "account" }, { title = "金额", holds = "yuan" }]"""
@@ -232,5 +231,6 @@ def test_an_export_has_the_readings_of_a_merged_duplicate(api):
     api.load(device=[{"device_id": "watch-18", "kind": "wearable", "wearer_key": duplicate}])
     api("Events/Append", events=[sos("watch-18") | {"kind": "heart_rate", "value": 71}])
     api("Imports/Merge", duplicate=duplicate, survivor=survivor)
-    exported = [row for it in api("Privacy/Export", resident_key=survivor) if it.table == "sensor_event" for row in it.rows]
+    parts = api("Privacy/Export", resident_key=survivor)
+    exported = [row for it in parts if it.table == "sensor_event" for row in it.rows]
     assert len(exported) == 1 and "watch-18" in exported[0]

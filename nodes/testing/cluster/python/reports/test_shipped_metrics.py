@@ -386,7 +386,7 @@ def test_no_figure_differs_and_is_complete_without_a_month_a_street_or_a_word(of
         office.load(**{table: rows})
         office.secure.wait_recorded()
         parts = (readers[at:at + BATCH] for at in range(0, len(readers), BATCH))
-        answers = (ask(office, it, since="2025-07-01", until="2025-09-30", level="street", total="true") for it in parts)
+        answers = (ask(office, it, since="2025-07", until="2025-09", level="street", total="true") for it in parts)
         return {(row["region"], name): (row[name], row[f"{name}_status"])
                 for answer in answers for row in answer for name in readers if name in row}
 
