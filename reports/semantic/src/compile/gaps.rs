@@ -23,8 +23,10 @@ const STREETS: &str = "SELECT _street FROM (SELECT street_of(community) AS _stre
 
 /// The columns of `_checks` that have a fact's gaps.
 pub(super) struct Gaps {
-    /// Each is the number of its month in five digits, `m` for missing or `p` for partial, and its street.
+    /// For each month `#` and its number, then each street with a gap, after `m` for missing or `p` for partial. It is
+    /// a text because a city's engine has no functions of lists.
     list: String,
+    /// All streets, each after an `s`.
     streets: String,
     /// The number of the first month that is judged. A fact without dates has none, and all its gaps are in month 0.
     since: Option<String>,
@@ -48,19 +50,27 @@ impl Gaps {
     pub(super) fn tests(&self, prefix: &str) -> [String; 2] {
         let Self { list: gaps, streets, .. } = self;
         let prefix = if self.is_sparse { "''" } else { prefix };
-        let (first, last) = self.since.as_ref().map_or(("0".to_owned(), "0".to_owned()), |since| {
-            (format!("greatest({}, {since})", month_number("_first")), month_number("_last"))
-        });
-        let count = |kinds: &str| {
-            format!(
-                "len(list_filter({gaps}, lambda _gap: left(_gap, 5)::INT BETWEEN {first} AND {last} \
-                 AND contains('{kinds}', _gap[6]) AND starts_with(_gap[7:], {prefix})))"
-            )
+        let (within, months) =
+            self.since.as_ref().map_or((gaps.clone(), "1".to_owned()), |since| {
+                let (first, last) = (
+                    format!("greatest({}, {since})", month_number("_first")),
+                    month_number("_last"),
+                );
+                let from_first = format!("split_part({gaps}, '#' || {first}::VARCHAR, 2)");
+                let within = format!("split_part({from_first}, '#' || ({last} + 1)::VARCHAR, 1)");
+                (
+                    format!("CASE WHEN {first} <= {last} THEN {within} END"),
+                    format!("({last} - {first} + 1)"),
+                )
+            });
+        // How often a letter stands before the prefix, times their length.
+        let count = |text: &str, letter: char| {
+            format!("(length({text}) - length(replace({text}, '{letter}' || {prefix}, '')))")
         };
-        let all = format!(
-            "({last} - {first} + 1) * len(list_filter({streets}, lambda _street: starts_with(_street, {prefix})))"
-        );
-        [format!("nullif({}, 0) = {all}", count("m")), format!("({} > 0) IS TRUE", count("mp"))]
+        [
+            format!("nullif({}, 0) = {months} * {}", count(&within, 'm'), count(streets, 's')),
+            format!("(strpos(replace({within}, 'p', 'm'), 'm' || {prefix}) > 0) IS TRUE"),
+        ]
     }
 }
 
@@ -186,20 +196,25 @@ impl Compiler<'_> {
         let today = month_number("local_day()");
         let since =
             format!("(SELECT greatest(min(_month), {today} - 12 * {YEARS_JUDGED}) FROM {covered})");
-        let months =
-            if is_dated { format!("unnest(range({since}, {today} + 1))") } else { "0".to_owned() };
+        let months = if is_dated {
+            let judged = format!("unnest(range({today} - 12 * {YEARS_JUDGED}, {today} + 1))");
+            format!("FROM (SELECT {judged} AS _at) WHERE _at >= {since}")
+        } else {
+            "SELECT 0 AS _at".to_owned()
+        };
         let gaps = format!(
             "(WITH _chosen AS ({chosen}) \
-             SELECT list(lpad(_at::VARCHAR, 5, '0') || if(_known, 'p', 'm') || _street ORDER BY _at, _street) FROM (\
+             SELECT string_agg(if(_street = {ANY_STREET}, '#' || _at::VARCHAR, '') \
+             || CASE WHEN NOT _known THEN 'm' || _street WHEN _open THEN 'p' || _street ELSE '' END, '' ORDER BY _at, _street) FROM (\
              SELECT _at, _street, coalesce(bool_or(_has AND _month = _at), false) AS _known, bool_or(_lacks) AS _open \
-             FROM (SELECT DISTINCT _street FROM {covered}) CROSS JOIN (SELECT {months} AS _at) \
+             FROM (SELECT DISTINCT _street FROM {covered}) CROSS JOIN ({months}) \
              LEFT JOIN (SELECT _month, _street AS _in, _has, _lacks FROM _chosen{lapses}) \
-             ON _in = _street AND coalesce(_month, _at) = _at GROUP BY ALL) WHERE NOT _known OR _open)"
+             ON _in = _street AND coalesce(_month, _at) = _at GROUP BY ALL))"
         );
         Ok(Gaps {
             list: self.check(gaps),
             streets: self
-                .check(format!("(SELECT list(DISTINCT _street ORDER BY _street) FROM {covered})")),
+                .check(format!("(SELECT string_agg('s' || _street, '' ORDER BY _street) FROM (SELECT DISTINCT _street FROM {covered}))")),
             since: is_dated.then(|| self.check(since)),
             is_sparse: lists.sparse,
         })

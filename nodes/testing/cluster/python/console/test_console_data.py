@@ -177,3 +177,13 @@ def test_a_word_is_translated_once_and_remembered(office, browser, tmp_path):
     browser.click("继续导入")
     choose("令狐月娥", 704)
     browser.see("检查完毕", "可导入\n1\n退回\n0\n")
+
+
+def test_a_check_shows_who_would_be_recorded_as_dead(office, browser, tmp_path):
+    person = ("夏侯金花", number("19380521", 88))
+    office.done("import", write(tmp_path / "花名册.csv", ("姓名", "身份证号"), person), "--day", "2026-01-01")
+    browser.sign_in(office, "registrar", "feed_manager", at="/data")
+    deaths = write(tmp_path / "死亡名单.csv", ("姓名", "身份证号", "死亡日期"), (*person, "2026-03-01"))
+    browser.fill("选择表格文件", deaths)
+    browser.see("检查完毕", "导入后的影响", "登记为死亡", "夏**")
+    browser.check("data-consequences")
