@@ -31,6 +31,8 @@ pub(super) struct Gaps {
     /// The number of the first month that is judged. A fact without dates has none, and all its gaps are in month 0.
     since: Option<String>,
     is_sparse: bool,
+    /// The measure has a date of its own, so a month without a list may still have some of its rows.
+    is_never_missing: bool,
 }
 
 fn month_number(day: &str) -> String {
@@ -56,8 +58,14 @@ impl Gaps {
                     format!("greatest({}, {since})", month_number("_first")),
                     month_number("_last"),
                 );
-                let from_first = format!("split_part({gaps}, '#' || {first}::VARCHAR, 2)");
-                let within = format!("split_part({from_first}, '#' || ({last} + 1)::VARCHAR, 1)");
+                // The number of characters before a month, or all if it is not there.
+                let before = |month: &str| {
+                    format!(
+                        "(strpos({gaps} || '#' || {month}::VARCHAR, '#' || {month}::VARCHAR) - 1)"
+                    )
+                };
+                let (start, end) = (before(&first), before(&format!("({last} + 1)")));
+                let within = format!("right(left({gaps}, {end}), {end} - {start})");
                 (
                     format!("CASE WHEN {first} <= {last} THEN {within} END"),
                     format!("({last} - {first} + 1)"),
@@ -68,7 +76,11 @@ impl Gaps {
             format!("(length({text}) - length(replace({text}, '{letter}' || {prefix}, '')))")
         };
         [
-            format!("nullif({}, 0) = {months} * {}", count(&within, 'm'), count(streets, 's')),
+            if self.is_never_missing {
+                "false".to_owned()
+            } else {
+                format!("nullif({}, 0) = {months} * {}", count(&within, 'm'), count(streets, 's'))
+            },
             format!("(strpos(replace({within}, 'p', 'm'), 'm' || {prefix}) > 0) IS TRUE"),
         ]
     }
@@ -84,9 +96,7 @@ impl Compiler<'_> {
         let mut all = Vec::new();
         for name in names {
             let fact = self.model.fact(name)?;
-            let is_own_flow = name == base.fact_name
-                && base.measure.date().is_none()
-                && matches!(base.timing(), Timing::Flow(_));
+            let is_own_flow = name == base.fact_name && matches!(base.timing(), Timing::Flow(_));
             if let Some(lists) =
                 fact.lists.as_ref().filter(|_| is_own_flow || fact.date().is_none())
             {
@@ -217,6 +227,7 @@ impl Compiler<'_> {
                 .check(format!("(SELECT string_agg('s' || _street, '' ORDER BY _street) FROM (SELECT DISTINCT _street FROM {covered}))")),
             since: is_dated.then(|| self.check(since)),
             is_sparse: lists.sparse,
+            is_never_missing: is_dated && base.measure.date().is_some(),
         })
     }
 }
