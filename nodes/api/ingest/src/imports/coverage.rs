@@ -165,6 +165,36 @@ fn settle(
     earlier
 }
 
+/// The rows that keep a month partial until every street has sent its list, or the district has.
+fn waiting_rows(
+    stored: &registers::Rows,
+    plan: &Plan,
+    name: &str,
+    sender: Option<&str>,
+    months: &BTreeSet<String>,
+    earlier: &[Vec<Cell>],
+) -> Vec<Vec<Cell>> {
+    let is_undated = plan.kind == ListKind::Assistance;
+    let row = |month: &str| {
+        let (label, missing) = match sender {
+            Some(street) => (
+                format!("{}{OF_STREET}{ALL}", plan.name),
+                streets_missing(stored, earlier, month, street),
+            ),
+            None if is_undated => (format!("{} {ALL}", plan.name), 0),
+            None => return None,
+        };
+        let texts = [name, month, ALL, ALL, &label].map(Cell::text);
+        Some(
+            texts
+                .into_iter()
+                .chain([Cell::Bool(false), Cell::Int(0), Cell::Int(missing)])
+                .collect(),
+        )
+    };
+    months.iter().map(String::as_str).chain(is_undated.then_some(ALL)).filter_map(row).collect()
+}
+
 /// The rows for one list, and those of earlier lists whose left-out rows it settles.
 pub(super) fn rows(
     base: &Base,
@@ -216,27 +246,7 @@ pub(super) fn rows(
         |row: &Vec<Cell>| row[4].as_text().and_then(|it| it.split(' ').next()) == Some(&plan.name);
     earlier
         .retain(|row| plan.kind == ListKind::Deaths && row[7] == Cell::Int(0) || is_of_plan(row));
-    // These rows keep the month partial until every street has sent its list, or the district has.
-    let mut gaps = Vec::new();
-    for month in
-        months.iter().map(String::as_str).chain((plan.kind == ListKind::Assistance).then_some(ALL))
-    {
-        let (label, missing) = match &sender {
-            Some(street) => (
-                format!("{}{OF_STREET}{ALL}", plan.name),
-                streets_missing(stored, &earlier, month, street),
-            ),
-            None if plan.kind == ListKind::Assistance => (format!("{} {ALL}", plan.name), 0),
-            None => continue,
-        };
-        let texts = [name, month, ALL, ALL, &label].map(Cell::text);
-        gaps.push(
-            texts
-                .into_iter()
-                .chain([Cell::Bool(false), Cell::Int(0), Cell::Int(missing)])
-                .collect(),
-        );
-    }
+    let gaps = waiting_rows(stored, plan, name, sender.as_deref(), &months, &earlier);
     earlier.retain(is_of_plan);
     let settled = settle(earlier, &months, list.table.is_correction());
     let own = cells.into_iter().map(|([month, street, policy], it)| {

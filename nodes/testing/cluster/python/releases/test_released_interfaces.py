@@ -32,7 +32,11 @@ def commands():
         text = hearth(*command.split(), "--help").stdout
         if f"hearth {command}" in text:
             yield f"command {command}"
-            yield from (f"command {command} {it}" for it in re.findall(r"^ +(?:-\w, )?(--[a-z-]+)", text, re.M))
+            shown = re.findall(r"^ +(?:-\w, )?(--[a-z-]+)", text, re.M)
+            # An unknown option before --help is an error, and a hidden alias is not.
+            others = {it.split()[-1] for it in released("command") if it.startswith(f"{command} --")} - set(shown)
+            hidden = [it for it in others if hearth(*command.split(), f"{it}=x", "--help").returncode == 0]
+            yield from (f"command {command} {it}" for it in [*shown, *hidden])
 
 
 def keys(file):
