@@ -44,7 +44,7 @@ pub(super) fn write(
             ",\nhearth_scored_{at} AS MATERIALIZED (SELECT a.ask, {key} AS entity, \
              least(a.known, make_timestamp(a.at_us)) AS until FROM hearth_ask AS a{join}),\n\
              hearth_score_{at} AS (SELECT a.ask, s.score, s.ts FROM hearth_scored_{at} AS a ASOF JOIN (\
-             SELECT entity, ts, hearth.civil.newest_score(score, log_index, seq) AS score FROM hearth.civil.score \
+             SELECT entity, ts, arg_max(score, (log_index, seq)) AS score FROM hearth.civil.score \
              WHERE model = {} AND {} = '{}' AND entity IN (SELECT entity FROM hearth_scored_{at}){cut} \
              GROUP BY entity, ts) AS s ON s.entity = a.entity AND a.until >= s.ts)",
             text(&score.model),
