@@ -13,7 +13,9 @@ from adbc_driver_flightsql import DatabaseOptions, dbapi
 from sqlalchemy import exc, text, types
 from sqlalchemy.dialects.postgresql.base import PGIdentifierPreparer
 from sqlalchemy.engine.default import DefaultDialect
+from sqlalchemy.sql import visitors
 from sqlalchemy.sql.compiler import GenericTypeCompiler, SQLCompiler
+from sqlalchemy.sql.elements import BindParameter
 
 SCHEMA = "civil"
 PORT = 7401
@@ -55,6 +57,19 @@ def column_type(kind: pa.DataType) -> Any:
 
 
 class Compiler(SQLCompiler):  # type: ignore[misc]
+    groups_by_values = False
+
+    def visit_select(self, select: Any, **options: Any) -> Any:
+        """DuckDB matches a selected expression with GROUP BY only if the values in both are written out."""
+        parts = (part for clause in select._group_by_clauses for part in visitors.iterate(clause))
+        self.groups_by_values |= any(isinstance(part, BindParameter) for part in parts)
+        return super().visit_select(select, **options)
+
+    def visit_bindparam(self, bindparam: Any, **options: Any) -> Any:
+        if self.groups_by_values and bindparam.type.literal_processor(self.dialect):
+            options["literal_execute"] = True
+        return super().visit_bindparam(bindparam, **options)
+
     def limit_clause(self, select: Any, **options: Any) -> str:
         return str(super().limit_clause(select, **options)).replace("LIMIT -1", "LIMIT ALL")
 

@@ -80,3 +80,4 @@ def test_sqlalchemy_reflects_every_table(office):
     assert said["tables"]["planning.elder_pyramid"]["men"] == "BIGINT" and not said["has_other"]
     assert said["key"] == ["resident_key", "other_key", "kind"]
     assert said["joined"] == ["w01", "w02"] and said["alone"] == 3
+    assert said["groups"][0] == "it's: 100%" and said["months"] == 3

@@ -18,7 +18,11 @@ found.reflect(engine, "planning", views=True, only=["elder_pyramid"])
 resident, household = found.tables["resident"], found.tables["household"]
 with engine.connect() as connection:
     joined = sa.select(household.c.dwelling_id).join_from(resident, household).where(resident.c.sex == "F")
+    group = sa.case((resident.c.sex == "F", "it's: 100%"), else_="other")
+    month = sa.func.date_trunc("month", resident.c.as_of)
     print(json.dumps({
+        "groups": connection.scalars(sa.select(group).group_by(group).order_by(group)).all(),
+        "months": sum(connection.scalars(sa.select(sa.func.count(), month).group_by(month))),
         "schemas": sa.inspect(connection).get_schema_names(),
         "tables": {name: {it.name: str(it.type) for it in table.c} for name, table in found.tables.items()},
         "key": found.tables["relation"].primary_key.columns.keys(),
