@@ -5,6 +5,7 @@ pub mod subscriber;
 
 use crate::login::{Bearer, Login};
 use proto::FINAL;
+use proto::error_code::{self, ErrorCode};
 use proto::hearth::access_client::AccessClient;
 use proto::hearth::alerts_client::AlertsClient;
 use proto::hearth::city_client::CityClient;
@@ -372,8 +373,8 @@ fn is_away(status: &Status) -> bool {
 /// True where the same request may get through later.
 fn is_passing(status: &Status) -> bool {
     match status.code() {
+        _ if ErrorCode::of(status).is_some() => error_code::is_retryable(status),
         Code::DeadlineExceeded => true,
-        Code::FailedPrecondition => proto::error_code::is_retryable(status),
         // The transport's word for a request over its limit, which no waiting makes smaller.
         Code::ResourceExhausted => !status.message().contains("too large"),
         _ => is_away(status),

@@ -34,7 +34,7 @@ pub fn from_refusal(refusal: Refusal) -> Status {
 /// A message of a stream over its limit: the transport's own OUT_OF_RANGE is RESOURCE_EXHAUSTED here.
 pub fn over_limit(status: Status) -> Status {
     match status.code() {
-        Code::OutOfRange => Status::resource_exhausted(status.message()),
+        Code::OutOfRange => proto::error_code::over_size_limit(status.message()),
         _ => status,
     }
 }

@@ -96,11 +96,20 @@ impl ErrorCode {
 
 /// Whether to retry any error. Without a declared code, the gRPC status decides.
 pub fn is_retryable(status: &Status) -> bool {
-    let by_status = || match status.code() {
-        Code::Unavailable => !status.metadata().contains_key(crate::FINAL),
-        code => matches!(code, Code::DeadlineExceeded | Code::ResourceExhausted),
+    let by_status = || {
+        matches!(
+            status.code(),
+            Code::Unavailable | Code::DeadlineExceeded | Code::ResourceExhausted
+        ) && !status.metadata().contains_key(crate::FINAL)
     };
     ErrorCode::of(status).map_or_else(by_status, ErrorCode::is_retryable)
+}
+
+/// A message or a body is over its limit, which no retry changes.
+pub fn over_size_limit(message: impl Into<String>) -> Status {
+    let mut status = Status::resource_exhausted(message);
+    status.metadata_mut().insert(crate::FINAL, MetadataValue::from_static("true"));
+    status
 }
 
 pub fn retry_value(is_retryable: bool) -> MetadataValue<tonic::metadata::Ascii> {
@@ -121,6 +130,13 @@ mod tests {
             let row = format!("| `{}` | {status:?} | {retry} |", name.replace('_', ""));
             assert!(manual.contains(&row.to_lowercase()), "{row}");
         }
+    }
+
+    #[test]
+    fn a_full_queue_is_retried_and_a_message_over_the_limit_is_not() {
+        assert!(
+            is_retryable(&Status::resource_exhausted("x")) && !is_retryable(&over_size_limit("x"))
+        );
     }
 
     #[test]

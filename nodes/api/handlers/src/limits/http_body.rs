@@ -159,7 +159,7 @@ async fn throw_away(mut parts: BodyDataStream, most: usize) {
 }
 
 pub fn too_large(said: &str) -> Response {
-    refuse_as(StatusCode::PAYLOAD_TOO_LARGE, &Status::resource_exhausted(said))
+    refuse_as(StatusCode::PAYLOAD_TOO_LARGE, &proto::error_code::over_size_limit(said))
 }
 
 fn late(said: &str) -> Response {
