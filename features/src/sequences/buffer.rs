@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::marks::SampleMarks;
 use super::packet::{End, Packet, Sample, merge};
+use super::summaries::SampleSummaries;
 use crate::aggregates::summary::Reading;
 use crate::views::view::FeatureView;
 use schema::calendar::MINUTE_US;
@@ -72,15 +73,18 @@ pub struct SampleBuffer {
     backlog_bytes: usize,
     /// The time spans of the backlog's packets, by owner, log index and packet number.
     arrivals: OrdMap<(Owner, u64, u64), (i64, i64)>,
-    next_number: u64,
+    pub(super) next_number: u64,
     log_index: u64,
-    now_us: i64,
+    pub(super) now_us: i64,
     retention_s: Option<u32>,
     expired_before_us: i64,
     last_acceleration_us: Option<i64>,
     /// Stored in a snapshot section of its own.
     #[serde(skip)]
     pub marks: SampleMarks,
+    /// Stored in a snapshot section of its own.
+    #[serde(skip)]
+    pub summaries: SampleSummaries,
 }
 
 impl SampleBuffer {
@@ -310,6 +314,9 @@ impl SampleBuffer {
         for signal in signals.filter(|signal| signal.0 == entity as u8).collect::<Vec<_>>() {
             self.remove_packets(signal, (slot, slot), i64::MAX);
             self.tracks.remove(&(signal, slot));
+            if signal == ACCELERATION {
+                self.summaries.devices.remove(&slot);
+            }
         }
     }
 
@@ -385,6 +392,12 @@ impl SampleBuffer {
         self.arrivals
             .range((owner, index, u64::MAX)..=(owner, u64::MAX, u64::MAX))
             .map(|(_, span)| *span)
+    }
+
+    /// Whether a packet that came with a later log entry has already left the backlog.
+    pub(super) fn has_passed_after(&self, owner: Owner, index: u64) -> bool {
+        let newest = self.tracks.get(&owner).and_then(|track| track.tail.last());
+        newest.and_then(|(key, ..)| self.packets.get(key)).is_some_and(|it| it.log_index > index)
     }
 
     pub(super) fn owners(&self, signal: Signal) -> impl Iterator<Item = Owner> {

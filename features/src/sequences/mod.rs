@@ -8,6 +8,7 @@ mod marks;
 mod packet;
 mod read;
 mod stream;
+mod summaries;
 
 pub use backfill::RecordedSample;
 pub(crate) use backfill::SequenceHistory;
@@ -16,6 +17,7 @@ pub(crate) use buffer::TAIL_BYTES_MAX;
 pub use marks::{Cancel, HistoryMark, SampleMarks};
 pub(crate) use packet::READING_BYTES;
 pub use stream::{Delivery, SampleStream};
+pub use summaries::{LatePacket, Recorded, SampleSummaries};
 
 use crate::views::view::{FeatureDef, FeatureError, FeatureView, Source};
 use crate::views::view_text::FeatureText;

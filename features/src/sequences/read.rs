@@ -49,6 +49,14 @@ impl Store {
         ends
     }
 
+    /// Whether [`Self::window_ends`] lacks windows, because their samples are no longer in the buffer.
+    pub fn has_missed_windows(&self, view: &FeatureView, key: &str, after_index: u64) -> bool {
+        let Some(slot) = self.find(view.entity(), key) else { return false };
+        let owners =
+            view.sequences().iter().filter_map(|it| self.owner((view.entity(), slot), &it.1));
+        owners.into_iter().any(|owner| self.samples.has_passed_after(owner, after_index))
+    }
+
     /// The entities for which a view's sequences received samples after a log index.
     pub fn keys_with_samples(&self, view: &FeatureView, after_index: u64) -> Vec<String> {
         let kinds = view.sequences().iter().filter_map(|(_, it)| self.kinds.resolve(&it.kind));

@@ -61,6 +61,7 @@ async fn replace_logs(replica: &Replica) {
                 DataKind::Cases,
                 DataKind::Decisions,
                 DataKind::DeadLetters,
+                DataKind::Tasks,
             ]);
             state
                 .erasures()

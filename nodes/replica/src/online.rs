@@ -70,6 +70,15 @@ impl Copy {
                 Payload::Text(text) => read.values[*at] = features::text_checksum(text),
             }
         }
+        let device = self.features.find(schema::EntityKind::Device, &key);
+        // The warehouse lacks these samples, so it cannot compute the window again.
+        if device.is_some_and(|slot| self.features.samples().is_summarized(slot as u32)) {
+            for (at, _) in view.sequences().iter().filter(|it| it.1.is_acceleration()) {
+                if let Some(status) = read.statuses.get_mut(*at) {
+                    *status = features::Status::Partial;
+                }
+            }
+        }
         OnlineRow {
             view: view_at,
             key,

@@ -182,6 +182,10 @@ impl State {
             Command::SetSampleRetention { seconds } => {
                 self.features.samples_mut().set_retention_s(seconds).into()
             }
+            Command::SetSampleSummaries(is_enabled) => {
+                self.features.samples_mut().summaries.set_enabled(is_enabled);
+                Reply::Done
+            }
             Command::UpsertRows { table, rows } => {
                 let rows = self.write_registers(at, |it| it.upsert_rows(&table, &rows));
                 rows.map(|rows| Reply::Upserted { rows }).into()

@@ -186,6 +186,8 @@ commands! {
     /// [`Self::ReportModel`] with the memory and time that the node measured.
     DEVICES REPEATABLE ReportMeasuredModel(Box<ModelReport>, registry::Footprint),
     DEVICES ONCE StepCheckIn(Box<crate::CheckInStep>),
+    /// Whether watches are recorded as one event a minute and the samples around suspected impacts.
+    DEVICES ONCE SetSampleSummaries(bool),
 }
 
 /// What a command answers.

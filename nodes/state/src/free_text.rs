@@ -95,6 +95,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::DeclareBodyKind(_)
         | C::SetListAnswers { .. }
         | C::SetSampleRetention { .. }
+        | C::SetSampleSummaries(_)
         | C::Backfill { .. }
         | C::ChangeSetting { .. }
         | C::ChangeSite { .. }

@@ -197,8 +197,15 @@ impl State {
         {
             signal = Signal::RulesOnly;
         }
-        if signal == Signal::Measured {
-            self.fold(at, &received, (&hangs, from), owner);
+        let slot = from.map(|it| it.device);
+        let recorded = super::samples::recorded_of(self, at, (event, kind), (slot, at_us, is_live));
+        match (recorded.value, slot) {
+            _ if signal != Signal::Measured => {}
+            (Some(value), _) => self.fold(at, (&received, value), (&hangs, from), owner),
+            // Aggregates count only recorded events, so that training sets agree with them.
+            (None, slot) => {
+                self.touches.extend(slot.map(|it| received.touch(EntityKind::Device, it as usize)));
+            }
         }
         let kind = if signal == Signal::Missing { Kind::Heartbeat } else { kind };
         let mut doubt = Doubt::Absent;
@@ -233,11 +240,15 @@ impl State {
             }
         }
         if let Some(samples) = &event.samples {
-            let dwelling = name_of(&self.features, &hangs).map_or(Cell::Null, Cell::text);
+            let dwelling = || name_of(&self.features, &hangs).map_or(Cell::Null, Cell::text);
+            let dwelling = recorded.has_samples.then(dwelling);
             super::samples::record(self, at, event, samples, dwelling);
         } else if kind == Kind::Fall && event.value == 0.0 {
             super::samples::note_cancel(self, at, event);
+        } else if kind == Kind::Fall && is_live {
+            super::samples::keep_around_now(self, at, event.device_id);
         }
+        let Some(value) = recorded.value else { return doubt };
         let quality = match quality {
             _ if signal != Signal::Measured => NO_SIGNAL,
             _ if compared.is_self_test => "self_test",
@@ -247,7 +258,7 @@ impl State {
             Quality::Good if matches!(hangs, Hangs::Nowhere) => "unknown_device",
             other => other.as_str(),
         };
-        self.write_down(at, event, quality, &hangs);
+        self.write_down(at, (event, value), quality, &hangs);
         doubt
     }
 
@@ -298,7 +309,7 @@ impl State {
     fn fold(
         &mut self,
         at: At,
-        received: &Received<'_>,
+        (received, value): (&Received<'_>, f64),
         (hangs, from): (&Hangs, Option<SeenFrom>),
         owner: Owner,
     ) {
@@ -314,13 +325,13 @@ impl State {
         };
         let Self { features, registers, places, scoring, touches, .. } = self;
         let mut record = |features: &mut Store, entity, slot: usize| {
-            features.record_from(device, (entity, slot), kind, at_us, event.value);
+            features.record_from(device, (entity, slot), kind, at_us, value);
             touches.push(received.touch(entity, slot));
             if entity == EntityKind::Resident {
                 scoring.scores.touch(slot, moved, is_replay);
             }
         };
-        if let Some(from) = from.filter(|_| features.takes(at_us, event.value)) {
+        if let Some(from) = from.filter(|_| features.takes(at_us, value)) {
             record(features, EntityKind::Device, from.device as usize);
         }
         match (owner, hangs) {
@@ -332,7 +343,7 @@ impl State {
             }
             (Owner::Home, Hangs::Named(dwelling)) => {
                 for resident in registers.homes().residents_of_dwelling(dwelling) {
-                    let slot = if features.takes(at_us, event.value) {
+                    let slot = if features.takes(at_us, value) {
                         features.slot(EntityKind::Resident, resident)
                     } else {
                         features.find(EntityKind::Resident, resident)
@@ -354,7 +365,13 @@ impl State {
         }
     }
 
-    fn write_down(&mut self, at: At, event: &EventRef<'_>, quality: &str, hangs: &Hangs) {
+    fn write_down(
+        &mut self,
+        at: At,
+        (event, value): (&EventRef<'_>, f64),
+        quality: &str,
+        hangs: &Hangs,
+    ) {
         let dwelling = name_of(&self.features, hangs);
         self.changes.event(&EventRow {
             source: event.source,
@@ -363,7 +380,7 @@ impl State {
             dwelling_id: dwelling,
             event_time_us: event.event_time_us,
             kind: event.kind,
-            value: event.value,
+            value,
             unit: event.unit,
             quality,
             received_us: self.clock_us,

@@ -101,6 +101,7 @@ impl Level {
             && (self >= Self::ATTRIBUTION || !extends_registers(command, self))
             && (self >= Self::IMPORTS || !names_table_from(command, "address"))
             && (self >= Self::DEVICES || !names_table_from(command, "rescue_note"))
+            && (self >= Self::DEVICES || !retains_tasks(command))
             && (self >= Self::ATTRIBUTION || !needs_pauses(command))
             && (self >= Self::ATTRIBUTION || !withdraws_under_policy(command))
             && (self >= Self::BENEFITS || !extends_subsidies(command))
@@ -117,6 +118,13 @@ fn decode_if(command: &[u8], variants: &[At]) -> Option<Command> {
         decoded = *command;
     }
     Some(decoded)
+}
+
+fn retains_tasks(command: &[u8]) -> bool {
+    use crate::{HoldScope, RetentionStep};
+    use schema::retention::DataKind::Tasks;
+    matches!(decode_if(command, &[At::StepRetention]), Some(Command::StepRetention { step, .. })
+        if matches!(*step, RetentionStep::Set { kind: Tasks, .. } | RetentionStep::Hold(HoldScope::Kind(Tasks))))
 }
 
 fn saves_preset(command: &[u8]) -> bool {

@@ -321,6 +321,7 @@ fn run(
                 .registers
                 .dead_letters
                 .expire(before_us, |text| people.iter().any(|key| mentions(text, key))),
+            DataKind::Tasks => crate::tasks::request_review(state),
             _ => {}
         }
         done.push((sweep.kind, before_us));

@@ -107,6 +107,7 @@ impl State {
         let is_new = self.level == Level::FIRST && (self.events_total == 0 || at.index < 32);
         if level >= Level::DEVICES && is_new {
             self.monitor.initialize(self.features.kinds());
+            self.features.samples_mut().summaries.set_enabled(true);
         }
         self.level = self.level.max(level);
         self.monitor.conditions.states_mut().is_enabled = self.level >= Level::DEVICES;

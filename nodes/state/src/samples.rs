@@ -1,10 +1,14 @@
 //! Raw samples and declared kinds: what they change in the store and in the warehouse.
 
 use super::{Level, State};
-use features::{Cancel, HistoryMark};
+use features::{Cancel, HistoryMark, Recorded};
 use schema::samples::{AXES, Samples};
 use schema::table::Cell;
-use schema::{At, DeclaredKind, EntityKind, EventRef, Refusal, fixed, marks};
+use schema::{At, DeclaredKind, EntityKind, EventRef, Kind, Refusal, fixed, marks};
+use scores::ScoreBatch;
+
+/// A device's score in a band of this name has the samples around it recorded.
+const SUSPECTED_BAND: &str = "suspected";
 
 /// Lets samples age; called before each entry's commands.
 pub(crate) fn advance(state: &mut State, at: At) {
@@ -15,19 +19,55 @@ pub(crate) fn advance(state: &mut State, at: At) {
     }
 }
 
-/// Keeps the samples of a new event in memory and writes its row of `sample_packet`.
+/// What is recorded of an event. History is recorded in full, and so is a packet that is an alarm by itself.
+#[inline]
+pub(crate) fn recorded_of(
+    state: &mut State,
+    at: At,
+    (event, kind): (&EventRef<'_>, Kind),
+    (device, at_us, is_live): (Option<u32>, i64, bool),
+) -> Recorded {
+    let Some(slot) = device.filter(|_| event.samples.is_some()) else {
+        return Recorded { value: Some(event.value), has_samples: true };
+    };
+    let is_alarm = state.monitor.conditions.plan().is_alarm(kind, event.value);
+    if is_alarm {
+        keep_around_now(state, at, event.device_id);
+    }
+    let in_full = is_alarm || !is_live || event.has(marks::BACKLOG);
+    state.features.samples_mut().summarize(slot, (at_us, event.value), in_full)
+}
+
+fn in_micros(values: &[[f32; AXES]]) -> Vec<[i64; AXES]> {
+    let to_micros = |axis: f32| fixed::to_micros(f64::from(axis)).unwrap_or(0);
+    values.iter().map(|sample| sample.map(to_micros)).collect()
+}
+
+/// A row of `sample_packet`. `origin` is its source, event, device and dwelling.
+fn packet_row(
+    (number, origin): (u64, [Cell; 4]),
+    [first_us, interval_us, received_us]: [i64; 3],
+    micros: &[[i64; AXES]],
+    at: At,
+) -> Vec<Cell> {
+    let axis = |axis: usize| Cell::Ints(micros.iter().map(|sample| sample[axis]).collect());
+    let times = [Cell::Time(first_us), Cell::Int(interval_us), Cell::Int(micros.len() as i64)];
+    let receipt = [Cell::Time(received_us), Cell::Int(at.index as i64)];
+    let head = std::iter::once(Cell::Int(number as i64)).chain(origin).chain(times);
+    head.chain([0, 1, 2].map(axis)).chain(receipt).collect()
+}
+
+/// Keeps the samples of a new event in memory. With a dwelling's cell, it also writes its row of `sample_packet`.
 #[cold]
 pub(crate) fn record(
     state: &mut State,
     at: At,
     event: &EventRef<'_>,
     samples: &Samples,
-    dwelling: Cell,
+    dwelling: Option<Cell>,
 ) {
     let Some(slot) = state.features.find(EntityKind::Device, event.device_id) else { return };
-    let to_micros = |axis: f32| fixed::to_micros(f64::from(axis)).unwrap_or(0);
-    let (values, _) = samples.values.as_chunks::<AXES>();
-    let micros: Vec<_> = values.iter().map(|sample| sample.map(to_micros)).collect();
+    let micros = in_micros(samples.values.as_chunks::<AXES>().0);
     let buffer = state.features.samples_mut();
     let number = buffer.add_acceleration(slot, event.event_time_us, samples.interval_us, &micros);
     if state.level >= Level::ATTRIBUTION {
@@ -37,23 +77,35 @@ pub(crate) fn record(
             buffer.marks.mark_packet(number, HistoryMark::Backlog);
         }
     }
-    let axis = |axis: usize| Cell::Ints(micros.iter().map(|sample| sample[axis]).collect());
-    let row = [
-        Cell::Int(number as i64),
-        Cell::text(event.source),
-        Cell::text(event.event_id),
-        Cell::text(event.device_id),
-        dwelling,
-        Cell::Time(event.event_time_us),
-        Cell::Int(samples.interval_us),
-        Cell::Int(micros.len() as i64),
-        axis(0),
-        axis(1),
-        axis(2),
-        Cell::Time(at.time_us),
-        Cell::Int(at.index as i64),
-    ];
-    state.changes.append("sample_packet", row);
+    if let Some(dwelling) = dwelling {
+        let [source, id, device] = [event.source, event.event_id, event.device_id].map(Cell::text);
+        let times = [event.event_time_us, samples.interval_us, at.time_us];
+        let row = packet_row((number, [source, id, device, dwelling]), times, &micros, at);
+        state.changes.append("sample_packet", row);
+    }
+}
+
+/// Records the samples before and after a suspected impact, where a device's stream is summarized.
+#[cold]
+pub(crate) fn keep_around_now(state: &mut State, at: At, device: &str) {
+    let Some(slot) = state.features.find(EntityKind::Device, device) else { return };
+    let dwelling = state.homes().dwelling_of_device(device).map_or(Cell::Null, Cell::text);
+    for packet in state.features.samples_mut().keep_around_now(slot as u32) {
+        let origin = [Cell::Null, Cell::Null, Cell::text(device), dwelling.clone()];
+        let times = [packet.first_us, packet.interval_us, packet.received_us];
+        let row = packet_row((packet.number, origin), times, &in_micros(&packet.values), at);
+        state.changes.append("sample_packet", row);
+    }
+}
+
+pub(crate) fn after_scores(state: &mut State, at: At, batch: &ScoreBatch) {
+    if batch.entity_kind == EntityKind::Device && state.features.samples().summaries.is_enabled() {
+        for score in &batch.scores {
+            if score.finding.is_some() || batch.name(score.band) == SUSPECTED_BAND {
+                keep_around_now(state, at, &score.entity);
+            }
+        }
+    }
 }
 
 /// Remembers a `fall` event of value 0, by which a wearer cancels an impact.

@@ -45,6 +45,7 @@ impl State {
                 _ => self.raise_at_place(at, &batch, &batch.record(score), finding),
             }
         }
+        crate::samples::after_scores(self, at, &batch);
         crate::tasks::after_scores(self, &batch);
     }
 

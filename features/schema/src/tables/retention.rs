@@ -20,10 +20,12 @@ pub enum DataKind {
     AuditLog,
     QueryLog,
     DeadLetters,
+    /// Since level 18.
+    Tasks,
 }
 
 impl DataKind {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Readings,
         Self::Scores,
         Self::Cases,
@@ -33,6 +35,7 @@ impl DataKind {
         Self::AuditLog,
         Self::QueryLog,
         Self::DeadLetters,
+        Self::Tasks,
     ];
 
     /// Its name in commands, and in Chinese.
@@ -47,6 +50,7 @@ impl DataKind {
             Self::AuditLog => ("audit-log", "审计日志"),
             Self::QueryLog => ("query-log", "查询日志"),
             Self::DeadLetters => ("dead-letters", "拒收数据"),
+            Self::Tasks => ("tasks", "已结束的任务"),
         }
     }
 
@@ -60,6 +64,7 @@ impl DataKind {
             Self::Readings | Self::Cases | Self::Registers => {
                 ((CASE_RETENTION_US / DAY_US) as u32, "the longest feature window reads that far")
             }
+            Self::Tasks => (days_of_years(1), "a closed task keeps its rule from opening it again"),
             Self::Decisions => (days_of_years(3), "个人信息保护法, art. 56"),
             // The period begins at the end of the accounting year.
             Self::Payments => {
@@ -187,6 +192,7 @@ pub const AGING: &[Aging] = &[
     aging(DataKind::AuditLog, ("audit_log", "ts"), None, &[]),
     aging(DataKind::QueryLog, ("query_log", "ts"), None, &[]),
     aging(DataKind::DeadLetters, ("dead_letter", "last_ts"), None, &[]),
+    aging(DataKind::Tasks, ("task", "closed_ts"), None, &[]),
 ];
 
 /// A person on legal hold, with every household and home that they had.

@@ -57,8 +57,8 @@ air = {{ missing = "default", stale = "default" }}"""
 # A `fall` event of a watch marks a confirmed fall. Samples far from any, and from check-ins, are daily life.
 WINDOWS = f"""
 WITH falls AS (SELECT device_id, ts FROM sensor_event WHERE kind = 'fall' AND value > 0),
-sent AS (SELECT device_id, ts FROM sensor_event
-    WHERE kind = 'acceleration' AND device_id IN (SELECT device_id FROM device WHERE kind = 'wear'))
+sent AS (SELECT device_id, ts FROM sample_packet
+    WHERE device_id IN (SELECT device_id FROM device WHERE kind = 'wear'))
 (SELECT device_id, ts + INTERVAL 3 SECOND AS ends, true AS fell FROM falls SEMI JOIN sent USING (device_id)
  ORDER BY ts DESC, device_id LIMIT {RECORDINGS_MOST})
 UNION ALL

@@ -53,6 +53,8 @@ pub(super) struct Evaluation {
     unread: Vec<Entity>,
     /// Also those that were dropped again.
     pub rows_read: usize,
+    /// How many entities had windows that left the sample buffer unscored.
+    pub gaps: u64,
     /// Every window of a sequence is new, and a shadow may read what this version does not.
     skips_unchanged: bool,
     now_us: i64,
@@ -75,6 +77,7 @@ impl Evaluation {
             entities: Vec::with_capacity(capacity),
             unread: Vec::with_capacity(capacity),
             rows_read: 0,
+            gaps: 0,
             skips_unchanged: !version.view.has_sequence() && !routed.has_shadow(),
             now_us: state.clock_us(),
             interval_us: own.unwrap_or_else(|| state.score_interval_us()),

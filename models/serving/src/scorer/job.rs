@@ -344,6 +344,7 @@ impl Job {
         let rows: usize = evaluations.iter().map(Evaluation::row_count).sum();
         let read: usize = evaluations.iter().map(|it| it.rows_read).sum();
         self.progress.rows_read.fetch_add(read as u64, Ordering::Relaxed);
+        self.progress.count_gaps(evaluations.iter().map(|it| it.gaps).sum());
         self.progress.rows_scored.fetch_add(rows as u64, Ordering::Relaxed);
         let is_long = !self.is_emergency() && self.row_time * rows as u32 > LONG_RUN;
         let mut took = Duration::ZERO;

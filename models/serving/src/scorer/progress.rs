@@ -22,9 +22,19 @@ pub(super) struct Progress {
     pub is_emergency: AtomicBool,
     pub rows_read: AtomicU64,
     pub rows_scored: AtomicU64,
+    gaps: AtomicU64,
 }
 
 impl Progress {
+    /// Logs the first gap, and then each doubling of their number.
+    pub(super) fn count_gaps(&self, new: u64) {
+        let before = self.gaps.fetch_add(new, Ordering::Relaxed);
+        if before.leading_zeros() != (before + new).leading_zeros() {
+            let gaps = before + new;
+            tracing::error!(gaps, "a scorer lags so far that windows of samples were not scored");
+        }
+    }
+
     fn waiting_since_us(&self) -> Option<i64> {
         self.feed.oldest_us().into_iter().chain(*self.oldest_us.lock()).min()
     }
@@ -53,8 +63,9 @@ impl Default for Scorers {
 
 impl Scorers {
     pub(super) fn register(&self, model: &str, feed: Arc<InputFeed>) -> Arc<Progress> {
-        let (oldest_us, is_emergency, rows_read, rows_scored) = Default::default();
-        let progress = Arc::new(Progress { feed, oldest_us, is_emergency, rows_read, rows_scored });
+        let (oldest_us, is_emergency, rows_read, rows_scored, gaps) = Default::default();
+        let progress =
+            Arc::new(Progress { feed, oldest_us, is_emergency, rows_read, rows_scored, gaps });
         self.by_model.lock().insert(model.to_owned(), Arc::downgrade(&progress));
         progress
     }
@@ -89,11 +100,12 @@ impl Scorers {
 
     pub(crate) fn expose(&self, now_us: i64, scrape: &mut Scrape) {
         for (model, it) in self.running() {
-            let [read, scored] =
-                [&it.rows_read, &it.rows_scored].map(|count| count.load(Ordering::Relaxed));
+            let [read, scored, gaps] = [&it.rows_read, &it.rows_scored, &it.gaps]
+                .map(|count| count.load(Ordering::Relaxed));
             scrape.float("hearth_scorer_lag_seconds", &[&model], it.lag(now_us).as_secs_f64());
             scrape.integer("hearth_scorer_rows_read_total", &[&model], read);
             scrape.integer("hearth_scorer_rows_scored_total", &[&model], scored);
+            scrape.integer("hearth_scorer_window_gaps_total", &[&model], gaps);
         }
     }
 }

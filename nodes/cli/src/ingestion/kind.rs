@@ -33,11 +33,14 @@ pub(crate) enum KindCommand {
     },
     /// Lists the event kinds that the cluster accepts
     List,
-    /// Shows or sets how long raw samples of acceleration are kept
+    /// Shows or sets which raw samples of acceleration are kept, and for how long
     Retention {
         /// Such as 90s, 30m, 6h or 7d; older samples are deleted at once
         #[arg(value_parser = parse_seconds)]
         duration: Option<u32>,
+        /// Records every packet from now on, or one event a minute and the samples around suspected impacts
+        #[arg(long, value_parser = ["all", "impacts"])]
+        keep: Option<String>,
     },
 }
 
@@ -52,14 +55,18 @@ pub(crate) async fn run(command: KindCommand, remote: &Remote) -> anyhow::Result
             print_kinds(&kinds, remote);
         }
         KindCommand::List => print_kinds(&list(remote).await?.kinds, remote),
-        KindCommand::Retention { duration } => {
-            if let Some(seconds) = duration {
-                let request = SetSampleRetentionRequest { seconds };
+        KindCommand::Retention { duration, keep } => {
+            if duration.is_some() || keep.is_some() {
+                let (seconds, summarize) = (duration.unwrap_or(0), keep.map(|it| it == "impacts"));
+                let request = SetSampleRetentionRequest { seconds, summarize };
                 let set = rpc!(client, kinds_client.set_sample_retention(request));
                 set.await?;
             }
             let listed = list(remote).await?;
-            print_table!(remote.format, listed => { sample_retention_s, });
+            print_table!(remote.format, listed => {
+                sample_retention_s,
+                keep: if listed.summarizes_samples { "impacts" } else { "all" },
+            });
         }
     }
     Ok(())

@@ -118,6 +118,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::DeclareBodyKind(_)
         | C::SetListAnswers { .. }
         | C::SetSampleRetention { .. }
+        | C::SetSampleSummaries(_)
         | C::SetCanteenRules { .. }
         | C::ChangeSetting {
             change:

@@ -155,6 +155,8 @@ const TABLE: &[Entry] = &[
     section!("restores" DEVICES Tagged |from| Some((&from.parts.ledger.restores, from.imports.id_floor)),
         |to, it| (to.parts.ledger.restores, to.imports.id_floor) = it),
     section!("successions" DEVICES Tagged underway.owed.bases.succeeded),
+    section!("sample_summaries" DEVICES Positional |from| Some(&from.samples.summaries),
+        |to, it| to.features.samples_mut().summaries = it),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

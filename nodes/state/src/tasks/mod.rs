@@ -294,8 +294,12 @@ pub(crate) fn before_command(state: &mut State, command: &Command) {
             | Command::Restrict { .. }
     );
     if is_wide {
-        state.desk.tasks.review.begun_on = 0;
+        request_review(state);
     }
+}
+
+pub(crate) fn request_review(state: &mut State) {
+    state.desk.tasks.review.begun_on = 0;
 }
 
 pub(crate) fn after_entry(state: &mut State) {

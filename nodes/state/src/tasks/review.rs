@@ -6,6 +6,7 @@ use super::{apply_visit, fill, follow_case, pass_to_housemates, put, released};
 use crate::State;
 use cases::tasks::{Finding, LAPSED, Task, TaskRule, TaskRules};
 use schema::calendar::DAY_US;
+use schema::retention::DataKind;
 use serde::{Deserialize, Serialize};
 
 const PAUSE_US: i64 = 100_000;
@@ -97,13 +98,22 @@ fn review_rule(
     Some(consider(state, rule, &entity, &Vec::new).map_or(TASK_COST / 8, |()| TASK_COST))
 }
 
+/// Whether retention has deleted it from the warehouse.
+fn is_expired(state: &State, task: &Task) -> bool {
+    state.retention.sweeps.iter().any(|sweep| {
+        sweep.kind == DataKind::Tasks
+            && (1..sweep.before_us).contains(&task.closed_us)
+            && sweep.held.iter().all(|person| person.key != task.resident_key)
+    })
+}
+
 /// Returns the work that it took.
 fn review_task(state: &mut State, rules: &TaskRules, id: &str) -> usize {
     let Some(mut task) = Task::get(state.rows(), id) else { return 1 };
-    if task.state == LAPSED
+    let is_obsolete = task.state == LAPSED
         && task.visit_id.is_empty()
-        && state.clock_us - task.closed_us > LAPSED_KEPT_US
-    {
+        && state.clock_us - task.closed_us > LAPSED_KEPT_US;
+    if is_obsolete || is_expired(state, &task) {
         state.registers.put_task(id, None, &mut state.changes);
     }
     if !task.is_open() {

@@ -164,6 +164,9 @@ fn samples_age_alike_on_a_node_that_was_restored() {
         node.apply(after_s, &Command::Tick);
         restored.apply(after_s, &Command::Tick);
         assert_eq!((restored.windows(0).len(), &restored.newest()), (windows, newest));
+        let has_missed =
+            |index| node.state.features().has_missed_windows(&node.view, "watch", index);
+        assert_eq!([has_missed(0), has_missed(node.state.applied())], [after_s == 301, false]);
         assert_eq!(node.state.to_bytes().unwrap(), restored.state.to_bytes().unwrap());
     }
     assert_eq!(node.state.features().samples().bytes(), 0);

@@ -16,7 +16,9 @@ pub(crate) struct Street {
     pub(crate) state: State,
     index: u64,
     pub(crate) now_us: i64,
-    written: Vec<(&'static str, Vec<Cell>)>,
+    pub(crate) written: Vec<(&'static str, Vec<Cell>)>,
+    /// The values of the rows of `sensor_event`.
+    pub(crate) event_values: Vec<f64>,
 }
 
 /// A row of a register with the given cells and nothing else.
@@ -60,7 +62,13 @@ pub(crate) fn street() -> Street {
 }
 
 pub(crate) fn street_at(level: Level) -> Street {
-    let mut street = Street { state: State::new(), index: 0, now_us: NOW_US, written: Vec::new() };
+    let mut street = Street {
+        state: State::new(),
+        index: 0,
+        now_us: NOW_US,
+        written: Vec::new(),
+        event_values: Vec::new(),
+    };
     let text = |value: &str| Cell::text(value);
     street.done(&row(
         "grid",
@@ -110,8 +118,12 @@ impl Street {
         let at = At { index: self.index, term: 1, time_us: self.now_us };
         let replies = self.state.apply(at, &[command.encode()]).unwrap();
         for change in self.state.take_changes() {
-            if let Change::Append { table, rows } | Change::Upsert { table, rows } = change {
-                self.written.extend(rows.decoded().map(|row| (table.name, row)));
+            match change {
+                Change::Append { table, rows } | Change::Upsert { table, rows } => {
+                    self.written.extend(rows.decoded().map(|row| (table.name, row)));
+                }
+                Change::Events(events) => self.event_values.extend(events.value),
+                _ => {}
             }
         }
         Reply::decode(&replies[0]).unwrap()

@@ -187,3 +187,21 @@ fn an_upgrade_creates_the_tasks_of_stored_scores_in_steps_and_a_loaded_visit_clo
     street.wait_s(DAY_S);
     assert_eq!(tasks(&street)[0].outcome, "done", "a visit that finds her well refutes no risk");
 }
+
+#[test]
+fn retention_removes_closed_tasks_and_leaves_open_ones() {
+    use schema::retention::DataKind::Tasks;
+    use state::RetentionStep;
+
+    let mut street = with_models(Level::NEWEST);
+    score(&mut street, "r1", "high", 0.41);
+    close_newest(&mut street, "");
+    street.wait_s(400 * DAY_S);
+    assert_eq!(listed(&street), ["fall_prevention r1 closed", "fall_prevention r1 open"]);
+    let set = RetentionStep::Set { kind: Tasks, days: Some(366) }.scheduled();
+    assert!(!Level::ATTRIBUTION.allows(&set.encode()));
+    assert_eq!(street.done(&set), Reply::Done);
+    street.done(&RetentionStep::Run { held: Vec::new(), rows: [(Tasks, 1)].into() }.scheduled());
+    street.wait_s(400 * DAY_S);
+    assert_eq!(listed(&street), ["fall_prevention r1 open"]);
+}

@@ -74,6 +74,12 @@ impl Evaluation {
             let after =
                 stored(&due.key).map_or(0, |it| it.read_index()).max(due.tracked.read_index);
             let ends = state.features().window_ends(view, &due.key, after);
+            // Without an index of its own, the scorer is new and cannot tell what was scored before.
+            if due.tracked.read_index > 0
+                && state.features().has_missed_windows(view, &due.key, after)
+            {
+                self.gaps += 1;
+            }
             self.add_windows(state, &ends, previous, &mut due, schedule);
         }
         let has_new_windows = self.row_count() > first;

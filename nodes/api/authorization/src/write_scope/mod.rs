@@ -186,6 +186,7 @@ impl<'a> Scope<'a> {
             | Command::ChangeSite { .. }
             | Command::StepPack(_)
             | Command::SetSampleRetention { .. }
+            | Command::SetSampleSummaries(_)
             | Command::Backfill { .. }
             | Command::RecordServed(_)
             | Command::StoreScores(_)

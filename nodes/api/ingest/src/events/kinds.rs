@@ -50,6 +50,7 @@ impl KindsService {
         Response::new(KindList {
             kinds: builtin.chain(declared).collect(),
             sample_retention_s: state.features().samples().retention_s(),
+            summarizes_samples: state.features().samples().summaries.is_enabled(),
         })
     }
 }
@@ -81,6 +82,12 @@ impl Kinds for KindsService {
         &self,
         request: Request<SetSampleRetentionRequest>,
     ) -> Result<Response<KindList>, Status> {
-        self.change(&Command::SetSampleRetention { seconds: request.into_inner().seconds }).await
+        let SetSampleRetentionRequest { seconds, summarize } = request.into_inner();
+        let period = Command::SetSampleRetention { seconds };
+        let Some(is_enabled) = summarize else { return self.change(&period).await };
+        if seconds != 0 {
+            self.change(&period).await?;
+        }
+        self.change(&Command::SetSampleSummaries(is_enabled)).await
     }
 }
