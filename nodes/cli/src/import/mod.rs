@@ -5,6 +5,8 @@ mod print;
 mod review;
 mod upload;
 
+pub(crate) use upload::preview_load;
+
 use crate::args::Remote;
 use crate::terminal::output::{Failure, Format};
 use crate::terminal::paging::{collect, say_left_out};

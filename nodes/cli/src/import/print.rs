@@ -215,8 +215,32 @@ pub(super) fn receipt_json(receipt: &ImportReceipt) -> Value {
     all
 }
 
+impl Section {
+    fn print(&self, format: Format) {
+        if !self.rows.is_empty() {
+            print_rows(format, self.headings, &self.rows);
+            if format == Format::Table {
+                println!();
+            }
+        }
+    }
+}
+
+pub(super) fn consequences(receipt: &ImportReceipt, format: Format) {
+    let [_, _, _, mut people, sums, _] = sections(receipt);
+    if format == Format::Table {
+        let kinds = people.rows.chunk_by(|one, next| one[0] == next[0]);
+        people.rows = kinds.flat_map(|it| it.iter().take(PEOPLE_SHOWN).cloned()).collect();
+    }
+    people.print(format);
+    sums.print(format);
+    if people.rows.len() < receipt.consequences.len() {
+        println!("more people are affected: --check --format json names up to 1,000 of each kind");
+    }
+}
+
 pub(super) fn receipt(receipt: &ImportReceipt, format: Format) {
-    let [lists, tables, mut absent, mut people, sums, words] = sections(receipt);
+    let [lists, tables, mut absent, _, _, words] = sections(receipt);
     match format {
         Format::Json => println!("{}", receipt_json(receipt)),
         Format::Csv | Format::RawCsv => {
@@ -225,20 +249,11 @@ pub(super) fn receipt(receipt: &ImportReceipt, format: Format) {
         }
         Format::Table => {
             absent.rows.truncate(ABSENT_SHOWN);
-            let kinds = people.rows.chunk_by(|one, next| one[0] == next[0]);
-            people.rows = kinds.flat_map(|it| it.iter().take(PEOPLE_SHOWN).cloned()).collect();
-            let has_more = people.rows.len() < receipt.consequences.len();
-            for section in
-                [lists, tables, absent, people, sums, words].iter().filter(|it| !it.rows.is_empty())
-            {
-                print_rows(format, section.headings, &section.rows);
-                println!();
+            for section in [lists, tables, absent] {
+                section.print(format);
             }
-            if has_more {
-                println!(
-                    "more people are affected: --check --format json names up to 1,000 of each kind"
-                );
-            }
+            consequences(receipt, format);
+            words.print(format);
             if receipt.absent.len() > ABSENT_SHOWN {
                 println!("more are absent: --check --format json names up to 1,000");
             }

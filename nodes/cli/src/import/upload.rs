@@ -97,6 +97,7 @@ impl UploadArgs {
             confirm: self.yes,
             remarks: refusals_limit().try_into().unwrap_or(u32::MAX),
             answers: flags.chain(self.answers.iter().cloned()).collect(),
+            ..ImportOptions::default()
         }
     }
 
@@ -218,6 +219,19 @@ async fn send(
         outcome.show_plans(format);
     }
     Ok(outcome)
+}
+
+/// Prints what loading lines of NDJSON into the feed of `options` would mean for people, and returns the receipt.
+pub(crate) async fn preview_load(
+    client: &Client,
+    (name, bytes): (String, Vec<u8>),
+    options: &ImportOptions,
+    format: Format,
+) -> anyhow::Result<ImportReceipt> {
+    let outcome = send(client, &[File { name, bytes }], options, format).await?;
+    let receipt = outcome.receipt.context("the node is too old")?;
+    print::consequences(&receipt, format);
+    Ok(receipt)
 }
 
 fn prompt(text: &str) -> anyhow::Result<String> {

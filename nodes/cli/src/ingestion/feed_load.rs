@@ -4,6 +4,7 @@ use super::feed::{append, listed};
 use super::feed_file::{Lines, Options, Part};
 use super::feed_receipt::{SnapshotArgs, print_absent};
 use super::key_warnings::KeyWarnings;
+use super::new_words::NewWords;
 use super::refused_lines::RefusedLines;
 use crate::terminal::output::{Failure, Format, print_table};
 use crate::terminal::progress::Progress;
@@ -29,14 +30,16 @@ const ROWS_PER_REQUEST: usize = 2_000;
 const BYTES_PER_REQUEST: usize = 2 << 20;
 /// Rows that a dry run shows.
 const ROWS_SHOWN: usize = 5;
+/// A dry run shows the consequences of at most this many bytes of rows.
+const PREVIEW_BYTES_MAX: usize = 200 << 20;
 
 #[derive(Debug, Args)]
 pub(crate) struct LoadArgs {
     feed: String,
     /// A table, Parquet or NDJSON; - reads a table from standard input
     file: PathBuf,
-    /// Sends nothing: shows what becomes of each column, the first rows as they would be stored, and what would
-    /// be refused
+    /// Changes nothing: shows what becomes of each column, the first rows as they would be stored, what would be
+    /// refused, who would die or leave, and whose money and monitoring would change
     #[arg(long)]
     check: bool,
     /// The effective date of rows that have none in a column `as_of`, such as 2026-11-30
@@ -120,9 +123,11 @@ pub(crate) async fn load(client: &Client, args: &LoadArgs, format: Format) -> an
     let numbering = Numbering::new(parser.table(), &lines.reading);
     let keys = KeyWarnings::new(parser.table(), "line");
     let can_scan = file.is_file();
-    let mut input = Input { file, options: &options, lines, parser, numbering, keys, can_scan };
+    let words = NewWords::new(parser.table());
+    let mut input =
+        Input { file, options: &options, lines, parser, numbering, keys, words, can_scan };
     if args.check {
-        return check(client, &mut input, format).await;
+        return check(client, &mut input, (args, &reading), format).await;
     }
     send(client, &mut input, args.complete).await
 }
@@ -135,6 +140,7 @@ struct Input<'a> {
     parser: FeedLines,
     numbering: Numbering,
     keys: KeyWarnings,
+    words: NewWords,
     /// The file can be read once more to decide on its numbering.
     can_scan: bool,
 }
@@ -157,6 +163,7 @@ impl Input<'_> {
                 part.bad.push(LineError { line, reason });
             } else {
                 self.parser.add_to(&mut self.keys.checks, line, &row);
+                self.words.observe(&mut self.parser, &row);
                 part.rows.push(row);
                 part.places.push(line);
             }
@@ -184,7 +191,7 @@ impl Input<'_> {
     }
 
     fn print_notes(&self) {
-        for note in self.lines.notes() {
+        for note in self.lines.notes().into_iter().chain(self.words.notes(&self.lines.columns())) {
             eprintln!("{}: {note}", self.file.display());
         }
         self.keys.print(self.file);
@@ -242,15 +249,23 @@ fn rows_of(file: &Path, options: &Options<'_>) -> u64 {
 }
 
 /// Reads the whole file as the doors would, and says what would become of it.
-async fn check(client: &Client, input: &mut Input<'_>, format: Format) -> anyhow::Result<()> {
+async fn check(
+    client: &Client,
+    input: &mut Input<'_>,
+    (args, reading): (&LoadArgs, &str),
+    format: Format,
+) -> anyhow::Result<()> {
     let (file, columns) = (input.file, input.lines.columns());
     if !columns.is_empty() {
         print_table!(format, for (name, is) in columns.iter() => { column: name, becomes: is, });
     }
-    let (mut loaded, mut shown) = (Loaded::default(), 0);
+    let (mut loaded, mut shown, mut ndjson) = (Loaded::default(), 0, Vec::new());
     while let Some(part) = input.next_part(client).await? {
         loaded.read(file, &part);
         for (row, line) in part.rows.iter().zip(&part.places) {
+            if ndjson.len() <= PREVIEW_BYTES_MAX {
+                ndjson.extend(row.bytes().chain([b'\n']));
+            }
             match input.parser.would_store(row) {
                 Ok(row) if shown < ROWS_SHOWN => {
                     println!("{}", json!(row));
@@ -263,6 +278,17 @@ async fn check(client: &Client, input: &mut Input<'_>, format: Format) -> anyhow
     }
     input.print_notes();
     let Loaded { rows, refused, .. } = &loaded;
+    let options = args.complete.of_check([&args.feed, reading], refused.count > 0);
+    let preview = if ndjson.len() > PREVIEW_BYTES_MAX {
+        Err(anyhow::anyhow!("its rows have more than {} MiB", PREVIEW_BYTES_MAX >> 20))
+    } else {
+        crate::import::preview_load(client, ("rows".to_owned(), ndjson), &options, format).await
+    };
+    match preview.map(|receipt| print_absent(&receipt)) {
+        Ok(Ok(())) => {}
+        Ok(Err(advice)) => eprintln!("warning: {advice}"),
+        Err(error) => eprintln!("warning: the consequences for people are not shown: {error:#}"),
+    }
     let good = rows - refused.count;
     println!("{rows} rows: {good} can be taken, {} cannot; nothing was sent", refused.count);
     Ok(refused.judge_whole(file, *rows, "rows can be")?)

@@ -3,13 +3,13 @@
 use crate::terminal::output::Failure;
 use clap::Args;
 use client::{Client, ClientError, imports_client};
-use proto::hearth::{BeginLoadRequest, FinishLoadRequest, ImportReceipt};
+use proto::hearth::{BeginLoadRequest, FinishLoadRequest, ImportOptions, ImportReceipt};
 use std::path::Path;
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(super) struct SnapshotArgs {
     /// The file is complete: withdraws the feed's other records in the streets that it covers
-    #[arg(long, conflicts_with = "check")]
+    #[arg(long)]
     snapshot: bool,
     /// Withdraws them even if they are many, or rows were rejected
     #[arg(long, requires = "snapshot")]
@@ -17,6 +17,18 @@ pub(super) struct SnapshotArgs {
 }
 
 impl SnapshotArgs {
+    /// The options of a check. Like the load, it ends nobody if some lines were rejected.
+    pub(super) fn of_check(self, [feed, reading]: [&str; 2], has_rejected: bool) -> ImportOptions {
+        ImportOptions {
+            check: true,
+            snapshot: Some(self.snapshot && !has_rejected),
+            confirm: self.yes,
+            feed: feed.to_owned(),
+            reading: reading.to_owned(),
+            ..ImportOptions::default()
+        }
+    }
+
     /// Returns the id of the import, or 0 from a cluster that keeps none yet.
     pub(super) async fn begin(
         self,

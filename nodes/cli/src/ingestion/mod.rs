@@ -12,6 +12,7 @@ mod feed_parquet;
 mod feed_receipt;
 pub(crate) mod key_warnings;
 pub(crate) mod kind;
+mod new_words;
 pub(crate) mod refused_lines;
 pub(crate) mod site;
 pub(crate) mod source;

@@ -5,6 +5,7 @@ use crate::batch::{Batch, Record};
 use crate::entry::Entry;
 use crate::list::{Line, code};
 use recognition::{Field, Standing, Target};
+use schema::Zone;
 use schema::calendar::Day;
 use schema::table::Cell;
 
@@ -95,26 +96,39 @@ fn month_text(day: i64) -> String {
     format!("{:04}-{:02}", day.year(), day.month())
 }
 
-/// Counts a record in the month in which figures count it.
-pub(crate) fn count(line: Line<'_>, record: &Record, community: &str, batch: &mut Batch<'_>) {
-    let columns: &[&str] = match record.table {
+/// The month in which figures count a row of a register, its policy and its provider. `cell` gives a column's value.
+pub fn period_of<'a>(
+    table: &str,
+    cell: &dyn Fn(&str) -> Option<&'a Cell>,
+    zone: &Zone,
+) -> Option<[String; 3]> {
+    let text = |column| cell(column).and_then(Cell::as_text);
+    let columns: &[&str] = match table {
         "service_record" | "meal" => &["ts"],
         "visit" => &["done_ts"],
-        "subsidy" if record.get("paid_ts").is_some() => &["paid_ts"],
-        "subsidy" if !matches!(record.text("state"), "paid" | "unpaid") => &[],
+        "subsidy" if cell("paid_ts").is_some() => &["paid_ts"],
+        "subsidy" if !matches!(text("state"), Some("paid" | "unpaid")) => &[],
         "subsidy" | "payment_leg" => &["period"],
         "org_month" | "hardship" => &["ym"],
         "death_case" => &["died", "cremated"],
         _ => &[],
     };
-    let month = match columns.iter().find_map(|it| record.get(it)) {
-        Some(Cell::Time(at_us)) => month_text(line.list.zone.day(*at_us)),
-        Some(Cell::Date(day)) => month_text((*day).into()),
-        Some(Cell::Text(month)) => month.clone(),
-        _ => return,
+    let month = match columns.iter().find_map(|it| cell(it))? {
+        Cell::Time(at_us) => month_text(zone.day(*at_us)),
+        Cell::Date(day) => month_text((*day).into()),
+        Cell::Text(month) => month.clone(),
+        _ => return None,
     };
-    let provider = record.get("org_id").or(record.get("canteen_id")).and_then(Cell::as_text);
-    let [community, policy, provider] =
-        [community, record.text("policy_id"), provider.unwrap_or_default()].map(str::to_owned);
-    *batch.of(line).records.entry([month, community, policy, provider]).or_default() += 1;
+    let [policy, provider] = [text("policy_id"), text("org_id").or(text("canteen_id"))];
+    Some([month, policy.unwrap_or_default().to_owned(), provider.unwrap_or_default().to_owned()])
+}
+
+pub(crate) fn count(line: Line<'_>, record: &Record, community: &str, batch: &mut Batch<'_>) {
+    let Some([month, policy, provider]) =
+        period_of(record.table, &|it| record.get(it), line.list.zone)
+    else {
+        return;
+    };
+    let key = [month, community.to_owned(), policy, provider];
+    *batch.of(line).records.entry(key).or_default() += 1;
 }

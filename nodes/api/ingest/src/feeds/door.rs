@@ -8,7 +8,7 @@ use authorization::caller::{anybody, current, within};
 use authorization::status::from_raft;
 use authorization::write_scope::rows::{check_feed, check_feed_row, sees_row};
 use formats::lines::NOT_UTF8;
-use formats::{FeedLines, KeyChecks, check_keys};
+use formats::{FeedLines, FeedReading, KeyChecks, check_keys};
 use proto::hearth::Rejection;
 use raft::ReadLevel;
 use registers::feeds::FeedSpec;
@@ -59,7 +59,7 @@ pub(super) async fn answer_load(
     lines: &[&[u8]],
     import: u64,
 ) -> Result<Answer, Status> {
-    crate::imports::load::check(api, import, feed).await?;
+    let started_us = crate::imports::load::check(api, import, feed).await?;
     let most = api.limits.events_per_request;
     if lines.len() > most {
         let said = format!("a request may hold {most} rows, this one has {}", lines.len());
@@ -67,7 +67,39 @@ pub(super) async fn answer_load(
     }
     let declared = declared(api, feed).await?;
     check_feed(&current(), &declared.0)?;
-    commit_lines(api, declared, lines, LETTERS_PER_REQUEST, import).await
+    let (table, rows) = read_lines(api, &declared, lines).await?;
+    let coverage = started_us.map(|since_us| {
+        crate::imports::load_coverage::of_rows(api, (feed, table), &rows, since_us)
+    });
+    let answer =
+        commit_lines(api, (feed, table), (lines, rows), LETTERS_PER_REQUEST, import).await?;
+    for operation in coverage.transpose()?.into_iter().flatten() {
+        api.commit(&Command::StepImport(Box::new(Step::Write { id: import, operation }))).await?;
+    }
+    Ok(answer)
+}
+
+/// The rows that lines would give, and the number of those that would be rejected. `reading` replaces the feed's own
+/// unless it is empty.
+pub(crate) async fn preview_lines(
+    api: &IngestApi,
+    [feed, reading]: [&str; 2],
+    lines: &[&[u8]],
+) -> Result<(Vec<ToldRow>, u64), Status> {
+    let (spec, own) = declared(api, feed).await?;
+    check_feed(&current(), &spec)?;
+    let site = super::site::current_site(api);
+    let checked = formats::site::feed_table(&site, &spec)
+        .and_then(|table| FeedReading::parse(reading)?.check(table));
+    checked.map_err(Status::invalid_argument)?;
+    let declared = (spec, if reading.is_empty() { own } else { reading.into() });
+    let mut rows = Vec::with_capacity(lines.len());
+    for part in lines.chunks(ROWS_PER_COMMAND) {
+        rows.extend(read_lines(api, &declared, part).await?.1.into_iter().flatten());
+        tokio::task::yield_now().await;
+    }
+    let rejected = (lines.len() - rows.len()) as u64;
+    Ok((rows, rejected))
 }
 
 /// Takes lines that came through a broker: nobody can be told, so every refused one becomes a letter,
@@ -91,7 +123,11 @@ pub(crate) async fn take_lines(
         tokio::time::sleep(LOOK_EVERY).await;
     };
     // The broker and its feed are named in the configuration, so the node itself is the sender.
-    let answer = within(anybody(), commit_lines(api, declared, lines, lines.len(), 0)).await?;
+    let taken = async {
+        let (table, rows) = read_lines(api, &declared, lines).await?;
+        commit_lines(api, (feed, table), (lines, rows), lines.len(), 0).await
+    };
+    let answer = within(anybody(), taken).await?;
     for warning in &answer.warnings {
         // The keys, which follow, may be personal and stay out of the log.
         tracing::warn!(feed, "{}", warning.split([':', '(']).next().unwrap_or_default());
@@ -102,18 +138,16 @@ pub(crate) async fn take_lines(
 /// A feed's declaration, and what it says of other people's tables.
 type Declared = (Arc<FeedSpec>, Arc<str>);
 
-/// Checks lines and proposes what is good of them; so many of the others become letters.
-async fn commit_lines(
+/// Each line as a row of the feed's table, or the reason to reject it.
+async fn read_lines(
     api: &IngestApi,
-    (spec, reading): Declared,
+    (spec, reading): &Declared,
     lines: &[&[u8]],
-    letters: usize,
-    import: u64,
-) -> Result<Answer, Status> {
+) -> Result<(&'static Table, Vec<Result<ToldRow, String>>), Status> {
     let zone = api.replica.machine().read().input_zone();
     let clock = (api.replica.raft().now_us(), zone);
     let mut feed =
-        FeedLines::new(&super::site::current_site(api), Arc::clone(&spec), &reading, clock)
+        FeedLines::new(&super::site::current_site(api), Arc::clone(spec), reading, clock)
             .map_err(Status::failed_precondition)?;
     let table = feed.table();
     let standing = |key: &[Cell]| standing_since(api, table, key);
@@ -125,8 +159,19 @@ async fn commit_lines(
     if rows.iter().flatten().any(|told| table.has_added_cells(&told.row.row)) {
         await_added_columns(api, table).await?;
     }
-    reject_outside(api, &spec, &mut rows);
+    reject_outside(api, spec, &mut rows);
     refuse_others(api, (spec.feed.as_str(), table), &mut rows).await?;
+    Ok((table, rows))
+}
+
+/// Proposes the good rows. At most `letters` of the other lines become dead letters.
+async fn commit_lines(
+    api: &IngestApi,
+    (feed, table): (&str, &'static Table),
+    (lines, rows): (&[&[u8]], Vec<Result<ToldRow, String>>),
+    letters: usize,
+    import: u64,
+) -> Result<Answer, Status> {
     let mut batch = Batch::default();
     let mut answer = Answer { import, ..Answer::default() };
     let mut checks = KeyChecks::new(table, "position");
@@ -140,7 +185,7 @@ async fn commit_lines(
             Err(reason) => {
                 batch.refused += 1;
                 if answer.rejected.len() < letters {
-                    let letter = DeadLetter::new("feed", &spec.feed, &reason, line);
+                    let letter = DeadLetter::new("feed", feed, &reason, line);
                     let letter = crate::redaction::redact(&api.replica, &letter);
                     batch.bytes += letter.payload.len() + letter.reason.len();
                     batch.letters.push(letter);
@@ -149,10 +194,10 @@ async fn commit_lines(
             }
         }
         if batch.is_full() {
-            batch.commit(api, &spec.feed, &mut answer).await?;
+            batch.commit(api, feed, &mut answer).await?;
         }
     }
-    batch.commit(api, &spec.feed, &mut answer).await?;
+    batch.commit(api, feed, &mut answer).await?;
     for reference in checks.unresolved() {
         let unknown = unknown_keys(api, reference.target, reference.pending());
         reference.resolve(unknown);

@@ -16,7 +16,7 @@ mod table;
 mod web;
 
 pub(crate) use codes::code_titles;
-pub(crate) use door::take_lines;
+pub(crate) use door::{preview_lines, take_lines};
 pub use expose::expose;
 pub use load::load;
 pub(crate) use load::{for_flight, ingested};

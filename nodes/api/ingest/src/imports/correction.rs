@@ -2,7 +2,7 @@
 //! provenance, and it can be undone. A list replaces a corrected value only when its own line changes.
 
 use super::commit::{Progress, catch_up, propose};
-use super::draft::{header, row_operations};
+use super::draft::{header, internal_feed, row_operations};
 use super::{commit, internal, invalid, receipt};
 use crate::IngestApi;
 use crate::feeds::code_titles;
@@ -14,7 +14,7 @@ use handlers::query::cell;
 use proto::hearth::{CorrectRequest, ImportReceipt, RecordField, ResidentRecord};
 use registers::feeds::bit;
 use registers::imports::{CORRECTION, Header, Kind, List, Operation, Outcome, Step};
-use registers::{FeedRow, FeedSpec, ToldRow};
+use registers::{FeedRow, ToldRow};
 use replica::masking::Masker;
 use schema::identity::TextKind;
 use schema::personal::ROW_TEXTS;
@@ -26,8 +26,6 @@ use tonic::Status;
 
 pub(super) const REASON_CHARS_MAX: usize = 200;
 const VALUE_BYTES_MAX: usize = 300;
-/// Nobody expects corrections, so their feeds are never stale.
-const TEN_YEARS_H: u32 = 10 * 365 * 24;
 /// Keys, links between rows and means-test values are left to the departments.
 const FIELDS: [(&str, &[&str]); 4] = [
     (
@@ -173,15 +171,7 @@ fn feed_writes(
     }
     let row = FeedRow { seq: 0, time_us, row: encode_row(&cells).map_err(invalid)? };
     let feed = format!("{feed}.{}", table.name);
-    operations.push(Operation::Declare(FeedSpec {
-        feed: feed.clone(),
-        version: 1,
-        department: CORRECTION.to_owned(),
-        table: table.name.to_owned(),
-        columns: Vec::new(),
-        lateness_h: TEN_YEARS_H,
-        stale_after_h: TEN_YEARS_H,
-    }));
+    operations.push(internal_feed(&feed, CORRECTION, table));
     operations.extend(row_operations(&feed, vec![ToldRow { row, said, gone: false }]));
     Ok(operations)
 }

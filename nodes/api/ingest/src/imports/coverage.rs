@@ -10,12 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
 pub(super) const TABLE: &str = "list_coverage";
-const ALL: &str = "*";
+pub(super) const ALL: &str = "*";
 const NO_STREET: &str = "-";
 /// In the name of a list that one street has sent, before the street's code.
 const OF_STREET: &str = " of street ";
 /// A list is incomplete if more than one row in this many is left out, or any for a question.
-const TOLERATED_ONE_IN: usize = 100;
+const TOLERATED_ONE_IN: u64 = 100;
 
 #[derive(Default)]
 struct Coverage {
@@ -26,6 +26,15 @@ struct Coverage {
 /// Whether its rows are about months.
 pub(super) fn is_dated(plan: &Plan) -> bool {
     plan.kind == ListKind::Deaths || !plan.key.is_empty()
+}
+
+pub(super) fn is_tolerated(left_out: u64, rows: u64) -> bool {
+    left_out.saturating_mul(TOLERATED_ONE_IN) <= rows
+}
+
+pub(super) fn street_of(rows: &registers::Rows, community: &str) -> String {
+    let street = rows.regions().street(community).filter(|it| schema::regions::is_street(it));
+    street.unwrap_or_else(|| NO_STREET.to_owned())
 }
 
 /// The streets with homes.
@@ -122,8 +131,7 @@ fn dated(
     }
     let mut strays = Vec::new();
     for ([month, community, policy, _], count) in records {
-        let street = rows.regions().street(community).filter(|it| schema::regions::is_street(it));
-        let street = street.unwrap_or_else(|| NO_STREET.to_owned());
+        let street = street_of(rows, community);
         let policy = if policy.is_empty() { ALL } else { policy };
         if is_titled && !titled.contains(month) {
             strays.push(([month.clone(), street, policy.to_owned()], count));
@@ -141,9 +149,9 @@ fn dated(
 fn left_out(list: &Planned<'_>, resolved: &Resolved) -> i64 {
     let unread = list.table.rejected.len();
     let left_out = resolved.rejected.len() + resolved.reviews.len() + unread;
-    let is_tolerated =
-        resolved.asked == 0 && left_out * TOLERATED_ONE_IN <= list.table.rows.len() + unread;
-    let left_out = if is_tolerated { 0 } else { left_out as i64 };
+    let is_complete = resolved.asked == 0
+        && is_tolerated(left_out as u64, (list.table.rows.len() + unread) as u64);
+    let left_out = if is_complete { 0 } else { left_out as i64 };
     left_out.max((list.plan.is_part_of_month && is_dated(&list.plan)).into())
 }
 

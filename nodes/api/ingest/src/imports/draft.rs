@@ -6,7 +6,8 @@ use super::consequences::Affected;
 use access::Caller;
 use authorization::status::from_refusal;
 use registers::imports::{Header, Kind, Operation, Step, apply};
-use registers::{Registers, ToldRow};
+use registers::{FeedSpec, Registers, ToldRow};
+use schema::table::Table;
 use schema::{At, Changes};
 use tonic::Status;
 
@@ -14,6 +15,7 @@ use tonic::Status;
 const ITEMS_PER_COMMAND: usize = 1_000;
 const BYTES_PER_COMMAND: usize = 512 << 10;
 const NOTES_MAX: usize = 100_000;
+pub(super) const TEN_YEARS_H: u32 = 10 * 365 * 24;
 
 pub(super) struct Draft {
     pub(super) header: Header,
@@ -47,6 +49,19 @@ pub(super) fn batches<T>(items: Vec<T>, size: impl Fn(&T) -> usize) -> Vec<Vec<T
         }
     }
     batches
+}
+
+/// Declares a feed that hearth itself writes. Nobody expects its rows, so it is never stale.
+pub(super) fn internal_feed(feed: &str, department: &str, table: &Table) -> Operation {
+    Operation::Declare(FeedSpec {
+        feed: feed.to_owned(),
+        version: 1,
+        department: department.to_owned(),
+        table: table.name.to_owned(),
+        columns: Vec::new(),
+        lateness_h: TEN_YEARS_H,
+        stale_after_h: TEN_YEARS_H,
+    })
 }
 
 pub(super) fn row_operations(feed: &str, rows: Vec<ToldRow>) -> Vec<Operation> {

@@ -40,6 +40,9 @@ pub(super) async fn import_asking(
     progress: Progress,
 ) -> Result<Option<Imported>, Status> {
     let (files, tables) = match input {
+        Input::Files(files) if !options.feed.is_empty() => {
+            return super::load::preview(api, files, options, &progress).await;
+        }
         Input::Files(files) => (files, Vec::new()),
         Input::Tables(tables) => reading::check_memory(&tables).map(|()| (Vec::new(), tables))?,
     };

@@ -3,7 +3,7 @@
 use super::absent::Snapshot;
 use super::base::Base;
 use super::commit::Progress;
-use super::draft::{Draft, batches, row_operations};
+use super::draft::{Draft, TEN_YEARS_H, batches, row_operations};
 use super::receipt::source_name;
 use super::{absent, applications, consequences, coverage, internal, invalid, review};
 use access::Area;
@@ -21,7 +21,6 @@ use tonic::Status;
 
 /// A monthly list is stale after 45 days. The other feeds of a plan change only now and then.
 const MONTHLY_H: u32 = 45 * 24;
-const TEN_YEARS_H: u32 = 10 * 365 * 24;
 /// Of each table.
 const REMARKS_SHOWN: usize = 20;
 /// Of one import.

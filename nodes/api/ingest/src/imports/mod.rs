@@ -15,6 +15,7 @@ mod files;
 pub mod life_change;
 mod lists;
 pub mod load;
+pub(crate) mod load_coverage;
 mod reading;
 mod receipt;
 mod relocation;

@@ -48,6 +48,13 @@ pub(super) fn check_memory(tables: &[SourceTable]) -> Result<(), Status> {
     excess(tables, spare_bytes).map_or(Ok(()), |bytes| Err(refusal(bytes, spare_bytes)))
 }
 
+/// The same check for a feed's lines.
+pub(super) fn check_lines(lines: &[&[u8]]) -> Result<(), Status> {
+    let bytes = lines.iter().map(|it| (ROW_BYTES + COPIES * it.len()) as u64).sum();
+    let spare_bytes = metrics::process::spare_memory();
+    if bytes > spare_bytes { Err(refusal(bytes, spare_bytes)) } else { Ok(()) }
+}
+
 /// The memory that an import of these tables takes, if that is too much.
 fn excess(tables: &[SourceTable], spare_bytes: u64) -> Option<u64> {
     let bytes = |table: &SourceTable| {

@@ -152,8 +152,13 @@ impl Editor<'_, '_> {
     ) -> Result<Fed, Refusal> {
         let (before, refused) = (Box::new(self.status(feed)), (rejected, letters.to_vec()));
         let fed = self.writer.ingest_recorded(feed, rows, refused, Some(&mut self.recorder))?;
-        let import = self.writer.registers.imports.get_mut(self.id)?;
-        import.newest_us = rows.iter().map(|it| it.row.time_us).fold(import.newest_us, i64::max);
+        // What a load covers is recorded with the time of the load, which is not that of its list.
+        let registers = &mut *self.writer.registers;
+        if registers.feeds.get(feed).is_none_or(|it| it.spec.table != "list_coverage") {
+            let import = registers.imports.get_mut(self.id)?;
+            import.newest_us =
+                rows.iter().map(|it| it.row.time_us).fold(import.newest_us, i64::max);
+        }
         let FeedStatus { rows, newest_us, .. } = self.status(feed);
         self.recorder.edits.push(Edit::Feed { feed: feed.to_owned(), before, rows, newest_us });
         Ok(fed)

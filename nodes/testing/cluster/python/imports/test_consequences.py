@@ -1,5 +1,6 @@
 """What `import --check` announces is what the import then does to people and to their money."""
 
+import json
 from collections import Counter
 
 import pytest
@@ -149,3 +150,57 @@ def test_lists_of_one_street_or_half_a_month_leave_the_figure_partial(api):
     upload(api, "低保名册.csv", incomes({5: 800}), day=before)  # Settles the rows that another test left out.
     assert status_after("tekun_people", "东湖街道特困人员名单", "家庭人口", [(16, 1)], day=before) == "partial"
     assert status_after("tekun_people", "西山街道特困人员名单", "家庭人口", [(21, 1)], day=before) == "ok"
+
+
+def load(api, tmp_path, feed, table, lines, *options):
+    """Declares the feed and runs `feed load`. Returns what it printed."""
+    (tmp_path / "feed.toml").write_text(f'feed = "{feed}"\nversion = 1\ndepartment = "民政"\ntable = "{table}"')
+    if feed not in api.secure.done("feed", "list"):
+        api.secure.done("feed", "push", tmp_path / "feed.toml")
+    (tmp_path / "rows.csv").write_text("\n".join(lines))
+    done = api.secure.run("feed", "load", feed, tmp_path / "rows.csv", "--day", f"{month()}-01", *options)
+    return done.stdout + done.stderr
+
+
+def test_the_check_of_a_feed_load_announces_what_the_load_does(api, tmp_path):
+    lines, due = ["resident_key,status", f"{key(api, 3)},deceased"], due_this_month(api)
+    checked = load(api, tmp_path, "life", "resident", lines, "--check", "--format", "json")
+    rows = [row for it in checked.splitlines() if it.startswith('[{"consequence"') for row in json.loads(it)]
+    assert {it["consequence"]: it["people"] for it in rows if "people" in it} == {"dies": 1, "money_stops": 1}, checked
+    assert key(api, 3) in living_here(api) and due_this_month(api) == due
+    load(api, tmp_path, "life", "resident", lines)
+    assert key(api, 3) not in living_here(api)
+    assert [it["yuan_before"] * 100 for it in rows if it.get("policy")] == [due[key(api, 3), "old_age"]]
+
+
+def test_the_check_of_a_snapshot_load_names_who_would_lose_a_device(api, tmp_path):
+    homes = api.secure.sql("SELECT dwelling_id FROM resident JOIN household USING (household_id) "
+                           f"WHERE resident_key IN ('{key(api, 17)}', '{key(api, 18)}') ORDER BY 1")
+    lines = ["device_id,dwelling_id,kind", *(f"gas-{at},{it['dwelling_id']},gas" for at, it in enumerate(homes))]
+    load(api, tmp_path, "detectors", "device", lines)
+    checked = load(api, tmp_path, "detectors", "device", lines[:2], "--check", "--snapshot")
+    assert "loses_monitoring" in checked and "absent: gas-1" in checked, checked
+    assert api.secure.sql("SELECT count(*) AS n FROM device WHERE kind = 'gas'") == [{"n": 2}]
+
+
+def test_a_feed_load_with_rejected_rows_leaves_its_month_partial_until_it_is_repeated(api, tmp_path):
+    def status_after(minutes):
+        lines = ["rec_id,resident_key,kind,ts,minutes",
+                 *(f"f{at},{key(api, at)},clean,{month(2)}-05,{it}" for at, it in ((15, 30), (21, 30), (19, minutes)))]
+        said = load(api, tmp_path, "orders", "service_record", lines)
+        return api.secure.sql(f"SELECT services_status AS it FROM metrics('services', until := '{month(2)}')"), said
+
+    upload(api, "区划.csv", ["code,name", f"{WEST[:9]},西山街道", f"{WEST},西山社区"])
+    upload(api, "花名册.csv", [it.replace(EAST, WEST) for it in roster([20, 21])], day=f"{month(8)}-01")
+    for minutes, expected in (("半小时", "partial"), (30, "ok")):
+        status, said = status_after(minutes)
+        assert status == [{"it": expected}], said
+    assert api.secure.sql("SELECT count(*) AS n FROM list_coverage WHERE list = 'orders'") == [{"n": 2}]
+
+
+def test_a_feed_load_names_a_new_word_until_it_is_answered(api, tmp_path):
+    lines = ["visit_id,resident_key,done_ts,finding", f"v1,{key(api, 8)},{month(5)}-03,大门紧锁"]
+    assert "--answer 'finding:大门紧锁=WORD'" in load(api, tmp_path, "visits", "visit", lines)
+    for answer in (["--answer", "finding:大门紧锁=not_at_home"], []):
+        assert "unknown word" not in load(api, tmp_path, "visits", "visit", lines, *answer)
+    assert api.secure.sql("SELECT met FROM v_visit WHERE visit_id = 'v1'") == [{"met": False}]

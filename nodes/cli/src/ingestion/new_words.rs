@@ -1,0 +1,59 @@
+//! The words of a feed's file that are outside the closed list of their column. They are stored as they are.
+
+use formats::FeedLines;
+use recognition::Target;
+use schema::dictionary::{column, input_code_of};
+use schema::identity::scrub;
+use schema::table::Table;
+use std::collections::BTreeMap;
+
+const WORDS_MAX: usize = 100;
+
+pub(super) struct NewWords {
+    /// The columns that accept other words, although figures branch on them.
+    columns: Vec<&'static str>,
+    table: &'static str,
+    /// The number of rows, by column and word.
+    found: BTreeMap<(&'static str, String), u64>,
+}
+
+impl NewWords {
+    pub(super) fn new(table: &'static Table) -> Self {
+        let columns = table.columns.iter().map(|it| it.name).filter(|name| {
+            column(table.name, name).is_some_and(|it| it.open)
+                && !Target::column(table.name, name).meanings().is_empty()
+        });
+        Self { columns: columns.collect(), table: table.name, found: BTreeMap::new() }
+    }
+
+    pub(super) fn observe(&mut self, parser: &mut FeedLines, line: &str) {
+        let row = (!self.columns.is_empty()).then(|| parser.would_store(line));
+        let Some(Ok(row)) = row else { return };
+        for &name in &self.columns {
+            let word = row.get(name).and_then(|it| it.as_str()).filter(|it| !it.is_empty());
+            if let Some(word) =
+                word.filter(|it| !matches!(input_code_of(self.table, name, it), Ok(Some(_))))
+            {
+                let key = (name, scrub(&format!("{word:.40}")));
+                if self.found.len() < WORDS_MAX || self.found.contains_key(&key) {
+                    *self.found.entry(key).or_default() += 1;
+                }
+            }
+        }
+    }
+
+    /// `headings` are the file's, each with the column that it becomes.
+    pub(super) fn notes(&self, headings: &[(String, String)]) -> Vec<String> {
+        let note = |((name, word), rows): (&(&str, String), &u64)| {
+            let answer = match headings.iter().find(|it| it.1 == *name) {
+                Some((heading, _)) => format!("add --answer '{heading}:{word}=WORD'"),
+                None => format!("translate it under [codes.{name}] of the feed"),
+            };
+            let meanings = Target::column(self.table, name).meanings().join(", ");
+            format!(
+                "{rows} rows have the unknown word {word} in {name}: {answer} with one of {meanings}, and load them again"
+            )
+        };
+        self.found.iter().map(note).collect()
+    }
+}
