@@ -262,6 +262,8 @@ async fn check(
     let (mut loaded, mut shown, mut ndjson) = (Loaded::default(), 0, Vec::new());
     while let Some(part) = input.next_part(client).await? {
         loaded.read(file, &part);
+        // The node has to count these as rejected too.
+        ndjson.extend(b"unreadable\n".repeat(part.bad.len()));
         for (row, line) in part.rows.iter().zip(&part.places) {
             if ndjson.len() <= PREVIEW_BYTES_MAX {
                 ndjson.extend(row.bytes().chain([b'\n']));
@@ -278,7 +280,7 @@ async fn check(
     }
     input.print_notes();
     let Loaded { rows, refused, .. } = &loaded;
-    let options = args.complete.of_check([&args.feed, reading], refused.count > 0);
+    let options = args.complete.of_check(&args.feed, reading);
     let preview = if ndjson.len() > PREVIEW_BYTES_MAX {
         Err(anyhow::anyhow!("its rows have more than {} MiB", PREVIEW_BYTES_MAX >> 20))
     } else {

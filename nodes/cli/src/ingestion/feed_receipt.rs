@@ -17,11 +17,10 @@ pub(super) struct SnapshotArgs {
 }
 
 impl SnapshotArgs {
-    /// The options of a check. Like the load, it ends nobody if some lines were rejected.
-    pub(super) fn of_check(self, [feed, reading]: [&str; 2], has_rejected: bool) -> ImportOptions {
+    pub(super) fn of_check(self, feed: &str, reading: &str) -> ImportOptions {
         ImportOptions {
             check: true,
-            snapshot: Some(self.snapshot && !has_rejected),
+            snapshot: Some(self.snapshot),
             confirm: self.yes,
             feed: feed.to_owned(),
             reading: reading.to_owned(),
@@ -71,7 +70,11 @@ pub(super) fn print_absent(receipt: &ImportReceipt) -> anyhow::Result<()> {
     for record in receipt.absent.iter().filter(|record| !record.key.is_empty()) {
         println!("absent: {} {}", record.key, record.name_mask);
     }
-    println!("{} absent, {} withdrawn", list.absent, list.ended);
+    if receipt.id == 0 {
+        println!("{} absent", list.absent);
+    } else {
+        println!("{} absent, {} withdrawn", list.absent, list.ended);
+    }
     if list.needs_confirmation {
         let advice = if list.rejected > 0 {
             "the absent may be the rejected rows: correct those, and load the file again"

@@ -35,10 +35,11 @@ pub(crate) enum KindCommand {
     List,
     /// Shows or sets which raw samples of acceleration are kept, and for how long
     Retention {
-        /// Such as 90s, 30m, 6h or 7d; older samples are deleted at once
+        /// From 1s to 30d, such as 6h; it is 1d at first, and older samples are deleted at once
         #[arg(value_parser = parse_seconds)]
         duration: Option<u32>,
-        /// Records every packet from now on, or one event a minute and the samples around suspected impacts
+        /// From now on, `all` records every packet. `impacts` records one event a minute and the samples around
+        /// suspected impacts, and is the default of new clusters
         #[arg(long, value_parser = ["all", "impacts"])]
         keep: Option<String>,
     },

@@ -1,7 +1,7 @@
 //! A feed's lines as rows of its table, in whatever words they come: one way for HTTP, brokers, files and dry runs.
 
 use crate::feed_record::{Now, cell_text, parse};
-use crate::{FeedReading, FeedWords, KeyChecks};
+use crate::{FeedReading, FeedWords, KeyChecks, Meaning};
 use chrono::SecondsFormat;
 use registers::ToldRow;
 use registers::feeds::{FeedSpec, bit};
@@ -50,6 +50,16 @@ impl FeedLines {
         let row = parse(&self.spec, self.table, &line, &self.now, standing)?;
         self.spec.site_parts(&self.site, &row).transpose()?;
         Ok(row)
+    }
+
+    /// Reads only the key and these columns, since a rejected line may have its fault in another.
+    pub fn read_only(&mut self, line: &str, columns: &[&str]) -> Option<ToldRow> {
+        let mut line: Value = serde_json::from_str(line).ok()?;
+        line.get_mut("row")?.as_object_mut()?.retain(|heading, _| {
+            matches!(self.words.meaning(heading), Meaning::Column(at)
+                if at < self.table.key || columns.contains(&self.table.columns[at].name))
+        });
+        self.read(&line.to_string(), &|_| None).ok()
     }
 
     /// Adds a line to the checks of its file, if it can be read.

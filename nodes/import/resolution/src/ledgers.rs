@@ -96,6 +96,19 @@ fn month_text(day: i64) -> String {
     format!("{:04}-{:02}", day.year(), day.month())
 }
 
+/// The columns of which the first that is filled dates a row. There are none if figures do not count its table by month.
+pub fn period_columns(table: &str) -> &'static [&'static str] {
+    match table {
+        "service_record" | "meal" => &["ts"],
+        "visit" => &["done_ts"],
+        "subsidy" => &["paid_ts", "period"],
+        "payment_leg" => &["period"],
+        "org_month" | "hardship" => &["ym"],
+        "death_case" => &["died", "cremated"],
+        _ => &[],
+    }
+}
+
 /// The month in which figures count a row of a register, its policy and its provider. `cell` gives a column's value.
 pub fn period_of<'a>(
     table: &str,
@@ -103,17 +116,11 @@ pub fn period_of<'a>(
     zone: &Zone,
 ) -> Option<[String; 3]> {
     let text = |column| cell(column).and_then(Cell::as_text);
-    let columns: &[&str] = match table {
-        "service_record" | "meal" => &["ts"],
-        "visit" => &["done_ts"],
-        "subsidy" if cell("paid_ts").is_some() => &["paid_ts"],
-        "subsidy" if !matches!(text("state"), Some("paid" | "unpaid")) => &[],
-        "subsidy" | "payment_leg" => &["period"],
-        "org_month" | "hardship" => &["ym"],
-        "death_case" => &["died", "cremated"],
-        _ => &[],
-    };
-    let month = match columns.iter().find_map(|it| cell(it))? {
+    let is_payment = cell("paid_ts").is_some() || matches!(text("state"), Some("paid" | "unpaid"));
+    if table == "subsidy" && !is_payment {
+        return None;
+    }
+    let month = match period_columns(table).iter().find_map(|it| cell(it))? {
         Cell::Time(at_us) => month_text(zone.day(*at_us)),
         Cell::Date(day) => month_text((*day).into()),
         Cell::Text(month) => month.clone(),

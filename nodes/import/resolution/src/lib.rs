@@ -25,7 +25,7 @@ mod tests;
 mod wearers;
 
 pub use cluster::{Cluster, Decision};
-pub use ledgers::period_of;
+pub use ledgers::{period_columns, period_of};
 pub use moves::{AddressChange, NewHome, address_change, find_home};
 pub use output::{Candidate, Remark, Resolved, Review, Row, TableRows};
 

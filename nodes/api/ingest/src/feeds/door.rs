@@ -3,6 +3,7 @@
 use super::references::unknown_keys;
 use super::repeats::refuse_others;
 use crate::IngestApi;
+use crate::imports::load_coverage::{self, Load};
 use access::Area;
 use authorization::caller::{anybody, current, within};
 use authorization::status::from_raft;
@@ -68,8 +69,10 @@ pub(super) async fn answer_load(
     let declared = declared(api, feed).await?;
     check_feed(&current(), &declared.0)?;
     let (table, rows) = read_lines(api, &declared, lines).await?;
-    let coverage = started_us.map(|since_us| {
-        crate::imports::load_coverage::of_rows(api, (feed, table), &rows, since_us)
+    let coverage = started_us.map(|started_us| {
+        let rejected = lines.iter().zip(&rows).filter(|it| it.1.is_err()).map(|it| *it.0);
+        let load = Load { id: import, feed, started_us };
+        load_coverage::of_request(api, (load, table), &rows, &salvage(api, &declared, rejected)?)
     });
     let answer =
         commit_lines(api, (feed, table), (lines, rows), LETTERS_PER_REQUEST, import).await?;
@@ -138,17 +141,37 @@ pub(crate) async fn take_lines(
 /// A feed's declaration, and what it says of other people's tables.
 type Declared = (Arc<FeedSpec>, Arc<str>);
 
+fn parser(api: &IngestApi, (spec, reading): &Declared) -> Result<FeedLines, Status> {
+    let zone = api.replica.machine().read().input_zone();
+    let clock = (api.replica.raft().now_us(), zone);
+    FeedLines::new(&super::site::current_site(api), Arc::clone(spec), reading, clock)
+        .map_err(Status::failed_precondition)
+}
+
+/// Of rejected lines within the caller's regions, the cells that say which month, street and policy they are about.
+fn salvage<'a>(
+    api: &IngestApi,
+    declared: &Declared,
+    lines: impl Iterator<Item = &'a [u8]>,
+) -> Result<Vec<ToldRow>, Status> {
+    let (mut feed, caller) = (parser(api, declared)?, current());
+    let dates = resolution::period_columns(feed.table().name);
+    let columns = &[dates, &["resident_key", "payer_key", "policy_id", "state"]].concat();
+    let rows = lines.filter(|_| !dates.is_empty());
+    let rows = rows.filter_map(|line| feed.read_only(std::str::from_utf8(line).ok()?, columns));
+    let is_inside = |row: &ToldRow| {
+        check_feed_row(&api.replica.machine().read(), &caller, &declared.0, row).is_ok()
+    };
+    Ok(rows.filter(|row| caller.area == Area::Whole || is_inside(row)).collect())
+}
+
 /// Each line as a row of the feed's table, or the reason to reject it.
 async fn read_lines(
     api: &IngestApi,
-    (spec, reading): &Declared,
+    declared: &Declared,
     lines: &[&[u8]],
 ) -> Result<(&'static Table, Vec<Result<ToldRow, String>>), Status> {
-    let zone = api.replica.machine().read().input_zone();
-    let clock = (api.replica.raft().now_us(), zone);
-    let mut feed =
-        FeedLines::new(&super::site::current_site(api), Arc::clone(spec), reading, clock)
-            .map_err(Status::failed_precondition)?;
+    let (spec, mut feed) = (&declared.0, parser(api, declared)?);
     let table = feed.table();
     let standing = |key: &[Cell]| standing_since(api, table, key);
     let read = |line: &&[u8]| {

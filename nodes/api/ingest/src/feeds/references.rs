@@ -34,5 +34,9 @@ pub(super) fn unknown_keys(api: &IngestApi, table: &Table, mut keys: Vec<String>
     if table.name == "grid" {
         keys.retain(|key| !rows.has("region", key.as_bytes()));
     }
+    if table.name == "policy" {
+        let texts = state.subsidies().entitlements.texts();
+        keys.retain(|key| texts.iter().all(|it| it.policy_id != *key));
+    }
     keys
 }

@@ -208,6 +208,7 @@ pub(super) fn rows(
     base: &Base,
     (stored, table): (&registers::Rows, &Table),
     (list, resolved): (&Planned<'_>, &Resolved),
+    has_ended_absent: bool,
 ) -> Result<Vec<Vec<Cell>>, Status> {
     let (plan, mut declared) = (&list.plan, declared(base, list, stored)?);
     let sender = titled_street(list, stored);
@@ -256,6 +257,16 @@ pub(super) fn rows(
         .retain(|row| plan.kind == ListKind::Deaths && row[7] == Cell::Int(0) || is_of_plan(row));
     let gaps = waiting_rows(stored, plan, name, sender.as_deref(), &months, &earlier);
     earlier.retain(is_of_plan);
+    // A snapshot may have emptied other months. The rows that are left still cover theirs.
+    let is_emptied = |row: &&Vec<Cell>| {
+        has_ended_absent
+            && is_dated(plan)
+            && row[1].as_text().is_some_and(|it| !months.contains(it))
+    };
+    let mut emptied: Vec<_> = earlier.iter().filter(is_emptied).cloned().collect();
+    for row in &mut emptied {
+        row[5] = Cell::Bool(false);
+    }
     let settled = settle(earlier, &months, list.table.is_correction());
     let own = cells.into_iter().map(|([month, street, policy], it)| {
         let left_out = if it.stray_rows == 0 { left_out } else { 0 };
@@ -264,10 +275,11 @@ pub(super) fn rows(
             [Cell::Bool(it.is_covered), Cell::Int(it.stray_rows as i64), Cell::Int(left_out)];
         texts.into_iter().chain(counts).collect()
     });
-    let all = settled.into_iter().chain(own).chain(gaps).map(|mut row: Vec<Cell>| {
-        row.truncate(table.columns.len() - 2);
-        row.resize(table.columns.len(), Cell::Null);
-        (table.key_of(&row).unwrap_or_default(), row)
-    });
+    let all =
+        emptied.into_iter().chain(settled).chain(own).chain(gaps).map(|mut row: Vec<Cell>| {
+            row.truncate(table.columns.len() - 2);
+            row.resize(table.columns.len(), Cell::Null);
+            (table.key_of(&row).unwrap_or_default(), row)
+        });
     Ok(all.collect::<BTreeMap<_, _>>().into_values().collect())
 }

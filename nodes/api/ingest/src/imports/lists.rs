@@ -251,7 +251,9 @@ impl Builder<'_> {
         let (base, Some(table)) = (self.base, schema::civil::table(coverage::TABLE)) else {
             return Ok(());
         };
-        for list in lists.iter().zip(resolved) {
+        for (at, list) in lists.iter().zip(resolved).enumerate() {
+            let line = &self.draft.header.lists[at];
+            let has_ended_absent = line.absent > 0 && !line.needs_confirmation;
             if list.0.plan.is_part_of_month && coverage::is_dated(&list.0.plan) {
                 let note = "it has only a part of its month, which stays partial; import the last part with --months";
                 self.draft.note(&source_name(&list.0.table.name()), note);
@@ -262,7 +264,8 @@ impl Builder<'_> {
             } else {
                 self.draft.preview()?
             };
-            let rows = coverage::rows(base, (&stored.rows, table), list)?.into_iter().map(|row| {
+            let rows = coverage::rows(base, (&stored.rows, table), list, has_ended_absent)?;
+            let rows = rows.into_iter().map(|row| {
                 let row = encode_row(&row).map_err(internal)?;
                 Ok(ToldRow::whole(FeedRow { seq: 0, time_us: base.now_us, row }))
             });

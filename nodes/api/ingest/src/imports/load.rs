@@ -117,7 +117,7 @@ pub(super) async fn finish(
     let closing = tokio::task::spawn_blocking(move || {
         let (mut operations, absent) =
             end_absent((&registers, &caller), (&import, &mut list), confirm);
-        operations.extend(load_coverage::left_out(&registers, (id, &import), &list, now_us)?);
+        operations.extend(load_coverage::of_finished(&registers, (id, &import), &list, now_us)?);
         operations.push(Operation::Finish(vec![list]));
         Ok::<_, Status>((operations, absent))
     });
@@ -152,8 +152,14 @@ pub(super) async fn preview(
         let registers = draft.preview()?;
         let import = registers.imports.get(registers.imports.last_id());
         let import = import.ok_or_else(|| internal("the draft has no import"))?;
-        let (endings, absent) =
-            end_absent((registers, &base.caller), (import, &mut list), options.confirm);
+        let end = |list: &mut List, confirm| {
+            end_absent((registers, &base.caller), (import, list), confirm)
+        };
+        let (mut endings, absent) = end(&mut list, options.confirm);
+        // Whoever is asked to confirm has to see what follows from that.
+        if list.needs_confirmation {
+            endings = end(&mut list.clone(), true).0;
+        }
         draft.operations.extend(endings);
         draft.result.receipt.absent = absent;
         draft.header.lists.push(list.clone());

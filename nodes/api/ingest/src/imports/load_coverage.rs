@@ -1,5 +1,6 @@
 //! Records in `list_coverage` what a feed load covers. A load comes in many requests, possibly to several nodes, so
-//! each request adds its months and streets, and the end of the load marks them if rows were rejected.
+//! each request adds its own months and streets: under the feed's name those that it covers, and under the load's name
+//! those of its rejected rows.
 
 use super::coverage::{ALL, TABLE, is_tolerated, street_of};
 use super::draft::{internal_feed, row_operations};
@@ -10,14 +11,27 @@ use registers::imports::{Import, List, Operation};
 use registers::{FeedRow, Registers, ToldRow};
 use schema::table::{Cell, Table, decode_row, encode_row};
 use state::Level;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
 const FEED: &str = "load.list_coverage";
-/// The positions of `month`, `list` and `left_out`.
+/// The positions of `month`, `list`, `covered` and `left_out`.
 const MONTH: usize = 1;
 const LIST: usize = 4;
+const COVERED: usize = 5;
 const LEFT_OUT: usize = 7;
+
+/// The load that a request belongs to.
+#[derive(Clone, Copy)]
+pub(crate) struct Load<'a> {
+    pub(crate) id: u64,
+    pub(crate) feed: &'a str,
+    pub(crate) started_us: i64,
+}
+
+fn load_label(feed: &str, id: impl std::fmt::Display) -> String {
+    format!("{feed} import {id}")
+}
 
 fn coverage_table(registers: &Registers) -> Option<&'static Table> {
     schema::civil::table(TABLE).filter(|_| registers.level >= Level::DEVICES.0)
@@ -40,15 +54,14 @@ fn operations(table: &Table, rows: Vec<Vec<Cell>>, time_us: i64) -> Result<Vec<O
     Ok([internal_feed(FEED, "feed loads", table)].into_iter().chain(writes).collect())
 }
 
-/// The writes for the months, streets and policies of one request that the load has not recorded since it began.
-pub(crate) fn of_rows(
+/// The number of rows by month, street and policy.
+fn count_rows<'a>(
     api: &IngestApi,
-    (feed, table): (&str, &'static Table),
-    rows: &[Result<ToldRow, String>],
-    since_us: i64,
-) -> Result<Vec<Operation>, Status> {
+    table: &'static Table,
+    rows: impl Iterator<Item = &'a ToldRow>,
+) -> BTreeMap<[String; 3], i64> {
     let zone = api.replica.machine().read().input_zone();
-    let dated = rows.iter().flatten().filter(|it| !it.gone).filter_map(|it| {
+    let dated = rows.filter(|it| !it.gone).filter_map(|it| {
         let cells = decode_row(&it.row.row).ok()?;
         let cell =
             |column: &str| cells.get(table.position(column)?).filter(|it| **it != Cell::Null);
@@ -56,31 +69,65 @@ pub(crate) fn of_rows(
         Some((period, cells))
     });
     let dated: Vec<_> = dated.collect();
-    let state = api.replica.machine().read();
-    let (stored, Some(coverage)) = (state.rows(), coverage_table(state.registers())) else {
-        return Ok(Vec::new());
-    };
-    let places: BTreeSet<_> = dated
-        .iter()
-        .map(|([month, policy, _], cells)| (month, region_of(stored, table, cells), policy))
-        .collect();
-    let keys = places.into_iter().map(|(month, region, policy)| {
+    let (state, mut streets, mut counts) =
+        (api.replica.machine().read(), BTreeMap::new(), BTreeMap::new());
+    for ([month, policy, _], cells) in &dated {
+        let region = region_of(state.rows(), table, cells).unwrap_or_default();
+        let street = streets.entry(region).or_insert_with(|| street_of(state.rows(), region));
         let policy = if policy.is_empty() { ALL } else { policy };
-        [month.clone(), street_of(stored, region.unwrap_or_default()), policy.to_owned()]
-    });
-    let new = keys.collect::<BTreeSet<_>>().into_iter().filter_map(|[month, street, policy]| {
-        let texts = [table.name, &month, &street, &policy, feed].map(Cell::text);
-        let row: Vec<_> =
-            texts.into_iter().chain([Cell::Bool(true), Cell::Int(0), Cell::Int(0)]).collect();
-        let earlier = stored.get(TABLE, &coverage.key_of(&row).ok()?);
-        earlier.is_none_or(|it| !is_written_since(&it, since_us)).then_some(row)
-    });
-    operations(coverage, new.collect(), api.replica.raft().now_us().max(since_us))
+        *counts.entry([month.clone(), street.clone(), policy.to_owned()]).or_default() += 1;
+    }
+    counts
 }
 
-/// Marks what a finished load covers as partial if it has rejected rows. It also clears the marks of the loads that
-/// it repeats: those about the same months, whose file had the same name or the same number of rows.
-pub(super) fn left_out(
+/// The writes for one request. `rejected` has what could be read of the lines that are not among `rows`.
+pub(crate) fn of_request(
+    api: &IngestApi,
+    (load, table): (Load<'_>, &'static Table),
+    rows: &[Result<ToldRow, String>],
+    rejected: &[ToldRow],
+) -> Result<Vec<Operation>, Status> {
+    if resolution::period_columns(table.name).is_empty() {
+        return Ok(Vec::new());
+    }
+    let covered = count_rows(api, table, rows.iter().flatten());
+    let left_out = count_rows(api, table, rejected.iter());
+    let state = api.replica.machine().read();
+    let Some(coverage) = coverage_table(state.registers()) else { return Ok(Vec::new()) };
+    // A new row, and the one that this load has already written under its key.
+    let row = |[month, street, policy]: &[String; 3], label: &str| {
+        let texts = [table.name, month, street, policy, label].map(Cell::text);
+        let counts = [Cell::Bool(label == load.feed), Cell::Int(0), Cell::Int(0)];
+        let row: Vec<_> = texts.into_iter().chain(counts).collect();
+        let stored = coverage.key_of(&row).ok().and_then(|key| state.rows().get(TABLE, &key));
+        (row, stored.filter(|it| is_written_since(it, load.started_us)))
+    };
+    let covered = covered.keys().map(|it| row(it, load.feed));
+    let mut new: Vec<_> = covered.filter(|it| it.1.is_none()).map(|it| it.0).collect();
+    for (place, count) in &left_out {
+        let (mut row, stored) = row(place, &load_label(load.feed, load.id));
+        row[LEFT_OUT] = Cell::Int(count + stored.map_or(0, |it| left_out_of(&it)));
+        new.push(row);
+    }
+    operations(coverage, new, api.replica.raft().now_us().max(load.started_us))
+}
+
+fn left_out_of(row: &[Cell]) -> i64 {
+    if let Cell::Int(count) = row[LEFT_OUT] { count } else { 0 }
+}
+
+/// Whether a load is a corrected copy of an earlier one: it has at least as many rows, and as many of them were known
+/// as the earlier one had stored. If that had stored none, the files must have the same name.
+fn repeats((import, list): (&Import, &List), earlier: &List) -> bool {
+    let added: u64 = import.tables.iter().filter(|it| it.0 != TABLE).map(|it| it.1.added).sum();
+    let [taken, stored] = [list, earlier].map(|it| it.rows.saturating_sub(it.rejected));
+    list.rows >= earlier.rows
+        && taken.saturating_sub(added) >= stored
+        && (stored > 0 || list.source == earlier.source)
+}
+
+/// The writes at the end of a load.
+pub(super) fn of_finished(
     registers: &Registers,
     (id, import): (u64, &Import),
     list: &List,
@@ -90,31 +137,40 @@ pub(super) fn left_out(
     else {
         return Ok(Vec::new());
     };
-    let (own, mut marks): (Vec<_>, Vec<_>) = registers
-        .rows
-        .with_first_key(coverage, &feed.spec.table, usize::MAX)
-        .into_iter()
-        .partition(|row| {
-            row[LIST].as_text() == Some(&list.plan) && is_written_since(row, import.started_us)
-        });
-    let months: BTreeSet<_> = own.iter().filter_map(|row| row[MONTH].as_text()).collect();
-    let prefix = format!("{} import ", list.plan);
-    let is_repeated = |row: &[Cell]| {
-        let earlier = row[LIST].as_text()?.strip_prefix(&prefix)?.parse().ok()?;
-        let earlier = registers.imports.get(earlier).and_then(|it| it.header.lists.first());
-        let is_same = earlier.is_none_or(|it| it.source == list.source || it.rows == list.rows);
-        Some(is_same && months.contains(row[MONTH].as_text()?))
+    let stored = registers.rows.with_first_key(coverage, &feed.spec.table, usize::MAX);
+    let (label, prefix) = (load_label(&list.plan, id), load_label(&list.plan, ""));
+    let named = |name: &str| -> Vec<_> {
+        stored.iter().filter(|row| row[LIST].as_text() == Some(name)).collect()
     };
-    marks.retain(|row| row[LEFT_OUT] != Cell::Int(0) && is_repeated(row) == Some(true));
-    for row in &mut marks {
-        row[LEFT_OUT] = Cell::Int(0);
+    let (own, earlier): (Vec<_>, Vec<_>) =
+        named(&list.plan).into_iter().partition(|row| is_written_since(row, import.started_us));
+    let rejected = named(&label);
+    let with = |row: &[Cell], at: usize, cell: Cell| {
+        let mut row = row.to_vec();
+        row[at] = cell;
+        row
+    };
+    let months: BTreeSet<_> = own.iter().chain(&rejected).map(|it| it[MONTH].as_text()).collect();
+    let is_settled = |row: &[Cell]| {
+        let earlier: u64 = row[LIST].as_text()?.strip_prefix(&prefix)?.parse().ok()?;
+        if earlier == id {
+            return Some(is_tolerated(list.rejected, list.rows));
+        }
+        let earlier = registers.imports.get(earlier).and_then(|it| it.header.lists.first());
+        let is_repeated = earlier.is_none_or(|it| repeats((import, list), it));
+        Some(is_repeated && months.contains(&row[MONTH].as_text()))
+    };
+    let settled = stored.iter().filter(|row| left_out_of(row) > 0 && is_settled(row) == Some(true));
+    let mut rows: Vec<_> = settled.map(|row| with(row, LEFT_OUT, Cell::Int(0))).collect();
+    // A row without a readable date may belong to any month of the load.
+    let undated = list.rejected as i64 - rejected.iter().map(|it| left_out_of(it)).sum::<i64>();
+    if undated > 0 && !is_tolerated(list.rejected, list.rows) {
+        let marked = own.iter().map(|row| with(row, LIST, Cell::text(&label)));
+        rows.extend(marked.map(|row| with(&row, LEFT_OUT, Cell::Int(undated))));
     }
-    if !is_tolerated(list.rejected, list.rows) {
-        marks.extend(own.into_iter().map(|mut row| {
-            row[LIST] = Cell::Text(format!("{prefix}{id}"));
-            row[LEFT_OUT] = Cell::Int(list.rejected as i64);
-            row
-        }));
+    // A snapshot may have emptied what earlier loads covered. The rows that are left still cover their months.
+    if list.absent > 0 && !list.needs_confirmation {
+        rows.extend(earlier.iter().map(|row| with(row, COVERED, Cell::Bool(false))));
     }
-    operations(coverage, marks, now_us)
+    operations(coverage, rows, now_us)
 }

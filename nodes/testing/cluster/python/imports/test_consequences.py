@@ -176,26 +176,34 @@ def test_the_check_of_a_feed_load_announces_what_the_load_does(api, tmp_path):
 def test_the_check_of_a_snapshot_load_names_who_would_lose_a_device(api, tmp_path):
     homes = api.secure.sql("SELECT dwelling_id FROM resident JOIN household USING (household_id) "
                            f"WHERE resident_key IN ('{key(api, 17)}', '{key(api, 18)}') ORDER BY 1")
-    lines = ["device_id,dwelling_id,kind", *(f"gas-{at},{it['dwelling_id']},gas" for at, it in enumerate(homes))]
+    lines = ["device_id,dwelling_id,kind", *(f"gas-{at},{homes[min(at, 1)]['dwelling_id']},gas" for at in range(3))]
     load(api, tmp_path, "detectors", "device", lines)
     checked = load(api, tmp_path, "detectors", "device", lines[:2], "--check", "--snapshot")
-    assert "loses_monitoring" in checked and "absent: gas-1" in checked, checked
-    assert api.secure.sql("SELECT count(*) AS n FROM device WHERE kind = 'gas'") == [{"n": 2}]
+    assert "loses_monitoring" in checked and "absent: gas-1" in checked and "--yes" in checked, checked
+    assert api.secure.sql("SELECT count(*) AS n FROM device WHERE kind = 'gas'") == [{"n": 3}]
 
 
-def test_a_feed_load_with_rejected_rows_leaves_its_month_partial_until_it_is_repeated(api, tmp_path):
-    def status_after(minutes):
-        lines = ["rec_id,resident_key,kind,ts,minutes",
-                 *(f"f{at},{key(api, at)},clean,{month(2)}-05,{it}" for at, it in ((15, 30), (21, 30), (19, minutes)))]
-        said = load(api, tmp_path, "orders", "service_record", lines)
-        return api.secure.sql(f"SELECT services_status AS it FROM metrics('services', until := '{month(2)}')"), said
+def test_a_month_with_rejected_rows_is_partial_until_its_file_is_corrected(api, tmp_path):
+    def statuses(rows, *options):
+        """Of the last two months, after a load of (id, months ago, minutes). Each id is done in both streets."""
+        lines = [f"{id}{at},{key(api, at)},clean,{month(ago)}-{day},{minutes}"
+                 for id, ago, day, minutes in rows for at in (15, 21)]
+        load(api, tmp_path, "orders", "service_record", ["rec_id,resident_key,kind,ts,minutes", *lines], *options)
+        return [api.secure.sql(f"SELECT services_status AS it FROM metrics('services', until := '{month(ago)}')")[0]["it"]
+                for ago in (2, 1)]
 
     upload(api, "区划.csv", ["code,name", f"{WEST[:9]},西山街道", f"{WEST},西山社区"])
     upload(api, "花名册.csv", [it.replace(EAST, WEST) for it in roster([20, 21])], day=f"{month(8)}-01")
-    for minutes, expected in (("半小时", "partial"), (30, "ok")):
-        status, said = status_after(minutes)
-        assert status == [{"it": expected}], said
-    assert api.secure.sql("SELECT count(*) AS n FROM list_coverage WHERE list = 'orders'") == [{"n": 2}]
+    # Clears the mark of a row that another test left out.
+    upload(api, f"{month(1)}服务工单.csv", ["姓名,身份证号,服务项目,服务日期", f"{who(13)},助洁,{month(1)}-27"])
+    assert statuses([("a", 2, 25, 30), ("b", 1, 25, 30)]) == ["ok", "ok"]
+    assert statuses([("c", 2, 25, "半小时"), ("d", 1, 25, 30)]) == ["partial", "ok"]
+    assert statuses([("e", 2, 25, 30), ("f", 1, 25, 30)]) == ["partial", "ok"], "another file of the same name and size"
+    assert statuses([("c", 2, 25, 30), ("d", 1, 25, 30)]) == ["ok", "ok"]
+    assert statuses([("g", 2, 25, "半小时")]) == ["partial", "ok"], "no row was taken"
+    assert statuses([("g", 2, 25, 30)]) == ["ok", "ok"]
+    assert statuses([("h", 1, 25, 30), ("i", 1, 99, 30)]) == ["ok", "partial"], "a row without a date"
+    assert statuses([("h", 1, 25, 30), ("i", 1, 25, 30)], "--snapshot", "--yes") == ["missing", "ok"]
 
 
 def test_a_feed_load_names_a_new_word_until_it_is_answered(api, tmp_path):
@@ -204,3 +212,9 @@ def test_a_feed_load_names_a_new_word_until_it_is_answered(api, tmp_path):
     for answer in (["--answer", "finding:大门紧锁=not_at_home"], []):
         assert "unknown word" not in load(api, tmp_path, "visits", "visit", lines, *answer)
     assert api.secure.sql("SELECT met FROM v_visit WHERE visit_id = 'v1'") == [{"met": False}]
+
+
+def test_a_feed_load_knows_a_policy_by_its_text(api, tmp_path):
+    lines = ["grant_id,resident_key,policy_id", f"g1,{key(api, 9)},old_age", f"g2,{key(api, 9)},other"]
+    said = load(api, tmp_path, "grants", "subsidy", lines, "--check")
+    assert [it for it in ("old_age", "other") if f'unknown policy in policy_id: "{it}"' in said] == ["other"], said
