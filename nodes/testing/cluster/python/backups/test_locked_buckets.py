@@ -163,7 +163,9 @@ def test_a_write_once_bucket_takes_every_backup(tmp_path, monkeypatch):
         # When the periods have ended, pruning catches up.
         ended = set(keys(client, "backups/") + keys(client, "requests/")) | data
         bucket.retained.clear()
-        until(lambda: now() and not ended & set(keys(client)))
+        # Only one, since the next request takes a name that pruning has freed.
+        now()
+        until(lambda: not ended & set(keys(client)))
 
         # After full_every_days, a backup needs only objects whose periods begin anew.
         node.stop()
