@@ -239,15 +239,7 @@ impl State {
                 check_in::see(self, at, &Seen { event, kind, at_us, is_news, changed_before });
             }
         }
-        if let Some(samples) = &event.samples {
-            let dwelling = || name_of(&self.features, &hangs).map_or(Cell::Null, Cell::text);
-            let dwelling = recorded.has_samples.then(dwelling);
-            super::samples::record(self, at, event, samples, dwelling);
-        } else if kind == Kind::Fall && event.value == 0.0 {
-            super::samples::note_cancel(self, at, event);
-        } else if kind == Kind::Fall && is_live {
-            super::samples::keep_around_now(self, at, event.device_id);
-        }
+        self.keep_samples(at, &Received { kind, ..received }, &hangs, recorded.has_samples);
         let Some(value) = recorded.value else { return doubt };
         let quality = match quality {
             _ if signal != Signal::Measured => NO_SIGNAL,
@@ -260,6 +252,21 @@ impl State {
         };
         self.write_down(at, (event, value), quality, &hangs);
         doubt
+    }
+
+    /// Keeps a packet's samples, or notes what a watch says about the ones before.
+    #[inline]
+    fn keep_samples(&mut self, at: At, received: &Received<'_>, hangs: &Hangs, is_recorded: bool) {
+        let Received { event, kind, is_live, .. } = *received;
+        if let Some(samples) = &event.samples {
+            let dwelling = || name_of(&self.features, hangs).map_or(Cell::Null, Cell::text);
+            let dwelling = is_recorded.then(dwelling);
+            super::samples::record(self, at, event, samples, dwelling);
+        } else if kind == Kind::Fall && event.value == 0.0 {
+            super::samples::note_cancel(self, at, event);
+        } else if kind == Kind::Fall && is_live {
+            super::samples::keep_around_now(self, at, event.device_id);
+        }
     }
 
     /// Shows the rules each alarm that has lasted too long for the self-test that its device reported.

@@ -173,6 +173,19 @@ fn settle(
     earlier
 }
 
+/// For a snapshot, which may have emptied other months than its own. The rows that are left still cover theirs.
+fn uncover_others(
+    earlier: &[Vec<Cell>],
+    months: &BTreeSet<String>,
+) -> impl Iterator<Item = Vec<Cell>> {
+    let others =
+        earlier.iter().filter(|row| row[1].as_text().is_some_and(|it| !months.contains(it)));
+    others.cloned().map(|mut row| {
+        row[5] = Cell::Bool(false);
+        row
+    })
+}
+
 /// The rows that keep a month partial until every street has sent its list, or the district has.
 fn waiting_rows(
     stored: &registers::Rows,
@@ -257,16 +270,8 @@ pub(super) fn rows(
         .retain(|row| plan.kind == ListKind::Deaths && row[7] == Cell::Int(0) || is_of_plan(row));
     let gaps = waiting_rows(stored, plan, name, sender.as_deref(), &months, &earlier);
     earlier.retain(is_of_plan);
-    // A snapshot may have emptied other months. The rows that are left still cover theirs.
-    let is_emptied = |row: &&Vec<Cell>| {
-        has_ended_absent
-            && is_dated(plan)
-            && row[1].as_text().is_some_and(|it| !months.contains(it))
-    };
-    let mut emptied: Vec<_> = earlier.iter().filter(is_emptied).cloned().collect();
-    for row in &mut emptied {
-        row[5] = Cell::Bool(false);
-    }
+    let emptied = uncover_others(&earlier, &months).filter(|_| has_ended_absent && is_dated(plan));
+    let emptied: Vec<_> = emptied.collect();
     let settled = settle(earlier, &months, list.table.is_correction());
     let own = cells.into_iter().map(|([month, street, policy], it)| {
         let left_out = if it.stray_rows == 0 { left_out } else { 0 };
