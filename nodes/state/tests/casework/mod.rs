@@ -17,3 +17,4 @@ mod street;
 mod tasks;
 mod told;
 mod triage;
+mod watches;

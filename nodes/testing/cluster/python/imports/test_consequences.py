@@ -189,8 +189,8 @@ def test_a_month_with_rejected_rows_is_partial_until_its_file_is_corrected(api, 
         lines = [f"{id}{at},{key(api, at)},clean,{month(ago)}-{day},{minutes}"
                  for id, ago, day, minutes in rows for at in (15, 21)]
         load(api, tmp_path, "orders", "service_record", ["rec_id,resident_key,kind,ts,minutes", *lines], *options)
-        return [api.secure.sql(f"SELECT services_status AS it FROM metrics('services', until := '{month(ago)}')")[0]["it"]
-                for ago in (2, 1)]
+        query = "SELECT services_status AS it FROM metrics('services', until := '{}')"
+        return [api.secure.sql(query.format(month(ago)))[0]["it"] for ago in (2, 1)]
 
     upload(api, "区划.csv", ["code,name", f"{WEST[:9]},西山街道", f"{WEST},西山社区"])
     upload(api, "花名册.csv", [it.replace(EAST, WEST) for it in roster([20, 21])], day=f"{month(8)}-01")
