@@ -39,6 +39,13 @@ fn month_number(day: &str) -> String {
     format!("(year({day}) * 12 + month({day}))")
 }
 
+/// The slots with the numbers of their months. DuckDB fills a lookup table for each call of `year` and `month` in a
+/// statement, which takes longer than a small query.
+pub(super) fn numbered_slots() -> String {
+    let [first, last] = ["_first", "_last"].map(month_number);
+    format!("(SELECT *, {first} AS _first_month, {last} AS _last_month FROM _slots) AS _numbered")
+}
+
 /// The digits with which the codes of a region's streets begin.
 pub(super) fn street_prefix(region: &str) -> String {
     format!(
@@ -54,10 +61,7 @@ impl Gaps {
         let prefix = if self.is_sparse { "''" } else { prefix };
         let (within, months) =
             self.since.as_ref().map_or((gaps.clone(), "1".to_owned()), |since| {
-                let (first, last) = (
-                    format!("greatest({}, {since})", month_number("_first")),
-                    month_number("_last"),
-                );
+                let (first, last) = (format!("greatest(_first_month, {since})"), "_last_month");
                 // The number of characters before a month, or all if it is not there.
                 let before = |month: &str| {
                     format!(

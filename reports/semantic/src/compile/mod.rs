@@ -196,7 +196,7 @@ impl<'a> Compiler<'a> {
     fn fill(&mut self, bases: &[Base<'_>]) -> Result<(), String> {
         let statuses = bases.iter().map(|base| self.status(base));
         let (statuses, gaps): (Vec<_>, Vec<_>) = statuses.collect::<Result<_, _>>()?;
-        let prefix = gaps::street_prefix("$region::VARCHAR");
+        let (prefix, slots) = (gaps::street_prefix("$region::VARCHAR"), gaps::numbered_slots());
         let checks = join(&self.checks, "", |it| it.definition(&it.expression));
         let values = join(bases, ", ", |base| {
             join(self.parts(base), ", ", |part| {
@@ -213,7 +213,7 @@ impl<'a> Compiler<'a> {
         });
         self.tables.push(format!(
             "_checks AS (SELECT{checks} 1 AS _one),\n\
-             _state AS MATERIALIZED (SELECT _slots.*, {} FROM _slots, _checks, (SELECT {prefix} AS _prefix)),\n\
+             _state AS MATERIALIZED (SELECT _numbered.*, {} FROM {slots}, _checks, (SELECT {prefix} AS _prefix)),\n\
              _groups AS ({}),\n_cells AS (SELECT _grid.*, {values} FROM ({}) _grid LEFT JOIN _measured \
              ON _measured._first = _grid._first AND _measured._last = _grid._last \
              AND _measured.is_total = _grid.is_total{same})",
