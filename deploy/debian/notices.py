@@ -5,14 +5,16 @@ import json
 import re
 import subprocess
 import sys
+import tarfile
 import tempfile
 import zipfile
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-LICENCE_FILE = re.compile(r"(licen[cs]es?|copying|copyright|notice|unlicense|thirdpartynotices)\b(?!.*\.(rs|py)$)",
+LICENCE_FILE = re.compile(r"(licen[cs]es?|copying|copyright|notices?|unlicense|thirdpartynotices)\b(?!.*\.(rs|py)$)",
                           re.I)
 RULE = "=" * 100
 
@@ -52,22 +54,38 @@ def of_crates(machine: str) -> Iterator[Notice]:
                 yield f"{crate['name']} ({file.relative_to(folder)})", file.read_text("utf-8", "replace")
 
 
-def of_wheel(name: str, version: str) -> Iterator[Notice]:
-    """A native library's makers publish its licences in their wheel."""
+@contextmanager
+def downloaded(*arguments: str) -> Iterator[Path]:
     with tempfile.TemporaryDirectory(prefix="hearth-notices-") as folder:
         subprocess.run([sys.executable, "-m", "pip", "download", "--quiet", "--disable-pip-version-check", "--no-deps",
-                        "--only-binary=:all:", "--python-version", "3.11", f"{name}=={version}"],
-                       cwd=folder, check=True)
-        with zipfile.ZipFile(next(Path(folder).glob("*.whl"))) as wheel:
-            for path in wheel.namelist():
-                if LICENCE_FILE.match(path.rpartition("/")[2]) and "/experimental/" not in path:
-                    yield f"{name} {version} ({path})", wheel.read(path).decode("utf-8", "replace")
+                        *arguments], cwd=folder, check=True)
+        yield next(Path(folder).iterdir())
+
+
+def of_onnxruntime(version: str) -> Iterator[Notice]:
+    """Its wheel has its own licence, and those of the libraries inside it."""
+    with (downloaded("--only-binary=:all:", "--python-version", "3.11", f"onnxruntime=={version}") as file,
+          zipfile.ZipFile(file) as wheel):
+        for path in wheel.namelist():
+            if LICENCE_FILE.match(path.rpartition("/")[2]):
+                yield f"onnxruntime {version} ({path})", wheel.read(path).decode("utf-8", "replace")
+
+
+def of_duckdb(version: str) -> Iterator[Notice]:
+    """Only its source distribution has the licences of the libraries inside it."""
+    with downloaded("--no-binary=duckdb", f"duckdb=={version}") as file, tarfile.open(file) as source:
+        for member in source:
+            path = member.name.partition("/external/duckdb/")[2]
+            is_linked = path == "LICENSE" or path.startswith(("src/", "third_party/", "extension/icu/"))
+            if is_linked and LICENCE_FILE.match(path.rpartition("/")[2]) and (text := source.extractfile(member)):
+                yield f"duckdb {version} ({path})", text.read().decode("utf-8", "replace")
 
 
 def of_libraries() -> Iterator[Notice]:
-    pinned = (REPOSITORY / "deploy/native/fetch").read_text(encoding="utf-8")
-    for name, version in re.findall(r'^(DUCKDB|ONNXRUNTIME) = "(.*)"', pinned, re.M):
-        yield from of_wheel(name.lower(), version)
+    script = (REPOSITORY / "deploy/native/fetch").read_text(encoding="utf-8")
+    pinned = dict(re.findall(r'^(\w+) = "(.*)"', script, re.M))
+    yield from of_duckdb(pinned["DUCKDB"])
+    yield from of_onnxruntime(pinned["ONNXRUNTIME"])
 
 
 def of_models() -> Iterator[Notice]:

@@ -189,7 +189,7 @@ def test_the_wheel_runs_the_demo_on_one_screen_without_a_compiler(packages, tmp_
     assert "Apache License" in (info / "LICENSE").read_text()
     notices = (info / "NOTICES").read_text("utf-8")
     assert [it for it in ("UMAFall", "librdkafka", "openssl/LICENSE", "arrow (NOTICE", "imbl (LICENCE", "DuckDB Foundation",
-                          "ThirdPartyNotices") if it not in notices] == []
+                          "third_party/re2/LICENSE", "icu/LICENSE", "ThirdPartyNotices") if it not in notices] == []
     words = [tmp_path / "venv/bin/hearth", "demo", "--once", "--base-port", str(free_base_port(3))]
     printed = subprocess.check_output(words, env={"HEARTH_KEEP_PRIORITY": "true"}, cwd=tmp_path, text=True)
     lines = printed.splitlines()
