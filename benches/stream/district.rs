@@ -1,14 +1,14 @@
 //! hearth's side: three nodes with a whole simulated district, and the loads that they are measured under.
 
 use super::run::{Load, RUN, RUNS, Run, latency, open_loop};
-use super::traffic::{Stopwatch, Traffic, dwelling_of};
+use super::traffic::{SENSORS, Stopwatch, Traffic, dwelling_of};
 use crate::support::cluster::Cluster;
 use crate::support::latency::closed_loop;
-use anyhow::Context as _;
 use benches::PERIOD;
 use benches::resident_mb;
 use client::Client;
 use client::subscriber::Subscriber;
+use futures::TryStreamExt as _;
 use parking_lot::Mutex;
 use proto::hearth::{Event, WatchScoresRequest};
 use schema::table::Cell;
@@ -21,10 +21,12 @@ use tokio::time::timeout;
 
 /// One burst: so many clients each send so many requests of so many events, one after the other.
 const BURST: (usize, usize, usize) = (8, 100, 500);
-const NODES: usize = 3;
+pub(super) const NODES: usize = 3;
+const MOVE_EVERY: Duration = Duration::from_secs(1);
 /// The model whose activation is timed.
 pub(super) const ACTIVATED: &str = "fall_risk";
-/// The scorer has nothing left when no score has come for so long.
+/// The scorer has nothing left when fewer than so many scores have come in so long. Time alone changes some.
+const QUIET_SCORES: usize = 200;
 const QUIET: Duration = Duration::from_secs(5);
 
 pub(super) struct District {
@@ -36,6 +38,7 @@ pub(super) struct District {
 }
 
 impl District {
+    /// A new cluster with these registers, whose sensors have reported once.
     pub(super) async fn load(data: &Path, flags: &[&str], files: &str) -> anyhow::Result<Self> {
         let cluster = Cluster::start_as(NODES, data, flags)?;
         let has_models = !flags.contains(&"--bare");
@@ -43,42 +46,61 @@ impl District {
             cluster.run(&["model", "kill", ACTIVATED])?;
         }
         eprint!("stream: {}", cluster.run(&["load", files])?);
-        let homes = cluster.run(&[
-            "sql",
-            "SELECT dwelling_id FROM device WHERE kind = 'gas' ORDER BY 1",
-            "--format",
-            "csv",
-        ])?;
-        let traffic = Traffic::new(&homes.lines().skip(1).map(str::to_owned).collect::<Vec<_>>());
+        let mut district = Self::connect(cluster, has_models)?;
+        district.register(district.traffic.watches()).await?;
+        district.report_once().await?;
+        Ok(district)
+    }
+
+    pub(super) fn connect(cluster: Cluster, has_models: bool) -> anyhow::Result<Self> {
+        let homes =
+            cluster.column("SELECT dwelling_id FROM device WHERE kind = 'gas' ORDER BY 1")?;
         let client = cluster.client(&cluster.login)?;
         let subscriber = match cluster.owner {
             Some(_) => cluster.client(&cluster.service_login()?)?,
             None => client.clone(),
         };
-        let mut district = Self { cluster, traffic, client, subscriber, has_models };
-        let watches = district.traffic.watches().to_vec();
-        district.register(&watches).await?;
-        Ok(district)
+        Ok(Self { cluster, traffic: Traffic::new(&homes), client, subscriber, has_models })
     }
 
-    pub(super) async fn register(&mut self, watches: &[String]) -> anyhow::Result<()> {
-        let width = schema::civil::table("device").context("no table device")?.columns.len();
-        let row = |watch: &String| {
-            let mut row =
-                vec![Cell::text(watch), Cell::text(dwelling_of(watch)), Cell::text("wear")];
-            row.resize(width, Cell::Null);
-            row
-        };
-        self.cluster
-            .analyst()
-            .await?
-            .ingest_rows("device", &watches.iter().map(row).collect::<Vec<_>>())
-            .await?;
-        // After a change to the devices, the first event of each costs several times as much as a later one.
-        for events in self.traffic.one_of_each_device().chunks(2 * BURST.2) {
-            append(self.client.clone(), events.to_vec()).await?;
+    pub(super) async fn register(&self, watches: &[String]) -> anyhow::Result<()> {
+        let rows: Vec<_> =
+            watches.iter().map(|it| device_row(it, &dwelling_of(it), "wear")).collect();
+        self.cluster.analyst().await?.ingest_rows("device", &rows).await?;
+        Ok(())
+    }
+
+    /// Every sensor sends an ordinary reading.
+    pub(super) async fn report_once(&mut self) -> anyhow::Result<()> {
+        for sensor in SENSORS {
+            let events = self.traffic.round(sensor, replica::clock::now_us(), || false);
+            self.append_all(events).await?;
         }
         self.settle().await
+    }
+
+    /// As fast as the cluster takes them.
+    pub(super) async fn append_all(&self, events: Vec<Event>) -> anyhow::Result<()> {
+        let requests = events.chunks(2 * BURST.2).map(|it| Ok(it.to_vec()));
+        let send = |events| append(self.client.clone(), events);
+        futures::stream::iter(requests).try_for_each_concurrent(BURST.0, send).await
+    }
+
+    /// Adds a device in one second, and moves it to another home in the next. It ends only with an error.
+    async fn move_devices(
+        &self,
+    ) -> anyhow::Result<impl Future<Output = anyhow::Result<()>> + use<>> {
+        let mut flight = self.cluster.analyst().await?;
+        let homes: Vec<_> = self.traffic.homes().step_by(7).map(|it| format!("w{it}")).collect();
+        Ok(async move {
+            let (mut ticks, name) = (tokio::time::interval(MOVE_EVERY), replica::clock::now_us());
+            for (number, home) in homes.iter().cycle().enumerate() {
+                ticks.tick().await;
+                let row = device_row(&format!("spare-{name}-{}", number / 2), home, "smoke");
+                flight.ingest_rows("device", &[row]).await?;
+            }
+            Ok(())
+        })
     }
 
     pub(super) async fn subscribe(
@@ -97,8 +119,14 @@ impl District {
     /// Waits until the scorer is quiet and the warehouse has caught up.
     pub(super) async fn settle(&self) -> anyhow::Result<()> {
         let (mut scores, begun) = (self.subscribe("", false).await?, Instant::now());
-        while let Ok(score) = timeout(QUIET, scores.next()).await {
-            score?;
+        loop {
+            let (until, mut count) = (tokio::time::Instant::now() + QUIET, 0);
+            while let Ok(score) = tokio::time::timeout_at(until, scores.next()).await {
+                count += score.map(|_| 1)?;
+            }
+            if count < QUIET_SCORES {
+                break;
+            }
         }
         self.until_recorded().await?;
         eprintln!("stream: idle after {:.0?}, {} MB", begun.elapsed(), self.memory_mb());
@@ -135,7 +163,7 @@ impl District {
         open_loop(load.period(), &self.cluster.pids, prepare).await
     }
 
-    /// Times the appends and, where models are live, the probes' scores.
+    /// Times the appends and, where models are live, the probes' scores. Devices are moved meanwhile.
     pub(super) async fn run(&mut self, load: Load) -> anyhow::Result<Run> {
         let (stopwatches, mut reading) = (Arc::new(<[Stopwatch; 2]>::default()), JoinSet::new());
         if self.has_models {
@@ -149,11 +177,14 @@ impl District {
                         stored.stop(&score.entity);
                     }
                 }
+                anyhow::bail!("the subscription has ended")
             });
         }
+        reading.spawn(self.move_devices().await?);
         let (started, until) =
             (if self.has_models { &stopwatches[..] } else { &[] }, Instant::now() + RUN);
         let mut run = self.steady(load, started, |due| due >= until).await?;
+        reading.try_join_next().transpose()?.transpose()?;
         run.provisional = latency(&stopwatches[0].finish().await?);
         run.stored = latency(&stopwatches[1].finish().await?);
         eprintln!("stream: {load:?}: {run:.2?}");
@@ -209,6 +240,12 @@ impl District {
     pub(super) fn memory_mb(&self) -> u64 {
         self.cluster.pids.iter().copied().filter_map(resident_mb).sum()
     }
+}
+
+fn device_row(device: &str, dwelling: &str, kind: &str) -> Vec<Cell> {
+    let mut row = [device, dwelling, kind].map(Cell::text).to_vec();
+    row.resize(schema::civil::table("device").map_or(0, |it| it.columns.len()), Cell::Null);
+    row
 }
 
 pub(super) async fn append(client: Client, events: Vec<Event>) -> anyhow::Result<()> {

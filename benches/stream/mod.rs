@@ -1,11 +1,16 @@
 //! Scores on the stream: from an event to a subscriber, beside the append alone and beside a pipeline of NATS,
 //! Redis and ONNX Runtime; and what live models cost.
 //!
-//! `make bench-stream`. `HEARTH_PEOPLE` is how many residents, and `ARGS` may name some of [`PARTS`].
+//! `make bench-stream`. `HEARTH_PEOPLE` is how many older people, and `ARGS` may name some of [`PARTS`]. The prepared
+//! district is kept beside the program, or in `HEARTH_KEEP`. If `HEARTH_OLDER` names an earlier program, that is
+//! measured first, on a district of its own.
 
 mod district;
+mod headline;
 mod kills;
+mod office;
 mod pipeline;
+mod prepared;
 mod run;
 mod traffic;
 mod watches;
@@ -13,75 +18,105 @@ mod watches;
 use crate::support::etcd::Etcd;
 use crate::support::latency::middle;
 use crate::support::load::System as _;
-use crate::support::nats::Flush;
-use crate::support::{nats, onnx, servers};
 use district::{ACTIVATED, District};
 use run::{Load, RUN, RUNS, Run, open_loop};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
-const PARTS: [&str; 5] = ["latency", "singles", "bursts", "variants", "kills"];
+/// The first four run on the prepared district, and the others on new ones of a tenth of its size.
+const PARTS: [&str; 7] = ["latency", "office", "rate", "kills", "singles", "bursts", "variants"];
 const LOW: Load = Load { events_per_second: 5_000, events_per_request: 100 };
 const HIGH: Load = Load { events_per_second: 20_000, ..LOW };
-/// Large registers that no model reads. Loading them would double the benchmark's time.
-const UNREAD_TABLES: [&str; 5] = ["relation", "tag", "payment_leg", "meal", "visit"];
 
 #[tokio::main(flavor = "current_thread")]
 pub(crate) async fn main() -> anyhow::Result<()> {
     let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(416_000);
     let named: Vec<_> = std::env::args().skip(1).filter(|it| it != "--bench").collect();
     anyhow::ensure!(named.iter().all(|it| PARTS.contains(&it.as_str())), "the parts are {PARTS:?}");
-    let [latency, singles, bursts, variants, kills] =
+    let [on_prepared @ .., singles, bursts, variants] =
         PARTS.map(|part| named.is_empty() || named.iter().any(|it| it == part));
     // Beside the program, so that the logs lie on the disk that is measured.
-    let temporary =
-        tempfile::tempdir_in(std::env::current_exe()?.parent().unwrap_or(Path::new(".")))?;
-    let folder = temporary.path();
-    if latency || singles || bursts {
-        let files = simulate(folder, people)?;
-        let mut live = District::load(&folder.join("live"), &[], &files).await?;
-        let (scored, took) = live.activate(LOW).await?;
-        anyhow::ensure!(scored > 0, "{ACTIVATED} scored nobody after its activation");
-        let mut bare = District::load(&folder.join("bare"), &["--bare"], &files).await?;
-        if latency {
-            compare_latency(folder, &mut live, &mut bare).await?;
+    let program = launcher::program();
+    let beside = program.parent().unwrap_or(Path::new("."));
+    let temporary = tempfile::tempdir_in(beside)?;
+    let (folder, kept) = (temporary.path(), benches::asked_path("HEARTH_KEEP"));
+    let programs =
+        [("older", benches::asked_path("HEARTH_OLDER")), ("current", Some(program.clone()))];
+    for (name, program) in programs {
+        if let Some(program) = program.filter(|_| on_prepared.contains(&true)) {
+            eprintln!("stream: measuring {}", program.display());
+            let kept = kept.as_deref().unwrap_or(beside).join(format!("stream-{name}-{people}"));
+            let district = Box::pin(prepared::open(program, &kept, people)).await?;
+            Box::pin(measure_prepared(folder, district, on_prepared)).await?;
         }
-        if singles {
-            compare_singles(folder, &mut live, &mut bare).await?;
-        }
-        if bursts {
-            compare_bursts(&mut live, &mut bare).await?;
-        }
-        let rate = LOW.events_per_second;
-        println!(
-            "After its activation at {rate} events/s, `{ACTIVATED}` had scored {scored} residents within {took:.1?}.\n"
-        );
     }
-    if variants {
-        Box::pin(compare_variants(folder, &simulate(folder, people / 10)?)).await?;
+    if singles || bursts || variants {
+        let files = simulate(folder, people / 10, &["--monitored", "0.5"])?;
+        if singles || bursts {
+            Box::pin(compare_with_bare(folder, &files, [singles, bursts])).await?;
+        }
+        if variants {
+            Box::pin(compare_variants(folder, &files)).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn measure_prepared(
+    folder: &Path,
+    mut district: District,
+    [latency, office, rate, kills]: [bool; 4],
+) -> anyhow::Result<()> {
+    println!("{}\n", prepared::describe(&district)?);
+    if latency {
+        headline::compare_latency(folder, &mut district).await?;
+    }
+    if office {
+        headline::compare_office(folder, &mut district).await?;
+    }
+    if rate {
+        headline::compare_rates(folder, &mut district).await?;
     }
     if kills {
-        let files = simulate(folder, people)?;
-        let mut district = District::load(&folder.join("kills"), &["--supervise"], &files).await?;
-        district.activate(LOW).await?;
         Box::pin(kills::measure(&mut district, LOW)).await?;
     }
     Ok(())
 }
 
-/// Writes a district's registers and gives their folder.
-fn simulate(folder: &Path, people: u32) -> anyhow::Result<String> {
-    let files = format!("{}/district-{people}", folder.display());
-    if Path::new(&files).exists() {
-        return Ok(files);
+async fn compare_with_bare(
+    folder: &Path,
+    files: &str,
+    [singles, bursts]: [bool; 2],
+) -> anyhow::Result<()> {
+    let mut live = District::load(&folder.join("live"), &[], files).await?;
+    let (scored, took) = live.activate(LOW).await?;
+    anyhow::ensure!(scored > 0, "{ACTIVATED} scored nobody after its activation");
+    let mut bare = District::load(&folder.join("bare"), &["--bare"], files).await?;
+    if singles {
+        compare_singles(folder, &mut live, &mut bare).await?;
     }
+    if bursts {
+        compare_bursts(&mut live, &mut bare).await?;
+    }
+    let rate = LOW.events_per_second;
+    println!(
+        "After its activation at {rate} events/s, `{ACTIVATED}` had scored {scored} residents within {took:.1?}.\n"
+    );
+    Ok(())
+}
+
+/// Writes a district's current registers and gives their folder.
+fn simulate(folder: &Path, people: u32, flags: &[&str]) -> anyhow::Result<String> {
+    let files = format!("{}/district-{people}", folder.display());
     let mut command = Command::new(launcher::program());
-    command.args(["simulate", "--days", "0", "--monitored", "0.5", "--out", &files]);
+    command.args(["simulate", "--days", "0", "--out", &files]).args(flags);
     let status = command.args(["--people", &people.to_string()]).stdout(Stdio::null()).status()?;
     anyhow::ensure!(status.success(), "hearth simulate ended with {status}");
-    for table in UNREAD_TABLES {
-        std::fs::remove_file(format!("{files}/tables/{table}.parquet"))?;
+    // Its past is a sample of homes for the tutorials.
+    let past = Path::new(&files).join("past");
+    if past.exists() {
+        std::fs::remove_dir_all(past)?;
     }
     Ok(files)
 }
@@ -95,54 +130,6 @@ async fn in_turns(
     for (district, runs) in districts.into_iter().zip(runs) {
         runs.push(district.run(load).await?);
         district.until_recorded().await?;
-    }
-    Ok(())
-}
-
-async fn compare_latency(
-    folder: &Path,
-    live: &mut District,
-    bare: &mut District,
-) -> anyhow::Result<()> {
-    let (version, flushes) =
-        (servers::version(nats::PROGRAM)?, [Flush::strictest(folder)?, Flush::Later]);
-    let (loads, traffic) = ([LOW, HIGH], bare.traffic.clone());
-    let count = loads.len() * flushes.len() * RUNS;
-    let mut runners =
-        onnx::runners(Path::new(pipeline::MODEL), &onnx::library()?, count)?.into_iter();
-    for load in loads {
-        let mut runs: [Vec<Run>; 4] = Default::default();
-        for _ in 0..RUNS {
-            in_turns(load, [live, bare], &mut runs).await?;
-            for ((flush, runs), runner) in flushes.into_iter().zip(&mut runs[2..]).zip(&mut runners)
-            {
-                runs.push(pipeline::measure(folder, (flush, load), runner, traffic.clone()).await?);
-            }
-        }
-        let [with, without, flushed, unflushed] = runs.map(|runs| Run::median(&runs));
-        let [flushed_name, unflushed_name] =
-            flushes.map(|it| format!("the pipeline; {}", it.words(&version)));
-        let rate = load.events_per_second;
-        println!(
-            "| {rate} events/s | p50, ms | p99, ms | by the append without models | by the flushed pipeline |\n|---|--:|--:|--:|--:|"
-        );
-        for (name, [p50, p99]) in [
-            ("**event to subscriber, stored**", with.stored),
-            ("**event to subscriber, provisional**", with.provisional),
-            ("the append in the same run", with.append),
-            ("the append without models", without.append),
-            (&flushed_name, flushed.stored),
-            (&unflushed_name, unflushed.stored),
-        ] {
-            let [floor, peer] = [without.append, flushed.stored]
-                .map(|it| format!("{:.2}; {:.2}", p50 / it[0], p99 / it[1]));
-            println!("| {name} | {p50:.1} | {p99:.1} | {floor} | {peer} |");
-        }
-        let (with, without) = (with.cores, without.cores);
-        println!(
-            "\nThe nodes use {with:.2} cores with models and {without:.2} without: {:.2} times as much.\n",
-            with / without
-        );
     }
     Ok(())
 }

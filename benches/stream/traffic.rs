@@ -18,6 +18,14 @@ const PROBED_EVERY: usize = 10;
 const WATCHES: usize = 200;
 const SAMPLES: i64 = 25;
 const SECOND_US: i64 = 1_000_000;
+/// The sensors of a home: the suffix of the device, the kind of its readings, and an ordinary value.
+pub(super) const SENSORS: [(&str, &str, f64); 5] = [
+    ("resp", "respiration", 16.0),
+    ("motion", "motion", 1.0),
+    ("gateway", "heartbeat", 1.0),
+    ("gas", "gas", 0.0),
+    ("door", "door", 1.0),
+];
 
 /// The same seeded events for every system.
 #[derive(Clone)]
@@ -36,7 +44,8 @@ impl Traffic {
         let mut quiet: Vec<String> = dwellings.iter().map(|key| key[1..].to_owned()).collect();
         let probed = quiet.split_off(quiet.len() - quiet.len() / PROBED_EVERY);
         let watches = quiet.iter().take(WATCHES).map(|home| format!("d{home}-watch")).collect();
-        Self { quiet, probed, watches, rng: rng(40), sent: 0, probes: 0 }
+        // A district that is kept knows the ids of earlier runs.
+        Self { quiet, probed, watches, rng: rng(40), sent: now_us() as u64, probes: 0 }
     }
 
     pub(super) fn watches(&self) -> &[String] {
@@ -57,20 +66,21 @@ impl Traffic {
         }
     }
 
-    pub(super) fn one_of_each_device(&mut self) -> Vec<Event> {
-        let mut events = Vec::new();
-        for home in self.quiet.clone() {
-            for (device, kind, value) in [
-                ("resp", "respiration", 16.0),
-                ("motion", "motion", 1.0),
-                ("gateway", "heartbeat", 1.0),
-                ("gas", "gas", 0.0),
-                ("door", "door", 1.0),
-            ] {
-                events.push(self.event(format!("d{home}-{device}"), kind, value));
-            }
-        }
-        events
+    pub(super) fn homes(&self) -> impl Iterator<Item = &String> {
+        self.quiet.iter().chain(&self.probed)
+    }
+
+    /// One ordinary reading of a sensor in every home, except those that `is_skipped`.
+    pub(super) fn round(
+        &mut self,
+        (device, kind, value): (&str, &str, f64),
+        event_time_us: i64,
+        mut is_skipped: impl FnMut() -> bool,
+    ) -> Vec<Event> {
+        let homes = self.homes().filter(|_| !is_skipped());
+        let devices: Vec<_> = homes.map(|home| format!("d{home}-{device}")).collect();
+        let event = |device| Event { event_time_us, ..self.event(device, kind, value) };
+        devices.into_iter().map(event).collect()
     }
 
     /// Ordinary readings of homes drawn at random.

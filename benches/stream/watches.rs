@@ -18,10 +18,8 @@ const WATCHES_PER_REQUEST: usize = 100;
 const WARM_UP: Duration = Duration::from_secs(32);
 const SECOND_US: i64 = 1_000_000;
 
-#[expect(clippy::disallowed_methods, reason = "where the real data is")]
 pub(super) fn recording() -> Option<PathBuf> {
-    let data = std::env::var_os("HEARTH_DATA")?;
-    Some(Path::new(&data).join(RECORDING)).filter(|file| file.exists())
+    Some(benches::asked_path("HEARTH_DATA")?.join(RECORDING)).filter(|file| file.exists())
 }
 
 /// `[time, axis]` in m/s².
@@ -57,6 +55,7 @@ pub(super) async fn measure(
 ) -> anyhow::Result<(Run, f64)> {
     let (samples, watches) = (read_samples(file)?, district.traffic.more_watches(count));
     district.register(&watches).await?;
+    district.report_once().await?;
     let seconds: Vec<&[f32]> = samples.chunks_exact(3 * RATE_HZ).collect();
     let begun_us = replica::clock::now_us() - SECOND_US;
     let mut packets = (0..).map(|number: usize| Event {

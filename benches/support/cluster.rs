@@ -21,6 +21,7 @@ const LOGIN: &str = "login.toml";
 #[derive(Debug)]
 pub(crate) struct Cluster {
     child: Child,
+    program: PathBuf,
     /// The leader's addresses.
     pub(crate) grpc: String,
     flight: String,
@@ -43,7 +44,17 @@ impl Cluster {
 
     /// The same with its data just there, and with more flags for `hearth dev`.
     pub(crate) fn start_as(nodes: usize, data: &Path, flags: &[&str]) -> anyhow::Result<Self> {
-        let mut child = Command::new(launcher::program())
+        Self::start_program(launcher::program(), nodes, data, flags)
+    }
+
+    /// The same of another build, such as a released one.
+    pub(crate) fn start_program(
+        program: PathBuf,
+        nodes: usize,
+        data: &Path,
+        flags: &[&str],
+    ) -> anyhow::Result<Self> {
+        let mut child = Command::new(&program)
             .args(["dev", "--nodes", &nodes.to_string(), "--dir"])
             .arg(data)
             .args(flags)
@@ -56,6 +67,7 @@ impl Cluster {
         BufReader::new(said).read_line(&mut line)?;
         let mut cluster = Self {
             child,
+            program,
             grpc: String::new(),
             flight: String::new(),
             addresses: Vec::new(),
@@ -86,8 +98,9 @@ impl Cluster {
     /// A service's login: it does not wait for the audit log entry, as the owner does.
     pub(crate) fn service_login(&self) -> anyhow::Result<Login> {
         self.run(&["account", "set", "scorer", "--program", "--role", "service"])?;
+        let label = format!("bench-{}", std::process::id());
         let token = self.run(&[
-            "account", "token", "scorer", "--label", "bench", "--right", "score", "--right", "look",
+            "account", "token", "scorer", "--label", &label, "--right", "score", "--right", "look",
         ])?;
         let owner = self.owner.clone().context("the cluster has no owner")?;
         Ok(Kept { token: token.trim().to_owned(), ..owner }.login()?)
@@ -113,12 +126,27 @@ impl Cluster {
 
     /// Runs the program's own command line against the leader; gives what it prints.
     pub(crate) fn run(&self, arguments: &[&str]) -> anyhow::Result<String> {
-        let login = self.owner.iter().map(|_| ("HEARTH_LOGIN", self.data.join(LOGIN)));
-        let mut command = Command::new(launcher::program());
-        let output = command.args(arguments).env("HEARTH_ADDR", &self.grpc).envs(login).output()?;
-        let said = String::from_utf8_lossy(&output.stderr);
-        anyhow::ensure!(output.status.success(), "hearth {}: {said}", arguments.join(" "));
-        Ok(String::from_utf8(output.stdout)?)
+        self.command_line()(arguments)
+    }
+
+    /// [`Self::run`] for another thread.
+    pub(crate) fn command_line(&self) -> impl Fn(&[&str]) -> anyhow::Result<String> + use<> {
+        let login = self.owner.as_ref().map(|_| ("HEARTH_LOGIN", self.data.join(LOGIN)));
+        let (program, address) = (self.program.clone(), self.grpc.clone());
+        move |arguments| {
+            let mut command = Command::new(&program);
+            command.args(arguments).env("HEARTH_ADDR", &address).envs(login.clone());
+            let output = command.output()?;
+            let said = String::from_utf8_lossy(&output.stderr);
+            anyhow::ensure!(output.status.success(), "hearth {}: {said}", arguments.join(" "));
+            Ok(String::from_utf8(output.stdout)?)
+        }
+    }
+
+    /// The first column of a query's result.
+    pub(crate) fn column(&self, sql: &str) -> anyhow::Result<Vec<String>> {
+        let printed = self.run(&["sql", "--format", "raw-csv", sql])?;
+        Ok(printed.lines().skip(1).map(str::to_owned).collect())
     }
 
     /// Registers, and events that end at `now_us`.

@@ -7,3 +7,8 @@ use anyhow::Context as _;
 pub fn asked(name: &str) -> anyhow::Result<Option<u32>> {
     std::env::var(name).ok().map(|text| text.parse().with_context(|| name.to_owned())).transpose()
 }
+
+/// The path in a variable, if it is set.
+pub fn asked_path(name: &str) -> Option<std::path::PathBuf> {
+    std::env::var_os(name).map(Into::into)
+}

@@ -4,7 +4,7 @@
 
 mod environment;
 
-pub use environment::asked;
+pub use environment::{asked, asked_path};
 
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
