@@ -31,10 +31,11 @@ pub(crate) fn recorded_of(
         return Recorded { value: Some(event.value), has_samples: true };
     };
     let is_alarm = state.monitor.conditions.plan().is_alarm(kind, event.value);
-    if is_alarm {
+    let in_full = is_alarm || !is_live || event.has(marks::BACKLOG);
+    // The summary remembers one unbroken run of unrecorded packets, which this one would end.
+    if in_full {
         keep_around_now(state, at, event.device_id);
     }
-    let in_full = is_alarm || !is_live || event.has(marks::BACKLOG);
     state.features.samples_mut().summarize(slot, (at_us, event.value), in_full)
 }
 

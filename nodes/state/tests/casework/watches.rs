@@ -85,6 +85,17 @@ fn the_samples_around_a_suspected_impact_are_recorded_once() {
 }
 
 #[test]
+fn history_between_live_packets_loses_no_sample_before_a_suspicion() {
+    let mut street = known_watch(street());
+    wear(&mut street, 20, 9.8, None);
+    wear(&mut street, 1, 9.8, Some("replay"));
+    wear(&mut street, 5, 9.8, None);
+    score(&mut street, "suspected");
+    let numbers = street.written("sample_packet", "seq");
+    assert_eq!(numbers, (600..626).map(|it| it.to_string()).collect::<Vec<_>>());
+}
+
+#[test]
 fn history_and_upgraded_sites_keep_every_packet() {
     let mut street = known_watch(street());
     wear(&mut street, 5, 9.8, Some("replay"));
