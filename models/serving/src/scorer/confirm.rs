@@ -18,6 +18,8 @@ use std::num::NonZeroI64;
 const HISTORY_APART_US: i64 = 10 * MINUTE_US;
 /// A device that breaks off more recordings at once gets its case from the first ones.
 const SUSPICIONS_MAX: usize = 8;
+/// A wearer who presses the button a few times does not make so many equal gaps.
+const PERIODIC_GAPS_MIN: usize = 3;
 
 /// A recording that ends in a suspected window.
 #[derive(Clone, Copy, Debug)]
@@ -165,7 +167,8 @@ impl Confirmation {
         let delivery = stream.delivery(end_us)?;
         // A gateway may give a cancel the right time while the watch's own clock is wrong.
         let off_us = end_us - delivery.received_us;
-        let cancels = stream.cancels().iter().map(|&cancel| {
+        let cancels = if is_periodic(stream.cancels()) { &[] } else { stream.cancels() };
+        let cancels = cancels.iter().map(|&cancel| {
             let is_right = (cancel.received_us - MINUTE_US..cancel.received_us + MINUTE_US)
                 .contains(&cancel.at_us);
             let shift_us = if is_right && off_us.abs() > CLOCK_AHEAD_US { off_us } else { 0 };
@@ -283,6 +286,15 @@ fn timing(
     } else {
         Timing::Live
     }
+}
+
+/// Whether most of a device's `fall` events of value 0 are evenly spaced. It then sends them as a status.
+fn is_periodic(cancels: &[Cancel]) -> bool {
+    let mut gaps_us: Vec<i64> = cancels.windows(2).map(|it| it[1].at_us - it[0].at_us).collect();
+    gaps_us.sort_unstable();
+    let Some(&median_us) = gaps_us.get(gaps_us.len() / 2) else { return false };
+    let even = gaps_us.iter().filter(|gap_us| (*gap_us - median_us).abs() < median_us / 5).count();
+    even >= PERIODIC_GAPS_MIN && 2 * even > gaps_us.len()
 }
 
 impl Window {

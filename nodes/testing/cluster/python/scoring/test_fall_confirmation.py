@@ -96,6 +96,7 @@ def test_walking_on_a_cancel_and_history_open_no_case_and_faults_hide_no_fall(si
         "lost": whole[:14] + whole[15:22] + whole[30:],
         "jitter": [it | {"event_time_us": it["event_time_us"] + int(rng.normal(0, 30_000))} for it in whole[::-1]],
         "falls-again": [*packets(np.vstack([fall[:300], fall[140:]]), start), cancel(start + 15 * SECOND)],
+        "status": [*(cancel(start + second * SECOND) for second in range(-40, 30, 10)), *whole],
         "behind": packets(fall, start - 8 * HOUR),
         "ahead": packets(fall, start + 8 * HOUR),
     }
