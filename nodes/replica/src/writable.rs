@@ -35,6 +35,15 @@ impl Writable {
             return Self::Nothing("no leader is known".to_owned());
         };
         let member = |id: u64| status.members.iter().find(|member| member.id == id);
+        if status.idle > STALLED_AFTER
+            && !status.members.is_empty()
+            && member(status.node_id).is_none()
+        {
+            return Self::Nothing(format!(
+                "node {} is not a member of the cluster, and its data is stale: stop it, or let it join again",
+                status.node_id
+            ));
+        }
         let disks = [member(leader).and_then(|leader| leader.disk), status.majority_disk];
         // A follower that installs a snapshot applies nothing, and still forwards writes.
         let catches_up = leader != status.node_id

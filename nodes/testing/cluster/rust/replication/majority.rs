@@ -132,6 +132,19 @@ async fn a_node_without_a_majority_says_so_everywhere() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_removed_node_that_keeps_running_is_not_ready() {
+    let cluster = Cluster::shaped(Shape::default()).await;
+    let removed = &cluster.nodes[2];
+    for step in ["demote", "remove"] {
+        let done = hearth(&["cluster", step, &removed.id.to_string()], &cluster.addresses()).await;
+        assert!(done.status.success(), "{done:?}");
+    }
+    let is_refused = async || (removed.get("/readyz").await.0 == 503).then_some(());
+    within(BACK_WITHIN, "it is not ready", is_refused).await;
+    assert_eq!(cluster.nodes[0].get("/readyz").await.0, 200);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_node_by_itself_is_its_own_majority() {
     let cluster = Cluster::shaped(Shape { nodes: 1, ..Shape::default() }).await;
     let begun = Instant::now();
