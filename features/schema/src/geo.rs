@@ -165,6 +165,9 @@ pub fn outline(text: &str, datum: Datum) -> Result<String, GeoError> {
     Ok(format!(r#"{{"type":"MultiPolygon","coordinates":{}}}"#, json!(polygons)))
 }
 
+/// The tables that [`check_row`] looks at.
+pub(crate) const CHECKED_TABLES: [&str; 2] = ["region_outline", "region_successor"];
+
 /// Refuses an outline or a successor that cannot be stored.
 pub(crate) fn check_row(table: &str, row: &[Cell]) -> Result<(), GeoError> {
     match (table, row) {

@@ -353,11 +353,13 @@ impl StateMachine for Machine {
     }
 }
 
-/// One thread for each task: there are as many as registers, and most are short.
+/// One thread for each processor takes the tasks in their order.
 fn run_in_threads(tasks: Vec<registers::Task<'_>>, own: &mut dyn FnMut()) {
+    let tasks = Mutex::new(tasks.into_iter());
+    let next = || tasks.lock().next();
     std::thread::scope(|scope| {
-        for task in tasks {
-            scope.spawn(task);
+        for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
+            scope.spawn(|| std::iter::from_fn(next).for_each(|task| task()));
         }
         own();
     });

@@ -106,6 +106,28 @@ impl<'a> Cells<'a> {
         Self { bytes, at: 0, left: words.columns() as u64, words: Some(words) }
     }
 
+    /// Whether an encoded cell is whole and fits a column of this type.
+    #[inline]
+    pub(crate) fn is_of_type(cell: &[u8], kind: ColumnType) -> bool {
+        match (Cells { bytes: cell, at: 0, left: 1, words: None }.read(), kind) {
+            (Some(CellRef::List(_)), _) => {
+                postcard::from_bytes(cell).is_ok_and(|list: Cell| list.fits(kind))
+            }
+            (Some(CellRef::Null), _)
+            | (Some(CellRef::Bool(_)), ColumnType::Bool)
+            | (Some(CellRef::Int(_)), ColumnType::Int)
+            | (Some(CellRef::Real(_)), ColumnType::Real)
+            | (Some(CellRef::Text(_)), ColumnType::Text)
+            | (Some(CellRef::Time(_)), ColumnType::Time)
+            | (Some(CellRef::Date(_)), ColumnType::Date) => true,
+            _ => false,
+        }
+    }
+
+    pub(crate) fn remaining(&self) -> usize {
+        self.left as usize
+    }
+
     /// Where the next cell begins.
     pub(crate) fn at(&self) -> usize {
         self.at

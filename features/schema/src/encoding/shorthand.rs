@@ -8,7 +8,7 @@
 use crate::collections::interner::{Finder, Keys};
 use crate::collections::key::Key;
 use crate::encoding::cell_ref::Cells;
-use crate::table::{Cell, ColumnType, ROW_VERSION, Table};
+use crate::table::{Cell, ColumnType, ROW_VERSION, RowError, Table, decode_row};
 use crate::varint;
 
 /// A real number of few decimals: its digits, and how many of them stand behind the point.
@@ -27,6 +27,7 @@ const WORD_BYTES_MAX: usize = 64;
 const DECIMALS_BITS: u32 = 3;
 const DECIMALS_MAX: i32 = 6;
 const SECOND_US: i64 = 1_000_000;
+const NULL: &[u8] = &[0];
 
 /// What the numbers stand for, by column. Copies share nearly all of it.
 #[derive(Clone, Debug)]
@@ -131,20 +132,61 @@ impl Shorthand {
         for ((cell, column), keys) in row.iter().zip(columns).zip(&mut words.columns) {
             scratch.clear();
             cell.put(scratch);
-            if let Some(number) = column.number(scratch, keys) {
-                varint::put_u64(out, number);
-                continue;
-            }
-            // Keys are compared as they are.
-            let is_key = !matches!(column.form, Form::Any { is_key: false });
-            match short(cell).filter(|_| !is_key) {
-                Some((code, number)) => {
-                    varint::put_u64(out, code);
-                    varint::put_u64(out, number);
-                }
-                None => out.extend_from_slice(scratch),
+            if !column.put_known(scratch, keys, out) {
+                column.put_new(scratch, keys, out);
             }
         }
+    }
+
+    /// Checks and appends a [trimmed](Table::trimmed) and encoded row with this [key](Table::key_of), and returns
+    /// the bytes that follow it. A cell that the vocabulary has is not decoded, because it was checked before.
+    pub fn put_encoded<'a>(
+        &mut self,
+        table: &Table,
+        (key, row): (&[u8], &'a [u8]),
+        words: &mut Vocabulary,
+        out: &mut Vec<u8>,
+    ) -> Result<&'a [u8], RowError> {
+        let mut cells = Cells::of(row);
+        let (width, start) = (cells.remaining(), cells.at());
+        let padding = table.columns.len().saturating_sub(width);
+        if width != table.columns.len() && width != table.original_width() {
+            return Err(RowError::Width {
+                table: table.name,
+                want: table.columns.len(),
+                got: width,
+            });
+        }
+        let columns = self.columns.iter_mut().zip(&mut words.columns).zip(table.columns);
+        for (at, ((column, keys), declared)) in columns.take(width).enumerate() {
+            let from = cells.at();
+            cells.pass().ok_or(RowError::Damaged)?;
+            let cell = &row[from..cells.at()];
+            if cell == NULL && at >= table.key {
+                out.extend_from_slice(NULL);
+            } else if !column.put_known(cell, keys, out) {
+                if cell == NULL || !Cells::is_of_type(cell, declared.kind) {
+                    let (table, column, want) = (table.name, declared.name, declared.kind);
+                    return Err(RowError::Type { table, column, want });
+                }
+                column.put_new(cell, keys, out);
+            }
+            let is_key = || match key.split_first() {
+                _ if has_plain_key(table) => Cells::of(row).next_text() == Some(key),
+                Some((count, rest)) => {
+                    usize::from(*count) == table.key && *rest == row[start..cells.at()]
+                }
+                None => false,
+            };
+            if at + 1 == table.key && !is_key() {
+                return Err(RowError::Damaged);
+            }
+        }
+        out.resize(out.len() + padding, NULL[0]);
+        if crate::geo::CHECKED_TABLES.contains(&table.name) {
+            crate::geo::check_row(table.name, &decode_row(row)?)?;
+        }
+        Ok(&row[cells.at()..])
     }
 
     pub fn heap_bytes(&self) -> usize {
@@ -153,34 +195,58 @@ impl Shorthand {
 }
 
 impl Column {
-    /// The number that stands for a cell, where one does.
-    fn number(&mut self, cell: &[u8], keys: &mut Keys) -> Option<u64> {
-        if self.form == Form::Plain || (cell.len() < 2 && self.form != Form::Word) {
-            return None;
+    /// Appends the number of a cell that the vocabulary has, and says whether it has it.
+    #[inline]
+    fn put_known(&mut self, cell: &[u8], keys: &Keys, out: &mut Vec<u8>) -> bool {
+        if !self.may_be_word(cell) {
+            return false;
         }
         let again = Some(self.last).filter(|last| keys.get(*last) == cell);
-        if let Some(known) = again.or_else(|| self.finder.find(keys, Key::of(cell))) {
-            self.last = known;
-            self.hits = self.hits.saturating_add(1);
-            return Some(known as u64 + WORD_MIN);
-        }
+        let Some(known) = again.or_else(|| self.finder.find(keys, Key::of(cell))) else {
+            return false;
+        };
+        self.last = known;
+        self.hits = self.hits.saturating_add(1);
+        varint::put_u64(out, known as u64 + WORD_MIN);
+        true
+    }
+
+    fn may_be_word(&self, cell: &[u8]) -> bool {
+        self.form == Form::Word || (self.form != Form::Plain && cell.len() >= 2)
+    }
+
+    /// Appends a cell that the vocabulary does not have, and adds it there if that is worth it.
+    #[inline]
+    fn put_new(&mut self, cell: &[u8], keys: &mut Keys, out: &mut Vec<u8>) {
         let next = keys.len();
         let allowed = (WORDS_FREE + self.hits / HITS_A_WORD) as usize;
         let is_shorter = cell.len() > 2 || next as u64 + WORD_MIN < 0x80;
         let is_worth_it =
             next < allowed.min(WORDS_MAX) && is_shorter && cell.len() <= WORD_BYTES_MAX;
-        if self.form != Form::Word && !is_worth_it {
-            return None;
+        if self.may_be_word(cell)
+            && (self.form == Form::Word || is_worth_it)
+            && let Some(number) = self.finder.add(keys, cell)
+        {
+            return varint::put_u64(out, number as u64 + WORD_MIN);
         }
-        Some(self.finder.add(keys, cell)? as u64 + WORD_MIN)
+        // Keys are compared as they are.
+        match short(cell).filter(|_| self.form == Form::Any { is_key: false }) {
+            Some((code, number)) => {
+                varint::put_u64(out, code);
+                varint::put_u64(out, number);
+            }
+            None => out.extend_from_slice(cell),
+        }
     }
 }
 
-/// A cell in fewer bytes than postcard's.
-fn short(cell: &Cell) -> Option<(u64, u64)> {
+/// An encoded cell in fewer bytes than postcard's.
+#[inline]
+fn short(cell: &[u8]) -> Option<(u64, u64)> {
     match cell {
-        Cell::Real(real) => decimal(*real).map(|number| (DECIMAL, number)),
-        Cell::Time(at_us) if at_us % SECOND_US == 0 => {
+        [3, real @ ..] => Some((DECIMAL, decimal(f64::from_le_bytes(real.try_into().ok()?))?)),
+        [5, ..] => {
+            let at_us = varint::take_signed(cell, &mut 1).filter(|it| it % SECOND_US == 0)?;
             let seconds = at_us / SECOND_US;
             Some((SECONDS, ((seconds << 1) ^ (seconds >> 63)) as u64))
         }
@@ -284,6 +350,20 @@ mod tests {
                 let mut brief = Vec::new();
                 shorthand.put(row, &mut words, &mut brief);
                 kept.push((row, brief));
+            }
+            let (mut other_words, mut other) = (Vocabulary::new(table), Shorthand::new(table));
+            for row in rows.iter().chain(&rows) {
+                let key = table.check(row).and_then(|()| table.key_of(row));
+                let stored = [encode_row(table.trimmed(row)).unwrap(), vec![7]].concat();
+                let mut put = |key: &[u8]| {
+                    let mut brief = Vec::new();
+                    let rest = other.put_encoded(table, (key, &stored), &mut other_words, &mut brief);
+                    rest.ok().map(|rest| (expanded(&other_words, &brief), rest.to_vec()))
+                };
+                let want = key.is_ok().then(|| (encode_row(row).unwrap(), vec![7]));
+                let key = key.unwrap_or_default();
+                prop_assert_eq!(put(&key), want);
+                prop_assert!(table.key == 0 || put(&[&key[..], b"x"].concat()).is_none());
             }
             for (row, brief) in &kept {
                 let stored = postcard::to_extend(row, vec![ROW_VERSION]).unwrap();

@@ -53,11 +53,10 @@ fn restore(table: &'static Table, stored: Stored<'_>) -> Result<Restored, RowErr
         return Err(RowError::Damaged);
     }
     let (mut shelf, mut shorthand) = (Shelf::new(table), Shorthand::new(table));
-    let (mut page, mut row, mut brief) = (PageBuilder::default(), Vec::new(), Vec::new());
+    let (mut page, mut brief) = (PageBuilder::default(), Vec::new());
     for (key, bytes) in stored {
-        let stamps = decode_stored(table, (key, bytes), &mut row)?;
         brief.clear();
-        shorthand.put(&row, &mut shelf.words, &mut brief);
+        let stamps = shorthand.put_encoded(table, (key, bytes), &mut shelf.words, &mut brief)?;
         brief.extend_from_slice(stamps);
         if let Some(full) = page.push(mark_of(hash_of(key)), &brief) {
             shelf.push_page(full);
@@ -77,10 +76,12 @@ fn restore(table: &'static Table, stored: Stored<'_>) -> Result<Restored, RowErr
 }
 
 fn restore_all(
-    all: Vec<(&str, Stored<'_>)>,
+    mut all: Vec<(&str, Stored<'_>)>,
     run: Runner,
     meanwhile: &mut dyn FnMut(),
 ) -> Result<Rows, String> {
+    // The largest first, so that no thread begins it when the others are done.
+    all.sort_by_key(|(_, stored)| std::cmp::Reverse(stored.len()));
     let mut outcomes: Vec<_> = all.iter().map(|_| None).collect();
     let mut tasks: Vec<Task<'_>> = Vec::new();
     for ((name, stored), outcome) in all.into_iter().zip(&mut outcomes) {

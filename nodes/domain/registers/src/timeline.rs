@@ -6,7 +6,8 @@ use super::shelf::{Put, Shelf};
 use imbl::OrdSet;
 use schema::table::Table;
 use schema::{Cells, Chronicle, Key, RowQuery, hash_of};
-use std::iter::repeat;
+use std::iter::{from_fn, repeat};
+use std::sync::Arc;
 
 const SECOND_US: i64 = 1_000_000;
 
@@ -14,7 +15,44 @@ const SECOND_US: i64 = 1_000_000;
 #[derive(Clone, Debug)]
 pub(super) struct Timeline {
     of: Chronicle,
-    places: OrdSet<Place>,
+    places: Places,
+}
+
+/// An ordered set. What a snapshot had stays a sorted array, which is built several times faster than a tree.
+#[derive(Clone, Debug, Default)]
+struct Places {
+    restored: Arc<Vec<Place>>,
+    /// Those of `restored` that are gone.
+    removed: OrdSet<Place>,
+    /// Those that `restored` does not have.
+    added: OrdSet<Place>,
+}
+
+impl Places {
+    fn insert(&mut self, place: Place) {
+        if self.restored.binary_search(&place).is_ok() {
+            self.removed.remove(&place);
+        } else {
+            self.added.insert(place);
+        }
+    }
+
+    fn remove(&mut self, place: Place) {
+        if self.added.remove(&place).is_none() && self.restored.binary_search(&place).is_ok() {
+            self.removed.insert(place);
+        }
+    }
+
+    /// From `last` down to `first`.
+    fn descending(&self, first: Place, last: Place) -> impl Iterator<Item = Place> {
+        let until_last = &self.restored[..self.restored.partition_point(|it| *it <= last)];
+        let restored = until_last.iter().rev().take_while(move |it| **it >= first);
+        let mut restored = restored.filter(|it| !self.removed.contains(*it)).peekable();
+        let mut added = self.added.range(first..=last).rev().peekable();
+        from_fn(move || {
+            if restored.peek() > added.peek() { restored.next() } else { added.next() }.copied()
+        })
+    }
 }
 
 /// Twelve bytes a row. Whose it is and when it happened to the microsecond, the page says.
@@ -35,7 +73,7 @@ impl Timeline {
     /// Those of a table.
     pub(super) fn all_of(table: &Table) -> Vec<Self> {
         let all = Chronicle::all_of(table).into_iter();
-        all.map(|(_, of)| Self { of, places: OrdSet::new() }).collect()
+        all.map(|(_, of)| Self { of, places: Places::default() }).collect()
     }
 
     pub(super) fn of(&self) -> Chronicle {
@@ -61,19 +99,23 @@ impl Timeline {
         places
     }
 
-    /// Fills an empty timeline. The tree takes sorted places several times faster.
+    /// Fills an empty timeline.
     pub(super) fn build(&mut self, shelf: &Shelf) {
         let rows = shelf.pages().flat_map(|(page, number)| page.all().zip(repeat(number)));
         let mut all: Vec<Place> =
             rows.filter_map(|(row, number)| self.place(shelf, row, number)).collect();
         all.sort_unstable();
-        self.places = all.into_iter().collect();
+        all.dedup();
+        all.shrink_to_fit();
+        self.places.restored = Arc::new(all);
     }
 
     /// Follows a row that was put into its place, or taken from it.
     pub(super) fn follow(&mut self, shelf: &Shelf, put: &Put, row: Option<&[u8]>) {
         if let ([number], None, Some(row)) = (put.pages.as_slice(), put.replaced, row) {
-            self.places.extend(self.place(shelf, Marked { mark: put.mark, row }, *number));
+            if let Some(place) = self.place(shelf, Marked { mark: put.mark, row }, *number) {
+                self.places.insert(place);
+            }
             return;
         }
         let pages = put.pages.iter().filter_map(|number| Some((shelf.page(*number)?, *number)));
@@ -84,9 +126,11 @@ impl Timeline {
         let before = before.map(|(page, number)| self.places_on(shelf, page, *number));
         let before = before.unwrap_or_default();
         for gone in before.iter().filter(|place| now.binary_search(place).is_err()) {
-            self.places.remove(gone);
+            self.places.remove(*gone);
         }
-        self.places.extend(now.into_iter().filter(|place| before.binary_search(place).is_err()));
+        for new in now.into_iter().filter(|place| before.binary_search(place).is_err()) {
+            self.places.insert(new);
+        }
     }
 
     /// An owner's rows in the seconds of a span, the newest second first. A row without a time has 0.
@@ -97,8 +141,8 @@ impl Timeline {
         (from_us, to_us): (i64, i64),
     ) -> impl Iterator<Item = (i64, Cells<'a>)> {
         let edge = |at_us, row| Place { owner: owner.hash() as u32, second: second_of(at_us), row };
-        let places = self.places.range(edge(from_us, 0)..=edge(to_us, u32::MAX)).rev();
-        let pages = places.filter_map(move |place| Some((*place, shelf.page(place.row >> 8)?)));
+        let places = self.places.descending(edge(from_us, 0), edge(to_us, u32::MAX));
+        let pages = places.filter_map(move |place| Some((place, shelf.page(place.row >> 8)?)));
         pages.flat_map(move |(place, page)| {
             page.marked(place.row as u8).filter_map(move |at| {
                 let cells = shelf.cells(page.row(at));
@@ -145,7 +189,8 @@ impl Timeline {
 
     /// Nodes of the tree are two thirds full.
     pub(super) fn heap_bytes(&self) -> usize {
-        self.places.len() * size_of::<Place>() * 3 / 2
+        let Places { restored, removed, added } = &self.places;
+        (restored.len() + (removed.len() + added.len()) * 3 / 2) * size_of::<Place>()
     }
 }
 
@@ -170,8 +215,7 @@ mod tests {
     #[test]
     fn a_timeline_holds_what_the_pages_hold_and_nothing_else() {
         let table = civil::table("meal").unwrap();
-        let mut rows = Rows::default();
-        for step in 0..5_000_i64 {
+        let write = |rows: &mut Rows, step: i64| {
             let mut row = vec![Cell::Null; table.columns.len()];
             row[0] = Cell::text(format!("m{:04}", step * 7_919 % 1_300));
             // Some are nobody's, some have no time, and all change hands.
@@ -179,16 +223,27 @@ mod tests {
             row[2] = Cell::text("x".repeat(step as usize % 50));
             row[3] = if step % 11 == 0 { Cell::Null } else { Cell::Time(step % 400 * SECOND_US) };
             rows.upsert(table, &row).unwrap();
-        }
-        let restored = postcard::from_bytes(&postcard::to_stdvec(&rows.freeze()).unwrap()).unwrap();
-        for rows in [rows, restored] {
+        };
+        let mut rows = Rows::default();
+        (0..5_000).for_each(|step| write(&mut rows, step));
+        let restored: Rows =
+            postcard::from_bytes(&postcard::to_stdvec(&rows.freeze()).unwrap()).unwrap();
+        // Half of the rows change, and some of them change back.
+        let mut changed = restored.clone();
+        (5_000..5_650).chain(3_700..4_000).for_each(|step| write(&mut changed, step));
+        for rows in [rows, restored, changed] {
             let (shelf, timelines) = rows.timelines("meal").unwrap();
             assert_eq!(timelines.len(), 2);
             for timeline in timelines {
                 let places =
                     shelf.pages().flat_map(|(page, at)| timeline.places_on(shelf, page, at));
                 let want: OrdSet<Place> = places.collect();
-                assert!(want.len() > 900 && timeline.places == want);
+                let sorted: Vec<Place> = want.into_iter().rev().collect();
+                assert!(sorted.len() > 900);
+                for part in [&sorted[..], &sorted[300..600]] {
+                    let got = timeline.places.descending(part[part.len() - 1], part[0]);
+                    assert_eq!(got.collect::<Vec<_>>(), part);
+                }
             }
         }
     }
