@@ -22,7 +22,7 @@ pub(super) struct Progress {
     pub is_emergency: AtomicBool,
     pub rows_read: AtomicU64,
     pub rows_scored: AtomicU64,
-    gaps: AtomicU64,
+    pub gaps: AtomicU64,
 }
 
 impl Progress {

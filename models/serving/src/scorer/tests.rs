@@ -16,9 +16,9 @@ use std::time::Duration;
 
 const MODEL: &str = "home_hazard";
 
-/// A follower on which the model is active and loaded.
-async fn open(dir: &Path) -> (Arc<MemoryHost>, Arc<Serving>) {
-    let package = Package::read_dir(Path::new("../zoo").join(MODEL)).unwrap();
+/// A follower on which a shipped model is active and loaded.
+async fn open(dir: &Path, model: &str) -> (Arc<MemoryHost>, Arc<Serving>) {
+    let package = Package::read_dir(Path::new("../zoo").join(model)).unwrap();
     let host = Arc::new(MemoryHost::with_package(package.to_bytes().into()));
     host.apply(|state, at| {
         let view =
@@ -44,10 +44,10 @@ async fn open(dir: &Path) -> (Arc<MemoryHost>, Arc<Serving>) {
             footprint: None,
             at_us: 0,
         };
-        registry.register(MODEL, push, &by).unwrap();
-        registry.report(MODEL, "1", (1, ready), [1].into(), &by).unwrap();
-        registry.approve(MODEL, "1", true, &by).unwrap();
-        registry.activate(MODEL, "1", &gates, &by).unwrap();
+        registry.register(model, push, &by).unwrap();
+        registry.report(model, "1", (1, ready), [1].into(), &by).unwrap();
+        registry.approve(model, "1", true, &by).unwrap();
+        registry.activate(model, "1", &gates, &by).unwrap();
         Vec::new()
     });
     let settings = Settings {
@@ -65,12 +65,12 @@ async fn open(dir: &Path) -> (Arc<MemoryHost>, Arc<Serving>) {
             .unwrap(),
     );
     loaded.ensure_running().unwrap();
-    serving.models.loaded.write().insert((MODEL.to_owned(), "1".to_owned()), loaded);
+    serving.models.loaded.write().insert((model.to_owned(), "1".to_owned()), loaded);
     (host, serving)
 }
 
 async fn start(dir: &Path) -> Arc<MemoryHost> {
-    let (host, serving) = open(dir).await;
+    let (host, serving) = open(dir, MODEL).await;
     tokio::spawn(super::run(serving));
     host
 }
@@ -112,7 +112,7 @@ async fn a_reading_is_scored_and_a_withheld_home_is_not() {
 #[tokio::test]
 async fn a_worker_that_starts_before_the_active_version_is_loaded_catches_up_at_the_next_entry() {
     let dir = tempfile::tempdir().unwrap();
-    let (host, serving) = open(dir.path()).await;
+    let (host, serving) = open(dir.path(), MODEL).await;
     host.leader.send_replace(Some(1));
     let key = |version: &str| (MODEL.to_owned(), version.to_owned());
     let loaded = serving.models.loaded.write().remove(&key("1")).unwrap();

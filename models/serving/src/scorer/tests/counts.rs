@@ -1,9 +1,13 @@
 //! The work for a fixed set of events. Unlike times, these counts do not depend on the machine.
 
 use super::{MODEL, open, read_gas, score};
-use crate::memory_host::MemoryHost;
+use crate::memory_host::{MemoryHost, NOW_US};
 use crate::scorer::worker::Worker;
 use features::Store;
+use schema::calendar::{HOUR_US, MINUTE_US};
+use schema::table::Cell;
+use schema::{At, EntityKind, Kind, civil};
+use scores::Touch;
 use serving_host::Host as _;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
@@ -28,13 +32,38 @@ async fn work(host: &MemoryHost, worker: &mut Worker) -> ([u64; 3], u64) {
     (counts, allocations)
 }
 
+/// Hourly readings of the last days in every home, which the scorer is not notified of.
+fn fill_windows(host: &MemoryHost, days: i64) {
+    host.apply(|state, _| {
+        for (hour, home) in
+            (1..=days * 24).rev().flat_map(|it| (0..HOMES).map(move |home| (it, home)))
+        {
+            for (kind, value) in [("gas", 0.0), ("motion", 1.0), ("heartbeat", 1.0)] {
+                let (kind, at_us) = (kind.parse().unwrap(), NOW_US - hour * HOUR_US);
+                state.features.record(EntityKind::Dwelling, &home.to_string(), kind, at_us, value);
+            }
+        }
+        Vec::new()
+    });
+}
+
 #[tokio::test]
 async fn the_work_for_fixed_events_does_not_grow() {
+    count_work(0).await;
+}
+
+#[tokio::test]
+async fn full_windows_add_no_work() {
+    count_work(28).await;
+}
+
+async fn count_work(days_of_history: i64) {
     let dir = tempfile::tempdir().unwrap();
-    let (host, serving) = open(dir.path()).await;
+    let (host, serving) = open(dir.path(), MODEL).await;
     host.leader.send_replace(Some(1));
     let mut worker = Worker::new(serving, MODEL, host.input_feed());
     work(&host, &mut worker).await;
+    fill_windows(&host, days_of_history);
     for (what, readings, expected, allocations_max) in [
         ("first scores", &[0.0][..], [HOMES, HOMES, 1], 250),
         ("a burst that leaves the rows as they are", &[0.1, 0.3, 0.2], [HOMES, 0, 0], 30),
@@ -58,7 +87,7 @@ async fn the_work_for_fixed_events_does_not_grow() {
 #[tokio::test]
 async fn a_backlog_shows_as_lag_and_gives_way_to_a_waiting_entry() {
     let dir = tempfile::tempdir().unwrap();
-    let (host, serving) = open(dir.path()).await;
+    let (host, serving) = open(dir.path(), MODEL).await;
     host.leader.send_replace(Some(1));
     let mut worker = Worker::new(serving.clone(), MODEL, host.input_feed());
     work(&host, &mut worker).await;
@@ -77,4 +106,40 @@ async fn a_backlog_shows_as_lag_and_gives_way_to_a_waiting_entry() {
     worker.step();
     assert_eq!(lag_a_second_later(), Duration::ZERO);
     assert!(!serving.scorers.has_emergency_work());
+}
+
+/// Ten seconds of a resting watch, received so many minutes after the first.
+fn send_samples(host: &MemoryHost, minute: i64) {
+    host.apply(|state, at| {
+        let (entity, kind) = (EntityKind::Device, Kind::Acceleration);
+        let at_us = NOW_US + (minute - 59) * MINUTE_US;
+        let slot = state.features.slot(entity, "watch").unwrap();
+        let samples = state.features.samples_mut();
+        samples.advance(At { time_us: at_us, ..at });
+        samples.add_acceleration(slot, at_us - 10_000_000, 50_000, &[[0, 0, 9_800_000]; 200]);
+        vec![Touch { entity, slot: slot as u32, kind, at_us, is_live: true }]
+    });
+}
+
+#[tokio::test]
+async fn windows_that_leave_the_buffer_unscored_are_counted() {
+    let dir = tempfile::tempdir().unwrap();
+    let (host, serving) = open(dir.path(), "fall_detect").await;
+    host.leader.send_replace(Some(1));
+    host.apply(|state, _| {
+        let table = civil::table("device").unwrap();
+        let mut row = ["watch", "home", "wear"].map(Cell::text).to_vec();
+        row.resize(table.columns.len(), Cell::Null);
+        state.rows.upsert(table, &row).unwrap();
+        Vec::new()
+    });
+    let mut worker = Worker::new(serving, "fall_detect", host.input_feed());
+    work(&host, &mut worker).await;
+    // The buffer holds five minutes.
+    for (minutes, gaps) in [(0..1, 0), (1..4, 0), (4..20, 1), (20..22, 1)] {
+        minutes.for_each(|minute| send_samples(&host, minute));
+        let ([rows_read, ..], _) = work(&host, &mut worker).await;
+        assert!(rows_read > 0);
+        assert_eq!(worker.progress.gaps.load(SeqCst), gaps);
+    }
 }
