@@ -17,7 +17,7 @@ from pathlib import Path
 PAGE = Path("docs/figures.md")
 # These change a workload, which its method would then not describe.
 SIZE_VARIABLES = {f"HEARTH_{name}"
-                  for name in ("PEOPLE", "HOMES", "WATCHES", "DAYS", "MINUTES", "KILLS", "FAULTS_ONLY")}
+                  for name in ("PEOPLE", "HOMES", "WATCHES", "DAYS", "MINUTES", "KILLS", "FAULTS_ONLY", "OLDER")}
 # Steal time is reported from this share on, if a benchmark has used so many ticks of 10 ms.
 STEAL_SHARE_MIN = 0.05
 TICKS_MIN = 1000

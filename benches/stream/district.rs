@@ -133,6 +133,13 @@ impl District {
         Ok(())
     }
 
+    pub(super) fn snapshot(&self) -> anyhow::Result<()> {
+        for address in &self.cluster.addresses {
+            self.cluster.run(&["cluster", "snapshot", "--addr", address])?;
+        }
+        Ok(())
+    }
+
     /// Durable events a second in each of some bursts.
     pub(super) async fn bursts(&mut self) -> anyhow::Result<Vec<f64>> {
         let ((lanes, calls, events), mut rates) = (BURST, Vec::new());

@@ -16,6 +16,8 @@ const BETWEEN: Duration = Duration::from_secs(3);
 
 /// The district has to be supervised.
 pub(super) async fn measure(district: &mut District, load: Load) -> anyhow::Result<()> {
+    // Otherwise every restart would replay the earlier runs.
+    district.snapshot()?;
     let detectors: Vec<_> = (0..KILLS).filter_map(|_| district.traffic.take_detector()).collect();
     let (mut traffic, is_over) = (district.traffic.clone(), Cell::new(false));
     let steady = open_loop(load.period(), &[], |_| {

@@ -42,8 +42,8 @@ pub(super) async fn open(program: PathBuf, folder: &Path, people: u32) -> anyhow
     let until_us = send_history(&mut district, from_us).await?;
     district.report_once().await?;
     // Otherwise the next start would replay the whole history.
-    for address in &district.cluster.addresses {
-        district.cluster.run(&["cluster", "snapshot", "--addr", address])?;
+    if kept_until_us.is_none() {
+        district.snapshot()?;
     }
     std::fs::write(marker, until_us.to_string())?;
     district.settle().await?;

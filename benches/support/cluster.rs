@@ -58,7 +58,7 @@ impl Cluster {
             .args(["dev", "--nodes", &nodes.to_string(), "--dir"])
             .arg(data)
             .args(flags)
-            .args(["--base-port", &launcher::reserve_ports().start.to_string()])
+            .args(["--base-port", &base_port(data)?.to_string()])
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()?;
@@ -182,4 +182,12 @@ impl Drop for Cluster {
         }
         let _ = self.child.wait();
     }
+}
+
+/// A cluster that is started again needs the ports of its first start.
+fn base_port(data: &Path) -> anyhow::Result<u16> {
+    let Ok(text) = std::fs::read_to_string(data.join("node1/node.toml")) else {
+        return Ok(launcher::reserve_ports().start);
+    };
+    Ok(toml::from_str::<config::Config>(&text)?.listen.grpc.port())
 }

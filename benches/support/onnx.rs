@@ -1,10 +1,12 @@
 //! ONNX Runtime as the hand-made rivals call it.
 
 use anyhow::Context as _;
+use ort::environment::Environment;
 use ort::ep;
 use ort::session::builder::GraphOptimizationLevel;
 use ort::session::{OutputSelector, RunOptions, Session};
 use ort::value::TensorRef;
+use parking_lot::Mutex;
 use std::path::{Path, PathBuf};
 
 pub(crate) type Runner = (Session, RunOptions<ort::session::HasSelectedOutputs>);
@@ -16,7 +18,15 @@ pub(crate) fn library() -> anyhow::Result<PathBuf> {
 
 /// So many sessions of a classifier, each on one thread.
 pub(crate) fn runners(model: &Path, library: &Path, count: usize) -> anyhow::Result<Vec<Runner>> {
-    let environment = ort::init_from(library)?.with_name("rival").with_telemetry(false).build()?;
+    // A process may have only one.
+    static ENVIRONMENT: Mutex<Option<Environment>> = Mutex::new(None);
+    let environment = match &mut *ENVIRONMENT.lock() {
+        Some(environment) => environment.clone(),
+        none => {
+            let builder = ort::init_from(library)?.with_name("rival").with_telemetry(false);
+            none.insert(builder.build()?).clone()
+        }
+    };
     let mut runners = Vec::new();
     for _ in 0..count {
         let session = Session::builder(&environment)
