@@ -7,14 +7,13 @@ use super::draft::{internal_feed, row_operations};
 use super::internal;
 use crate::IngestApi;
 use authorization::write_scope::rows::region_of;
-use registers::imports::{Import, List, Operation};
+use registers::imports::{Import, LOAD_COVERAGE_FEED as FEED, List, Operation};
 use registers::{FeedRow, Registers, ToldRow};
 use schema::table::{Cell, Table, decode_row, encode_row};
 use state::Level;
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
-const FEED: &str = "load.list_coverage";
 /// The positions of `month`, `list`, `covered` and `left_out`.
 const MONTH: usize = 1;
 const LIST: usize = 4;

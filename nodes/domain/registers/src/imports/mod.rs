@@ -25,6 +25,8 @@ use xxhash_rust::xxh3::xxh3_64;
 pub const MOVED: &str = "moved";
 /// The plan and the department of a correction by hand.
 pub const CORRECTION: &str = "manual correction";
+/// Records what feed loads cover. Its rows have the time of the load, which is not that of the load's list.
+pub const LOAD_COVERAGE_FEED: &str = "load.list_coverage";
 /// The registers of which a file states only the new rows.
 pub const PLACES: [&str; 4] = ["grid", "building", "dwelling", "address"];
 const RECEIPTS_MAX: usize = 10_000;

@@ -152,10 +152,8 @@ impl Editor<'_, '_> {
     ) -> Result<Fed, Refusal> {
         let (before, refused) = (Box::new(self.status(feed)), (rejected, letters.to_vec()));
         let fed = self.writer.ingest_recorded(feed, rows, refused, Some(&mut self.recorder))?;
-        // What a load covers is recorded with the time of the load, which is not that of its list.
-        let registers = &mut *self.writer.registers;
-        if registers.feeds.get(feed).is_none_or(|it| it.spec.table != "list_coverage") {
-            let import = registers.imports.get_mut(self.id)?;
+        if feed != super::LOAD_COVERAGE_FEED {
+            let import = self.writer.registers.imports.get_mut(self.id)?;
             import.newest_us =
                 rows.iter().map(|it| it.row.time_us).fold(import.newest_us, i64::max);
         }
