@@ -34,6 +34,9 @@ impl From<Filters> for SearchCatalogueRequest {
     }
 }
 
+/// Longer than a node lets a query run by default, so that the node's own error arrives. Queries yield to the event stream.
+pub(super) const REPORT_WITHIN: std::time::Duration = std::time::Duration::from_mins(6);
+
 /// Calls a method of the service `Reports` on any node.
 pub(super) async fn call<R: Clone, T, F: Future<Output = Result<Response<T>, Status>>>(
     remote: &Remote,
@@ -41,7 +44,8 @@ pub(super) async fn call<R: Clone, T, F: Future<Output = Result<Response<T>, Sta
     method: impl Fn(ReportsClient<Channel>, R) -> F,
 ) -> anyhow::Result<T> {
     let client = remote.client()?;
-    Ok(client.call(|channel| method(reports_client(channel), request.clone())).await?.into_inner())
+    let call = |channel| method(reports_client(channel), request.clone());
+    Ok(client.call_within(REPORT_WITHIN, call).await?.into_inner())
 }
 
 pub(crate) fn warn(warnings: &[String]) {

@@ -201,7 +201,7 @@ pub(crate) async fn render(
     };
     let (warnings, parts) = remote
         .client()?
-        .call(|channel| {
+        .call_within(catalogue::REPORT_WITHIN, |channel| {
             let request = request.clone();
             async move {
                 let answer = access_client(channel).render_report(request).await?;

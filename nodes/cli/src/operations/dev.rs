@@ -26,7 +26,8 @@ const NODES_MAX: u16 = 9;
 /// Ports between one node and the next.
 const PORT_STEP: u16 = 10;
 /// How long all nodes together may take to be ready.
-const READY_WITHIN: Duration = Duration::from_mins(1);
+/// Several nodes that read a whole district on one machine take minutes.
+const READY_WITHIN: Duration = Duration::from_mins(10);
 /// How often the processes are looked after.
 const SUPERVISE_EVERY: Duration = Duration::from_millis(500);
 /// How long a node may take to stop before it is killed.
