@@ -18,7 +18,7 @@ async fn run_pipeline(
     (flush, load): (Flush, Load),
 ) -> anyhow::Result<Run> {
     let runner = onnx::runners(Path::new(pipeline::MODEL), &onnx::library()?, 1)?.remove(0);
-    pipeline::measure(folder, (flush, load), runner, district.traffic.clone()).await
+    pipeline::measure(folder, (flush, load), runner, district.traffic.for_new_system()).await
 }
 
 pub(super) async fn compare_latency(folder: &Path, district: &mut District) -> anyhow::Result<()> {

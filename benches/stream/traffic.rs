@@ -48,6 +48,11 @@ impl Traffic {
         Self { quiet, probed, watches, rng: rng(40), sent: now_us() as u64, probes: 0 }
     }
 
+    /// For a system that has seen no probe. Only a high value changes its first score of a home.
+    pub(super) fn for_new_system(&self) -> Self {
+        Self { probes: 0, ..self.clone() }
+    }
+
     pub(super) fn watches(&self) -> &[String] {
         &self.watches
     }
