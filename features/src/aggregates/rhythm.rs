@@ -62,10 +62,7 @@ impl Rhythm {
         match aggregate {
             Aggregate::MissedS => Some(seconds(self.missed(last, self.now_min))),
             Aggregate::MissedMaxS if self.days >= DAYS_FOR_MAX => {
-                let pairs = self.active_hours().skip(1).zip(self.active_hours());
-                let silences = pairs.filter(|(from, to)| (2..24).contains(&(to - from)));
-                let longest = silences.map(|(from, to)| self.missed(from, to * 60)).max();
-                Some(seconds(longest.unwrap_or(0)))
+                Some(seconds(self.longest_missed()))
             }
             Aggregate::LastDayRatio => {
                 let count = self.active_hours().take_while(|hour| last - hour < 24).count();
@@ -83,6 +80,28 @@ impl Rhythm {
 
     fn active_hours(&self) -> impl Iterator<Item = usize> {
         newest_first(&self.hours).map(|slot| slot / 4)
+    }
+
+    /// The most that [`Self::missed`] gives for a silence that ended within a day. It steps from one run of active
+    /// hours to the next, because every event of a home asks for it.
+    fn longest_missed(&self) -> u32 {
+        let (mut longest, mut previous) = (0, None);
+        for (day, hours) in self.hours.iter().enumerate() {
+            let boundary =
+                |hour: usize| (day * 24 + hour, day as u32 * self.before[24] + self.before[hour]);
+            let (mut firsts, mut lasts) = (hours & !(hours << 4), hours & !(hours >> 4));
+            while firsts != 0 {
+                let (to, weight) = boundary(firsts.trailing_zeros() as usize / 4);
+                if let Some((from, weight_before)) = previous
+                    && to - from < 23
+                {
+                    longest = longest.max(weight - weight_before);
+                }
+                previous = Some(boundary(lasts.trailing_zeros() as usize / 4 + 1));
+                (firsts, lasts) = (firsts & (firsts - 1), lasts & (lasts - 1));
+            }
+        }
+        60 * longest
     }
 
     /// The minutes from the end of an hour, each weighted by the days on which its own hour has a reading.
