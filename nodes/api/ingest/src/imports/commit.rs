@@ -89,7 +89,7 @@ pub(super) async fn run(
     loop {
         await_turn(api, deadline).await?;
         let base = Base::read(api, is_check).await?;
-        let work = tokio::task::spawn_blocking(move || {
+        let draft = move || {
             let mut draft = drafter(base)?;
             if let Some(draft) = draft.as_mut().filter(|_| is_check) {
                 receipt::add_checked(draft)?;
@@ -99,7 +99,8 @@ pub(super) async fn run(
                 drafter,
                 draft.map(|it| (it.header, it.generation, it.operations, it.result)),
             ))
-        });
+        };
+        let work = raft::in_background("import", || Ok(draft()));
         let (again, Some((header, generation, mut operations, mut result))) =
             work.await.map_err(internal)??
         else {

@@ -11,8 +11,8 @@ use schema::table::Table;
 use schema::{At, Changes};
 use tonic::Status;
 
-/// A command holds the state's lock for some milliseconds.
-const ITEMS_PER_COMMAND: usize = 1_000;
+/// Events and scores wait while a command is applied or undone, so it should take about a millisecond.
+const ITEMS_PER_COMMAND: usize = 200;
 const BYTES_PER_COMMAND: usize = 512 << 10;
 const NOTES_MAX: usize = 100_000;
 pub(super) const TEN_YEARS_H: u32 = 10 * 365 * 24;
