@@ -115,7 +115,6 @@ impl Job {
             self.sweeps.request(Purpose::Recovery);
         }
         self.routed = routed;
-        self.progress.is_emergency.store(self.is_emergency(), Ordering::Relaxed);
         let kinds = (0..Kind::CODES as u8).filter_map(Kind::from_code).filter(|kind| {
             let name = state.features().kinds().name(*kind);
             self.views().flat_map(FeatureView::definitions).any(|it| it.source.reads_kind(name))

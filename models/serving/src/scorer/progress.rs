@@ -5,7 +5,7 @@ use parking_lot::Mutex;
 use scores::ScoreBatch;
 use serving_host::InputFeed;
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::broadcast;
@@ -19,7 +19,6 @@ pub(super) struct Progress {
     pub feed: Arc<InputFeed>,
     /// The log time of the oldest event that has left the feed and is not scored yet.
     pub oldest_us: Mutex<Option<i64>>,
-    pub is_emergency: AtomicBool,
     pub rows_read: AtomicU64,
     pub rows_scored: AtomicU64,
     pub gaps: AtomicU64,
@@ -63,9 +62,8 @@ impl Default for Scorers {
 
 impl Scorers {
     pub(super) fn register(&self, model: &str, feed: Arc<InputFeed>) -> Arc<Progress> {
-        let (oldest_us, is_emergency, rows_read, rows_scored, gaps) = Default::default();
-        let progress =
-            Arc::new(Progress { feed, oldest_us, is_emergency, rows_read, rows_scored, gaps });
+        let (oldest_us, rows_read, rows_scored, gaps) = Default::default();
+        let progress = Arc::new(Progress { feed, oldest_us, rows_read, rows_scored, gaps });
         self.by_model.lock().insert(model.to_owned(), Arc::downgrade(&progress));
         progress
     }
@@ -78,13 +76,6 @@ impl Scorers {
     /// How long each model's oldest unscored event has waited. Empty unless this node leads.
     pub fn lags(&self, now_us: i64) -> Vec<(String, Duration)> {
         self.running().into_iter().map(|(model, it)| (model, it.lag(now_us))).collect()
-    }
-
-    /// Whether an emergency model has events to score.
-    pub(super) fn has_emergency_work(&self) -> bool {
-        let all = self.by_model.lock();
-        let mut running = all.values().filter_map(Weak::upgrade);
-        running.any(|it| it.is_emergency.load(Ordering::Relaxed) && it.waiting_since_us().is_some())
     }
 
     /// The scores that this node is about to propose.

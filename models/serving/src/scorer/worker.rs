@@ -8,14 +8,10 @@ use scores::{ScoreFormat, ScoringState};
 use serving_host::InputFeed;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 /// While safety calls come in, other models rest so many times as long as they have run.
 const REST: u32 = 4;
-/// On a machine with few cores, a slice begins so much later while an emergency model has work: about
-/// the time that the other takes to score a request and store the result.
-const EMERGENCY_HEAD_START: Duration = Duration::from_millis(2);
-const FEW_CORES: usize = 3;
 
 pub(super) struct Worker {
     serving: Arc<Serving>,
@@ -45,21 +41,11 @@ impl Worker {
 
     /// Runs until the feed is closed or the model is unloaded.
     pub(super) fn run(mut self) {
-        let has_few_cores =
-            std::thread::available_parallelism().is_ok_and(|it| it.get() <= FEW_CORES);
         while let Some(has_scored) = self.step() {
             if !has_scored {
                 self.progress.feed.wait();
             }
-            if has_few_cores && self.should_yield() {
-                std::thread::sleep(EMERGENCY_HEAD_START);
-            }
         }
-    }
-
-    fn should_yield(&self) -> bool {
-        !self.progress.is_emergency.load(Ordering::Relaxed)
-            && self.serving.scorers.has_emergency_work()
     }
 
     /// Sends the last slice's scores and scores the next. Says whether there was one; `None` at the end.

@@ -98,14 +98,12 @@ async fn a_backlog_shows_as_lag_and_gives_way_to_a_waiting_entry() {
     host.pretends_apply_waits.store(true, SeqCst);
     while let before @ ..1_000 = worker.progress.rows_read.load(SeqCst) {
         assert_eq!(lag_a_second_later(), Duration::from_secs(1));
-        assert!(serving.scorers.has_emergency_work());
         worker.step();
         assert!(worker.progress.rows_read.load(SeqCst) - before <= Store::ROWS_AHEAD as u64);
         tokio::task::yield_now().await;
     }
     worker.step();
     assert_eq!(lag_a_second_later(), Duration::ZERO);
-    assert!(!serving.scorers.has_emergency_work());
 }
 
 /// Ten seconds of a resting watch, received so many minutes after the first.
