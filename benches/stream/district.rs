@@ -4,6 +4,8 @@ use super::run::{Load, RUN, RUNS, Run, latency, open_loop};
 use super::traffic::{SENSORS, Stopwatch, Traffic, dwelling_of};
 use crate::support::cluster::Cluster;
 use crate::support::latency::closed_loop;
+use crate::support::usage::Usage;
+use anyhow::Context as _;
 use benches::PERIOD;
 use benches::resident_mb;
 use client::Client;
@@ -27,6 +29,8 @@ const MOVE_EVERY: Duration = Duration::from_secs(1);
 pub(super) const ACTIVATED: &str = "fall_risk";
 /// The scorer has nothing left when fewer than so many scores have come in so long. Time alone changes some.
 const QUIET_SCORES: usize = 200;
+/// A pass that changes no score, such as a new leader's, shows only in the processor time.
+const QUIET_CORES: f64 = 0.2;
 const QUIET: Duration = Duration::from_secs(5);
 
 pub(super) struct District {
@@ -116,15 +120,28 @@ impl District {
         Ok(Subscriber::open(&self.subscriber, request).await?)
     }
 
-    /// Waits until the scorer is quiet and the warehouse has caught up.
+    /// Waits until the nodes are idle and the warehouse has caught up. A snapshot can stall the disk for so long that
+    /// the leader steps down, so the leadership is returned to the node that the clients ask first.
     pub(super) async fn settle(&self) -> anyhow::Result<()> {
+        self.until_idle().await?;
+        let status = self.client.each().next().context("no node")?.status().await?;
+        if status.leader_id != status.node_id {
+            self.cluster.run(&["cluster", "transfer-leader", &status.node_id.to_string()])?;
+            self.until_idle().await?;
+        }
+        Ok(())
+    }
+
+    async fn until_idle(&self) -> anyhow::Result<()> {
         let (mut scores, begun) = (self.subscribe("", false).await?, Instant::now());
         loop {
+            let before = Usage::now(&self.cluster.pids)?;
             let (until, mut count) = (tokio::time::Instant::now() + QUIET, 0);
             while let Ok(score) = tokio::time::timeout_at(until, scores.next()).await {
                 count += score.map(|_| 1)?;
             }
-            if count < QUIET_SCORES {
+            let used_us: f64 = before.until(&Usage::now(&self.cluster.pids)?).own_us.iter().sum();
+            if count < QUIET_SCORES && used_us < QUIET_CORES * QUIET.as_micros() as f64 {
                 break;
             }
         }

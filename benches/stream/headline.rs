@@ -96,7 +96,7 @@ async fn highest_rate(mut run: impl AsyncFnMut(Load) -> anyhow::Result<Run>) -> 
     for events_per_second in RATES.map(|it| it * 1_000) {
         match run(Load { events_per_second, ..LOW }).await {
             Ok(run) if run.stored[1] < SUSTAINED_P99_MS => {
-                (highest, misses) = (events_per_second, 0)
+                (highest, misses) = (events_per_second, 0);
             }
             Ok(_) => misses += 1,
             Err(error) => {
