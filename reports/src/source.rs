@@ -96,12 +96,13 @@ impl Report {
     }
 
     /// Rewrites a generated statement: it takes the `known` values of its checks instead of computing them, and ends
-    /// with two more columns for each check, its value as text and its type.
+    /// with two more columns for each other check, its value as text and its type.
     pub fn with_checks(&self, sql: &str, known: &[Option<String>]) -> String {
         let (mut sql, mut columns) = (sql.to_owned(), String::new());
         for (check, value) in self.checks.iter().zip(known) {
             if let Some(value) = value {
                 sql = sql.replace(&check.definition(&check.expression), &check.definition(value));
+                continue;
             }
             let _ = write!(
                 columns,
@@ -109,7 +110,9 @@ impl Report {
                 check.column
             );
         }
-        if let Some(at) = sql.rfind(&format!(" FROM {ABOUT_AND_ROWS}")) {
+        if let Some(at) = sql.rfind(&format!(" FROM {ABOUT_AND_ROWS}"))
+            && !columns.is_empty()
+        {
             sql.replace_range(at..at + " FROM".len(), &format!("{columns} FROM _checks,"));
         }
         sql

@@ -8,7 +8,7 @@ use super::results::{Fetched, Key, Results, Versions};
 use crate::Error;
 
 /// Gives the statement with the known values in place of their subqueries, and with two more columns at its end for
-/// every subquery: its value as text, and its type.
+/// every other subquery: its value as text, and its type.
 type Rewrite<'a> = &'a (dyn Fn(&[Option<String>]) -> String + Sync);
 
 /// The subqueries of one statement. They take no parameters.
@@ -54,16 +54,18 @@ impl Lookup {
         results: &Results,
         fetched: &Fetched,
     ) -> Result<Option<Fetched>, Error> {
-        let width = fetched.schema.fields().len().saturating_sub(2 * self.keys.len());
-        let columns = (width..).step_by(2);
-        for (((key, versions), value), at) in self.keys.into_iter().zip(self.values).zip(columns) {
-            match (value, versions.filter(|it| results.are_current(it))) {
+        let computed = self.values.iter().filter(|it| it.is_none()).count();
+        let width = fetched.schema.fields().len().saturating_sub(2 * computed);
+        let mut at = width;
+        for ((key, versions), value) in self.keys.into_iter().zip(self.values) {
+            match (&value, versions.filter(|it| results.are_current(it))) {
                 (Some(_), None) => return Ok(None),
                 (None, Some(versions)) => {
                     results.store(key, versions, &project(fetched, &[at, at + 1])?);
                 }
                 _ => {}
             }
+            at += 2 * usize::from(value.is_none());
         }
         project(fetched, &(0..width).collect::<Vec<_>>()).map(Some)
     }

@@ -39,11 +39,22 @@ fn month_number(day: &str) -> String {
     format!("(year({day}) * 12 + month({day}))")
 }
 
-/// The slots with the numbers of their months. DuckDB fills a lookup table for each call of `year` and `month` in a
-/// statement, which takes longer than a small query.
-pub(super) fn numbered_slots() -> String {
-    let [first, last] = ["_first", "_last"].map(month_number);
-    format!("(SELECT *, {first} AS _first_month, {last} AS _last_month FROM _slots) AS _numbered")
+/// The slots with the checks, and with what the tests of gaps read of them. Planning takes longer than a small query,
+/// so each part is written once, and only if it is read. `date_diff` spares the lookup tables of `year` and `month`.
+pub(super) fn checked_slots(windows: &[String], statuses: &str) -> String {
+    let mut slots = "_slots, _checks".to_owned();
+    if !windows.is_empty() {
+        let [first, last] = ["_first", "_last"]
+            .map(|day| format!("date_diff('month', DATE '2000-01-01', {day}) + {}", 2000 * 12 + 1));
+        slots = format!(
+            "(SELECT *, {} FROM (SELECT *, {first} AS _first_month, {last} AS _last_month FROM {slots}))",
+            windows.join(", ")
+        );
+    }
+    if statuses.contains("_prefix") {
+        slots = format!("{slots}, (SELECT {} AS _prefix)", street_prefix("$region::VARCHAR"));
+    }
+    slots
 }
 
 /// The digits with which the codes of a region's streets begin.
@@ -55,26 +66,29 @@ pub(super) fn street_prefix(region: &str) -> String {
 }
 
 impl Gaps {
+    /// Two columns for a dated fact: the part of the list that is about a slot, and the number of its months.
+    fn window(&self) -> Option<String> {
+        let (gaps, since) = (&self.list, self.since.as_ref()?);
+        let (first, last) = (format!("greatest(_first_month, {since})"), "_last_month");
+        // The number of characters before a month, or all if it is not there.
+        let before = |month: &str| {
+            format!("(strpos({gaps} || '#' || {month}::VARCHAR, '#' || {month}::VARCHAR) - 1)")
+        };
+        let (start, end) = (before(&first), before(&format!("({last} + 1)")));
+        Some(format!(
+            "CASE WHEN {first} <= {last} THEN right(left({gaps}, {end}), {end} - {start}) END AS {gaps}_within, \
+             {last} - {first} + 1 AS {gaps}_months"
+        ))
+    }
+
     /// The conditions that nothing, and that not everything, is known of a window and the streets with a prefix.
     pub(super) fn tests(&self, prefix: &str) -> [String; 2] {
         let Self { list: gaps, streets, .. } = self;
         let prefix = if self.is_sparse { "''" } else { prefix };
-        let (within, months) =
-            self.since.as_ref().map_or((gaps.clone(), "1".to_owned()), |since| {
-                let (first, last) = (format!("greatest(_first_month, {since})"), "_last_month");
-                // The number of characters before a month, or all if it is not there.
-                let before = |month: &str| {
-                    format!(
-                        "(strpos({gaps} || '#' || {month}::VARCHAR, '#' || {month}::VARCHAR) - 1)"
-                    )
-                };
-                let (start, end) = (before(&first), before(&format!("({last} + 1)")));
-                let within = format!("right(left({gaps}, {end}), {end} - {start})");
-                (
-                    format!("CASE WHEN {first} <= {last} THEN {within} END"),
-                    format!("({last} - {first} + 1)"),
-                )
-            });
+        let (within, months) = match self.since {
+            Some(_) => (format!("{gaps}_within"), format!("{gaps}_months")),
+            None => (gaps.clone(), "1".to_owned()),
+        };
         // How often a letter stands before the prefix, times their length.
         let count = |text: &str, letter: char| {
             format!("(length({text}) - length(replace({text}, '{letter}' || {prefix}, '')))")
@@ -104,7 +118,10 @@ impl Compiler<'_> {
             if let Some(lists) =
                 fact.lists.as_ref().filter(|_| is_own_flow || fact.date().is_none())
             {
-                all.push(self.gaps_of(name, lists, base)?);
+                let gaps = self.gaps_of(name, lists, base)?;
+                let window = gaps.window().filter(|it| !self.gap_windows.contains(it));
+                self.gap_windows.extend(window);
+                all.push(gaps);
             }
         }
         Ok(all)

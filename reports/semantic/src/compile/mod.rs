@@ -72,6 +72,8 @@ struct Compiler<'a> {
     sources: Sources<'a>,
     tables: Vec<String>,
     checks: Vec<Check>,
+    /// The columns that cut each list of gaps to a slot.
+    gap_windows: Vec<String>,
 }
 
 impl Model {
@@ -102,7 +104,8 @@ impl Model {
 impl<'a> Compiler<'a> {
     fn new(model: &'a Model, spec: &'a Spec, protects: bool) -> Self {
         let (query, sources) = (&spec.query, Sources::new(model));
-        Self { model, spec, query, protects, sources, tables: Vec::new(), checks: Vec::new() }
+        let (tables, checks, gap_windows) = Default::default();
+        Self { model, spec, query, protects, sources, tables, checks, gap_windows }
     }
 
     fn statement(mut self) -> Result<Statement, String> {
@@ -196,7 +199,8 @@ impl<'a> Compiler<'a> {
     fn fill(&mut self, bases: &[Base<'_>]) -> Result<(), String> {
         let statuses = bases.iter().map(|base| self.status(base));
         let (statuses, gaps): (Vec<_>, Vec<_>) = statuses.collect::<Result<_, _>>()?;
-        let (prefix, slots) = (gaps::street_prefix("$region::VARCHAR"), gaps::numbered_slots());
+        let statuses = statuses.join(", ");
+        let slots = gaps::checked_slots(&self.gap_windows, &statuses);
         let checks = join(&self.checks, "", |it| it.definition(&it.expression));
         let values = join(bases, ", ", |base| {
             join(self.parts(base), ", ", |part| {
@@ -213,11 +217,10 @@ impl<'a> Compiler<'a> {
         });
         self.tables.push(format!(
             "_checks AS (SELECT{checks} 1 AS _one),\n\
-             _state AS MATERIALIZED (SELECT _numbered.*, {} FROM {slots}, _checks, (SELECT {prefix} AS _prefix)),\n\
+             _state AS MATERIALIZED (SELECT *, {statuses} FROM {slots}),\n\
              _groups AS ({}),\n_cells AS (SELECT _grid.*, {values} FROM ({}) _grid LEFT JOIN _measured \
              ON _measured._first = _grid._first AND _measured._last = _grid._last \
              AND _measured.is_total = _grid.is_total{same})",
-            statuses.join(", "),
             self.groups(bases),
             Self::grid(bases, &gaps),
         ));

@@ -190,7 +190,7 @@ impl Compiler<'_> {
         }
         let prefix = street_prefix("coalesce(region, $region::VARCHAR)");
         format!(
-            "SELECT * REPLACE ({statuses}) FROM _state, (SELECT *, {prefix} AS _own FROM _groups), _checks"
+            "SELECT * REPLACE ({statuses}) FROM _state, (SELECT *, {prefix} AS _own FROM _groups)"
         )
     }
 
