@@ -63,13 +63,16 @@ const FUNCTIONS: &[&str] = &[
 ];
 
 // DuckDB's own parser lists what the statement is made of; `$..function` finds table functions.
-const PARSE: &str = "SELECT coalesce(j->>'$.error', 'true'), coalesce(j->>'$.error_type', ''), \
-     coalesce(j->>'$.error_message', ''), coalesce(j->>'$.position', ''), \
+// Every path parses the whole tree again. So an error's fields are read only from an error, and the names of tables
+// only if one may be that of a file.
+const PARSE: &str = "SELECT coalesce(e->>'$.error', 'true'), coalesce(e->>'$.error_type', ''), \
+     coalesce(e->>'$.error_message', ''), coalesce(e->>'$.position', ''), \
      coalesce(json_array_length(j, '$.statements'), 0)::BIGINT, \
      coalesce(array_to_string(j->>'$..function.function_name', chr(10)), ''), \
      coalesce(array_to_string(j->>'$..join_type', ' '), ''), \
-     coalesce(array_to_string((j->>'$..catalog_name') || (j->>'$..schema_name') || (j->>'$..table_name'), ' '), '') \
-     FROM (SELECT json_serialize_sql(?::VARCHAR) AS j)";
+     coalesce(array_to_string((f->>'$..catalog_name') || (f->>'$..schema_name') || (f->>'$..table_name'), ' '), '') \
+     FROM (SELECT j, CASE WHEN starts_with(j, '{\"error\":false') THEN '{\"error\":false}'::JSON ELSE j END AS e, \
+     CASE WHEN contains(lower(j), 'parquet') THEN j END AS f FROM (SELECT json_serialize_sql(?::VARCHAR) AS j))";
 
 /// A statement that was found to be one that reads.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -391,6 +394,7 @@ mod tests {
             ("explain analyze delete from t", "only one SELECT"),
             ("explain (analyze) delete from t", "only one SELECT"),
             ("select * from read_csv('/etc/passwd')", "read_csv"),
+            ("from '/data/a.PARQUET'", "no file is read"),
             ("select * from query('delete from t')", "query"),
             ("select (select count(*) from glob('/*'))", "glob"),
             ("select * from force_checkpoint()", "force_checkpoint"),
