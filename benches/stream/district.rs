@@ -74,8 +74,9 @@ impl District {
         Ok(())
     }
 
-    /// Every sensor sends an ordinary reading.
+    /// Every sensor sends an ordinary reading, so the probes begin again with their high value.
     pub(super) async fn report_once(&mut self) -> anyhow::Result<()> {
+        self.traffic = self.traffic.for_new_system();
         for sensor in SENSORS {
             let events = self.traffic.round(sensor, replica::clock::now_us(), || false);
             self.append_all(events).await?;
