@@ -49,12 +49,10 @@ fn origin(dir: &Path, blobs: &[&str]) -> Origin {
 }
 
 fn members(dir: &TempDir) -> BTreeMap<u64, (Config, Member)> {
-    let ports: Vec<_> =
-        (0..3).map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    let each = ports.iter().zip(1..).map(|(port, id)| {
-        let address = port.local_addr().unwrap();
-        let config = Config { listen: address, cluster_id: "second".into(), ..settings(dir, id) };
-        (id, (config, Member::new(address.to_string())))
+    let each = (1..=3).map(|id| {
+        let config = Config { cluster_id: "second".into(), ..settings(dir, id) };
+        let member = Member::new(config.listen.to_string());
+        (id, (config, member))
     });
     each.collect()
 }

@@ -1,7 +1,6 @@
 //! Nodes with their folders, which outlive a restart.
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -30,17 +29,15 @@ pub(crate) fn settings(dir: &TempDir, id: u64) -> Config {
     Config {
         node_id: id,
         dir: dir.path().join(id.to_string()),
-        listen: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)),
+        listen: launcher::reserve_address(),
         log_chunk_bytes: 16 << 10,
         ..Config::default()
     }
 }
 
-/// Starts a node and remembers its port.
-pub(crate) async fn start(mut config: Config) -> Result<Node, Error> {
+pub(crate) async fn start(config: Config) -> Result<Node, Error> {
     let machine = Machine::new();
     let raft = Raft::start(config.clone(), machine.clone()).await?;
-    config.listen = raft.local_addr();
     Ok(Node { raft, machine, config })
 }
 

@@ -7,6 +7,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Mutex;
 
 /// The exit status for damaged data.
 pub const DAMAGED: i32 = 5;
@@ -35,6 +36,16 @@ pub fn reserve_ports() -> Range<u16> {
     let (first, lock) = (0..BLOCKS).find_map(reserve).unwrap();
     Box::leak(Box::new(lock));
     first..first + BLOCK
+}
+
+/// One reserved loopback port. Unlike a port of the system's choice, no other test takes it while its server is down.
+pub fn reserve_address() -> SocketAddr {
+    static UNUSED: Mutex<Range<u16>> = Mutex::new(0..0);
+    let mut unused = UNUSED.lock().unwrap();
+    if unused.is_empty() {
+        *unused = reserve_ports();
+    }
+    (Ipv4Addr::LOCALHOST, unused.next().unwrap()).into()
 }
 
 /// Four reserved loopback ports in a row.

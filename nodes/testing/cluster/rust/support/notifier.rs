@@ -4,7 +4,7 @@ use crate::support::local::{PATIENCE, eventually};
 use config::OutboxSettings;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use tempfile::TempDir;
@@ -29,8 +29,7 @@ impl Notifier {
     pub(crate) fn prepared() -> Self {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("key"), KEY).unwrap();
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        Self { dir, port, child: None }
+        Self { dir, port: launcher::reserve_address().port(), child: None }
     }
 
     pub(crate) async fn started() -> Self {
