@@ -28,6 +28,9 @@ const DECIMALS_BITS: u32 = 3;
 const DECIMALS_MAX: i32 = 6;
 const SECOND_US: i64 = 1_000_000;
 const NULL: &[u8] = &[0];
+/// The first bytes of [`Cell::Real`] and [`Cell::Time`] in postcard.
+const REAL_TAG: u8 = 3;
+const TIME_TAG: u8 = 5;
 
 /// What the numbers stand for, by column. Copies share nearly all of it.
 #[derive(Clone, Debug)]
@@ -67,12 +70,12 @@ impl Vocabulary {
             let mut at = from;
             match varint::take_u64(bytes, &mut at)? {
                 DECIMAL => {
-                    out.push(3);
+                    out.push(REAL_TAG);
                     let real = to_real(varint::take_u64(bytes, &mut at)?);
                     out.extend_from_slice(&real.to_le_bytes());
                 }
                 SECONDS => {
-                    out.push(5);
+                    out.push(TIME_TAG);
                     varint::put_signed(out, to_time(varint::take_signed(bytes, &mut at)?)?);
                 }
                 word if word >= WORD_MIN => out.extend_from_slice(self.word(column, word)?),
@@ -244,8 +247,10 @@ impl Column {
 #[inline]
 fn short(cell: &[u8]) -> Option<(u64, u64)> {
     match cell {
-        [3, real @ ..] => Some((DECIMAL, decimal(f64::from_le_bytes(real.try_into().ok()?))?)),
-        [5, ..] => {
+        [REAL_TAG, real @ ..] => {
+            Some((DECIMAL, decimal(f64::from_le_bytes(real.try_into().ok()?))?))
+        }
+        [TIME_TAG, ..] => {
             let at_us = varint::take_signed(cell, &mut 1).filter(|it| it % SECOND_US == 0)?;
             let seconds = at_us / SECOND_US;
             Some((SECONDS, ((seconds << 1) ^ (seconds >> 63)) as u64))

@@ -6,7 +6,7 @@ use super::page::PageBuilder;
 use super::rows::{Rows, tables};
 use super::shelf::{Shelf, mark_of};
 use super::timeline::Timeline;
-use schema::table::{Cell, RowError, Table, decode_prefix};
+use schema::table::{RowError, Table};
 use schema::{Shorthand, hash_of};
 use serde::de::{Deserialize, Deserializer, Error};
 
@@ -31,21 +31,6 @@ struct Restored {
     shorthand: Shorthand,
     indexes: Vec<Index>,
     timelines: Vec<Timeline>,
-}
-
-/// Decodes and checks a stored row; returns the stamps that follow it.
-pub(super) fn decode_stored<'a>(
-    table: &Table,
-    (key, stored): (&[u8], &'a [u8]),
-    row: &mut Vec<Cell>,
-) -> Result<&'a [u8], RowError> {
-    let stamps = decode_prefix(stored, row)?;
-    table.pad(row);
-    table.check(row)?;
-    if table.key_of(row)? != key {
-        return Err(RowError::Damaged);
-    }
-    Ok(stamps)
 }
 
 fn restore(table: &'static Table, stored: Stored<'_>) -> Result<Restored, RowError> {

@@ -276,7 +276,12 @@ impl Rows {
     /// A row as a snapshot has it, or as it was taken back.
     pub fn put_stored(&mut self, table: &Table, key: &[u8], stored: &[u8]) -> Result<(), RowError> {
         let mut row = Vec::new();
-        let stamps = crate::restore::decode_stored(table, (key, stored), &mut row)?;
+        let stamps = schema::table::decode_prefix(stored, &mut row)?;
+        table.pad(&mut row);
+        table.check(&row)?;
+        if table.key_of(&row)? != key {
+            return Err(RowError::Damaged);
+        }
         self.put(table, &row, key, Some(stamps)).map(drop)
     }
 
