@@ -38,6 +38,8 @@ pub struct Report {
     pub filter_checks: Vec<String>,
     /// What the statuses of a generated report's measures depend on.
     pub checks: Vec<semantic::Check>,
+    /// The entries of a generated report's WITH that define its facts.
+    pub(crate) sources: Vec<String>,
     /// The tables that it rests on, each with the columns and facts that are unknown without it.
     pub inputs: BTreeMap<String, Vec<String>>,
     /// What it says for those who get figures only. Without it they do not get the report.

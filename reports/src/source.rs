@@ -19,6 +19,9 @@ const DEFINITION_BYTES_MAX: usize = 64 * 1024;
 const PARAMETERS_MAX: usize = 24;
 const COLUMNS_MAX: usize = 64;
 const ABOUT_AND_ROWS: &str = "about LEFT JOIN \"rows\" ON true";
+/// One row. DuckDB plans a statement when it is prepared, and again with its parameters' values. It gives up the
+/// first plan, which is never used, at a table function with a parameter.
+const SKIP_PREPARED_PLAN: &str = "repeat($1, 1) AS _unplanned(_parameter)";
 
 /// SQL that several reports begin with, by the name that stands for it in braces.
 const SHARED: &[(&str, &str)] = &[
@@ -110,10 +113,16 @@ impl Report {
                 check.column
             );
         }
-        if let Some(at) = sql.rfind(&format!(" FROM {ABOUT_AND_ROWS}"))
-            && !columns.is_empty()
-        {
-            sql.replace_range(at..at + " FROM".len(), &format!("{columns} FROM _checks,"));
+        // Facts that only the known checks read need not be parsed or copied.
+        for source in self.sources.iter().rev() {
+            if source.split(' ').next().is_some_and(|name| sql.matches(name).count() == 1) {
+                sql = sql.replace(&format!("{source},\n"), "");
+            }
+        }
+        if let Some(at) = sql.rfind(&format!(" FROM {ABOUT_AND_ROWS}")) {
+            let checks = if columns.is_empty() { "" } else { " _checks," };
+            let from = format!("{columns} FROM {SKIP_PREPARED_PLAN},{checks}");
+            sql.replace_range(at..at + " FROM".len(), &from);
         }
         sql
     }
@@ -190,6 +199,7 @@ impl Definition {
             site_files: Vec::new(),
             filter_checks: Vec::new(),
             checks: Vec::new(),
+            sources: Vec::new(),
         })
     }
 

@@ -24,7 +24,7 @@ impl Metrics {
         report.site_files =
             self.site_files.iter().filter(|it| exact.files.contains(*it)).cloned().collect();
         report.is_custom = !report.site_files.is_empty();
-        report.checks = exact.checks;
+        (report.checks, report.sources) = (exact.checks, exact.sources);
         report.filter_checks = self.model.filter_checks(&spec.query);
         report.figures = Some(match self.model.compile_protected(spec) {
             Ok(protected) => {

@@ -46,6 +46,8 @@ pub struct Statement {
     /// The tables that it requires.
     pub inputs: BTreeSet<String>,
     pub checks: Vec<Check>,
+    /// The first entries of `with`, which define the facts. Each follows those that it reads.
+    pub sources: Vec<String>,
 }
 
 /// A column of the one-row table `_checks`: a subquery over whole tables, on which a status depends.
@@ -130,6 +132,7 @@ impl<'a> Compiler<'a> {
         statement.inputs =
             tables.filter(|it| it.starts_with(char::is_alphabetic)).map(str::to_owned).collect();
         statement.checks = self.checks;
+        statement.sources.clone_from(&self.sources.tables);
         statement.with = [self.sources.tables, self.tables].concat().join(",\n");
         Ok(statement)
     }
