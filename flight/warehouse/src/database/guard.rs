@@ -70,7 +70,8 @@ const PARSE: &str = "SELECT coalesce(e->>'$.error', 'true'), coalesce(e->>'$.err
      coalesce(json_array_length(j, '$.statements'), 0)::BIGINT, \
      coalesce(array_to_string(j->>'$..function.function_name', chr(10)), ''), \
      coalesce(array_to_string(j->>'$..join_type', ' '), ''), \
-     coalesce(array_to_string((f->>'$..catalog_name') || (f->>'$..schema_name') || (f->>'$..table_name'), ' '), '') \
+     coalesce(array_to_string((f->>'$..catalog_name') || (f->>'$..schema_name') || (f->>'$..table_name'), ' '), ''), \
+     j::VARCHAR \
      FROM (SELECT j, CASE WHEN starts_with(j, '{\"error\":false') THEN '{\"error\":false}'::JSON ELSE j END AS e, \
      CASE WHEN contains(lower(j), 'parquet') THEN j END AS f FROM (SELECT json_serialize_sql(?::VARCHAR) AS j))";
 
@@ -197,10 +198,11 @@ struct Parsed {
     functions: String,
     joins: String,
     tables: String,
+    json: String,
 }
 
-/// Lets a statement through that reads, or says why not.
-pub(super) fn check(connection: &Connection, sql: &str) -> Result<Checked, Error> {
+/// Lets a statement through that reads, or says why not. Also returns the syntax tree of its SELECT, as JSON.
+pub(super) fn check(connection: &Connection, sql: &str) -> Result<(Checked, String), Error> {
     if sql.len() > WRITTEN_OUT_BYTES_MAX {
         return Err(Error::TooMuch(format!(
             "a statement may have {WRITTEN_OUT_BYTES_MAX} bytes, this one has {}",
@@ -253,7 +255,7 @@ pub(super) fn check(connection: &Connection, sql: &str) -> Result<Checked, Error
             "no file is read by its name; sensor_event has the lake's rows".to_owned(),
         ));
     }
-    Ok(Checked { explains, ..Checked::own(sql) })
+    Ok((Checked { explains, ..Checked::own(sql) }, parsed.json))
 }
 
 /// Where the statement begins that an EXPLAIN is about.
@@ -306,7 +308,7 @@ fn lambdas_nested(words: &[Token<'_>]) -> usize {
 
 fn parse(connection: &Connection, sql: &str) -> Result<Parsed, Error> {
     let internal = |error: duckdb::Error| Error::Query(one_line(&error));
-    let mut statement = connection.prepare(PARSE).map_err(internal)?;
+    let mut statement = connection.prepare_cached(PARSE).map_err(internal)?;
     let parsed = statement.query_row([sql], |row| {
         Ok(Parsed {
             error: row.get::<_, String>(0)? == "true",
@@ -317,6 +319,7 @@ fn parse(connection: &Connection, sql: &str) -> Result<Parsed, Error> {
             functions: row.get(5)?,
             joins: row.get(6)?,
             tables: row.get(7)?,
+            json: row.get(8)?,
         })
     });
     parsed.map_err(internal)
@@ -346,7 +349,7 @@ mod tests {
 
     fn verdict(sql: &str) -> Result<Checked, String> {
         let connection = Connection::open_in_memory().unwrap();
-        check(&connection, sql).map_err(|error| error.to_string())
+        check(&connection, sql).map(|it| it.0).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -129,10 +129,10 @@ impl Run<'_> {
     fn work(&mut self, connection: &Connection, task: Task) -> Result<Outcome, Error> {
         let world = self.pool.world();
         Ok(match task {
-            Task::Check(sql, None) => Outcome::Checked(check(connection, &sql)?),
+            Task::Check(sql, None) => Outcome::Checked(check(connection, &sql)?.0),
             Task::Check(sql, Some(within)) => {
-                let checked = check(connection, &sql)?;
-                let scoped = scope(connection, &world, &within, &checked)?;
+                let (checked, json) = check(connection, &sql)?;
+                let scoped = scope(connection, &world, &within, &checked, &json)?;
                 Outcome::Checked(checked.with(scoped))
             }
             Task::Lineage(sql, class) => {

@@ -197,12 +197,13 @@ pub(super) fn touched(
 }
 
 /// Finds out how a statement runs that the guard let through, and what was taken out of it: now, or as of a moment.
-/// Call it on a deep stack.
+/// `json` is the guard's syntax tree. Call it on a deep stack.
 pub(super) fn scope(
     connection: &Connection,
     world: &World,
     &Scope { ref sight, at_us, features: ref apart }: &Scope,
     checked: &Checked,
+    json: &str,
 ) -> Result<Scoped, Error> {
     let is_narrowed = !sight.is_all() || at_us.is_some();
     if checked.explains() && is_narrowed {
@@ -218,7 +219,11 @@ pub(super) fn scope(
         found.look_through(&tree_of(connection, text)?)?;
     }
     let select = if checked.explains() { explained_at(&tokens(&runs), runs.len()) } else { 0 };
-    let tree = tree_of(connection, &runs[select..])?;
+    let tree = if runs == checked.sql() {
+        tree::read(json)
+    } else {
+        tree_of(connection, &runs[select..])
+    }?;
     found.look_through(&tree)?;
     let touched = Touched::of(&found, world);
     if !(touched.tables.iter().all(|table| table == LAKE_INVENTORY) && apart.is_empty()) {

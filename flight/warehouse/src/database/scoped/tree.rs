@@ -111,8 +111,15 @@ pub(in crate::database) fn json_of(
     sql: &str,
 ) -> Result<Value, Error> {
     let parsed: duckdb::Result<String> = connection.query_row(query, [sql], |row| row.get(0));
-    let parsed = parsed.map_err(|error| Error::Query(one_line(&error)))?;
-    let mut reader = Deserializer::from_str(&parsed);
+    read(&parsed.map_err(|error| Error::Query(one_line(&error)))?)
+}
+
+pub(super) fn read(json: &str) -> Result<Value, Error> {
+    // DuckDB writes a constant such as 1e999 as `Infinity`, which is no JSON.
+    let json = json
+        .replace(r#""value":Infinity"#, r#""value":1e308"#)
+        .replace(r#""value":-Infinity"#, r#""value":-1e308"#);
+    let mut reader = Deserializer::from_str(&json);
     reader.disable_recursion_limit();
     let tree = reader.into_iter::<Value>().next().and_then(Result::ok);
     match tree {
@@ -350,5 +357,20 @@ fn tables_in(from: &Value, into: &mut Vec<String>) {
         }
         "PIVOT" => tables_in(&from["source"], into),
         _ => (),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_infinite_constant_does_not_hide_the_tables() {
+        let sql = r#"SELECT 1e999, -1e999, '"value":Infinity' FROM resident"#;
+        let tree = tree_of(&Connection::open_in_memory().unwrap(), sql).unwrap();
+        let mut found = Found::default();
+        found.look_through(&tree).unwrap();
+        assert!(found.tables.contains_key("resident"));
+        assert!(tree.to_string().contains(r#"\"value\":Infinity"#));
     }
 }
