@@ -21,6 +21,8 @@ const SILENT_CHECKS_MAX: u32 = 100;
 const STARTING_CHECKS_MAX: u32 = 1_500;
 const KEEP_PRIORITY: &str = "--keep-priority";
 const CALLBACK_STACK_BYTES: usize = 8 << 20;
+/// DuckDB's planner makes many small allocations, for which glibc's cache of seven a thread and size is too small.
+const MALLOC_TUNABLES: &str = "glibc.malloc.tcache_count=512";
 
 /// The node's side. The child ends when this is dropped, or when the thread that started it ends.
 #[derive(Debug)]
@@ -43,6 +45,9 @@ impl Service {
     pub fn start(name: &str, answer: fn(UnixStream)) -> io::Result<Self> {
         let (ours, theirs) = UnixStream::pair()?;
         let mut command = own_program(name)?;
+        #[expect(clippy::disallowed_methods, reason = "passed on to a process of this program")]
+        let tunables = std::env::var_os("GLIBC_TUNABLES");
+        command.env("GLIBC_TUNABLES", tunables.unwrap_or_else(|| MALLOC_TUNABLES.into()));
         command.args(priority::is_kept().then_some(KEEP_PRIORITY));
         // In a group of its own, it outlasts Ctrl-C until the node has stopped.
         command.stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).process_group(0);
