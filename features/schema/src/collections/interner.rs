@@ -147,6 +147,10 @@ pub struct Interner {
 }
 
 impl Interner {
+    pub(crate) fn with_capacity(keys: usize) -> Self {
+        Self { keys: Keys::default(), finder: Finder { table: HashTable::with_capacity(keys) } }
+    }
+
     pub fn keys(&self) -> &Keys {
         &self.keys
     }

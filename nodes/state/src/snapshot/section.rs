@@ -9,6 +9,10 @@ use serde::{Deserialize, Serialize};
 use std::io::{Error, ErrorKind, Read, Result, Write};
 
 const BLOCK_BYTES: usize = 1 << 20;
+/// A section's length is not stored. One that passes the first size gets address space of the second, which costs no
+/// memory until it is written, so that it is not copied each time that it doubles.
+const LARGE_BYTES: usize = 16 << 20;
+const RESERVED_BYTES: usize = 2 << 30;
 
 pub(super) fn encode<T: Serialize + ?Sized>(part: &T, to: &mut dyn Write) -> Result<()> {
     postcard::to_io(part, to).map(drop).map_err(Error::other)
@@ -125,6 +129,10 @@ impl Section {
                 return Ok(Some(Self { name, version, bytes }));
             }
             let before = bytes.len();
+            if before == LARGE_BYTES {
+                // Without the address space it grows as usual.
+                drop(bytes.try_reserve_exact(RESERVED_BYTES));
+            }
             from.take(u64::from(length)).read_to_end(&mut bytes)?;
             if bytes.len() - before != length as usize {
                 return Err(Error::new(ErrorKind::UnexpectedEof, format!("{name} is cut off")));
