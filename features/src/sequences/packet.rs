@@ -68,10 +68,15 @@ impl Packet {
 /// The samples in `from_us..=to_us` in order of time. `packets` are ordered by their first sample. From its first
 /// sample to its last, a packet replaces those of lower priority.
 pub(super) fn merge(mut packets: Vec<&Packet>, from_us: i64, to_us: i64) -> Vec<Sample> {
-    if packets.windows(2).any(|pair| pair[1].first_us <= pair[0].last_us()) {
-        packets.sort_by_key(|packet| packet.priority);
-    }
     let mut merged: Vec<Sample> = Vec::new();
+    if packets.windows(2).all(|pair| pair[0].last_us() < pair[1].first_us) {
+        merged.reserve(packets.iter().map(|packet| packet.values.len()).sum());
+        for packet in packets {
+            merged.extend(packet.samples(from_us, to_us));
+        }
+        return merged;
+    }
+    packets.sort_by_key(|packet| packet.priority);
     for packet in packets {
         let start = merged.partition_point(|sample| sample.at_us < packet.first_us);
         let end = merged.partition_point(|sample| sample.at_us <= packet.last_us());
