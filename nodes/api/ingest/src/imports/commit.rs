@@ -18,8 +18,11 @@ use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, timeout_at};
 use tonic::Status;
 
-/// An alarm waits behind at most this many commands of an import.
+/// While sensors report, an event waits behind at most this many commands of an import.
 const IN_FLIGHT: usize = 3;
+/// The same after [`QUIET_AFTER`] without events. With fewer, the log would idle between the commands.
+const IN_FLIGHT_WHEN_QUIET: usize = 15;
+const QUIET_AFTER: Duration = Duration::from_millis(500);
 /// How long an import waits for others.
 pub(super) const TURN_WITHIN: Duration = Duration::from_mins(10);
 const POLL: Duration = Duration::from_millis(200);
@@ -155,9 +158,16 @@ pub(super) async fn write(
         Status::new(status.code(), format!("{}; {advice}", status.message()))
     };
     let (total, mut pending, mut previous) = (operations.len(), FuturesOrdered::new(), None);
+    let count_events = || (Instant::now(), api.replica.machine().read().events_total());
+    let ((mut counted, mut events), mut in_flight) = (count_events(), IN_FLIGHT);
     for (done, operation) in operations.into_iter().enumerate() {
+        if counted.elapsed() >= QUIET_AFTER {
+            let before = events;
+            (counted, events) = count_events();
+            in_flight = if events == before { IN_FLIGHT_WHEN_QUIET } else { IN_FLIGHT };
+        }
         let lane = lane(&operation);
-        let room = if lane.is_some() && lane == previous { IN_FLIGHT } else { 1 };
+        let room = if lane.is_some() && lane == previous { in_flight } else { 1 };
         while pending.len() >= room {
             let outcome: Option<Result<Outcome, Status>> = pending.next().await;
             outcome.transpose().map_err(stopped)?;
