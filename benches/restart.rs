@@ -1,18 +1,16 @@
 //! A node that has just written a snapshot is killed and started again, beside reading that snapshot's bytes.
 
-use crate::support::cluster::Cluster;
+use crate::support::cluster::{Cluster, http_get};
 use crate::support::leaks::gas_reading;
 use crate::support::trio::{ASK_EVERY, newest_snapshot};
 use anyhow::Context as _;
 use client::{Client, events_client};
 use config::Config;
 use proto::hearth::AppendRequest;
-use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpStream};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-const GOAL_S: f64 = 10.0;
+const GOAL: u8 = 4;
 const BACK_WITHIN: Duration = Duration::from_mins(3);
 
 /// One paragraph. The cluster has one node.
@@ -46,8 +44,8 @@ pub(crate) fn measure(cluster: Cluster) -> anyhow::Result<String> {
     let (alarm_s, ready_s) = back?;
     Ok(format!(
         "After a snapshot and `kill -9`, the node takes a gas alarm after {alarm_s:.1} s and is ready, with its models, \
-         after {ready_s:.1} s; the goal is {GOAL_S:.0}. That is {:.1} times the {read_s:.1} s that checking and unpacking the \
-         snapshot's {} MB take. It held {loaded_mb} MB after the load, and {} MB after the restart.",
+         after {ready_s:.1} s. That is {:.1} times the {read_s:.1} s that checking and unpacking the \
+         snapshot's {} MB take; the goal is {GOAL}. It held {loaded_mb} MB after the load, and {} MB after the restart.",
         ready_s / read_s,
         bytes / 1_000_000,
         restarted_mb.context("the node has ended")?
@@ -77,15 +75,8 @@ async fn until_back(config: &Config, device: &str) -> anyhow::Result<(f64, f64)>
     };
     anyhow::ensure!(answer.accepted == 1, "the alarm was not accepted: {answer:?}");
     let alarm_s = begun.elapsed().as_secs_f64();
-    while !is_ready(config.listen.http)? {
+    while http_get(&config.listen.http.to_string(), "/readyz")?.split(' ').nth(1) != Some("200") {
         pause().await?;
     }
     Ok((alarm_s, begun.elapsed().as_secs_f64()))
-}
-
-fn is_ready(http: SocketAddr) -> std::io::Result<bool> {
-    let (mut stream, mut answer) = (TcpStream::connect(http)?, String::new());
-    write!(stream, "GET /readyz HTTP/1.0\r\nHost: {http}\r\n\r\n")?;
-    stream.read_to_string(&mut answer)?;
-    Ok(answer.split(' ').nth(1) == Some("200"))
 }

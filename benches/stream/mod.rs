@@ -189,18 +189,23 @@ async fn compare_variants(folder: &Path, files: &str) -> anyhow::Result<()> {
             [run.stored, run.provisional].map(|[p50, p99]| format!("{p50:.1}; {p99:.1}"));
         println!("| {name} | {stored} | {provisional} | {:.2} |", run.cores);
     };
+    let mut open = District::load(&folder.join("open"), &[], files).await?;
+    open.activate(LOW).await?;
+    let without = open.median_of_runs(LOW).await?;
+    let count = benches::asked("HEARTH_WATCHES")?.unwrap_or(10_000);
+    let watches = match watches::recording() {
+        Some(file) => Some(watches::Watches::install(&mut open, count as usize, &file).await?),
+        None => None,
+    };
     let mut secure = District::load(&folder.join("secure"), &["--secure"], files).await?;
     secure.activate(LOW).await?;
     print("with TLS, tokens and encryption", secure.median_of_runs(LOW).await?);
     drop(secure);
-    let mut open = District::load(&folder.join("open"), &[], files).await?;
-    open.activate(LOW).await?;
-    print("without them", open.median_of_runs(LOW).await?);
-    if let Some(file) = watches::recording() {
-        let count = benches::asked("HEARTH_WATCHES")?.unwrap_or(10_000);
-        let (run, lag_s) =
-            Box::pin(watches::measure(&mut open, LOW, count as usize, &file)).await?;
-        print(&format!("beside {count} watches, whose scores lag by up to {lag_s:.1} s"), run);
+    print("without them", without);
+    if let Some(watches) = watches {
+        let (run, summary) = Box::pin(watches::measure(&mut open, LOW, &watches)).await?;
+        print(&format!("beside {count} watches"), run);
+        println!("\n{summary}");
     } else {
         println!("\nThe watches are left out: HEARTH_DATA does not hold their recording.");
     }

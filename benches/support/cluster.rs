@@ -5,7 +5,8 @@ use benches::{Feed, registers};
 use client::Client;
 use client::login::{Kept, Login};
 use serde_json::Value;
-use std::io::{BufRead as _, BufReader};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
@@ -17,6 +18,14 @@ const EVENTS_BEFORE: usize = 50_000;
 const EVENTS_PER_REQUEST: usize = 1_000;
 const LOGIN: &str = "login.toml";
 
+/// The whole answer of a node without TLS, beginning with the status line.
+pub(crate) fn http_get(address: &str, path: &str) -> std::io::Result<String> {
+    let (mut stream, mut answer) = (TcpStream::connect(address)?, String::new());
+    write!(stream, "GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n")?;
+    stream.read_to_string(&mut answer)?;
+    Ok(answer)
+}
+
 /// Stops with this.
 #[derive(Debug)]
 pub(crate) struct Cluster {
@@ -25,6 +34,7 @@ pub(crate) struct Cluster {
     /// The leader's addresses.
     pub(crate) grpc: String,
     flight: String,
+    pub(crate) http: String,
     /// The gRPC addresses of all nodes, the leader's first.
     pub(crate) addresses: Vec<String>,
     /// The processes of the nodes, the leader's first.
@@ -70,6 +80,7 @@ impl Cluster {
             program,
             grpc: String::new(),
             flight: String::new(),
+            http: String::new(),
             addresses: Vec::new(),
             pids: Vec::new(),
             login: Login::default(),
@@ -88,6 +99,7 @@ impl Cluster {
             nodes.iter().filter_map(|node| node["grpc"].as_str().map(str::to_owned)).collect();
         cluster.grpc = text("grpc")?;
         cluster.flight = text("flight")?;
+        cluster.http = text("http")?;
         cluster.owner = Kept::read(&data.join(LOGIN))?;
         if let Some(owner) = &cluster.owner {
             cluster.login = owner.login()?;
