@@ -41,7 +41,7 @@ impl Flush {
             return Ok(Self::Always);
         }
         let marked = folder.join("tried");
-        std::fs::create_dir(&marked)?;
+        std::fs::create_dir_all(&marked)?;
         Ok(if mark(&marked).is_ok() { Self::Marked } else { Self::Later })
     }
 
