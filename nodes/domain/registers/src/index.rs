@@ -6,6 +6,7 @@ use super::shelf::{Put, Shelf};
 use hashbrown::HashTable;
 use schema::hash_of;
 use schema::table::Table;
+use std::sync::Arc;
 
 /// Columns whose texts lead to rows: keys that views and rules ask for, and who belongs to whom.
 const INDEXED: &[(&str, &str)] = &[
@@ -41,7 +42,8 @@ const INDEXED: &[(&str, &str)] = &[
 pub(super) struct Index {
     column: usize,
     /// Eight bytes a text and page: it is not asked what the text was, the page says it.
-    places: HashTable<Place>,
+    /// Shared with copies until it is written, because an import takes its copy under the state's lock.
+    places: Arc<HashTable<Place>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,7 +62,7 @@ impl Index {
     pub(super) fn all_of(table: &Table) -> Vec<Self> {
         let columns = INDEXED.iter().filter(|each| each.0 == table.name);
         let columns = columns.filter_map(|(_, column)| table.position(column));
-        columns.map(|column| Self { column, places: HashTable::new() }).collect()
+        columns.map(|column| Self { column, places: Arc::default() }).collect()
     }
 
     pub(super) fn column(&self) -> usize {
@@ -76,12 +78,14 @@ impl Index {
     }
 
     fn add(&mut self, place: Place) {
-        let known = self.places.entry(spread(place), |each| *each == place, |each| spread(*each));
+        let places = Arc::make_mut(&mut self.places);
+        let known = places.entry(spread(place), |each| *each == place, |each| spread(*each));
         known.or_insert(place);
     }
 
     fn remove(&mut self, place: Place) {
-        if let Ok(found) = self.places.find_entry(spread(place), |each| *each == place) {
+        let places = Arc::make_mut(&mut self.places);
+        if let Ok(found) = places.find_entry(spread(place), |each| *each == place) {
             found.remove();
         }
     }
@@ -105,10 +109,11 @@ impl Index {
             self.hashes(shelf, rows).into_iter().map(move |hash| Place { hash, page })
         };
         let all: Vec<Place> = shelf.pages().flat_map(of_page).collect();
-        self.places = HashTable::with_capacity(all.len());
+        let mut places = HashTable::with_capacity(all.len());
         for place in all {
-            self.places.insert_unique(spread(place), place, |each| spread(*each));
+            places.insert_unique(spread(place), place, |each| spread(*each));
         }
+        self.places = Arc::new(places);
     }
 
     /// Follows a row that was put into its place, or taken from it.

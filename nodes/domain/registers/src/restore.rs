@@ -84,7 +84,7 @@ fn restore_all(
             rows.upkeep.note(table, &shelf.cells(row), true);
         }
         rows.shelves[place] = shelf;
-        rows.shorthands[place] = shorthand;
+        rows.shorthands[place] = shorthand.into();
         rows.indexes[place] = indexes;
         rows.timelines[place] = timelines;
         crate::site::refresh(&mut rows, table);

@@ -22,7 +22,7 @@ use std::sync::{Arc, LazyLock};
 pub struct Rows {
     /// By the table's place in [`tables`], as are the others.
     pub(super) shelves: Vec<Shelf>,
-    pub(super) shorthands: Vec<Shorthand>,
+    pub(super) shorthands: Vec<Arc<Shorthand>>,
     pub(super) indexes: Vec<Vec<Index>>,
     pub(super) timelines: Vec<Vec<Timeline>>,
     /// How often somebody moved, and how often a relation changed.
@@ -42,7 +42,7 @@ impl Default for Rows {
     fn default() -> Self {
         Self {
             shelves: tables().map(Shelf::new).collect(),
-            shorthands: tables().map(Shorthand::new).collect(),
+            shorthands: tables().map(|table| Arc::new(Shorthand::new(table))).collect(),
             indexes: index::none(),
             timelines: tables().map(Timeline::all_of).collect(),
             moves: 0,
@@ -157,7 +157,8 @@ impl Rows {
         stamps: Option<&[u8]>,
     ) -> Result<bool, RowError> {
         let place = place_of(table.name).ok_or(RowError::Damaged)?;
-        let (shelf, shorthand) = (&mut self.shelves[place], &mut self.shorthands[place]);
+        let (shelf, shorthand) =
+            (&mut self.shelves[place], Arc::make_mut(&mut self.shorthands[place]));
         let length: usize = row.iter().map(Cell::bytes).sum();
         if length > ROW_BYTES_MAX / 2 {
             // The limit is of the row as it is stored, which is made where it may be near.
@@ -371,7 +372,7 @@ impl Rows {
     /// Bytes of the rows, and of what finds them; a little less than an allocator gives for them.
     pub fn heap_bytes(&self) -> usize {
         let shelves: usize = self.shelves.iter().map(Shelf::heap_bytes).sum();
-        let shorthands: usize = self.shorthands.iter().map(Shorthand::heap_bytes).sum();
+        let shorthands: usize = self.shorthands.iter().map(|it| it.heap_bytes()).sum();
         let indexes: usize = self.indexes.iter().flatten().map(Index::heap_bytes).sum();
         let timelines: usize = self.timelines.iter().flatten().map(Timeline::heap_bytes).sum();
         shelves + shorthands + indexes + timelines

@@ -114,8 +114,6 @@ pub(super) struct Editor<'a, 'w> {
     pub(super) id: u64,
     pub(super) writer: &'a mut Writer<'w>,
     pub(super) recorder: Recorder,
-    /// The keys of grids or of buildings, which have no index. A chunk has only one kind.
-    pub(super) places_in_use: Option<BTreeSet<Vec<u8>>>,
 }
 
 impl Editor<'_, '_> {

@@ -179,20 +179,13 @@ impl Editor<'_, '_> {
         FeedStatus { seen: Seen::default(), ..status.unwrap_or_default() }
     }
 
-    fn is_in_use(&mut self, place: &Table, key: &str) -> bool {
-        let rows = &self.writer.registers.rows;
-        let user = match place.name {
-            "grid" => "building",
-            "building" => "dwelling",
-            _ => {
-                return ["household", "device"]
-                    .iter()
-                    .any(|it| rows.by_text(it, "dwelling_id", key).next().is_some());
-            }
+    fn is_in_use(&self, place: &Table, key: &str) -> bool {
+        let (users, column): (&[&str], _) = match place.name {
+            "grid" => (&["building"], "grid_id"),
+            "building" => (&["dwelling"], "building_id"),
+            _ => (&["household", "device"], "dwelling_id"),
         };
-        let scan =
-            || rows.after(user, "").filter_map(|row| Some(row.text_at(1)?.to_vec())).collect();
-        self.places_in_use.get_or_insert_with(scan).contains(key.as_bytes())
+        users.iter().any(|it| self.writer.registers.rows.by_text(it, column, key).next().is_some())
     }
 
     pub(super) fn revert_row(&mut self, edit: &mut RowEdit) -> bool {

@@ -72,7 +72,7 @@ pub fn apply(writer: &mut Writer<'_>, step: &Step) -> Result<Outcome, Refusal> {
         Step::Write { id, operation } => (*id, Some(operation)),
         Step::Undo { id } => (*id, None),
     };
-    let editor = Editor { id, writer, recorder: Recorder::default(), places_in_use: None };
+    let editor = Editor { id, writer, recorder: Recorder::default() };
     match operation {
         Some(operation) => editor.write(operation),
         None => editor.undo(),
