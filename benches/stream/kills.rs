@@ -10,7 +10,7 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};
 
-const KILLS: usize = 20;
+const KILLS: usize = 10;
 /// For the restarted node to load its models.
 const BETWEEN: Duration = Duration::from_secs(3);
 

@@ -25,7 +25,7 @@ use std::process::{Command, Stdio};
 use std::time::Instant;
 
 /// The first four run on the prepared district, and the others on new ones of a tenth of its size.
-const PARTS: [&str; 7] = ["latency", "office", "rate", "kills", "singles", "bursts", "variants"];
+const PARTS: [&str; 7] = ["latency", "rate", "office", "kills", "singles", "bursts", "variants"];
 const LOW: Load = Load { events_per_second: 5_000, events_per_request: 100 };
 const HIGH: Load = Load { events_per_second: 20_000, ..LOW };
 
@@ -66,17 +66,17 @@ pub(crate) async fn main() -> anyhow::Result<()> {
 async fn measure_prepared(
     folder: &Path,
     mut district: District,
-    [latency, office, rate, kills]: [bool; 4],
+    [latency, rate, office, kills]: [bool; 4],
 ) -> anyhow::Result<()> {
     println!("{}\n", prepared::describe(&district)?);
     if latency {
         headline::compare_latency(folder, &mut district).await?;
     }
-    if office {
-        headline::compare_office(folder, &mut district).await?;
-    }
     if rate {
         headline::compare_rates(folder, &mut district).await?;
+    }
+    if office {
+        headline::compare_office(folder, &mut district).await?;
     }
     if kills {
         Box::pin(kills::measure(&mut district, LOW)).await?;
