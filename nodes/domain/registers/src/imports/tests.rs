@@ -136,6 +136,32 @@ fn an_interrupted_import_gives_way_and_can_be_undone() {
 }
 
 #[test]
+fn an_undo_keeps_the_new_places_that_others_use() {
+    for (place, user) in [("grid", "building"), ("building", "dwelling"), ("dwelling", "household")]
+    {
+        let encode = |table: &str, texts: [&str; 2]| {
+            let mut cells = vec![Cell::Null; civil::table(table).unwrap().columns.len()];
+            cells[..2].clone_from_slice(&texts.map(Cell::text));
+            encode_row(&cells).unwrap()
+        };
+        let listed = |key| {
+            let row = FeedRow { seq: 0, time_us: 1, row: encode(place, [key, "990101001001"]) };
+            ToldRow { row, said: 1 << 1, gone: false }
+        };
+        let (mut log, feed) =
+            (Log::new(), format!("feed = 'c'\nversion = 1\ndepartment = 'c'\ntable = '{place}'"));
+        let declare = Operation::Declare(toml::from_str(&feed).unwrap());
+        let id = log.import([declare, rows("c", vec![listed("used"), listed("empty")])]);
+        let has =
+            |log: &Log| [&b"used"[..], b"empty"].map(|key| log.registers.rows.has(place, key));
+        assert_eq!(has(&log), [true, true], "{place}");
+        log.write(|it| it.upsert_rows(user, &[encode(user, ["later", "used"])])).unwrap();
+        log.undo(id);
+        assert_eq!(has(&log), [true, false], "{place}");
+    }
+}
+
+#[test]
 fn a_merge_is_undone_around_a_later_change() {
     let mut log = Log::new();
     log.import([rows("a", vec![row("r1", "one", 1, 1), row("r2", "two", 7, 1)])]);
