@@ -189,7 +189,19 @@ impl<'a> Rendered<'a> {
     }
 
     /// The row below the others, where a column of the report has a total and there is something to add up.
+    /// It is marked as incomplete if one of the rows is not complete.
     pub(crate) fn totals(&self) -> Option<Vec<Value>> {
+        let mut totals = self.sums()?;
+        if let Some(at) = self.answer.columns.iter().position(|it| it.0 == "data_status")
+            && self.answer.rows.iter().any(|row| !matches!(&row[at], Value::Text(it) if it == "ok"))
+            && let Some(status) = totals.get_mut(at).filter(|it| **it == Value::Null)
+        {
+            *status = Value::Text("partial".to_owned());
+        }
+        Some(totals)
+    }
+
+    fn sums(&self) -> Option<Vec<Value>> {
         if let Some(protected) = self.protected {
             return protected.totals.clone();
         }
@@ -376,6 +388,13 @@ mod tests {
         assert_eq!(all[..3], [Value::Text("Total".into()), Value::Int(12_352), Value::Null]);
         answer.rows[0][1] = Value::Real(0.5);
         assert_eq!(totals(&answer).unwrap()[1], Value::Real(7.5));
+        "data_status".clone_into(&mut answer.columns[2].0);
+        for (status, of_total) in [("ok", Value::Null), ("missing", Value::Text("partial".into()))]
+        {
+            answer.rows[0][2] = Value::Text("ok".into());
+            answer.rows[1][2] = Value::Text(status.into());
+            assert_eq!(totals(&answer).unwrap()[2], of_total);
+        }
         answer.rows.pop();
         assert_eq!(totals(&answer), None);
     }

@@ -203,7 +203,8 @@ impl Compiler<'_> {
             // Part of a period is not comparable with the whole one before it.
             let needs_whole = shift == "_previous" && self.model.has_flow(name);
             let test = if needs_whole { "_is_whole AND _grain <> 'ytd'" } else { "true" };
-            let test = test.to_owned() + &covered(&self.model.bases(&[name]), shift);
+            let bases = self.model.bases(&[name]);
+            let test = format!("{test}{}{}", covered(&bases, ""), covered(&bases, shift));
             let (now, before) = (self.value(name, ""), self.value(name, shift));
             let sql = format!(
                 "CASE WHEN {test} THEN ({now} - {before})::DOUBLE / nullif(abs({before}), 0) END"
