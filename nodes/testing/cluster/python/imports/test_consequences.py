@@ -150,6 +150,14 @@ def test_lists_of_one_street_or_half_a_month_leave_the_figure_partial(api):
     upload(api, "低保名册.csv", incomes({5: 800}), day=before)  # Settles the rows that another test left out.
     assert status_after("tekun_people", "东湖街道特困人员名单", "家庭人口", [(16, 1)], day=before) == "partial"
     assert status_after("tekun_people", "西山街道特困人员名单", "家庭人口", [(21, 1)], day=before) == "ok"
+    status_after("deaths", f"{month(1).replace('-', '年')}月东湖街道死亡名单", "死亡日期", [(13, f"{month(1)}-05")])
+    (row,) = api.secure.sql(f"FROM metrics('deaths', until := '{month(1)}', compare := 'previous')")
+    assert (row["deaths_status"], row["deaths_previous"], row.get("deaths_change")) == ("partial", 1, None)
+
+
+def test_nobody_counts_as_living_with_others_if_the_roster_does_not_say(api):
+    rows = api.secure.sql("FROM metrics('residents', by := 'lives_alone')")
+    assert [row.get("lives_alone") for row in rows if row["residents"]] == [None]
 
 
 def load(api, tmp_path, feed, table, lines, *options):
