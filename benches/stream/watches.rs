@@ -92,7 +92,7 @@ impl Watches {
 fn count_windows(district: &District) -> anyhow::Result<[u64; 2]> {
     let metrics = http_get(&district.cluster.http, "/metrics")?;
     let counter = |name: &str| {
-        let series = format!("hearth_scorer_{name}_total{{model=\"fall_detect\"}} ");
+        let series = format!("hearth_scorer_{name}_total{{group=\"main\",model=\"fall_detect\"}} ");
         let value = metrics.lines().find_map(|line| line.strip_prefix(&series));
         anyhow::Ok(value.with_context(|| format!("the leader has no {series}"))?.parse()?)
     };
