@@ -73,14 +73,12 @@ impl<T: Clone + Default + Serialize> Serialize for Keyed<T> {
 impl<'de, T: Clone + Default + Deserialize<'de>> Deserialize<'de> for Keyed<T> {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let entries = Vec::<(&str, T)>::deserialize(from)?;
-        let (mut keys, mut values) = (Interner::with_capacity(entries.len()), Paged::default());
+        let keys = Arc::new(Interner::with_capacity(entries.len()));
+        let mut map = Self { keys, values: Paged::default() };
         for (key, value) in entries {
-            let id = keys.intern(key).ok_or_else(|| D::Error::custom("too many keys"))?;
-            match values.get_mut(id) {
-                Some(place) => *place = value,
-                None => values.push(value),
-            }
+            let place = map.intern(key).and_then(|id| map.get_mut(id));
+            *place.ok_or_else(|| D::Error::custom("too many keys"))? = value;
         }
-        Ok(Self { keys: Arc::new(keys), values })
+        Ok(map)
     }
 }
