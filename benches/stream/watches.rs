@@ -139,8 +139,8 @@ pub(super) async fn measure(
     district.settle().await?;
     let ([scored, missed], sent) = (count_windows(district)?, sent.get());
     let summary = format!(
-        "The watches sent {sent} packets. The model ran on {} windows, since it skips those of a wrist at rest, and \
-         {missed} were missed. Its scores lagged by up to {lag_s:.1} s.",
+        "The watches sent {sent} packets. The model ran on {} windows, since it skips those of a wrist at rest. A \
+         watch's windows were missed {missed} times. Its scores lagged by up to {lag_s:.1} s.",
         scored - before
     );
     Ok((run, summary))
