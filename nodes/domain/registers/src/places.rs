@@ -4,7 +4,8 @@
 //! Derived from [`Homes`] and the entities' slots; never stored, and nothing depends on what of it is
 //! known already: looking a place up gives slots to exactly those residents who are recorded next.
 
-use crate::device_versions::DeviceVersion;
+use crate::key_versions::KeyVersion;
+use crate::upkeep::ANY_HOUSEHOLD;
 use crate::{Homes, extend_to};
 use schema::{EntityKind, EntitySlots, prefetch};
 
@@ -14,7 +15,8 @@ pub struct Place {
     pub residents: Box<[u32]>,
     /// Some resident has no slot: the features have no room left, or the key is unusable.
     pub is_partial: bool,
-    seen: u32,
+    /// Of the dwelling and of its household when the residents were looked up.
+    versions: [KeyVersion; 2],
 }
 
 /// What is known of a device's place.
@@ -33,7 +35,7 @@ const UNPLACED: u32 = u32::MAX - 1;
 /// As of which state of the registers, and the slot of the dwelling.
 #[derive(Clone, Copy, Debug)]
 struct Known {
-    version: DeviceVersion,
+    version: KeyVersion,
     dwelling: u32,
 }
 
@@ -78,8 +80,8 @@ impl Places {
         homes: Homes<'_>,
         store: &mut dyn EntitySlots,
     ) -> Hung<'_> {
-        let (seen, versions) = (homes.rows.resident_moves, &homes.rows.upkeep.devices);
-        let unknown = Known { version: DeviceVersion::default(), dwelling: NOWHERE };
+        let versions = &homes.rows.upkeep.devices;
+        let unknown = Known { version: KeyVersion::default(), dwelling: NOWHERE };
         extend_to(&mut self.devices, slot + 1, unknown);
         let Some(known) = self.devices.get_mut(slot) else { return Hung::Nowhere };
         if !versions.is_current(known.version) || known.dwelling == UNPLACED {
@@ -98,12 +100,18 @@ impl Places {
         };
         extend_to(&mut self.all, dwelling as usize + 1, Place::default());
         let Some(place) = self.all.get_mut(dwelling as usize) else { return Hung::Nowhere };
-        if place.seen != seen {
-            let all =
-                homes.residents_of_dwelling(store.key(EntityKind::Dwelling, dwelling as usize));
+        let versions = &homes.rows.upkeep.homes;
+        if place.is_partial || !place.versions.iter().all(|it| versions.is_current(*it)) {
+            let key = store.key(EntityKind::Dwelling, dwelling as usize);
+            let household = match homes.rows.belonging("household", "dwelling_id", key)[..] {
+                [only] => only,
+                _ => ANY_HOUSEHOLD,
+            };
+            let versions = [key, household].map(|key| versions.of(key));
+            let all = homes.residents_of_dwelling(key);
             let slots = all.iter().filter_map(|key| store.slot(EntityKind::Resident, key));
             let residents: Box<[u32]> = slots.map(|slot| slot as u32).collect();
-            *place = Place { is_partial: residents.len() < all.len(), residents, seen };
+            *place = Place { is_partial: residents.len() < all.len(), residents, versions };
         }
         Hung::In(dwelling, place)
     }
@@ -167,5 +175,35 @@ mod tests {
         assert_eq!(install("a", "1"), ("1 ".to_owned(), 1));
         assert_eq!(install("b", "2"), ("1 2".to_owned(), 1));
         assert_eq!(install("a", "3"), ("3 2".to_owned(), 1));
+    }
+
+    #[test]
+    fn a_cached_place_follows_its_residents_and_ignores_those_of_other_homes() {
+        let (mut rows, mut places, mut slots) =
+            (Rows::default(), Places::default(), Slots::default());
+        let mut put = |table: &str, key: &str, (column, parent): (&str, &str)| {
+            let table = civil::table(table).unwrap();
+            let mut row = vec![Cell::Null; table.columns.len()];
+            (row[0], row[table.position(column).unwrap()]) = (Cell::text(key), Cell::text(parent));
+            rows.upsert(table, &row).unwrap();
+            let before = slots.lookups;
+            let Hung::In(_, place) = places.of_device(0, "a", rows.homes(), &mut slots) else {
+                panic!("the device has no home");
+            };
+            let keys: Vec<_> =
+                place.residents.iter().map(|it| &*slots.keys[*it as usize]).collect();
+            (keys.join(" "), slots.lookups > before)
+        };
+        let (home, household) = (|key| ("dwelling_id", key), |key| ("household_id", key));
+        put("device", "a", home("d1"));
+        assert_eq!(put("resident", "r1", household("h1")).0, "");
+        assert_eq!(put("household", "h1", home("d1")).0, "r1");
+        assert_eq!(put("household", "h2", home("d2")), ("r1".to_owned(), false));
+        assert_eq!(put("resident", "r2", household("h2")), ("r1".to_owned(), false));
+        assert_eq!(put("resident", "r3", household("h1")).0, "r1 r3");
+        assert_eq!(put("household", "h2", home("d1")).0, "r1 r2 r3");
+        assert_eq!(put("resident", "r4", household("h2")).0, "r1 r2 r3 r4");
+        assert_eq!(put("household", "h2", home("d2")).0, "r1 r3");
+        assert_eq!(put("resident", "r1", household("h2")).0, "r3");
     }
 }

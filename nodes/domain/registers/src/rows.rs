@@ -27,8 +27,6 @@ pub struct Rows {
     pub(super) timelines: Vec<Vec<Timeline>>,
     /// How often somebody moved, and how often a relation changed.
     pub(super) moves: u32,
-    /// The same without devices, and never 0.
-    pub(super) resident_moves: u32,
     relation_changes: u64,
     pub(crate) upkeep: crate::upkeep::Upkeep,
     pub(crate) links: crate::links::Links,
@@ -46,7 +44,6 @@ impl Default for Rows {
             indexes: index::none(),
             timelines: tables().map(Timeline::all_of).collect(),
             moves: 0,
-            resident_moves: 1,
             relation_changes: 0,
             upkeep: crate::upkeep::Upkeep::default(),
             links: crate::links::Links::default(),
@@ -70,12 +67,6 @@ impl PartialEq for Rows {
 /// The tables of the schema, then the corrections of residents and the claims.
 pub(super) fn tables() -> impl Iterator<Item = &'static Table> {
     civil::TABLES.iter().chain([&*CORRECTION, &*CLAIM])
-}
-
-/// The counters wrap past 0, which means that nothing is cached yet.
-fn count_move(table: &Table, [all, of_residents]: [&mut u32; 2]) {
-    *all = all.wrapping_add(1).max(1);
-    *of_residents = of_residents.wrapping_add(u32::from(table.name != "device")).max(1);
 }
 
 pub(super) fn place_of(table: &str) -> Option<usize> {
@@ -182,7 +173,7 @@ impl Rows {
         let home = |row: &[u8]| shelf.cells(row).text_at(column?).map(<[u8]>::to_vec);
         let has_moved = column.is_some() && old.is_none_or(|old| home(old) != home(&brief));
         if has_moved {
-            count_move(table, [&mut self.moves, &mut self.resident_moves]);
+            self.moves = self.moves.wrapping_add(1).max(1);
         }
         self.relation_changes += u64::from(table.name == RELATION);
         if let Some(old) = old {
@@ -218,7 +209,8 @@ impl Rows {
     /// Removes a row that still says where somebody belongs.
     pub(crate) fn erase(&mut self, table: &Table, key: &[u8]) {
         self.remove(table, key);
-        count_move(table, [&mut self.moves, &mut self.resident_moves]);
+        self.moves = self.moves.wrapping_add(1).max(1);
+        self.upkeep.homes.advance_all();
         self.relation_changes += u64::from(table.name == RELATION);
     }
 

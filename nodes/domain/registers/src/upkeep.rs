@@ -1,5 +1,6 @@
 //! Keeps the corrections of residents and the hierarchy of regions up to date, whichever way rows change.
 
+use crate::key_versions::KeyVersions;
 use crate::people::{HOUSEHOLD, Member, RESIDENT, gone_since, text};
 use crate::{Population, Rows, Writer};
 use schema::derived::CORRECTION;
@@ -8,6 +9,8 @@ use schema::table::{Cell, Table};
 use schema::{Cells, Key, RowSource as _, civil};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
+
+pub(crate) const ANY_HOUSEHOLD: &str = "";
 
 /// Derived from the rows; never stored.
 #[derive(Clone, Debug, Default)]
@@ -18,7 +21,9 @@ pub(crate) struct Upkeep {
     gone: BTreeMap<(String, bool), i32>,
     /// Counts the changes of residents and households, which decide who wears a device.
     pub(crate) wearer_changes: u64,
-    pub(crate) devices: crate::device_versions::DeviceVersions,
+    pub(crate) devices: KeyVersions,
+    /// By dwelling for its households, by household for its residents, and under [`ANY_HOUSEHOLD`] for all residents.
+    pub(crate) homes: KeyVersions,
     links: Links,
     hierarchy: Hierarchy,
     /// What the command that is being applied has changed.
@@ -38,6 +43,8 @@ impl Upkeep {
         match table.name {
             "device" => self.devices.advance(text(row, 0).unwrap_or_default()),
             "resident" => {
+                self.homes.advance(text(row, HOUSEHOLD).unwrap_or_default());
+                self.homes.advance(ANY_HOUSEHOLD);
                 let household = marked(HOUSEHOLD);
                 if !arrives || household.is_none() {
                     self.residents.extend(marked(0));
@@ -45,6 +52,7 @@ impl Upkeep {
                 self.households.extend(household);
             }
             "household" => {
+                self.homes.advance(text(row, 1).unwrap_or_default());
                 self.households.extend(marked(0));
                 self.dwellings.extend(marked(1));
             }

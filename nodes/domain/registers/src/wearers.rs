@@ -1,6 +1,6 @@
 //! Whose body a device measures: the wearer of a watch, or the sleeper on a mat.
 
-use crate::device_versions::DeviceVersion;
+use crate::key_versions::KeyVersion;
 use crate::{Homes, SlotMap};
 use schema::table::Cell;
 use schema::{EntityKind, EntitySlots, civil, dictionary};
@@ -60,7 +60,7 @@ pub struct Assignment {
 pub struct Assignments(SlotMap<(CacheKey, Assignment)>);
 
 /// The version of the residents and households with the day, and the version of the device.
-type CacheKey = ((u64, i32), DeviceVersion);
+type CacheKey = ((u64, i32), KeyVersion);
 
 impl Assignments {
     pub fn prefetch(&self, devices: impl Iterator<Item = usize> + Clone) {
