@@ -19,7 +19,7 @@ use tokio::time::{Instant, timeout_at};
 use tonic::Status;
 
 /// While sensors report, an event waits behind at most this many commands of an import.
-const IN_FLIGHT: usize = 3;
+const IN_FLIGHT: usize = 1;
 /// The same after [`QUIET_AFTER`] without events. With fewer, the log would idle between the commands.
 const IN_FLIGHT_WHEN_QUIET: usize = 15;
 const QUIET_AFTER: Duration = Duration::from_millis(500);
