@@ -57,7 +57,7 @@ impl Etcd {
     }
 
     pub(crate) async fn start(folder: &Path) -> anyhow::Result<Self> {
-        let (clients, peers) = (free_ports()?, free_ports()?);
+        let (clients, peers) = (free_ports(), free_ports());
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let all: Vec<_> =
             peers.iter().enumerate().map(|(n, port)| format!("n{n}={}", url(*port))).collect();

@@ -74,7 +74,7 @@ pub(crate) struct Nats {
 
 impl Nats {
     pub(crate) fn start(folder: &Path, flush: Flush) -> anyhow::Result<Self> {
-        let (clients, routes) = (free_ports()?, free_ports()?);
+        let (clients, routes) = (free_ports(), free_ports());
         let all: Vec<_> = routes.iter().map(|port| format!("nats://127.0.0.1:{port}")).collect();
         let mut commands = Vec::new();
         for n in 0..SERVERS {

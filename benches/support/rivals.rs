@@ -6,7 +6,6 @@ use proto::inference::ModelReadyRequest;
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
 use serde_json::{Value, json};
 use std::fs::File;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -55,10 +54,6 @@ fn python(program: &str) -> anyhow::Result<Command> {
     Ok(Command::new(path))
 }
 
-pub(crate) fn free_port() -> anyhow::Result<u16> {
-    Ok(TcpListener::bind("127.0.0.1:0")?.local_addr()?.port())
-}
-
 #[derive(Debug)]
 pub(crate) struct Redis {
     process: Process,
@@ -75,7 +70,7 @@ impl Redis {
         let said = String::from_utf8(said.context("redis-server is not there")?.stdout)?;
         let version = said.split("v=").nth(1).and_then(|rest| rest.split(' ').next());
         let version = version.unwrap_or_default().to_owned();
-        let port = free_port()?;
+        let port = launcher::reserve_address().port();
         let mut command = Command::new(program);
         command.args(["--bind", "127.0.0.1", "--port", &port.to_string()]);
         command.args(["--save", "", "--appendonly", "no"]);
@@ -124,7 +119,7 @@ impl MlServer {
         let home = folder.join(model);
         std::fs::create_dir(&home)?;
         std::fs::write(home.join("runtime.py"), RUNTIME)?;
-        let (grpc, http, metrics) = (free_port()?, free_port()?, free_port()?);
+        let [grpc, http, metrics, _] = launcher::addresses().map(|it| it.port());
         // Parallel workers cost a hop between processes; for models this small none is faster.
         let settings = json!({
             "host": "127.0.0.1", "grpc_port": grpc, "http_port": http, "metrics_port": metrics,

@@ -2,7 +2,6 @@
 
 use anyhow::Context as _;
 use std::fs::File;
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -51,15 +50,7 @@ pub(crate) fn version(program: &str) -> anyhow::Result<String> {
     Ok(number.with_context(|| format!("{program} does not tell its version"))?.to_owned())
 }
 
-/// Ports that nobody listened on a moment ago, one for each server.
-pub(crate) fn free_ports() -> anyhow::Result<[u16; SERVERS]> {
-    let mut ports = [0; SERVERS];
-    // All are held until the last is found, so that none comes twice.
-    let mut held = Vec::new();
-    for port in &mut ports {
-        let listener = TcpListener::bind("127.0.0.1:0")?;
-        *port = listener.local_addr()?.port();
-        held.push(listener);
-    }
-    Ok(ports)
+/// A reserved port for each server.
+pub(crate) fn free_ports() -> [u16; SERVERS] {
+    std::array::from_fn(|_| launcher::reserve_address().port())
 }
