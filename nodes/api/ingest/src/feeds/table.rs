@@ -10,6 +10,7 @@ pub fn feed_rows(api: &Api) -> Vec<FeedRow> {
     let rows = state.registers().feeds.iter().map(|feed| {
         let status = &feed.status;
         let any = status.rows > 0;
+        let shares_numbers = crate::imports::is_feed_of_plan(state.registers(), &feed.spec);
         FeedRow {
             feed: feed.spec.feed.clone(),
             department: feed.spec.department.clone(),
@@ -22,7 +23,7 @@ pub fn feed_rows(api: &Api) -> Vec<FeedRow> {
             late: status.late,
             rejected: status.rejected,
             withdrawn: status.withdrawn,
-            missing: status.seen.missing(),
+            missing: if shares_numbers { 0 } else { status.seen.missing() },
             last_event_us: any.then_some(status.newest_us),
             watermark_us: feed.watermark_us(),
             received_us: any.then_some(status.received_us),

@@ -40,6 +40,12 @@ pub(super) fn feed_name(plan: &Plan, table: &str) -> String {
     format!("{}.{table}", plan.name)
 }
 
+/// Whether the imports of a kept plan write this feed. Such feeds of one table share their sequence numbers.
+pub(crate) fn is_feed_of_plan(registers: &registers::Registers, spec: &FeedSpec) -> bool {
+    let plan = spec.feed.strip_suffix(&spec.table).and_then(|it| it.strip_suffix('.'));
+    plan.is_some_and(|plan| registers.imports.plans.contains_key(plan))
+}
+
 /// `first` are operations that precede the rows.
 pub(super) fn draft(
     base: &Base,
@@ -206,7 +212,7 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// Gives the rows their feed's next sequence number, so that the later of two files of one day wins.
+    /// Gives the rows their table's next sequence number, so that the later of two files of one day wins.
     fn deliver(
         &mut self,
         plan: &Plan,
@@ -217,6 +223,12 @@ impl Builder<'_> {
             return Ok(());
         }
         let (base, feed) = (self.base, feed_name(plan, table.name));
+        let kept =
+            base.registers.feeds.iter().filter(|it| is_feed_of_plan(&base.registers, &it.spec));
+        let last_seq = (kept.map(|it| (&*it.spec, it.status.seen.last())))
+            .chain(self.feeds.values().map(|(spec, seq)| (spec, *seq)))
+            .filter_map(|(spec, seq)| (spec.table == table.name).then_some(seq))
+            .fold(0, u64::max);
         let (spec, seq) = self.feeds.entry(feed.clone()).or_insert_with(|| {
             let known = base.registers.feeds.get(&feed);
             known.map_or_else(
@@ -235,7 +247,7 @@ impl Builder<'_> {
             spec.check().map_err(invalid)?;
             self.draft.operations.push(Operation::Declare(spec.clone()));
         }
-        *seq = seq.saturating_add(1);
+        *seq = last_seq.max(*seq).saturating_add(1);
         for row in &mut rows {
             row.row.seq = *seq;
         }

@@ -24,6 +24,7 @@ mod service;
 mod unchanged;
 
 pub(crate) use files::{Input, import};
+pub(crate) use lists::is_feed_of_plan;
 pub use reading::ReadTables;
 pub use service::{ImportsService, detached, template};
 

@@ -86,6 +86,17 @@ def test_a_wrong_file_is_checked_imported_and_undone(owner, manager):
     assert not any(table.superseded for table in upload(manager, "花名册.csv", roster(IN_EAST), day=JUNE).tables)
 
 
+def test_the_later_file_of_a_day_wins_also_with_other_columns(owner, manager):
+    for phone in ("19800000001", "19700000001", "19600000001"):
+        upload(manager, "花名册.csv", roster([1]), day=MAY)
+        assert found(owner, "19900000001")
+        headings, line = roster([1], phone=phone[:7])
+        receipt = upload(manager, "走访.csv", [f"{headings},民族", f"{line},汉族"], day=MAY)
+        assert not any(table.superseded for table in receipt.tables)
+        assert found(owner, phone) and not found(owner, "19900000001")
+    assert column(owner, "SELECT DISTINCT missing FROM feed_status") == [0]
+
+
 def test_an_undo_leaves_what_later_files_have(owner, manager):
     wrong = upload(manager, "花名册.csv", roster([50, 60]), day=JUNE)
     upload(manager, "花名册.csv", roster([50]), day=JUNE)
