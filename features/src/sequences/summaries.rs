@@ -88,17 +88,19 @@ impl SampleBuffer {
         Recorded { value, has_samples }
     }
 
-    /// Has a device's next samples recorded, and returns the recent ones that were not.
-    pub fn keep_around_now(&mut self, slot: u32) -> Vec<LatePacket> {
+    /// Has a device's next samples recorded, and returns the recent ones that were not. `event_us` is the time of a
+    /// reported fall, which may have been delayed.
+    pub fn keep_around_now(&mut self, slot: u32, event_us: Option<i64>) -> Vec<LatePacket> {
         let (owner, now_us) = ((ACCELERATION, slot), self.now_us);
         let Some(summary) = self.summaries.devices.get_mut(&slot) else { return Vec::new() };
         summary.samples_until_us = now_us + AFTER_US;
         let Some(from) = summary.unrecorded_from.take() else { return Vec::new() };
         // The scorer may be late, or the device may have fallen silent.
         let newest_us = self.newest(owner).map_or(i64::MAX, |end| end.at_us);
+        let impact_us = event_us.map_or(newest_us, |it| it.min(newest_us));
         let recent = self.packets_in(owner, i64::MIN / 2, i64::MAX).filter(|(number, it)| {
             *number >= from
-                && (it.received_us >= now_us - BEFORE_US || it.last_us() >= newest_us - BEFORE_US)
+                && (it.received_us >= now_us - BEFORE_US || it.last_us() >= impact_us - BEFORE_US)
         });
         let late = recent.map(|(number, it)| LatePacket {
             number,

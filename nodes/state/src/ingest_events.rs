@@ -265,7 +265,7 @@ impl State {
         } else if kind == Kind::Fall && event.value == 0.0 {
             super::samples::note_cancel(self, at, event);
         } else if kind == Kind::Fall && is_live {
-            super::samples::keep_around_now(self, at, event.device_id);
+            super::samples::keep_around_now(self, at, event.device_id, Some(event.event_time_us));
         }
     }
 

@@ -34,7 +34,7 @@ pub(crate) fn recorded_of(
     let in_full = is_alarm || !is_live || event.has(marks::BACKLOG);
     // The summary remembers one unbroken run of unrecorded packets, which this one would end.
     if in_full {
-        keep_around_now(state, at, event.device_id);
+        keep_around_now(state, at, event.device_id, None);
     }
     state.features.samples_mut().summarize(slot, (at_us, event.value), in_full)
 }
@@ -88,10 +88,10 @@ pub(crate) fn record(
 
 /// Records the samples before and after a suspected impact, where a device's stream is summarized.
 #[cold]
-pub(crate) fn keep_around_now(state: &mut State, at: At, device: &str) {
+pub(crate) fn keep_around_now(state: &mut State, at: At, device: &str, event_us: Option<i64>) {
     let Some(slot) = state.features.find(EntityKind::Device, device) else { return };
     let dwelling = state.homes().dwelling_of_device(device).map_or(Cell::Null, Cell::text);
-    for packet in state.features.samples_mut().keep_around_now(slot as u32) {
+    for packet in state.features.samples_mut().keep_around_now(slot as u32, event_us) {
         let origin = [Cell::Null, Cell::Null, Cell::text(device), dwelling.clone()];
         let times = [packet.first_us, packet.interval_us, packet.received_us];
         let row = packet_row((packet.number, origin), times, &in_micros(&packet.values), at);
@@ -103,7 +103,7 @@ pub(crate) fn after_scores(state: &mut State, at: At, batch: &ScoreBatch) {
     if batch.entity_kind == EntityKind::Device && state.features.samples().summaries.is_enabled() {
         for score in &batch.scores {
             if score.finding.is_some() || batch.name(score.band) == SUSPECTED_BAND {
-                keep_around_now(state, at, &score.entity);
+                keep_around_now(state, at, &score.entity, None);
             }
         }
     }

@@ -85,6 +85,24 @@ fn the_samples_around_a_suspected_impact_are_recorded_once() {
 }
 
 #[test]
+fn a_fall_that_is_reported_a_minute_late_has_the_samples_before_it() {
+    let mut street = known_watch(street());
+    wear(&mut street, 150, 9.8, None);
+    let mut event = Event {
+        event_id: "fell".into(),
+        device_id: "d1".into(),
+        kind: "fall".into(),
+        event_time_us: street.now_us - 60_000_000,
+        value: 1.0,
+        ..Event::default()
+    };
+    event.settle(street.now_us, &Kinds::default()).unwrap();
+    street.done(&Command::IngestEvents { events: vec![event] });
+    let numbers = street.written("sample_packet", "seq");
+    assert_eq!(numbers, (649..750).map(|it| it.to_string()).collect::<Vec<_>>());
+}
+
+#[test]
 fn history_between_live_packets_loses_no_sample_before_a_suspicion() {
     let mut street = known_watch(street());
     wear(&mut street, 20, 9.8, None);
