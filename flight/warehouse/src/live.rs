@@ -54,7 +54,7 @@ pub trait Live: Send + Sync + 'static {
 
     /// A feature view that is in force.
     fn feature_view(&self, name: &str) -> Result<Arc<FeatureView>, Error> {
-        Err(Error::NotFound(format!("there is no view {name:?}")))
+        Err(Error::UnknownView(format!("there is no view {name:?}")))
     }
 
     /// A model, `name` or `name@version`, with the rights of the present caller.

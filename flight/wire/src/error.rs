@@ -19,6 +19,8 @@ pub enum Error {
     #[error("{0}")]
     NotFound(String),
     #[error("{0}")]
+    UnknownView(String),
+    #[error("{0}")]
     Unauthenticated(String),
     #[error("{0}")]
     Denied(String),
@@ -54,7 +56,7 @@ impl Error {
     fn code(&self) -> Code {
         match self {
             Self::Query(_) | Self::Invalid(_) => Code::InvalidArgument,
-            Self::NotFound(_) => Code::NotFound,
+            Self::NotFound(_) | Self::UnknownView(_) => Code::NotFound,
             Self::Unauthenticated(_) => Code::Unauthenticated,
             Self::Denied(_) => Code::PermissionDenied,
             Self::TooMuch(_) => Code::ResourceExhausted,
@@ -77,6 +79,7 @@ impl From<Error> for Status {
     fn from(error: Error) -> Self {
         match error {
             Error::Query(message) => proto::ErrorCode::InvalidSql.status(message),
+            Error::UnknownView(message) => proto::ErrorCode::ViewNotFound.status(message),
             _ => Self::new(error.code(), error.to_string()),
         }
     }

@@ -11,7 +11,10 @@ from typing import Any
 
 
 class HearthError(Exception):
-    """One line: the cause and the way out."""
+    """One line: the cause and the way out. `code` and `retry` are for programs."""
+
+    code = "client_error"
+    retry = False
 
 
 class HearthWarning(UserWarning):

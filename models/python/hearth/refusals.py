@@ -15,7 +15,6 @@ class Refused(HearthError):
     """A node refused a call. `retry` says whether it can succeed later; `is_unknown` is true for NOT_FOUND."""
 
     code = "refused"
-    retry = False
     _by_code: ClassVar[dict[str, type[Refused]]] = {}
 
     def __init__(self, said: str, is_unknown: bool) -> None:

@@ -76,6 +76,9 @@ fn reason_of(status: &Status) -> &str {
         "" if status.code() == Code::Unimplemented => {
             "the node does not know this call: it is older, or the address is not its gRPC port"
         }
+        message if message.contains("response with status: 404") => {
+            "the address is an HTTP port: give the node's gRPC port"
+        }
         message => message,
     }
 }

@@ -11,6 +11,7 @@ from ..cluster import signed_in
 from ..errors import HearthError
 from ..login import Login
 from ..pushing import push
+from ..refusals import ModelNotFoundError, VersionNotFoundError
 from ..train import FAMILIES, train
 from . import analysis, columns, monitoring, rows, scores
 from .columns import Frame, FrameKind, Time
@@ -135,10 +136,11 @@ class Client:
 
     def model(self, name: str, version: Union[str, int, None] = None) -> Model:
         """A version of a model: by default the active one, or else the newest."""
-        versions = [each for each in self._session.cluster.models(name)
-                    if each.name == name and (version is None or each.version == str(version))]
+        known = [each for each in self._session.cluster.models(name) if each.name == name]
+        versions = [each for each in known if version is None or each.version == str(version)]
         if not versions:
-            raise HearthError(f"there is no model {name} {version or ''}".strip() + ": models() lists them")
+            error = VersionNotFoundError if known else ModelNotFoundError
+            raise error(f"there is no model {name} {version or ''}".strip() + ": models() lists them", True)
         chosen = max(versions, key=lambda each: (each.state == "active", each.registered_us))
         return Model(self._session, name, chosen.version)
 

@@ -17,6 +17,7 @@ from ..cluster import Refused
 from ..errors import HearthError, warn
 from ..progress import Progress
 from ..pushing import ANSWERING, Pushed
+from ..refusals import CODE_HEADER
 from ..report import Report, report
 from ..subscription import Subscription
 from ..table import Table
@@ -130,8 +131,10 @@ class Model:
         key = self._session.key_of(record.entity).require(given, key)
         request = {"model": self.name, "version": self.version, "explain": True}
         answers = scores.by_key(self._session, request, columns.keys(given[key], key))
-        for error in [each.error for each in answers if each.error][:1]:
-            raise HearthError(error)
+        for failed in [each for each in answers if each.error][:1]:
+            # Older nodes have no such field.
+            code = getattr(failed, "error_code", Refused.code)
+            raise Refused.from_headers(failed.error, code.endswith("not_found"), {CODE_HEADER: code})
         parts = [(at, part) for at, answer in enumerate(answers) for part in answer.contributions]
         return self._session.frame({
             key: given[key].take(pa.array([at for at, _ in parts], pa.int64())),

@@ -61,7 +61,7 @@ pub async fn check_resumed(replica: &Replica, seen: u64) -> Result<(), Status> {
     if restores.shared_through().is_some() {
         return Err(from_raft(&restores.refusal()));
     }
-    Err(Status::out_of_range(format!(
+    Err(proto::ErrorCode::InvalidSubscription.status(format!(
         "this log index is beyond the end of this cluster's log, which is {end}: begin anew without a position"
     )))
 }

@@ -107,7 +107,7 @@ impl Live for LiveTables {
             let known: Vec<&str> =
                 state.scoring().views.all_current().map(|view| view.name()).collect();
             let known = known.join(", ");
-            Error::NotFound(format!("there is no view {name:?} in force: there are {known}"))
+            Error::UnknownView(format!("there is no view {name:?} in force: there are {known}"))
         })
     }
 

@@ -234,7 +234,7 @@ fn read_package(
     } else if path.exists() {
         None
     } else {
-        shipped::current(&path.to_string_lossy())?
+        Some(shipped::current(&path.to_string_lossy())?)
     };
     if let Some(package) = package {
         if let Some(newer) = shipped::superseded_by(&package)? {

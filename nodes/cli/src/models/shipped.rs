@@ -66,10 +66,13 @@ pub(crate) fn packages() -> anyhow::Result<Vec<Vec<Package>>> {
     MODELS.iter().map(|versions| versions.iter().copied().map(packed).collect()).collect()
 }
 
-/// The current version of the shipped model with this name.
-pub(crate) fn current(name: &str) -> anyhow::Result<Option<Package>> {
-    let mut newest = packages()?.into_iter().filter_map(|mut versions| versions.pop());
-    Ok(newest.find(|it| it.manifest().name == name))
+/// The current version of the shipped model with this name, for which there is no file.
+pub(crate) fn current(name: &str) -> anyhow::Result<Package> {
+    let newest: Vec<_> = packages()?.into_iter().filter_map(|mut it| it.pop()).collect();
+    let names = newest.iter().map(|it| it.manifest().name.as_str()).collect::<Vec<_>>().join(", ");
+    let unknown =
+        || anyhow::anyhow!("{name}: there is no such file; the shipped models are {names}");
+    newest.into_iter().find(|it| it.manifest().name == name).ok_or_else(unknown)
 }
 
 /// The current version, if the package is an older shipped one.

@@ -56,6 +56,7 @@ pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
         departed: scored.row.departed,
         decision_id: String::new(),
         error: String::new(),
+        error_code: String::new(),
         hidden: Vec::new(),
     }
 }

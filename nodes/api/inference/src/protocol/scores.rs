@@ -221,6 +221,9 @@ impl Scores for ScoresService {
                     Err(status) => Ok(ScoreResponse {
                         entity,
                         error: status.message().to_owned(),
+                        error_code: ErrorCode::of(&status)
+                            .map_or("refused", ErrorCode::name)
+                            .into(),
                         ..Default::default()
                     }),
                 }

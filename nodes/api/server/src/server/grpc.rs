@@ -202,6 +202,7 @@ fn say_exhausted(mut answer: Answer) -> Answer {
     let status = answer.headers_mut().get_mut(Status::GRPC_STATUS);
     if let Some(status) = status.filter(|code| **code == OUT_OF_RANGE) {
         *status = RESOURCE_EXHAUSTED;
+        answer.headers_mut().insert(proto::FINAL, HeaderValue::from_static("true"));
     }
     answer
 }

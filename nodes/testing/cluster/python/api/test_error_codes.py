@@ -1,6 +1,7 @@
 """The likeliest mistakes of services, data scientists and analysts: each gets its code, its class and some advice."""
 
 import re
+import subprocess
 
 import numpy as np
 import pandas as pd
@@ -74,6 +75,7 @@ CALLS = [
     ((SCORE, {"model": "wear", "entity": "1", "request": {"amount": 1}}), "invalid_input", "amount"),
     ((WATCH, {"model": "waer"}), "model_not_found", "wear"),
     ((WATCH, {"from_seq": 3}), "invalid_subscription", "from_log_index"),
+    ((WATCH, {"from_log_index": 10**9}), "invalid_subscription", "without a position"),
     ((WATCH, {"entities": [""]}), "invalid_subscription", "empty"),
     ((WATCH, {"region": "east"}), "invalid_subscription", "digits"),
     (change("waer", "1", "approve"), "model_not_found", "model list"),
@@ -118,6 +120,38 @@ def test_a_statement(h, statement, advice):
     with pytest.raises(refusals.Refused) as raised:
         h.sql(statement)
     check(raised.value, "invalid_sql", advice)
+
+
+@pytest.mark.parametrize(("mistake", "code", "advice"), [
+    (lambda h: h.model("waer"), "model_not_found", "models()"),
+    (lambda h: h.model("wear", 9), "version_not_found", "models()"),
+    (lambda h: h.model("wear").explain(["99"]), "entity_not_found", "check the key"),
+    (lambda h: h.sql("FROM features_at('pupm', pump)"), "view_not_found", "pump"),
+])
+def test_a_method_of_the_client(h, mistake, code, advice):
+    with pytest.raises(refusals.Refused) as raised:
+        mistake(h)
+    check(raised.value, code, advice)
+
+
+def test_a_mistake_that_the_client_finds_has_a_code_too(h):
+    with pytest.raises(hearth.HearthError) as raised:
+        h.entity("nothing")
+    assert (raised.value.code, raised.value.retry) == ("client_error", False)
+
+
+def test_a_message_over_the_limit_is_not_to_be_retried(h):
+    with pytest.raises(refusals.Refused, match="too large") as raised:
+        h.calls.call(SCORE, [{"model": "wear", "entity": "1" * (70 << 20)}])
+    assert not raised.value.retry
+
+
+def test_the_command_line_names_a_wrong_port_and_the_shipped_models(h):
+    def stderr(*words):
+        return subprocess.run([HEARTH, "model", *words], capture_output=True, text=True).stderr
+
+    assert "is an HTTP port" in stderr("list", "--addr", h.http)
+    assert "the shipped models are fall_risk, " in stderr("push", "fallrisk", "--addr", h.grpc)
 
 
 def test_python_has_a_class_for_each_code_of_the_manual():
