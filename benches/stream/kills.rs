@@ -18,7 +18,13 @@ const BETWEEN: Duration = Duration::from_secs(3);
 pub(super) async fn measure(district: &mut District, load: Load) -> anyhow::Result<()> {
     // Otherwise every restart would replay the earlier runs.
     district.snapshot()?;
-    let detectors: Vec<_> = (0..KILLS).filter_map(|_| district.traffic.take_detector()).collect();
+    // A kept district has the cases of earlier runs, which a subscriber gets at once.
+    let sql = ["sql", "--format", "raw-csv", "SELECT DISTINCT dwelling_id FROM alert"];
+    let with_cases = district.cluster.command_line()(&sql)?;
+    let detectors: Vec<_> = std::iter::from_fn(|| district.traffic.take_detector())
+        .filter(|detector| with_cases.lines().all(|home| home != dwelling_of(detector)))
+        .take(KILLS)
+        .collect();
     let (mut traffic, is_over) = (district.traffic.clone(), Cell::new(false));
     let steady = open_loop(load.period(), &[], |_| {
         let events = traffic.request(load.events_per_request).0;
