@@ -124,16 +124,6 @@ impl Adapter {
         }
     }
 
-    /// Restores the machine from the snapshot on disk, which the core would do only once the log is open.
-    pub(crate) async fn restore_current(&mut self) -> io::Result<()> {
-        match self.get_current_snapshot().await? {
-            Some(it) if it.meta.last_log_id.is_some() => {
-                self.install_snapshot(&it.meta, it.snapshot).await
-            }
-            _ => Ok(()),
-        }
-    }
-
     /// Applies a group of entries on a thread that may block.
     async fn apply_group(&mut self, group: Vec<EntryResponder<Types>>) -> io::Result<()> {
         let mut work = Vec::with_capacity(group.len());

@@ -78,25 +78,19 @@ pub(crate) async fn start(config: Config, machine: Arc<dyn StateMachine>) -> Res
     let progress = Arc::new(Progress::new(&config));
     let peers = Arc::new(Peers::new(&config, progress.lineage.clone())?);
     let config = Arc::new(config);
-    let stored = in_thread(&config, open_folders).await?;
+    let stored = open(config.clone()).await?;
+    let hold = stored.log.hold();
     let level = machine.level();
+    let admission = Admission::new(config.empty_log_waits && stored.log.is_empty());
     let incoming = Incoming::new(stored.folder.clone());
     let stop = watch::Sender::new(false);
-    let (folder, snapshot) = (stored.folder.clone(), stored.snapshot.clone());
-    let mut adapter = Adapter::new(machine, folder, snapshot, progress.clone(), stop.subscribe());
-    // Each takes seconds in a large district.
-    let (log, restored) =
-        futures::join!(in_thread(&config, LogStore::open), adapter.restore_current());
-    let log = log?;
-    check_log(&config, &log, &stored)?;
-    restored.map_err(|e| Error::Fatal(format!("cannot read the snapshot: {e}")))?;
-    let hold = log.hold();
-    let admission = Admission::new(config.empty_log_waits && log.is_empty());
+    let adapter =
+        Adapter::new(machine, stored.folder, stored.snapshot, progress.clone(), stop.subscribe());
     let append_timeout = Duration::from_millis(config.heartbeat_ms * APPEND_HEARTBEATS);
     let pace = hold.pending().election_pace().clone();
     let links = Links::new(peers.clone(), pace, append_timeout, config.snapshot_bytes_per_s);
     // Replays what was committed. Nobody is heard before that, and nothing is said.
-    let core = Core::build(config.node_id, consensus, links, log, adapter)
+    let core = Core::build(config.node_id, consensus, links, stored.log, adapter)
         .await
         .map_err(|e| Error::Fatal(e.to_string()))?;
     let listener = TcpListener::bind(config.listen)
@@ -230,44 +224,36 @@ async fn reported(core: &Core) -> Result<(), Error> {
 }
 
 struct Stored {
+    log: LogStore,
     folder: Folder,
     snapshot: Option<crate::snapshot::SnapshotFile>,
     blobs: Blobs,
     started_over: bool,
 }
 
-async fn in_thread<T: Send + 'static>(
-    config: &Arc<Config>,
-    open: fn(&Config) -> Result<T, Error>,
-) -> Result<T, Error> {
-    let config = config.clone();
-    let opening = crate::blocking::spawn_blocking(move || open(&config));
+async fn open(config: Arc<Config>) -> Result<Stored, Error> {
+    let opening = crate::blocking::spawn_blocking(move || {
+        let started_over = identity::claim(&config)?;
+        let (folder, snapshot) = Folder::open(config.snapshot_dir(), config.keyring.clone())?;
+        let blobs = Blobs::open(&config)?;
+        let log = LogStore::open(&config)?;
+        let covered = snapshot.as_ref().and_then(|file| file.head().meta.last_log_id);
+        if let Some(purged) = log.purged_index()
+            && covered.is_none_or(|id| id.index < purged)
+        {
+            return Err(Error::damaged(
+                folder.path(),
+                None,
+                format!("the log begins after entry {purged} and no snapshot reaches that far"),
+            ));
+        }
+        // The vote is written before any snapshot: this log was lost, and the votes with it.
+        if snapshot.is_some() && log.is_empty() {
+            return Err(Error::damaged(&config.log_dir(), None, "it is empty beside a snapshot"));
+        }
+        Ok(Stored { log, folder, snapshot, blobs, started_over })
+    });
     opening.await.unwrap_or_else(|e| Err(Error::Fatal(e.to_string())))
-}
-
-fn open_folders(config: &Config) -> Result<Stored, Error> {
-    let started_over = identity::claim(config)?;
-    let (folder, snapshot) = Folder::open(config.snapshot_dir(), config.keyring.clone())?;
-    Ok(Stored { folder, snapshot, blobs: Blobs::open(config)?, started_over })
-}
-
-/// The log must begin where the snapshot ends, or earlier.
-fn check_log(config: &Config, log: &LogStore, stored: &Stored) -> Result<(), Error> {
-    let covered = stored.snapshot.as_ref().and_then(|file| file.head().meta.last_log_id);
-    if let Some(purged) = log.purged_index()
-        && covered.is_none_or(|id| id.index < purged)
-    {
-        return Err(Error::damaged(
-            stored.folder.path(),
-            None,
-            format!("the log begins after entry {purged} and no snapshot reaches that far"),
-        ));
-    }
-    // The vote is written before any snapshot: this log was lost, and the votes with it.
-    if stored.snapshot.is_some() && log.is_empty() {
-        return Err(Error::damaged(&config.log_dir(), None, "it is empty beside a snapshot"));
-    }
-    Ok(())
 }
 
 async fn until(mut stop: watch::Receiver<bool>, work: impl Future<Output = ()>) {
