@@ -92,6 +92,7 @@ fn a_fall_that_is_reported_a_minute_late_has_the_samples_before_it() {
         event_id: "fell".into(),
         device_id: "d1".into(),
         kind: "fall".into(),
+        source: "test".into(),
         event_time_us: street.now_us - 60_000_000,
         value: 1.0,
         ..Event::default()
