@@ -28,14 +28,10 @@ use super::{
 };
 
 /// The service that a tonic server carries; see [`crate::service`].
+#[derive(derive_more::Debug)]
+#[debug("Front {{ warehouse: {:?}, .. }}", analyst.warehouse)]
 pub struct Front {
     analyst: Analyst,
-}
-
-impl std::fmt::Debug for Front {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Front").field("warehouse", &self.analyst.warehouse).finish_non_exhaustive()
-    }
 }
 
 impl Front {

@@ -2,16 +2,27 @@
 //! a row with a feature that is not there or too old.
 
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::str::FromStr;
 
 use crate::Missing;
 
 /// How urgent an inference is; the more urgent one is less.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    derive_more::Display,
 )]
 #[serde(rename_all = "lowercase")]
+#[display("{}", self.as_str())]
 pub enum Priority {
     /// Somebody may come to harm while it waits. Never waits behind the others.
     Safety,
@@ -36,12 +47,6 @@ impl Priority {
     pub fn of_level(level: u64) -> Option<Self> {
         let at = usize::try_from(level).unwrap_or(usize::MAX).checked_sub(1)?;
         Some(Self::ALL.get(at).copied().unwrap_or(Self::Batch))
-    }
-}
-
-impl fmt::Display for Priority {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(self.as_str())
     }
 }
 

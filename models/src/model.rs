@@ -5,7 +5,8 @@ use std::fmt::{self, Debug, Display};
 use crate::{Batch, Datatype, Error, Structure, Tensor};
 
 /// The name, type and shape of an input or output; `-1` is a free dimension.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("`{}` {} {:?}", self.name, self.datatype, self.shape)]
 pub struct TensorSpec {
     pub name: String,
     pub datatype: Datatype,
@@ -38,12 +39,6 @@ impl TensorSpec {
             "input `{}` must be {} {want:?} (-1 is free), got {} {got:?}",
             self.name, self.datatype, tensor.datatype
         )))
-    }
-}
-
-impl Display for TensorSpec {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` {} {:?}", self.name, self.datatype, self.shape)
     }
 }
 

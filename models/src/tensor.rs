@@ -1,6 +1,5 @@
 //! Tensors as the Open Inference Protocol carries them: typed values, or raw little-endian bytes.
 
-use std::fmt::{self, Display};
 use std::str::FromStr;
 
 use crate::Error;
@@ -11,7 +10,8 @@ pub const TENSOR_ELEMENTS_MAX: usize = 4 * 1024 * 1024;
 pub const TENSOR_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// Element types by their protocol names; FP16 and BF16 are refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, derive_more::Display)]
+#[display("{}", self.name())]
 pub enum Datatype {
     Bool,
     Int8,
@@ -69,12 +69,6 @@ impl Datatype {
             Self::Int64 | Self::Uint64 | Self::Fp64 => Some(8),
             Self::Bytes => None,
         }
-    }
-}
-
-impl Display for Datatype {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
     }
 }
 

@@ -11,8 +11,9 @@ const HEAD_BYTES: usize = 1 + 8 + 4;
 const LENGTH_BYTES: usize = 4;
 
 /// `[version u8][time_us i64][count u32]([length u32][bytes])*`, little endian.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
 #[serde(transparent)]
+#[debug("Batch({} bytes)", self.0.len())]
 pub(crate) struct Batch(Bytes);
 
 /// One reply a command.
@@ -89,12 +90,6 @@ fn array<const N: usize>(bytes: &[u8]) -> [u8; N] {
     let mut out = [0; N];
     out.copy_from_slice(bytes);
     out
-}
-
-impl fmt::Debug for Batch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Batch({} bytes)", self.0.len())
-    }
 }
 
 impl fmt::Display for Batch {

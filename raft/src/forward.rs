@@ -26,14 +26,9 @@ pub(crate) struct Forward {
 }
 
 /// Where members are looked up.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("CoreView")]
 pub(crate) struct CoreView(pub(crate) Core);
-
-impl std::fmt::Debug for CoreView {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("CoreView")
-    }
-}
 
 impl CoreView {
     pub(crate) fn address(&self, node: u64) -> Option<String> {

@@ -27,6 +27,8 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(10);
 const RELEASE_POLL: Duration = Duration::from_millis(5);
 
 /// What a group begins with.
+#[derive(derive_more::Debug)]
+#[debug("Origin({:?})", self.at)]
 pub struct Origin {
     pub at: Position,
     /// Including this one.
@@ -36,12 +38,6 @@ pub struct Origin {
     pub ids: BTreeSet<u64>,
     /// What the state names by its SHA-256, one after the other.
     pub blobs: Box<dyn Iterator<Item = std::io::Result<Vec<u8>>> + Send>,
-}
-
-impl std::fmt::Debug for Origin {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Origin({:?})", self.at)
-    }
 }
 
 /// Makes the folder of one founder; it must be empty or not there. Every founder has to be made

@@ -44,7 +44,8 @@ pub struct Applied {
 }
 
 /// One node of one group. Clones are the same node.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("Raft(node {}, {})", self.parts.config.node_id, self.parts.config.group)]
 pub struct Raft {
     pub(crate) parts: Arc<Parts>,
     pub(crate) running: Arc<Running>,
@@ -69,12 +70,6 @@ pub(crate) struct Parts {
     pub(crate) admission: Admission,
     /// The node has a new id because its first folder was lost.
     pub(crate) started_over: bool,
-}
-
-impl std::fmt::Debug for Raft {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Raft(node {}, {})", self.parts.config.node_id, self.parts.config.group)
-    }
 }
 
 impl Raft {

@@ -1,14 +1,14 @@
 //! Who is in the group, and how each of them stands.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use crate::log::LogFigures;
 use crate::space::Disk;
 use serde::{Deserialize, Serialize};
 
 /// A node as the others know it.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("{}", self.raft)]
 pub struct Member {
     /// `host:port` of the peer port.
     pub raft: String,
@@ -22,13 +22,8 @@ impl Member {
     }
 }
 
-impl fmt::Display for Member {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.raft)
-    }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, derive_more::Display)]
+#[display("{}", self.as_str())]
 pub enum Role {
     Leader,
     Follower,
@@ -44,12 +39,6 @@ impl Role {
             Self::Candidate => "candidate",
             Self::Learner => "learner",
         }
-    }
-}
-
-impl fmt::Display for Role {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
     }
 }
 

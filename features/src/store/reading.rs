@@ -23,19 +23,14 @@ use crate::windows::zones::Zones;
 use schema::{CellRef, Cells, Key, RowSource, site};
 
 /// Who is asked about, and with what.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, derive_more::Debug)]
+#[debug("Asked {{ key: {key:?}, .. }}")]
 pub struct Asked<'a> {
     pub key: &'a str,
     pub as_of_us: i64,
     pub rows: &'a dyn RowSource,
     /// Values of the request, in the order of [`FeatureView::request`]; those left out are not sent.
     pub request: &'a [Option<f64>],
-}
-
-impl std::fmt::Debug for Asked<'_> {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.debug_struct("Asked").field("key", &self.key).finish_non_exhaustive()
-    }
 }
 
 /// A value that a caller puts in the place of a feature.

@@ -22,6 +22,8 @@ pub const CLOCK_KEY: &str = "hearth.clock_us";
 pub const VIEW_KEY: &str = "hearth.view.";
 
 /// What the online store holds at one moment.
+#[derive(derive_more::Debug)]
+#[debug("Online {{ log_index: {log_index:?}, .. }}")]
 pub struct Online {
     pub log_index: u64,
     /// The log's time, which windows and ages are read at.
@@ -52,12 +54,6 @@ impl Online {
         let rows = std::mem::replace(&mut self.rows, Box::new(std::iter::empty()));
         self.rows = Box::new(rows.filter(move |row| !by_view[row.view].contains(&row.key)));
         Ok(())
-    }
-}
-
-impl std::fmt::Debug for Online {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Online").field("log_index", &self.log_index).finish_non_exhaustive()
     }
 }
 

@@ -2,7 +2,6 @@
 //! did in shadow.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Display};
 
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +17,8 @@ pub struct Digests {
 }
 
 /// Stored by position: new ones go to the end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("{}", self.name())]
 pub enum Status {
     Pushed,
     Validated,
@@ -67,12 +67,6 @@ impl Status {
                 | (Pushed | Validated | Approved | Shadow, Refused)
                 | (Pushed | Validated | Approved | Shadow | Canary | Active | Refused, Retired)
         )
-    }
-}
-
-impl Display for Status {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
     }
 }
 

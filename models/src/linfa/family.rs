@@ -1,6 +1,5 @@
 //! The families that are fitted, and what can be set about a fit.
 
-use std::fmt::{self, Display};
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
@@ -9,7 +8,8 @@ use super::scorecard::EDGES_MAX;
 use crate::Error;
 
 /// In the file by position: new ones come last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("{}", self.name())]
 pub enum Family {
     /// Two classes, or one row of weights a class where there are more.
     Logistic,
@@ -60,12 +60,6 @@ impl Family {
     /// Whether it learns from a label at all.
     pub fn has_label(self) -> bool {
         !matches!(self, Self::KMeans | Self::Pca)
-    }
-}
-
-impl Display for Family {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
     }
 }
 

@@ -9,7 +9,6 @@ use bytes::Bytes;
 use replica::backup::BackupError;
 use serde::{Deserialize, Serialize};
 use state::Digest;
-use std::fmt;
 
 pub(crate) const LOG: &str = "log";
 /// Files that no backup had yet, as `INDEX-NAME` with an index at which the state named them.
@@ -17,18 +16,13 @@ pub(crate) const FILES: &str = "files";
 /// A segment ends with the entry that takes it past this size.
 pub(crate) const SEGMENT_BYTES: usize = 32 << 20;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, derive_more::Display)]
+#[display("{:020}-{}-{}", self.last, self.first, self.time_us)]
 pub(crate) struct SegmentName {
     pub(crate) first: u64,
     pub(crate) last: u64,
     /// Of its last entry.
     pub(crate) time_us: i64,
-}
-
-impl fmt::Display for SegmentName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:020}-{}-{}", self.last, self.first, self.time_us)
-    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -7,25 +7,19 @@ use schema::lake::LakeFile;
 use serde::{Deserialize, Serialize};
 use state::Digest;
 use std::collections::BTreeSet;
-use std::fmt;
 
 pub(crate) const BACKUPS: &str = "backups";
 pub(crate) const FORMAT: u32 = 1;
 
 /// What is known of a backup without a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{:020}-{}-{}", self.index, self.time_us, self.key)]
 pub struct BackupName {
     /// It holds everything up to this log entry, which has this time.
     pub index: u64,
     pub time_us: i64,
     /// 0 if it is not encrypted.
     pub key: u32,
-}
-
-impl fmt::Display for BackupName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:020}-{}-{}", self.index, self.time_us, self.key)
-    }
 }
 
 /// Objects are given by their names in the folder `data`.

@@ -29,6 +29,8 @@ pub enum Reached {
 }
 
 /// A backup, brought forward to some entry of the archive.
+#[derive(derive_more::Debug)]
+#[debug("Restore({:?})", self.at)]
 pub struct Restore {
     pub manifest: Manifest,
     /// The last entry that is applied.
@@ -37,12 +39,6 @@ pub struct Restore {
     pub(crate) warehouse: Warehouse,
     pub(crate) files: Files,
     pub(crate) statement: Statement,
-}
-
-impl std::fmt::Debug for Restore {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Restore({:?})", self.at)
-    }
 }
 
 /// Local copies of the files that the state names, since the new node gets them only at the end.

@@ -68,14 +68,9 @@ pub struct Mqtt {
 }
 
 /// User and password of a source that was added by a call, and so has no file of credentials.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("Login")]
 pub struct Login(pub String, pub String);
-
-impl std::fmt::Debug for Login {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.write_str("Login")
-    }
-}
 
 pub(crate) fn read_credentials(
     login: Option<&Login>,

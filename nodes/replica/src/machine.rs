@@ -22,6 +22,8 @@ use std::sync::{Arc, Weak};
 use tokio::sync::{mpsc, oneshot, watch};
 
 /// The whole state after one entry, for a backup.
+#[derive(derive_more::Debug)]
+#[debug("StateCopy({:?})", self.at)]
 pub struct StateCopy {
     pub at: Position,
     /// The chain over every entry.
@@ -35,12 +37,6 @@ pub struct StateCopy {
 pub(crate) struct CheckPoint {
     pub index: u64,
     pub frozen: Frozen,
-}
-
-impl std::fmt::Debug for StateCopy {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "StateCopy({:?})", self.at)
-    }
 }
 
 #[derive(Debug)]

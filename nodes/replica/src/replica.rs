@@ -25,6 +25,9 @@ use warehouse::Warehouse;
 /// How long a node that stops tries to hand the leadership on; peers that stop too never take it.
 const LEAVE_WITHIN: Duration = Duration::from_secs(2);
 
+/// Not derived: every crate that used it would compile the formatting of the whole state.
+#[derive(derive_more::Debug)]
+#[debug("Replica {{ raft: {raft:?}, .. }}")]
 pub struct Replica {
     settings: Settings,
     raft: Raft,
@@ -43,13 +46,6 @@ pub struct Replica {
     ids: AtomicU64,
     quarantine: Quarantine,
     recorder: std::thread::JoinHandle<()>,
-}
-
-/// Not derived: every crate that used it would compile the formatting of the whole state.
-impl std::fmt::Debug for Replica {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Replica").field("raft", &self.raft).finish_non_exhaustive()
-    }
 }
 
 impl Replica {

@@ -19,6 +19,7 @@ DETERMINISTIC = DOMAIN | {"access", "features", "registry", "schema", "scores", 
 PURE_LIBRARIES = {
     "chrono", "hashbrown", "imbl", "postcard", "prefetch-index", "ring", "serde", "serde_json", "sha2", "smallvec",
     "siphasher", "strsim", "thiserror", "toml", "triomphe", "xxhash-rust", "csv", "unicode-width", "rmp-serde",
+    "derive_more",
 }
 IMPURE = r"SystemTime|SystemRandom|(?:Instant|Utc|Local)::now|HashMap<f|std::(?:env|fs|net|thread)"
 

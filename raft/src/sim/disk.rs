@@ -1,7 +1,6 @@
 //! The disk under one node's log. It outlives the node, and knows what has been synced.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fmt;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -109,14 +108,9 @@ struct Inner {
     watcher: Option<Watcher>,
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone, Default, derive_more::Debug)]
+#[debug("Disk")]
 pub struct Disk(Arc<Mutex<Inner>>);
-
-impl fmt::Debug for Disk {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Disk")
-    }
-}
 
 impl Disk {
     pub fn new(seed: u64, speed: Speed, watcher: Watcher) -> Self {

@@ -13,6 +13,8 @@ const REPORTS_MAX: usize = 200;
 const NAME_MAX: usize = 31;
 
 /// A sheet of contents, and a sheet for each report.
+#[derive(derive_more::Debug)]
+#[debug("Workbook {{ title: {title:?}, .. }}")]
 pub struct Workbook {
     title: String,
     language: Language,
@@ -30,12 +32,6 @@ struct Entry {
     /// Its warnings, or why it has no sheet.
     remark: String,
     sheet: Option<Worksheet>,
-}
-
-impl std::fmt::Debug for Workbook {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("Workbook").field("title", &self.title).finish_non_exhaustive()
-    }
 }
 
 impl Workbook {

@@ -1,6 +1,5 @@
 //! The event kinds of a cluster: the built-in ones and those that the site has declared.
 
-use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -18,7 +17,11 @@ const NAME_BYTES_MAX: usize = 32;
 const RESERVED: [&str; 2] = ["any", "presence"];
 
 /// A well-formed name of a kind. Only [`Kinds`] knows whether such a kind exists.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, derive_more::Display, derive_more::Debug,
+)]
+#[display("{}", self.as_str())]
+#[debug("{}", self.as_str())]
 pub struct KindName {
     bytes: [u8; NAME_BYTES_MAX],
     len: u8,
@@ -49,18 +52,6 @@ impl FromStr for KindName {
         let mut bytes = [0; NAME_BYTES_MAX];
         bytes[..text.len()].copy_from_slice(text.as_bytes());
         Ok(Self { bytes, len: text.len() as u8, builtin: Kind::named(text) })
-    }
-}
-
-impl fmt::Display for KindName {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(self.as_str())
-    }
-}
-
-impl fmt::Debug for KindName {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(self.as_str())
     }
 }
 

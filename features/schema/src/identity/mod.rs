@@ -18,7 +18,9 @@ pub const PHONES_MAX: usize = 4;
 pub const FIELD_BYTES_MAX: usize = 200;
 
 /// A person's identifiers in clear. Empty means unknown.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// Shows nothing, so that no log can.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
+#[debug("Identity {{ .. }}")]
 pub struct Identity {
     pub name: String,
     /// [`Document::as_str`], or a mistyped number as it came.
@@ -41,13 +43,6 @@ pub struct Identity {
     /// The telephones from before staff corrected them, which lists may go on naming. They are stored last.
     #[serde(skip)]
     pub former_phones: Vec<String>,
-}
-
-/// Shows nothing, so that no log can.
-impl std::fmt::Debug for Identity {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Identity").finish_non_exhaustive()
-    }
 }
 
 impl Identity {

@@ -32,16 +32,11 @@ pub(super) fn birth_in(number: &str) -> Option<Day> {
 }
 
 /// A valid number. Its region is not checked, because numbers outlive region codes.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, derive_more::Debug)]
+#[debug("CitizenNumber {{ .. }}")]
 pub struct CitizenNumber {
     text: String,
     birth: Day,
-}
-
-impl std::fmt::Debug for CitizenNumber {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("CitizenNumber").finish_non_exhaustive()
-    }
 }
 
 /// The type and level that end a 残疾证号, before `B` and a count if the card was reissued.

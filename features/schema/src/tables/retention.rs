@@ -1,7 +1,5 @@
 //! The kinds of data that have a retention period, their tables, and what a deletion spares.
 
-use std::fmt;
-
 use serde::{Deserialize, Serialize};
 
 use crate::calendar::DAY_US;
@@ -9,7 +7,10 @@ use crate::derived::CASE_RETENTION_US;
 use crate::personal::{ACCOUNTS_YEARS, Residence};
 
 /// Stored in the log: new kinds go to the end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, derive_more::Display,
+)]
+#[display("{}", self.names().0)]
 pub enum DataKind {
     Readings,
     Scores,
@@ -77,12 +78,6 @@ impl DataKind {
 
     pub fn tables(self) -> impl Iterator<Item = &'static Aging> {
         AGING.iter().filter(move |aging| aging.kind == self)
-    }
-}
-
-impl fmt::Display for DataKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.names().0)
     }
 }
 

@@ -56,18 +56,14 @@ pub struct Recording {
     pub sweeps: Vec<schema::retention::Sweep>,
 }
 
+#[derive(derive_more::Debug)]
+#[debug("Writer {{ recorded: {recorded:?}, .. }}")]
 pub(super) struct Writer {
     pub(super) connection: Connection,
     recorded: u64,
     next_query_id: i64,
     first_loads: FirstLoads,
     pub(super) has_lake: bool,
-}
-
-impl std::fmt::Debug for Writer {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Writer").field("recorded", &self.recorded).finish_non_exhaustive()
-    }
 }
 
 impl Writer {

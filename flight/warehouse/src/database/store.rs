@@ -44,6 +44,8 @@ pub(super) struct Address {
     pub(super) durable: u64,
 }
 
+#[derive(derive_more::Debug)]
+#[debug("Store {{ file: {file:?}, .. }}")]
 pub(super) struct Store {
     pub(super) backend: Backend,
     pub(super) host: Arc<Host>,
@@ -61,12 +63,6 @@ pub(super) struct Store {
     pub(super) complete_from: AtomicU64,
     pub(super) catalog: Mutex<Catalog>,
     pub(super) has_engine: AtomicBool,
-}
-
-impl std::fmt::Debug for Store {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Store").field("file", &self.file).finish_non_exhaustive()
-    }
 }
 
 impl Store {

@@ -15,15 +15,11 @@ const WAIT_MAX: Duration = Duration::from_secs(30);
 type Run = Box<dyn FnOnce(bool) + Send>;
 
 /// Work that waits for the thread.
+#[derive(derive_more::Debug)]
+#[debug("Lane {{ limit: {limit:?}, .. }}")]
 pub struct Lane {
     shared: Arc<Shared>,
     limit: usize,
-}
-
-impl std::fmt::Debug for Lane {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.debug_struct("Lane").field("limit", &self.limit).finish_non_exhaustive()
-    }
 }
 
 struct Shared {

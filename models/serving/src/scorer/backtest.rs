@@ -12,6 +12,8 @@ use schema::{EntityKind, Keyed};
 use scores::{Affected, Cursor, ScoringState};
 use std::sync::Arc;
 
+#[derive(derive_more::Debug)]
+#[debug("Backtest {{ thresholds: {thresholds:?}, .. }}")]
 pub struct Backtest {
     version: Version,
     shard: usize,
@@ -36,12 +38,6 @@ struct Entity {
     /// By threshold; empty until its first case.
     open_until_us: Vec<i64>,
     read_index: u64,
-}
-
-impl std::fmt::Debug for Backtest {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.debug_struct("Backtest").field("thresholds", &self.thresholds).finish_non_exhaustive()
-    }
 }
 
 fn shard_of(key: &str) -> usize {

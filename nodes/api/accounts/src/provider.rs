@@ -69,6 +69,8 @@ struct Known {
     tried: Option<(Instant, String)>,
 }
 
+#[derive(derive_more::Debug)]
+#[debug("Provider({})", self.wanted.issuer)]
 pub struct Provider {
     pub(super) settings: Oidc,
     wanted: oidc::Provider,
@@ -77,12 +79,6 @@ pub struct Provider {
     agent: Agent,
     known: parking_lot::Mutex<Known>,
     fetching: tokio::sync::Mutex<()>,
-}
-
-impl std::fmt::Debug for Provider {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Provider({})", self.wanted.issuer)
-    }
 }
 
 impl Provider {

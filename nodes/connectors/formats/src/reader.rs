@@ -1,7 +1,6 @@
 //! A file read line by line as events; a bad line is reported by its number and left out.
 
 use std::collections::VecDeque;
-use std::fmt;
 use std::io::{self, BufRead, Read};
 use std::path::Path;
 
@@ -34,6 +33,8 @@ pub struct LineError {
 }
 
 /// The events of a file, in the order of its lines.
+#[derive(derive_more::Debug)]
+#[debug("Reader {{ file: {file:?}, line: {line:?}, .. }}")]
 pub struct Reader {
     input: Box<dyn BufRead + Send>,
     file: String,
@@ -46,16 +47,6 @@ pub struct Reader {
     ready: VecDeque<Result<Event, LineError>>,
     opened: bool,
     ended: bool,
-}
-
-impl fmt::Debug for Reader {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter
-            .debug_struct("Reader")
-            .field("file", &self.file)
-            .field("line", &self.line)
-            .finish_non_exhaustive()
-    }
 }
 
 /// What was found where a line should be.

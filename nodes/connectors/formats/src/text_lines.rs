@@ -3,13 +3,14 @@
 
 use crate::encoding::{Encoding, TextError, open_judged};
 use crate::{CUT_OFF, LineError};
-use std::fmt;
 use std::io::BufRead;
 use std::path::Path;
 
 /// The longest line, in bytes.
 const LINE_BYTES_MAX: usize = 1 << 20;
 
+#[derive(derive_more::Debug)]
+#[debug("TextLines(line {})", self.line)]
 pub struct TextLines {
     input: Box<dyn BufRead + Send>,
     encoding: Encoding,
@@ -18,12 +19,6 @@ pub struct TextLines {
     after_return: bool,
     is_unended: bool,
     has_ended: bool,
-}
-
-impl fmt::Debug for TextLines {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "TextLines(line {})", self.line)
-    }
 }
 
 impl TextLines {

@@ -24,6 +24,8 @@ pub(crate) const CALL: &str = "call";
 pub(crate) const MQTT: &str = "mqtt";
 
 /// The webhook, a robot, a gateway for SMS or calls, a mail server or a broker.
+#[derive(derive_more::Debug)]
+#[debug("Channel({})", self.name)]
 pub(crate) struct Channel {
     /// Its settings in the replicated state, unless it comes from the node's configuration.
     pub(crate) sealed: Option<Vec<u8>>,
@@ -37,12 +39,6 @@ pub(crate) struct Channel {
     pub(crate) reveals: bool,
     pub(crate) roles: Vec<String>,
     pub(crate) regions: Vec<String>,
-}
-
-impl std::fmt::Debug for Channel {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Channel({})", self.name)
-    }
 }
 
 impl Channel {

@@ -33,6 +33,8 @@ pub trait Watchers {
 }
 
 /// Changes cases for one entry.
+#[derive(derive_more::Debug)]
+#[debug("Writer({})", self.clock_us)]
 pub struct Writer<'a> {
     pub alerts: &'a mut Alerts,
     pub(crate) alerts_total: &'a mut u64,
@@ -47,12 +49,6 @@ pub struct Writer<'a> {
     pub(crate) watchers: &'a mut dyn Watchers,
     pub(crate) changes: &'a mut Changes,
     pub(crate) clock_us: i64,
-}
-
-impl std::fmt::Debug for Writer<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Writer({})", self.clock_us)
-    }
 }
 
 impl Cases {

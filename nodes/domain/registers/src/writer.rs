@@ -13,6 +13,8 @@ pub trait Follower {
 }
 
 /// Changes the registers for one entry.
+#[derive(derive_more::Debug)]
+#[debug("Writer({:?})", self.at)]
 pub struct Writer<'a> {
     pub(crate) registers: &'a mut Registers,
     pub(crate) at: At,
@@ -20,10 +22,4 @@ pub struct Writer<'a> {
     pub(crate) follower: &'a mut dyn Follower,
     /// The row that was announced last, if its past is kept.
     pub(crate) before: Option<crate::feeds::Standing>,
-}
-
-impl std::fmt::Debug for Writer<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Writer({:?})", self.at)
-    }
 }

@@ -4,7 +4,6 @@
 use crate::Blocking;
 use crate::compare::Agreement;
 use std::collections::HashMap;
-use std::fmt;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// A probability for each [`Agreement`].
@@ -20,17 +19,13 @@ const ITERATIONS: usize = 6;
 const MATCH_RATE_MAX: f64 = 0.9;
 
 /// One field of all records.
+#[derive(derive_more::Debug)]
+#[debug("Field {{ .. }}")]
 pub struct Field<'a> {
     compare: Box<dyn Fn(usize, usize) -> Option<Agreement> + 'a>,
     /// For each record, the probability that somebody else has its value.
     frequencies: Vec<f64>,
     u_prior: Levels,
-}
-
-impl fmt::Debug for Field<'_> {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_struct("Field").finish_non_exhaustive()
-    }
 }
 
 impl<'a> Field<'a> {

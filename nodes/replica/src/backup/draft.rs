@@ -187,6 +187,8 @@ pub(crate) fn lock(path: &Path) -> Result<File, BackupError> {
 }
 
 /// One file of a draft.
+#[derive(derive_more::Debug)]
+#[debug("DraftFile({})", self.path.display())]
 pub struct DraftFile {
     name: String,
     /// Below the folder, where it is not the name.
@@ -194,12 +196,6 @@ pub struct DraftFile {
     path: PathBuf,
     file: Writer<File>,
     summing: Summing,
-}
-
-impl std::fmt::Debug for DraftFile {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "DraftFile({})", self.path.display())
-    }
 }
 
 impl DraftFile {

@@ -69,6 +69,8 @@ pub struct Source<'a> {
 }
 
 /// A district's data at one log entry, with the warehouse in the new node's folder.
+#[derive(derive_more::Debug)]
+#[debug("Contents({:?})", self.at)]
 pub struct Contents {
     pub state: State,
     pub warehouse: Warehouse,
@@ -79,12 +81,6 @@ pub struct Contents {
     pub statement: Statement,
     /// The contents of the files that the state names.
     pub files: Box<dyn Iterator<Item = std::io::Result<Vec<u8>>> + Send>,
-}
-
-impl std::fmt::Debug for Contents {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Contents({:?})", self.at)
-    }
 }
 
 /// The node that a restore makes.

@@ -18,6 +18,8 @@ use zstd::stream::{read::Decoder, write::Encoder};
 const ZSTD_LEVEL: i32 = 3;
 
 /// One file that rows go to.
+#[derive(derive_more::Debug)]
+#[debug("RowsFile({}, {} rows)", self.name, self.rows)]
 pub struct RowsFile {
     name: String,
     table: &'static str,
@@ -28,12 +30,6 @@ pub struct RowsFile {
 enum Rows {
     Parquet(ParquetWriter),
     Sealed { schema: SchemaRef, writer: Box<StreamWriter<Encoder<'static, DraftFile>>> },
-}
-
-impl std::fmt::Debug for RowsFile {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "RowsFile({}, {} rows)", self.name, self.rows)
-    }
 }
 
 impl RowsFile {

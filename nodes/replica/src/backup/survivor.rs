@@ -254,15 +254,11 @@ fn message(id: u64, member: &raft::Member) -> Member {
 }
 
 /// Rows on their way into a warehouse, in transactions of a bounded size.
+#[derive(derive_more::Debug)]
+#[debug("Rows {{ .. }}")]
 pub struct Rows<'a> {
     into: &'a Warehouse,
     batch: Option<Batch>,
-}
-
-impl std::fmt::Debug for Rows<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Rows").finish_non_exhaustive()
-    }
 }
 
 impl<'a> Rows<'a> {

@@ -29,7 +29,9 @@ impl Kind {
 }
 
 /// What is kept of a password: a hash as a PHC string, made by the door that was told the password.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// Neither a log nor a panic shows it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
+#[debug("Phc(..)")]
 pub struct Phc(String);
 
 impl Phc {
@@ -50,13 +52,6 @@ impl Phc {
             return Ok(());
         }
         invalid("a password is stored as a hash of Argon2id in the form of PHC strings")
-    }
-}
-
-/// Neither a log nor a panic shows it.
-impl fmt::Debug for Phc {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Phc(..)")
     }
 }
 

@@ -4,13 +4,13 @@ use crate::check::invalid;
 use schema::Refusal;
 use schema::regions::Hierarchy;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 const PREFIXES_MAX: usize = 64;
 /// The word for the whole district.
 const ALL: &str = "all";
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("{}", self.prefixes().map_or_else(|| ALL.to_owned(), |regions| regions.join(",")))]
 pub enum Area {
     Whole,
     /// Beginnings of twelve-digit region codes, in order and none within another.
@@ -74,12 +74,6 @@ impl Area {
             Self::Whole => None,
             Self::Within(prefixes) => Some(prefixes),
         }
-    }
-}
-
-impl fmt::Display for Area {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.prefixes().map_or_else(|| ALL.to_owned(), |regions| regions.join(",")))
     }
 }
 

@@ -12,14 +12,14 @@ use ring::hmac;
 use schema::calendar::DAY_US;
 use schema::{At, Refusal};
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 const DIGITS: usize = 6;
 const PERIOD_US: i64 = 30_000_000;
 const INVITATION_US: i64 = 7 * DAY_US;
 
 /// The key that an account shares with an authenticator app.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
+#[debug("TotpSecret(..)")]
 pub struct TotpSecret(pub [u8; 20]);
 
 impl TotpSecret {
@@ -30,12 +30,6 @@ impl TotpSecret {
         let at = usize::from(tag[tag.len() - 1] & 0xf);
         let number = u32::from_be_bytes([tag[at] & 0x7f, tag[at + 1], tag[at + 2], tag[at + 3]]);
         TotpCode(number % 1_000_000)
-    }
-}
-
-impl fmt::Debug for TotpSecret {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("TotpSecret(..)")
     }
 }
 

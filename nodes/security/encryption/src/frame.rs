@@ -4,7 +4,6 @@
 //! little endian. The nonce is four zeros and the count. What the frame stands for (its place) is not in
 //! it: it is given again for opening.
 
-use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -26,15 +25,11 @@ pub const FRAME_OVERHEAD_BYTES: usize = HEAD_BYTES + TAG_BYTES;
 const FRAMES_MAX: u64 = 1 << 32;
 
 /// Seals the records of one log, from one opening of it to the next.
+#[derive(derive_more::Debug)]
+#[debug("FrameSealer({:?})", self.keyring)]
 pub struct FrameSealer {
     keyring: Keyring,
     key: Mutex<Option<Arc<FrameKey>>>,
-}
-
-impl fmt::Debug for FrameSealer {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "FrameSealer({:?})", self.keyring)
-    }
 }
 
 impl FrameSealer {
@@ -60,17 +55,13 @@ impl FrameSealer {
 }
 
 /// The key of one salt. It counts what it has sealed.
+#[derive(derive_more::Debug)]
+#[debug("FrameKey(data key {})", self.number())]
 pub struct FrameKey {
     /// All that stands before the count.
     head: [u8; COUNT_AT],
     key: LessSafeKey,
     count: AtomicU64,
-}
-
-impl fmt::Debug for FrameKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "FrameKey(data key {})", self.number())
-    }
 }
 
 impl FrameKey {

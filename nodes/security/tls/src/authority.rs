@@ -31,7 +31,8 @@ const VERSION: u8 = 1;
 const CLUSTER_ID_MAX: usize = 64;
 
 /// A key for what is stored. The one with the highest number is in use, the others open what is older.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, derive_more::Debug)]
+#[debug("DataKey({})", self.number)]
 pub struct DataKey {
     pub number: u32,
     pub bytes: [u8; 32],
@@ -40,12 +41,6 @@ pub struct DataKey {
 impl DataKey {
     pub(crate) fn to_block(&self) -> Vec<u8> {
         [&self.number.to_be_bytes()[..], &self.bytes].concat()
-    }
-}
-
-impl fmt::Debug for DataKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "DataKey({})", self.number)
     }
 }
 

@@ -1,6 +1,5 @@
 //! What a node shows to others, and whom it trusts. Its files are read again every second.
 
-use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -39,6 +38,8 @@ pub enum Source {
 }
 
 /// Shared by everything that shows a certificate or checks one.
+#[derive(derive_more::Debug)]
+#[debug("Credentials({:?}, {:?})", self.source, self.held().authorities)]
 pub struct Credentials {
     source: Source,
     held: RwLock<Arc<Held>>,
@@ -46,12 +47,6 @@ pub struct Credentials {
     changes: AtomicU64,
     /// The site's certificate, where it is for clients only.
     for_clients: Option<Arc<Credentials>>,
-}
-
-impl fmt::Debug for Credentials {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Credentials({:?}, {:?})", self.source, self.held().authorities)
-    }
 }
 
 /// What the files said when they were last read.

@@ -13,7 +13,8 @@ use crate::error::Error;
 
 /// SHA-256 over a public key with its algorithm (`SubjectPublicKeyInfo`), so a certificate that is made
 /// anew for the same key keeps it. As text it has 43 letters, digits, `-` and `_`.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, derive_more::Display)]
+#[display("{}", URL_SAFE_NO_PAD.encode(self.0))]
 pub struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
@@ -27,12 +28,6 @@ impl Fingerprint {
     pub(crate) fn of(certificate: &CertificateDer<'_>) -> Option<Self> {
         let certificate = EndEntityCert::try_from(certificate).ok()?;
         Some(Self::of_key(&certificate.subject_public_key_info()))
-    }
-}
-
-impl fmt::Display for Fingerprint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&URL_SAFE_NO_PAD.encode(self.0))
     }
 }
 

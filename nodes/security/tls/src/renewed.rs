@@ -1,7 +1,6 @@
 //! A configuration that is made again when its certificate grows old or the files have changed. Connections
 //! that are open keep the one they began with.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +16,8 @@ const RENEWED_AFTER: Duration = Duration::from_hours(30 * 24);
 
 type Make<T> = Box<dyn Fn(&Held, UnixTime) -> Result<T, Error> + Send + Sync>;
 
+#[derive(derive_more::Debug)]
+#[debug("Renewed({:?})", self.credentials)]
 pub(crate) struct Renewed<T> {
     credentials: Arc<Credentials>,
     make: Make<T>,
@@ -27,12 +28,6 @@ struct Made<T> {
     version: u64,
     at: UnixTime,
     config: Arc<T>,
-}
-
-impl<T> fmt::Debug for Renewed<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Renewed({:?})", self.credentials)
-    }
 }
 
 impl<T> Renewed<T> {

@@ -28,17 +28,12 @@ pub enum Error {
 }
 
 /// The open root secret of one cluster.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("Vault {{ .. }}")]
 pub struct Vault {
     secret: [u8; 32],
     key: hmac::Key,
     is_protected: bool,
-}
-
-impl std::fmt::Debug for Vault {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Vault").finish_non_exhaustive()
-    }
 }
 
 fn random<const N: usize>() -> Result<[u8; N], Error> {

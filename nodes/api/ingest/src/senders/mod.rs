@@ -24,18 +24,14 @@ use tokio::task::JoinHandle;
 
 const FOLLOW_EVERY: Duration = Duration::from_millis(250);
 
+#[derive(derive_more::Debug)]
+#[debug("Senders")]
 pub struct Senders {
     running: Mutex<BTreeMap<String, Arc<Running>>>,
     /// What the sources of the configuration deliver.
     configured: OnceLock<Vec<(String, Delivered)>>,
     /// Whether the cluster was restored and may be a drill, which must not take the live cluster's MQTT sessions.
     is_held: Box<dyn Fn() -> bool + Send + Sync>,
-}
-
-impl std::fmt::Debug for Senders {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.write_str("Senders")
-    }
 }
 
 /// One version of a source on this node. Dropping it ends its connection.

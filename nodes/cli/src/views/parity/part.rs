@@ -1,7 +1,6 @@
 //! A part of the entities, so that a night is enough for what a district has.
 
 use replica::clock;
-use std::fmt;
 use std::str::FromStr;
 
 const DAY_US: i64 = 86_400_000_000;
@@ -9,7 +8,8 @@ const DAY_US: i64 = 86_400_000_000;
 const PARTS_MAX: u64 = 10_000;
 
 /// One of so many parts, by a hash of the entities' keys.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{}/{}", self.at + 1, self.of)]
 pub(crate) struct Part {
     /// From 0.
     at: u64,
@@ -51,12 +51,6 @@ impl Part {
             self.has("m.key"),
             self.has("cells->>'resident_key'")
         )
-    }
-}
-
-impl fmt::Display for Part {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{}/{}", self.at + 1, self.of)
     }
 }
 

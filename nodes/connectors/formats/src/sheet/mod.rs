@@ -30,7 +30,6 @@ use numbers::Comma;
 use passed::Passed;
 use source::Source;
 use std::collections::{BTreeMap, VecDeque};
-use std::fmt;
 use std::path::Path;
 
 /// Among so many rows the headings are looked for.
@@ -42,6 +41,8 @@ const BYTES_AHEAD: usize = 4 << 20;
 const LINES_NAMED: usize = 5;
 
 /// What is known before a table is opened.
+#[derive(derive_more::Debug)]
+#[debug("Opening {{ sheet: {sheet:?}, .. }}")]
 pub struct Opening<'a> {
     /// It counts where the file's bytes allow it.
     pub encoding: Option<Encoding>,
@@ -51,13 +52,9 @@ pub struct Opening<'a> {
     pub is_heading: &'a dyn Fn(&str) -> bool,
 }
 
-impl fmt::Debug for Opening<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Opening").field("sheet", &self.sheet).finish_non_exhaustive()
-    }
-}
-
 /// The records of a table, by the line or row that each begins on.
+#[derive(derive_more::Debug)]
+#[debug("Sheet {{ layout: {layout:?}, .. }}")]
 pub struct Sheet {
     layout: Layout,
     above: Vec<String>,
@@ -84,12 +81,6 @@ pub struct Sheet {
     /// Lines of records that are hidden, and of those with the error of a formula.
     hidden: Vec<u64>,
     with_errors: Vec<u64>,
-}
-
-impl fmt::Debug for Sheet {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Sheet").field("layout", &self.layout).finish_non_exhaustive()
-    }
 }
 
 /// The rows of a workbook as lines of text with this letter between cells, each on its own number; nothing where the

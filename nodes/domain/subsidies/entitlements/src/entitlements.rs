@@ -15,11 +15,11 @@ use schema::Zone;
 use schema::table::Table;
 use schema::{At, Cells, Changes, Key, Refusal, RowSource as _};
 use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::Arc;
 
 /// What is on record of people.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, derive_more::Debug)]
+#[debug("Records")]
 pub struct Records<'a> {
     pub rows: &'a Rows,
     /// The policies whose help a resident is given by decisions, beside what the register of subsidies says.
@@ -27,12 +27,6 @@ pub struct Records<'a> {
     pub helped: &'a dyn Fn(&str) -> Vec<String>,
     /// What decisions give a resident in a month, where policies count for each other so; the same holds for changes.
     pub money: &'a dyn Fn(&str, Month, &Together) -> Vec<Money>,
-}
-
-impl fmt::Debug for Records<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Records")
-    }
 }
 
 /// How much is done at once, and by which rules.

@@ -2,13 +2,24 @@
 
 use crate::csv::push_number;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::str::FromStr;
 
 /// Months since the year 0. Written as `2027-03`.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    derive_more::Display,
 )]
+#[display("{}", self.text())]
 pub struct Month(u16);
 
 impl Month {
@@ -48,12 +59,6 @@ impl Month {
     /// How many months it is after an earlier one.
     pub fn since(self, earlier: Self) -> Option<u16> {
         self.0.checked_sub(earlier.0)
-    }
-}
-
-impl fmt::Display for Month {
-    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        to.write_str(&self.text())
     }
 }
 

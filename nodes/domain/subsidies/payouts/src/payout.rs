@@ -3,13 +3,24 @@
 use crate::Month;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
-use std::fmt;
 use std::sync::Arc;
 
 /// Which of a month's payouts it is.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    derive_more::Display,
 )]
+#[display("{}", self.text())]
 pub enum Part {
     #[default]
     Regular,
@@ -28,12 +39,6 @@ impl Part {
             Self::Offset(number) => format!("offset {number}").into(),
             Self::Correction(number) => format!("correction {number}").into(),
         }
-    }
-}
-
-impl fmt::Display for Part {
-    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        to.write_str(&self.text())
     }
 }
 

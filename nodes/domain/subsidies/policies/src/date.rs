@@ -1,18 +1,28 @@
 //! Days and months of the calendar, without a clock.
 
-use std::fmt;
-
 use schema::Zone;
 use schema::calendar::{Day, days_in_month};
 
 /// A day, kept as the number `20270331`: days compare as numbers do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, derive_more::Display)]
+#[display("{}-{:02}", self.month(), self.day())]
 pub struct Date(i32);
 
 /// A month, counted from the year 0.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    serde::Serialize,
+    serde::Deserialize,
+    derive_more::Display,
 )]
+#[display("{:04}-{:02}", self.year(), self.number())]
 pub struct Month(i32);
 
 impl Month {
@@ -159,18 +169,6 @@ impl Date {
 fn digits(text: &str, length: usize) -> Option<i32> {
     let is_number = text.len() == length && text.bytes().all(|byte| byte.is_ascii_digit());
     is_number.then(|| text.parse().ok()).flatten()
-}
-
-impl fmt::Display for Month {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:04}-{:02}", self.year(), self.number())
-    }
-}
-
-impl fmt::Display for Date {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{:02}", self.month(), self.day())
-    }
 }
 
 #[cfg(test)]

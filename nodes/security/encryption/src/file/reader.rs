@@ -1,6 +1,5 @@
 //! Reads a whole file, sealed or not, at any place.
 
-use std::fmt;
 use std::fs::File;
 use std::io::{self, Read};
 
@@ -11,18 +10,14 @@ use crate::keyring::Keyring;
 
 /// What was written, whether it lies sealed on the disk or not. The open file stays readable after
 /// another one has taken its name.
+#[derive(derive_more::Debug)]
+#[debug("Reader({} bytes, data key {:?})", self.size, self.key())]
 pub struct Reader {
     file: File,
     blocks: Option<Blocks>,
     size: u64,
     /// Where [`Read`] goes on.
     at: u64,
-}
-
-impl fmt::Debug for Reader {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Reader({} bytes, data key {:?})", self.size, self.key())
-    }
 }
 
 impl Reader {

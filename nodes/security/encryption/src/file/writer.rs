@@ -1,12 +1,13 @@
 //! Writes a file from its beginning to its end.
 
-use std::fmt;
 use std::io::{self, Write};
 
 use super::{BLOCK_BYTES, FileKey};
 use crate::keyring::Keyring;
 
 /// Seals what is written, or hands it on as it is where there is no key that seals.
+#[derive(derive_more::Debug)]
+#[debug("Writer(data key {:?})", self.key())]
 pub struct Writer<W> {
     to: W,
     sealed: Option<Sealed>,
@@ -17,12 +18,6 @@ struct Sealed {
     /// Written only once more comes: the last block is marked.
     block: Vec<u8>,
     number: u32,
-}
-
-impl<W> fmt::Debug for Writer<W> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Writer(data key {:?})", self.key())
-    }
 }
 
 impl<W> Writer<W> {
