@@ -4,25 +4,20 @@
 use crate::Error;
 use serde::{Deserialize, Serialize};
 
-/// What a decision of the model is about.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Effect {
-    /// Advice.
-    #[default]
-    Advice,
-    /// A benefit that somebody gets or not: a person has to review every decision.
-    Benefit,
+schema::words! {
+    /// What a decision of the model is about.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Effect: as_str {
+        /// Advice.
+        #[default]
+        Advice "",
+        /// A benefit that somebody gets or not: a person has to review every decision.
+        Benefit "benefit",
+    }
 }
 
 impl Effect {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Advice => "",
-            Self::Benefit => "benefit",
-        }
-    }
-
     #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde hands a reference")]
     pub(crate) fn is_advice(&self) -> bool {
         *self == Self::Advice

@@ -9,57 +9,27 @@ pub const TENSOR_ELEMENTS_MAX: usize = 4 * 1024 * 1024;
 /// The most bytes the raw form of one tensor may have.
 pub const TENSOR_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Element types by their protocol names; FP16 and BF16 are refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, derive_more::Display)]
-#[display("{}", self.name())]
-pub enum Datatype {
-    Bool,
-    Int8,
-    Int16,
-    Int32,
-    Int64,
-    Uint8,
-    Uint16,
-    Uint32,
-    Uint64,
-    Fp32,
-    Fp64,
-    Bytes,
+schema::words! {
+    /// Element types by their protocol names; FP16 and BF16 are refused.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, derive_more::Display)]
+    #[display("{}", self.name())]
+    pub enum Datatype: name {
+        Bool "BOOL",
+        Int8 "INT8",
+        Int16 "INT16",
+        Int32 "INT32",
+        Int64 "INT64",
+        Uint8 "UINT8",
+        Uint16 "UINT16",
+        Uint32 "UINT32",
+        Uint64 "UINT64",
+        Fp32 "FP32",
+        Fp64 "FP64",
+        Bytes "BYTES",
+    }
 }
 
 impl Datatype {
-    pub(crate) const ALL: [Self; 12] = [
-        Self::Bool,
-        Self::Int8,
-        Self::Int16,
-        Self::Int32,
-        Self::Int64,
-        Self::Uint8,
-        Self::Uint16,
-        Self::Uint32,
-        Self::Uint64,
-        Self::Fp32,
-        Self::Fp64,
-        Self::Bytes,
-    ];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Bool => "BOOL",
-            Self::Int8 => "INT8",
-            Self::Int16 => "INT16",
-            Self::Int32 => "INT32",
-            Self::Int64 => "INT64",
-            Self::Uint8 => "UINT8",
-            Self::Uint16 => "UINT16",
-            Self::Uint32 => "UINT32",
-            Self::Uint64 => "UINT64",
-            Self::Fp32 => "FP32",
-            Self::Fp64 => "FP64",
-            Self::Bytes => "BYTES",
-        }
-    }
-
     /// Bytes of one element; `None` for BYTES, whose elements differ in length.
     pub fn element_bytes(self) -> Option<usize> {
         match self {

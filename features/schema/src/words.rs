@@ -2,22 +2,34 @@
 
 use serde::{Deserialize, Serialize};
 
-/// An enum with one word for each value; `Serialize` and `Deserialize` are the caller's imports.
+/// An enum with one word for each value.
+///
+/// The long form takes an enum with its own derives, and after a colon the name of the method that gives the word.
+/// The short form is public and is stored by serde; `Serialize` and `Deserialize` are the caller's imports.
 #[macro_export]
 macro_rules! words {
     ($(#[$meta:meta])* $name:ident { $($variant:ident $text:literal),* $(,)? }) => {
+        $crate::words! {
+            $(#[$meta])*
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+            #[serde(rename_all = "snake_case")]
+            pub enum $name: as_str { $($variant $text,)* }
+        }
+    };
+    ($(#[$meta:meta])* $vis:vis enum $name:ident: $word:ident {
+        $($(#[$variant_meta:meta])* $variant:ident $text:literal,)*
+    }) => {
         $(#[$meta])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-        #[serde(rename_all = "snake_case")]
-        pub enum $name { $($variant),* }
+        $vis enum $name { $($(#[$variant_meta])* $variant),* }
         impl $name {
-            pub fn as_str(self) -> &'static str {
+            $vis const ALL: [Self; Self::WORDS.len()] = [$(Self::$variant),*];
+            $vis const WORDS: &'static [&'static str] = &[$($text),*];
+            $vis const fn $word(self) -> &'static str {
                 match self { $(Self::$variant => $text),* }
             }
-            pub fn parse(text: &str) -> Option<Self> {
+            $vis fn parse(text: &str) -> Option<Self> {
                 match text { $($text => Some(Self::$variant),)* _ => None }
             }
-            pub const WORDS: &'static [&'static str] = &[$($text),*];
         }
     };
 }

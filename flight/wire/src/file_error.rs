@@ -2,34 +2,22 @@
 
 use serde::{Deserialize, Serialize};
 
-/// In ascending order of severity.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum FileFault {
-    /// The bucket does not answer or is overloaded. Nothing is known about the file.
-    Unreachable,
-    /// The bucket rejects the credentials or the request. Nothing is known about the file.
-    Forbidden,
-    /// The bucket says that the file does not exist.
-    Absent,
-    /// The bytes are not those that were sealed.
-    Damaged,
+schema::words! {
+    /// In ascending order of severity.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    pub enum FileFault: name {
+        /// The bucket does not answer or is overloaded. Nothing is known about the file.
+        Unreachable "unreachable",
+        /// The bucket rejects the credentials or the request. Nothing is known about the file.
+        Forbidden "forbidden",
+        /// The bucket says that the file does not exist.
+        Absent "absent",
+        /// The bytes are not those that were sealed.
+        Damaged "damaged",
+    }
 }
 
 impl FileFault {
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Unreachable => "unreachable",
-            Self::Forbidden => "forbidden",
-            Self::Absent => "absent",
-            Self::Damaged => "damaged",
-        }
-    }
-
-    pub fn from_name(name: &str) -> Option<Self> {
-        let all = [Self::Unreachable, Self::Forbidden, Self::Absent, Self::Damaged];
-        all.into_iter().find(|fault| fault.name() == name)
-    }
-
     pub fn with(self, detail: String) -> FileError {
         FileError { fault: self, detail }
     }
@@ -47,6 +35,6 @@ impl FileError {
     /// The inverse of `Display`: DuckDB and gRPC pass an error on as text.
     pub fn from_message(message: &str) -> Option<Self> {
         let (fault, detail) = message.strip_prefix("lake file ")?.split_once(": ")?;
-        Some(FileFault::from_name(fault)?.with(detail.to_owned()))
+        Some(FileFault::parse(fault)?.with(detail.to_owned()))
     }
 }

@@ -2,24 +2,19 @@
 
 use crate::Forest;
 
-/// The space in which base and contributions add up to the score.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Link {
-    /// The score itself.
-    #[default]
-    Identity,
-    /// The logarithm of the odds of a probability.
-    Logit,
+schema::words! {
+    /// The space in which base and contributions add up to the score.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub enum Link: as_str {
+        /// The score itself.
+        #[default]
+        Identity "identity",
+        /// The logarithm of the odds of a probability.
+        Logit "logit",
+    }
 }
 
 impl Link {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Identity => "identity",
-            Self::Logit => "logit",
-        }
-    }
-
     /// From this space to the score.
     pub fn score(self, total: f64) -> f64 {
         match self {
@@ -29,21 +24,13 @@ impl Link {
     }
 }
 
-/// How contributions were found.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Method {
-    Linear,
-    TreeShap,
-    Sampled,
-}
-
-impl Method {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Linear => "linear",
-            Self::TreeShap => "tree_shap",
-            Self::Sampled => "sampled",
-        }
+schema::words! {
+    /// How contributions were found.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Method: as_str {
+        Linear "linear",
+        TreeShap "tree_shap",
+        Sampled "sampled",
     }
 }
 

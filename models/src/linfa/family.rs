@@ -7,51 +7,27 @@ use serde::{Deserialize, Serialize};
 use super::scorecard::EDGES_MAX;
 use crate::Error;
 
-/// In the file by position: new ones come last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
-#[display("{}", self.name())]
-pub enum Family {
-    /// Two classes, or one row of weights a class where there are more.
-    Logistic,
-    Linear,
-    ElasticNet,
-    Tree,
-    Forest,
-    KMeans,
-    /// Gaussian naive Bayes.
-    Bayes,
-    Pca,
-    /// Whole points for the answers to a few questions; two classes.
-    Scorecard,
+schema::words! {
+    /// In the file by position: new ones come last.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+    #[display("{}", self.name())]
+    pub enum Family: name {
+        /// Two classes, or one row of weights a class where there are more.
+        Logistic "logistic",
+        Linear "linear",
+        ElasticNet "elastic-net",
+        Tree "tree",
+        Forest "forest",
+        KMeans "k-means",
+        /// Gaussian naive Bayes.
+        Bayes "bayes",
+        Pca "pca",
+        /// Whole points for the answers to a few questions; two classes.
+        Scorecard "scorecard",
+    }
 }
 
 impl Family {
-    pub const ALL: [Self; 9] = [
-        Self::Logistic,
-        Self::Linear,
-        Self::ElasticNet,
-        Self::Tree,
-        Self::Forest,
-        Self::KMeans,
-        Self::Bayes,
-        Self::Pca,
-        Self::Scorecard,
-    ];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Logistic => "logistic",
-            Self::Linear => "linear",
-            Self::ElasticNet => "elastic-net",
-            Self::Tree => "tree",
-            Self::Forest => "forest",
-            Self::KMeans => "k-means",
-            Self::Bayes => "bayes",
-            Self::Pca => "pca",
-            Self::Scorecard => "scorecard",
-        }
-    }
-
     /// Whether it learns classes.
     pub fn classifies(self) -> bool {
         matches!(self, Self::Logistic | Self::Tree | Self::Forest | Self::Bayes | Self::Scorecard)

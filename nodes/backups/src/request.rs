@@ -8,19 +8,12 @@ const REQUESTS: &str = "requests";
 /// Ends the name of an object that marks a request as taken, where the request cannot be deleted.
 const TAKEN: &str = ".taken";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Request {
-    Incremental,
-    /// Everything is read and written again, which also replaces damaged objects.
-    Full,
-}
-
-impl Request {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Incremental => "incremental",
-            Self::Full => "full",
-        }
+schema::words! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Request: name {
+        Incremental "incremental",
+        /// Everything is read and written again, which also replaces damaged objects.
+        Full "full",
     }
 }
 

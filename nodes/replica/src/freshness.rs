@@ -33,26 +33,16 @@ const FINE: usize = 42 * PARTS as usize;
 const TURN: Duration = Duration::from_secs(10);
 const TURNS: usize = 6;
 
-/// From where on a wait is counted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Since {
-    /// The request's arrival at this node, for the events that came in here.
-    Door,
-    /// The stamp of the log entry: every event, on every node; clocks that differ are in it.
-    Log,
-    /// The event's own time, where that is no backfill and not ahead.
-    Event,
-}
-
-impl Since {
-    pub const ALL: [Self; 3] = [Self::Door, Self::Log, Self::Event];
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Door => "door",
-            Self::Log => "log",
-            Self::Event => "event",
-        }
+schema::words! {
+    /// From where on a wait is counted.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Since: as_str {
+        /// The request's arrival at this node, for the events that came in here.
+        Door "door",
+        /// The stamp of the log entry: every event, on every node; clocks that differ are in it.
+        Log "log",
+        /// The event's own time, where that is no backfill and not ahead.
+        Event "event",
     }
 }
 

@@ -25,7 +25,7 @@ use warehouse::Warehouse;
 /// How long a node that stops tries to hand the leadership on; peers that stop too never take it.
 const LEAVE_WITHIN: Duration = Duration::from_secs(2);
 
-/// Not derived: every crate that used it would compile the formatting of the whole state.
+// Without the other fields: every crate that used it would compile the formatting of the whole state.
 #[derive(derive_more::Debug)]
 #[debug("Replica {{ raft: {raft:?}, .. }}")]
 pub struct Replica {

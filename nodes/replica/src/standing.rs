@@ -2,13 +2,15 @@
 
 use raft::Raft;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
-    /// The disk is empty, and may have been another.
-    New,
-    /// It is known that the disk is a new one; there is no cluster yet.
-    Ready,
-    Member,
+schema::words! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Standing: as_str {
+        /// The disk is empty, and may have been another.
+        New "new",
+        /// It is known that the disk is a new one; there is no cluster yet.
+        Ready "ready",
+        Member "member",
+    }
 }
 
 impl Standing {
@@ -19,14 +21,6 @@ impl Standing {
             Self::Ready
         } else {
             Self::Member
-        }
-    }
-
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::New => "new",
-            Self::Ready => "ready",
-            Self::Member => "member",
         }
     }
 }

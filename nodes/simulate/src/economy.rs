@@ -23,25 +23,15 @@ const HOSPITAL_DAY: f64 = 300.0;
 /// household feels no hardship.
 const AT_EASE: f64 = 3.0;
 
-/// The classes of help.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Class {
-    None,
-    Edge,
-    Dibao,
-    Tekun,
-    Rigid,
-}
-
-impl Class {
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Edge => "edge",
-            Self::Dibao => "dibao",
-            Self::Tekun => "tekun",
-            Self::Rigid => "rigid",
-        }
+schema::words! {
+    /// The classes of help.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(super) enum Class: name {
+        None "none",
+        Edge "edge",
+        Dibao "dibao",
+        Tekun "tekun",
+        Rigid "rigid",
     }
 }
 

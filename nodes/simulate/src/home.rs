@@ -2,30 +2,22 @@
 
 use super::dice::{Dice, Realm};
 
-/// Who lives together.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Living {
-    Alone,
-    Couple,
-    /// Two old people who are not a couple.
-    PureElder,
-    /// With grandchildren.
-    Grand,
-    /// With grown children or others.
-    Other,
+schema::words! {
+    /// Who lives together.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(super) enum Living: name {
+        Alone "alone",
+        Couple "couple",
+        /// Two old people who are not a couple.
+        PureElder "pure_elder",
+        /// With grandchildren.
+        Grand "grand",
+        /// With grown children or others.
+        Other "other",
+    }
 }
 
 impl Living {
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::Alone => "alone",
-            Self::Couple => "couple",
-            Self::PureElder => "pure_elder",
-            Self::Grand => "grand",
-            Self::Other => "other",
-        }
-    }
-
     /// The same home when so many are left in it.
     pub(super) const fn with(self, people: usize) -> Self {
         if people == 1 { Self::Alone } else { self }

@@ -11,21 +11,20 @@ use super::places::{Building, dwelling_id};
 use super::plan::{DAY_US, DAYS_MAX, Plan, SECOND_US};
 use super::presence::Presence;
 
-/// A sensor of the kit, or the box that speaks for it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Device {
-    Door,
-    Smoke,
-    Gas,
-    Resp,
-    Motion,
-    Gateway,
+schema::words! {
+    /// A sensor of the kit, or the box that speaks for it.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub(super) enum Device: name {
+        Door "door",
+        Smoke "smoke",
+        Gas "gas",
+        Resp "resp",
+        Motion "motion",
+        Gateway "gateway",
+    }
 }
 
 impl Device {
-    pub(super) const ALL: [Self; 6] =
-        [Self::Door, Self::Smoke, Self::Gas, Self::Resp, Self::Motion, Self::Gateway];
-
     /// Who looks after it and sends its rows.
     const fn department(self) -> &'static str {
         match self {
@@ -33,17 +32,6 @@ impl Device {
             Self::Gas => "urban_management",
             Self::Resp => "health",
             Self::Door | Self::Motion | Self::Gateway => "civil_affairs",
-        }
-    }
-
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Door => "door",
-            Self::Smoke => "smoke",
-            Self::Gas => "gas",
-            Self::Resp => "resp",
-            Self::Motion => "motion",
-            Self::Gateway => "gateway",
         }
     }
 

@@ -34,27 +34,20 @@ const RESERVE: f64 = 1.1;
 /// When the bank pays, in minutes after midnight.
 const PAID_AT: i64 = 9 * 60 + 30;
 
-/// Why somebody has a grant that they are not entitled to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Wrong {
-    Fraud,
-    Clerk,
-    /// The registers are late or wrong.
-    Registers,
-    /// The bureau has not heard of the death, or heard of it after it had paid.
-    Death,
+schema::words! {
+    /// Why somebody has a grant that they are not entitled to.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(super) enum Wrong: name {
+        Fraud "fraud",
+        Clerk "clerk",
+        /// The registers are late or wrong.
+        Registers "registers",
+        /// The bureau has not heard of the death, or heard of it after it had paid.
+        Death "death",
+    }
 }
 
 impl Wrong {
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::Fraud => "fraud",
-            Self::Clerk => "clerk",
-            Self::Registers => "registers",
-            Self::Death => "death",
-        }
-    }
-
     pub(super) const fn is_planted(self) -> bool {
         matches!(self, Self::Fraud | Self::Clerk)
     }

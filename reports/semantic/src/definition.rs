@@ -201,23 +201,14 @@ pub enum Kind {
     Stock,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Format {
-    Count,
-    Number,
-    Percent,
-    Yuan,
-}
-
-impl Format {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Count => "count",
-            Self::Number => "number",
-            Self::Percent => "percent",
-            Self::Yuan => "yuan",
-        }
+schema::words! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    pub enum Format: as_str {
+        Count "count",
+        Number "number",
+        Percent "percent",
+        Yuan "yuan",
     }
 }
 

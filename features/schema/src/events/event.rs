@@ -187,24 +187,16 @@ pub(crate) fn check_text(field: &'static str, text: &str, max: usize) -> Result<
     Ok(())
 }
 
-/// How far the time of an event is to be trusted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Quality {
-    Good,
-    /// The device's clock runs ahead: the time of receipt stands in.
-    ClockAhead,
-    /// More than seven days old on receipt.
-    Backfill,
-}
-
-impl Quality {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Good => "good",
-            Self::ClockAhead => "clock_ahead",
-            Self::Backfill => "backfill",
-        }
+crate::words! {
+    /// How far the time of an event is to be trusted.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    pub enum Quality: as_str {
+        Good "good",
+        /// The device's clock runs ahead: the time of receipt stands in.
+        ClockAhead "clock_ahead",
+        /// More than seven days old on receipt.
+        Backfill "backfill",
     }
 }
 

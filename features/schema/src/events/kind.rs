@@ -68,21 +68,14 @@ kinds! {
     Tamper "tamper", Acceleration "acceleration",
 }
 
-/// What a reading describes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Subject {
-    /// One person: the wearer of the device, or the sleeper in the bed.
-    Body,
-    /// The dwelling or its equipment, and so everybody who lives there.
-    Place,
-}
-
-impl Subject {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Body => "body",
-            Self::Place => "place",
-        }
+crate::words! {
+    /// What a reading describes.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Subject: as_str {
+        /// One person: the wearer of the device, or the sleeper in the bed.
+        Body "body",
+        /// The dwelling or its equipment, and so everybody who lives there.
+        Place "place",
     }
 }
 

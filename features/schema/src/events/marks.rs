@@ -20,27 +20,20 @@ pub const SENSOR: &str = "hearth.sensor";
 /// What the transport knows about the event's message: a [`Delivery`].
 pub const DELIVERY: &str = "hearth.delivery";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
-    /// The event's id is made from an offset or a platform's message id.
-    Identified,
-    /// The message has no id, and is not known to have been sent before.
-    First,
-    /// It may be a retry: the broker has flagged it, or it has only a counter.
-    Again,
-    Retained,
+crate::words! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Delivery: as_str {
+        /// The event's id is made from an offset or a platform's message id.
+        Identified "identified",
+        /// The message has no id, and is not known to have been sent before.
+        First "first",
+        /// It may be a retry: the broker has flagged it, or it has only a counter.
+        Again "again",
+        Retained "retained",
+    }
 }
 
 impl Delivery {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Identified => "identified",
-            Self::First => "first",
-            Self::Again => "again",
-            Self::Retained => "retained",
-        }
-    }
-
     #[inline]
     pub fn of(event: &crate::EventRef<'_>) -> Option<Self> {
         let text = event.attribute(DELIVERY)?;

@@ -18,7 +18,7 @@ pub const PHONES_MAX: usize = 4;
 pub const FIELD_BYTES_MAX: usize = 200;
 
 /// A person's identifiers in clear. Empty means unknown.
-/// Shows nothing, so that no log can.
+/// `Debug` shows nothing, so that no log can.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
 #[debug("Identity {{ .. }}")]
 pub struct Identity {

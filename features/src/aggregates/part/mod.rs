@@ -32,62 +32,33 @@ use crate::aggregates::summary::Reading;
 use crate::windows::window::Window;
 use schema::varint;
 
-/// Stored as its place in this list: new ones go last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum Part {
-    /// Count, sum, smallest, largest; with them the newest reading and the lifetime count.
-    Values,
-    Squares,
-    First,
-    Distinct,
-    Gaps,
-    Hours,
-    Trend,
-    Devices,
-    Episodes,
-    Histogram,
-    Sample,
-    Newest,
+schema::words! {
+    /// Stored as its place in this list: new ones go last.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    #[repr(u8)]
+    pub enum Part: as_str {
+        /// Count, sum, smallest, largest; with them the newest reading and the lifetime count.
+        Values "values",
+        Squares "squares",
+        First "first",
+        Distinct "distinct",
+        Gaps "gaps",
+        Hours "hours",
+        Trend "trend",
+        Devices "devices",
+        Episodes "episodes",
+        Histogram "histogram",
+        Sample "sample",
+        Newest "newest",
+    }
 }
 
 impl Part {
-    pub const ALL: [Self; 12] = [
-        Self::Values,
-        Self::Squares,
-        Self::First,
-        Self::Distinct,
-        Self::Gaps,
-        Self::Hours,
-        Self::Trend,
-        Self::Devices,
-        Self::Episodes,
-        Self::Histogram,
-        Self::Sample,
-        Self::Newest,
-    ];
     /// How many of them programs below level 17 know.
     pub(crate) const ORIGINAL: usize = 7;
 
     pub(crate) const fn is_original(self) -> bool {
         (self as usize) < Self::ORIGINAL
-    }
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Values => "values",
-            Self::Squares => "squares",
-            Self::First => "first",
-            Self::Distinct => "distinct",
-            Self::Gaps => "gaps",
-            Self::Hours => "hours",
-            Self::Trend => "trend",
-            Self::Devices => "devices",
-            Self::Episodes => "episodes",
-            Self::Histogram => "histogram",
-            Self::Sample => "sample",
-            Self::Newest => "newest",
-        }
     }
 
     pub(crate) fn from_code(code: u8) -> Option<Self> {

@@ -25,23 +25,15 @@ const TAKEN: [&str; 9] = [
     "temp",
 ];
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Kind {
-    /// One SELECT. With parameters such as `$street` it is a question.
-    View,
-    /// A definition, as those of the catalogue.
-    Report,
-    /// The id of another report with parameters, as JSON. It has a schedule, and no name in SQL.
-    Preset,
-}
-
-impl Kind {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::View => "view",
-            Self::Report => "report",
-            Self::Preset => "preset",
-        }
+schema::words! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub enum Kind: as_str {
+        /// One SELECT. With parameters such as `$street` it is a question.
+        View "view",
+        /// A definition, as those of the catalogue.
+        Report "report",
+        /// The id of another report with parameters, as JSON. It has a schedule, and no name in SQL.
+        Preset "preset",
     }
 }
 

@@ -11,20 +11,13 @@ use std::fmt;
 /// Argon2id with the strength that OWASP names makes about a hundred bytes.
 const PHC_BYTES_MAX: usize = 256;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Kind {
-    #[default]
-    Person,
-    /// A service, a gateway, a department's system: it has tokens and no password.
-    Program,
-}
-
-impl Kind {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Person => "person",
-            Self::Program => "program",
-        }
+schema::words! {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+    pub enum Kind: as_str {
+        #[default]
+        Person "person",
+        /// A service, a gateway, a department's system: it has tokens and no password.
+        Program "program",
     }
 }
 

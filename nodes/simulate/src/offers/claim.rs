@@ -27,21 +27,13 @@ const LENT_DAYS: i64 = 40;
 /// When a terminal that was offline sends its day, in minutes after the next midnight.
 const SENT: (i64, i64) = (360, 600);
 
-/// Why there should have been no subsidy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Claim {
-    Double,
-    Deceased,
-    OutOfArea,
-}
-
-impl Claim {
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Double => "double",
-            Self::Deceased => "deceased",
-            Self::OutOfArea => "out_of_area",
-        }
+schema::words! {
+    /// Why there should have been no subsidy.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(super) enum Claim: name {
+        Double "double",
+        Deceased "deceased",
+        OutOfArea "out_of_area",
     }
 }
 

@@ -70,7 +70,7 @@ fn faults(run: &Run) -> Vec<Fault> {
         }
         None => true,
     };
-    fault::ALL.into_iter().filter(wanted).filter(possible).collect()
+    Fault::ALL.into_iter().filter(wanted).filter(possible).collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -45,14 +45,13 @@ impl Plan {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fault::ALL;
     use rand::SeedableRng as _;
 
     #[test]
     fn a_seed_gives_one_order_in_which_every_fault_comes() {
         let order = |seed| {
             let mut dice = ChaCha8Rng::seed_from_u64(seed);
-            let mut plan = Plan::new(ALL.to_vec(), &mut dice);
+            let mut plan = Plan::new(Fault::ALL.to_vec(), &mut dice);
             let mut order = Vec::new();
             while !plan.is_through() {
                 order.push(plan.next(&mut dice));
@@ -62,6 +61,6 @@ mod tests {
         };
         assert_eq!(order(7), order(7));
         assert_ne!(order(7), order(8));
-        assert!(ALL.iter().all(|fault| order(7)[..ALL.len() + 3].contains(fault)));
+        assert!(Fault::ALL.iter().all(|fault| order(7)[..Fault::ALL.len() + 3].contains(fault)));
     }
 }

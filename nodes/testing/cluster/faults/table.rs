@@ -1,6 +1,6 @@
 //! What the run showed, as a Markdown table.
 
-use crate::fault::{ALL, Fault};
+use crate::fault::Fault;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -41,7 +41,7 @@ impl Table {
         let mut text = String::from(
             "| fault | runs | acknowledged | lost | duplicated | stale reads | first write p50 ms | p99 ms | all level p99 ms |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|\n",
         );
-        for fault in ALL {
+        for fault in Fault::ALL {
             let Some(runs) = self.faults.get(&fault) else { continue };
             let _ = writeln!(
                 text,

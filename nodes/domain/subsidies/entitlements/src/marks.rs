@@ -4,15 +4,17 @@ use policies::Date;
 use schema::hash_of;
 use std::collections::BTreeMap;
 
-/// How somebody matches a policy.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Matched {
-    /// A need fails, by what is known.
-    #[default]
-    None,
-    /// Something is missing that can still change the answer.
-    Partial,
-    Full,
+schema::words! {
+    /// How somebody matches a policy.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Matched: as_str {
+        /// A need fails, by what is known.
+        #[default]
+        None "none",
+        /// Something is missing that can still change the answer.
+        Partial "partial",
+        Full "full",
+    }
 }
 
 /// A bit for each policy, and the day on which time alone may change them. Packed: in a node of the tree the
@@ -24,16 +26,6 @@ pub(crate) struct Marks {
     pub(crate) partial: u64,
     /// [`Date::number`], or 0 for never.
     next: u32,
-}
-
-impl Matched {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Partial => "partial",
-            Self::Full => "full",
-        }
-    }
 }
 
 impl Marks {

@@ -19,23 +19,14 @@ const TEXTS_MAX: usize = 16_384;
 const ACTOR_BYTES_MAX: usize = 256;
 const REASON_BYTES_MAX: usize = 4_096;
 
-/// What became of a text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum TextState {
-    Waiting,
-    InForce,
-    Replaced,
-    Withdrawn,
-}
-
-impl TextState {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Waiting => "waiting",
-            Self::InForce => "in_force",
-            Self::Replaced => "replaced",
-            Self::Withdrawn => "withdrawn",
-        }
+schema::words! {
+    /// What became of a text.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub enum TextState: as_str {
+        Waiting "waiting",
+        InForce "in_force",
+        Replaced "replaced",
+        Withdrawn "withdrawn",
     }
 }
 

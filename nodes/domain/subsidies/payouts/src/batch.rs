@@ -8,34 +8,21 @@ use std::sync::Arc;
 /// Lines of one batch. What else is due waits for the next one.
 pub const LINES_MAX: usize = 200_000;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum BatchState {
-    #[default]
-    Drafted,
-    Approved,
-    /// The file's bytes are settled.
-    Sealed,
-    /// Until the bank has answered nobody knows of a line whether it was paid.
-    Sent,
-    /// Every line has an answer.
-    Answered,
-    Reconciled,
-    Closed,
-    Cancelled,
-}
-
-impl BatchState {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Drafted => "drafted",
-            Self::Approved => "approved",
-            Self::Sealed => "sealed",
-            Self::Sent => "sent",
-            Self::Answered => "answered",
-            Self::Reconciled => "reconciled",
-            Self::Closed => "closed",
-            Self::Cancelled => "cancelled",
-        }
+schema::words! {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    pub enum BatchState: as_str {
+        #[default]
+        Drafted "drafted",
+        Approved "approved",
+        /// The file's bytes are settled.
+        Sealed "sealed",
+        /// Until the bank has answered nobody knows of a line whether it was paid.
+        Sent "sent",
+        /// Every line has an answer.
+        Answered "answered",
+        Reconciled "reconciled",
+        Closed "closed",
+        Cancelled "cancelled",
     }
 }
 

@@ -3,26 +3,17 @@
 use crate::Month;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ClaimState {
-    /// Nobody owes anything yet.
-    #[default]
-    Proposed,
-    TakenUp,
-    /// Collected or written off to the last fen.
-    Settled,
-    /// It was wrong, or nobody wants it.
-    Dropped,
-}
-
-impl ClaimState {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Proposed => "proposed",
-            Self::TakenUp => "taken_up",
-            Self::Settled => "settled",
-            Self::Dropped => "dropped",
-        }
+schema::words! {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+    pub enum ClaimState: as_str {
+        /// Nobody owes anything yet.
+        #[default]
+        Proposed "proposed",
+        TakenUp "taken_up",
+        /// Collected or written off to the last fen.
+        Settled "settled",
+        /// It was wrong, or nobody wants it.
+        Dropped "dropped",
     }
 }
 

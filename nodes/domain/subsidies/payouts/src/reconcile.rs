@@ -32,28 +32,18 @@ pub struct Leg<'a> {
     pub day: i32,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Class {
-    /// A book has it more than once.
-    Double,
-    /// Another book has it and ours does not.
-    MissingHere,
-    /// We have it and another book does not.
-    MissingThere,
-    Amount,
-    /// All have it, but one much later than the others. It needs no case.
-    Late,
-}
-
-impl Class {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Double => "double",
-            Self::MissingHere => "missing_here",
-            Self::MissingThere => "missing_there",
-            Self::Amount => "amount",
-            Self::Late => "late",
-        }
+schema::words! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    pub enum Class: as_str {
+        /// A book has it more than once.
+        Double "double",
+        /// Another book has it and ours does not.
+        MissingHere "missing_here",
+        /// We have it and another book does not.
+        MissingThere "missing_there",
+        Amount "amount",
+        /// All have it, but one much later than the others. It needs no case.
+        Late "late",
     }
 }
 

@@ -1,16 +1,18 @@
 //! What is known of a person and the household: plain slices, in the order of the policy's facts.
 
-/// Why a value is not there.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Absence {
-    /// Nobody has told it.
-    Absent,
-    /// It was told too long ago.
-    Stale,
-    /// Departments tell different things.
-    Disputed,
-    /// It is known and may not be used here.
-    Withheld,
+schema::words! {
+    /// Why a value is not there.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Absence: word {
+        /// Nobody has told it.
+        Absent "unknown",
+        /// It was told too long ago.
+        Stale "stale",
+        /// Departments tell different things.
+        Disputed "disputed",
+        /// It is known and may not be used here.
+        Withheld "withheld",
+    }
 }
 
 /// What is known of one fact. Money is in fen, a date is [`crate::Date::number`], a word is its place in
@@ -38,28 +40,6 @@ pub struct People<'a> {
 impl<'a> People<'a> {
     pub(crate) fn members(&self) -> Option<std::slice::ChunksExact<'a, Given>> {
         Some(self.members?.chunks_exact(self.member_facts.max(1)))
-    }
-}
-
-impl Absence {
-    /// The word by which a case says that a value is missing.
-    pub fn parse(word: &str) -> Option<Self> {
-        Some(match word {
-            "unknown" => Self::Absent,
-            "stale" => Self::Stale,
-            "disputed" => Self::Disputed,
-            "withheld" => Self::Withheld,
-            _ => return None,
-        })
-    }
-
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::Absent => "unknown",
-            Self::Stale => "stale",
-            Self::Disputed => "disputed",
-            Self::Withheld => "withheld",
-        }
     }
 }
 
