@@ -108,11 +108,7 @@ mod tests {
 
     fn row(table: &str, cells: &[(&str, String)]) -> Vec<u8> {
         let table = civil::table(table).unwrap();
-        let mut row = vec![Cell::Null; table.columns.len()];
-        for (name, text) in cells {
-            row[table.position(name).unwrap()] = Cell::text(text);
-        }
-        let rows = vec![encode_row(&row).unwrap()];
+        let rows = vec![encode_row(&table.row(cells).unwrap()).unwrap()];
         Command::UpsertRows { table: table.name.to_owned(), rows }.encode()
     }
 

@@ -17,12 +17,7 @@ fn apply(state: &mut State, command: &Command) -> Reply {
 }
 
 fn row(table: &str, cells: &[(&str, &str)]) -> Vec<u8> {
-    let table = civil::table(table).unwrap();
-    let mut row = vec![Cell::Null; table.columns.len()];
-    for (name, text) in cells {
-        row[table.position(name).unwrap()] = Cell::text(*text);
-    }
-    encode_row(&row).unwrap()
+    encode_row(&civil::table(table).unwrap().row(cells).unwrap()).unwrap()
 }
 
 fn fed(feed: &str, seq: u64, gone: bool) -> Command {

@@ -42,10 +42,7 @@ fn ingest(events: impl IntoIterator<Item = Event>) -> Command {
 /// A row of a register with the given cells and nothing else.
 fn row(table: &str, cells: &[(&str, Cell)]) -> Command {
     let table = civil::table(table).unwrap();
-    let mut row = vec![Cell::Null; table.columns.len()];
-    for (name, cell) in cells {
-        row[table.position(name).unwrap()] = cell.clone();
-    }
+    let row = table.row(cells).unwrap();
     Command::UpsertRows { table: table.name.to_owned(), rows: vec![encode_row(&row).unwrap()] }
 }
 

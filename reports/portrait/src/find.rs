@@ -280,13 +280,7 @@ mod tests {
 
     fn upsert(table: &str, rows: &[&[(&str, &str)]]) -> Command {
         let known = civil::table(table).unwrap();
-        let encoded = rows.iter().map(|cells| {
-            let mut row = vec![Cell::Null; known.columns.len()];
-            for (name, cell) in *cells {
-                row[known.position(name).unwrap()] = Cell::text(*cell);
-            }
-            encode_row(&row).unwrap()
-        });
+        let encoded = rows.iter().map(|cells| encode_row(&known.row(cells).unwrap()).unwrap());
         Command::UpsertRows { table: table.to_owned(), rows: encoded.collect() }
     }
 

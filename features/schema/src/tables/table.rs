@@ -65,6 +65,15 @@ impl Table {
         self.columns.iter().position(|each| each.name == column)
     }
 
+    /// A row with the named cells and NULL in the others. `None` if the table lacks one of the columns.
+    pub fn row<C: Clone + Into<Cell>>(&self, cells: &[(&str, C)]) -> Option<Vec<Cell>> {
+        let mut row = vec![Cell::Null; self.columns.len()];
+        for (column, cell) in cells {
+            row[self.position(column)?] = cell.clone().into();
+        }
+        Some(row)
+    }
+
     /// How many of the columns all programs of a level know.
     pub fn width_at(&self, level: u32) -> usize {
         let mut widened = crate::civil::ORIGINAL_WIDTHS.iter();
@@ -160,6 +169,12 @@ pub enum Cell {
     Texts(Vec<String>),
     Ints(Vec<i64>),
     Reasons(Vec<(String, f64, f64)>),
+}
+
+impl<T: Into<String>> From<T> for Cell {
+    fn from(text: T) -> Self {
+        Self::text(text)
+    }
 }
 
 impl Cell {

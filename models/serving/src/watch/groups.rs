@@ -197,11 +197,7 @@ mod tests {
         let mut state = MemoryState::default();
         let mut put = |table: &str, cells: &[(&str, &str)]| {
             let table = civil::table(table).unwrap();
-            let mut row = vec![Cell::Null; table.columns.len()];
-            for (name, text) in cells {
-                row[table.position(name).unwrap()] = Cell::text(*text);
-            }
-            state.rows.upsert(table, &row).unwrap();
+            state.rows.upsert(table, &table.row(cells).unwrap()).unwrap();
         };
         put("household", &[("household_id", "h"), ("type", "empty nest")]);
         put(

@@ -166,12 +166,7 @@ fn move_on(events: &mut [Event]) {
 
 fn register(trial: &mut Trial, table: &str, cells: &[(&str, &str)]) -> anyhow::Result<()> {
     let Some(table) = civil::table(table) else { return Ok(()) };
-    let mut row = vec![Cell::Null; table.columns.len()];
-    for (column, text) in cells {
-        if let Some(cell) = table.position(column).and_then(|at| row.get_mut(at)) {
-            *cell = Cell::text(*text);
-        }
-    }
+    let row = table.row(cells).context("a column of the register is unknown")?;
     Ok(trial.register(table, &row)?)
 }
 

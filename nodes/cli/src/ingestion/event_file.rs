@@ -148,20 +148,19 @@ mod tests {
         assert_eq!((read.len(), read[2].clone().unwrap_err().line), (3, 4));
 
         let table = civil::table("sensor_event").unwrap();
-        let mut row = vec![Cell::Null; table.columns.len()];
-        for (name, cell) in [
-            ("source", Cell::text("gw")),
-            ("event_id", Cell::text("1")),
-            ("device_id", Cell::text("d")),
-            ("kind", Cell::text("gas")),
-            ("ts", Cell::Time(event.event_time_us)),
-            ("value", Cell::Real(2.5)),
-            ("unit", Cell::text("%LEL")),
-            ("boot_id", Cell::Int(3)),
-            ("seq", Cell::Int(9)),
-        ] {
-            row[table.position(name).unwrap()] = cell;
-        }
+        let row = table
+            .row(&[
+                ("source", Cell::text("gw")),
+                ("event_id", Cell::text("1")),
+                ("device_id", Cell::text("d")),
+                ("kind", Cell::text("gas")),
+                ("ts", Cell::Time(event.event_time_us)),
+                ("value", Cell::Real(2.5)),
+                ("unit", Cell::text("%LEL")),
+                ("boot_id", Cell::Int(3)),
+                ("seq", Cell::Int(9)),
+            ])
+            .unwrap();
         let file = folder.path().join("e.parquet");
         let mut writer = ParquetWriter::new(&file, &table_schema(table)).unwrap();
         writer.append(rows_to_batch(table, &[row]).unwrap()).unwrap();

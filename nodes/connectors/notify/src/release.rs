@@ -122,11 +122,7 @@ mod tests {
 
         fn put(&mut self, table: &str, cells: &[(&str, Cell)]) {
             let table = civil::table(table).unwrap();
-            let mut row = vec![Cell::Null; table.columns.len()];
-            for (name, cell) in cells {
-                row[table.position(name).unwrap()] = cell.clone();
-            }
-            let rows = vec![encode_row(&row).unwrap()];
+            let rows = vec![encode_row(&table.row(cells).unwrap()).unwrap()];
             self.done(&Command::UpsertRows { table: table.name.to_owned(), rows });
         }
 

@@ -167,11 +167,7 @@ mod tests {
 
     fn learn(rows: &mut Rows, table: &str, cells: [(&str, &str); 2]) {
         let table = civil::table(table).unwrap();
-        let mut row = vec![Cell::Null; table.columns.len()];
-        for (column, text) in cells {
-            row[table.position(column).unwrap()] = Cell::text(text);
-        }
-        rows.upsert(table, &row).unwrap();
+        rows.upsert(table, &table.row(&cells).unwrap()).unwrap();
     }
 
     #[test]

@@ -35,15 +35,14 @@ mod tests {
 
     fn learn(rows: &mut Rows, (resident, other, kind): (&str, &str, &str), consent: Cell) {
         let table = civil::table(RELATION).unwrap();
-        let mut row = vec![Cell::Null; table.columns.len()];
-        for (name, cell) in [
-            ("resident_key", Cell::text(resident)),
-            ("other_key", Cell::text(other)),
-            ("kind", Cell::text(kind)),
-            ("consent", consent),
-        ] {
-            row[table.position(name).unwrap()] = cell;
-        }
+        let row = table
+            .row(&[
+                ("resident_key", Cell::text(resident)),
+                ("other_key", Cell::text(other)),
+                ("kind", Cell::text(kind)),
+                ("consent", consent),
+            ])
+            .unwrap();
         rows.upsert(table, &row).unwrap();
     }
 

@@ -42,11 +42,7 @@ pub(crate) fn row(table: &str, cells: &[(&str, Cell)]) -> Command {
 
 fn encoded(table: &str, cells: &[(&str, Cell)]) -> Vec<u8> {
     let known = civil::table(table).unwrap();
-    let mut row = vec![Cell::Null; known.columns.len()];
-    for (name, cell) in cells {
-        row[known.position(name).unwrap()] = cell.clone();
-    }
-    encode_row(&row).unwrap()
+    encode_row(&known.row(cells).unwrap()).unwrap()
 }
 
 fn door(id: &str, at_us: i64) -> Command {

@@ -265,10 +265,7 @@ impl Street {
         };
         cells.push(("as_of", as_of));
         let table = civil::table(table).unwrap();
-        let mut row = vec![Cell::Null; table.columns.len()];
-        for (name, cell) in cells {
-            row[table.position(name).unwrap()] = cell;
-        }
+        let row = table.row(&cells).unwrap();
         let (name, row) = (table.name.to_owned(), encode_row(&row).unwrap());
         if self.random.random_bool(0.3) {
             return Command::UpsertRows { table: name, rows: vec![row] };
@@ -413,20 +410,19 @@ impl Street {
         dwelling: String,
     ) {
         let table = civil::table("sensor_event").unwrap();
-        let mut row = vec![Cell::Null; table.columns.len()];
-        for (name, cell) in [
-            ("source", Cell::text("planted")),
-            ("event_id", Cell::text("planted")),
-            ("device_id", Cell::Text(device)),
-            ("dwelling_id", Cell::Text(dwelling)),
-            ("ts", Cell::Time(at_us)),
-            ("recv_ts", Cell::Time(at_us)),
-            ("kind", Cell::text("door")),
-            ("value", Cell::Real(1.0)),
-            ("log_index", Cell::Int(index as i64)),
-        ] {
-            row[table.position(name).unwrap()] = cell;
-        }
+        let row = table
+            .row(&[
+                ("source", Cell::text("planted")),
+                ("event_id", Cell::text("planted")),
+                ("device_id", Cell::Text(device)),
+                ("dwelling_id", Cell::Text(dwelling)),
+                ("ts", Cell::Time(at_us)),
+                ("recv_ts", Cell::Time(at_us)),
+                ("kind", Cell::text("door")),
+                ("value", Cell::Real(1.0)),
+                ("log_index", Cell::Int(index as i64)),
+            ])
+            .unwrap();
         let mut recording = crate::recording(self.state.applied() + 1, Vec::new());
         recording.appends.push((table, vec![row].into()));
         self.warehouse.record(&recording).unwrap();

@@ -50,11 +50,7 @@ pub(super) fn rules(utc_offset_min: i32) -> Rules {
 
 fn register(trial: &mut Trial, table: &str, cells: &[(&str, &str)]) {
     let table = civil::table(table).unwrap();
-    let mut row = vec![Cell::Null; table.columns.len()];
-    for (name, text) in cells {
-        row[table.position(name).unwrap()] = Cell::text(*text);
-    }
-    trial.register(table, &row).unwrap();
+    trial.register(table, &table.row(cells).unwrap()).unwrap();
 }
 
 /// What a set finds until a time in copies of a flat with one resident. Copy n is the place "n", and gets the

@@ -65,11 +65,7 @@ impl Street {
 
     pub(crate) fn row(&mut self, table: &str, cells: &[(&str, &str)]) {
         let table = civil::table(table).unwrap();
-        let mut row = vec![Cell::Null; table.columns.len()];
-        for (name, text) in cells {
-            row[table.position(name).unwrap()] = Cell::text(*text);
-        }
-        let rows = vec![encode_row(&row).unwrap()];
+        let rows = vec![encode_row(&table.row(cells).unwrap()).unwrap()];
         let reply = self.apply(&Command::UpsertRows { table: table.name.to_owned(), rows });
         assert!(matches!(reply, Reply::Upserted { .. }), "{reply:?}");
     }

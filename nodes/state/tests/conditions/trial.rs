@@ -15,10 +15,7 @@ fn found(linkage: Linkage, readings: &[(i64, &str, f64)]) -> Vec<Found> {
     let rules = Rules { alerts, ..Rules::bare() };
     let mut trial = Trial::new(&rules, HOUR_US).linked(linkage.same_hazard);
     let device = civil::table("device").unwrap();
-    let mut row = vec![Cell::Null; device.columns.len()];
-    for (name, text) in [("device_id", "d"), ("dwelling_id", "w")] {
-        row[device.position(name).unwrap()] = Cell::text(text);
-    }
+    let row = device.row(&[("device_id", "d"), ("dwelling_id", "w")]).unwrap();
     trial.register(device, &row).unwrap();
     for (at, (second, kind, value)) in readings.iter().enumerate() {
         let at_us = TEN_US + second * SECOND_US;

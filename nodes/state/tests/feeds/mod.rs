@@ -369,12 +369,7 @@ fn nineteen_feeds_late_doubled_and_out_of_order_end_as_a_clean_replay() {
 }
 
 fn cells(table: &str, named: &[(&str, Cell)]) -> Vec<u8> {
-    let table = civil::table(table).unwrap();
-    let mut row = vec![Cell::Null; table.columns.len()];
-    for (name, cell) in named {
-        row[table.position(name).unwrap()] = cell.clone();
-    }
-    encode_row(&row).unwrap()
+    encode_row(&civil::table(table).unwrap().row(named).unwrap()).unwrap()
 }
 
 fn resident(seq: u64, time_us: i64, living: &str) -> FeedRow {

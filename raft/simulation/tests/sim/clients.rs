@@ -172,11 +172,7 @@ impl Clients {
 fn street() -> Vec<Bytes> {
     let row = |table: &str, cells: &[(&str, String)]| {
         let table = civil::table(table).unwrap();
-        let mut row = vec![Cell::Null; table.columns.len()];
-        for (name, text) in cells {
-            row[table.position(name).unwrap()] = Cell::text(text);
-        }
-        let rows = vec![encode_row(&row).unwrap()];
+        let rows = vec![encode_row(&table.row(cells).unwrap()).unwrap()];
         Bytes::from(Command::UpsertRows { table: table.name.to_owned(), rows }.encode())
     };
     (1..=3)

@@ -115,20 +115,19 @@ async fn parity_holds_and_a_planted_reading_breaks_it() {
 fn plant(data: &std::path::Path) {
     let table = civil::table("sensor_event").unwrap();
     let at = Cell::Time(now_us() - MINUTE_US);
-    let mut row = vec![Cell::Null; table.columns.len()];
-    for (name, cell) in [
-        ("source", Cell::text("planted")),
-        ("event_id", Cell::text("planted")),
-        ("device_id", Cell::text("door3")),
-        ("dwelling_id", Cell::text("d3")),
-        ("ts", at.clone()),
-        ("recv_ts", at),
-        ("kind", Cell::text("door")),
-        ("value", Cell::Real(1.0)),
-        ("log_index", Cell::Int(20)),
-    ] {
-        row[table.position(name).unwrap()] = cell;
-    }
+    let row = table
+        .row(&[
+            ("source", Cell::text("planted")),
+            ("event_id", Cell::text("planted")),
+            ("device_id", Cell::text("door3")),
+            ("dwelling_id", Cell::text("d3")),
+            ("ts", at.clone()),
+            ("recv_ts", at),
+            ("kind", Cell::text("door")),
+            ("value", Cell::Real(1.0)),
+            ("log_index", Cell::Int(20)),
+        ])
+        .unwrap();
     let file = data.join("planted.parquet");
     warehouse::write_parquet(&file, table, &[row]).unwrap();
     let warehouse = data.join(warehouse::WAREHOUSE_FILE);

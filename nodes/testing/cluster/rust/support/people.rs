@@ -6,11 +6,7 @@ use schema::table::{Cell, Table};
 
 /// A row by the names of its columns; the rest is empty.
 fn row(table: &Table, cells: &[(&str, Cell)]) -> Vec<Cell> {
-    let mut row = vec![Cell::Null; table.columns.len()];
-    for (name, cell) in cells {
-        row[table.position(name).unwrap()] = cell.clone();
-    }
-    row
+    table.row(cells).unwrap()
 }
 
 /// Resident `r{n}` in dwelling `d{n}` with devices `gas{n}`, `door{n}`, `pir{n}`.

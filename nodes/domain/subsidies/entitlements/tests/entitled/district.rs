@@ -117,10 +117,5 @@ impl District {
 }
 
 pub(crate) fn row(table: &str, cells: &[(&str, Cell)]) -> Vec<Cell> {
-    let table = civil::table(table).unwrap();
-    let mut row = vec![Cell::Null; table.columns.len()];
-    for (column, cell) in cells {
-        row[table.position(column).unwrap()] = cell.clone();
-    }
-    row
+    civil::table(table).unwrap().row(cells).unwrap()
 }
