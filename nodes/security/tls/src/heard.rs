@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::sync::OwnedSemaphorePermit;
 use tonic::transport::server::Connected;
 
 use crate::first_words::{FIRST_WORDS_WITHIN, FirstWords};
@@ -15,11 +16,19 @@ use crate::stream::{Caller, Stream};
 pub struct Heard {
     stream: Stream,
     first_words: FirstWords,
+    permit: Option<OwnedSemaphorePermit>,
+}
+
+impl Heard {
+    /// Keeps the permit until the connection is dropped.
+    pub fn hold(&mut self, permit: OwnedSemaphorePermit) {
+        self.permit = Some(permit);
+    }
 }
 
 impl From<Stream> for Heard {
     fn from(stream: Stream) -> Self {
-        Self { stream, first_words: FirstWords::within(FIRST_WORDS_WITHIN) }
+        Self { stream, first_words: FirstWords::within(FIRST_WORDS_WITHIN), permit: None }
     }
 }
 

@@ -5,16 +5,12 @@ use axum::extract::connect_info::Connected;
 use axum::serve::{IncomingStream, Listener};
 use futures::StreamExt as _;
 use metrics::Scrape;
-use std::io;
-use std::io::{ErrorKind, IoSlice};
+use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::task::{Context, Poll};
 use std::time::Duration;
-use tls::{Acceptor, Handshakes};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tls::{Acceptor, Handshakes, Heard};
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tonic::transport::server::{Connected as _, TcpConnectInfo, TcpIncoming};
@@ -117,12 +113,13 @@ impl Port {
         Self { incoming, places: Arc::clone(places), handshakes: Handshakes::new(acceptor) }
     }
 
-    async fn next(&mut self) -> io::Result<Connection> {
+    async fn next(&mut self) -> io::Result<Heard> {
         loop {
             tokio::select! {
                 biased;
-                (stream, place) = self.handshakes.next() => {
-                    return Ok(Connection { stream, _place: place });
+                (mut stream, place) = self.handshakes.next() => {
+                    stream.hold(place);
+                    return Ok(stream);
                 }
                 accepted = self.incoming.next() => {
                     // A listener never ends.
@@ -137,15 +134,15 @@ impl Port {
 }
 
 impl Listener for Port {
-    type Io = Connection;
+    type Io = Heard;
     type Addr = SocketAddr;
 
-    async fn accept(&mut self) -> (Connection, SocketAddr) {
+    async fn accept(&mut self) -> (Heard, SocketAddr) {
         loop {
             match self.next().await {
                 Ok(connection) => {
                     // One that has gone already has no address.
-                    if let Ok(address) = connection.stream.tcp().peer_addr() {
+                    if let Ok(address) = connection.tcp().peer_addr() {
                         return (connection, address);
                     }
                 }
@@ -163,13 +160,6 @@ impl Listener for Port {
     }
 }
 
-/// A connection, which gives its place back when it is closed.
-#[derive(Debug)]
-pub struct Connection {
-    stream: tls::Heard,
-    _place: OwnedSemaphorePermit,
-}
-
 /// Both ends of a connection, as each call on it knows them.
 #[derive(Clone, Debug)]
 pub struct Ends {
@@ -179,53 +169,13 @@ pub struct Ends {
     pub is_encrypted: bool,
 }
 
-impl Connection {
-    pub fn ends(&self) -> Ends {
-        Ends {
-            tcp: self.stream.tcp().connect_info(),
-            end: self.stream.caller(),
-            is_encrypted: self.stream.is_encrypted(),
+impl Ends {
+    pub fn of(connection: &Heard) -> Self {
+        Self {
+            tcp: connection.tcp().connect_info(),
+            end: connection.caller(),
+            is_encrypted: connection.is_encrypted(),
         }
-    }
-}
-
-impl AsyncRead for Connection {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        into: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_read(context, into)
-    }
-}
-
-impl AsyncWrite for Connection {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(context, bytes)
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        parts: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(context, parts)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.stream.is_write_vectored()
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(context)
     }
 }
 
@@ -235,7 +185,7 @@ pub struct CameFrom(pub Ends);
 
 impl Connected<IncomingStream<'_, Port>> for CameFrom {
     fn connect_info(stream: IncomingStream<'_, Port>) -> Self {
-        Self(stream.io().ends())
+        Self(Ends::of(stream.io()))
     }
 }
 

@@ -13,7 +13,7 @@ use axum::serve::Listener as _;
 use futures::FutureExt as _;
 use handlers::expiry;
 use handlers::limits::byte_budget::SMALL_BYTES;
-use handlers::limits::connections::{Connection, Ends, Port};
+use handlers::limits::connections::{Ends, Port};
 use handlers::short::say_shortly;
 use http::HeaderValue;
 use hyper::body::Incoming;
@@ -82,9 +82,10 @@ async fn until(mut stopped: watch::Receiver<bool>) {
     drop(stopped.wait_for(|stopped| *stopped).await);
 }
 
-async fn converse(services: Arc<Services>, connection: Connection, stopped: watch::Receiver<bool>) {
+async fn converse(services: Arc<Services>, connection: tls::Heard, stopped: watch::Receiver<bool>) {
     let most = services.doors.limits.calls_per_connection;
-    let line = Arc::new(Line { services, ends: connection.ends(), calls: Semaphore::new(most) });
+    let line =
+        Arc::new(Line { services, ends: Ends::of(&connection), calls: Semaphore::new(most) });
     let turns = Turns::default();
     let service = hyper::service::service_fn(|call: http::Request<Incoming>| {
         if call.uri().path() == INFER {
