@@ -1,18 +1,6 @@
 use super::*;
 use crate::real_data::oracle;
-
-/// splitmix64.
-struct Dice(u64);
-
-impl Dice {
-    fn below(&mut self, limit: u32) -> u32 {
-        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mut bits = self.0;
-        bits = (bits ^ (bits >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        bits = (bits ^ (bits >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        ((bits ^ (bits >> 31)) % u64::from(limit)) as u32
-    }
-}
+use fuzz::Chance;
 
 /// The cheapest of all choices, each tried out.
 fn by_hand(costs: &[Vec<u64>], places: usize, chosen: &mut Vec<usize>) -> u64 {
@@ -33,16 +21,17 @@ fn by_hand(costs: &[Vec<u64>], places: usize, chosen: &mut Vec<usize>) -> u64 {
 #[test]
 fn a_small_town_gets_the_best_places() {
     for seed in 0..120 {
-        let mut dice = Dice(seed);
-        let homes = 6 + dice.below(9) as usize;
-        let spots: Vec<[u32; 2]> = (0..homes).map(|_| [dice.below(100), dice.below(100)]).collect();
+        let mut dice = Chance(seed);
+        let homes = 6 + dice.below(9);
+        let spots: Vec<[u32; 2]> =
+            (0..homes).map(|_| [dice.below(100) as u32, dice.below(100) as u32]).collect();
         let way = |one: &[u32; 2], other: &[u32; 2]| {
             one[0].abs_diff(other[0]) + one[1].abs_diff(other[1])
         };
         let far: Vec<u32> =
             spots.iter().flat_map(|home| spots.iter().map(move |place| way(home, place))).collect();
-        let people: Vec<u32> = (0..homes).map(|_| dice.below(9)).collect();
-        let places = 1 + dice.below(4) as usize;
+        let people: Vec<u32> = (0..homes).map(|_| dice.below(9) as u32).collect();
+        let places = 1 + dice.below(4);
         let distances = Distances::new(homes, &far).unwrap();
         let cost = |of: &dyn Fn(u32) -> u64| {
             let home = |(row, people): (&[u32], &u32)| {

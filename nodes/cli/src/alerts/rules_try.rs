@@ -14,7 +14,6 @@ use cases::Linkage;
 use clap::Args;
 use formats::{Mapping, Reader};
 use rules::{Comparison, Found, Rules, Trial};
-use schema::table::Cell;
 use schema::{Event, Kinds, civil};
 use serde_json::{Value, json};
 use std::fmt::Display;

@@ -2,7 +2,7 @@
 
 /// Splitmix64: short, and good enough to choose what to break.
 #[derive(Clone, Debug)]
-pub(crate) struct Chance(u64);
+pub struct Chance(pub u64);
 
 impl Chance {
     /// What the input of this number is made by: each can be made again without those before it.
@@ -21,12 +21,12 @@ impl Chance {
     }
 
     /// From 0 to one below `end`; 0 where there is none.
-    pub(crate) fn below(&mut self, end: usize) -> usize {
+    pub fn below(&mut self, end: usize) -> usize {
         (self.next() % end.max(1) as u64) as usize
     }
 
     /// One of a list that is not empty.
-    pub(crate) fn one<'a, T>(&mut self, all: &'a [T]) -> &'a T {
+    pub fn one<'a, T>(&mut self, all: &'a [T]) -> &'a T {
         &all[self.below(all.len())]
     }
 }

@@ -11,5 +11,6 @@ mod examples;
 mod target;
 mod trying;
 
+pub use chance::Chance;
 pub use examples::{blocks, file, files};
 pub use target::{Said, Target, at_the_door, must_be_told, text};

@@ -1,33 +1,22 @@
 //! Random tables against a reader who tries every table that would read the same.
 
 use super::*;
+use fuzz::Chance;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
 
 const FEWEST: i64 = 5;
 
-/// splitmix64.
-struct Dice(u64);
-
-impl Dice {
-    fn below(&mut self, limit: i64) -> i64 {
-        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        ((mixed ^ (mixed >> 31)) % limit as u64) as i64
-    }
-}
-
 /// All people and some of them, and the others where `makes_up`. Groups of rows, then a total for each group, then one
 /// for all.
-fn table(dice: &mut Dice, groups: usize, rows: usize, makes_up: bool, highest: i64) -> Counts {
+fn table(dice: &mut Chance, groups: usize, rows: usize, makes_up: bool, highest: i64) -> Counts {
     let leaves = groups * rows;
     let (mut all, mut some) = (Vec::new(), Vec::new());
     for _ in 0..leaves {
-        let most = dice.below(highest) + 1;
-        some.push(dice.below(most));
-        all.push(some[some.len() - 1] + dice.below(most));
+        let most = dice.below(highest as usize) + 1;
+        some.push(dice.below(most) as i64);
+        all.push(some[some.len() - 1] + dice.below(most) as i64);
     }
     for cells in [&mut all, &mut some] {
         for group in 0..groups {
@@ -138,7 +127,7 @@ fn add_up<'a>(rows: impl Iterator<Item = &'a Vec<Pair>>) -> Vec<Pair> {
 
 /// Fails where a reader finds fewer values for a count that is not told than there are small ones.
 fn hold(seed: u64, groups: usize, rows: usize, makes_up: bool, highest: i64) -> [usize; 3] {
-    let counts = table(&mut Dice(seed), groups, rows, makes_up, highest);
+    let counts = table(&mut Chance(seed), groups, rows, makes_up, highest);
     let shown = counts.hide();
     let possible = Reader { counts: &counts, shown: &shown, groups, rows }.possible();
     let mut told = [0; 3];
@@ -165,9 +154,9 @@ fn hold(seed: u64, groups: usize, rows: usize, makes_up: bool, highest: i64) -> 
 fn no_small_count_of_a_random_table_can_be_worked_out() {
     let mut told = [0; 3];
     for seed in 1..=120 {
-        let mut dice = Dice(seed);
-        let (groups, rows) = (dice.below(6) as usize + 1, dice.below(6) as usize + 1);
-        let highest = [6, 12, 40][dice.below(3) as usize];
+        let mut dice = Chance(seed);
+        let (groups, rows) = (dice.below(6) + 1, dice.below(6) + 1);
+        let highest = [6, 12, 40][dice.below(3)];
         let found = hold(seed, groups, rows, seed % 3 > 0, highest);
         told = std::array::from_fn(|at| told[at] + found[at]);
     }
@@ -178,7 +167,7 @@ fn no_small_count_of_a_random_table_can_be_worked_out() {
 
 #[test]
 fn a_reader_finds_what_is_not_hidden_well_enough() {
-    let counts = table(&mut Dice(7), 2, 3, true, 12);
+    let counts = table(&mut Chance(7), 2, 3, true, 12);
     let first = |value: &i64| if *value < FEWEST { Shown::Few } else { Shown::Number };
     let shown: Vec<Vec<Shown>> =
         counts.columns.iter().map(|column| column.cells.iter().map(first).collect()).collect();
@@ -193,7 +182,7 @@ fn a_reader_finds_what_is_not_hidden_well_enough() {
 
 #[test]
 fn ten_thousand_counts_take_less_than_a_second() {
-    let counts = Counts { fewest: 10, ..table(&mut Dice(1), 33, 100, true, 60) };
+    let counts = Counts { fewest: 10, ..table(&mut Chance(1), 33, 100, true, 60) };
     assert!(counts.columns.iter().map(|column| column.cells.len()).sum::<usize>() > 10_000);
     // Others may be busy on this machine, but not each time.
     let is_quick = (0..10).any(|_| {

@@ -52,16 +52,11 @@ pub(super) fn texts<'a>(row: &'a Row, name: &str) -> &'a [String] {
     }
 }
 
-/// splitmix64.
-pub(super) struct Dice(u64);
+pub(super) struct Dice(fuzz::Chance);
 
 impl Dice {
     pub(super) fn below(&mut self, limit: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mut bits = self.0;
-        bits = (bits ^ (bits >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        bits = (bits ^ (bits >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        ((bits ^ (bits >> 31)) % limit as u64) as usize
+        self.0.below(limit)
     }
 
     pub(super) fn of<T: Clone>(&mut self, all: &[T]) -> T {
@@ -107,7 +102,7 @@ const ALERTS: usize = 300;
 impl District {
     pub(super) fn new(seed: u64) -> Self {
         let mut district = Self::empty();
-        let mut dice = Dice(seed);
+        let mut dice = Dice(fuzz::Chance(seed));
         district.lay_out(&mut dice);
         district.settle(&mut dice);
         district.care(&mut dice);

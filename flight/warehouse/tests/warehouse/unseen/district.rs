@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use fuzz::Chance;
 use schema::civil;
 use schema::dictionary::{Owner, belonging, class};
 use schema::table::{Cell, Column, ColumnType, Table};
@@ -12,23 +13,6 @@ use crate::folder::settings;
 pub(crate) const STREETS: usize = 3;
 /// Rows of a street in each table that is seen.
 const ROWS: usize = 5;
-
-/// Numbers that look like chance and are the same at every run.
-#[derive(Clone, Debug)]
-pub(crate) struct Dice(pub(crate) u64);
-
-impl Dice {
-    pub(crate) fn below(&mut self, count: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        ((mixed ^ (mixed >> 31)) % count as u64) as usize
-    }
-
-    pub(crate) fn one<T: Copy>(&mut self, all: &[T]) -> T {
-        all[self.below(all.len())]
-    }
-}
 
 /// The code of a street; its communities follow with three more digits.
 pub(crate) fn street(at: usize) -> String {
@@ -93,7 +77,7 @@ pub(crate) fn sees(sight: &Sight, table: &Table, at: usize) -> bool {
 fn row(table: &Table, place: Place, sight: &Sight, is_seen: bool, hidden: u64) -> Vec<Cell> {
     let seed = |column: usize, salt: u64| {
         let place = (place.street * 100 + place.number) as u64;
-        Dice(salt << 40 | place << 20 | (table.name.len() * 64 + column) as u64)
+        Chance(salt << 40 | place << 20 | (table.name.len() * 64 + column) as u64)
     };
     let cell = |(at, column): (usize, &Column)| {
         match (table.name, column.name) {
@@ -151,7 +135,7 @@ fn names_something(column: &str) -> bool {
 }
 
 /// Hidden cells have more of what makes an expression fail, and a mark that no answer may show.
-fn value(kind: ColumnType, dice: &mut Dice, is_hidden: bool) -> Cell {
+fn value(kind: ColumnType, dice: &mut Chance, is_hidden: bool) -> Cell {
     const TEXTS: [&str; 8] = ["12", "alone", "3.5", "2026-01-02", "a.c", "F", "", "month"];
     const HIDDEN: [&str; 8] =
         ["(", "[a", "\\", "HIDDEN", "9999999999999999999", "%d", "2026-13-77", "{"];
@@ -159,20 +143,20 @@ fn value(kind: ColumnType, dice: &mut Dice, is_hidden: bool) -> Cell {
     if dice.below(6) == 0 {
         return Cell::Null;
     }
-    let text = |dice: &mut Dice| dice.one(if is_hidden { &HIDDEN } else { &TEXTS }).to_owned();
+    let text = |dice: &mut Chance| (*dice.one(if is_hidden { &HIDDEN } else { &TEXTS })).to_owned();
     match kind {
         ColumnType::Bool => Cell::Bool(dice.below(2) == 0),
-        ColumnType::Int => Cell::Int(dice.one(numbers)),
-        ColumnType::Real => Cell::Real(dice.one(numbers) as f64 / 2.0),
+        ColumnType::Int => Cell::Int(*dice.one(numbers)),
+        ColumnType::Real => Cell::Real(*dice.one(numbers) as f64 / 2.0),
         ColumnType::Text => Cell::Text(text(dice)),
         ColumnType::Time => {
             Cell::Time(1_767_000_000_000_000 + dice.below(90) as i64 * 86_400_000_000)
         }
         ColumnType::Date => Cell::Date(20_450 + dice.below(90) as i32),
         ColumnType::Texts => Cell::Texts((0..dice.below(3)).map(|_| text(dice)).collect()),
-        ColumnType::Ints => Cell::Ints((0..dice.below(3)).map(|_| dice.one(numbers)).collect()),
+        ColumnType::Ints => Cell::Ints((0..dice.below(3)).map(|_| *dice.one(numbers)).collect()),
         ColumnType::Reasons => {
-            let one = |_| (text(dice), dice.one(numbers) as f64, 0.5);
+            let one = |_| (text(dice), *dice.one(numbers) as f64, 0.5);
             Cell::Reasons((0..2).map(one).collect())
         }
     }

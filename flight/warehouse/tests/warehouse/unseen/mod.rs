@@ -5,12 +5,13 @@ mod pace;
 mod questions;
 
 use arrow::util::pretty::pretty_format_batches;
+use fuzz::Chance;
 use schema::dictionary::belonging;
 use schema::{Class, civil};
 use warehouse::{Reader, Sight, Warehouse};
 
 use crate::folder::*;
-use district::{Dice, STREETS, district, sees, street};
+use district::{STREETS, district, sees, street};
 use questions::Asker;
 
 /// Questions of each sight; `HEARTH_UNSEEN_QUESTIONS` asks for more.
@@ -68,7 +69,7 @@ async fn what_is_hidden_changes_no_answer() {
         let warehouses: [Warehouse; 2] = [made(0), made(1)];
         let [one, two] = warehouses.each_ref().map(|each| each.reader().seen_by(&sight));
         let seed = 7_000 + at as u64;
-        let mut asker = Asker { dice: Dice(seed) };
+        let mut asker = Asker { dice: Chance(seed) };
         for number in 0..questions() {
             let sql = asker.question();
             let (first, second) = tokio::join!(told(&one, &sql), told(&two, &sql));

@@ -3,7 +3,7 @@
 use schema::civil;
 use schema::table::{ColumnType, Table};
 
-use super::district::Dice;
+use fuzz::Chance;
 
 /// Functions that callers with a part of the data may call.
 const FUNCTIONS: &str = include_str!("../../../src/database/scoped/functions.txt");
@@ -27,16 +27,16 @@ struct Source {
 }
 
 pub(crate) struct Asker {
-    pub(crate) dice: Dice,
+    pub(crate) dice: Chance,
 }
 
 impl Asker {
     /// A statement. Some are wrong; what is said of them has to be the same, too.
     pub(crate) fn question(&mut self) -> String {
         match self.dice.below(12) {
-            0 => format!("SELECT * FROM {}", self.dice.one(&VIEWS)),
+            0 => format!("SELECT * FROM {}", *self.dice.one(&VIEWS)),
             1 => {
-                let view = self.dice.one(&VIEWS);
+                let view = *self.dice.one(&VIEWS);
                 format!("SELECT count(*), max(hash(v)::VARCHAR) FROM {view} AS v")
             }
             2 => self.any_function(),
@@ -94,14 +94,14 @@ impl Asker {
         let all: Vec<&Table> =
             civil::TABLES.iter().filter(|each| each.name != "query_log").collect();
         if self.dice.below(2) == 0 {
-            let name = self.dice.one(&OFTEN);
+            let name = *self.dice.one(&OFTEN);
             return civil::table(name).unwrap();
         }
         all[self.dice.below(all.len())]
     }
 
     fn named(&mut self, table: &Table) -> String {
-        let schema = self.dice.one(&["", "civil.", "hearth.civil.", "Hearth.\"civil\"."]);
+        let schema = *self.dice.one(&["", "civil.", "hearth.civil.", "Hearth.\"civil\"."]);
         format!("{schema}{}", table.name)
     }
 
@@ -109,12 +109,12 @@ impl Asker {
         let source = sources[self.dice.below(sources.len())];
         let fit = source.table.columns.iter().filter(|column| kinds.contains(&column.kind));
         let fit: Vec<&str> = fit.map(|column| column.name).collect();
-        (!fit.is_empty()).then(|| format!("{}.\"{}\"", source.name, self.dice.one(&fit)))
+        (!fit.is_empty()).then(|| format!("{}.\"{}\"", source.name, *self.dice.one(&fit)))
     }
 
     fn bound(&mut self, source: &Source) -> String {
-        let sign = self.dice.one(&["<", ">", "=", ">="]);
-        let limit = self.dice.one(&["-8", "0", "3", "299", "9223372036854775806"]);
+        let sign = *self.dice.one(&["<", ">", "=", ">="]);
+        let limit = *self.dice.one(&["-8", "0", "3", "299", "9223372036854775806"]);
         match self.column(&[source], &[ColumnType::Int, ColumnType::Real]) {
             Some(column) => format!("{column} {sign} {limit}"),
             None => "true".to_owned(),
@@ -207,7 +207,7 @@ impl Asker {
         };
         let names: Vec<&str> =
             names.flat_map(str::split_whitespace).filter(is_word).filter(is_steady).collect();
-        let name = self.dice.one(&names);
+        let name = *self.dice.one(&names);
         let source = Source { table: self.table(), name: "a" };
         let all = [
             ColumnType::Text,
@@ -219,7 +219,7 @@ impl Asker {
         ];
         let count = 1 + self.dice.below(3);
         let arguments = (0..count).filter_map(|_| {
-            let kind = self.dice.one(&all);
+            let kind = *self.dice.one(&all);
             self.column(&[&source], &[kind])
         });
         let arguments: Vec<String> = arguments.collect();

@@ -2,24 +2,13 @@
 
 use crate::office::{DAY_US, HOUR_US, MINUTE_US, Office, phc, role, wanted};
 use access::{AccessStep, Asked, By, Digest, Right, Rights, Use, Via};
+use fuzz::Chance;
 
 const NAMES: [&str; 5] = ["chen", "li", "wang", "zhao", "zhou"];
 /// Each is for a purpose of its own.
 const ROLES: [&str; 4] = ["owner", "security", "caseworker", "cashier"];
 const SEEDS: u64 = 12;
 const STEPS: usize = 150;
-
-/// SplitMix64: the same numbers on every machine.
-struct Dice(u64);
-
-impl Dice {
-    fn below(&mut self, end: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((mixed ^ (mixed >> 31)) % end as u64) as usize
-    }
-}
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Password {
@@ -127,7 +116,7 @@ impl Model {
 struct Run {
     office: Office,
     model: Model,
-    dice: Dice,
+    dice: Chance,
 }
 
 impl Run {
@@ -150,7 +139,7 @@ impl Run {
             limits: None,
             is_removed: false,
         };
-        Self { office, model: Model { people, shown: vec![shown], now_us }, dice: Dice(seed) }
+        Self { office, model: Model { people, shown: vec![shown], now_us }, dice: Chance(seed) }
     }
 
     /// Mostly somebody who can do something.

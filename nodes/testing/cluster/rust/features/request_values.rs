@@ -55,13 +55,6 @@ async fn scores(node: &Process, inputs: Vec<InferInputTensor>) -> Result<Vec<f32
     Ok(score.contents.unwrap().fp32_contents)
 }
 
-async fn run(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.run(arguments).await;
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{arguments:?}: {said}");
-    String::from_utf8_lossy(&output.stdout).into_owned()
-}
-
 async fn refused(cluster: &Cluster, arguments: &[&str]) -> String {
     let output = cluster.run(arguments).await;
     assert_eq!(output.status.code(), Some(3), "{arguments:?}");
@@ -86,7 +79,7 @@ async fn values_of_the_call_reach_the_view_of_a_trained_model() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     std::fs::write(path("burden.toml"), VIEW).unwrap();
-    run(&cluster, &["view", "push", &path("burden.toml")]).await;
+    cluster.stdout(&["view", "push", &path("burden.toml")]).await;
     let train = |query: &str, more: &[&str]| {
         let fixed = ["train", query, "--view", "burden", "--family", "linear", "--label", "y"];
         let named =
@@ -121,17 +114,17 @@ async fn values_of_the_call_reach_the_view_of_a_trained_model() {
         .map(|word| if word == "linear" { "tree" } else { word.as_str() })
         .filter(|word| !word.is_empty())
         .collect();
-    assert!(run(&cluster, &by_view).await.contains("2 features on 12 rows"));
+    assert!(cluster.stdout(&by_view).await.contains("2 features on 12 rows"));
     let manifest = std::fs::read_to_string(folder.path().join("past_model/manifest.toml")).unwrap();
     assert!(manifest.contains("entity = \"resident\""), "{manifest}");
     let card = std::fs::read_to_string(folder.path().join("past_model/card.md")).unwrap();
     assert!(card.contains("features_at('burden'"), "{card}");
 
     let known = train(KNOWN, &["--out", &package]);
-    run(&cluster, &known.iter().map(String::as_str).collect::<Vec<_>>()).await;
-    run(&cluster, &["model", "push", &package, "--author", "li"]).await;
-    run(&cluster, &["model", "approve", "burden_model", "1", "--actor", "wang"]).await;
-    run(&cluster, &["model", "activate", "burden_model", "1", "--actor", "wang"]).await;
+    cluster.stdout(&known.iter().map(String::as_str).collect::<Vec<_>>()).await;
+    cluster.stdout(&["model", "push", &package, "--author", "li"]).await;
+    cluster.stdout(&["model", "approve", "burden_model", "1", "--actor", "wang"]).await;
+    cluster.stdout(&["model", "activate", "burden_model", "1", "--actor", "wang"]).await;
     ready_everywhere(&cluster, "burden_model", "active").await;
 
     let asked = vec![keys(&["r3", "r4"]), numbers("visits", &[1.0, 2.0])];
@@ -171,10 +164,15 @@ async fn values_of_the_call_reach_the_view_of_a_trained_model() {
     assert_eq!((load.value, load.status.as_str()), (25.0, "present"));
     let status = score(HashMap::new()).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument, "{status:?}");
-    let told = run(
-        &cluster,
-        &["score", "burden_model", "r5", "--request", "visits=2", "--format", "json"],
-    );
+    let told = cluster.stdout(&[
+        "score",
+        "burden_model",
+        "r5",
+        "--request",
+        "visits=2",
+        "--format",
+        "json",
+    ]);
     assert!(told.await.contains("50"));
 }
 
@@ -206,19 +204,19 @@ async fn a_version_in_shadow_with_another_view_gets_the_values_of_the_call() {
     let views = [(VIEW, KNOWN), (OTHER_VIEW, OTHER_KNOWN), (NEEDY_VIEW, NEEDY_KNOWN)];
     for (version, (view, known)) in (1..).zip(views) {
         std::fs::write(path("burden.toml"), view).unwrap();
-        run(&cluster, &["view", "push", &path("burden.toml")]).await;
+        cluster.stdout(&["view", "push", &path("burden.toml")]).await;
         let (package, version) = (path(&format!("model{version}")), version.to_string());
         let train = ["train", known, "--view", "burden", "--family", "linear", "--label", "y"];
         let named = ["--name", "burden_model", "--holdout", "0", "--min-leaf", "1"];
         let made = ["--author", "li", "--version", &version, "--out", &package];
-        run(&cluster, &[&train[..], &named, &made].concat()).await;
-        run(&cluster, &["model", "push", &package, "--author", "li"]).await;
-        run(&cluster, &["model", "approve", "burden_model", &version, "--actor", "wang"]).await;
+        cluster.stdout(&[&train[..], &named, &made].concat()).await;
+        cluster.stdout(&["model", "push", &package, "--author", "li"]).await;
+        cluster.stdout(&["model", "approve", "burden_model", &version, "--actor", "wang"]).await;
     }
-    run(&cluster, &["model", "activate", "burden_model", "1", "--actor", "wang"]).await;
+    cluster.stdout(&["model", "activate", "burden_model", "1", "--actor", "wang"]).await;
     ready_everywhere(&cluster, "burden_model", "active").await;
     for (version, fails) in [("2", false), ("3", true)] {
-        run(&cluster, &["model", "shadow", "burden_model", version, "--actor", "wang"]).await;
+        cluster.stdout(&["model", "shadow", "burden_model", version, "--actor", "wang"]).await;
         let told = eventually("enough was compared in shadow", async || {
             let asked = vec![keys(&["r3", "r4"]), numbers("visits", &[1.0, 2.0])];
             near(&scores(node, asked).await.ok()?, &[2.0 * 13.0, 2.0 * 24.0]);

@@ -32,20 +32,13 @@ fn write(folder: &Path, name: &str, text: &str) -> String {
     file.to_str().unwrap().to_owned()
 }
 
-async fn run(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.run(arguments).await;
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{arguments:?}: {said}");
-    String::from_utf8_lossy(&output.stdout).into_owned()
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_feed_is_loaded_twice_late_and_wrong() {
     let mut cluster = Cluster::start().await;
     let folder = tempfile::tempdir().unwrap();
     let spec = write(folder.path(), "feed.toml", SPEC);
-    run(&cluster, &["feed", "push", &spec]).await;
-    run(&cluster, &["feed", "push", &spec]).await;
+    cluster.stdout(&["feed", "push", &spec]).await;
+    cluster.stdout(&["feed", "push", &spec]).await;
     let now_us = replica::clock::now_us();
     let line = |seq: u64, time_us: i64, key: &str, level: i64| {
         format!(
@@ -60,14 +53,14 @@ async fn a_feed_is_loaded_twice_late_and_wrong() {
     text.push_str("{\"seq\":503,\"row\":{}}\n");
     text.push_str(&line(504, now_us, "r3", 2).replace("\"disab_level\":2", "\"living\":\"alone\""));
     let file = write(folder.path(), "rows.ndjson", &text);
-    let loaded = run(&cluster, &["feed", "load", "disabled-persons", &file]).await;
+    let loaded = cluster.stdout(&["feed", "load", "disabled-persons", &file]).await;
     assert!(
         loaded.starts_with("504 rows: 501 applied, 1 superseded, 0 duplicates, 1 late, 2 rejected"),
         "{loaded}"
     );
     let leader = cluster.leader().await;
     cluster.nodes[leader].kill();
-    let again = run(&cluster, &["feed", "load", "disabled-persons", &file]).await;
+    let again = cluster.stdout(&["feed", "load", "disabled-persons", &file]).await;
     assert!(again.contains(" 0 applied, 0 superseded, 502 duplicates"), "{again}");
     cluster.nodes[leader].start();
     cluster.nodes[leader].wait_up().await;
@@ -99,18 +92,18 @@ async fn a_feed_is_loaded_twice_late_and_wrong() {
         let line = metrics.lines().find(|line| line.starts_with("hearth_feed_rows_total{"));
         assert!(line.unwrap().ends_with("feed=\"disabled-persons\",department=\"残联\"} 1004"));
     }
-    let letters = run(&cluster, &["events", "dead-letters", "--format", "json"]).await;
+    let letters = cluster.stdout(&["events", "dead-letters", "--format", "json"]).await;
     assert!(letters.contains("does not own resident.living"), "{letters}");
     // Once the department owns the column, what was refused can be sent again.
     let wider = SPEC
         .replace("version = 1", "version = 2")
         .replace("\"disab_level\"]", "\"disab_level\", \"living\"]");
     let wider = write(folder.path(), "wider.toml", &wider);
-    run(&cluster, &["feed", "push", &wider]).await;
-    let sent = run(&cluster, &["events", "dead-letters", "--retry"]).await;
+    cluster.stdout(&["feed", "push", &wider]).await;
+    let sent = cluster.stdout(&["events", "dead-letters", "--retry"]).await;
     let told = "feed disabled-persons: 1 applied, 0 superseded, 0 duplicates, 1 rejected of 2";
     assert!(sent.starts_with(told), "{sent}");
-    let listed = run(&cluster, &["feed", "show", "disabled-persons"]).await;
+    let listed = cluster.stdout(&["feed", "show", "disabled-persons"]).await;
     assert!(listed.contains("lateness_h = 24"), "{listed}");
     an_export_in_gb18030_is_taken(&cluster, folder.path()).await;
     cluster.same_state().await;
@@ -122,10 +115,10 @@ async fn an_export_in_gb18030_is_taken(cluster: &Cluster, folder: &Path) {
     let file = folder.join("export.csv");
     std::fs::write(&file, encoding_rs::GB18030.encode(text).0).unwrap();
     let load = ["feed", "load", "disabled-persons", file.to_str().unwrap()];
-    let loaded = run(cluster, &load).await;
+    let loaded = cluster.stdout(&load).await;
     assert!(loaded.starts_with("2 rows: 2 applied, 0 superseded, 0 duplicates"), "{loaded}");
     let named = [&load[..], &["--encoding", "gb18030"]].concat();
-    let loaded = run(cluster, &named).await;
+    let loaded = cluster.stdout(&named).await;
     assert!(loaded.starts_with("2 rows: 0 applied, 0 superseded, 2 duplicates"), "{loaded}");
 }
 
@@ -134,7 +127,7 @@ async fn checks_of_institutions_are_history_from_a_csv_file() {
     let cluster = Cluster::start().await;
     let folder = tempfile::tempdir().unwrap();
     let spec = write(folder.path(), "feed.toml", CHECKS);
-    run(&cluster, &["feed", "push", &spec]).await;
+    cluster.stdout(&["feed", "push", &spec]).await;
     let mut text = "n,org_id,check_id,kind,ts,result,next_due,as_of\n".to_owned();
     for check in 0..3_000 {
         let (org, day) = (check % 437, check % 28 + 1);
@@ -146,8 +139,8 @@ async fn checks_of_institutions_are_history_from_a_csv_file() {
     }
     let file = write(folder.path(), "checks.csv", &text);
     let load = ["feed", "load", "supervision", &file, "--seq", "n"];
-    assert!(run(&cluster, &load).await.starts_with("3000 rows: 3000 applied"));
-    assert!(run(&cluster, &load).await.contains("3000 duplicates"));
+    assert!(cluster.stdout(&load).await.starts_with("3000 rows: 3000 applied"));
+    assert!(cluster.stdout(&load).await.contains("3000 duplicates"));
     let index = cluster.nodes[cluster.leader().await].status().await.unwrap().applied_index;
     for node in &cluster.nodes {
         let sql = "SELECT count(*) FROM supervision_event WHERE src_dept = '养老监管'";
@@ -178,7 +171,7 @@ async fn a_record_that_was_taken_back_is_gone_and_its_past_is_not() {
     let mut cluster = Cluster::start().await;
     let folder = tempfile::tempdir().unwrap();
     let spec = write(folder.path(), "feed.toml", RECORDS);
-    run(&cluster, &["feed", "push", &spec]).await;
+    cluster.stdout(&["feed", "push", &spec]).await;
     let begun_us = replica::clock::now_us();
     let line = |seq: u64, at: i64, key: &str, deleted: bool| {
         format!(
@@ -188,7 +181,7 @@ async fn a_record_that_was_taken_back_is_gone_and_its_past_is_not() {
     };
     let load = async |cluster: &Cluster, text: &str| {
         let file = write(folder.path(), "rows.ndjson", text);
-        run(cluster, &["feed", "load", "registry", &file]).await
+        cluster.stdout(&["feed", "load", "registry", &file]).await
     };
     let text: String = (1..=3).map(|seq| line(seq, 0, &format!("r{seq}"), false)).collect();
     load(&cluster, &text).await;
@@ -247,11 +240,11 @@ async fn the_files_of_two_days_and_a_correction() {
     let cluster = Cluster::shaped(Shape { nodes: 1, ..Shape::default() }).await;
     let (node, folder) = (&cluster.nodes[0], tempfile::tempdir().unwrap());
     for (name, spec) in [("street.toml", RECORDS), ("checks.toml", CHECKS)] {
-        run(&cluster, &["feed", "push", &write(folder.path(), name, spec)]).await;
+        cluster.stdout(&["feed", "push", &write(folder.path(), name, spec)]).await;
     }
     let load = async |text: &str| {
         let file = write(folder.path(), "day.csv", text);
-        run(&cluster, &["feed", "load", "registry", &file]).await
+        cluster.stdout(&["feed", "load", "registry", &file]).await
     };
     let first = "resident_key,name_mask,bereaved_only_child,disab_level,as_of\n\
                  r1,alone,True,2.0,2026-02-01\nr2,\"with\nmother\",False,,2026-02-01 08:00:00\n";
@@ -308,7 +301,7 @@ async fn rows_wait_at_the_broker_until_their_feed_is_declared() {
     })
     .await;
     assert!(!node.get("/metrics").await.1.contains("hearth_dead_letters_total{"));
-    run(&cluster, &["feed", "push", &write(folder.path(), "feed.toml", RECORDS)]).await;
+    cluster.stdout(&["feed", "push", &write(folder.path(), "feed.toml", RECORDS)]).await;
     eventually("every row is taken or a letter", async || {
         node.get("/metrics").await.1.contains("door=\"feed\"} 200").then_some(())
     })
@@ -332,7 +325,7 @@ async fn a_correction_does_not_overtake_what_it_corrects() {
     let mqtt = toml::from_str(&format!("address = '{}'\n{text}", mosquitto.address)).unwrap();
     let cluster = Cluster::shaped(Shape { nodes: 1, mqtt: vec![mqtt], ..Shape::default() }).await;
     let (node, folder) = (&cluster.nodes[0], tempfile::tempdir().unwrap());
-    run(&cluster, &["feed", "push", &write(folder.path(), "feed.toml", RECORDS)]).await;
+    cluster.stdout(&["feed", "push", &write(folder.path(), "feed.toml", RECORDS)]).await;
     subscribed(node).await;
     let time_us = replica::clock::now_us() - HOUR_US;
     let message = |keys: std::ops::Range<u32>, name: &str| {

@@ -3,7 +3,7 @@
 
 use crate::support::gather::motions;
 use crate::support::local::{Cluster, Process, Shape, eventually};
-use crate::support::model_calls::{put, ready_everywhere, score, ship, zoo};
+use crate::support::model_calls::{decision, put, ready_everywhere, score, ship, zoo};
 use crate::support::people::settle;
 use client::scores_client;
 use config::Raft;
@@ -12,14 +12,6 @@ use proto::hearth::{
 };
 use std::path::Path;
 use tonic::Code;
-
-async fn decision(node: &Process, id: &str) -> Decision {
-    eventually(&format!("decision {id} on node {}", node.id), async || {
-        let request = GetDecisionRequest { decision_id: id.to_owned() };
-        Some(scores_client(node.channel()).get_decision(request).await.ok()?.into_inner())
-    })
-    .await
-}
 
 /// Runs a decision again on every node; all say the same bits as when it was made.
 async fn replays_everywhere(cluster: &Cluster, made: &ScoreResponse) {
@@ -47,13 +39,6 @@ fn second_version(dir: &Path) {
     let manifest = std::fs::read_to_string(zoo("fall_risk").join("manifest.toml")).unwrap();
     let manifest = manifest.replace("version = \"2\"", "version = \"3\"");
     std::fs::write(dir.join("manifest.toml"), manifest).unwrap();
-}
-
-async fn done(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.run(arguments).await;
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{arguments:?}: {said}");
-    String::from_utf8(output.stdout).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -84,7 +69,7 @@ async fn a_decision_outlives_its_leader_its_model_and_the_log() {
         &["model", "activate", "fall_risk", "3", "--actor", "wang"],
         &["model", "retire", "fall_risk", "2", "--actor", "wang"],
     ] {
-        done(&cluster, arguments).await;
+        cluster.stdout(arguments).await;
     }
     replays_everywhere(&cluster, &made).await;
     // Whoever starts now has version 2 nowhere but among the packages.
@@ -114,7 +99,7 @@ async fn a_decision_outlives_its_leader_its_model_and_the_log() {
     cluster.nodes[away].start();
     cluster.nodes[away].wait_up().await;
     replays_everywhere(&cluster, &made).await;
-    let told = done(&cluster, &["audit", "verify", "--format", "json"]).await;
+    let told = cluster.stdout(&["audit", "verify", "--format", "json"]).await;
     assert_eq!(told.matches("\"entries\":1").count(), 3, "{told}");
 }
 
@@ -191,5 +176,5 @@ async fn a_machine_refuses_no_benefit_and_people_are_heard() {
         })
         .await;
     }
-    done(&cluster, &["audit", "verify"]).await;
+    cluster.stdout(&["audit", "verify"]).await;
 }

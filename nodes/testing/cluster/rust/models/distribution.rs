@@ -2,7 +2,7 @@
 
 use crate::support::gather::reading;
 use crate::support::local::{Cluster, Process, Shape, eventually};
-use crate::support::model_calls::{infer, known, put, ready_everywhere, score, zoo};
+use crate::support::model_calls::{decision, infer, known, put, ready_everywhere, score, zoo};
 use crate::support::people::settle;
 use client::scores_client;
 use proto::hearth::{Decision, GetDecisionRequest, ScoreResponse};
@@ -15,14 +15,6 @@ async fn scores_at_one_index(cluster: &Cluster, entity: &str) -> Vec<ScoreRespon
             scores.push(score(node, "fall_risk", entity, false).await.ok()?);
         }
         scores.iter().all(|each| each.log_index == scores[0].log_index).then_some(scores)
-    })
-    .await
-}
-
-async fn decision(node: &Process, id: &str) -> Decision {
-    eventually(&format!("decision {id} on node {}", node.id), async || {
-        let request = GetDecisionRequest { decision_id: id.to_owned() };
-        Some(scores_client(node.channel()).get_decision(request).await.ok()?.into_inner())
     })
     .await
 }

@@ -274,6 +274,14 @@ impl Cluster {
     pub(crate) async fn run(&self, arguments: &[&str]) -> Output {
         hearth(arguments, &self.addresses()).await
     }
+
+    /// The standard output of a command that has to succeed.
+    pub(crate) async fn stdout(&self, arguments: &[&str]) -> String {
+        let output = self.run(arguments).await;
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{arguments:?}: {errors}");
+        String::from_utf8(output.stdout).unwrap()
+    }
 }
 
 /// Runs the command line; it gets a minute.

@@ -2,7 +2,9 @@
 
 use crate::support::local::{Cluster, Process, eventually, hearth};
 use client::{models_client, scores_client};
-use proto::hearth::{ListModelsRequest, ModelVersion, ScoreRequest, ScoreResponse};
+use proto::hearth::{
+    Decision, GetDecisionRequest, ListModelsRequest, ModelVersion, ScoreRequest, ScoreResponse,
+};
 use proto::inference::ModelInferRequest;
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
 use proto::inference::model_infer_request::InferInputTensor;
@@ -93,4 +95,12 @@ pub(crate) async fn infer(
     let score = answer.outputs.iter().find(|output| output.name == "score").unwrap();
     let contents = score.contents.clone().unwrap();
     Ok(contents.fp32_contents.iter().map(|value| value.to_bits()).collect())
+}
+
+pub(crate) async fn decision(node: &Process, id: &str) -> Decision {
+    eventually(&format!("decision {id} on node {}", node.id), async || {
+        let request = GetDecisionRequest { decision_id: id.to_owned() };
+        Some(scores_client(node.channel()).get_decision(request).await.ok()?.into_inner())
+    })
+    .await
 }

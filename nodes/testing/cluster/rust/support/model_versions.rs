@@ -25,10 +25,7 @@ pub(crate) fn version_of(
 
 /// Runs `hearth model`, which has to succeed.
 pub(crate) async fn model(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.run(&[&["model"], arguments].concat()).await;
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{arguments:?}: {said}");
-    String::from_utf8_lossy(&output.stdout).into_owned()
+    cluster.stdout(&[&["model"], arguments].concat()).await
 }
 
 /// Runs `hearth model`, which has to refuse in one line with these words.

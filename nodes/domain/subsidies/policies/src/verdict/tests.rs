@@ -5,15 +5,11 @@ use crate::people::Absence;
 use std::fmt::Write as _;
 
 /// Numbers that depend on the seed alone.
-struct Drawn(u64);
+struct Drawn(fuzz::Chance);
 
 impl Drawn {
     fn below(&mut self, end: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        ((mixed ^ (mixed >> 31)) % end as u64) as usize
+        self.0.below(end)
     }
 
     fn of<'a>(&mut self, some: &[&'a str]) -> &'a str {
@@ -117,7 +113,7 @@ fn long(asked: &InForce<'_>, people: &People<'_>) -> Verdict {
 fn the_short_form_answers_as_the_long_one_does() {
     let (mut seen, mut changes) = ([0; 3], 0);
     for seed in 0..400 {
-        let mut drawn = Drawn(seed);
+        let mut drawn = Drawn(fuzz::Chance(seed));
         let text = drawn.policy();
         let policy = Policy::parse(&text).unwrap_or_else(|faults| panic!("{seed}: {faults:#?}"));
         for _ in 0..20 {
