@@ -211,11 +211,6 @@ impl Vault {
         identities.get(key).map(|entry| self.open(entry)).transpose()
     }
 
-    /// Every key with its identity, for record linkage.
-    pub fn open_all(&self, identities: &Identities) -> Result<Vec<(String, Identity)>, Error> {
-        identities.entries().map(|it| Ok((it.key().to_owned(), self.open(it)?))).collect()
-    }
-
     /// The keys of those who have this full name, document or telephone, in any spelling.
     pub fn lookup<'a>(&self, identities: &'a Identities, text: &str) -> Vec<&'a str> {
         self.find(identities, text).collect()

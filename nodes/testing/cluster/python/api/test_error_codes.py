@@ -17,7 +17,7 @@ NOW = pd.Timestamp.now("UTC")
 VIEW = 'name = "v"\nversion = 1\nentity = "{}"\n[[feature]]\nname = "f"\n{}\n'
 INFER, SCORE = "inference.GRPCInferenceService/ModelInfer", "hearth.v1.Scores/Score"
 CHANGE, WATCH = "hearth.v1.Models/Change", "hearth.v1.Scores/Watch"
-PUSH_VIEW, FEAST = "hearth.v1.Views/Push", "feast.serving.ServingService/GetOnlineFeatures"
+PUSH_VIEW = "hearth.v1.Views/Push"
 
 
 @pytest.fixture(scope="module")
