@@ -1,6 +1,6 @@
 //! What every model can do, whatever made it.
 
-use std::fmt::{self, Debug, Display};
+use std::fmt::Debug;
 
 use crate::{Batch, Datatype, Error, Structure, Tensor};
 

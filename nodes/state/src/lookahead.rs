@@ -89,7 +89,7 @@ impl State {
 mod tests {
     use crate::{Command, State};
     use proptest::prelude::*;
-    use schema::table::{Cell, encode_row};
+    use schema::table::encode_row;
     use schema::{At, Event, civil};
 
     const NOW_US: i64 = 1_790_000_000_000_000;

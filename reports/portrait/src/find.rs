@@ -275,7 +275,7 @@ fn walk(rows: &FrozenRows, table: &str, passes: impl Fn(&Cells<'_>) -> bool) -> 
 mod tests {
     use super::*;
     use schema::At;
-    use schema::table::{Cell, encode_row};
+    use schema::table::encode_row;
     use state::Command;
 
     fn upsert(table: &str, rows: &[&[(&str, &str)]]) -> Command {

@@ -107,8 +107,8 @@ async fn verify(remote: &Remote) -> anyhow::Result<()> {
         for step in others {
             if step.state != "mended" {
                 wrong += 1;
-                worst = worst
-                    .max(Some(FileFault::from_name(&step.state).unwrap_or(FileFault::Damaged)));
+                worst =
+                    worst.max(Some(FileFault::parse(&step.state).unwrap_or(FileFault::Damaged)));
             }
             let is_named = step.detail.contains(&step.path);
             rows.push(row(

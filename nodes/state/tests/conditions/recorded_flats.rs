@@ -7,7 +7,6 @@ mod real_data;
 use formats::{Mapping, Reader, builtin};
 use real_data::real;
 use rules::{Found, Rules, Trial};
-use schema::table::Cell;
 use schema::{Event, civil};
 
 pub(super) const DAY_US: i64 = 86_400_000_000;

@@ -2,7 +2,7 @@
 
 use cases::Alert;
 use rules::{RulePush, Rules};
-use schema::table::{Cell, encode_row};
+use schema::table::encode_row;
 use schema::{At, Condition, Event, civil};
 use state::{Command, Reply, State};
 use std::collections::BTreeMap;

@@ -3,7 +3,6 @@
 use super::street::{HOUR_US, SECOND_US, TEN_US};
 use cases::Linkage;
 use rules::{AlertRule, Found, Rules, Trial};
-use schema::table::Cell;
 use schema::{Event, Severity, civil};
 
 /// What a set finds in one home, of readings of (seconds, kind, value).

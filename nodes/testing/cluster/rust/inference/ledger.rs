@@ -2,14 +2,12 @@
 //! node, the model or the log.
 
 use crate::support::gather::motions;
-use crate::support::local::{Cluster, Process, Shape, eventually};
+use crate::support::local::{Cluster, Shape, eventually};
 use crate::support::model_calls::{decision, put, ready_everywhere, score, ship, zoo};
 use crate::support::people::settle;
 use client::scores_client;
 use config::Raft;
-use proto::hearth::{
-    Decision, GetDecisionRequest, RecordOutcomeRequest, RecordReviewRequest, ScoreResponse,
-};
+use proto::hearth::{GetDecisionRequest, RecordOutcomeRequest, RecordReviewRequest, ScoreResponse};
 use std::path::Path;
 use tonic::Code;
 

@@ -1,11 +1,11 @@
 //! Model files: pushed once, at home on every node, with the same answer everywhere.
 
 use crate::support::gather::reading;
-use crate::support::local::{Cluster, Process, Shape, eventually};
+use crate::support::local::{Cluster, Shape, eventually};
 use crate::support::model_calls::{decision, infer, known, put, ready_everywhere, score, zoo};
 use crate::support::people::settle;
 use client::scores_client;
-use proto::hearth::{Decision, GetDecisionRequest, ScoreResponse};
+use proto::hearth::{GetDecisionRequest, ScoreResponse};
 
 /// The scores of all nodes at one and the same index.
 async fn scores_at_one_index(cluster: &Cluster, entity: &str) -> Vec<ScoreResponse> {
