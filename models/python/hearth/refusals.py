@@ -137,9 +137,13 @@ class RequestTooLargeError(Refused, code="request_too_large"):
 class SubscriberTooSlowError(Refused, code="subscriber_too_slow"):
     """The node ended the subscription."""
 
+    retry = True
+
 
 class OverloadedError(Refused, code="overloaded"):
     """A queue of this node is full."""
+
+    retry = True
 
 
 class StorageFullError(Refused, code="storage_full"):

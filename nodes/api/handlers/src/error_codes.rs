@@ -95,7 +95,7 @@ fn arguments(parts: &[String], text: &str) -> Option<Vec<String>> {
 #[derive(Clone, Debug, Serialize)]
 pub struct CodedError {
     pub(crate) error: String,
-    pub(crate) error_code: &'static str,
+    pub error_code: &'static str,
     arguments: Vec<String>,
     pub(crate) retry: bool,
 }

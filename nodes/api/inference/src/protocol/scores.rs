@@ -11,6 +11,7 @@ use authorization::caller::current;
 use authorization::deadline;
 use authorization::reading::reach;
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
+use handlers::error_codes::CodedError;
 use models::Priority;
 use proto::ErrorCode;
 use proto::hearth::scores_server::Scores;
@@ -221,9 +222,7 @@ impl Scores for ScoresService {
                     Err(status) => Ok(ScoreResponse {
                         entity,
                         error: status.message().to_owned(),
-                        error_code: ErrorCode::of(&status)
-                            .map_or("refused", ErrorCode::name)
-                            .into(),
+                        error_code: CodedError::of(&status).error_code.into(),
                         ..Default::default()
                     }),
                 }
