@@ -52,13 +52,6 @@ pub fn allocated_bytes() -> Option<usize> {
     None
 }
 
-/// How long this thread has been on a processor: what work takes, however busy the machine is.
-pub fn on_processor() -> std::io::Result<Duration> {
-    let text = std::fs::read_to_string("/proc/thread-self/schedstat")?;
-    let ns = text.split(' ').next().and_then(|word| word.parse().ok());
-    ns.map(Duration::from_nanos).ok_or_else(|| std::io::Error::other(text))
-}
-
 /// Resident memory of a process and its children, in MB; none while it is away.
 pub fn resident_mb(process: u32) -> Option<u64> {
     let text = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;

@@ -24,12 +24,6 @@ pub struct KeyUse {
     pub blobs: u64,
 }
 
-impl KeyUse {
-    pub fn bytes(&self) -> u64 {
-        self.log + self.snapshots + self.blobs
-    }
-}
-
 impl Config {
     /// Fails where the settings are wrong or the folder is another node's. Changes nothing.
     pub fn check_folder(&self) -> Result<(), Error> {

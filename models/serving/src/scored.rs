@@ -20,14 +20,7 @@ pub struct Row {
     pub departed: bool,
 }
 
-impl Row {
-    /// Hash over the view and the values' bits.
-    pub fn hash(&self) -> String {
-        hash(&self.vector.fingerprint, Batch::of_vector(&self.vector))
-    }
-}
-
-/// [`Row::hash`] of values that were read by a view.
+/// Hash over the view and the bits of the values that it read.
 pub fn feature_hash(view: &FeatureView, row: Batch<'_>) -> String {
     hash(view.fingerprint(), row)
 }

@@ -31,7 +31,6 @@ mod life;
 mod live;
 mod money;
 mod names;
-mod ndjson;
 mod offers;
 pub mod office;
 mod outings;
@@ -56,10 +55,9 @@ mod wrist;
 pub use district::District;
 pub use feed::{Arrival, Feed};
 pub use live::{Live, LiveError, SPEED_MAX, SPEED_MIN};
-pub use ndjson::{NdjsonError, NdjsonSink, write_event};
 pub use past::Past;
 pub use plan::{DAYS_MAX, Detail, FIRST_DISTRICT, PEOPLE_MAX, PEOPLE_MIN, Plan, PlanError};
-pub use sink::{ROWS_A_BATCH, Sink};
+pub use sink::{ROWS_A_BATCH, Sink, write_event};
 pub use truth::TRUTH;
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! Where a simulated district is written to.
 
+use std::io::{self, Write};
+
 use schema::event::Event;
 use schema::table::{Cell, Table};
 
@@ -28,6 +30,12 @@ pub trait Sink {
         day: u32,
         events: &mut dyn Iterator<Item = Event>,
     ) -> Result<(), Self::Error>;
+}
+
+/// Writes an event as one line, with the field names of the wire message.
+pub fn write_event(out: &mut impl Write, event: &Event) -> io::Result<()> {
+    serde_json::to_writer(&mut *out, event)?;
+    out.write_all(b"\n")
 }
 
 impl District {

@@ -1,14 +1,16 @@
 //! The registers and the truth: keys, references, and the same bytes for the same seed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{self, Debug, Write as _};
 
-use schema::civil;
-use schema::table::Cell;
+use schema::table::{Cell, Table};
+use schema::{Event, civil};
+use sha2::{Digest as _, Sha256};
 
 use super::cells::Row;
 use super::departments::DEPARTMENTS;
 use super::plan::DAY_US;
-use super::{Detail, District, NdjsonSink, Plan, TRUTH};
+use super::{Detail, District, Plan, Sink, TRUTH};
 
 fn district(people: u32) -> District {
     District::generate(&Plan { people, ..Plan::default() }).unwrap()
@@ -26,7 +28,7 @@ fn share(count: usize, of: usize) -> f64 {
 }
 
 /// The keys of a table, each seen once.
-fn keys(table: &schema::table::Table, rows: &[Row]) -> BTreeSet<Vec<u8>> {
+fn keys(table: &Table, rows: &[Row]) -> BTreeSet<Vec<u8>> {
     let keys: BTreeSet<_> = rows.iter().map(|row| table.key_of(row).unwrap()).collect();
     assert_eq!(keys.len(), rows.len(), "two rows of {} have one key", table.name);
     keys
@@ -173,15 +175,38 @@ fn truth_names_real_people_and_differs_from_what_was_granted() {
     assert!(granted.difference(&entitled).count() > 0);
 }
 
+/// Everything that was written, as text by table or day.
+#[derive(Default)]
+struct Parts(BTreeMap<String, String>);
+
+impl Parts {
+    fn add(&mut self, name: String, mut items: impl Iterator<Item = impl Debug>) -> fmt::Result {
+        let text = self.0.entry(name).or_default();
+        items.try_for_each(|item| writeln!(text, "{item:?}"))
+    }
+}
+
+impl Sink for Parts {
+    type Error = fmt::Error;
+
+    fn table(&mut self, table: &'static Table, rows: &[Row]) -> fmt::Result {
+        self.add(format!("tables/{}", table.name), rows.iter())
+    }
+
+    fn truth(&mut self, table: &'static Table, rows: &[Row]) -> fmt::Result {
+        self.add(format!("truth/{}", table.name), rows.iter())
+    }
+
+    fn events(&mut self, day: u32, events: &mut dyn Iterator<Item = Event>) -> fmt::Result {
+        self.add(format!("events/{day}"), events)
+    }
+}
+
 /// The hashes of everything that a plan makes.
-fn sums(plan: &Plan) -> BTreeMap<String, String> {
-    let folder = tempfile::tempdir().unwrap();
-    let mut sink = NdjsonSink::new(folder.path());
-    District::generate(plan).unwrap().write(&mut sink).unwrap();
-    let sums = sink.finish().unwrap();
-    let listed = std::fs::read_to_string(folder.path().join("SHA256SUMS")).unwrap();
-    assert_eq!(listed.lines().count(), sums.len());
-    sums
+fn sums(plan: &Plan) -> BTreeMap<String, Vec<u8>> {
+    let mut parts = Parts::default();
+    District::generate(plan).unwrap().write(&mut parts).unwrap();
+    parts.0.into_iter().map(|(name, text)| (name, Sha256::digest(text).to_vec())).collect()
 }
 
 #[test]
@@ -202,10 +227,10 @@ fn another_seed_makes_another_district() {
     let plan = Plan { people: 300, days: 1, detail: Detail::Sparse, ..Plan::default() };
     let (first, other) = (sums(&plan), sums(&Plan { seed: 2, ..plan }));
     // An empty file is like another empty file.
-    let empty = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+    let empty = &Sha256::digest("").to_vec();
     let same = first.iter().filter(|each| each.1 != empty && other.get(each.0) == Some(each.1));
     // The only community fills its street, which is always the same square.
-    assert_eq!(same.map(|each| each.0).collect::<Vec<_>>(), ["tables/region_outline.ndjson"]);
+    assert_eq!(same.map(|each| each.0).collect::<Vec<_>>(), ["tables/region_outline"]);
 }
 
 #[test]

@@ -36,7 +36,6 @@ pub(super) fn birth_in(number: &str) -> Option<Day> {
 #[debug("CitizenNumber {{ .. }}")]
 pub struct CitizenNumber {
     text: String,
-    birth: Day,
 }
 
 /// The type and level that end a 残疾证号, before `B` and a count if the card was reissued.
@@ -64,11 +63,11 @@ impl CitizenNumber {
             18 if is_digits(text.strip_suffix('X').unwrap_or(text)) => text.to_owned(),
             _ => return Err(NumberError::Form),
         };
-        let birth = birth_in(&text).ok_or(NumberError::Birth)?;
+        birth_in(&text).ok_or(NumberError::Birth)?;
         if !text.ends_with(check_digit(&text)) {
             return Err(NumberError::CheckDigit);
         }
-        Ok(Self { text, birth })
+        Ok(Self { text })
     }
 
     /// The type (1 to 7) and the level (1 to 4) of disability in a 残疾证号.
@@ -79,10 +78,6 @@ impl CitizenNumber {
     /// 18 characters, with a capital `X`.
     pub fn as_str(&self) -> &str {
         &self.text
-    }
-
-    pub fn birth(&self) -> Day {
-        self.birth
     }
 
     /// `YYYY-MM-DD`.

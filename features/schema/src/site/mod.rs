@@ -94,10 +94,6 @@ impl Site {
         self.tables.iter().find(|table| table.name == name)
     }
 
-    pub fn columns(&self) -> impl Iterator<Item = (&SiteTable, &SiteColumn)> {
-        self.tables.iter().flat_map(|table| table.columns.iter().map(move |it| (table, it)))
-    }
-
     /// The column `TABLE.COLUMN`.
     pub fn column(&self, field: &str) -> Option<(&SiteTable, &SiteColumn)> {
         let (table, column) = field.split_once('.')?;

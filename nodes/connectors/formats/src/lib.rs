@@ -78,7 +78,6 @@ pub use key_checks::{KeyChecks, Reference};
 pub use mapping::{Mapping, MappingError};
 pub use numbering::{Numbering, check_level};
 pub use reader::{CUT_OFF, LINE_BYTES_MAX, LineError, Reader};
-pub use row::cells;
 pub use seen::Seen;
 pub use sensor_table::is_sensor_table;
 pub use sheet::{Opening, Sheet, SheetError, Skipped, is_formula_error, is_nothing, is_rounded};

@@ -186,11 +186,6 @@ impl Cut {
     }
 }
 
-/// The cells of a line with commas and, around some, quotes.
-pub fn cells(line: &str) -> Result<Vec<String>, String> {
-    Cut { delimiter: Some(','), quote: Some('"'), trim: true }.cells(line)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

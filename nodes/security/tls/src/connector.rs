@@ -11,22 +11,18 @@ use tonic::transport::Uri;
 use tower::Service;
 
 use crate::acceptor::Protocol;
-use crate::credentials::{Credentials, server_name};
+use crate::credentials::server_name;
 use crate::dial::Target;
 use crate::error::Error;
-use crate::renewed::Renewed;
 use crate::stream::Stream;
 use crate::trust::Trust;
 
 /// Connects to ports for clients: for `Endpoint::connect_with_connector_lazy` of tonic with an `https://`
 /// address, or by [`Connector::connect`].
 #[derive(Clone, Debug)]
-pub struct Connector(Configs);
-
-#[derive(Clone, Debug)]
-enum Configs {
-    Fixed(Arc<ClientConfig>, Arc<str>),
-    Renewed(Arc<Renewed<ClientConfig>>),
+pub struct Connector {
+    config: Arc<ClientConfig>,
+    trusted: Arc<str>,
 }
 
 type Connecting<T> = Pin<Box<dyn Future<Output = Result<TokioIo<T>, Error>> + Send>>;
@@ -34,29 +30,14 @@ type Connecting<T> = Pin<Box<dyn Future<Output = Result<TokioIo<T>, Error>> + Se
 impl Connector {
     pub fn new(trust: &Trust, protocol: Protocol) -> Result<Self, Error> {
         let config = Arc::new(trust.config(protocol.alpn())?);
-        Ok(Self(Configs::Fixed(config, trust.authorities.as_str().into())))
-    }
-
-    /// For a node that calls the ports of others: it trusts whom its credentials trust at the time.
-    pub fn of_node(credentials: &Arc<Credentials>, protocol: Protocol) -> Result<Self, Error> {
-        let configs = Renewed::new(credentials, move |held, _| {
-            Trust::in_roots(Arc::clone(&held.roots), &held.authorities)?.config(protocol.alpn())
-        })?;
-        Ok(Self(Configs::Renewed(Arc::new(configs))))
+        Ok(Self { config, trusted: trust.authorities.as_str().into() })
     }
 
     /// Connects, and checks that the other end has a certificate for this host or address.
     pub async fn connect(&self, host: &str, port: u16) -> Result<Stream, Error> {
         let target = Target::new(host, port);
         let name = server_name(&target.host)?;
-        match &self.0 {
-            Configs::Fixed(config, trusted) => {
-                target.secure(name, Arc::clone(config), trusted).await
-            }
-            Configs::Renewed(configs) => {
-                target.secure(name, configs.config(), &configs.trusted()).await
-            }
-        }
+        target.secure(name, Arc::clone(&self.config), &self.trusted).await
     }
 }
 

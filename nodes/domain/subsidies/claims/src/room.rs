@@ -59,10 +59,6 @@ impl Claims {
         self.index.by_id.get(claim).map(Arc::as_ref)
     }
 
-    pub fn len(&self) -> usize {
-        self.index.by_id.len()
-    }
-
     pub fn is_empty(&self) -> bool {
         self.index.by_id.is_empty()
     }
