@@ -7,7 +7,7 @@ use bytes::Bytes;
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
-use schema::table::{Cell, encode_row};
+use schema::table::encode_row;
 use schema::{Event, civil};
 use state::{Command, Reply};
 
