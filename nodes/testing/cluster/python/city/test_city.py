@@ -37,7 +37,7 @@ def load(api, code, people):
     now_us = time.time_ns() // 1000
     api("Events/Append", events=[
         sos("d2") | {"event_id": f"{days} days", "kind": "door", "event_time_us": now_us - days * DAY_US}
-        for days in (0, 400, 600)])
+        for days in (0, 410, 600)])
 
 
 class Bureau:
@@ -191,7 +191,7 @@ def test_erasure_restriction_and_retention_reach_every_copy_without_being_asked(
         except (FileNotFoundError, bureau.bucket.client.exceptions.NoSuchKey):
             return False
 
-    gone = [f"{EAST}:r3", f"{EAST}:r1", f"{EAST}:400 days"]
+    gone = [f"{EAST}:r3", f"{EAST}:r1", f"{EAST}:410 days"]
     assert not any(map(is_nowhere, gone))
     east.done("person", "erase", "r3", "--yes")
     east.done("person", "restrict", "r1", "--yes")
