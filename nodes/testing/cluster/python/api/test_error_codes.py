@@ -105,7 +105,7 @@ def test_a_code_without_headers_says_whether_to_retry_as_the_manual_does():
     page = (REPOSITORY / "docs/reference/errors.md").read_text()
     rows = re.findall(r"^\| `(\w+)` \| [A-Z_]+ \| (yes|no) \|", page, re.M)
     errors = [(refusals.Refused.from_headers("", False, {refusals.CODE_HEADER: code}), retry) for code, retry in rows]
-    typed = {error.code: error.retry == (retry == "yes") for error, retry in errors if type(error) is not refusals.Refused}
+    typed = {it.code: it.retry == (retry == "yes") for it, retry in errors if type(it) is not refusals.Refused}
     assert "overloaded" in typed and all(typed.values()), typed
 
 
