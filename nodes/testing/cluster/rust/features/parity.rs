@@ -51,9 +51,6 @@ async fn parity_holds_and_a_planted_reading_breaks_it() {
     println!("seed {seed}");
     let mut random = StdRng::seed_from_u64(seed);
     let mut cluster = Cluster::shaped(Shape { nodes: 1, ..Shape::default() }).await;
-    // A new cluster takes half a second to agree on its level. An alarm from a clock that runs ahead counts twice
-    // if it is sent before and after that, as it cannot be told from a new one.
-    assert!(cluster.run(&["cluster", "finish-upgrade"]).await.status.success());
     settle(&cluster.nodes[0], 1..5).await;
     let events = feed(&mut random, 400);
     let (first, second) = events.split_at(events.len() / 2);

@@ -221,6 +221,9 @@ impl Cluster {
             node.start();
         }
         all_up(&mut nodes).await;
+        // For its first half second a new cluster stores and decides as the first release did.
+        let has_agreed = |node: &Process| node.log().contains("all nodes agree on what is written");
+        eventually("the newest level", async || nodes.iter().any(has_agreed).then_some(())).await;
         Self { nodes, _dir: dir, _turn: turn }
     }
 
