@@ -141,6 +141,12 @@ def test_a_write_once_bucket_takes_every_backup(tmp_path, monkeypatch):
         def now(*words):
             return json.loads(done(backup("now", *words, "--format", "json", config=node.config)))[-1]["kind"]
 
+        def restart_with(old, new):
+            node.stop()
+            node.config.write_bytes(node.config.read_bytes().replace(old, new))
+            node.start()
+            node.wait_ready()
+
         send(node, "first")
         assert [now(), now()] == ["incremental"] * 2
         until(lambda: len(keys(client, "verified/")) > 1)
@@ -154,6 +160,8 @@ def test_a_write_once_bucket_takes_every_backup(tmp_path, monkeypatch):
         assert now() == "incremental" and data <= set(keys(client))
         bucket.retained |= data
 
+        # A trial restore that found the damage would take its own backup, and suspend pruning.
+        restart_with(b"verify_every_seconds = 2", b"verify_every_seconds = 0")
         # Damaged objects cannot be replaced, so they get copies.
         for key in keys(client, "data/"):
             client.put_object(Bucket=BUCKET, Key=key, Body=b"damaged")
@@ -168,12 +176,9 @@ def test_a_write_once_bucket_takes_every_backup(tmp_path, monkeypatch):
         until(lambda: not ended & set(keys(client)))
 
         # After full_every_days, a backup needs only objects whose periods begin anew.
-        node.stop()
-        node.config.write_bytes(node.config.read_bytes().replace(b"[backup]", b"[backup]\nfull_every_days = 0"))
+        restart_with(b"[backup]", b"[backup]\nfull_every_days = 0")
         older = set(keys(client))
         bucket.retained |= older
-        node.start()
-        node.wait_ready()
         assert now() == "full"
         send(node, "third")
         node.stop(signal.SIGKILL)
