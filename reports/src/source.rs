@@ -98,26 +98,43 @@ impl Report {
         definition.into_report(text).map_err(|reason| refused(&id, reason))
     }
 
-    /// Rewrites a generated statement: it takes the `known` values of its checks instead of computing them, and ends
-    /// with two more columns for each other check, its value as text and its type.
-    pub fn with_checks(&self, sql: &str, known: &[Option<String>]) -> String {
-        let (mut sql, mut columns) = (sql.to_owned(), String::new());
+    /// Rewrites a generated statement: it takes the `known` values of its checks instead of computing them.
+    fn with_known_checks(&self, sql: &str, known: &[Option<String>]) -> String {
+        let mut sql = sql.to_owned();
         for (check, value) in self.checks.iter().zip(known) {
             if let Some(value) = value {
                 sql = sql.replace(&check.definition(&check.expression), &check.definition(value));
-                continue;
             }
-            let _ = write!(
-                columns,
-                ", {0}::VARCHAR AS {0}_text, typeof({0}) AS {0}_type",
-                check.column
-            );
         }
         // Facts that only the known checks read need not be parsed or copied.
         for source in self.sources.iter().rev() {
             if source.split(' ').next().is_some_and(|name| sql.matches(name).count() == 1) {
                 sql = sql.replace(&format!("{source},\n"), "");
             }
+        }
+        sql
+    }
+
+    /// The same report with the `known` values of its checks in all its statements.
+    #[must_use]
+    pub fn with_check_values(&self, known: &[Option<String>]) -> Self {
+        Self {
+            sql: self.with_known_checks(&self.sql, known),
+            rows_sql: self.with_known_checks(&self.rows_sql, known),
+            figures_sql: self.figures_sql.as_ref().map(|sql| self.with_known_checks(sql, known)),
+            ..self.clone()
+        }
+    }
+
+    /// A statement with the `known` values of its checks, and two more columns for each other: its text and its type.
+    pub fn with_checks(&self, sql: &str, known: &[Option<String>]) -> String {
+        let (mut sql, mut columns) = (self.with_known_checks(sql, known), String::new());
+        for (check, _) in self.checks.iter().zip(known).filter(|(_, value)| value.is_none()) {
+            let _ = write!(
+                columns,
+                ", {0}::VARCHAR AS {0}_text, typeof({0}) AS {0}_type",
+                check.column
+            );
         }
         if let Some(at) = sql.rfind(&format!(" FROM {ABOUT_AND_ROWS}")) {
             let checks = if columns.is_empty() { "" } else { " _checks," };

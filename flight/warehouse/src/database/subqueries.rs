@@ -19,6 +19,13 @@ pub struct Subqueries<'a> {
     pub rewrite: Rewrite<'a>,
 }
 
+impl Subqueries<'_> {
+    /// The SQL for a subquery's value, from its text and its type.
+    pub fn constant(text: Option<&str>, kind: &str) -> String {
+        format!("CAST({} AS {kind})", text.map_or_else(|| "NULL".to_owned(), literal))
+    }
+}
+
 /// What the cache had of each subquery before the statement ran.
 pub(super) struct Lookup {
     keys: Vec<(Key, Option<Versions>)>,
@@ -27,7 +34,7 @@ pub(super) struct Lookup {
 
 fn constant(batch: &RecordBatch) -> Option<String> {
     let text = |at: usize| batch.column(at).as_string_opt::<i32>()?.iter().next()?;
-    Some(format!("CAST({} AS {})", text(0).map_or_else(|| "NULL".to_owned(), literal), text(1)?))
+    Some(Subqueries::constant(text(0), text(1)?))
 }
 
 impl Lookup {

@@ -162,7 +162,7 @@ async fn inlined(
     if warehouse::wants_rows() {
         checks.filters().await?;
     }
-    report.as_table(&given, asked_us, &zone).map_err(refused)
+    checks.precompute().await?.as_table(&given, asked_us, &zone).map_err(refused)
 }
 
 /// Resolves the names of reports and saved views in SQL. `A` points to the [`Api`].

@@ -126,7 +126,9 @@ pub async fn run(
     let (language, at_us) = asked;
     let Bound { mut binding, plan, known_us, region, districts } =
         bind(api, named, given, at_us).await?;
-    let sql = named.report.sql_for(plan.audience);
+    let checks = Checks { api, report: &named.report, sight: &plan.sight, known_us };
+    let precomputed = checks.precompute().await?;
+    let sql = precomputed.sql_for(plan.audience);
     let sql = known_us.map_or_else(|| sql.to_owned(), |at_us| reports::as_of(sql, at_us));
     let reader = api
         .replica

@@ -10,8 +10,9 @@ use reports::query::to_cell;
 use reports::{Answer, Binding, Report, Value, Warning};
 use schema::Class;
 use schema::table::Cell;
+use std::borrow::Cow;
 use tonic::Status;
-use warehouse::Sight;
+use warehouse::{Sight, Subqueries, wants_rows};
 
 /// The column of [`Warning::probe_sql`] with the keys that an input lacks.
 const GAPS: usize = 3;
@@ -86,6 +87,24 @@ impl Checks<'_> {
             binding.warnings.extend(Warning::of_regional_rows(&self.report.sql, is_past));
         }
         Ok(())
+    }
+
+    /// On a node with an engine, computes the checks of a generated report here and puts their values into it.
+    /// `DataFusion` plans a shared subquery again for each use, which takes far longer than the checks do.
+    pub(super) async fn precompute(&self) -> Result<Cow<'_, Report>, Status> {
+        let has_engine = self.api.replica.warehouse().has_engine();
+        if !has_engine || !wants_rows() || self.report.checks.is_empty() {
+            return Ok(Cow::Borrowed(self.report));
+        }
+        let mut known = Vec::new();
+        for check in &self.report.checks {
+            let query =
+                format!("SELECT it::VARCHAR, typeof(it) FROM ({}) _check(it)", check.statement);
+            let answer = self.ask(self.sight, &query, Vec::new()).await?;
+            let text = |at: usize| answer.rows.first()?[at].as_text();
+            known.push(text(1).map(|kind| Subqueries::constant(text(0), kind)));
+        }
+        Ok(Cow::Owned(self.report.with_check_values(&known)))
     }
 
     async fn ask(&self, sight: &Sight, sql: &str, params: Vec<Cell>) -> Result<Answer, Status> {

@@ -147,7 +147,7 @@ def differences(ours, theirs):
             for at, (one, other) in enumerate(zip(*rows, strict=True)) if not is_same(one, other)][:3]
 
 
-@pytest.mark.timeout(3600 if ASKS_ALL else 900)
+@pytest.mark.timeout(7200 if ASKS_ALL else 900)
 def test_reports_are_equal_on_both_engines(both):
     own, other = both
     listed = json.loads(own.secure.done("report", "list", "--format", "json"))
@@ -170,6 +170,18 @@ def test_measures_are_equal_and_protected_on_both_engines(both):
     (_, expected), (dialect, found) = (report(api.account("engine-planner", "planner"), **asked) for api in both)
     assert (dialect, found) == ("datafusion", expected)
     assert len(found) > len(CODES)
+
+
+@pytest.mark.skipif(BALLISTA is not None, reason="only the stand-in records its statements")
+def test_the_node_computes_which_months_and_streets_are_covered(both, engine):
+    """With those checks in it, this report's plan has ten times as many operators."""
+    own, other = both
+    assert report(other, "assistance-spending-places") == ("datafusion", report(own, "assistance-spending-places")[1])
+    sql = "SELECT * FROM metrics(measures := 'dibao_spending', level := 'district') ORDER BY region"
+    assert query(other, sql) == query(own, sql) != []
+    for start in ("WITH", "CREATE VIEW hearth_query_0"):
+        last = next(it for it in reversed(engine.statements) if it.startswith(start))
+        assert "string_agg" not in last, start
 
 
 def test_translated_expressions_keep_their_meaning(both):

@@ -105,12 +105,13 @@ class StandIn(flight.FlightServerBase):
     """Flight SQL as Ballista speaks it: a statement has ended before its parts are fetched."""
 
     def __init__(self):
-        self.sessions, self.parts = Sessions(), {}
+        self.sessions, self.parts, self.statements = Sessions(), {}, []
         super().__init__("grpc://127.0.0.1:0", auth_handler=Anybody(), middleware={"session": self.sessions})
         self.address = f"127.0.0.1:{self.port}"
 
     def get_flight_info(self, context, descriptor):
         sql = fields(fields(descriptor.command, 2)[0], 1)[0].decode()
+        self.statements.append(sql)
         if OF_LISTS.search(sql):
             raise flight.FlightInternalError("task could not be prepared or was rejected by executor")
         try:
