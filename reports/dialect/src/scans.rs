@@ -29,11 +29,10 @@ pub(crate) fn is_constant(writer: &Writer<'_>, node: &Value, is_correlated_here:
 pub(crate) fn constants(writer: &mut Writer<'_>, rows: &Relation) -> Result<Relation> {
     let columns = rows.with_keys();
     let cells = columns.iter().map(|it| values::quoting(&it.name, &it.kind));
-    let cells =
-        cells.chain([Ok("'0'".to_owned())]).collect::<Result<Vec<_>>>()?.join(" || ', ' || ");
+    let cells = list(cells.collect::<Result<Vec<_>>>()?.iter().map(String::as_str).chain(["'0'"]));
     let all = (writer.duckdb)(&format!(
         "{}SELECT CASE WHEN count(*) > {VALUES_ROWS_MAX} THEN '?' ELSE coalesce(string_agg(line, ', '), '') END \
-         FROM (SELECT '(' || {cells} || ')' AS line{} LIMIT {VALUES_ROWS_MAX} + 1)",
+         FROM (SELECT '(' || concat_ws(', ', {cells}) || ')' AS line{} LIMIT {VALUES_ROWS_MAX} + 1)",
         writer.with(Dialect::DuckDb),
         rows.clauses()
     ))?;

@@ -25,7 +25,7 @@ from launcher import until
 BALLISTA = os.environ.get("HEARTH_BALLISTA")
 ASKS_ALL = "all" in (BALLISTA, os.environ.get("HEARTH_CITY_REPORTS"))
 SAMPLE = ["elder-pyramid", "take-up", "alert-arrival-series", "deaths-places", "visit-routes", "people-groups",
-          "service-use"]
+          "service-use", "civil-quarterly"]
 # They call the planning solvers, which are functions of the node's DuckDB.
 ON_DUCKDB = {"demand-forecast", "population-needs", "population-projection", "site-choice", "site-demand",
              "site-plan", "visit-routes"}
