@@ -23,7 +23,7 @@ CONSOLE := nodes/console
 CONSOLE_MODULES := $(CONSOLE)/node_modules/.package-lock.json
 CONSOLE_TYPES := $(CONSOLE)/src/api/schema.d.ts
 # What `make older` builds and `make upgrade` starts from: the newest release.
-COMMIT ?= e0ef926e
+COMMIT ?= 0eb85b17
 
 # The path in the program is relative to the default target directory; this serves any other.
 export LD_LIBRARY_PATH := $(if $(DUCKDB_LIB_DIR),$(DUCKDB_LIB_DIR):)$(NATIVE)$(if $(LD_LIBRARY_PATH),:$(LD_LIBRARY_PATH))

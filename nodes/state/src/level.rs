@@ -84,8 +84,10 @@ impl Level {
     pub const ATTRIBUTION: Self = Self(17);
     /// A device's own alarm is a state, messages are identified by their transport, and sources are replicated.
     pub const DEVICES: Self = Self(18);
+    /// Everything that version 2.0 stores or decides otherwise than 1.1.
+    pub const V2: Self = Self(19);
     /// What this program understands.
-    pub const NEWEST: Self = Self(18);
+    pub const NEWEST: Self = Self::V2;
 
     /// Whether every node that agreed on this level knows all columns of a table.
     pub fn knows_all_of(self, table: &Table) -> bool {

@@ -16,6 +16,7 @@ START = dict.fromkeys(["a796ad9", "5e8836c"], datetime(2026, 12, 31, 6, tzinfo=U
 # On the same local day: a new leader scores again, and org_month shows the live score of activity.
 START["4d47a23b"] = datetime(2026, 12, 30, 15, tzinfo=UTC)
 START["e0ef926e"] = datetime(2027, 1, 2, 8, tzinfo=UTC)
+START["0eb85b17"] = datetime(2027, 1, 5, 13, tzinfo=UTC)
 
 
 def unpacked(archive, folder):
