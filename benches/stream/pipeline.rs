@@ -82,7 +82,7 @@ fn consume(mut nats: Connection, redis_port: u16, mut runner: onnx::Runner) -> a
         for event in AppendRequest::decode(body.as_slice())?.events {
             let Some(at) = KINDS.iter().position(|(kind, _)| *kind == event.kind) else { continue };
             let home = dwelling_of(&event.device_id);
-            pipe.setrange(&home, 4 * at as isize, &(event.value as f32).to_le_bytes()[..])
+            pipe.setrange(&home, 4 * at as isize, &(event.value() as f32).to_le_bytes()[..])
                 .ignore()
                 .get(&home);
             homes.push(home);

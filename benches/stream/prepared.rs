@@ -101,7 +101,7 @@ async fn raise_and_close_cases(district: &District) -> anyhow::Result<()> {
         [(3, 9.0), (2, 9.0), (1, 9.0), (0, 0.0)].map(|(ago_s, value)| {
             let id = format!("{detector}-history-{ago_s}");
             let reading = gas_reading(id, detector.clone(), now_us() - ago_s * 1_000_000);
-            proto::hearth::Event { value, ..reading }
+            proto::hearth::Event { value: Some(value), ..reading }
         })
     };
     district.append_all(detectors.flat_map(leak).collect()).await?;

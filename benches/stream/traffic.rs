@@ -66,7 +66,7 @@ impl Traffic {
             device_id,
             kind: kind.to_owned(),
             event_time_us: now_us(),
-            value,
+            value: Some(value),
             ..Event::default()
         }
     }

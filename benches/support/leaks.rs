@@ -90,7 +90,7 @@ pub(crate) fn gas_reading(event_id: String, device_id: String, event_time_us: i6
         device_id,
         kind: "gas".to_owned(),
         event_time_us,
-        value: 9.0,
+        value: Some(9.0),
         unit: "%LEL".to_owned(),
         source: "leaks".to_owned(),
         ..Event::default()

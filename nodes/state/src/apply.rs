@@ -201,6 +201,10 @@ impl State {
                 self.write_registers(at, |registers| registers.keep_letters(letters));
                 Reply::Done
             }
+            Command::ReportUnreadable(messages) => {
+                crate::alarms::report_unreadable(self, at, &messages);
+                Reply::Done
+            }
             Command::PushRules(push) => self.monitor.push(at, *push, self.features.kinds()).into(),
             Command::StepCase(step) => self.write_cases(|cases| cases.step_case(at, &step)).into(),
             Command::SetLinkage { linkage, actor } => {

@@ -188,6 +188,7 @@ commands! {
     DEVICES ONCE StepCheckIn(Box<crate::CheckInStep>),
     /// Whether watches are recorded as one event a minute and the samples around suspected impacts.
     DEVICES ONCE SetSampleSummaries(bool),
+    V2 REPEATABLE ReportUnreadable(Vec<crate::UnreadableMessage>),
 }
 
 /// What a command answers.

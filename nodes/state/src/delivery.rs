@@ -86,9 +86,7 @@ fn is_change(
     delivery: Delivery,
 ) -> bool {
     let conditions = &state.monitor.conditions;
-    let is_alarm = |value| {
-        conditions.plan().is_alarm(kind, value) || (kind.device_alarm().is_some() && value > 0.0)
-    };
+    let is_alarm = |value| conditions.plan().may_be_alarm(kind, value);
     if rules::is_undated(event)
         && let Some(was_on) = conditions.kept().states.was_on(device, kind, event)
     {

@@ -29,6 +29,8 @@ pub struct Desk {
     pub positions: OrdMap<String, crate::positions::Position>,
     #[serde(skip)]
     pub covers: crate::protection::Remembered,
+    #[serde(skip)]
+    pub(crate) alarms: crate::alarms::AlarmCounters,
 }
 
 /// A copy of the state that a node has sent to its end.

@@ -1,14 +1,16 @@
 //! Alarms whose envelope is wrong: why they are doubtful, and whether an old time is a wrong clock.
 
-use super::State;
 use super::findings::SeenFrom;
+use super::{Level, State};
 use rules::is_replay;
-use schema::calendar::DAY_US;
+use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::event::{BACKFILL_US, CLOCK_AHEAD_US};
 use schema::{EventRef, Kind, marks};
 
 /// A clock that is so far behind was never set.
 pub const UNSET_CLOCK_US: i64 = 365 * DAY_US;
+/// From this delay on, the case of an alarm says that it is late.
+const LATE_US: i64 = 10 * MINUTE_US;
 /// Of a reason that came with the event.
 const REASON_CHARS_MAX: usize = 200;
 
@@ -23,12 +25,20 @@ pub(crate) struct Compared {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Doubt {
     Absent,
+    /// Nothing is wrong with the event, but its case says how late it came.
+    Late,
     /// A case that rests on the event is marked.
     Noted,
     /// The same, and the event is taken for live although its time is too old to raise a case.
     ClockBehind,
     /// The case is marked, and rules count the event at its receipt because its time repeats an earlier one.
     ClockStopped,
+}
+
+impl Doubt {
+    pub(crate) fn is_doubtful(self) -> bool {
+        !matches!(self, Self::Absent | Self::Late)
+    }
 }
 
 /// Remembers what is doubtful about an alarm. Called before the rules see it.
@@ -40,7 +50,9 @@ pub(crate) fn assess(
     compared: Compared,
 ) -> Doubt {
     let (conditions, device) = (&state.monitor.conditions, from.device);
-    if !conditions.plan().is_alarm(kind, event.value)
+    let has_results = state.level >= Level::V2;
+    let is_own_alarm = has_results && kind.device_alarm().is_some() && event.value > 0.0;
+    if !(is_own_alarm || conditions.plan().is_alarm(kind, event.value))
         || is_replay(event)
         || event.has(marks::BACKLOG)
     {
@@ -55,6 +67,7 @@ pub(crate) fn assess(
     // Weeks old measurements are history unless something suggests a restart. A button, a smoke alarm or an
     // immediately dangerous value never is.
     if is_past
+        && !is_own_alarm
         && (BACKFILL_US..UNSET_CLOCK_US).contains(&behind_us)
         && kind.measure().unsaid.is_none()
         && event.boot_id == 0
@@ -85,6 +98,11 @@ pub(crate) fn assess(
     if has_stopped {
         reasons.push("the device's clock has stopped".to_owned());
     }
+    let is_sound = reasons.is_empty();
+    if has_results && !has_stopped && (LATE_US..BACKFILL_US).contains(&behind_us) {
+        let (hours, minutes) = (behind_us / HOUR_US, behind_us % HOUR_US / MINUTE_US);
+        reasons.push(format!("it came {hours} h {minutes} min late"));
+    }
     if reasons.is_empty() {
         return Doubt::Absent;
     }
@@ -93,6 +111,8 @@ pub(crate) fn assess(
         Doubt::ClockBehind
     } else if has_stopped {
         Doubt::ClockStopped
+    } else if is_sound {
+        Doubt::Late
     } else {
         Doubt::Noted
     }

@@ -1,8 +1,8 @@
 //! Where what the machine sees meets what people do: findings become cases, or join, clear and correct
 //! those that are open. The one file that knows both the rules and the cases.
 
-use super::State;
 use super::attribution::{self, Filing};
+use super::{Level, State};
 use cases::{Hazard, RULES, Raise};
 use registers::Directory;
 use rules::{PlaceId, Sight, Spot, Verdict, What, is_replay};
@@ -78,6 +78,12 @@ impl State {
         }
         let behind_us = self.clock_us - event.event_time_us;
         let as_of_now = self.sight_of((event, kind, self.clock_us), from);
+        let is_revocation = kind.device_alarm().is_some() && event.value == 0.0;
+        if let Some(sight) = as_of_now.filter(|_| is_revocation && self.level >= Level::V2) {
+            let mut verdicts = Vec::new();
+            self.monitor.conditions.revoke_late_alarm(&sight, &mut verdicts);
+            self.take_findings(at, verdicts);
+        }
         let conditions = &mut self.monitor.conditions;
         let hazard = as_of_now.filter(|sight| {
             conditions.is_hazard(sight, behind_us) || (is_live && !conditions.plan().asks_bed(kind))
@@ -186,7 +192,7 @@ impl State {
         }
     }
 
-    fn filing_of(&self, verdict: &Verdict) -> Filing {
+    pub(crate) fn filing_of(&self, verdict: &Verdict) -> Filing {
         match verdict.spot {
             Spot::Place(place) if place.as_body().is_some() => {
                 attribution::filing_of_body(self, place.name(self.directory()), &verdict.alert)
@@ -305,7 +311,7 @@ impl State {
         slots.iter().map(name).collect()
     }
 
-    fn directory(&self) -> Directory<'_> {
+    pub(crate) fn directory(&self) -> Directory<'_> {
         Directory { rows: &self.registers.rows, store: &self.features }
     }
 }

@@ -60,6 +60,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         C::UpsertRows { .. }
         | C::TellRows { .. }
         | C::RecordDeadLetters(_)
+        | C::ReportUnreadable(_)
         | C::IngestEvents { .. }
         | C::IngestSamples { .. }
         | C::RecordScores { .. }

@@ -2,6 +2,7 @@
 //! against the alert rules. The safety rules fire here, in the event's own log entry, without a model.
 
 use super::admission::{Admission, admit};
+use super::alarms::Pending;
 use super::attribution::{self, Owner};
 use super::check_in::{self, Seen};
 use super::doubts::{self, Compared, Doubt};
@@ -124,7 +125,7 @@ impl State {
             };
             counts.accepted += 1;
             self.events_total += 1;
-            counts.doubtful += u32::from(doubt != Doubt::Absent);
+            counts.doubtful += u32::from(doubt.is_doubtful());
             counts.clock_behind += u32::from(doubt == Doubt::ClockBehind);
             if position >= shown_from {
                 self.recent.show(event);
@@ -220,11 +221,16 @@ impl State {
                     seen_as = Kind::Heartbeat;
                 }
             }
-            let is_of_now =
-                is_past && self.watch_clock(at, (event, kind), from, doubt == Doubt::ClockBehind);
+            let mut alarm = Pending::of(self, event, kind, from, doubt);
+            let is_of_now = alarm.take_if(|it| it.joins_flood(self, at)).is_some()
+                || (is_past
+                    && self.watch_clock(at, (event, kind), from, doubt == Doubt::ClockBehind));
             if !is_of_now && quality != Quality::Backfill {
                 let at_us = if doubt == Doubt::ClockStopped { self.clock_us } else { at_us };
                 self.watch_event(at, (event, seen_as, at_us), from);
+            }
+            if let Some(alarm) = alarm {
+                alarm.settle(self, at);
             }
             if event.has(schema::marks::STATE)
                 && let Some(sight) = self.sight_of((event, kind, at_us), from)
@@ -244,7 +250,7 @@ impl State {
         let quality = match quality {
             _ if signal != Signal::Measured => NO_SIGNAL,
             _ if compared.is_self_test => "self_test",
-            Quality::Good | Quality::Backfill if doubt != Doubt::Absent => "doubtful",
+            Quality::Good | Quality::Backfill if doubt.is_doubtful() => "doubtful",
             _ if compared.is_unchanged && kind == Kind::Heartbeat => "no_change",
             _ if compared.is_conflict => "id_conflict",
             Quality::Good if matches!(hangs, Hangs::Nowhere) => "unknown_device",
@@ -285,6 +291,9 @@ impl State {
             let reason = "the device reported a self-test before it".to_owned();
             conditions.previous_mut().note_doubt(from.device, event.event_id, reason);
             self.watch_event(at, (event, kind, at_us), from);
+            if let Some(alarm) = Pending::of(self, event, kind, from, Doubt::Noted) {
+                alarm.settle(self, at);
+            }
         }
     }
 

@@ -14,6 +14,7 @@
 )]
 
 mod admission;
+mod alarms;
 mod apply;
 mod attribution;
 mod chain;
@@ -58,6 +59,7 @@ pub mod tasks;
 mod tests;
 mod unknown_devices;
 
+pub use alarms::UnreadableMessage;
 pub use apply::State;
 pub use check_in::CheckInStep;
 pub use checks::{Checks, Digest, Divergence};

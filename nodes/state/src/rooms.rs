@@ -52,6 +52,17 @@ impl cases::Watchers for Watching<'_> {
         self.level >= Level::DEVICES
     }
 
+    fn silences_name_dangers(&self) -> bool {
+        self.level >= Level::V2
+    }
+
+    fn reports_fall(&self, device: &str) -> bool {
+        let previous = &self.conditions.kept().previous;
+        let last =
+            self.registers.slot_of(device).and_then(|it| previous.last(it, schema::Kind::Fall));
+        last.is_some_and(|(_, value)| value > 0)
+    }
+
     fn is_stillness(&self, kind: &str) -> bool {
         rules::pauses::is_stillness(self.conditions, kind)
     }

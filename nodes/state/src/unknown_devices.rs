@@ -17,8 +17,7 @@ pub(crate) fn slot(state: &mut State, event: &EventRef<'_>, kind: Kind) -> Optio
     let plan = state.monitor.conditions.plan();
     let is_admitted = state.level < Level::DEVICES
         || unknown_devices(state) < UNKNOWN_DEVICES_MAX
-        || plan.is_alarm(kind, event.value)
-        || (kind.device_alarm().is_some() && event.value > 0.0)
+        || plan.may_be_alarm(kind, event.value)
         || state.rows().has("device", event.device_id.as_bytes())
         || (state.rows().site().tables.iter())
             .any(|table| site::has_entity(state.rows(), &table.name, event.device_id));

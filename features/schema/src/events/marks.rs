@@ -4,8 +4,10 @@
 pub const RECEIVED: &str = "hearth.received";
 /// What was wrong with the envelope of an alarm that was accepted anyway.
 pub const DOUBT: &str = "hearth.doubt";
-/// An old alarm that is part of an upload of history: its device's clock is believed.
+/// An alarm of a simulated past: its device's clock is believed, and it opens no case once it is old.
 pub const BACKLOG: &str = "hearth.backlog";
+/// An alarm that is over a week old and came in an upload of history.
+pub const BULK: &str = "hearth.bulk";
 /// The value is a state, and counts only if it differs from the device's previous one.
 pub const ONLY_CHANGES: &str = "hearth.only_changes";
 /// The value is a running total, and the increase counts.

@@ -151,6 +151,7 @@ tables! {
     Reference former_home [2] { resident_key Text, dwelling_id Text, moved_on Date, src_dept Text, as_of Time }
     Reference list_coverage [5] { table_name Text, month Text, region Text, benefit Text, list Text, covered Bool, stray_rows Int, left_out Int, src_dept Text, as_of Time }
     Reference listed_amount [2] { resident_key Text, benefit Text, month Text, amount_fen Int, src_dept Text, as_of Time }
+    History alarm_result [2] { log_index Int, seq Int, source Text, event_id Text, device_id Text, dwelling_id Text, kind Text, ts Time, recv_ts Time, result Text, alert_id Text, held_by Text, doubt Text }
 }
 
 /// Positions in the table `score`.

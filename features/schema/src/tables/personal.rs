@@ -129,6 +129,8 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("double_payment", OWN, Fate::Erase),
     ("alert", OWN, Fate::Erase),
     ("alert_history", Link::Case, Fate::Erase),
+    ("alarm_result", Link::Case, Fate::Erase),
+    ("alarm_result", Link::OwnHome("dwelling_id"), Fate::Erase),
     ("notice", Link::Case, Fate::Erase),
     ("notice", Link::Person(&["person"]), Fate::Erase),
     ("decision_review", NO_BENEFIT, Fate::Digest),

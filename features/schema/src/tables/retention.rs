@@ -164,6 +164,7 @@ pub const AGING: &[Aging] = &[
     aging(DataKind::Cases, ("alert", "closed_ts"), CASE, RECENT_CASE),
     aging(DataKind::Cases, ("notice", "ts"), CASE, RECENT_CASE),
     aging(DataKind::Cases, ("check_in", "ts"), CASE, RECENT_CASE),
+    aging(DataKind::Cases, ("alarm_result", "recv_ts"), CASE, RECENT_CASE),
     aging(DataKind::Cases, ("register_history", "recv_ts"), Some("key"), CASE_VERSIONS),
     aging(DataKind::Cases, ("alert_history", "ts"), CASE, RECENT_CASE),
     aging(DataKind::Cases, ("silence", "ts"), None, RECENT_SILENCE),

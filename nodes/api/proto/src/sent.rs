@@ -46,6 +46,16 @@ impl SentEvents {
         self.events.len()
     }
 
+    /// Keeps the first `most` events that pass a test.
+    pub fn keep(&mut self, most: usize, mut test: impl FnMut(&EventRef<'_>) -> bool) {
+        let passes = |at: &Range<usize>| {
+            hearth::Event::decode(&self.bytes[at.clone()])
+                .is_ok_and(|it| test(&EventRef::from(&it)))
+        };
+        self.events =
+            std::mem::take(&mut self.events).into_iter().filter(passes).take(most).collect();
+    }
+
     /// Lends the events to `work`. What the quick way does not expect, such as a field of a later protocol, is left
     /// to prost, which has the last word.
     pub fn read<T>(&self, work: impl FnOnce(Vec<EventRef<'_>>) -> T) -> Result<T, Status> {
@@ -107,14 +117,14 @@ impl<'a> Fields<'a> {
     /// The numbers are those of `Event` in `hearth.proto`.
     #[inline]
     fn event(mut self) -> Option<EventRef<'a>> {
-        let mut event = EventRef::default();
+        let (mut event, mut value) = (EventRef::default(), None);
         while let Some(field) = self.field() {
             match field {
                 (1, BYTES) => event.event_id = self.text()?,
                 (2, BYTES) => event.device_id = self.text()?,
                 (3, BYTES) => event.kind = self.text()?,
                 (4, NUMBER) => event.event_time_us = self.number()? as i64,
-                (5, REAL) => event.value = f64::from_le_bytes(self.take(8)?.try_into().ok()?),
+                (5, REAL) => value = Some(f64::from_le_bytes(self.take(8)?.try_into().ok()?)),
                 (6, BYTES) => event.unit = self.text()?,
                 (7, BYTES) => event.source = self.text()?,
                 (8, NUMBER) => event.boot_id = self.number()? as u32,
@@ -133,6 +143,7 @@ impl<'a> Fields<'a> {
                 _ => return None,
             }
         }
+        event.value = value.unwrap_or_else(|| crate::event::unset_value(&event));
         event.samples.take_if(|samples| **samples == Samples::default());
         event.attributes.sort_unstable();
         event.attributes.is_sorted_by(|one, next| one.0 < next.0).then_some(event)
@@ -190,7 +201,7 @@ mod tests {
             device_id: "门-0001".to_owned(),
             kind: "gas".to_owned(),
             event_time_us: -5,
-            value: 2.5,
+            value: Some(2.5),
             unit: "%LEL".to_owned(),
             source: "gateway-7".to_owned(),
             boot_id: u32::MAX,

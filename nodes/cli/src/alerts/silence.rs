@@ -22,10 +22,10 @@ pub(crate) struct SilenceArgs {
     /// The reason
     #[arg(long = "reason", alias = "why", value_name = "REASON")]
     why: String,
-    /// Only these kinds of alerts
+    /// Only these kinds of alerts. A danger, such as smoke, is silenced only if it is named here.
     #[arg(long, value_delimiter = ',')]
     kinds: Vec<String>,
-    /// Marks a test: alerts that fire are closed as tests, and nobody is notified at its end.
+    /// Marks a test: its alerts are closed as tests at the end, unless a danger is still on.
     #[arg(long)]
     test: bool,
     /// Who silences it
@@ -68,6 +68,9 @@ pub(crate) async fn begin(
     };
     let silence = rpc!(client, alerts_client.begin_silence(request)).await?;
     super::casework::note_unknown(&silence.unknown_kinds);
+    if silence.hazards_until_us == 0 {
+        eprintln!("note: danger still notifies people; name it to silence it, as in --kinds sos");
+    }
     print_silences(&[silence], remote);
     Ok(())
 }

@@ -108,7 +108,7 @@ pub(super) fn reading(device: &str, kind: &str, value: f64) -> Event {
         device_id: device.to_owned(),
         kind: kind.to_owned(),
         event_time_us: now_us(),
-        value,
+        value: Some(value),
         ..Event::default()
     }
 }

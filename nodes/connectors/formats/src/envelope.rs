@@ -1,6 +1,7 @@
-//! Events whose envelope (id, source, time, counters, attributes) is wrong, read and repaired as far as possible.
-//! Entry points do this for alarms only, and reject every other such event.
+//! Flawed events, read and repaired as far as possible. Entry points do this for alarms only, and reject every other
+//! such event.
 
+use crate::alarm_words::is_denial;
 use crate::content_id;
 use crate::inference::non_finite::to_strict_json;
 use base64::Engine as _;
@@ -8,10 +9,27 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use schema::calendar::DAY_US;
 use schema::event::{
     ATTRIBUTES_BYTES_MAX, ATTRIBUTES_MAX, EVENT_AHEAD_MAX_US, ID_BYTES_MAX, REPLAY, TIME_MIN_US,
+    VALUE_MAX,
 };
-use schema::{Event, EventRef, marks};
+use schema::{Event, EventRef, Kind, marks};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
+
+/// The longest text that is salvaged. Reading takes many times its size.
+const SALVAGE_BYTES_MAX: usize = 64 << 10;
+/// The fields of an event, without those of samples.
+const FIELDS: [&str; 10] = [
+    "event_id",
+    "source",
+    "device_id",
+    "event_time_us",
+    "boot_id",
+    "seq",
+    "attributes",
+    "kind",
+    "unit",
+    "value",
+];
 
 /// Sets one of hearth's own attributes. Where there is no room it takes the place of the sender's last one.
 /// Attributes that are over their limits already stay as they are, and are refused.
@@ -33,20 +51,30 @@ pub fn mark(attributes: &mut BTreeMap<String, String>, name: &str, value: &str) 
 
 /// Adds a field to what is doubtful about an event.
 pub(crate) fn doubt(event: &mut Event, field: &str) {
-    let reason = format!("no valid {field}");
+    add_doubt(event, &format!("no valid {field}"));
+}
+
+pub fn add_doubt(event: &mut Event, reason: &str) {
     let all = match event.attributes.get(marks::DOUBT) {
-        Some(known) if known.contains(&reason) => return,
+        Some(known) if known.contains(reason) => return,
         Some(known) => format!("{known}, {reason}"),
-        None => reason,
+        None => reason.to_owned(),
     };
     mark(&mut event.attributes, marks::DOUBT, &all);
 }
 
-/// Reads an event or a CloudEvent that the strict readers refuse, without the envelope fields that cannot be
-/// read. `header` gives the attributes of a CloudEvent in binary mode.
+/// Reads an event or a CloudEvent that the strict readers refuse, without the fields that cannot be read. `header`
+/// gives the attributes of a CloudEvent in binary mode.
 pub fn salvage(text: &[u8], header: impl Fn(&str) -> Option<String>) -> Option<Event> {
-    let mut outer: Map<String, Value> = serde_json::from_slice(&to_strict_json(text)).ok()?;
+    if text.len() > SALVAGE_BYTES_MAX || !text.trim_ascii_start().starts_with(b"{") {
+        return None;
+    }
+    // A text in another encoding, such as a room's name, does not hide the other fields.
+    let text = String::from_utf8_lossy(text);
+    let mut outer: Map<String, Value> =
+        serde_json::from_slice(&to_strict_json(text.as_bytes())).ok()?;
     let mut fields = match (outer.remove("data"), outer.remove("data_base64")) {
+        _ if outer.contains_key("kind") => std::mem::take(&mut outer),
         (Some(Value::Object(data)), _) => data,
         (_, Some(Value::String(data))) => {
             serde_json::from_slice(&BASE64.decode(data).ok()?).ok()?
@@ -60,30 +88,55 @@ pub fn salvage(text: &[u8], header: impl Fn(&str) -> Option<String>) -> Option<E
         let time = rfc3339_us(&value).filter(|_| name == "time");
         fields.insert(field.to_owned(), time.map_or(value, Value::from));
     }
-    fields.retain(|name, value| name != "unit" || !value.is_null());
     // Attributes that cannot be read are left out below, but `replay` must not be lost with them.
-    let replay =
-        fields.get("attributes").and_then(|all| all.get(REPLAY)).filter(|it| !it.is_null());
+    let replay = fields.get("attributes").and_then(|all| all.get(REPLAY)).or(fields.get(REPLAY));
     let replay = replay.map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
-    let mut wrong = Vec::new();
-    for name in ["event_id", "source", "device_id", "event_time_us", "boot_id", "seq", "attributes"]
-    {
-        let Some(value) = fields.remove(name) else { continue };
-        let fits = |value: &Value| serde_json::from_value::<Event>(json!({ name: value })).is_ok();
-        let value = if fits(&value) {
-            Some(value)
-        } else {
-            wrong.push(name);
-            other_spellings(&value).into_iter().flatten().find(fits)
+    let has_unknown = fields.keys().any(|name| !FIELDS.contains(&name.as_str()));
+    let (mut known, mut wrong) = (Map::new(), Vec::new());
+    for name in FIELDS {
+        let spelt =
+            |other: &&String| other.replace('_', "").eq_ignore_ascii_case(&name.replace('_', ""));
+        let Some(value) = fields.get(name).or_else(|| fields.get(fields.keys().find(spelt)?))
+        else {
+            continue;
         };
-        fields.extend(value.map(|value| (name.to_owned(), value)));
+        let fits = |value: &Value| serde_json::from_value::<Event>(json!({ name: value })).is_ok();
+        if fits(value) {
+            known.insert(name.to_owned(), value.clone());
+        } else if name != "unit" || !value.is_null() {
+            wrong.push(name);
+            let other = if name == "value" {
+                reading(value).map(Value::from)
+            } else {
+                other_spellings(value).into_iter().flatten().find(fits)
+            };
+            known.extend(other.map(|value| (name.to_owned(), value)));
+        }
     }
-    let mut event = serde_json::from_value::<Event>(Value::Object(fields)).ok()?.filled();
+    let mut event = serde_json::from_value::<Event>(Value::Object(known)).ok()?.filled();
+    // A detector that says `true` in place of a concentration reports its own alarm.
+    if fields.get("value") == Some(&Value::Bool(true))
+        && let Ok(Kind::Gas | Kind::Co) = event.kind.parse()
+    {
+        event.kind.push_str(".alarm");
+    }
     event.attributes.extend(replay.map(|value| (REPLAY.to_owned(), value)));
     for name in wrong {
         doubt(&mut event, name);
     }
+    if has_unknown {
+        add_doubt(&mut event, "it has an unknown field");
+    }
     Some(event)
+}
+
+/// A truth value, a number in quotes or a word for no, as a number.
+fn reading(value: &Value) -> Option<f64> {
+    match value {
+        Value::Bool(is_on) => Some(u8::from(*is_on).into()),
+        Value::String(text) if is_denial(text) => Some(0.0),
+        other => other.as_str()?.trim().parse().ok(),
+    }
 }
 
 fn rfc3339_us(value: &Value) -> Option<i64> {
@@ -101,7 +154,7 @@ fn other_spellings(value: &Value) -> [Option<Value>; 3] {
 }
 
 /// The time in microseconds, where another unit makes it one of the last year; otherwise as it was sent.
-pub fn likely_time_us(sent: i64, now_us: i64) -> i64 {
+fn likely_time_us(sent: i64, now_us: i64) -> i64 {
     let others = [sent.saturating_mul(1_000_000), sent.saturating_mul(1_000), sent / 1_000];
     let likely = now_us - 365 * DAY_US..now_us + DAY_US;
     others.into_iter().find(|time_us| likely.contains(time_us)).unwrap_or(sent)
@@ -114,6 +167,7 @@ pub fn repair(event: &mut Event, now_us: i64, oldest_us: i64) {
         event.attributes.retain(|name, value| name == marks::RECEIVED && value.is_empty());
         doubt(event, "attributes");
     }
+    repair_reading(event);
     if let Some(source) = printable(&event.source, "unknown") {
         event.source = source;
         doubt(event, "source");
@@ -140,8 +194,35 @@ pub fn repair(event: &mut Event, now_us: i64, oldest_us: i64) {
     }
 }
 
+fn repair_reading(event: &mut Event) {
+    let Ok(kind) = event.kind.trim().to_lowercase().parse::<Kind>() else { return };
+    if event.kind != kind.as_str() {
+        kind.as_str().clone_into(&mut event.kind);
+        doubt(event, "kind");
+    }
+    if kind != Kind::Acceleration && (event.interval_us != 0 || !event.values.is_empty()) {
+        (event.interval_us, event.values) = (0, Vec::new());
+        doubt(event, "values");
+    }
+    let is_occurrence = kind.measure().unsaid.is_some() || kind.device_alarm().is_some();
+    if event.value.is_nan() && is_occurrence {
+        event.value = 1.0;
+        doubt(event, "value");
+    } else if event.value > VALUE_MAX {
+        event.value = VALUE_MAX;
+        doubt(event, "value");
+    }
+    let is_unprintable = !event.unit.is_empty()
+        && (event.unit.len() > schema::event::UNIT_BYTES_MAX
+            || printable(&event.unit, "").is_some());
+    if is_unprintable || kind.measure().convert(event.value, &event.unit).is_none() {
+        event.unit.clear();
+        doubt(event, "unit");
+    }
+}
+
 /// What can stand for a name that is empty, too long or has control characters; `None` for a valid one.
-fn printable(name: &str, fallback: &str) -> Option<String> {
+pub fn printable(name: &str, fallback: &str) -> Option<String> {
     let mut kept: String = name.chars().filter(|it| !it.is_control()).take(ID_BYTES_MAX).collect();
     if kept.is_empty() {
         kept.push_str(fallback);

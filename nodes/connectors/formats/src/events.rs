@@ -1,11 +1,12 @@
 //! One event as text: in the field names of the protocol, or as a CloudEvent 1.0 in structured, batched or
 //! binary mode.
 
-use crate::lines::{NOT_UTF8, numbered};
+use crate::lines::{NOT_UTF8, numbered, without_mark};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use schema::Event;
-use serde::Deserialize;
+use serde::de::{SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer as _};
 use serde_json::value::RawValue;
 
 /// One event, or why a text is none, with the text.
@@ -25,14 +26,68 @@ struct CloudEvent {
     data_base64: Option<String>,
 }
 
-/// Several structured CloudEvents in one list; a bad one costs no other.
-pub fn cloud_events(body: &[u8]) -> Result<Vec<Parsed>, String> {
-    let all: Vec<&RawValue> = from_json(body, "a list of CloudEvents")?;
+/// Several structured CloudEvents in one list; a bad one costs no other. Reading ends soon after the first `most`.
+pub fn cloud_events(body: &[u8], most: usize) -> Result<Vec<Parsed>, String> {
+    let all = elements(body, most)
+        .map_err(|error| format!("the body is not a list of CloudEvents: {error}"))?;
     let one = |(each, number): (&&RawValue, usize)| {
         let named = |reason| (format!("event {number}: {reason}"), each.get().to_owned());
         cloud_event(each.get().as_bytes()).map_err(named)
     };
     Ok(all.iter().zip(1..).map(one).collect())
+}
+
+/// The first elements of a JSON list: one more than `most`, so that the caller can tell a list that is too long.
+fn elements(list: &[u8], most: usize) -> serde_json::Result<Vec<&RawValue>> {
+    struct First(usize);
+
+    impl<'de> Visitor<'de> for First {
+        type Value = Vec<&'de RawValue>;
+
+        fn expecting(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            out.write_str("a list")
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
+            let mut first = Vec::new();
+            while let Some(element) = list.next_element()? {
+                if first.len() <= self.0 {
+                    first.push(element);
+                }
+            }
+            Ok(first)
+        }
+    }
+
+    let mut reader = serde_json::Deserializer::from_slice(list);
+    let first = reader.deserialize_seq(First(most))?;
+    reader.end().map(|()| first)
+}
+
+/// The texts that may each be an event, in a body of any layout: a JSON list, an object with the list `events`, one
+/// object, or lines.
+pub fn texts(body: &[u8]) -> Box<dyn Iterator<Item = &[u8]> + '_> {
+    /// No event is shorter, so the list of texts takes no more memory than the body.
+    const EVENT_BYTES_MIN: usize = 16;
+
+    #[derive(Deserialize)]
+    struct Request<'a> {
+        #[serde(borrow)]
+        events: Option<&'a RawValue>,
+    }
+
+    let body = without_mark(body).trim_ascii();
+    let object =
+        serde_json::from_slice::<Request<'_>>(body).ok().filter(|_| body.starts_with(b"{"));
+    let list = match object {
+        Some(Request { events: Some(list) }) => list.get().as_bytes(),
+        Some(_) => return Box::new(std::iter::once(body)),
+        None => body,
+    };
+    match elements(list, body.len() / EVENT_BYTES_MIN) {
+        Ok(all) => Box::new(all.into_iter().map(|it| it.get().as_bytes())),
+        Err(_) => Box::new(numbered(body).map(|(_, line)| line)),
+    }
 }
 
 /// One event a line; empty lines are passed over. The first bad line is the error.

@@ -63,13 +63,14 @@ fn payload(input: &[u8]) -> Said {
 }
 
 fn body(input: &[u8]) -> Said {
+    assert!(events::texts(input).map(<[u8]>::len).sum::<usize>() <= input.len());
     if let Some(mut event) = crate::envelope::salvage(input, |_| None) {
         crate::envelope::repair(&mut event, NOW_US, NOW_US);
         assert!(!event.event_id.is_empty() && event.event_time_us > 0);
     }
     let line = |(reason, _): (String, String)| must_be_told(&reason);
     events::lines(input).for_each(|read| read.map_or_else(line, drop));
-    if let Ok(all) = events::cloud_events(input) {
+    if let Ok(all) = events::cloud_events(input, usize::MAX) {
         for read in all {
             read.map_or_else(line, drop);
         }

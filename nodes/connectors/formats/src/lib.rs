@@ -8,6 +8,7 @@
 //! ```
 //! The format of a mapping file is `docs/reference/mapping-files.md`.
 
+pub mod alarm_words;
 mod block;
 mod builtin;
 mod calendar;

@@ -99,7 +99,7 @@ impl Content {
         lines.push(format!("时间：{}", time(state, alarm_us(state, notice))));
         lines.extend(about_check_in(state, notice).map(str::to_owned));
         if cases::doubt_in(&notice.reason).is_some() {
-            lines.push("设备上报的时间或编号有误，请核实".to_owned());
+            lines.push("报警迟到或上报的数据有误，请核实".to_owned());
         }
         if is_staff {
             lines.extend(revealed.iter().filter_map(number_to_call));

@@ -19,7 +19,7 @@ words! { SilenceMode { Maintenance "maintenance", Test "test" } }
 pub struct SilenceWanted {
     pub scope: Scope,
     pub key: String,
-    /// Kinds of alerts; empty for all.
+    /// Kinds of alerts; empty for all that are no danger.
     pub kinds: Vec<String>,
     pub mode: SilenceMode,
     pub for_s: u32,
@@ -30,7 +30,7 @@ pub struct SilenceWanted {
 }
 
 impl SilenceWanted {
-    /// A maintenance in which nothing at a place is told.
+    /// A maintenance in which only danger at a place notifies people.
     pub fn new((scope, key): (Scope, &str), for_s: u32, actor: &str, reason: &str) -> Self {
         Self {
             scope,
@@ -52,7 +52,7 @@ pub struct PlaceSilence {
     pub wanted: SilenceWanted,
     pub from_us: i64,
     pub until_us: i64,
-    /// Hazards are silenced no longer than this.
+    /// Hazards are silenced no longer than this; 0 if it names none.
     pub hazards_until_us: i64,
     /// Cases that were recorded and told nobody.
     pub cases: u32,
@@ -126,7 +126,9 @@ impl PlaceSilences {
     pub(super) fn put(&mut self, silence: PlaceSilence) {
         let id = silence.silence_id.clone();
         self.due.insert((silence.until_us, id.clone()));
-        self.due.insert((silence.hazards_until_us, id.clone()));
+        if silence.hazards_until_us > 0 {
+            self.due.insert((silence.hazards_until_us, id.clone()));
+        }
         let place = (silence.wanted.scope, silence.wanted.key.clone());
         self.by_place.entry(place).or_default().push_back(id.clone());
         self.by_id.insert(id, Arc::new(silence));

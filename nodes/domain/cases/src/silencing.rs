@@ -31,12 +31,17 @@ impl Writer<'_> {
         let hazard_max_s = maintenance.hazard_max_s;
         let hazards_since_us = self.hazards_since_us(wanted);
         let limit_us = after(hazards_since_us, hazard_max_s).max(now_us);
+        let holds_danger = !wanted.kinds.is_empty() || !self.watchers.silences_name_dangers();
         let silence = PlaceSilence {
             silence_id: self.casework.silences.name(at.index),
             wanted: wanted.clone(),
             from_us: now_us,
             until_us: after(now_us, wanted.for_s),
-            hazards_until_us: limit_us.min(after(now_us, wanted.for_s)),
+            hazards_until_us: if holds_danger {
+                limit_us.min(after(now_us, wanted.for_s))
+            } else {
+                0
+            },
             cases: 0,
             lines: 0,
             hazards_since_us,
@@ -154,16 +159,37 @@ impl Writer<'_> {
                 let said = self.said(at, &alert, MACHINE, why);
                 alert.note(said);
                 self.keep_alert(alert);
-            } else if !matches!(alert.work, Work::New | Work::L1Notified) {
+            } else if !matches!(alert.work, Work::New | Work::L1Notified)
+                || self.needs_person(&alert, silence.wanted.mode)
+            {
                 self.lift(at, &alert.alert_id, Hazard::of(&alert));
             } else if silence.wanted.mode == SilenceMode::Test {
                 self.close_silenced(at, alert, ("test", &format!("it was the test of {id}")));
             } else if alert.condition == Condition::Cleared {
-                self.close_silenced(at, alert, ("handled", &format!("over before {id} was")));
+                let was_no_danger = self.watchers.silences_name_dangers()
+                    && self.watchers.is_stillness(&alert.kind);
+                let how = if was_no_danger { "false_alarm" } else { "handled" };
+                self.close_silenced(at, alert, (how, &format!("over before {id} was")));
             } else {
                 self.lift(at, &alert.alert_id, Hazard::of(&alert));
             }
         }
+    }
+
+    /// Whether a case is a danger that its silence does not explain, so that only a person may close it.
+    fn needs_person(&self, alert: &Alert, mode: SilenceMode) -> bool {
+        let is_cleared = alert.condition == Condition::Cleared;
+        let is_explained = match mode {
+            // A press or a single fall has no end that a device would report.
+            SilenceMode::Test => {
+                let lies = || alert.devices.iter().any(|it| self.watchers.reports_fall(it));
+                is_cleared || alert.kind == "sos" || (alert.kind == "fall" && !lies())
+            }
+            SilenceMode::Maintenance => is_cleared && self.watchers.is_stillness(&alert.kind),
+        };
+        self.watchers.silences_name_dangers()
+            && self.is_hazard(Hazard::of(alert), alert.model == RULES)
+            && !is_explained
     }
 
     fn close_silenced(&mut self, at: At, mut alert: Alert, (how, why): (&str, &str)) {
@@ -253,7 +279,11 @@ impl Writer<'_> {
             Cell::text(why),
             Cell::Time(silence.from_us),
             Cell::Time(silence.until_us),
-            Cell::Time(silence.hazards_until_us),
+            if silence.hazards_until_us > 0 {
+                Cell::Time(silence.hazards_until_us)
+            } else {
+                Cell::Null
+            },
             Cell::Int(i64::from(silence.cases)),
             Cell::Time(now_us),
             Cell::Int(at.index as i64),

@@ -15,6 +15,10 @@ pub trait Watchers {
     fn triage(&self) -> Option<Triage>;
     /// Whether all nodes skip unreachable levels, ring for new alarms and limit the silences of all danger.
     fn follows_delivery(&self) -> bool;
+    /// Whether all nodes hold a danger only under a silence that names it, and ring for it when that ends.
+    fn silences_name_dangers(&self) -> bool;
+    /// Whether a device's last reported state is a fall.
+    fn reports_fall(&self, device: &str) -> bool;
     /// Whether a kind of case says that nobody moves.
     fn is_stillness(&self, kind: &str) -> bool;
     /// When the night ends; the time itself by day.

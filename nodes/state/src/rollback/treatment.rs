@@ -138,6 +138,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::StoreScoresWithBases(..)
         | C::RecordServed(_)
         | C::RecordDeadLetters(_)
+        | C::ReportUnreadable(_)
         | C::Backfill { .. }
         | C::SealMonth(_)
         | C::RewriteLake { .. }

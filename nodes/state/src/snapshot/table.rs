@@ -157,6 +157,7 @@ const TABLE: &[Entry] = &[
     section!("successions" DEVICES Tagged underway.owed.bases.succeeded),
     section!("sample_summaries" DEVICES Positional |from| Some(&from.samples.summaries),
         |to, it| to.features.samples_mut().summaries = it),
+    section!("alarm_counters" V2 Tagged desk.alarms),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

@@ -103,7 +103,7 @@ fn silence_home(street: &mut Street, kinds: &[&str]) -> Reply {
 fn a_silence_of_a_home_covers_falls_for_two_hours_only() {
     let mut street = street();
     assert!(matches!(silence_home(&mut street, &["fall"]), Reply::Refused(_)));
-    assert!(matches!(silence_home(&mut street, &[]), Reply::Silence(_)));
+    assert!(matches!(silence_home(&mut street, &["fall", "water_leak"]), Reply::Silence(_)));
     street.wait_s(7_200);
     let id = street.fall(1, "f").alert_id;
     assert!(street.rings(&id));

@@ -232,6 +232,7 @@ fn certain_alarms_never_wait_and_end_the_wait_of_others() {
 fn stillness_that_outlasts_a_silence_is_asked_about_before_it_rings() {
     let mut street = site();
     let wanted = cases::SilenceWanted::new((cases::Scope::Dwelling, "w1"), 600, "fitter", "repair");
+    let wanted = cases::SilenceWanted { kinds: vec!["inactivity".to_owned()], ..wanted };
     street.done(&Command::BeginSilence(Box::new(wanted)));
     let id = find(&mut street, "inactivity");
     assert!(whom(&street, &id).is_empty());

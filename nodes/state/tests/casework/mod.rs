@@ -1,5 +1,6 @@
 //! What people do about alerts, as a function of the log: who is told, by when, and what comes next.
 
+mod alarm_results;
 mod arrival;
 mod check_in;
 mod consent;

@@ -13,6 +13,7 @@ fn whats(street: &Street, id: &str) -> Vec<String> {
 }
 
 fn silence(street: &mut Street, kinds: &[&str], for_s: u32) {
+    let kinds = if kinds.is_empty() { &["gas_leak", "gas_trace", "sos", "fall"] } else { kinds };
     let kinds = kinds.iter().map(|kind| (*kind).to_owned()).collect();
     let plain = SilenceWanted::new((Scope::Dwelling, "w1"), for_s, "fitter", "new detector");
     let wanted = SilenceWanted { kinds, ..plain };

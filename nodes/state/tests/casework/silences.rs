@@ -8,8 +8,10 @@ use rules::{RulePush, Rules};
 use schema::Condition;
 use state::{Command, Reply};
 
+/// A silence of every kind that the street's rules raise.
 fn wanted(scope: Scope, key: &str, for_s: u32) -> SilenceWanted {
-    SilenceWanted::new((scope, key), for_s, "fitter", "new detector")
+    let kinds = ["gas_leak", "sos", "fall", "water_leak"].map(str::to_owned).into();
+    SilenceWanted { kinds, ..SilenceWanted::new((scope, key), for_s, "fitter", "new detector") }
 }
 
 impl Street {
@@ -127,19 +129,56 @@ fn a_test_is_closed_as_one_and_what_comes_after_it_is_told() {
 }
 
 #[test]
-fn what_was_over_before_the_maintenance_was_is_closed_and_tells_nobody() {
+fn a_danger_that_ended_in_a_maintenance_goes_to_a_person_and_anything_else_is_closed() {
     let mut street = street();
     street.silence(wanted(Scope::Building, "b1", 600));
-    let case = street.gas(1, "g").alert_id;
-    street.reads(1, "clear", "gas", 0.0);
-    street.wait_s(600);
-    let closed = street.alert(&case);
-    assert_eq!((closed.work, closed.closed_as.as_str()), (Work::Closed, "handled"));
+    let cases = [("gas", 9.0), ("sos", 1.0), ("water", 2.0)].map(|(kind, value)| {
+        for n in 0..3 {
+            street.reads(1, &format!("{kind}-{n}"), kind, value);
+        }
+        street.reads(1, &format!("{kind}-over"), kind, 0.0);
+        street.newest().alert_id
+    });
     assert!(street.state.cases().casework.outbox.is_empty());
-    // The same again a moment later: the same case, and now it is told.
-    street.gas(1, "h");
-    let again = street.alert(&case);
-    assert_eq!((again.reopened, street.waiting(&case).len()), (1, 3));
+    street.wait_s(600);
+    let [gas, sos, water] = cases.map(|id| street.alert(&id));
+    assert!(street.rings(&gas.alert_id) && street.rings(&sos.alert_id));
+    assert_eq!((water.work, water.closed_as.as_str()), (Work::Closed, "handled"));
+    assert!(street.waiting(&water.alert_id).is_empty());
+}
+
+#[test]
+fn a_danger_that_outlasts_a_test_rings() {
+    let mut street = street();
+    for home in ["w1", "w2"] {
+        street.silence(SilenceWanted {
+            mode: SilenceMode::Test,
+            ..wanted(Scope::Dwelling, home, 600)
+        });
+    }
+    let (on, over) = (street.gas(1, "g").alert_id, street.gas(2, "h").alert_id);
+    street.reads(2, "clear", "gas", 0.0);
+    street.wait_s(600);
+    assert!(street.rings(&on) && !street.waiting(&on).is_empty());
+    assert_eq!(street.alert(&over).closed_as, "test");
+}
+
+#[test]
+fn a_silence_that_names_nothing_holds_no_danger() {
+    for mode in [SilenceMode::Maintenance, SilenceMode::Test] {
+        let mut street = street();
+        street.silence(SilenceWanted {
+            kinds: Vec::new(),
+            mode,
+            ..wanted(Scope::Dwelling, "w1", 600)
+        });
+        let (gas, fall) = (street.gas(1, "g").alert_id, street.fall(1, "f").alert_id);
+        assert!(street.rings(&gas) && street.rings(&fall));
+        street.reads(1, "w", "water", 2.0);
+        assert!(street.waiting(&street.newest().alert_id).is_empty());
+        street.wait_s(600);
+        assert_eq!(street.written("silence", "what"), ["begun", "ended"]);
+    }
 }
 
 #[test]

@@ -121,7 +121,7 @@ fn event(round: u64, batch: usize, at: usize) -> Event {
         device_id: format!("{kind}{}", batch / (GAS_EVERY * GAS_READINGS) % 16),
         kind: kind.to_owned(),
         event_time_us: replica::clock::now_us() - AGE_US,
-        value,
+        value: Some(value),
         source: source(round),
         ..Event::default()
     }

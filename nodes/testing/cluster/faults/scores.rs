@@ -27,7 +27,7 @@ fn reading(home: u64, percent: f64) -> Event {
         device_id: format!("detector{home}"),
         kind: "gas".to_owned(),
         event_time_us: replica::clock::now_us(),
-        value: percent,
+        value: Some(percent),
         ..Event::default()
     }
 }

@@ -22,7 +22,8 @@ const OWN: [&str; 12] = [
 ];
 /// Privacy requests, earlier versions of rows, raw samples and live values do not leave their district. The values of
 /// a site's columns are published as the columns that they make.
-const KEPT: [&str; 17] = [
+const KEPT: [&str; 18] = [
+    "alarm_result",
     "check_in",
     "check_in_sample",
     "erasure",

@@ -155,6 +155,7 @@ impl<'a> Scope<'a> {
             | Command::DeclareFeed(_)
             | Command::IngestRows(_)
             | Command::RecordDeadLetters(_)
+            | Command::ReportUnreadable(_)
             | Command::PushRules(_)
             | Command::PushView { .. }
             | Command::RetireView { .. }

@@ -1,21 +1,32 @@
-//! Alarms at the entry points: accepted despite a wrong envelope, and told apart from uploads of history.
+//! Alarms at the entry points. A flawed one is repaired, and a message that may be one but cannot be read is reported.
+//! The state machine decides what becomes of either.
 
 use crate::IngestApi;
-use formats::envelope::{likely_time_us, repair};
+use formats::alarm_words::{is_denial, may_report_alarm, mentions_alarm};
+use formats::envelope::{printable, repair, salvage};
 use rules::Plan;
-use schema::calendar::MINUTE_US;
-use schema::event::{BACKFILL_US, REPLAY};
-use schema::{Event, EventRef, marks};
+use schema::calendar::HOUR_US;
+use schema::event::{BACKFILL_US, REPLAY, VALUE_MAX};
+use schema::{Event, EventRef, Kind, marks};
+use state::{Level, UnreadableMessage};
 use std::sync::Arc;
 
-/// Live events of one request are closer in time than this, whatever their clock shows.
-const APART_US: i64 = 10 * MINUTE_US;
-/// So many old events from other times make a request an upload of history, whichever devices they are of.
+/// A request is an upload of history if so many of its events are over a week old, and these span more than an hour.
 const BULK_EVENTS: usize = 64;
+/// How many unreadable messages of one request are reported one by one.
+const UNREADABLE_MAX: usize = 16;
+/// How much of an unreadable message is searched for an alarm.
+const SEARCHED_BYTES_MAX: usize = 64 << 10;
 
 /// Whether an attribute says that its event is no replay. It is removed, since its presence alone marks one.
 pub(super) fn denies_replay(name: &str, value: &str) -> bool {
-    name == REPLAY && ["", "0", "false", "no"].iter().any(|no| value.eq_ignore_ascii_case(no))
+    name == REPLAY && is_denial(value)
+}
+
+fn is_history(event: &Event) -> bool {
+    event.attributes.iter().any(|(name, value)| {
+        name == marks::BACKLOG || (name == REPLAY && !denies_replay(name, value))
+    })
 }
 
 pub(super) struct Alarms {
@@ -25,64 +36,75 @@ pub(super) struct Alarms {
     pub(super) oldest_us: i64,
     /// A gateway must not believe that a city has delivered its alarm.
     is_city: bool,
+    /// Whether all nodes know the command that reports unreadable messages.
+    can_report: bool,
 }
 
 impl Alarms {
     pub(super) fn new(api: &IngestApi) -> Self {
         let (plan, now_us) = (api.replica.machine().plan(), api.replica.raft().now_us());
         let is_city = api.replica.warehouse().city().is_some();
-        Self { oldest_us: now_us - plan.paging_age_us, plan, now_us, is_city }
+        let check = api.replica.machine().event_check();
+        let can_report = !is_city && (check.is_new || check.level >= Level::V2);
+        Self { oldest_us: now_us - plan.paging_age_us, plan, now_us, is_city, can_report }
     }
 
-    /// A valid event in place of a rejected one, if that is a live alarm and only its envelope is wrong.
+    /// The event, repaired if need be, if it is an alarm and not marked as history.
     pub(super) fn rescue(&self, mut event: Event, position: usize) -> Option<Event> {
-        event.attributes.retain(|name, value| !denies_replay(name, value));
-        let excluded = [REPLAY, marks::BACKLOG, marks::CUMULATIVE];
-        if self.is_city
-            || !event.values.is_empty()
-            || excluded.iter().any(|name| event.attributes.contains_key(*name))
-        {
+        if self.is_city || is_history(&event) || event.attributes.contains_key(marks::CUMULATIVE) {
             return None;
         }
+        event.attributes.remove(REPLAY);
         // Rules take readings of one device and one time for one reading.
         repair(&mut event, self.now_us + position as i64, self.oldest_us);
         let kind = event.settle(self.now_us, &self.plan.kinds).ok()?;
-        self.plan.is_alarm(kind, event.value).then_some(event)
+        let is_known = self.can_report || kind.device_alarm().is_none();
+        (is_known && self.plan.may_be_alarm(kind, event.value)).then_some(event)
     }
 
-    /// Whether an event is old and came with old events from the hours or days around it.
-    pub(super) fn is_backlog(&self, event: &EventRef<'_>, request: &[EventRef<'_>]) -> bool {
-        let time_us = likely_time_us(event.event_time_us, self.now_us);
-        let is_clock_set = time_us > self.now_us - state::UNSET_CLOCK_US;
-        let is_around = |other: &&EventRef<'_>| {
-            let other_us = likely_time_us(other.event_time_us, self.now_us);
-            let apart_us = other_us.saturating_sub(time_us).saturating_abs();
-            // The newest event may be of now, unless it ends a series of its kind by a clock that was set.
-            let is_series = other.kind == event.kind && is_clock_set;
-            let counts = other_us > time_us || is_series;
-            counts && other_us < self.oldest_us && (APART_US..BACKFILL_US).contains(&apart_us)
+    /// Adds a rejected message to those that are reported, unless it is certainly no alarm.
+    pub(super) fn note_unreadable(
+        &self,
+        found: &mut Vec<UnreadableMessage>,
+        source: &str,
+        text: &[u8],
+    ) {
+        let is_full = found.len() >= UNREADABLE_MAX;
+        if !self.can_report || (is_full && found.iter().any(|it| it.is_urgent)) {
+            return;
+        }
+        let text = &text[..text.len().min(SEARCHED_BYTES_MAX)];
+        let (event, text) = (salvage(text, |_| None), String::from_utf8_lossy(text));
+        let is_urgent = match &event {
+            Some(event) if is_history(event) => return,
+            Some(event) if !event.kind.is_empty() => {
+                match self.plan.kinds.find(&event.kind.trim().to_lowercase()) {
+                    Some(kind) if self.is_blind(kind, event) => may_report_alarm(&text),
+                    Some(_) => return,
+                    None => event.value != 0.0 && mentions_alarm(&event.kind),
+                }
+            }
+            _ => may_report_alarm(&text),
         };
-        let proves = |(before, other): (usize, &EventRef<'_>)| {
-            // A normal reading precedes live alarms too, and an unset clock starts again with each restart.
-            let is_history = is_clock_set
-                && (likely_time_us(other.event_time_us, self.now_us) > time_us
-                    || self.is_alarm(other));
-            before + 1 >= BULK_EVENTS
-                || (is_history
-                    && (other.device_id, other.boot_id) == (event.device_id, event.boot_id))
-        };
-        time_us < self.oldest_us && request.iter().filter(is_around).enumerate().any(proves)
+        if is_urgent || !is_full {
+            found.push(UnreadableMessage {
+                source: printable(source, "unknown").unwrap_or_else(|| source.to_owned()),
+                id: formats::content_id(&[&text]),
+                device_id: event
+                    .map(|it| it.device_id)
+                    .filter(|it| printable(it, "").is_none())
+                    .unwrap_or_default(),
+                is_urgent,
+            });
+        }
     }
 
-    /// The alarms of a request that may be live.
-    pub(super) fn live(&self, events: &[Event]) -> Vec<Event> {
-        let request: Vec<EventRef<'_>> = events.iter().map(EventRef::from).collect();
-        let mut live = events.to_vec();
-        live.retain(|event| {
-            self.rescue(event.clone(), 0).is_some()
-                && !self.is_backlog(&EventRef::from(event), &request)
-        });
-        live
+    /// Whether a detector of danger has sent something other than a value that it can measure.
+    fn is_blind(&self, kind: Kind, event: &Event) -> bool {
+        let (measure, (least, most)) = (kind.measure(), kind.measure().range);
+        let value = measure.convert(event.value, &event.unit).map(|(value, _)| value);
+        self.plan.may_be_alarm(kind, VALUE_MAX)
+            && !value.is_some_and(|it| (least..=most).contains(&it))
     }
 
     /// Whether only the attribute `replay` keeps an event from raising a case.
@@ -91,23 +113,22 @@ impl Alarms {
     }
 
     pub(super) fn is_alarm(&self, event: &EventRef<'_>) -> bool {
-        self.plan.kinds.find(event.kind).is_some_and(|kind| self.plan.is_alarm(kind, event.value))
+        let kind = self.plan.kinds.find(event.kind);
+        kind.is_some_and(|kind| self.plan.may_be_alarm(kind, event.value))
     }
 
-    /// Marks the old alarms of an upload of history, so that they are not taken for a wrong clock.
-    pub(super) fn mark_backlog(&self, events: &mut [EventRef<'_>]) {
-        let is_old_alarm = |event: &EventRef<'_>| {
-            event.event_time_us < self.oldest_us
-                && !event.has(REPLAY)
-                && !event.has(marks::BACKLOG)
-                && self.is_alarm(event)
-        };
-        let is_history =
-            |at: &usize| is_old_alarm(&events[*at]) && self.is_backlog(&events[*at], events);
-        let found: Vec<usize> = (0..events.len()).filter(is_history).collect();
-        for at in found {
-            events[at].attributes.push((marks::BACKLOG, ""));
-            events[at].attributes.sort_unstable();
+    /// Marks the alarms of an upload of history that are over a week old, so that they make one case together.
+    pub(super) fn mark_bulk(&self, events: &mut [EventRef<'_>]) {
+        let is_old = |event: &EventRef<'_>| event.event_time_us < self.now_us - BACKFILL_US;
+        let times = || events.iter().filter(|it| is_old(it)).map(|it| it.event_time_us);
+        let span_us = times().max().zip(times().min()).map_or(0, |(last, first)| last - first);
+        if span_us <= HOUR_US || times().count() < BULK_EVENTS {
+            return;
+        }
+        for event in events.iter_mut().filter(|it| is_old(it) && self.is_alarm(it)) {
+            event.attributes.retain(|(name, _)| *name != marks::BULK);
+            event.attributes.push((marks::BULK, ""));
+            event.attributes.sort_unstable();
         }
     }
 }

@@ -15,7 +15,7 @@ use registers::{DeadLetter, SourceProgress};
 use replica::EventCheck;
 use schema::marks::Delivery;
 use schema::{Event, EventRef};
-use state::{Command, IngestCounts, Reply, ingest_bytes};
+use state::{Command, IngestCounts, Reply, UnreadableMessage, ingest_bytes};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, Instant};
@@ -67,6 +67,15 @@ pub(crate) struct Intake {
     /// The messages are rows of it.
     pub(crate) feed: Option<String>,
     pub(crate) figure: Arc<Figure>,
+}
+
+/// What has become of a batch of messages.
+#[derive(Debug, Default)]
+pub(crate) struct Sorted {
+    pub(crate) events: Vec<Event>,
+    pub(crate) letters: Vec<DeadLetter>,
+    /// The dead letters that may be alarms.
+    pub(crate) unreadable: Vec<UnreadableMessage>,
 }
 
 impl Intake {
@@ -126,43 +135,63 @@ impl Intake {
     }
 
     /// What can be read of the messages, as events and as dead letters.
-    pub(crate) fn sort(&self, batch: &[Message]) -> (Vec<Event>, Vec<DeadLetter>) {
+    pub(crate) fn sort(&self, batch: &[Message]) -> Sorted {
         let alarms = &Alarms::new(&self.api);
-        let (mut events, mut letters) = (Vec::new(), Vec::new());
+        let Sorted { mut events, mut letters, mut unreadable } = Sorted::default();
         let check = self.api.replica.machine().event_check();
+        let is_mapped = self.reader.mapping().is_some();
         for message in batch {
+            // A retained message comes again with every connection.
+            let mut note_unreadable = |text: &[u8]| {
+                if !message.is_retained {
+                    alarms.note_unreadable(&mut unreadable, &self.figure.name, text);
+                }
+            };
             let read = match self.read(message, alarms, &check) {
+                Ok(read) if read.is_empty() && !is_mapped => {
+                    Err("there is no event in it".to_owned())
+                }
+                outcome => outcome,
+            };
+            let read = match read {
                 Ok(read) => read,
                 Err(reason) => {
+                    note_unreadable(&message.payload);
                     letters.push(whole_letter(self.protocol, message, &reason));
                     continue;
                 }
             };
-            if read.is_empty() && self.reader.mapping().is_none() {
-                letters.push(whole_letter(self.protocol, message, "there is no event in it"));
-            }
+            // A mapping reports a device's unreadable alarm itself, beside the message's other events.
+            let is_reported = is_mapped && read.iter().any(Result::is_ok);
             for outcome in read {
-                let refused = outcome.and_then(|mut event| {
-                    if let Err(error) = event.settle_with(|it| check.settle(it, alarms.now_us)) {
-                        let Some(alarm) = alarms.rescue(event.clone(), events.len()) else {
-                            return Err((error.to_string(), text_of(event)));
+                let (reason, text) = match outcome {
+                    Ok(mut event) => {
+                        let Err(error) = event.settle_with(|it| check.settle(it, alarms.now_us))
+                        else {
+                            events.push(event);
+                            continue;
                         };
-                        event = alarm;
+                        if let Some(alarm) = alarms.rescue(event.clone(), events.len()) {
+                            events.push(alarm);
+                            continue;
+                        }
+                        (error.to_string(), text_of(event))
                     }
-                    events.push(event);
-                    Ok(())
-                });
-                if let Err((reason, text)) = refused {
-                    letters.push(DeadLetter::new(
-                        self.protocol,
-                        &message.topic,
-                        &reason,
-                        text.as_bytes(),
-                    ));
-                }
+                    Err((reason, text)) if is_reported => {
+                        letters.push(self.letter(message, &reason, &text));
+                        continue;
+                    }
+                    Err(refused) => refused,
+                };
+                note_unreadable(text.as_bytes());
+                letters.push(self.letter(message, &reason, &text));
             }
         }
-        (events, letters)
+        Sorted { events, letters, unreadable }
+    }
+
+    fn letter(&self, message: &Message, reason: &str, text: &str) -> DeadLetter {
+        DeadLetter::new(self.protocol, &message.topic, reason, text.as_bytes())
     }
 
     /// Until it is in the log: whoever gives up is whoever holds the connection. Only what can never
@@ -257,14 +286,15 @@ impl Intake {
         });
     }
 
-    pub(crate) async fn store(&self, events: Vec<Event>, mut letters: Vec<DeadLetter>) {
+    pub(crate) async fn store(&self, sorted: Sorted) {
+        let Sorted { events, mut letters, unreadable } = sorted;
         let alarms = Alarms::new(&self.api);
         let mut rest = &events[..];
         while !rest.is_empty() {
             let (part, behind) = rest.split_at(how_many(rest));
             rest = behind;
             let mut refs: Vec<EventRef<'_>> = part.iter().map(EventRef::from).collect();
-            alarms.mark_backlog(&mut refs);
+            alarms.mark_bulk(&mut refs);
             let is_critical = self.api.replica.machine().are_critical(&refs);
             match self.propose(ingest_bytes::encode(&refs), is_critical).await {
                 Ok(reply) => self.count(&reply, part),
@@ -278,6 +308,11 @@ impl Intake {
                     )
                 })),
             }
+        }
+        if !unreadable.is_empty() {
+            let is_urgent = unreadable.iter().any(|it| it.is_urgent);
+            // It is far too small to be refused.
+            drop(self.propose(Command::ReportUnreadable(unreadable).encode(), is_urgent).await);
         }
         self.keep(letters).await;
     }
@@ -392,8 +427,7 @@ impl Sink for Intake {
                 return batch;
             }
             self.catch_up().await;
-            let (events, letters) = self.sort(&batch);
-            self.store(events, letters).await;
+            self.store(self.sort(&batch)).await;
             batch
         })
     }

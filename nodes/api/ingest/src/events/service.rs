@@ -10,6 +10,7 @@ use authorization::reading::APPLY_WITHIN;
 use authorization::status::{from_raft, from_refusal, over_limit};
 use authorization::write_scope::{covers_device, outside};
 use config::Limits;
+use formats::envelope::add_doubt;
 use futures::stream::{BoxStream, StreamExt as _};
 use handlers::limits::byte_budget::{SMALL_BYTES, Taken};
 use http::HeaderMap;
@@ -22,8 +23,8 @@ use proto::sent_events::events_server::Events;
 use registers::DeadLetter;
 use replica::{Machine, Since};
 use schema::event::{CLOCK_AHEAD_US, REPLAY};
-use schema::{Event, EventRef};
-use state::{IngestCounts, Reply, ingest_bytes};
+use schema::{Event, EventRef, marks};
+use state::{Command, IngestCounts, Reply, UnreadableMessage, ingest_bytes};
 use std::sync::Arc;
 use std::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
@@ -82,7 +83,7 @@ impl Events for EventsService {
 
 /// Where events come in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Door {
+pub(super) enum Door {
     Grpc,
     /// The same, in a stream that can be kept waiting.
     Stream,
@@ -140,6 +141,61 @@ async fn append_owned(
     admit(api, (begun, String::new()), checked, door).await?.commit(api, parent).await
 }
 
+/// Takes the alarms of a request that is refused, and returns the refusal.
+pub(super) async fn refuse_but_alarms(
+    api: &IngestApi,
+    alarms: Vec<Event>,
+    door: Door,
+    refusal: Status,
+) -> Status {
+    if alarms.is_empty() {
+        return refusal;
+    }
+    match append_owned(api, alarms, door, None).await {
+        Ok(answer) if answer.accepted + answer.duplicates == 0 => refusal,
+        Ok(_) => {
+            let text = format!("{}; only its alarms were taken", refusal.message());
+            let (details, metadata) = (refusal.details().to_vec(), refusal.metadata().clone());
+            Status::with_details_and_metadata(refusal.code(), text, details.into(), metadata)
+        }
+        Err(status) => status,
+    }
+}
+
+/// Returns once the fault cases of these messages are in the log.
+pub(super) async fn report(
+    api: &IngestApi,
+    unreadable: Vec<UnreadableMessage>,
+) -> Result<(), Status> {
+    if unreadable.is_empty() {
+        return Ok(());
+    }
+    let is_urgent = unreadable.iter().any(|it| it.is_urgent);
+    let command = Command::ReportUnreadable(unreadable).encode();
+    let answered = if is_urgent {
+        api.replica.propose_urgent(command).await
+    } else {
+        api.replica.propose_bytes(command).await
+    };
+    answered.map(drop).map_err(|error| from_raft(&error))
+}
+
+/// As [`Alarms::note_unreadable`], for the caller. Another region's device is not named.
+pub(super) fn note_unreadable(
+    api: &IngestApi,
+    alarms: &Alarms,
+    found: &mut Vec<UnreadableMessage>,
+    text: &[u8],
+) {
+    let (caller, before) = (current(), found.len());
+    alarms.note_unreadable(found, &caller.name, text);
+    if let Some(new) = found.get_mut(before)
+        && !covers_device(&api.replica.machine().read(), &caller, &new.device_id, true)
+    {
+        new.device_id.clear();
+    }
+}
+
 /// A batch that was checked and has its room on the way into the log.
 struct Admitted {
     begun: Instant,
@@ -156,7 +212,13 @@ async fn admit_sent(api: &IngestApi, mut sent: SentEvents, door: Door) -> Result
             "a request may hold {events_per_request} events, this one has {}: send it in parts",
             sent.count()
         );
-        return Err(ErrorCode::RequestTooLarge.status(said));
+        let alarms = Alarms::new(api);
+        sent.keep(events_per_request, |it| {
+            !it.kind.is_empty() && alarms.rescue(it.to_event(), 0).is_some()
+        });
+        let events = sent.read(|events| events.iter().map(EventRef::to_event).collect())?;
+        let refusal = ErrorCode::RequestTooLarge.status(said);
+        return Err(Box::pin(refuse_but_alarms(api, events, door, refusal)).await);
     }
     let checked = sent.read(|events| check(events, api, door))?;
     let request_id = std::mem::take(&mut sent.request_id);
@@ -192,7 +254,7 @@ impl Admitted {
     ) -> Result<AppendResponse, Status> {
         let Self { begun, request_id, checked, _taken } = self;
         let paging_age_us = api.replica.machine().paging_age_us();
-        let Checked { command, is_critical, rejected, too_old, remarks } = checked;
+        let Checked { command, is_critical, rejected, unreadable, too_old, remarks } = checked;
         let answer = move |log_index, counts: IngestCounts| {
             let IngestCounts { accepted, duplicates, id_conflicts, doubtful, clock_behind } =
                 counts;
@@ -211,6 +273,7 @@ impl Admitted {
             AppendResponse { note: notes::of(&answer, paging_age_us, remarks), ..answer }
         };
         let Some(command) = command else {
+            report(api, unreadable).await?;
             let log_index = api.replica.machine().read().applied();
             return Ok(answer(log_index, IngestCounts::default()));
         };
@@ -220,6 +283,7 @@ impl Admitted {
             api.replica.propose_bytes(command).await
         };
         let (log_index, reply) = answered.map_err(|error| from_raft(&error))?;
+        report(api, unreadable).await?;
         if let Some(counts) = IngestCounts::of(&reply) {
             count_visible(api, begun, log_index, counts.accepted);
             api.replica.metrics().ingested(&counts);
@@ -259,11 +323,6 @@ fn count_visible(api: &IngestApi, begun: Instant, log_index: u64, events: u32) {
     });
 }
 
-fn leave_letter(api: &IngestApi, door: Door, event: &EventRef<'_>, reason: &str) {
-    let text = event_json(&event.to_event().into()).to_string();
-    api.dead_letters.push(DeadLetter::new(door.as_str(), event.source, reason, text.as_bytes()));
-}
-
 /// What is left of a batch.
 struct Checked {
     /// The command for the good events; nothing where there are none.
@@ -271,6 +330,8 @@ struct Checked {
     /// Some of them may be a hazard: they wait behind nothing.
     is_critical: bool,
     rejected: Vec<Rejection>,
+    /// Those of them that may be alarms.
+    unreadable: Vec<UnreadableMessage>,
     /// Good ones that raise no alert, whatever they say.
     too_old: u32,
     /// For the answer's note.
@@ -305,12 +366,17 @@ fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked 
         (event.value, event.unit) = as_sent;
         invalid.push((position, reason));
     }
-    let (mut rejected, mut rescued) = (Vec::new(), Vec::new());
+    let (mut rejected, mut rescued, mut unreadable) = (Vec::new(), Vec::new(), Vec::new());
     for (position, reason) in invalid {
         let event = &events[position];
-        let alarm = alarms.rescue(event.to_event(), position);
-        let alarm = alarm.filter(|alarm| may_send(api, &caller, &alarms, &alarm.into()));
-        if let Some(alarm) = alarm.filter(|_| !alarms.is_backlog(event, &events)) {
+        if let Some(mut alarm) = alarms.rescue(event.to_event(), position) {
+            if !may_send(api, &caller, &alarms, &EventRef::from(&alarm)) {
+                // Its sender may raise the case, but neither place it nor answer a check-in.
+                alarm
+                    .attributes
+                    .retain(|name, _| [marks::RECEIVED, marks::DOUBT].contains(&name.as_str()));
+                add_doubt(&mut alarm, "its sender works in another region");
+            }
             if rescued.is_empty() {
                 remarks
                     .push(format!("the alarm at position {position} was taken although {reason}"));
@@ -318,8 +384,11 @@ fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked 
             rescued.push((position, alarm));
             continue;
         }
+        let text = event_json(&event.to_event().into()).to_string();
+        note_unreadable(api, &alarms, &mut unreadable, text.as_bytes());
         if rejected.len() < LETTERS_PER_REQUEST {
-            leave_letter(api, door, event, &reason);
+            let letter = DeadLetter::new(door.as_str(), event.source, &reason, text.as_bytes());
+            api.dead_letters.push(letter);
         }
         rejected.push(Rejection { position: position as u32, reason });
     }
@@ -330,13 +399,14 @@ fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked 
         remarks.push("a recent alarm raises no alert because of its attribute replay".to_owned());
     }
     if too_old > 0 {
-        alarms.mark_backlog(&mut events);
+        alarms.mark_bulk(&mut events);
     }
     api.replica.metrics().rejected(rejected.len());
     Checked {
         command: (!events.is_empty()).then(|| ingest_bytes::encode(&events)),
         is_critical: api.replica.machine().are_critical(&events),
         rejected,
+        unreadable,
         too_old,
         remarks,
     }

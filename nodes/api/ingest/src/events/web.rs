@@ -2,7 +2,7 @@
 //! batched and binary mode.
 
 use super::alarms::Alarms;
-use super::service::append_posted;
+use super::service::{Door, append_posted, note_unreadable, refuse_but_alarms, report};
 use crate::IngestApi;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
@@ -10,7 +10,7 @@ use axum::http::HeaderMap;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use formats::envelope::salvage;
-use formats::events::{Parsed, cloud_event, cloud_event_of, cloud_events, lines};
+use formats::events::{Parsed, cloud_event, cloud_event_of, cloud_events, event, lines, texts};
 use handlers::http::refuse;
 use handlers::limits::http_body::{HttpBody, too_large};
 use proto::ErrorCode;
@@ -53,13 +53,25 @@ pub(crate) async fn events(
         Ok(asked) => asked,
         Err(error) => return refuse(&ErrorCode::InvalidEvent.status(error.body_text())),
     };
-    let parsed = match parse_keeping_alarms(&api, &posted.headers, &posted.body) {
-        Ok(parsed) => parsed,
-        Err(said) => return refuse(&ErrorCode::InvalidEvent.status(said)),
+    let (headers, body, most) = (&posted.headers, &posted.body, api.limits.events_per_request);
+    let refusal = async |reason: String| {
+        Box::pin(refuse_body(&api, headers, body, ErrorCode::InvalidEvent.status(reason))).await
     };
-    let mut events = Vec::with_capacity(parsed.len());
-    let mut bad = Vec::new();
-    let mut positions = Vec::with_capacity(parsed.len());
+    let alarms = Alarms::new(&api);
+    let parsed = match parse_keeping_alarms(&alarms, headers, body, most) {
+        Ok(parsed) => parsed,
+        Err(reason) => return refuse(&refusal(reason).await),
+    };
+    if parsed.len() > most && parsed.iter().any(Result::is_ok) {
+        drop(parsed);
+        let reason =
+            format!("a request may hold {most} events, this one has more: send it in parts");
+        let status = refusal(reason).await;
+        let is_taken = status.code() == tonic::Code::InvalidArgument;
+        return if is_taken { too_large(status.message()) } else { refuse(&status) };
+    }
+    let (mut events, mut positions) = (Vec::with_capacity(parsed.len()), Vec::new());
+    let (mut bad, mut unreadable) = (Vec::new(), Vec::new());
     for (position, outcome) in parsed.into_iter().enumerate() {
         match outcome {
             Ok(event) => {
@@ -70,6 +82,7 @@ pub(crate) async fn events(
                 if bad.len() < LETTERS_PER_BODY {
                     api.dead_letters.push(DeadLetter::new("http", "", &reason, text.as_bytes()));
                 }
+                note_unreadable(&api, &alarms, &mut unreadable, text.as_bytes());
                 bad.push(Rejection { position: position as u32, reason });
             }
         }
@@ -77,35 +90,46 @@ pub(crate) async fn events(
     if let Some(first) = bad.first()
         && (matches!(asked.bad_lines, BadLines::Refuse) || events.is_empty())
     {
-        return refuse(&Box::pin(take_only_alarms(&api, &events, &first.reason)).await);
+        return refuse(&refusal(first.reason.clone()).await);
     }
-    let most = api.limits.events_per_request;
-    if events.len() > most {
-        let said = format!("a request may hold {most} events, this one has {}", events.len());
-        return too_large(&format!("{said}: send it in parts"));
-    }
-    match append_posted(&api, events, super::service::trace_parent(&posted.headers)).await {
+    let appended = append_posted(&api, events, super::service::trace_parent(headers)).await;
+    match report(&api, unreadable).await.and(appended) {
         Ok(answer) => axum::Json(accepted(answer, &positions, bad)).into_response(),
         Err(status) => refuse(&status),
     }
 }
 
-/// Takes the live alarms of a body that is refused for another line. Returns the refusal.
-async fn take_only_alarms(api: &IngestApi, events: &[Event], reason: &str) -> Status {
-    let most = events.len().min(api.limits.events_per_request);
-    let alarms = Alarms::new(api).live(&events[..most]);
-    if alarms.is_empty() {
-        return ErrorCode::InvalidEvent.status(reason);
-    }
-    match append_posted(api, alarms, None).await {
-        Ok(answer) if answer.accepted + answer.duplicates == 0 => {
-            ErrorCode::InvalidEvent.status(reason)
+/// Takes the alarms of a body that is refused, whatever its layout, and reports what may be one but cannot be read.
+/// Returns the refusal.
+pub async fn refuse_body(
+    api: &IngestApi,
+    headers: &HeaderMap,
+    body: &[u8],
+    refusal: Status,
+) -> Status {
+    /// A shorter text cannot name a kind or hold an alarm's word, so only the first such is looked at.
+    const TEXT_BYTES_MIN: usize = 12;
+    let alarms = Alarms::new(api);
+    let (mut taken, mut unreadable) = (Vec::new(), Vec::new());
+    for (position, text) in texts(body).enumerate() {
+        if text.len() < TEXT_BYTES_MIN && position > 0 {
+            continue;
         }
-        Ok(_) => {
-            ErrorCode::InvalidEvent.status(format!("{reason}; only the body's alarms were taken"))
+        let salvaged = salvage(text, |name| cloud_attribute(headers, name));
+        match salvaged.filter(|event| alarms.rescue(event.clone(), 0).is_some()) {
+            Some(alarm) if taken.len() < api.limits.events_per_request => taken.push(alarm),
+            Some(_) => break,
+            None if std::str::from_utf8(text).is_ok_and(is_packet) => {}
+            None => note_unreadable(api, &alarms, &mut unreadable, text),
         }
-        Err(status) => status,
     }
+    let refusal = refuse_but_alarms(api, taken, Door::Http, refusal).await;
+    report(api, unreadable).await.err().unwrap_or(refusal)
+}
+
+/// Whether a text is an event with samples, which is too long to be salvaged.
+fn is_packet(text: &str) -> bool {
+    text.contains("\"values\"") && event(text).is_ok()
 }
 
 fn accepted(answer: AppendResponse, positions: &[u32], bad: Vec<Rejection>) -> Value {
@@ -137,31 +161,34 @@ fn accepted(answer: AppendResponse, positions: &[u32], bad: Vec<Rejection>) -> V
     said
 }
 
-/// As [`parse`], and an alarm is read even if its envelope cannot be.
+fn cloud_attribute(headers: &HeaderMap, name: &str) -> Option<String> {
+    unescaped(headers.get(format!("ce-{name}"))?.as_bytes())
+}
+
+/// As [`parse`], and an alarm is read even if it is flawed.
 fn parse_keeping_alarms(
-    api: &IngestApi,
+    alarms: &Alarms,
     headers: &HeaderMap,
     body: &[u8],
+    most: usize,
 ) -> Result<Vec<Parsed>, String> {
-    let alarms = Alarms::new(api);
-    let header = |name: &str| unescaped(headers.get(format!("ce-{name}"))?.as_bytes());
-    // It is repaired with the rest of the request, which may show that it is history.
     let alarm = |text: &[u8]| {
-        salvage(text, header).filter(|event| alarms.rescue(event.clone(), 0).is_some())
+        let salvaged = salvage(text, |name| cloud_attribute(headers, name));
+        salvaged.filter(|event| alarms.rescue(event.clone(), 0).is_some())
     };
     let again = |outcome: Parsed| outcome.or_else(|bad| alarm(bad.1.as_bytes()).ok_or(bad));
-    match parse(headers, body) {
+    match parse(headers, body, most) {
         Ok(parsed) => Ok(parsed.into_iter().map(again).collect()),
         Err(reason) => Ok(vec![Ok(alarm(body).ok_or(reason)?)]),
     }
 }
 
-/// The events of a request body, each for itself; the error is one line about all of it.
-fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Vec<Parsed>, String> {
+/// The events of a request body, each for itself, up to one more than `most`; the error is one line about all of it.
+fn parse(headers: &HeaderMap, body: &[u8], most: usize) -> Result<Vec<Parsed>, String> {
     let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let content_type = content_type.unwrap_or_default().to_ascii_lowercase();
     if content_type.starts_with("application/cloudevents-batch+json") {
-        return cloud_events(body);
+        return cloud_events(body, most);
     }
     if content_type.starts_with("application/cloudevents+json") {
         return Ok(vec![Ok(cloud_event(body)?)]);
@@ -178,7 +205,7 @@ fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Vec<Parsed>, String> {
         let (id, source) = (needed("ce-id")?, needed("ce-source")?);
         return Ok(vec![Ok(cloud_event_of((id, source, attribute("ce-time")?), body)?)]);
     }
-    Ok(lines(body).collect())
+    Ok(lines(body).take(most + 1).collect())
 }
 
 /// A header's value as the HTTP binding of CloudEvents has it read: out of its quotes, where it has some,
@@ -204,6 +231,18 @@ fn unescaped(value: &[u8]) -> Option<String> {
 mod tests {
     use super::*;
     use axum::http::HeaderValue;
+
+    fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Vec<Parsed>, String> {
+        super::parse(headers, body, 10)
+    }
+
+    #[test]
+    fn reading_stops_behind_the_limit() {
+        let mut headers = HeaderMap::new();
+        assert_eq!(parse(&headers, "1\n".repeat(1_000).as_bytes()).unwrap().len(), 11);
+        headers.insert(CONTENT_TYPE, "application/cloudevents-batch+json".parse().unwrap());
+        assert_eq!(parse(&headers, format!("{:?}", [1; 1_000]).as_bytes()).unwrap().len(), 11);
+    }
 
     #[test]
     fn lines_and_clouds_are_the_same_event() {

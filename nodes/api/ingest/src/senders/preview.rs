@@ -2,7 +2,7 @@
 
 use super::settings::Settings;
 use crate::IngestApi;
-use crate::events::mqtt::Intake;
+use crate::events::mqtt::{Intake, Sorted};
 use mqtt::Message;
 use proto::hearth::{
     MessagePreview, PreviewCase, PreviewEvent, PreviewMessageRequest, SourceSettings,
@@ -47,7 +47,7 @@ fn read(api: &Arc<IngestApi>, request: PreviewMessageRequest) -> Result<MessageP
     let intake =
         Intake { api: Arc::clone(api), protocol: "", reader, feed: None, figure: Arc::default() };
     let topic = if topic.is_empty() { name } else { topic };
-    let (events, letters) =
+    let Sorted { events, letters, .. } =
         intake.sort(&[Message { topic, payload: message.into(), ..Message::default() }]);
     if events.len() + letters.len() > EVENTS_MAX {
         return Err(format!("a pasted message makes at most {EVENTS_MAX} events"));

@@ -2,7 +2,7 @@
 
 use super::{Opened, Running, current};
 use crate::IngestApi;
-use crate::events::mqtt::Intake;
+use crate::events::mqtt::{Intake, Sorted};
 use axum::extract::{Path, RawQuery, State};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -95,9 +95,14 @@ impl Endpoint {
     async fn take(&self, intake: &Intake, message: Message) -> Response {
         let (bytes, Limits { message_bytes, rate_per_s }) = (message.payload.len(), self.limits);
         if bytes > message_bytes {
+            // Many platforms never send a refused message again.
+            let Sorted { unreadable, .. } =
+                intake.sort(&[Message { over: Some(bytes as u64), ..message }]);
+            intake.store(Sorted { unreadable, ..Sorted::default() }).await;
             return too_large(&format!("a message of this source may have {message_bytes} bytes"));
         }
-        let (events, letters) = intake.sort(&[message]);
+        let sorted = intake.sort(&[message]);
+        let (events, letters) = (&sorted.events, &sorted.letters);
         let plan = intake.api.replica.machine().plan();
         let is_alarm = |it: &Event| {
             plan.kinds.find(&it.kind).is_some_and(|kind| plan.is_alarm(kind, it.value))
@@ -122,7 +127,7 @@ impl Endpoint {
         // A task of its own outlasts a sender that hangs up.
         let intake = intake.clone();
         let commit = tokio::spawn(async move {
-            intake.store(events, letters).await;
+            intake.store(sorted).await;
             drop(place);
         });
         match tokio::time::timeout(ANSWER_WITHIN, commit).await {

@@ -22,6 +22,7 @@ use handlers::limits::connections::CameFrom;
 use handlers::limits::http_body::HttpBody;
 use handlers::paging;
 use http::header::CONTENT_TYPE;
+use ingest_api::events::web::refuse_body;
 use prost::Message as _;
 use prost_reflect::MethodDescriptor;
 use proto::Permit;
@@ -62,7 +63,14 @@ pub(crate) async fn call(
     } else {
         json::require_type(&headers, JSON)?;
         match HttpBody::from_request(request, &doors).await {
-            Ok(sent) => Body::from(json::frame(&json::parse(method.input(), &sent.body)?)?),
+            Ok(sent) => match json::parse(method.input(), &sent.body) {
+                Ok(message) => Body::from(json::frame(&message)?),
+                Err(refusal) if method.input().name() == "AppendRequest" => {
+                    let refusal = refuse_body(&doors.ingest, &headers, &sent.body, refusal);
+                    return Err(Box::pin(refusal).await.into());
+                }
+                Err(refusal) => return Err(refusal.into()),
+            },
             Err(refusal) => return Ok(refusal),
         }
     };

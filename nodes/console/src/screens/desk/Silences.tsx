@@ -26,7 +26,7 @@ const SCOPES = {
 };
 const MODES = { maintenance: t("检修或外出", "Maintenance or absence"), test: t("测试", "Test") };
 const [scopeLabel, modeLabel] = [labels(SCOPES), labels(MODES)];
-const ALL_KINDS = t("全部预警", "All cases");
+const ALL_KINDS = t("险情以外的预警", "All but danger");
 
 function SilenceForm({ scope, place }: { scope: string; place: string }): ReactNode {
   const draft = useDraft(`silence.${place}`, {
@@ -87,9 +87,11 @@ function SilenceForm({ scope, place }: { scope: string; place: string }): ReactN
       </div>
       <p className="form-text m-0">
         {t("期间此处的新预警照常记录，但不通知任何人。", "New cases there are still recorded, but nobody is notified. ")}
-        {values.mode === "test"
-          ? t("结束时它们按“测试”办结。", "At the end they are closed as tests.")
-          : t("结束时仍在报警的会发出通知。", "At the end, those that still fire notify people.")}
+        {values.kind === ""
+          ? t("求助、燃气泄漏等险情仍会通知；要静默险情，请选择它的类型。", "Danger, such as an SOS, still notifies people: choose its kind to silence it.")
+          : values.mode === "test"
+            ? t("结束时它们按“测试”办结，仍在报警的险情除外。", "At the end they are closed as tests, unless a danger is still on.")
+            : t("结束时，险情和仍在报警的会发出通知。", "At the end, danger and whatever still fires notify people.")}
       </p>
     </Form>
   );

@@ -110,6 +110,17 @@ export function seconds(text: string): string {
 
 const beyond = (side: string): string => (side === "over" ? "达到或高于" : "达到或低于");
 
+const EVENT_FIELDS: Record<string, string> = {
+  event_time_us: "时间",
+  event_id: "事件编号",
+  device_id: "设备编号",
+  source: "来源",
+  kind: "类型",
+  value: "数值",
+  unit: "单位",
+  attributes: "附加属性",
+};
+
 const REASONS: Phrases = [
   [/^check-in: asked /g, () => "平安确认：询问"],
   [
@@ -177,11 +188,18 @@ const REASONS: Phrases = [
   [/\btold /g, () => "通知"],
   [/\blevel (\d): /g, (_, level) => `第${level}级：`],
   [/; doubtful: /g, () => "；存疑："],
+  [/it came (\d+) h (\d+) min late/g, (_, h, min) => `迟到${h}小时${min}分`],
+  [/it has an unknown field/g, () => "含有未知字段"],
+  [/its sender works in another region/g, () => "发送方属于其他辖区"],
+  [/it sent a flood of doubtful alarms/g, () => "该来源发来大量存疑报警"],
+  [/it sent alarms that are over a week old, without replay/g, () => "该来源发来一周以前的报警，未标记为历史数据"],
+  [/it sent a message that cannot be read, which is among the dead letters/g, () => "发来无法识别的消息，可能是报警，请查看死信"],
+  [/found of (\S+): (\w+)$/g, (_, device, kind) => `${device}：${kindLabel(kind)}`],
   [/its id was used before/g, () => "事件编号曾被使用"],
   [/it is the first reading after a restart/g, () => "设备重启后的首个读数"],
   [/it repeats the device's last state/g, () => "与设备上次状态相同"],
   [/the device's clock says (\S+)/g, (_, at) => `设备时钟为${at}`],
-  [/no valid (\w+)/g, (_, field) => `${field === "event_time_us" ? "时间" : field === "event_id" ? "事件编号" : field}缺失或无效`],
+  [/no valid (\w+)/g, (_, field) => `${EVENT_FIELDS[field] ?? field}缺失或无效`],
   [/this person is recorded as away/g, () => "本人已登记离家"],
   [/(every|some)body who lives here is recorded as away/g, (_, who) => (who === "every" ? "全家已登记离家" : "有住户已登记离家")],
   [/(\d+) of (\d+) homes of \S+ fell silent together and cannot be monitored/g, (_, some, all) => `${all}户中有${some}户同时失联，无法监测`],

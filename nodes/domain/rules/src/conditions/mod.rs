@@ -3,6 +3,7 @@
 //! [`Conditions`] is fed with events and with the log's clock, and says in [`Verdict`]s what fires, is
 //! seen again, is over or was wrong.
 
+mod alarms;
 mod battery;
 mod bed;
 mod bits;
@@ -49,6 +50,7 @@ mod watches;
 mod wheel;
 mod withdrawn;
 
+pub use alarms::Alarm;
 pub use body_sensors::{Signal, WearerChange};
 pub use clock::is_replay;
 pub use data_faults::check_data;

@@ -34,7 +34,7 @@ fn feed(random: &mut StdRng, count: usize) -> Vec<Event> {
                 kind: kind.to_owned(),
                 event_time_us: now_us - age_us,
                 // Whatever the kind, a value that it can have.
-                value: f64::from(random.random_range(0..100)) / 7.0,
+                value: Some(f64::from(random.random_range(0..100)) / 7.0),
                 source: "parity".to_owned(),
                 ..Event::default()
             }
@@ -173,7 +173,7 @@ async fn features_of_the_past_are_a_table_and_events_are_seen_in_time() {
         device_id: "door2".to_owned(),
         kind: "door".to_owned(),
         event_time_us: at_us,
-        value: 1.0,
+        value: Some(1.0),
         source: "parity".to_owned(),
         ..Event::default()
     };

@@ -29,7 +29,7 @@ pub(crate) fn reading(source: &str, id: &str, device: &str, kind: &str, value: f
         device_id: device.to_owned(),
         kind: kind.to_owned(),
         event_time_us: a_minute_ago_us(),
-        value,
+        value: Some(value),
         source: source.to_owned(),
         ..Event::default()
     }
