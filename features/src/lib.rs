@@ -28,8 +28,8 @@ pub use aggregates::part::{
 pub use aggregates::summary::{Reading, Summary, Tile};
 pub use expressions::{CLOCK_HOUR, Expression, ExpressionError, Operation, Step};
 pub use sequences::{
-    Cancel, Delivery, HistoryMark, LatePacket, Recorded, RecordedSample, SampleBuffer, SampleMarks,
-    SampleStream, SampleSummaries, Sequence,
+    Cancel, Delivery, HistoryMark, LastPacket, LatePacket, Recorded, RecordedSample, SampleBuffer,
+    SampleMarks, SampleStream, SampleSummaries, Sequence,
 };
 pub use store::codec::{CodecError, FrozenStore};
 pub use store::reading::{Asked, Override, RowBatch};

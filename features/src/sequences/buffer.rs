@@ -9,6 +9,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
+use super::last_packets::LastPackets;
 use super::marks::SampleMarks;
 use super::packet::{End, Packet, Sample, merge};
 use super::summaries::SampleSummaries;
@@ -85,6 +86,9 @@ pub struct SampleBuffer {
     /// Stored in a snapshot section of its own.
     #[serde(skip)]
     pub summaries: SampleSummaries,
+    /// Stored in a snapshot section of its own.
+    #[serde(skip)]
+    pub last_packets: LastPackets,
 }
 
 impl SampleBuffer {
@@ -316,6 +320,7 @@ impl SampleBuffer {
             self.tracks.remove(&(signal, slot));
             if signal == ACCELERATION {
                 self.summaries.devices.remove(&slot);
+                self.last_packets.remove(slot);
             }
         }
     }

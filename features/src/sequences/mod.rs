@@ -4,6 +4,7 @@
 
 mod backfill;
 mod buffer;
+mod last_packets;
 mod marks;
 mod packet;
 mod read;
@@ -14,6 +15,7 @@ pub use backfill::RecordedSample;
 pub(crate) use backfill::SequenceHistory;
 pub use buffer::SampleBuffer;
 pub(crate) use buffer::TAIL_BYTES_MAX;
+pub use last_packets::LastPacket;
 pub use marks::{Cancel, HistoryMark, SampleMarks};
 pub(crate) use packet::READING_BYTES;
 pub use stream::{Delivery, SampleStream};

@@ -28,7 +28,7 @@ pub(super) struct Summary {
     /// The minute of the last recorded event, on the device's clock.
     minute: i64,
     /// The largest magnitude since that event, in tenths. More digits would double the size of a row.
-    peak: i64,
+    pub(super) peak: i64,
     /// The number of the first packet since which no samples were recorded.
     unrecorded_from: Option<u64>,
 }

@@ -170,7 +170,14 @@ impl Hour<'_> {
             let offset_us = places[device as usize] + self.dice.whole(0, MINUTE_US);
             let kit = matches!(device, Device::Door | Device::Smoke | Device::Gas | Device::Resp);
             if device == Device::Gateway || kit && self.plan.detail == Detail::Full {
-                self.push(self.start_us + offset_us, device, Kind::Heartbeat, 1.0);
+                let at_us = self.start_us + offset_us;
+                // A smoke detector that never said so would count as faulty.
+                let says_no_smoke = device == Device::Smoke
+                    && self.of_day == BATTERY_HOUR
+                    && !self.suffers(Trouble::Smoke, at_us);
+                let (kind, value) =
+                    if says_no_smoke { (Kind::Smoke, 0.0) } else { (Kind::Heartbeat, 1.0) };
+                self.push(at_us, device, kind, value);
             }
             if device.has_battery() && self.of_day == BATTERY_HOUR {
                 let left = self.home.battery(self.plan, device, self.day).round();

@@ -112,6 +112,7 @@ impl State {
         self.features.advance(self.clock_us);
         samples::advance(self, at);
         self.settle_registers(at);
+        crate::last_packets::record_quiet(self, at);
         self.write_cases(|cases| cases.fire_timers(at));
         check_in::before_entry(self, at);
         self.watch_time(at);

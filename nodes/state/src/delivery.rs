@@ -48,6 +48,10 @@ pub(crate) fn identify(
     } else {
         is_change(state, event, kind, device as u32, delivery).then_some(state.events_total)?
     };
+    if state.level >= Level::V2 && rules::is_undated(event) && !is_alarm(state, kind, event.value) {
+        rules::doubt_alarm(&mut state.monitor.conditions, device as u32, kind, event);
+        return None;
+    }
     Some(Identity {
         id: super::admission::with_suffix(event.event_id, &format!("@{number:x}")),
         is_missed_change: is_retained,
@@ -75,6 +79,11 @@ fn first_receipt_us(
         *last = (hash, event.event_time_us);
     }
     Some(last.1)
+}
+
+fn is_alarm(state: &State, kind: Kind, value: f64) -> bool {
+    let plan = state.monitor.conditions.plan();
+    plan.is_alarm(kind, value) || (kind.device_alarm().is_some() && value > 0.0)
 }
 
 /// Whether an event changes an alarm, although it is retained or its id is known.

@@ -7,10 +7,11 @@ use super::attribution::{self, Owner};
 use super::check_in::{self, Seen};
 use super::doubts::{self, Compared, Doubt};
 use super::findings::SeenFrom;
+use super::last_packets;
 use super::lookahead::{AHEAD, Coming};
 use super::{Level, Recent, Reply, State, Touch};
 use crate::unknown_devices::slot as device_slot;
-use features::{DeviceId, Store};
+use features::{DeviceId, LastPacket, Store};
 use registers::{Directory, Hung};
 use rules::{Novelty, Signal, is_replay, is_undated};
 use schema::event::NO_SIGNAL;
@@ -148,6 +149,11 @@ impl State {
         device: Option<usize>,
         is_conflict: bool,
     ) -> Doubt {
+        if let Some(slot) = device.or_else(|| device_slot(self, event, kind)) {
+            let registers = Directory { rows: &self.registers.rows, store: &self.features };
+            let conditions = &mut self.monitor.conditions;
+            rules::check_own_kind(conditions, slot as u32, (event, kind), registers);
+        }
         let mut novelty = Novelty::AsSent;
         if !event.attributes.is_empty()
             && event.samples.is_none()
@@ -190,6 +196,10 @@ impl State {
         let is_live = !is_past && !is_replay(event);
         let received = Received { event, kind, device, at_us, is_live };
         let (hangs, from) = self.locate(&received);
+        let watch = from.filter(|_| event.samples.is_some()).map(|it| it.device);
+        if let Some(slot) = watch {
+            last_packets::before_packet(self, at, slot, event.device_id);
+        }
         let (owner, mut signal) = attribution::attribute(self, at, (event, kind, at_us), from);
         if is_live
             && from.is_some_and(|it| {
@@ -208,12 +218,19 @@ impl State {
                 self.touches.extend(slot.map(|it| received.touch(EntityKind::Device, it as usize)));
             }
         }
+        if let Some(slot) = watch.filter(|it| self.features.samples().is_summarized(*it))
+            && (recorded.value.is_none() || !recorded.has_samples)
+        {
+            let dwelling = name_of(&self.features, &hangs).map(str::to_owned);
+            last_packets::note(self, slot, (event, at_us), (dwelling, owner));
+        }
         let kind = if signal == Signal::Missing { Kind::Heartbeat } else { kind };
         let mut doubt = Doubt::Absent;
         if let Some(from) = from {
             let changed_before = self.changes.cases.len();
             let is_air = attribution::is_air_pressure(self, event, kind);
-            let kind = if is_air { Kind::Heartbeat } else { kind };
+            let is_unread = rules::report_unread(&mut self.monitor.conditions, from.device, event);
+            let kind = if is_air || is_unread { Kind::Heartbeat } else { kind };
             let mut seen_as = kind;
             if self.level >= Level::INTEGRITY {
                 doubt = doubts::assess(self, (event, kind), from, compared);
@@ -273,6 +290,19 @@ impl State {
         } else if kind == Kind::Fall && is_live {
             super::samples::keep_around_now(self, at, event.device_id, Some(event.event_time_us));
         }
+    }
+
+    /// Records the event that stands for the packets of a watch since its last one.
+    pub(crate) fn record_last_packet(&mut self, at: At, device: u32, packet: &LastPacket) {
+        let (event, kind) = (&EventRef::from(&packet.event), Kind::Acceleration);
+        let received = Received { event, kind, device: None, at_us: packet.at_us, is_live: true };
+        let hangs = packet.dwelling.as_deref().map_or(Hangs::Nowhere, |it| Hangs::Named(it.into()));
+        let (from, touched) = (SeenFrom { device, home: None }, self.touches.len());
+        self.fold(at, (&received, event.value), (&hangs, Some(from)), Owner::Wearer(packet.wearer));
+        // Its samples were scored when they came.
+        self.touches.truncate(touched);
+        let quality = if packet.dwelling.is_some() { "good" } else { "unknown_device" };
+        self.write_down(at, (event, event.value), quality, &hangs);
     }
 
     /// Shows the rules each alarm that has lasted too long for the self-test that its device reported.

@@ -32,6 +32,7 @@ mod findings;
 pub mod free_text;
 pub mod ingest_bytes;
 mod ingest_events;
+mod last_packets;
 mod legal_holds;
 mod level;
 pub mod list_answers;

@@ -1,10 +1,10 @@
 //! Applies absences and outages to the findings of models, and keeps the table `monitoring_pause` for views.
 
-use crate::{Command, Level, State};
+use crate::{Command, DeskStep, Level, State};
 use cases::Raise;
 use features::FeatureView;
-use registers::Directory;
 use registers::imports::{Operation, Step};
+use registers::{AbsenceStep, Directory};
 use rules::Pause;
 use schema::table::Cell;
 use schema::{At, EntityKind};
@@ -41,6 +41,7 @@ fn finding_counts(state: &mut State, at: At, raise: &Raise) -> bool {
 
 /// Called at the end of each entry.
 pub(crate) fn settle_pauses(state: &mut State, at: At) {
+    end_absences(state, at);
     let directory = Directory { rows: &state.registers.rows, store: &state.features };
     let mut verdicts = Vec::new();
     rules::pauses::advance(&mut state.monitor.conditions, directory, &mut verdicts);
@@ -60,6 +61,23 @@ pub(crate) fn settle_pauses(state: &mut State, at: At) {
         let dwelling = state.features.key(EntityKind::Dwelling, home as usize);
         let row = pause.map(|pause| pause_row(at, dwelling, pause));
         state.registers.put_pause(at, (dwelling, row.as_deref()), &mut state.changes);
+    }
+}
+
+/// Sensors do not say who has come back to a home, so the absences of all its occupants end.
+fn end_absences(state: &mut State, at: At) {
+    while let Some(home) = rules::take_returned(&mut state.monitor.conditions) {
+        let dwelling = state.features.key(EntityKind::Dwelling, home as usize);
+        let occupants = state.homes().occupants(dwelling).into_iter().map(str::to_owned);
+        for resident in occupants.collect::<Vec<_>>() {
+            let step = AbsenceStep::End { id: String::new() };
+            crate::desk::apply(
+                state,
+                at,
+                DeskStep::Absence { resident, actor: "hearth".to_owned(), step },
+            );
+        }
+        state.settle_registers(at);
     }
 }
 

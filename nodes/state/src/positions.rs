@@ -1,7 +1,7 @@
 //! Where an alarm was raised. A position is personal data, and is kept only while its case is open.
 
 use crate::{Level, State};
-use schema::{At, EventRef, Kind};
+use schema::{At, EventRef, Kind, marks};
 use serde::{Deserialize, Serialize};
 
 /// In degrees of WGS 84.
@@ -10,6 +10,7 @@ pub struct Position {
     pub latitude: f64,
     pub longitude: f64,
     pub accuracy_m: Option<f64>,
+    /// When it was fixed.
     pub at_us: i64,
 }
 
@@ -37,7 +38,9 @@ pub(crate) fn attach(state: &mut State, at: At, event: &EventRef<'_>, kind: Kind
     if state.level < Level::DEVICES || !plan.is_alarm(kind, event.value) {
         return;
     }
-    let position = Position::of(event);
+    let fixed_us = event.attribute(marks::POSITION_TIME).and_then(|it| it.parse::<i64>().ok());
+    let fixed_us = fixed_us.filter(|_| state.level >= Level::V2).unwrap_or(i64::MAX).max(0);
+    let position = Position::of(event).map(|it| Position { at_us: it.at_us.min(fixed_us), ..it });
     if position.is_none() && state.desk.positions.is_empty() {
         return;
     }

@@ -135,6 +135,9 @@ impl State {
             rules::pauses::allow_pauses(&mut self.monitor.conditions);
             self.scoring.seed_assignments(at, &mut self.changes);
         }
+        if self.level >= Level::V2 {
+            rules::allow_signs(&mut self.monitor.conditions);
+        }
         if self.level >= Level::PRIVACY {
             self.access.upgrade();
         }

@@ -90,7 +90,10 @@ pub(crate) fn record(
 #[cold]
 pub(crate) fn keep_around_now(state: &mut State, at: At, device: &str, event_us: Option<i64>) {
     let Some(slot) = state.features.find(EntityKind::Device, device) else { return };
-    let dwelling = state.homes().dwelling_of_device(device).map_or(Cell::Null, Cell::text);
+    let last = state.features.samples().last_packet(slot as u32);
+    let dwelling =
+        last.map_or_else(|| state.homes().dwelling_of_device(device), |it| it.dwelling.as_deref());
+    let dwelling = dwelling.map_or(Cell::Null, Cell::text);
     for packet in state.features.samples_mut().keep_around_now(slot as u32, event_us) {
         let origin = [Cell::Null, Cell::Null, Cell::text(device), dwelling.clone()];
         let times = [packet.first_us, packet.interval_us, packet.received_us];

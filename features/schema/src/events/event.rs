@@ -38,6 +38,8 @@ pub const TIME_AHEAD_MAX_US: i64 = HOUR_US;
 pub const EVENT_AHEAD_MAX_US: i64 = 3_652 * DAY_US;
 /// How far ahead of its receipt a device's clock is believed.
 pub const CLOCK_AHEAD_US: i64 = 5 * MINUTE_US;
+/// A position that was fixed so long before its case opened does not say where somebody is.
+pub const OLD_POSITION_US: i64 = 10 * MINUTE_US;
 /// From which age on an event is a backfill: recorded, but nobody is woken for it.
 pub const BACKFILL_US: i64 = 7 * DAY_US;
 

@@ -19,6 +19,10 @@ pub const CACHED: &str = "cached";
 pub const SELF_TEST: &str = "hearth.self_test";
 /// Which of a device's sensors of one kind reports a state. The device's alarm is on while any of them is.
 pub const SENSOR: &str = "hearth.sensor";
+/// Why a `fault.alarm` was made for a device that reported no fault itself.
+pub const FAULT: &str = "hearth.fault";
+/// When the position of an alarm was fixed, in Unix microseconds. Without it, that is the alarm's own time.
+pub const POSITION_TIME: &str = "position_time_us";
 /// What the transport knows about the event's message: a [`Delivery`].
 pub const DELIVERY: &str = "hearth.delivery";
 

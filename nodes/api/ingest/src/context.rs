@@ -20,3 +20,10 @@ pub struct IngestApi {
 }
 
 authorization::extends_api!(IngestApi);
+
+impl formats::Register for IngestApi {
+    fn kind_of(&self, device: &str) -> Option<String> {
+        let state = self.replica.machine().read();
+        Some(registers::device_kind(state.rows().text("device", device, "kind")?).to_owned())
+    }
+}

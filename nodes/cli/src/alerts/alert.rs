@@ -271,10 +271,14 @@ fn doubt_note(alert: &Alert) -> String {
     if alert.doubt.is_empty() { String::new() } else { format!("doubtful: {}", alert.doubt) }
 }
 
-/// The alarm's own position, or else the home.
+/// The alarm's own position, or else the home. An old position follows the home, with its age.
 fn place(alert: &Alert) -> String {
-    alert.position.map_or_else(
-        || alert.address.clone(),
-        |it| format!("position {:.5}, {:.5}", it.latitude, it.longitude),
-    )
+    let Some(it) = alert.position else { return alert.address.clone() };
+    let position = format!("position {:.5}, {:.5}", it.latitude, it.longitude);
+    let age_us = alert.opened_us - it.at_us;
+    if age_us < schema::event::OLD_POSITION_US {
+        return position;
+    }
+    let minutes = age_us / schema::calendar::MINUTE_US;
+    format!("{} ({position}, {} h {} min old)", alert.address, minutes / 60, minutes % 60)
 }

@@ -1,38 +1,177 @@
-//! What the words of a message that cannot be read say about an alarm.
+//! The words by which makers name alarms, in the names and the values of their fields.
 
+use schema::Kind;
 use serde_json::Value;
 
-const ALARMS: [&str; 14] = [
-    "sos",
-    "help",
-    "fall",
-    "smoke",
-    "fire",
-    "alarm",
-    "panic",
-    "emergency",
-    "leak",
-    "报警",
-    "告警",
-    "求助",
-    "跌倒",
-    "紧急",
+/// A word of a name, and the danger that it stands for.
+const DANGERS: [(&str, Kind); 24] = [
+    ("smoke", Kind::Smoke),
+    ("fire", Kind::Smoke),
+    ("烟雾", Kind::Smoke),
+    ("火警", Kind::Smoke),
+    ("gas", Kind::Gas),
+    ("methane", Kind::Gas),
+    ("燃气", Kind::Gas),
+    ("co", Kind::Co),
+    ("monoxide", Kind::Co),
+    ("一氧化碳", Kind::Co),
+    ("leak", Kind::Water),
+    ("flood", Kind::Water),
+    ("水浸", Kind::Water),
+    ("fall", Kind::Fall),
+    ("falling", Kind::Fall),
+    ("fallen", Kind::Fall),
+    ("tumble", Kind::Fall),
+    ("跌倒", Kind::Fall),
+    ("sos", Kind::Sos),
+    ("panic", Kind::Sos),
+    ("emergency", Kind::Sos),
+    ("help", Kind::Sos),
+    ("求助", Kind::Sos),
+    ("apnea", Kind::Respiration),
 ];
-const DENIALS: [&str; 17] = [
-    "", "0", "0.0", "false", "f", "no", "n", "off", "none", "null", "normal", "ok", "clear",
-    "cleared", "disabled", "否", "正常",
+const ALARM: &[&str] =
+    &["alarm", "alarms", "alarmed", "alarming", "alert", "alerts", "报警", "告警"];
+/// With one of these a field configures or describes an alarm, and does not report it.
+#[rustfmt::skip]
+const SETTING: &[&str] = &[
+    "enable", "enabled", "disable", "disabled", "switch", "mode", "control", "set", "setting", "settings", "config",
+    "tags", "detection", "sensitivity", "threshold", "limit", "max", "min", "time", "duration", "delay", "interval",
+    "mute", "muted", "silence", "silenced", "volume", "ring", "ringtone", "melody", "sound", "siren", "buzzer",
+    "beeper", "led", "indicator", "test", "manual", "force", "broadcast", "linkage", "count", "id", "unit", "motion",
+    "available", "supported",
 ];
+const MEASURE: &[&str] = &["value", "level", "density", "concentration", "ppm", "lel"];
+#[rustfmt::skip]
+const NEUTRAL: &[&str] = &[
+    "state", "status", "sensor", "detector", "detect", "detected", "triggered", "active", "flag", "is", "type",
+    "event", "events", "action", "identifier", "cmd", "code", "key", "button", "pressed", "down", "water", "carbon",
+];
+/// Values that say yes in any field.
+const YES: &[&str] = &["true", "on", "yes", "1"];
+/// Values that say that an alarm is on, whichever way round the field's yes and no are.
+const SOUNDING: &[&str] = &["triggered", "detected", "active", "pressed"];
+#[rustfmt::skip]
+const QUIET: &[&str] = &[
+    "false", "off", "no", "not", "none", "null", "normal", "ok", "safe", "dry", "idle", "clear", "cleared", "stop",
+    "end", "cancel", "cancelled", "inactive", "deactivated", "ignored", "restored", "unknown", "unavailable",
+    "undefined", "nan", "正常", "无", "解除", "恢复",
+];
+
 /// Endings of the names of fields that identify something. Their texts say nothing about its state.
 const NAMES: [&str; 5] = ["id", "name", "source", "topic", "device"];
 
-/// Whether a word says no.
-pub fn is_denial(word: &str) -> bool {
-    DENIALS.iter().any(|it| it.eq_ignore_ascii_case(word.trim()))
+/// What the words of a name or a value say.
+#[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
+pub(super) struct Name {
+    pub(super) danger: Option<Kind>,
+    /// It has the word alarm, or one like it.
+    pub(super) says_alarm: bool,
+    pub(super) is_setting: bool,
+    pub(super) is_measure: bool,
+    /// It has a word that is in none of the lists, and so may be about something else.
+    pub(super) has_other_words: bool,
 }
 
+impl Name {
+    pub(super) fn of(text: &str) -> Self {
+        let mut name = Self::default();
+        for word in words(text) {
+            let danger = DANGERS.iter().find(|it| is(word, it.0)).map(|it| it.1);
+            // `smokealarm` and `alarm1` are one word.
+            let part = |at: usize| word.get(at..at + 5).is_some_and(|it| is(it, "alarm"));
+            let says_alarm = is_in(word, ALARM) || part(0) || part(word.len().saturating_sub(5));
+            name.danger = name.danger.or(danger);
+            name.says_alarm |= says_alarm;
+            if danger.is_none() && !says_alarm {
+                let is_measure = is_in(word, MEASURE);
+                name.is_measure |= is_measure;
+                if !is_measure && !is_in(word, NEUTRAL) && word.parse::<u32>().is_err() {
+                    name.has_other_words = true;
+                    name.is_setting |= is_in(word, SETTING);
+                }
+            }
+        }
+        name
+    }
+
+    pub(super) fn is_alarm(self) -> bool {
+        (self.says_alarm || self.danger.is_some()) && !self.is_setting
+    }
+
+    /// Whether it is only `state`, `value` or the like.
+    pub(super) fn is_neutral(self) -> bool {
+        !self.is_alarm() && !self.has_other_words
+    }
+}
+
+/// Whether a value says by itself that an alarm is on, as `alarm`, `fire` and `triggered` do.
+pub(super) fn is_sounding(value: &str) -> bool {
+    let name = Name::of(value);
+    is_in(value, SOUNDING) || (name.is_alarm() && !name.has_other_words && !is_quiet(value))
+}
+
+pub(super) fn is_on(value: &str) -> bool {
+    is_in(value, YES) || is_sounding(value)
+}
+
+pub(super) fn is_quiet(value: &str) -> bool {
+    value.is_empty() || words(value).any(|word| is_in(word, QUIET))
+}
+
+/// The danger that events of a kind are about.
+pub(super) fn danger_of(kind: &str) -> Option<Kind> {
+    let kind = Kind::built_in().find(|it| it.as_str() == kind)?;
+    match (kind, kind.device_alarm().map(|it| it.measures)) {
+        (_, Some(Kind::Battery | Kind::Heartbeat)) => None,
+        (_, Some(Kind::Temperature)) => Some(Kind::Smoke),
+        (_, Some(measures)) => Some(measures),
+        (Kind::Help, _) => Some(Kind::Sos),
+        (Kind::Smoke | Kind::Gas | Kind::Co | Kind::Water | Kind::Fall | Kind::Sos, _) => {
+            Some(kind)
+        }
+        _ => None,
+    }
+}
+
+/// Chinese has no spaces, so its words are looked for inside a text.
+fn is(word: &str, known: &str) -> bool {
+    word.eq_ignore_ascii_case(known)
+        || (known.as_bytes().first() > Some(&0x7f) && word.contains(known))
+}
+
+fn is_in(word: &str, list: &[&str]) -> bool {
+    list.iter().any(|known| is(word, known))
+}
+
+/// The words of `gas_alarm_1` and of `GasSensorState`.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|it: char| !it.is_alphanumeric()).flat_map(|mut rest| {
+        std::iter::from_fn(move || {
+            let bytes = rest.as_bytes();
+            let begins_word = |at: &usize| {
+                bytes[*at].is_ascii_uppercase()
+                    && (!bytes[at - 1].is_ascii_uppercase()
+                        || bytes.get(at + 1).is_some_and(u8::is_ascii_lowercase))
+            };
+            let word;
+            (word, rest) = rest.split_at((1..bytes.len()).find(begins_word).unwrap_or(bytes.len()));
+            (!word.is_empty()).then_some(word)
+        })
+    })
+}
+
+/// Whether a whole text says no.
+pub fn is_denial(text: &str) -> bool {
+    let says_no = |word: &&str| word.eq_ignore_ascii_case(text.trim());
+    QUIET.iter().chain(&["", "0", "0.0", "f", "n", "disabled", "否"]).any(says_no)
+}
+
+/// Whether a text has the word alarm, or that of a danger which is not also a measurement.
 pub fn mentions_alarm(text: &str) -> bool {
-    let text = text.to_lowercase();
-    ALARMS.iter().any(|word| text.contains(word))
+    let is_danger = |kind| !matches!(kind, Kind::Gas | Kind::Co);
+    words(text).map(Name::of).any(|it| it.says_alarm || it.danger.is_some_and(is_danger))
 }
 
 /// Whether a message may report an alarm. In JSON, a field such as `"smoke": false` does not.

@@ -1,6 +1,9 @@
 //! One `[[event]]` of a mapping: how a row becomes an event.
 
+mod alarms;
 mod event;
+
+pub(super) use alarms::check_alarms;
 
 use std::collections::BTreeMap;
 
@@ -40,6 +43,8 @@ const KNOWN: &[&str] = &[
     "test",
     "position",
     "samples",
+    "by_register",
+    "no_alarm",
 ];
 
 /// Where a row was found.
@@ -71,6 +76,12 @@ pub(super) struct Spot<'a> {
     pub(super) wants_heartbeat: bool,
 }
 
+/// The register of devices.
+pub trait Register: std::fmt::Debug + Sync {
+    /// The code of a device's kind, or the site's own word for it.
+    fn kind_of(&self, device: &str) -> Option<String>;
+}
+
 /// How a message came; nothing of it for a line.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Receipt<'a> {
@@ -82,6 +93,7 @@ pub struct Receipt<'a> {
     pub delivery: Option<Delivery>,
     /// What identifies a record in Kafka.
     pub record: Option<&'a str>,
+    pub register: Option<&'a dyn Register>,
 }
 
 /// Why a block made no event of a row that is its own, and what the event would have been known by.
@@ -96,12 +108,18 @@ pub(crate) type Outcome = Result<Event, Refusal>;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Block {
+    /// Where it is in the mapping, for errors.
+    path: String,
     /// This block's number among the mapping's, for ids; nothing when it is the only one.
     number: Option<usize>,
     pub(super) when: Vec<Condition>,
     event_id: Identity,
     pub(super) device_id: Field,
     kind: Field,
+    /// The kind of event by the device's kind in the register, which goes before `kind`.
+    by_register: BTreeMap<String, String>,
+    /// Pointers of fields that look like alarms and are none.
+    no_alarm: Vec<String>,
     /// Kinds that the site has declared; the cluster checks their events.
     declared: Vec<String>,
     pub(super) event_time: Vec<When>,
@@ -125,10 +143,18 @@ pub(super) struct Block {
     skip: Option<f64>,
     /// The device tests itself if one of these is on.
     test: Vec<Field>,
-    /// Attributes that only an alarm gets, and only if the conditions hold.
-    position: (Vec<Condition>, BTreeMap<String, Field>),
+    position: Position,
     /// Its heartbeat is needless beside another event.
     pub(super) is_fallback: bool,
+}
+
+/// Attributes that only an alarm gets, and only if the conditions hold.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Position {
+    when: Vec<Condition>,
+    fields: BTreeMap<String, Field>,
+    /// When it was fixed.
+    time: Vec<When>,
 }
 
 impl Block {
@@ -153,8 +179,10 @@ impl Block {
             None => return Err(MappingError::Missing { path: keys.path("event_time") }),
         };
         let attributes = attributes(&mut keys)?;
-        let kind = text(&mut keys, "kind", None)?;
-        for text in kind.possible() {
+        let by_register = by_register(&mut keys)?;
+        let kind = text(&mut keys, "kind", (!by_register.is_empty()).then(|| Field::constant("")))?;
+        let named = kind.possible().chain(by_register.values().map(String::as_str));
+        for text in named.filter(|it| !it.is_empty() || by_register.is_empty()) {
             if let Err(error) = text.parse::<Kind>()
                 && !declared.contains(&error.kind)
             {
@@ -163,7 +191,10 @@ impl Block {
         }
         let test =
             list(keys.take("test")).into_iter().map(|it| Field::parse(keys.path("test"), it));
+        let no_alarm = keys.texts("no_alarm")?.unwrap_or_default();
         let block = Self {
+            path: path.to_owned(),
+            by_register,
             test: test.collect::<Result<_, _>>()?,
             skip: keys.number("skip")?,
             split: keys.text("split")?,
@@ -173,7 +204,8 @@ impl Block {
                 .transpose()?,
             state: keys.truth("state")?,
             position: position(&mut keys)?,
-            is_fallback: false,
+            is_fallback: !no_alarm.is_empty(),
+            no_alarm,
             each: keys.text("each")?,
             comparison: comparison(&mut keys, &kind)?,
             number,
@@ -201,6 +233,9 @@ impl Block {
                 "samples needs each, the pointer of their list"
             }
             Self { samples: Some(_), value: Some(_), .. } => "samples takes the place of value",
+            Self { is_fallback: true, kind, .. } if *kind != Field::constant("heartbeat") => {
+                "no_alarm is for a block of the kind heartbeat"
+            }
             _ => return Ok(block),
         };
         Err(MappingError::Layout { path: path.to_owned(), reason: reason.to_owned() })
@@ -209,7 +244,21 @@ impl Block {
     /// `None` if a message may name any kind.
     pub(super) fn kinds(&self) -> Option<impl Iterator<Item = &str>> {
         let is_fixed = matches!(self.kind.place, Place::Constant(_)) || !self.kind.map.is_empty();
-        is_fixed.then(|| self.kind.possible())
+        let all = self.kind.possible().chain(self.by_register.values().map(String::as_str));
+        is_fixed.then(|| all.filter(|it| !it.is_empty()))
+    }
+
+    pub(super) fn asks_about_messages(&self) -> bool {
+        !self.by_register.is_empty() || !self.no_alarm.is_empty()
+    }
+
+    /// The kind and the field of an on/off sensor of which only changes count.
+    fn compared_sensor(&self) -> Option<(Kind, &str)> {
+        let Place::Constant(kind) = &self.kind.place else { return None };
+        let kind = kind.parse().ok().filter(|_| self.comparison == Some(marks::ONLY_CHANGES))?;
+        let pointer = self.value.as_ref()?.place.pointer()?;
+        matches!(kind, Kind::Motion | Kind::Door | Kind::Contact | Kind::Bed | Kind::Pressure)
+            .then_some((kind, pointer))
     }
 
     pub(super) fn is_timed_on_receipt(&self) -> bool {
@@ -225,21 +274,28 @@ impl Block {
 
     /// The fields of this block, and the places that are no field's.
     pub(super) fn parts(&mut self) -> (Vec<&mut Place>, Vec<&mut Field>) {
-        let mut places: Vec<&mut Place> =
-            self.when.iter_mut().chain(&mut self.position.0).map(|each| &mut each.place).collect();
+        let mut places: Vec<&mut Place> = self
+            .when
+            .iter_mut()
+            .chain(&mut self.position.when)
+            .map(|each| &mut each.place)
+            .collect();
         let mut fields =
             vec![&mut self.device_id, &mut self.kind, &mut self.unit, &mut self.source];
         if let Identity::Field(field) = &mut self.event_id {
             fields.push(field);
         }
-        for each in &mut self.event_time {
+        for each in self.event_time.iter_mut().chain(&mut self.position.time) {
             let When::Told { place, plus_s, .. } = each else { continue };
             places.push(place);
             fields.extend(plus_s.as_deref_mut());
         }
         fields.extend([&mut self.value, &mut self.boot_id, &mut self.seq].into_iter().flatten());
         fields.extend(
-            self.attributes.values_mut().chain(self.position.1.values_mut()).chain(&mut self.test),
+            self.attributes
+                .values_mut()
+                .chain(self.position.fields.values_mut())
+                .chain(&mut self.test),
         );
         fields.extend(self.samples.iter_mut().flat_map(SampleList::fields));
         (places, fields)
@@ -251,6 +307,26 @@ impl Block {
         let is_own = self.when.iter().all(|each| each.holds(row, line));
         place.read(row, line).filter(|_| is_own).and_then(|text| clock.swapped(&text))
     }
+}
+
+/// Where several fields give one kind, each is a sensor of its own, which is compared with its own last value.
+pub(super) fn name_sensors(blocks: &mut [Block]) {
+    let own = |it: &Block| it.compared_sensor().map(|(kind, pointer)| (kind, pointer.to_owned()));
+    let all: Vec<_> = blocks.iter().filter_map(own).collect();
+    for block in blocks {
+        if let Some((kind, pointer)) = own(block)
+            && all.iter().any(|other| other.0 == kind && other.1 != pointer)
+        {
+            let name = Field::constant(pointer.trim_start_matches('/'));
+            block.attributes.entry(marks::SENSOR.to_owned()).or_insert(name);
+        }
+    }
+}
+
+fn by_register(keys: &mut Keys) -> Result<BTreeMap<String, String>, MappingError> {
+    let Some(value) = keys.take("by_register") else { return Ok(BTreeMap::new()) };
+    let kinds = value.clone().try_into();
+    kinds.map_err(|_| wrong(keys.path("by_register"), "a table of kinds", &value))
 }
 
 fn comparison(keys: &mut Keys, kind: &Field) -> Result<Option<&'static str>, MappingError> {
@@ -281,16 +357,21 @@ fn attributes(keys: &mut Keys) -> Result<BTreeMap<String, Field>, MappingError> 
     Ok(attributes)
 }
 
-fn position(keys: &mut Keys) -> Result<(Vec<Condition>, BTreeMap<String, Field>), MappingError> {
-    let Some(value) = keys.take("position") else { return Ok(Default::default()) };
-    let mut keys =
-        Keys::of(keys.path("position"), value, &["when", "latitude", "longitude", "accuracy_m"])?;
+fn position(keys: &mut Keys) -> Result<Position, MappingError> {
+    let Some(value) = keys.take("position") else { return Ok(Position::default()) };
+    let mut keys = Keys::of(
+        keys.path("position"),
+        value,
+        &["when", "latitude", "longitude", "accuracy_m", "time"],
+    )?;
+    let time = keys.take("time").map(|it| When::parse_all(keys.path("time"), it)).transpose()?;
     let when = Condition::parse_all(&keys.path("when"), list(keys.take("when")).into())?;
     let fields =
         [("latitude", None), ("longitude", None), ("accuracy_m", Some(Field::constant("")))];
     let fields =
         fields.map(|(name, default)| Ok((name.to_owned(), field(&mut keys, name, default)?)));
-    Ok((when, fields.into_iter().collect::<Result<_, _>>()?))
+    let fields = fields.into_iter().collect::<Result<_, _>>()?;
+    Ok(Position { when, fields, time: time.unwrap_or_default() })
 }
 
 fn counter(keys: &mut Keys, key: &str) -> Result<Option<Field>, MappingError> {

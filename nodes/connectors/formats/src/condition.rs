@@ -47,6 +47,11 @@ impl Condition {
         Ok(Self { place, is, is_not, words })
     }
 
+    /// Whether it asks for certain words, and does not only exclude some.
+    pub(super) fn names_words(&self) -> bool {
+        self.is.is_some()
+    }
+
     /// A missing text counts as "".
     pub(super) fn holds(&self, row: &Row<'_>, line: u64) -> bool {
         let text = self.place.read(row, line).unwrap_or_default();

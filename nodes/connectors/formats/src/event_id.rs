@@ -73,7 +73,10 @@ impl Identity {
                 spot.within(quick_id(&[id.as_bytes(), device, &time]))
             }
             (Self::Reading, _) if is_reading => {
-                quick_id(&[device, event.kind.as_bytes(), &time, &event.value.to_le_bytes()])
+                let id =
+                    quick_id(&[device, event.kind.as_bytes(), &time, &event.value.to_le_bytes()]);
+                let sensor = event.attributes.get(marks::SENSOR);
+                sensor.map(|it| quick_id(&[id.as_bytes(), it.as_bytes()])).unwrap_or(id)
             }
             // Gateways repeat their last readings in the next list.
             _ if is_reading && spot.element.is_some() => {

@@ -8,6 +8,7 @@
 //! ```
 //! The format of a mapping file is `docs/reference/mapping-files.md`.
 
+mod alarm_fields;
 pub mod alarm_words;
 mod block;
 mod builtin;
@@ -58,11 +59,12 @@ pub mod signature;
 pub mod site;
 mod text_lines;
 mod topic;
+mod unread;
 mod value;
 mod word;
 pub mod zone;
 
-pub use block::{Receipt, Refusal, mark_replay};
+pub use block::{Receipt, Refusal, Register, mark_replay};
 pub use builtin::{BUILTIN, builtin};
 pub use csv_rows::CsvRows;
 pub use encoding::{Encoding, TextError, open_text};
@@ -92,5 +94,7 @@ mod garbage_tables;
 mod real_data;
 #[cfg(test)]
 mod real_files;
+#[cfg(test)]
+mod unread_tests;
 #[cfg(test)]
 mod whole_files;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schema::kind::UnknownKind;
 use toml::{Table, Value};
 
-use super::block::{Block, Outcome, Refusal, Spot};
+use super::block::{Block, Outcome, Refusal, Spot, check_alarms, name_sensors};
 use super::keys::{Keys, wrong};
 use super::known_words::{name_devices, share};
 use super::message::{self, MessageLayout};
@@ -89,7 +89,14 @@ pub struct Mapping {
 impl Mapping {
     /// Reads the text of a mapping file.
     pub fn parse(text: &str) -> Result<Self, MappingError> {
-        Self::of_table(parse_toml(text)?)
+        let mapping = Self::of_table(parse_toml(text)?)?;
+        mapping.check_alarms().map(|()| mapping)
+    }
+
+    /// Refuses a mapping of messages whose alarm can never be on. A stored source is not checked again, since its
+    /// other alarms must still be read.
+    pub fn check_alarms(&self) -> Result<(), MappingError> {
+        if self.is_for_messages() { check_alarms(&self.blocks) } else { Ok(()) }
     }
 
     pub(super) fn of_table(table: Table) -> Result<Self, MappingError> {
@@ -129,7 +136,7 @@ impl Mapping {
                 source.as_ref(),
                 &declared,
             )?;
-            block.is_fallback = each.is_fallback;
+            block.is_fallback |= each.is_fallback;
             parsed.push(block);
         }
         let blocks = parsed;
@@ -139,7 +146,9 @@ impl Mapping {
         mapping.check_lists()?;
         mapping.check_places()?;
         share(&mut mapping.blocks);
-        if !mapping.is_for_messages() {
+        if mapping.is_for_messages() {
+            name_sensors(&mut mapping.blocks);
+        } else {
             name_devices(&mut mapping.blocks)?;
         }
         Ok(mapping)
@@ -188,6 +197,9 @@ impl Mapping {
             let path = format!("event[{}]", at + 1);
             if block.is_timed_on_receipt() {
                 return Err(refuse(&path, "event_time = \"received\" is for messages"));
+            }
+            if block.asks_about_messages() {
+                return Err(refuse(&path, "by_register and no_alarm are for messages"));
             }
             for place in block.places() {
                 if json && !place.all(&|leaf| !matches!(leaf, Place::Column(_) | Place::Named(_))) {

@@ -147,6 +147,8 @@ impl Mapping {
         if self.blocks.iter().all(|it| it.each.is_none()) {
             prefer_alarms(&mut outcomes);
         }
+        let faults = super::unread::faults(&self.blocks, &row, spot, &outcomes);
+        outcomes.extend(faults);
         if outcomes.is_empty() {
             outcomes.extend(
                 self.made_of(&row, Spot { wants_heartbeat: true, ..spot }).into_iter().next(),
@@ -157,7 +159,9 @@ impl Mapping {
                 && row.value("").is_some_and(Value::is_string);
             let why = match field_names(row.value("")) {
                 _ if is_broken => "it is not valid JSON".to_owned(),
-                names if names.is_empty() => "it has none of the mapped properties".to_owned(),
+                names if names.is_empty() => {
+                    format!("{topic:.128} has none of the mapped properties")
+                }
                 names => format!("it has none of the mapped properties, only {}", names.join(", ")),
             };
             return Err(format!("no block of the mapping takes the message: {why}"));

@@ -127,6 +127,17 @@ impl Place {
         }
     }
 
+    /// The one field of a message that it reads.
+    pub(super) fn pointer(&self) -> Option<&str> {
+        match self {
+            Self::Pointer(pointer) => Some(pointer),
+            Self::Name { place, .. } | Self::Frame { place, .. } | Self::Before { place, .. } => {
+                place.pointer()
+            }
+            _ => None,
+        }
+    }
+
     /// The last column that is looked for, counted from 1.
     pub(super) fn columns(&self) -> usize {
         match self {
@@ -342,6 +353,16 @@ impl Field {
             _ => None,
         };
         constant.into_iter().chain(self.map.values()).chain(&self.otherwise).map(String::as_str)
+    }
+
+    /// Whether some row gives a number above 0.
+    pub(super) fn can_exceed_zero(&self) -> bool {
+        if self.map.is_empty() && !matches!(self.place, Place::Constant(_)) {
+            return self.scale != Some(0.0) || self.offset > Some(0.0);
+        }
+        let is_above =
+            |text: &str| self.scaled(text, &Row::Json(0.into())).is_ok_and(|it| it > 0.0);
+        self.possible().any(|it| is_above(it) || ["true", "on"].contains(&&*it.to_lowercase()))
     }
 
     /// Whether `scale` or `offset` is set, which only numbers may have.

@@ -3,13 +3,15 @@
 
 use super::keys::{Keys, list, wrong};
 use super::mapping::MappingError;
+use schema::Kind;
 use toml::{Table, Value};
 
 const NAME: &str = "$property";
-const MEANINGS_MAX: usize = 128;
+/// Of a profile and its site together.
+const MEANINGS_MAX: usize = 192;
 /// The keys of a meaning that go to its block. The others go to the selector of its value.
-const BLOCK_KEYS: [&str; 7] =
-    ["kind", "skip", "unit", "state", "only_changes", "cumulative", "split"];
+const BLOCK_KEYS: [&str; 8] =
+    ["kind", "by_register", "skip", "unit", "state", "only_changes", "cumulative", "split"];
 /// In the place of a kind: the property says that the device tests itself.
 const TEST: &str = "test";
 
@@ -28,6 +30,13 @@ struct Meaning {
 impl Meaning {
     fn is(&self, kind: &str) -> bool {
         self.keys.get("kind").and_then(Value::as_str) == Some(kind)
+    }
+
+    /// Whether the property's name alone says something: it is no measurement, and has no codes.
+    fn needs_no_value(&self) -> bool {
+        let kind = self.keys.get("kind").and_then(Value::as_str).and_then(|it| it.parse().ok());
+        kind.is_none_or(|it: Kind| it.measure().unsaid.is_some() || it.device_alarm().is_some())
+            && ["map", "frame", "split"].iter().all(|key| !self.keys.contains_key(*key))
     }
 
     fn path(&self) -> String {
@@ -122,7 +131,8 @@ pub(super) fn expand(keys: &mut Keys, blocks: Vec<Value>) -> Result<Vec<Expanded
             block.insert(TEST.to_owned(), Value::Array(all.collect()));
             reads_tests = true;
         }
-        for meaning in &meanings {
+        let has_value = !selector.contains_key("constant");
+        for meaning in meanings.iter().filter(|it| has_value || it.needs_no_value()) {
             expanded.push(meaning.block(&block, &selector)?);
         }
     }

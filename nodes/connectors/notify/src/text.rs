@@ -5,8 +5,11 @@ use crate::reveal::Revealed;
 use cases::check_in::LATE_HELP;
 use cases::{CheckInResult, Notice, RESIDENT, hears_the_minimum};
 use replica::occupants;
+use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
+use schema::event::OLD_POSITION_US;
 use schema::identity::{Occupant, scrub};
 use state::State;
+use state::positions::Position;
 
 /// A care home has more residents than a message has room for.
 pub(crate) const RESIDENTS_MAX: usize = 8;
@@ -52,9 +55,7 @@ impl Content {
         let position = state.desk().positions.get(&notice.alert_id).filter(|_| is_staff);
         let home = state.rows().homes().address_of(&notice.dwelling_id).filter(|_| is_staff);
         let home = if is_test { Some("测试小区1栋101室".to_owned()) } else { home };
-        let address = position
-            .map(|it| format!("定位 {:.5},{:.5}", it.latitude, it.longitude))
-            .or_else(|| home.clone());
+        let (address, other_place) = places(state, notice, position, home);
         let (mut living, left_out) =
             occupants::of_case(state, &notice.alert_id, &notice.dwelling_id, &notice.resident_key);
         living.retain(|occupant| is_staff || occupant.resident_key == notice.resident_key);
@@ -81,7 +82,7 @@ impl Content {
         if is_staff {
             lines.push(format!("地址：{}", address.as_deref().unwrap_or("未登记")));
         }
-        lines.extend(position.and(home).map(|home| format!("住址：{home}")));
+        lines.extend(other_place);
         let rooms = alert.map(|alert| occupants::rooms(state, alert)).unwrap_or_default();
         if !rooms.is_empty() {
             lines.push(format!("房间：{}", rooms.join("、")));
@@ -115,6 +116,26 @@ impl Content {
         let lines = lines.iter().map(|line| inert(line)).collect::<Vec<_>>().join("\n");
         Self { kind, step, is_sequel: notice.what != "raised", address, residents, lines, link }
     }
+}
+
+/// Where to go, and a line about the other place. An old position does not take the place of the home.
+fn places(
+    state: &State,
+    notice: &Notice,
+    position: Option<&Position>,
+    home: Option<String>,
+) -> (Option<String>, Option<String>) {
+    let Some(position) = position else { return (home, None) };
+    let fix = format!("定位 {:.5},{:.5}", position.latitude, position.longitude);
+    let age_us = alarm_us(state, notice) - position.at_us;
+    let age = match age_us {
+        ..OLD_POSITION_US => return (Some(fix), home.map(|home| format!("住址：{home}"))),
+        OLD_POSITION_US..HOUR_US => format!("{}分钟", age_us / MINUTE_US),
+        HOUR_US..DAY_US => format!("{}小时", age_us / HOUR_US),
+        DAY_US.. => format!("{}天", age_us / DAY_US),
+    };
+    let old = format!("{age}前的{fix}");
+    if home.is_some() { (home, Some(old)) } else { (Some(old), None) }
 }
 
 /// A case that was reopened is about its new alarm.

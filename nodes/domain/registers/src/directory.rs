@@ -32,3 +32,8 @@ impl Directory<'_> {
         self.rows.text(table, key, column).map(str::to_owned)
     }
 }
+
+/// The code of a word in `device.kind`, or the word itself if it is a site's own.
+pub fn device_kind(word: &str) -> &str {
+    schema::dictionary::code_of("device", "kind", word).ok().flatten().unwrap_or(word)
+}

@@ -50,7 +50,7 @@ mod writer;
 pub use absences::{Absence, AbsenceStep};
 pub use by_slot::extend_to;
 pub use dead_letters::{DeadLetter, DeadLetters, KeptLetter, PAYLOAD_BYTES_KEPT};
-pub use directory::Directory;
+pub use directory::{Directory, device_kind};
 pub use erasure::{Erasures, check_key, check_request};
 pub use feeds::{Fed, FeedRow, FeedSpec, Feeds, ToldRow, Tombstones};
 pub use forgotten::{FORGET_AT_ONCE_MAX, Forgotten};

@@ -15,9 +15,10 @@ mod conditions;
 mod set;
 
 pub use conditions::{
-    Alarm, Comparison, Conditions, Found, Kept, Novelty, Pause, PlaceId, Plan, Previous, Sight,
-    Signal, Spot, Trial, Verdict, WearerChange, What, body_sensors, check_data, erase_home,
-    is_movement, is_replay, is_undated, novelty, of_device_alarms, pauses,
+    Alarm, Comparison, Conditions, Found, Kept, Novelty, Pause, PlaceId, Plan, Previous, Sight, Signal,
+    Spot, Trial, Verdict, WearerChange, What, allow_signs, body_sensors, check_data,
+    check_own_kind, doubt_alarm, erase_home, is_movement, is_replay, is_undated, novelty,
+    of_device_alarms, pauses, report_unread, take_returned,
 };
 pub use set::{
     AlertRule, BedExit, DANGER_CLASS, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay,

@@ -158,6 +158,9 @@ const TABLE: &[Entry] = &[
     section!("sample_summaries" DEVICES Positional |from| Some(&from.samples.summaries),
         |to, it| to.features.samples_mut().summaries = it),
     section!("alarm_counters" V2 Tagged desk.alarms),
+    section!("signs" V2 Tagged parts.conditions.signs),
+    section!("last_packets" V2 Positional |from| Some(&from.samples.last_packets),
+        |to, it| to.features.samples_mut().last_packets = it),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

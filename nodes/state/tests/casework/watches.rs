@@ -1,6 +1,6 @@
 //! What is recorded of a watch that sends a packet every second.
 
-use super::street::{Street, street, street_at};
+use super::street::{Street, device, street, street_at};
 use schema::{EntityKind, Event, Kinds};
 use scores::{EntityScore, ScoreBatch};
 use state::{Command, Level, Reply};
@@ -69,6 +69,32 @@ fn a_resting_watch_has_one_event_a_minute_with_its_largest_magnitude() {
     assert_eq!(recorded(&mut street), (3, 0));
     let stream = street.state.features().sample_stream("d1").unwrap();
     assert_eq!(stream.between(street.now_us - 9_000_000, street.now_us + 500_000).len(), 20);
+}
+
+#[test]
+fn a_watch_that_stops_has_its_last_peak_recorded_after_a_quiet_minute() {
+    let mut street = known_watch(street());
+    wear(&mut street, 35, 9.8, None);
+    wear(&mut street, 1, 14.5, None);
+    street.restart();
+    street.wait_s(59);
+    assert_eq!(street.event_values, [9.8]);
+    street.wait_s(1);
+    street.wait_s(600);
+    assert_eq!(street.event_values, [9.8, 14.5]);
+}
+
+#[test]
+fn samples_keep_the_home_that_they_came_from() {
+    for packets_after in [0, 5] {
+        let mut street = known_watch(street());
+        wear(&mut street, 20, 9.8, None);
+        street.done(&device("d1", "w2"));
+        wear(&mut street, packets_after, 9.8, None);
+        score(&mut street, "suspected");
+        let expected = [vec!["w1"; 20], vec!["w2"; packets_after as usize]].concat();
+        assert_eq!(street.written("sample_packet", "dwelling_id"), expected);
+    }
 }
 
 #[test]

@@ -5,22 +5,22 @@ use rules::Rules;
 use schema::{Condition, Event, Kind, marks};
 use state::{Command, Level};
 
-const BRIDGE: (&str, &str) = (marks::ONLY_CHANGES, "");
-const STATE: (&str, &str) = (marks::STATE, "");
-const TEST: (&str, &str) = (marks::SELF_TEST, "");
+pub(super) const BRIDGE: (&str, &str) = (marks::ONLY_CHANGES, "");
+pub(super) const STATE: (&str, &str) = (marks::STATE, "");
+pub(super) const TEST: (&str, &str) = (marks::SELF_TEST, "");
 
-fn home(rules: &Rules, class: &str) -> Street {
+pub(super) fn home(rules: &Rules, class: &str) -> Street {
     let mut street = Street::new(rules, 1);
     street.apply(&Command::AgreeOn(Level::NEWEST));
     street.device("d", class, "w0");
     street
 }
 
-fn send(street: &mut Street, kind: &str, value: f64, attributes: &[(&str, &str)]) {
+pub(super) fn send(street: &mut Street, kind: &str, value: f64, attributes: &[(&str, &str)]) {
     send_late(street, 0, kind, value, attributes);
 }
 
-fn send_late(
+pub(super) fn send_late(
     street: &mut Street,
     late_us: i64,
     kind: &str,
@@ -34,7 +34,7 @@ fn send_late(
     street.restart();
 }
 
-fn open(street: &Street, kind: &str) -> usize {
+pub(super) fn open(street: &Street, kind: &str) -> usize {
     street.alerts(kind).iter().filter(|it| it.is_open()).count()
 }
 
@@ -113,7 +113,7 @@ fn a_self_test_opens_no_case_and_its_cached_flag_hides_no_fire() {
         (0.0, &[BRIDGE, TEST]),
     ] {
         send(&mut street, "smoke", value, attributes);
-        street.wait(HOUR_US);
+        street.wait(if value > 0.0 { 4 * MINUTE_US } else { HOUR_US });
     }
     assert_eq!(street.count(), 0);
     send(&mut street, "smoke", 1.0, &[BRIDGE, TEST]);
@@ -132,7 +132,7 @@ fn a_cached_test_flag_explains_one_alarm_also_when_that_is_retained() {
     let mut street = home(&Rules::initial(), "smoke");
     send(&mut street, "smoke", 0.0, &[BRIDGE]);
     send(&mut street, "smoke", 1.0, &[BRIDGE, TEST]);
-    street.wait(HOUR_US);
+    street.wait(4 * MINUTE_US);
     send(
         &mut street,
         "smoke",

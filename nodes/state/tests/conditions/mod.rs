@@ -3,6 +3,7 @@
 mod beds;
 mod closed;
 mod couples;
+mod detectors;
 mod device_alarms;
 mod fleet;
 mod hazards;

@@ -115,6 +115,24 @@ fn an_empty_home_raises_only_hazards_and_is_watched_again_with_its_old_habit() {
 }
 
 #[test]
+fn activity_on_two_days_ends_an_absence_and_the_next_stillness_is_found() {
+    let mut street = street(1);
+    away(&mut street, "r0", 0..30 * 24);
+    // Somebody cleans for three hours, once a week.
+    for _ in 0..2 {
+        live(&mut street, 0..1, 3);
+        live(&mut street, 0..0, 7 * 24 - 3);
+    }
+    live(&mut street, 0..1, 20);
+    assert!(is_paused(&street, "w0"));
+    street.restart();
+    live(&mut street, 0..1, 4);
+    assert!(!is_paused(&street, "w0") && !street.state.homes().is_away("r0", street.now_us));
+    live(&mut street, 0..0, 8);
+    assert_eq!(still(&street), ["w0"]);
+}
+
+#[test]
 fn the_partner_who_stays_is_watched_and_named_though_the_absent_one_walks() {
     let mut street = street(1);
     street.row("resident", &[("resident_key", "r9"), ("household_id", "h0")]);

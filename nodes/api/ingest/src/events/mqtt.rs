@@ -107,6 +107,7 @@ impl Intake {
             is_retained: message.is_retained,
             delivery: (check.level >= state::Level::DEVICES).then_some(delivery),
             record: message.record.as_deref(),
+            register: Some(&*self.api),
         };
         let Message { topic, payload, is_retained, attributes, .. } = message;
         let message = payload::Message { topic, payload, receipt, attributes };

@@ -42,7 +42,11 @@ fn read(api: &Arc<IngestApi>, request: PreviewMessageRequest) -> Result<MessageP
             if name.is_empty() { Settings::default() } else { Settings::stored(api, &name)? };
         settings.secret.clear();
         settings.change(given, String::new())?;
-        settings.reader(api, "preview")?.into()
+        let reader = settings.reader(api, "preview")?;
+        if let Some(Err(error)) = reader.mapping().map(formats::Mapping::check_alarms) {
+            return Err(error.to_string());
+        }
+        reader.into()
     };
     let intake =
         Intake { api: Arc::clone(api), protocol: "", reader, feed: None, figure: Arc::default() };

@@ -69,9 +69,11 @@ async fn set(api: &Arc<IngestApi>, request: SetSourceRequest) -> Result<SetSourc
         response.secret = format!("{:032x}", rand::random::<u128>());
         settings.secret.clone_from(&response.secret);
     }
-    if let (_, Transport::Http(endpoint)) =
-        settings.check(api, &name).map_err(Status::invalid_argument)?
-    {
+    let (reader, transport) = settings.check(api, &name).map_err(Status::invalid_argument)?;
+    if let Some(Err(error)) = reader.mapping().map(formats::Mapping::check_alarms) {
+        return Err(Status::invalid_argument(error.to_string()));
+    }
+    if let Transport::Http(endpoint) = transport {
         response.path = endpoint.path(&name);
     }
     let vault = unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;

@@ -14,6 +14,9 @@ use schema::{Event, Kind, marks};
 const NO_DEVICE: &str = "device_id: the row has nothing there that names one: it is empty, NULL, or a \
     number that a spreadsheet rounded";
 
+/// A battery's value with a fraction in this range is in volts, and one from 1,000 on in millivolts.
+const VOLTS: std::ops::Range<f64> = 1.0..13.0;
+
 impl Block {
     /// The row's event, or why there is none; nothing when the row is not this block's, or a message has no value
     /// for it.
@@ -38,7 +41,45 @@ impl Block {
             None => Ok(Reading::Absent),
         };
         let spot = Spot { block: self.number, ..spot };
-        Some(self.read(row, spot, reading).map_err(|reason| self.refusal(row, spot, reason)))
+        let kind = match self.kind_name(row, spot) {
+            Ok(None) if !self.by_register.is_empty() => return None,
+            found => need("kind", found),
+        };
+        let reading = match (reading, kind.as_deref()) {
+            (Ok(Reading::Number(it)), Ok("battery")) if spot.is_message && self.is_voltage(it) => {
+                spot.wants_heartbeat.then_some(Ok(Reading::Empty))?
+            }
+            (reading, _) => reading,
+        };
+        let event = kind.and_then(|kind| self.read(row, spot, kind, reading));
+        Some(event.map_err(|reason| self.refusal(row, spot, reason)))
+    }
+
+    /// The register decides where the mapping leaves it open, and tells the front door from other contacts.
+    pub(super) fn kind_name(
+        &self,
+        row: &Row<'_>,
+        spot: Spot<'_>,
+    ) -> Result<Option<String>, String> {
+        let named = self.kind.text(row, spot.line)?;
+        let is_door = named.as_deref() == Some(Kind::Door.as_str());
+        let register = spot.receipt.register.filter(|_| is_door || !self.by_register.is_empty());
+        let Some(registered) = register.and_then(|it| it.kind_of(&self.device(row)?)) else {
+            return Ok(named);
+        };
+        Ok(match self.by_register.get(&registered) {
+            Some(kind) => Some(kind.clone()).filter(|it| !it.is_empty()),
+            None if is_door && registered == Kind::Contact.as_str() => Some(registered),
+            None => named,
+        })
+    }
+
+    /// Whether a battery's value is no percentage, where the mapping does not say what it is.
+    fn is_voltage(&self, number: f64) -> bool {
+        let is_plain = |it: &Field| it.map.is_empty() && !it.is_scaled();
+        ((VOLTS.contains(&number) && number.fract() > 0.0) || number >= 1_000.0)
+            && self.value.as_ref().is_some_and(is_plain)
+            && self.unit == Field::constant("")
     }
 
     /// Its id has no time of receipt: what is as bad as before is the same letter.
@@ -57,25 +98,33 @@ impl Block {
         &self,
         row: &Row<'_>,
         spot: Spot<'_>,
-        reading: Result<Reading, String>,
+        kind: String,
+        mut reading: Result<Reading, String>,
     ) -> Result<Event, String> {
         let line = spot.line;
         let mut event = Event {
             source: need("source", self.source.text(row, line))?,
-            kind: need("kind", self.kind.text(row, line))?,
+            kind,
             ..Event::default()
         };
+        if spot.is_message && reading.is_err() && self.says_alarm(&event.kind, row) {
+            reading = Ok(Reading::Truth(true));
+            doubt(&mut event, "value");
+        }
         let is_built_in = !self.declared.contains(&event.kind);
         let kind = is_built_in
             .then(|| event.kind.parse::<Kind>())
             .transpose()
             .map_err(|it| it.to_string())?;
         for (name, field) in &self.attributes {
-            let text = attribute(field, row, line)
-                .map_err(|reason| format!("attributes.{name}: {reason}"))?;
-            event.attributes.extend(text.map(|text| (name.clone(), text)));
+            match attribute(field, row, line) {
+                Ok(text) => event.attributes.extend(text.map(|text| (name.clone(), text))),
+                Err(_) if spot.is_lenient => doubt(&mut event, "attributes"),
+                Err(reason) => return Err(format!("attributes.{name}: {reason}")),
+            }
         }
         event.device_id = match self.device_id.text(row, line) {
+            Ok(None) | Err(_) if spot.is_lenient => String::new(),
             Ok(None) if spot.is_message => {
                 return Err("device_id: the message names no device".to_owned());
             }
@@ -168,13 +217,18 @@ impl Block {
         }
         if !is_upkeep
             && event.value > 0.0
-            && self.position.0.iter().all(|it| it.holds(row, spot.line))
+            && self.position.when.iter().all(|it| it.holds(row, spot.line))
         {
             // An alarm matters more than its position.
-            for (name, field) in &self.position.1 {
+            for (name, field) in &self.position.fields {
                 attributes.extend(
                     attribute(field, row, spot.line).ok().flatten().map(|it| (name.clone(), it)),
                 );
+            }
+            if !self.position.time.is_empty()
+                && let Ok(Some(at_us)) = When::read_first(&self.position.time, row, spot)
+            {
+                mark(attributes, marks::POSITION_TIME, &at_us.to_string());
             }
         }
     }

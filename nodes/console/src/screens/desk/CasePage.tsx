@@ -16,7 +16,7 @@ import { RESCUE, RescueFacts } from "../people/Rescue";
 import { Span } from "../people/Span";
 import { Actions } from "./Actions";
 import { Calls } from "./Calls";
-import { casePath, hasNewAlarm, isOpen, isUntaken, occupantsText, placeText, useNow, type Case } from "./facts";
+import { casePath, hasNewAlarm, isOpen, isUntaken, occupantsText, placeText, positionAge, positionText, useNow, type Case } from "./facts";
 import { History, nameWithRole, recipients } from "./History";
 import { actionLabel, checkInLabel, conditionLabel, outcomeLabel, reasonText } from "./phrases";
 import { Deadline, GradeTag } from "./QueueRow";
@@ -137,7 +137,13 @@ function Head({ alert, isComplete }: { alert: Case; isComplete: boolean }): Reac
         </div>
         {alert.is_personal && <p className="desk-address">{occupantsText(alert)}</p>}
         <p className="desk-address">{placeText(alert)}</p>
-        {alert.position && (
+        {alert.position && positionAge(alert) && (
+          <p className="m-0">
+            {t(`报警前 ${positionAge(alert)}的位置，不是当前位置：`, `Not current, but from ${positionAge(alert)} before the alarm: `)}
+            {positionText(alert.position)}
+          </p>
+        )}
+        {alert.position && !positionAge(alert) && (
           <p className="m-0">
             {t("报警时的纬度、经度（WGS 84），可能不在家。住址：", "Latitude and longitude of the alarm (WGS 84). The home is: ")}
             {placeText({ ...alert, position: undefined })}

@@ -43,13 +43,25 @@ export function urgent(all: Iterable<Case>, now: number): Case[] {
   return waiting.sort((a, b) => a.rank - b.rank || b.unanswered_since_us - a.unanswered_since_us || (a.alert_id < b.alert_id ? 1 : -1));
 }
 
+/** As `OLD_POSITION_US` of the node. */
+const OLD_POSITION_MIN = 10;
+
+/** How long before the case its position was fixed, if that is too long to say where somebody is. */
+export function positionAge({ position, opened_us }: Case): string | undefined {
+  const minutes = position ? Math.floor((opened_us - position.at_us) / 60e6) : 0;
+  const [hours, days] = [Math.floor(minutes / 60), Math.floor(minutes / 1440)];
+  if (minutes < OLD_POSITION_MIN) return undefined;
+  return days ? t(`${days} 天`, `${days} d`) : hours ? t(`${hours} 小时`, `${hours} h`) : t(`${minutes} 分钟`, `${minutes} min`);
+}
+
+export function positionText({ latitude, longitude, accuracy_m }: Api["AlarmPosition"]): string {
+  const accuracy = accuracy_m ? ` ±${Math.round(accuracy_m)} m` : "";
+  return `${t("定位", "Position")} ${latitude.toFixed(5)}, ${longitude.toFixed(5)}${accuracy}`;
+}
+
 /** What the registers do not know stays the key that the case came with. */
 export function placeText(alert: Case): string {
-  const { position } = alert;
-  if (position) {
-    const accuracy = position.accuracy_m ? ` ±${Math.round(position.accuracy_m)} m` : "";
-    return `${t("定位", "Position")} ${position.latitude.toFixed(5)}, ${position.longitude.toFixed(5)}${accuracy}`;
-  }
+  if (alert.position && !positionAge(alert)) return positionText(alert.position);
   const home = addressText(alert.home, alert.address) || alert.dwelling_id || alert.resident_key || alert.region;
   return joined(home, ...(alert.rooms ?? []));
 }

@@ -164,6 +164,8 @@ const REASONS: Phrases = [
   [/the battery of (\S+) is at (\d+) %/g, (_, device, percent) => `${device}电量${percent}%`],
   [/, (\d+) days are left/g, (_, days) => `，还可用${days}天`],
   [/(\S+) was last heard at (\S+)/g, (_, device, at) => `${device}最后一次上报于${at}`],
+  [/it reports, but has never sent a reading of (\w+)/g, (_, kind) => `设备在线，但从未上报${eventKindLabel(kind)}读数`],
+  [/an alarm field is not understood: /g, () => "有报警字段无法识别，请核实："],
   [/out of bed since (\S+)/g, (_, at) => `自${at}起离床`],
   [
     /the (\w+) sensor changed (\d+) times within (\d+) s/g,

@@ -30,7 +30,8 @@ impl Conditions {
         states.max_by_key(|bed| (*bed == Bed::Taken, *bed == Bed::Empty)).unwrap_or_default()
     }
 
-    /// The state of the bed by which a reading is judged.
+    /// The state of the bed by which a reading is judged. Where no bed reports, measured breathing shows that it is
+    /// occupied.
     pub(super) fn bed_under(&self, sight: &Sight<'_>) -> Bed {
         if !sight.is_body {
             return self.bed_of(sight.place, sight.at_us);
@@ -38,7 +39,14 @@ impl Conditions {
         let paired = body_sensors::paired_bed(self, sight.device, sight.at_us).map(|(_, bed)| bed);
         let of_home =
             || Some(self.home(sight.place)?.bed_state().at(sight.at_us, self.plan.bed_word));
-        paired.or_else(of_home).unwrap_or_default()
+        let breathes = || {
+            sight.kind == Kind::Respiration
+                && self.kept.signs.has_breathed(sight, self.plan.bed_word)
+        };
+        match paired.or_else(of_home).unwrap_or_default() {
+            Bed::Unknown if breathes() => Bed::Taken,
+            bed => bed,
+        }
     }
 
     fn set_bed(&mut self, subject: PlaceId, state: BedState) {

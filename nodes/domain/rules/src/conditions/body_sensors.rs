@@ -35,6 +35,10 @@ impl BodySensors {
         self.by_device.get(device).is_some()
     }
 
+    pub(super) fn has_sent(&self, device: u32, kind: Kind) -> bool {
+        self.by_device.get(device).is_some_and(|it| it.kinds >> kind.code() & 1 == 1)
+    }
+
     pub fn prefetch(&self, devices: impl Iterator<Item = usize> + Clone) {
         self.by_device.prefetch(devices);
     }
@@ -168,6 +172,7 @@ pub fn erase_wearer(conditions: &mut Conditions, resident: u32) {
             erase_body_sensor(conditions, device);
             conditions.kept.previous.erase(device);
             conditions.kept.states.erase(device);
+            conditions.kept.signs.erase(device);
         }
     }
 }
@@ -179,6 +184,7 @@ pub(super) fn erase_body_sensor(conditions: &mut Conditions, device: u32) {
 }
 
 fn forget_body(conditions: &mut Conditions, device: u32) {
+    conditions.kept.signs.forget_breath(device);
     let place = PlaceId::body(device);
     for rule in 0..conditions.plan.judges.len() as u16 {
         conditions.drop_watch(place, rule);

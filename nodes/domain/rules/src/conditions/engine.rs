@@ -32,6 +32,8 @@ pub struct Conditions {
     pub(super) zone: Zone,
     /// By the class's number.
     pub(super) classes: Vec<Option<ClassPlan>>,
+    /// By the class's number: what its devices detect.
+    pub(super) detected: Vec<Option<Kind>>,
     pub(super) groups: Groups,
     pub(super) not_before: NotBefore,
     pub(super) device_wheel: Wheel,
@@ -58,6 +60,7 @@ impl Default for Conditions {
             plan: Arc::new(Plan::new(&Rules::default(), &Kinds::default(), &Zone::DEFAULT)),
             zone: Zone::DEFAULT,
             classes: vec![None],
+            detected: vec![None],
             groups: Groups::default(),
             not_before: NotBefore::default(),
             device_wheel: Wheel::default(),
@@ -117,6 +120,8 @@ impl Conditions {
     pub(super) fn number_classes(&mut self) {
         let named = self.kept.classes.iter().map(|name| self.plan.classes.get(&**name).copied());
         self.classes = std::iter::once(None).chain(named).collect();
+        let detected = self.kept.classes.iter().map(|name| super::detectors::detected_by(name));
+        self.detected = std::iter::once(None).chain(detected).collect();
     }
 
     /// Both wheels anew, from what is kept.
@@ -199,7 +204,7 @@ impl Conditions {
                 self.lie_or_rise(sight, out);
                 self.judge_in_bed(sight, out);
             }
-            Kind::Respiration if self.plan.has_breath => self.breathed(sight),
+            Kind::Respiration => self.breathed(sight),
             _ => {}
         }
         let is_repeat = self.kept.previous.is_repeat(sight);

@@ -14,6 +14,7 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
         *habits = Home::default();
     }
     kept.pauses.erase(home);
+    kept.signs.returns.forget(home);
     for rule in 0..=u8::MAX {
         kept.idle.remove(&(home, rule));
         kept.nights.remove(&(home, rule & !OF_DEVICE));
@@ -22,6 +23,7 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
     for device in devices {
         kept.previous.erase(*device);
         kept.states.erase(*device);
+        kept.signs.erase(*device);
     }
     let mut timers: Vec<(i64, Timer)> = std::mem::take(&mut kept.timers).into();
     timers.retain(|(_, timer)| match *timer {

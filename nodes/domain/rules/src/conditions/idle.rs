@@ -83,6 +83,7 @@ impl Conditions {
         if sight.kind == Kind::Steps && pauses::is_wearer_away(self, sight.device, registers) {
             return;
         }
+        super::returns::note_movement(self, slot, sight, registers);
         let at = tick::floor(sight.at_us.min(sight.now_us)).max(1);
         let plan = Arc::clone(&self.plan);
         let is_old = self.is_old(sight);
@@ -135,7 +136,9 @@ impl Conditions {
 
     /// Somebody breathes in bed: no movement, but whoever sleeps is not missed.
     pub(super) fn breathed(&mut self, sight: &Sight<'_>) {
-        let Some(slot) = sight.place.as_home().filter(|_| sight.value > 0) else { return };
+        self.kept.signs.note_breath(sight);
+        let counts = self.plan.has_breath && sight.value > 0;
+        let Some(slot) = sight.place.as_home().filter(|_| counts) else { return };
         let at = tick::floor(sight.at_us.min(sight.now_us));
         // Looked at before it is written: a page that is written is copied.
         let known = self.kept.homes.get(slot as usize);

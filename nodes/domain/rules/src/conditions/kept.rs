@@ -88,4 +88,7 @@ pub struct Kept {
     /// Stored in the section `device_states`.
     #[serde(skip)]
     pub states: super::states::DeviceStates,
+    /// Stored in the section `signs`.
+    #[serde(skip)]
+    pub signs: super::signs::Signs,
 }

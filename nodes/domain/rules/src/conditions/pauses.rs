@@ -155,6 +155,7 @@ pub(super) fn resume(conditions: &mut Conditions, slot: u32, at: u32) {
     let armed =
         conditions.kept.homes.get(slot as usize).and_then(|home| conditions.home_due(home, now));
     conditions.kept.pauses.change(slot, |contact| contact.ended = at);
+    conditions.kept.signs.returns.forget(slot);
     conditions.kept.pauses.changed.push_back(slot);
     if let Some(home) = conditions.home_mut(slot) {
         home.ask_after = armed.unwrap_or(0);

@@ -18,6 +18,8 @@ const SELF_TEST_MAX_US: i64 = 5 * MINUTE_US;
 const TEST_ALARM_MAX_US: i64 = MINUTE_US;
 /// Sensors of one device and kind that are remembered to be on.
 const SENSORS_MAX: usize = 16;
+/// Stands for a device's last value while that is in doubt. It differs from on and from off.
+const IN_DOUBT: i64 = -1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 struct SelfTest {
@@ -31,6 +33,8 @@ struct Flagged {
     is_on: bool,
     /// Its device has reported this kind before.
     has_state: bool,
+    /// No self-test lasts beyond [`SELF_TEST_MAX_US`], unless it is the press of a button.
+    is_limited: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -91,7 +95,7 @@ impl DeviceStates {
         &mut self,
         key: (u32, u8),
         event: &EventRef<'_>,
-        Flagged { is_on, has_state }: Flagged,
+        Flagged { is_on, has_state, is_limited }: Flagged,
         now_us: i64,
     ) -> bool {
         let is_marked = event.has(marks::SELF_TEST);
@@ -110,17 +114,39 @@ impl DeviceStates {
                 is_on && (now_us < test.until_us || (test.is_sounding && super::is_replay(event)));
             if !test.is_sounding {
                 self.deferred.remove(&key);
-            } else if begins && is_unproven && !super::is_replay(event) {
-                let due_us = if has_state { now_us + TEST_ALARM_MAX_US } else { test.until_us };
+            } else if begins && (is_unproven || is_limited) && !super::is_replay(event) {
+                let is_suspect = has_state && is_unproven;
+                let due_us = if is_suspect { now_us + TEST_ALARM_MAX_US } else { test.until_us };
                 self.deferred.insert(key, deferred_alarm(event, due_us));
             }
             return test.is_sounding;
+        }
+        if is_marked && is_on && is_limited {
+            return super::is_replay(event) || self.is_within_test(key, event, now_us);
         }
         if !self.tests.is_empty() {
             self.tests.remove(&key);
             self.deferred.remove(&key);
         }
         is_marked && is_on
+    }
+
+    /// Whether a flagged alarm that is no cached state began less than five minutes ago. After as long a pause, it is
+    /// another test.
+    fn is_within_test(&mut self, key: (u32, u8), event: &EventRef<'_>, now_us: i64) -> bool {
+        let until_us = self.tests.get(&key).map(|it| it.until_us);
+        let Some(until_us) = until_us.filter(|us| now_us < us + SELF_TEST_MAX_US) else {
+            let until_us = now_us + SELF_TEST_MAX_US;
+            self.tests.insert(key, SelfTest { until_us, is_sounding: true });
+            if event.has(marks::STATE) {
+                self.deferred.insert(key, deferred_alarm(event, until_us));
+            }
+            return true;
+        };
+        if now_us >= until_us {
+            self.tests.insert(key, SelfTest { until_us: now_us, is_sounding: false });
+        }
+        now_us < until_us
     }
 
     /// Removes an alarm that has lasted too long to be a self-test.
@@ -158,6 +184,18 @@ fn deferred_alarm(event: &EventRef<'_>, at_us: i64) -> Event {
     }
 }
 
+/// A message of unknown age says that an alarm is off. The alarm stays on, and whatever the device reports next counts
+/// as a change.
+pub fn doubt_alarm(conditions: &mut Conditions, device: u32, kind: Kind, event: &EventRef<'_>) {
+    let (key, kept) = ((device, kind.code()), &mut conditions.kept);
+    if let Some((_, value)) = kept.previous.values.get_mut(&key) {
+        *value = IN_DOUBT;
+    }
+    if let Some(on) = kept.states.sensors_on.get_mut(&key) {
+        on.retain(|it| Some(it.as_str()) != event.attribute(marks::SENSOR));
+    }
+}
+
 /// How an event counts, given its marks and what its device reported before.
 pub fn novelty(
     conditions: &mut Conditions,
@@ -176,7 +214,11 @@ pub fn novelty(
             conditions.plan.of_kind(kind).iter().any(|rule| conditions.plan.counts(*rule, value));
         let has_state =
             event.has(marks::SELF_TEST) && conditions.kept.previous.last(device, kind).is_some();
-        if conditions.kept.states.is_testing(key, event, Flagged { is_on, has_state }, now_us) {
+        let is_v2 = conditions.kept.signs.is_enabled;
+        let is_limited = is_v2 && (event.has(marks::STATE) || !kind.measure().is_signal);
+        let flagged = Flagged { is_on, has_state, is_limited };
+        let ends_no_test = is_v2 && !is_on && super::is_undated(event);
+        if !ends_no_test && conditions.kept.states.is_testing(key, event, flagged, now_us) {
             return Novelty::SelfTest;
         }
         if let Some(novelty) = conditions.kept.states.switch_sensor(key, event) {
@@ -184,6 +226,13 @@ pub fn novelty(
         }
     }
     let is_alarm = conditions.plan.is_alarm_state(kind, event);
+    if conditions.plan.is_movement(kind)
+        && !is_alarm
+        && !event.has(marks::STATE)
+        && let Some(novelty) = conditions.kept.signs.compare_sensor(key, event, (at_us, value))
+    {
+        return novelty;
+    }
     let before = is_tracked.then(|| conditions.kept.previous.last(device, kind)).flatten();
     let novelty = conditions.kept.previous.compare(device, kind, event, at_us);
     let is_newest = is_tracked && !super::is_replay(event) && before.is_none_or(|it| it.0 <= at_us);

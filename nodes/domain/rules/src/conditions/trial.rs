@@ -72,6 +72,7 @@ impl Trial {
         let mut conditions = Conditions::restore(Kept::default(), rules, zone, registers);
         pauses::allow_pauses(&mut conditions);
         conditions.kept.states.is_enabled = true;
+        super::allow_signs(&mut conditions);
         conditions.previous_mut().since_us = Some(0);
         conditions.previous_mut().dropped_totals.get_or_insert_default();
         let (assignments, zone) = (Assignments::default(), zone.clone());
@@ -123,6 +124,8 @@ impl Trial {
                 Novelty::Increase(increase) => (kind, fixed::to_micros(increase).unwrap_or(0)),
                 Novelty::AsSent | Novelty::RepeatedAlarm => (kind, value),
             };
+        let is_unread = super::report_unread(&mut self.conditions, slot as u32, &borrowed);
+        let kind = if is_unread { Kind::Heartbeat } else { kind };
         let dwelling = self.rows.homes().dwelling_of_device(&event.device_id);
         let home = dwelling.and_then(|name| self.store.slot(EntityKind::Dwelling, name));
         let mut sight = Sight {
@@ -148,7 +151,7 @@ impl Trial {
                 (sight.kind, sight.is_body) = (Kind::Heartbeat, false);
             }
         }
-        let mut verdicts = Vec::new();
+        let mut verdicts = self.conditions.take_unsaid();
         let registers = Directory { rows: &self.rows, store: &self.store };
         self.conditions.see(&sight, registers, &mut verdicts);
         self.write_down(verdicts);

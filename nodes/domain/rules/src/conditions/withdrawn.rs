@@ -80,7 +80,8 @@ impl Conditions {
         if before.battery() != Battery::Good {
             over.push(words.battery);
         }
-        if self.forget_flaps(slot) | self.kept.states.faults.erase(slot) {
+        let had_fault = self.kept.states.faults.erase(slot) | self.kept.signs.detectors.erase(slot);
+        if self.forget_flaps(slot) || had_fault {
             over.push(words.fault);
         }
         let health: Arc<str> = health.into();

@@ -21,7 +21,7 @@ def test_a_sender_is_tried_and_connected_and_its_alarm_shows_its_position(tmp_pa
         browser.fill("接入方式", "平台推送（HTTP）")
         browser.fill("粘贴一条消息", json.dumps(ALARM))
         browser.click("试读")
-        browser.see("无法读取：", "不会产生预警")
+        browser.see("无法读取：", "会产生预警：设备故障")
         browser.fill("产品的属性", "general=sos")
         browser.click("试读")
         browser.see("会产生预警：紧急呼叫")

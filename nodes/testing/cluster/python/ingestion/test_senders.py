@@ -54,14 +54,15 @@ def test_a_signed_push_opens_a_case_and_everything_else_is_counted(api):
     assert not cases(api, "d00")
     for message in (alarm, alarm, signed(report("d01", fire=1, owner="19900000001"))):
         assert api.secure.get(path, None, message)[0] == 200
-    assert [(case.kind, case.rings) for case in cases(api, "d00")] == [("gas_leak", True)] and not cases(api, "d01")
+    assert [(case.kind, case.rings) for case in cases(api, "d00")] == [("gas_leak", True)]
+    assert [(case.kind, "fire" in case.reason) for case in cases(api, "d01")] == [("device_fault", True)]
     shown = until(lambda: (it := source(api, "show", "mobile"))["letters"] and it)
     counts = [shown[it] for it in ("state", "received", "stored", "duplicates", "not_understood", "wrong_signatures")]
-    assert counts == ["ok", 3, 1, 1, 1, 1] and "fire" in shown["letters"][0]["reason"]
+    assert counts == ["ok", 3, 2, 1, 1, 1] and "fire" in shown["letters"][0]["reason"]
     assert not any(secret in str(api("Sources/Get", name="mobile")) for secret in (TOKEN, "19900000001"))
     source(api, "update", "mobile", "--property", "fire=smoke")
     api.secure.get(path, None, signed(report("d01", fire=1, leak=1)))
-    assert {case.kind for case in cases(api, "d01")} == {"smoke", "gas_leak"}
+    assert {case.kind for case in cases(api, "d01")} == {"smoke", "gas_leak", "device_fault"}
     source(api, "remove", "mobile")
     assert api.secure.get(path, None, alarm)[0] == 404
 
@@ -81,6 +82,7 @@ def test_a_flood_is_refused_and_costs_no_alarm(api):
 @pytest.mark.parametrize(("words", "cause"), [
     ("--profile onenett", "one of aliyun"), ("--profile onenet", "name at least one"),
     ("--profile onenet --property a=gaz", '"gas"'), ("--profile esphome", "address"),
+    ('--profile onenet --property a={kind="sos",map={1=0,0=0}}', "can never be raised"),
     ("--profile esphome --mqtt 127.0.0.1:1 --option credentials=login", "one of message_bytes")])
 def test_a_source_that_cannot_work_is_refused(api, words, cause):
     ended = api.secure.run("source", "add", "wrong", *words.split())
@@ -140,6 +142,22 @@ def test_a_position_is_shown_exported_and_erased(api):
     assert "31.23456" in str(api("Privacy/Export", resident_key="r05"))
     api("Privacy/Erase", resident_key="r05", reason="her request")
     assert "31.23456" not in str(api("Alerts/List"))
+
+
+def test_an_old_position_follows_the_home_with_its_age(api):
+    source(api, "add", "pendants", "--profile", "traccar", "--secret", TOKEN)
+    api.load(device=[{"device_id": "pendant", "dwelling_id": "w02", "kind": "wear"}])
+    fixed = time.strftime("%FT%TZ", time.gmtime(time.time() - 7 * 86400))
+    alarm = {"device": {"uniqueId": "pendant"}, "position": {
+        "valid": True, "fixTime": fixed, "latitude": 30.5, "longitude": 120.5, "attributes": {"alarm": "fallDown"}}}
+    assert api.secure.get(f"/v1/sources/pendants?token={TOKEN}", None, alarm)[0] == 200
+    assert "(position 30.50000, 120.50000, 168 h 0 min old)" in api.secure.done("alert", "list", "--format", "csv")
+
+
+def test_an_alarm_without_its_device_opens_a_doubtful_case(api):
+    source(api, "add", "nameless", "--profile", "ctwing", "--property", "fire=smoke", "--secret", TOKEN)
+    assert api.secure.get("/v1/sources/nameless", TOKEN, {"messageType": "dataReport", "payload": {"fire": 1}})[0] == 200
+    assert [(case.kind, "device_id" in case.doubt) for case in cases(api, "unknown@nameless")] == [("smoke", True)]
 
 
 @pytest.mark.parametrize(("number", "gravity", "noise"), [("06", 0, 0.2), ("07", 1000, 20), ("08", 9.8, 0)])

@@ -50,6 +50,7 @@ class Device:
     is_on: bool = False
     has_new_episode: bool = False
     has_reported: bool = False
+    is_testing: bool = False
 
     def step(self, luck):
         """One report: a change, a cached repeat, an empty field, or a self-test."""
@@ -59,9 +60,9 @@ class Device:
         report = {self.kind: self.is_on}
         if what == "empty":
             report = luck.choice([{self.kind: None}, {self.kind: ""}, {}])
-        # These tests never report their end, which as a device's first report would open a case after five minutes.
         elif what == "test" and not self.is_on and self.has_reported:
             report = {self.kind: True, "t": True}
+        self.is_testing = "t" in report or (self.is_testing and what == "empty")
         self.has_reported |= what != "empty"
         return report | ({"at": next(MICROSECONDS)} if self.has_clock else {})
 
@@ -76,6 +77,11 @@ class Device:
             # Without an id or a clock, a batch of changes that is sent twice is two batches.
             can_repeat = count == 1 or self.has_clock or "id" in message
             sent += [json.dumps(message)] * (luck.randint(1, 2) if can_repeat else 1)
+        # A self-test that does not end would open a case after five minutes.
+        if self.is_testing:
+            self.is_testing, end = False, {self.kind: False} | ({"at": next(MICROSECONDS)} if self.has_clock else {})
+            own_id = {"id": luck.getrandbits(64)} if self.transport == "http" else {}
+            sent.append(json.dumps({"device": self.name, "reports": [end]} | own_id))
         return sent
 
 
