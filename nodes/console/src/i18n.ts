@@ -16,8 +16,7 @@ export function labels(known: Record<string, string>): (code: string) => string 
   return (code) => (Object.hasOwn(known, code) ? (known[code] ?? code) : code);
 }
 
-/** Reloads the page, because modules translate their constants when they are loaded. Drafts survive. */
-export function switchLanguage(): void {
+/** It takes a reload, because modules translate their constants when they are loaded. */
+export function storeOtherLanguage(): void {
   localStorage.setItem(STORED, language === "zh" ? "en" : "zh");
-  location.reload();
 }

@@ -95,6 +95,7 @@ pub(crate) fn may_use_reserve(command: &Command) -> bool {
             | Command::StepAccess(_)
             | Command::NoteSeen(_)
             | Command::StepCase(_)
+            | Command::StepSeenCase(..)
             | Command::StepCheckIn(_)
             | Command::SetRoster { .. }
             | Command::BeginSilence(_)

@@ -207,7 +207,10 @@ impl State {
                 Reply::Done
             }
             Command::PushRules(push) => self.monitor.push(at, *push, self.features.kinds()).into(),
-            Command::StepCase(step) => self.write_cases(|cases| cases.step_case(at, &step)).into(),
+            Command::StepCase(step) => self.write_cases(|it| it.step_case(at, &step, None)).into(),
+            Command::StepSeenCase(step, seen) => {
+                self.write_cases(|cases| cases.step_case(at, &step, Some(seen))).into()
+            }
             Command::SetLinkage { linkage, actor } => {
                 self.write_cases(|cases| cases.set_linkage(at, *linkage, &actor)).into()
             }

@@ -189,6 +189,8 @@ commands! {
     /// Whether watches are recorded as one event a minute and the samples around suspected impacts.
     DEVICES ONCE SetSampleSummaries(bool),
     V2 REPEATABLE ReportUnreadable(Vec<crate::UnreadableMessage>),
+    /// [`Self::StepCase`] with the revision of the case on which the step was decided.
+    V2 ONCE StepSeenCase(Box<CaseStep>, u32),
 }
 
 /// What a command answers.

@@ -48,7 +48,7 @@ pub(crate) fn identify(
     } else {
         is_change(state, event, kind, device as u32, delivery).then_some(state.events_total)?
     };
-    if state.level >= Level::V2 && rules::is_undated(event) && !is_alarm(state, kind, event.value) {
+    if state.level >= Level::V2 && rules::is_undated(event) && !state.monitor.conditions.plan().may_be_alarm(kind, event.value) {
         rules::doubt_alarm(&mut state.monitor.conditions, device as u32, kind, event);
         return None;
     }
@@ -79,11 +79,6 @@ fn first_receipt_us(
         *last = (hash, event.event_time_us);
     }
     Some(last.1)
-}
-
-fn is_alarm(state: &State, kind: Kind, value: f64) -> bool {
-    let plan = state.monitor.conditions.plan();
-    plan.is_alarm(kind, value) || (kind.device_alarm().is_some() && value > 0.0)
 }
 
 /// Whether an event changes an alarm, although it is retained or its id is known.

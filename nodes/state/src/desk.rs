@@ -1,14 +1,15 @@
 //! What staff record in the console: calls, handovers, visits, assessments, evacuations and pinned charts. The list
 //! of backups is kept here too.
 
-use crate::{Reply, State, tasks};
-use cases::tasks::{TaskRules, TaskStep};
+use crate::{Level, Reply, State, tasks};
+use cases::tasks::{Task, TaskRules, TaskStep};
 use cases::{Call, EvacuationStep, Evacuations, Handover, Handovers};
 use imbl::{OrdMap, Vector};
 use saved::{Page, Pages};
 use schema::table::{Cell, decode_row};
 use schema::{At, Refusal, civil};
 use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
 
 const BACKUPS_MAX: usize = 50;
 
@@ -122,7 +123,13 @@ pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
             let ids = [alert_id.as_str(), actor.as_str(), action_id.as_str()];
             state.write_cases(|cases| cases::log_call(cases, at, ids, &call)).into()
         }
-        DeskStep::HandOver(offer) => state.desk.handovers.offer(at, offer).into(),
+        DeskStep::HandOver(offer) => {
+            let known = state.desk.handovers.get(&offer.id);
+            if state.level >= Level::V2 && known.is_some_and(|it| it.cases != offer.cases) {
+                return Reply::Refused(cases::reused_id());
+            }
+            state.desk.handovers.offer(at, offer).into()
+        }
         DeskStep::AcceptHandover { id, actor } => {
             let mut handovers = std::mem::take(&mut state.desk.handovers);
             let outcome = state.write_cases(|cases| handovers.accept(cases, at, &id, &actor));
@@ -153,7 +160,7 @@ pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
         }
         DeskStep::Evacuate { id, step } => {
             let population = state.registers.rows.population(state.register_day(at.time_us));
-            state.desk.evacuations.step(at, population, &id, step).into()
+            state.desk.evacuations.step(at, population, &id, step, state.level >= Level::V2).into()
         }
         DeskStep::SavePage { owner, name, page } => {
             state.desk.pages.save(&owner, &name, page).into()
@@ -182,7 +189,12 @@ fn add_record(
     if let Some(known) = state.rows().get(table, key.as_bytes()) {
         let columns = civil::table(table).map_or(&[][..], |table| table.columns);
         let mut pairs = columns.iter().zip(known.iter().zip(&cells));
-        if pairs.all(|(column, (known, sent))| known == sent || column.name == "as_of") {
+        let mut requests = Task::having(state.rows(), "resident_key", resident).into_iter();
+        let has_other_note =
+            state.level >= Level::V2 && requests.any(|it| it.visit_id == key && it.note != note);
+        if !has_other_note
+            && pairs.all(|(column, (known, sent))| known == sent || column.name == "as_of")
+        {
             return Ok(Reply::Upserted { rows: 0 });
         }
         return Err(Refusal::Precondition(format!("another {table} has this id")));
@@ -190,9 +202,37 @@ fn add_record(
     if state.is_restricted(resident) {
         return Err(Refusal::Precondition("this person's data may only be stored".to_owned()));
     }
+    if state.level >= Level::V2 && meets_the_dead(state, table, resident, &cells) {
+        return Err(Refusal::Precondition(
+            "this person is recorded as dead: if they are alive, correct their record first"
+                .to_owned(),
+        ));
+    }
     let rows = state.write_registers(at, |registers| registers.upsert_rows(table, &[row]))?;
     if table == "visit" {
         tasks::after_visit(state, [key, resident, note]);
     }
     Ok(Reply::Upserted { rows })
+}
+
+/// Whether a visit or an assessment finds somebody alive after their death. One from before it may arrive late, and a
+/// worker may call on the family and say so in their own words.
+fn meets_the_dead(state: &State, table: &str, resident: &str, cells: &[Cell]) -> bool {
+    let sent = |column| cells.get(civil::table(table)?.position(column)?);
+    let finding = sent("finding").and_then(Cell::as_text);
+    if state.population().is_alive(resident)
+        || finding.is_some_and(|it| !["well", "needs_help"].contains(&it))
+    {
+        return false;
+    }
+    let Some(&Cell::Time(met_us)) = sent("as_of") else { return true };
+    let was_unknown = matches!(
+        tasks::cell(state, "resident", resident, "as_of"),
+        Some(Cell::Time(recorded_us)) if met_us < recorded_us && recorded_us <= state.clock_us
+    );
+    match state.population().died(resident).map(|day| state.register_day(met_us).cmp(&day)) {
+        Some(Ordering::Less) => false,
+        Some(Ordering::Greater) => true,
+        Some(Ordering::Equal) | None => !was_unknown,
+    }
 }

@@ -5,6 +5,7 @@ use crate::city::{CityStep, TransferStep};
 use crate::{CheckInStep, Command, DeskStep, State};
 use access::{AccessStep, Seen};
 use cases::EvacuationStep;
+use cases::tasks::TaskStep;
 use claims::{Application, CaseStep, ClaimStep, Note};
 use payouts::{PayoutStep, RecoveryStep};
 use registers::imports::{Operation, Step};
@@ -22,7 +23,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
     use Command as C;
     match command {
         C::Once { command, .. } => of_command(command, visit),
-        C::StepCase(step) => {
+        C::StepCase(step) | C::StepSeenCase(step, _) => {
             visit(Prose, &mut step.note);
             visit(Prose, &mut step.outcome);
             visit(Label, &mut step.reference);
@@ -253,7 +254,10 @@ fn of_desk(step: &mut DeskStep, visit: Visit<'_>) {
             visit(Prose, note);
             of_record("visit", row, visit);
         }
-        DeskStep::Task { step: cases::tasks::TaskStep::Close { answer, .. }, .. } => {
+        DeskStep::Task {
+            step: TaskStep::Close { answer, .. } | TaskStep::PostponeWithNote(answer),
+            ..
+        } => {
             visit(Prose, answer);
         }
         // The reason of an absence is a code.

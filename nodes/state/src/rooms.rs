@@ -63,6 +63,10 @@ impl cases::Watchers for Watching<'_> {
         last.is_some_and(|(_, value)| value > 0)
     }
 
+    fn guards_steps(&self) -> bool {
+        self.level >= Level::V2
+    }
+
     fn is_stillness(&self, kind: &str) -> bool {
         rules::pauses::is_stillness(self.conditions, kind)
     }

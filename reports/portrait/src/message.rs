@@ -151,8 +151,15 @@ fn left_out(portrait: &Portrait, cut_from_timeline: u64) -> impl Iterator<Item =
     all.filter(|(_, count)| *count > 0).map(|(name, count)| (name.to_owned(), count))
 }
 
-pub fn occupant(of: &schema::identity::Occupant) -> Occupant {
-    Occupant { resident_key: of.resident_key.clone(), name: of.name.clone(), age: of.age }
+/// `region` is that of the home.
+pub fn occupant(of: &schema::identity::Occupant, region: &str) -> Occupant {
+    Occupant {
+        resident_key: of.resident_key.clone(),
+        name: of.name.clone(),
+        age: of.age,
+        whereabouts: String::new(),
+        region: region.to_owned(),
+    }
 }
 
 /// `徐** (94), 沈** (91)`.
@@ -195,7 +202,7 @@ pub fn person(portrait: &Portrait) -> Person {
             lift: building.truth("lift"),
             dwelling_id: dwelling.text("dwelling_id"),
             address: portrait.address.clone().unwrap_or_default(),
-            housemates: portrait.housemates.iter().map(occupant).collect(),
+            housemates: portrait.housemates.iter().map(|it| occupant(it, &region)).collect(),
             housemates_left_out: portrait.left_out.get("housemates").copied().unwrap_or_default(),
             region,
         }),

@@ -92,7 +92,7 @@ pub fn rename_unread_fields(message: &str, rename: impl Fn(&str) -> String) -> S
 const NEVER_IGNORED: [&str; 3] = ["seen", "at_bank", "not_at_bank"];
 
 actions! {
-    ActRequest [alert_id actor note outcome action_id actor_role reference happened_us] [assignee silence_s into] {
+    ActRequest [alert_id actor note outcome action_id actor_role reference happened_us revision only_known] [assignee silence_s into] {
         "silence" => [assignee silence_s],
         "merge" => [assignee into],
         "ack" "dispatch" "depart" "arrive" "feedback" "verify" "close" "reassign" => [assignee],

@@ -61,6 +61,9 @@ pub fn alert(alert: &Alert) -> Value {
         value["position"] = json!({ "latitude": it.latitude, "longitude": it.longitude, "accuracy_m": it.accuracy_m, "at_us": it.at_us });
     }
     value["rooms"] = json!(alert.rooms);
+    value["revision"] = json!(alert.revision);
+    value["followed_by"] = json!(alert.followed_by);
+    value["is_assignee_unknown"] = json!(alert.is_assignee_unknown);
     if let Some(it) = &alert.check_in {
         value["check_in"] = json!({
             "asking": it.asking, "asked_us": it.asked_us, "until_us": it.until_us,

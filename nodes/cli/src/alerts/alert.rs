@@ -94,6 +94,10 @@ pub(crate) struct ActArgs {
     /// A repeat with the same id changes nothing
     #[arg(long, default_value = "")]
     action_id: String,
+    /// The revision that `list` or `show` gave. The step is refused if the case has had a new alarm, has become graver
+    /// or was worked on by a colleague since
+    #[arg(long, default_value_t = 0)]
+    revision: u32,
 }
 
 async fn watch(client: &Client, request: WatchAlertsRequest) -> anyhow::Result<()> {
@@ -194,6 +198,8 @@ async fn act(client: &Client, args: ActArgs) -> anyhow::Result<Alert> {
         happened_us: 0,
         silence_s: args.minutes.saturating_mul(60),
         into: args.into,
+        revision: args.revision,
+        only_known: false,
     };
     let alert = rpc!(client, alerts_client.act(request)).await?;
     Ok(alert)
@@ -263,7 +269,7 @@ pub(crate) fn print_alerts(alerts: &[Alert], remote: &Remote) {
         unanswered: super::told::unanswered(alert, replica::clock::now_us()),
         note: doubt_note(alert), address: shown(&alert.hidden, "address", place(alert)),
         occupants: shown( &alert.hidden, "occupants", portrait::occupants_text(&alert.occupants, alert.occupants_left_out), ),
-        category, rooms: shown(&alert.hidden, "rooms", alert.rooms.join(", ")),
+        category, rooms: shown(&alert.hidden, "rooms", alert.rooms.join(", ")), revision,
     });
 }
 

@@ -91,6 +91,11 @@ pub(crate) fn in_hand(alert: &Alert, actor: &str) -> String {
     if person == actor {
         return format!("in hand of {person}");
     }
+    if alert.is_assignee_unknown {
+        return format!(
+            "in hand of {person}, but no account, roster or contact has this name: call them yourself, or reassign the case"
+        );
+    }
     let theirs = || alert.told.iter().filter(|told| told.person == *person);
     let news = match theirs().max_by_key(|told| told.reached_us) {
         None => "no notice was sent to them",
@@ -155,7 +160,7 @@ mod tests {
         let occupants = vec![proto::hearth::Occupant {
             resident_key: "r2".to_owned(),
             name: "徐**".to_owned(),
-            age: None,
+            ..Default::default()
         }];
         assert!(place_of(&Alert { occupants, ..known }).ends_with("徐**: hearth person reveal r2"));
     }

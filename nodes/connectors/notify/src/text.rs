@@ -4,7 +4,7 @@ use crate::links::Link;
 use crate::reveal::Revealed;
 use cases::check_in::LATE_HELP;
 use cases::{CheckInResult, Notice, RESIDENT, hears_the_minimum};
-use replica::occupants;
+use replica::occupants::{self, Whereabouts};
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::event::OLD_POSITION_US;
 use schema::identity::{Occupant, scrub};
@@ -53,7 +53,7 @@ impl Content {
         let is_test = notice.what == TEST;
         let is_staff = !hears_the_minimum(&notice.role, notice.level);
         let position = state.desk().positions.get(&notice.alert_id).filter(|_| is_staff);
-        let home = state.rows().homes().address_of(&notice.dwelling_id).filter(|_| is_staff);
+        let home = state.rows().homes().door_of(&notice.dwelling_id).filter(|_| is_staff);
         let home = if is_test { Some("测试小区1栋101室".to_owned()) } else { home };
         let (address, other_place) = places(state, notice, position, home);
         let (mut living, left_out) =
@@ -171,14 +171,11 @@ fn about_check_in(state: &State, notice: &Notice) -> Option<&'static str> {
 }
 
 fn whereabouts(state: &State, notice: &Notice, occupant: &Occupant) -> &'static str {
-    let (homes, key) = (state.homes(), occupant.resident_key.as_str());
-    let is_elsewhere = |home: &str| !notice.dwelling_id.is_empty() && home != notice.dwelling_id;
-    if homes.is_away(key, state.clock_us()) {
-        "（已登记离家）"
-    } else if homes.dwelling_of_resident(key).is_some_and(is_elsewhere) {
-        "（现住别处）"
-    } else {
-        ""
+    match Whereabouts::of(state, &occupant.resident_key, &notice.dwelling_id) {
+        Some(Whereabouts::Hospital | Whereabouts::Away) => "（已登记离家）",
+        Some(Whereabouts::Moved) => "（现住别处）",
+        // A notice is no way for a family to learn of a death.
+        Some(Whereabouts::Deceased) | None => "",
     }
 }
 

@@ -1,12 +1,14 @@
 /** Says whether what is on the screen is current. */
 
 import type { ReactNode } from "react";
+import { useLocation } from "wouter";
 import { endpoint } from "../api/client";
 import { connection } from "../api/live";
 import { t } from "../i18n";
 import { useStore } from "../store";
 import { timeWithSeconds } from "../ui/format";
 import { Tag } from "../ui/layout";
+import { isOnWatch } from "./screens";
 
 export function ConnectionTag(): ReactNode {
   const { state, status } = useStore(connection);
@@ -23,7 +25,16 @@ export function ConnectionTag(): ReactNode {
 
 export function ConnectionBanner(): ReactNode {
   const { state, currentAtMs, reason } = useStore(connection);
+  // The wording depends on the screen.
+  useLocation();
   if (state !== "lost" && state !== "blocked") return null;
+  if (state === "lost" && !isOnWatch()) {
+    return (
+      <div role="status" className="alert alert-warning m-0 py-2 rounded-0">
+        {t("没有网络，收不到预警。走访和转移照常记录，联网后自动发送。", "No network, so no alarms. Visits and marks are kept, and sent when it is back.")}
+      </div>
+    );
+  }
   const since = timeWithSeconds(currentAtMs * 1000);
   return (
     <div role="alert" className="outage">

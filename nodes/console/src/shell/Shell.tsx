@@ -5,7 +5,7 @@ import { Button } from "react-bootstrap";
 import { Link, Redirect, useLocation } from "wouter";
 import { ApiError } from "../api/client";
 import { appliesHere, can, chosenPurpose, purposeFor, session, setActor, signOut, staffName, typedActor } from "../api/session";
-import { switchLanguage, t } from "../i18n";
+import { storeOtherLanguage, t } from "../i18n";
 import { useStore } from "../store";
 import { ActionButton, Toast } from "../ui/actions";
 import { Dialog, Empty, Page } from "../ui/layout";
@@ -13,6 +13,7 @@ import { Problem, Waiting } from "../ui/Loaded";
 import { switchTheme, theme } from "../ui/theme";
 import { ConnectionBanner, ConnectionTag } from "./ConnectionStatus";
 import { PurposeChoice, TakePurpose } from "./Purpose";
+import { reload } from "./reload";
 import { screens, startScreen } from "./screens";
 
 const AlarmBar = lazy(() => import("../screens/desk/AlarmBar"));
@@ -34,7 +35,7 @@ class Boundary extends Component<{ children: ReactNode }, { error?: unknown }> {
 
   render(): ReactNode {
     if (!this.state.error) return <Suspense fallback={<Waiting />}>{this.props.children}</Suspense>;
-    return <Problem error={new ApiError(500, String(this.state.error))} retry={() => location.reload()} />;
+    return <Problem error={new ApiError(500, String(this.state.error))} retry={() => reload().catch((error: unknown) => this.setState({ error }))} />;
   }
 }
 
@@ -121,7 +122,7 @@ export function Shell(): ReactNode {
         <span className="brand"><img src="/cockpit/icon.svg" alt="" width={24} height={24} /> hearth</span>
         <ConnectionTag />
         <div className="actions settings">
-          <Button size="sm" variant="secondary" lang={t("en", "zh-CN")} onClick={switchLanguage}>{t("English", "中文")}</Button>
+          <ActionButton size="sm" variant="secondary" lang={t("en", "zh-CN")} run={() => reload(storeOtherLanguage)}>{t("English", "中文")}</ActionButton>
           <Button size="sm" variant="secondary" onClick={switchTheme}>{isDark ? t("浅色", "Light") : t("深色", "Dark")}</Button>
           <PurposeChoice />
           <Account />

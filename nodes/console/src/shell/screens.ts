@@ -1,4 +1,5 @@
 import { lazy, type ComponentType } from "react";
+import { session } from "../api/session";
 import { t } from "../i18n";
 
 export interface Screen {
@@ -32,4 +33,10 @@ export const screens = declared.map((screen) => ({ ...screen, Component: lazy(sc
 /** The one of these screens on which somebody with these roles begins. */
 export function startScreen(open: Screen[], roles: string[]): Screen | undefined {
   return open.find((each) => each.startOf?.some((role) => roles.includes(role))) ?? open[0];
+}
+
+/** Whether somebody relies on this page for alarms. Field work and the day's tasks go on without a network, but a duty officer who looks at tasks is still on duty. */
+export function isOnWatch(): boolean {
+  const isOfDesk = startScreen(screens, session.me.roles)?.path === "/desk";
+  return !location.hash.startsWith("#/field") && (isOfDesk || !location.hash.startsWith("#/tasks"));
 }

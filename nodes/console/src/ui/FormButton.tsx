@@ -18,7 +18,7 @@ interface Props<V extends Record<string, string>> {
   children: ReactNode | ((values: V) => ReactNode);
 }
 
-function FormDialog<V extends Record<string, string>>(props: Props<V> & { onClose: () => void }): ReactNode {
+export function FormDialog<V extends Record<string, string>>(props: Props<V> & { onClose: () => void }): ReactNode {
   const { title, name, initial, onSubmit, done, children, onClose } = props;
   const draft = useDraft(name, initial);
   async function submit(values: V, id: string): Promise<void> {

@@ -1,4 +1,4 @@
-/** Writes. Each runs once however often it is clicked, and is retried under the same id. */
+/** Writes. Each runs once however often it is clicked, and the same content is retried under the same id. */
 
 import { useRef, useState, type MouseEvent, type ReactNode } from "react";
 import { Button, Spinner, type ButtonProps } from "react-bootstrap";
@@ -25,18 +25,19 @@ export function Toast(): ReactNode {
 }
 
 export interface Action {
-  /** Resolves to whether the write succeeded. `write` gets an id that stays the same while the outcome is unknown. */
-  run: (write: (id: string) => unknown, done?: string) => Promise<boolean>;
+  /** Resolves to whether the write succeeded. `write` gets an id that stays while the outcome is unknown and `content` is the same. */
+  run: (write: (id: string) => unknown, done?: string, content?: unknown) => Promise<boolean>;
   isRunning: boolean;
   error: unknown;
   clearError: () => void;
 }
 
 export function useAction(): Action {
-  const attempt = useRef({ id: newId(), isRunning: false }).current;
+  const attempt = useRef({ id: newId(), content: "", isRunning: false }).current;
   const [state, setState] = useState<{ isRunning: boolean; error?: unknown }>({ isRunning: false });
-  async function run(write: (id: string) => unknown, done?: string): Promise<boolean> {
+  async function run(write: (id: string) => unknown, done?: string, content: unknown = ""): Promise<boolean> {
     if (attempt.isRunning) return false;
+    if (attempt.content !== JSON.stringify(content)) Object.assign(attempt, { id: newId(), content: JSON.stringify(content) });
     attempt.isRunning = true;
     setState({ isRunning: true });
     let error: unknown;

@@ -1,6 +1,6 @@
 /** Forms. What is typed survives a failure, a reload and a new sign-in, until it is submitted. */
 
-import { createContext, useContext, useReducer, useRef, type InputHTMLAttributes, type ReactNode } from "react";
+import { createContext, useContext, useEffect, useReducer, useRef, type InputHTMLAttributes, type ReactNode } from "react";
 import { session } from "../api/session";
 import { BusyButton, useAction } from "./actions";
 import { Problem } from "./Loaded";
@@ -62,16 +62,20 @@ interface FormProps<V extends Values> {
 
 export function Form<V extends Values>({ draft, submit, onSubmit, done, keep, inline, variant, actions, children }: FormProps<V>): ReactNode {
   const action = useAction();
+  const form = useRef<HTMLFormElement>(null);
+  // A refusal below the edge of the window would pass for a success.
+  useEffect(() => void form.current?.querySelector(":scope > .problem")?.scrollIntoView({ block: "nearest" }), [action.error]);
   async function write(id: string): Promise<void> {
     await onSubmit(draft.values, id);
     if (!keep) draft.reset();
   }
   return (
     <form
+      ref={form}
       className={inline ? "form form-inline" : "form"}
       onSubmit={(event) => {
         event.preventDefault();
-        void action.run(write, done);
+        void action.run(write, done, draft.values);
       }}
     >
       <DraftContext.Provider value={draft}>{children}</DraftContext.Provider>

@@ -285,6 +285,9 @@ pub struct Alerts {
     changed: OrdSet<(u64, String)>,
     /// Alerts by the case that stands for them: [`Alert::stood_for_by`].
     behind: OrdSet<(String, String)>,
+    /// By the id of the case. Stored in a section of its own.
+    #[serde(skip)]
+    pub subjects: OrdMap<String, Arc<crate::Subjects>>,
 }
 
 impl Alerts {
@@ -447,6 +450,7 @@ impl Alerts {
 
     fn drop_closed(&mut self, id: &str) {
         let Some(alert) = self.by_id.remove(id) else { return };
+        self.subjects.remove(id);
         self.changed.remove(&(alert.log_index, alert.alert_id.clone()));
         self.behind.remove(&(alert.stood_for_by().to_owned(), alert.alert_id.clone()));
         forget(&mut self.closed_last, &alert, &alert.kind);

@@ -1,6 +1,7 @@
 //! The log of telephone calls about a case. A call is a line of the case's history, so the table `alert_history`,
 //! erasure and export cover it.
 
+use crate::retries::ActionId;
 use crate::{Actor, Alert, Transition, Writer};
 use schema::{At, Refusal, words};
 use serde::{Deserialize, Serialize};
@@ -47,9 +48,11 @@ pub fn log_call(
     }
     let found = cases.alerts.get(alert_id).cloned();
     let mut alert = found.ok_or_else(|| Refusal::NotFound(format!("no alert {alert_id:?}")))?;
-    if !alert.action_ids.iter().any(|known| known == action_id) {
-        alert.remember_action(action_id);
-        add_line(cases, at, &mut alert, actor, call.to_reason());
+    let reason = call.to_reason();
+    let id = ActionId::new(action_id, &[actor, &reason], cases.watchers.guards_steps());
+    if !id.is_retry_of(&alert.action_ids)? {
+        alert.remember_action(&id.stored());
+        add_line(cases, at, &mut alert, actor, reason);
     }
     Ok(alert)
 }

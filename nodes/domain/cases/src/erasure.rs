@@ -51,6 +51,7 @@ impl crate::Alerts {
 /// `places` are the dwellings and devices that the person had alone.
 pub fn erase(cases: &mut Writer<'_>, at: At, key: &str, places: &[String]) {
     reopen_merged(cases, at, key);
+    cases.alerts.erase_subject(key);
     let mut own = BTreeSet::new();
     for old in cases.alerts.clone().iter() {
         let mut alert = old.clone();
@@ -112,6 +113,6 @@ fn reopen_merged(cases: &mut Writer<'_>, at: At, key: &str) {
     }
     for step in steps {
         // Refused if the home has another open case of the kind.
-        drop(cases.step_case(at, &step));
+        drop(cases.step_case(at, &step, None));
     }
 }

@@ -1,5 +1,6 @@
 //! Evacuations: a set of buildings, and what is known of each person who lives there.
 
+use crate::retries::ActionId;
 use imbl::OrdMap;
 use registers::Population;
 use schema::personal::{blank_mention, mentions};
@@ -86,10 +87,12 @@ impl Evacuation {
         &mut self,
         at: At,
         population: Population<'_>,
-        (resident, action_id): (String, String),
+        resident: String,
+        action_id: ActionId<'_>,
         mut mark: Mark,
     ) -> Result<(), Refusal> {
-        if self.people.get(&resident).is_some_and(|it| it.action_ids.contains(&action_id)) {
+        let known = self.people.get(&resident).map_or(&[][..], |it| &it.action_ids);
+        if action_id.is_retry_of(known)? {
             return Ok(());
         }
         if !self.is_open() {
@@ -106,7 +109,7 @@ impl Evacuation {
         if entry.mark.as_ref().is_none_or(|known| known.at_us <= mark.at_us) {
             entry.mark = Some(mark);
         }
-        entry.action_ids.push(action_id);
+        entry.action_ids.push(action_id.stored());
         if entry.action_ids.len() > ACTION_IDS_MAX {
             entry.action_ids.remove(0);
         }
@@ -133,13 +136,14 @@ impl Evacuations {
         self.0.iter().map(|(id, evacuation)| (id.as_str(), evacuation))
     }
 
-    /// A repeat of any step changes nothing.
+    /// A repeat of any step changes nothing. With `compares_content`, another mark under a known id is refused.
     pub fn step(
         &mut self,
         at: At,
         population: Population<'_>,
         id: &str,
         step: EvacuationStep,
+        compares_content: bool,
     ) -> Result<(), Refusal> {
         let unknown = || Refusal::NotFound(format!("no evacuation {id:?}"));
         match step {
@@ -149,7 +153,9 @@ impl Evacuations {
             }
             EvacuationStep::Mark { resident, mark, action_id } => {
                 let evacuation = self.0.get_mut(id).ok_or_else(unknown)?;
-                evacuation.mark(at, population, (resident, action_id), mark)
+                let content = [mark.state.as_str(), &mark.actor, &mark.at_us.to_string()];
+                let action_id = ActionId::new(&action_id, &content, compares_content);
+                evacuation.mark(at, population, resident, action_id, mark)
             }
             EvacuationStep::End { actor } => {
                 self.0.get_mut(id).ok_or_else(unknown)?.end(at, population, actor);

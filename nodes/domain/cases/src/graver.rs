@@ -8,6 +8,9 @@ use crate::raise::Hazard;
 use crate::{Alert, Told, Writer};
 use schema::{At, OUTAGE};
 
+/// In the line of the history that says so.
+pub(crate) const FROM_NOW_ON: &str = " from now on";
+
 /// Whom an addition to a case makes a difference to.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Audience<'a> {
@@ -36,11 +39,11 @@ impl Writer<'_> {
         let is_free = other.is_none_or(|it| it.alert_id == alert.alert_id || it.alert_id == merged);
         let is_outage = [alert.kind.as_str(), hazard.kind].contains(&OUTAGE);
         if hazard.kind == alert.kind || !is_free || is_outage {
-            return Some(format!("; {} from now on", alert.severity.as_str()));
+            return Some(format!("; {}{FROM_NOW_ON}", alert.severity.as_str()));
         }
         let before = std::mem::replace(&mut alert.kind, hazard.kind.to_owned());
         alert.once.retain(|kind| *kind != alert.kind && *kind != before);
-        let said = format!("; {} from now on, no longer {before}", alert.kind);
+        let said = format!("; {}{FROM_NOW_ON}, no longer {before}", alert.kind);
         alert.once.push(before);
         Some(said)
     }

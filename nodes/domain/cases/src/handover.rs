@@ -2,7 +2,7 @@
 
 use crate::calls::add_line;
 use crate::raise::MACHINE;
-use crate::{Transition, Work, Writer};
+use crate::{Action, Alert, Transition, Work, Writer};
 use imbl::Vector;
 use schema::personal::blank_mention;
 use schema::{At, Refusal};
@@ -32,6 +32,32 @@ pub struct Handover {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Handovers(Vector<Arc<Handover>>);
+
+impl Alert {
+    /// Who sees the case through at the desk, also while somebody else is sent: whoever took it or sent them, or has
+    /// accepted it in a handover. Empty while nobody has taken it, and once it was reassigned instead.
+    pub fn followed_by(&self) -> &str {
+        let mut follower = "";
+        for line in self.history.iter().filter(|_| self.is_open()) {
+            let is_step = line.from != line.to;
+            match Work::parse(&line.to) {
+                Some(Work::New | Work::L1Notified) => follower = "",
+                Some(Work::L1Ack) if line.reason.starts_with(Action::Reassign.as_str()) => {
+                    follower = "";
+                }
+                Some(Work::L1Ack | Work::Dispatched) if is_step => follower = &line.actor,
+                _ if line.reason == accepted(follower, &line.actor) => follower = &line.actor,
+                _ => {}
+            }
+        }
+        follower
+    }
+}
+
+/// The line that a handover adds to each of its cases.
+fn accepted(from: &str, to: &str) -> String {
+    format!("handover: from {from} to {to}")
+}
 
 impl Handovers {
     pub fn newest_first(&self) -> impl Iterator<Item = &Handover> {
@@ -93,7 +119,7 @@ impl Handovers {
             if alert.assignee == *from {
                 actor.clone_into(&mut alert.assignee);
             }
-            add_line(cases, at, &mut alert, actor, format!("handover: from {from} to {actor}"));
+            add_line(cases, at, &mut alert, actor, accepted(from, actor));
         }
         let handover = Arc::make_mut(handover);
         actor.clone_into(&mut handover.accepted_by);

@@ -11,7 +11,7 @@ const PREFIX: &str = "new alarm: ";
 /// A model's windows within this time show the same fall, and presses while the case rings are the same call.
 const SAME_ALARM_US: i64 = MINUTE_US;
 
-fn is_new_alarm(line: &Transition) -> bool {
+pub(crate) fn is_new_alarm(line: &Transition) -> bool {
     line.actor_role == MACHINE.role && line.reason.starts_with(PREFIX)
 }
 

@@ -96,7 +96,7 @@ impl Roster {
     }
 
     /// Whether somebody is on it, on duty or not.
-    pub(super) fn names(&self, person: &str) -> bool {
+    pub fn names(&self, person: &str) -> bool {
         let mut people = self.shifts.iter().flat_map(|it| it.people.iter().chain(&it.substitutes));
         people.any(|each| each == person)
     }

@@ -23,6 +23,9 @@ impl Writer<'_> {
             !wanted.request_id.is_empty() && known.wanted.request_id == wanted.request_id
         });
         if let Some(known) = repeated {
+            if self.watchers.guards_steps() && known.wanted != *wanted {
+                return Err(crate::reused_id());
+            }
             return Ok(known.clone());
         }
         self.check_silence(wanted)?;

@@ -3,6 +3,8 @@
 use crate::duty::Person;
 use crate::notices::Telling;
 use crate::raise::{Actor, Hazard};
+use crate::retries::ActionId;
+use crate::revision::{check_is_current, hides_new_alarm};
 use crate::{Alert, CheckInResult, Transition, Work, Writer};
 use schema::{At, Refusal, words};
 use serde::{Deserialize, Serialize};
@@ -62,6 +64,27 @@ impl CaseStep {
             into: String::new(),
         }
     }
+
+    fn id(&self, compares_content: bool) -> ActionId<'_> {
+        let numbers = format!("{} {}", self.happened_us, self.silence_s);
+        let content: [&str; 9] = [
+            self.action.as_str(),
+            &self.actor,
+            &self.actor_role,
+            &self.note,
+            &self.outcome,
+            &self.assignee,
+            &self.reference,
+            &self.into,
+            &numbers,
+        ];
+        ActionId::new(&self.action_id, &content, compares_content)
+    }
+
+    /// Whether the case has this very step already.
+    pub fn is_retry_on(&self, alert: &Alert) -> bool {
+        self.id(true).is_retry_of(&alert.action_ids) == Ok(true)
+    }
 }
 
 /// The state that an action leads to, or why it cannot be done now.
@@ -114,6 +137,13 @@ fn step_of(alert: &Alert, action: Action, outcome: &str) -> Result<Work, &'stati
 
 /// What can be done about an alert now.
 pub fn possible(alert: &Alert) -> Vec<Action> {
+    let mut actions = possible_in_state(alert);
+    actions.retain(|action| !hides_new_alarm(alert, *action));
+    actions
+}
+
+/// The same as if no new alarm had to be acknowledged first.
+fn possible_in_state(alert: &Alert) -> Vec<Action> {
     let words = Action::WORDS.iter().filter_map(|word| Action::parse(word));
     words
         .filter(|action| {
@@ -125,15 +155,24 @@ pub fn possible(alert: &Alert) -> Vec<Action> {
 }
 
 impl Writer<'_> {
-    pub fn step_case(&mut self, at: At, wanted: &CaseStep) -> Result<Alert, Refusal> {
+    /// `seen` is the revision of the case on which the step was decided, if the caller names one.
+    pub fn step_case(
+        &mut self,
+        at: At,
+        wanted: &CaseStep,
+        seen: Option<u32>,
+    ) -> Result<Alert, Refusal> {
         let Some(found) = self.alerts.get(&wanted.alert_id) else {
             let said =
                 format!("no alert {:?}: list them with `hearth alert list`", wanted.alert_id);
             return Err(Refusal::NotFound(said));
         };
-        let is_repeat = found.action_ids.contains(&wanted.action_id);
-        if !wanted.action_id.is_empty() && is_repeat {
+        let is_guarded = self.watchers.guards_steps();
+        if wanted.id(is_guarded).is_retry_of(&found.action_ids)? {
             return Ok(found.clone());
+        }
+        if is_guarded {
+            check_is_current(found, wanted, seen)?;
         }
         let alert = found.clone();
         self.carry_out_step(at, alert, wanted.action, wanted)
@@ -153,7 +192,7 @@ impl Writer<'_> {
             role => role.to_owned(),
         };
         let actor = Actor { name: &wanted.actor, role: &role };
-        alert.remember_action(&wanted.action_id);
+        alert.remember_action(&wanted.id(self.watchers.guards_steps()).stored());
         match action {
             Action::Merge => {
                 self.merge(at, &mut alert, &wanted.into, (actor, &wanted.note))?;
@@ -218,7 +257,9 @@ impl Writer<'_> {
     /// The state that a step leads to, if it can be done now.
     fn allowed(&self, alert: &Alert, action: Action, wanted: &CaseStep) -> Result<Work, Refusal> {
         let refuse = |why: &str| {
-            let others = possible(alert).into_iter().filter(|other| *other != action);
+            let is_guarded = self.watchers.guards_steps();
+            let others = if is_guarded { possible(alert) } else { possible_in_state(alert) };
+            let others = others.into_iter().filter(|other| *other != action);
             let others: Vec<&str> = others.map(Action::as_str).collect();
             let mut said = format!(
                 "cannot {} alert {} in state {}: {why}",

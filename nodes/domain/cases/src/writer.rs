@@ -19,6 +19,8 @@ pub trait Watchers {
     fn silences_name_dangers(&self) -> bool;
     /// Whether a device's last reported state is a fall.
     fn reports_fall(&self, device: &str) -> bool;
+    /// Whether all nodes refuse outdated steps and reused ids, and keep whom a case was about.
+    fn guards_steps(&self) -> bool;
     /// Whether a kind of case says that nobody moves.
     fn is_stillness(&self, kind: &str) -> bool;
     /// When the night ends; the time itself by day.

@@ -139,13 +139,42 @@ impl<'a> Homes<'a> {
         if address.ends_with(|last: char| last.is_ascii_alphanumeric()) {
             address.push(' ');
         }
-        for (column, suffix) in [("unit_no", "单元"), ("room_no", "室")] {
-            if let Some(part) = text("dwelling", dwelling, column) {
-                let is_bare = part.ends_with(|last: char| last.is_ascii_alphanumeric());
-                address.extend([part, if is_bare { suffix } else { "" }]);
-            }
-        }
+        address.push_str(&self.unit_and_room(dwelling));
         Some(address.trim_end_matches(' ').to_owned())
+    }
+
+    /// What a helper needs to find the door: the address, or else community, building, unit and room.
+    pub fn door_of(self, dwelling: &str) -> Option<String> {
+        self.address_of(dwelling).or_else(|| {
+            let text = |column| self.rows.text("dwelling", dwelling, column);
+            let door = self.unit_and_room(dwelling);
+            let community =
+                self.region_of(dwelling).and_then(|it| self.rows.text("region", it, "name"));
+            let parts = [
+                // A name may be followed by its translation.
+                community.and_then(|name| name.split(" (").next()).map(str::to_owned),
+                text("building_id").map(|id| format!("楼栋{id}")),
+                Some(door.clone()),
+            ];
+            (!door.is_empty()).then(|| parts.into_iter().flatten().collect::<Vec<_>>().join(" "))
+        })
+    }
+
+    /// As in `2单元601室`.
+    fn unit_and_room(self, dwelling: &str) -> String {
+        let mut door = String::new();
+        for (column, suffix) in [("unit_no", "单元"), ("room_no", "室")] {
+            let part = self.rows.text("dwelling", dwelling, column).unwrap_or_default();
+            let is_bare = part.ends_with(|last: char| last.is_ascii_alphanumeric());
+            door.extend([part, if is_bare { suffix } else { "" }]);
+        }
+        door
+    }
+
+    pub fn floor_of(self, dwelling: &str) -> Option<i64> {
+        let at = civil::table("dwelling")?.position("floor")?;
+        let floor = self.rows.get("dwelling", dwelling.as_bytes())?.get(at)?.as_number()?;
+        Some(floor as i64)
     }
 
     pub fn grid_of(self, dwelling: &str) -> Option<&'a str> {

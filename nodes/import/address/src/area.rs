@@ -86,6 +86,12 @@ impl Names<'_> {
     }
 }
 
+/// Addresses name `柳桥社区 (Willow Bridge Community)` by its Chinese part.
+fn without_translation(name: &str) -> &str {
+    let parts = name.strip_suffix(')').and_then(|it| it.split_once(" ("));
+    parts.filter(|(own, other)| !own.is_ascii() && other.is_ascii()).map_or(name, |(own, _)| own)
+}
+
 /// 管村, 管村村 and 管村村委会 have one stem.
 fn stem(name: &str, level: usize) -> &str {
     let stem = ENDINGS[level].iter().find_map(|it| name.strip_suffix(it)).unwrap_or(name);
@@ -105,7 +111,8 @@ pub struct Gazetteer {
 
 impl Gazetteer {
     /// A region that is added again answers to its earlier name, too.
-    pub fn add(&mut self, region: Region) {
+    pub fn add(&mut self, mut region: Region) {
+        region.name = without_translation(&region.name).to_owned();
         let level = region.level.clamp(1, 5) - 1;
         let stem = stem(&region.name, level);
         if !stem.is_empty() {
@@ -135,7 +142,7 @@ impl Gazetteer {
 
     /// The only region of a level, from 1 to 5, that has this name.
     pub fn find(&self, level: usize, name: &str) -> Option<&Region> {
-        match self.named(level.clamp(1, 5) - 1, name) {
+        match self.named(level.clamp(1, 5) - 1, without_translation(name)) {
             [code] => self.region(code),
             _ => None,
         }

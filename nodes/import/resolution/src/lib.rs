@@ -5,6 +5,7 @@ mod cluster;
 mod contacts;
 mod coordinates;
 mod devices;
+mod door;
 mod entry;
 mod homes;
 mod households;
@@ -25,6 +26,7 @@ mod tests;
 mod wearers;
 
 pub use cluster::{Cluster, Decision};
+pub use door::{Door, corrected_door};
 pub use ledgers::{period_columns, period_of};
 pub use moves::{AddressChange, NewHome, address_change, find_home};
 pub use output::{Candidate, Remark, Resolved, Review, Row, TableRows};

@@ -21,6 +21,9 @@ pub struct NewHome {
 
 /// Finds or describes the home at an address. A home without a number is a new one, whose key comes from `resident`.
 pub fn find_home(cluster: &dyn Cluster, text: &str, resident: &str) -> Result<NewHome, String> {
+    if let Some(dwelling) = crate::door::dwelling_by_building(cluster, text) {
+        return Ok(NewHome { dwelling, address: text.to_owned(), rows: Vec::new() });
+    }
     let gazetteer = Regions::load(cluster).gazetteer;
     let address = Address::parse(&gazetteer, "", "", &without_long_numbers(text))
         .ok_or_else(|| format!("an address has at most {CHARS_MAX} characters"))?;

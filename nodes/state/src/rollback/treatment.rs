@@ -83,7 +83,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         C::StepVault(VaultStep::Rewrap(_) | VaultStep::Set { .. }) => {
             Undone("changes of the identity vault")
         }
-        C::StepCase(_) | C::BeginSilence(_) | C::EndSilence { .. } => CASES,
+        C::StepCase(_) | C::StepSeenCase(..) | C::BeginSilence(_) | C::EndSilence { .. } => CASES,
         C::StepDesk(step) => of_desk(step),
         C::StepCheckIn(step) => match **step {
             CheckInStep::SetLinkage { .. } => RULES,
@@ -167,9 +167,10 @@ fn of_desk(step: &DeskStep) -> Treatment {
         D::Absence { step: AbsenceStep::Record { .. } | AbsenceStep::End { .. }, .. } => {
             Narrowed("changes of absences")
         }
-        D::Task { step: T::Take | T::Release | T::Postpone | T::Close { .. }, .. } => {
-            Narrowed("steps of tasks")
-        }
+        D::Task {
+            step: T::Take | T::Release | T::Postpone | T::PostponeWithNote(_) | T::Close { .. },
+            ..
+        } => Narrowed("steps of tasks"),
         D::SetTaskRules(_) => RULES,
         D::SetChannel { .. } => Narrowed("changes of channels"),
         D::SavePage { .. } => SAVED,

@@ -161,6 +161,7 @@ const TABLE: &[Entry] = &[
     section!("signs" V2 Tagged parts.conditions.signs),
     section!("last_packets" V2 Positional |from| Some(&from.samples.last_packets),
         |to, it| to.features.samples_mut().last_packets = it),
+    section!("case_subjects" V2 Tagged parts.alerts.subjects),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

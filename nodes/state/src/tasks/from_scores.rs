@@ -120,6 +120,7 @@ pub(super) fn consider(
     if state.level >= crate::Level::DEVICES
         && kind == EntityKind::Dwelling
         && (super::is_away(state, kind, entity)
+            || super::dismissed::taints_score(state, entity)
             || (rule.follows_score() && super::follow_ups::awaits_visit(state, entity)))
     {
         return None;

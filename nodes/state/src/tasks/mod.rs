@@ -1,5 +1,6 @@
 //! Connects tasks to the scores, cases and visits that open and close them.
 
+mod dismissed;
 mod follow_ups;
 mod from_scores;
 mod release;
@@ -181,7 +182,7 @@ fn close_upkeep_case(state: &mut State, at: At, task: &Task) {
             (step.outcome, step.note) = (outcome.to_owned(), task.answer.clone());
         }
         // A step that was taken already is refused.
-        let _ = state.write_cases(|cases| cases.step_case(at, &step));
+        let _ = state.write_cases(|cases| cases.step_case(at, &step, None));
     }
 }
 
@@ -247,10 +248,12 @@ fn apply_visit(state: &State, task: &mut Task, visit: &str, skew_us: i64) {
         "well" if is_refutable => Outcome::NotConfirmed,
         _ => Outcome::Done,
     };
+    // The note of an earlier attempt is no answer.
+    task.answer.clear();
     task.close(outcome, text("worker"), state.clock_us);
 }
 
-fn cell(state: &State, table: &str, key: &str, column: &str) -> Option<Cell> {
+pub(crate) fn cell(state: &State, table: &str, key: &str, column: &str) -> Option<Cell> {
     state.rows().get(table, key.as_bytes())?.into_iter().nth(civil::table(table)?.position(column)?)
 }
 
@@ -311,6 +314,7 @@ pub(crate) fn after_entry(state: &mut State) {
     for id in changed.map(str::to_owned).collect::<Vec<_>>() {
         follow_case(state, &rules, &id);
         follow_ups::after_case(state, &id);
+        dismissed::after_case(state, &id);
     }
     review::advance(state, &rules);
 }

@@ -111,6 +111,7 @@ fn the_latest_mark_stands_and_an_ended_roll_stays() {
     {
         assert_eq!(evacuate(&mut street, "e1", mark("r1", state, id, at_us)), Reply::Done);
     }
+    assert!(is_refused(&evacuate(&mut street, "e1", mark("r1", Away, "a", 0))), "no repeat");
     street.done(&resident("r3", "h2"));
     evacuate(&mut street, "e1", mark("r3", Safe, "d", 0));
     evacuate(&mut street, "e1", EvacuationStep::End { actor: "li".to_owned() });

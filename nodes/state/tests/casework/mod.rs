@@ -12,6 +12,7 @@ mod pressing;
 mod repeats;
 mod restore;
 mod returns;
+mod revisions;
 mod silences;
 mod steps;
 mod street;

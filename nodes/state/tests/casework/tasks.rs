@@ -2,6 +2,7 @@
 
 use super::street::{Street, resident, row, street_at};
 use cases::tasks::{Outcome, Task, TaskRules, TaskStep};
+use cases::{Action, CaseStep};
 use schema::EntityKind;
 use schema::table::Cell;
 use scores::{EntityScore, ScoreBatch};
@@ -146,6 +147,28 @@ fn signs_count_by_days_and_a_homes_task_passes_to_the_widow() {
     }
     street.wait_s(DAY_S);
     assert_eq!(listed(&street), ["home_repeated r3 open", "home_rising r2 lapsed"]);
+}
+
+#[test]
+fn tests_and_false_alarms_are_no_signs_of_a_hazard() {
+    let mut street = with_models(Level::NEWEST);
+    for (day, outcome) in ["test", "false_alarm", "test", "false_alarm"].into_iter().enumerate() {
+        street.reads(1, &format!("s{day}"), "sos", 1.0);
+        let id = street.newest().alert_id;
+        score(&mut street, "w1", "high", 0.9);
+        for action in [Action::Ack, Action::Feedback, Action::Close] {
+            let step = CaseStep { outcome: outcome.into(), ..CaseStep::new(&id, action, "li") };
+            street.try_step(step).unwrap();
+        }
+        street.wait_s(600);
+        score(&mut street, "w1", "high", 0.95);
+        street.wait_s(3_000);
+        score(&mut street, "w1", "low", 0.01);
+        assert!(tasks(&street).is_empty(), "{:?}", listed(&street));
+        street.wait_s(DAY_S);
+    }
+    score(&mut street, "w1", "high", 0.9);
+    assert_eq!(listed(&street), ["home_hazard r1 open"]);
 }
 
 #[test]

@@ -290,12 +290,12 @@ mod tests {
     }
 
     #[test]
-    fn the_notes_of_a_case_are_shown_until_it_is_closed() {
+    fn the_notes_of_a_case_are_shown_until_it_is_restricted() {
         let history = vec![Transition { reason: "fell".into(), ..Transition::default() }; 2];
         let mut alert = Alert { region: EAST.into(), history, ..Alert::default() };
         as_caseworker("Alerts/List", &mut alert).unwrap();
         assert_eq!((alert.history[1].reason.as_str(), alert.hidden.len()), ("fell", 0));
-        alert.closed_us = 1;
+        alert.restricted_us = 1;
         as_caseworker("Alerts/List", &mut alert).unwrap();
         assert_eq!(alert.history[1].reason, "");
         assert_eq!(alert.hidden, ["history.reason", "outcome"]);

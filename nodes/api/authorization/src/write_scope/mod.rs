@@ -42,7 +42,7 @@ pub(crate) async fn commit_reviewed(
     if let Command::PushView { text, .. } = command {
         check_site_columns(replica, text).await?;
     }
-    let is_urgent = matches!(command, Command::StepCase(_))
+    let is_urgent = matches!(command, Command::StepCase(_) | Command::StepSeenCase(..))
         || matches!(command, Command::StepDesk(step)
             if matches!(**step, DeskStep::LogCall { .. } | DeskStep::Evacuate { .. }));
     let answered = if is_urgent {
@@ -107,7 +107,9 @@ impl<'a> Scope<'a> {
             Command::StepAccess(step) => Self::Accounts(step),
             Command::UpsertRows { table, rows } => Self::TableRows(table, rows),
             Command::TellRows { feed, rows, .. } => Self::FeedRows(feed, rows),
-            Command::StepCase(step) => Self::Cases([&step.alert_id, &step.into]),
+            Command::StepCase(step) | Command::StepSeenCase(step, _) => {
+                Self::Cases([&step.alert_id, &step.into])
+            }
             Command::SetRoster { roster, .. } => Self::Region(&roster.region),
             Command::BeginSilence(silence) => Self::Silence(silence),
             Command::EndSilence { silence_id, .. } => {

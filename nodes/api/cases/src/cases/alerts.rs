@@ -1,11 +1,12 @@
 //! Alerts out, actions in.
 
 use super::message::alert_message;
-use super::{casework, family_feed, open_cases, shifts, silences};
+use super::{assignees, casework, family_feed, open_cases, shifts, silences};
 use crate::field_work::rescue;
 use authorization::Api;
 use authorization::caller::{acting, current, within};
 use authorization::reading::{check_resumed, history, reach};
+use authorization::status::from_refusal;
 use cases::{Action, CaseStep, Work};
 use futures::stream::BoxStream;
 use handlers::paging;
@@ -17,7 +18,7 @@ use proto::hearth::{
     WatchAlertsRequest,
 };
 use raft::ReadLevel;
-use state::{Command, Reply};
+use state::{Command, Level, Reply, State};
 use std::sync::Arc;
 use tokio::sync::mpsc;
 use tokio_stream::StreamExt as _;
@@ -93,6 +94,9 @@ impl Alerts for AlertsService {
         if !request.alert_id.is_empty() {
             for alert in &mut alerts {
                 casework::add_attempts(&state, alert);
+                let stored = state.cases().alerts.get(&alert.alert_id);
+                alert.is_assignee_unknown =
+                    stored.is_some_and(|it| assignees::has_unknown(&state, it));
                 if alert.closed_us == 0 && !authorization::caller::is_technician(&state, &caller) {
                     let people = alert.occupants.iter();
                     alert.rescue =
@@ -173,33 +177,51 @@ pub(crate) async fn act(api: &Api, mut request: ActRequest) -> Result<Alert, Sta
             )));
         }
     }
-    match api.replica.machine().read().access().accounts_called(&request.assignee)[..] {
-        [] => {}
-        [account] => account.clone_into(&mut request.assignee),
-        _ => {
-            return Err(Status::invalid_argument(
-                "several people have this name: give the account",
-            ));
-        }
-    }
-    let command = Command::StepCase(Box::new(CaseStep {
+    let command = step_command(&api.replica.machine().read(), action, request)?;
+    let Reply::Alert(alert) = api.propose(&command).await? else {
+        return Err(Status::internal("the log answered something else than an alert"));
+    };
+    let state = api.replica.machine().read();
+    let is_assignee_unknown = assignees::has_unknown(&state, &alert);
+    Ok(Alert { is_assignee_unknown, ..alert_message(&state, &current(), &alert) })
+}
+
+fn step_command(state: &State, action: Action, request: ActRequest) -> Result<Command, Status> {
+    let step = Box::new(CaseStep {
         alert_id: request.alert_id,
         action,
         actor: request.actor,
         actor_role: request.actor_role,
         note: request.note,
-        outcome: request.outcome,
+        outcome: cases::outcome_code(&request.outcome).map_or(request.outcome, str::to_owned),
         action_id: request.action_id,
-        assignee: request.assignee,
+        assignee: assignees::resolve(state, &request.assignee)?,
         reference: request.reference,
         happened_us: request.happened_us,
         silence_s: request.silence_s,
         into: request.into,
-    }));
-    match api.propose(&command).await? {
-        Reply::Alert(alert) => Ok(alert_message(&api.replica.machine().read(), &current(), &alert)),
-        _ => Err(Status::internal("the log answered something else than an alert")),
+    });
+    let known = state.cases().alerts.get(&step.alert_id);
+    let known = known.filter(|it| current().sees_region(&it.region) && !step.is_retry_on(it));
+    let names_other =
+        request.only_known && !["", step.actor.as_str()].contains(&step.assignee.as_str());
+    if names_other && known.is_some_and(|it| !assignees::is_known(state, it, &step.assignee)) {
+        return Err(Status::failed_precondition(format!(
+            "no account, roster or contact has the name \"{:.64}\"",
+            step.assignee
+        )));
     }
+    if request.revision == 0 {
+        return Ok(Command::StepCase(step));
+    }
+    if state.level() >= Level::V2 {
+        return Ok(Command::StepSeenCase(step, request.revision));
+    }
+    // Until an upgrade is finished the log cannot carry the revision, so this node compares it with its own copy.
+    if let Some(alert) = known.filter(|it| it.transitions >= request.revision) {
+        cases::check_revision(alert, &step.actor, request.revision).map_err(from_refusal)?;
+    }
+    Ok(Command::StepCase(step))
 }
 
 /// Sends the current alerts, then every one that changes, until the watcher goes.

@@ -1,40 +1,77 @@
 //! The state's words into protocol messages and back.
 
-use access::Caller;
+use access::{Caller, Right};
 use authorization::caller::is_technician;
 use people_api::people::places::home;
 use proto::hearth;
+use replica::occupants::{self, Whereabouts};
+use schema::calendar::DAY_US;
+
+/// For so long after its closing, whoever works on cases still reads a case's notes: the next shifts, also over a
+/// weekend.
+const NOTES_SHOWN_US: i64 = 3 * DAY_US;
 
 /// A technician gets what staff wrote only of the cases about devices.
 pub fn alert_message(state: &state::State, caller: &Caller, alert: &cases::Alert) -> hearth::Alert {
+    let shown_us = if caller.may(Right::WorkOnCases).is_ok() { NOTES_SHOWN_US } else { 0 };
+    let is_restricted =
+        !alert.is_open() && (shown_us == 0 || alert.closed_us + shown_us <= state.clock_us());
+    let restricted_us = if is_restricted { alert.closed_us + shown_us } else { 0 };
     if !is_technician(state, caller) || state.triage().category(alert) == cases::Category::Upkeep {
-        return whole_message(state, alert);
+        return hearth::Alert { restricted_us, ..whole_message(state, alert) };
     }
     let mut bare = alert.clone();
     bare.history.iter_mut().for_each(|it| it.reason.clear());
     bare.outcome.clear();
     bare.reference.clear();
-    whole_message(state, &bare)
+    let followed_by = alert.followed_by().to_owned();
+    hearth::Alert { restricted_us, followed_by, ..whole_message(state, &bare) }
+}
+
+/// What the outcome asks staff to record, until that is done for one of the people.
+fn life_change(state: &state::State, alert: &cases::Alert, people: &cases::People) -> &'static str {
+    let count = if people.is_personal { 1 } else { people.keys.len() };
+    let keys = || people.keys.iter().take(count);
+    let is_dead = |key: &String| !state.population().is_alive(key);
+    let is_admitted = |key: &String| {
+        let mut absences = state.homes().absences_of(key).into_iter();
+        // An earlier stay is that of a housemate, if there is one.
+        absences.any(|it| {
+            it.text("reason") == "hospital"
+                && (it.from_us >= alert.opened_us || (count == 1 && it.covers(state.clock_us())))
+        })
+    };
+    match alert.outcome.as_str() {
+        "taken_to_hospital" if !keys().any(|it| is_admitted(it) || is_dead(it)) => "hospital",
+        "found_dead" if !keys().any(is_dead) => "death",
+        _ => "",
+    }
+}
+
+fn occupant_message(state: &state::State, alert: &cases::Alert, key: &str) -> hearth::Occupant {
+    let whereabouts = Whereabouts::of(state, key, &alert.dwelling_id);
+    hearth::Occupant {
+        whereabouts: whereabouts.map_or("", Whereabouts::as_str).to_owned(),
+        ..portrait::occupant(&occupants::occupant(state, key), &alert.region)
+    }
 }
 
 fn whole_message(state: &state::State, alert: &cases::Alert) -> hearth::Alert {
-    let (occupants, occupants_left_out) = replica::occupants::of_case(
-        state,
-        &alert.alert_id,
-        &alert.dwelling_id,
-        &alert.resident_key,
-    );
+    let people = occupants::people(state, alert);
+    let cases::Place { address, building_id, unit, room, floor, rooms } =
+        occupants::place(state, alert);
+    let today = home(state, &alert.dwelling_id, &alert.region);
     let triage = state.triage();
     hearth::Alert {
         category: triage.category(alert).as_str().to_owned(),
         rank: triage.rank(alert),
         rings: triage.rings(alert),
-        is_personal: replica::occupants::is_personal(state, alert),
-        rooms: replica::occupants::rooms(state, alert),
-        address: state.homes().address_of(&alert.dwelling_id).unwrap_or_default(),
-        occupants: occupants.iter().map(portrait::occupant).collect(),
+        is_personal: people.is_personal,
+        rooms,
+        address,
+        occupants: people.keys.iter().map(|key| occupant_message(state, alert, key)).collect(),
         position: state.desk().positions.get(&alert.alert_id).map(position_message),
-        occupants_left_out,
+        occupants_left_out: people.left_out,
         alert_id: alert.alert_id.clone(),
         kind: alert.kind.clone(),
         severity: alert.severity.as_str().to_owned(),
@@ -52,12 +89,7 @@ fn whole_message(state: &state::State, alert: &cases::Alert) -> hearth::Alert {
         version: alert.version.clone(),
         decision_id: alert.decision_id.clone(),
         outcome: alert.outcome.clone(),
-        life_change: match alert.outcome.as_str() {
-            "taken_to_hospital" => "hospital",
-            "found_dead" => "death",
-            _ => "",
-        }
-        .to_owned(),
+        life_change: life_change(state, alert, &people).to_owned(),
         log_index: alert.log_index,
         history: alert.history.iter().map(transition_message).collect(),
         history_left_out: alert.transitions.saturating_sub(alert.history.len() as u32),
@@ -80,10 +112,14 @@ fn whole_message(state: &state::State, alert: &cases::Alert) -> hearth::Alert {
         told: alert.told.iter().map(|it| told_message(alert, it)).collect(),
         devices: alert.devices.clone(),
         unanswered_since_us: alert.unanswered_since_us(),
-        home: Some(home(state, &alert.dwelling_id, &alert.region)),
+        home: Some(hearth::PersonHome { building_id, unit, room, floor, ..today }),
         calls: alert.history.iter().filter_map(call_message).collect(),
         check_in: state.cases().casework.check_ins.get(&alert.alert_id).map(check_in_message),
         rescue: Vec::new(),
+        revision: alert.transitions,
+        followed_by: alert.followed_by().to_owned(),
+        is_assignee_unknown: false,
+        restricted_us: 0,
         hidden: Vec::new(),
     }
 }

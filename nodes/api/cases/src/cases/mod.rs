@@ -1,6 +1,7 @@
 //! Cases and the people who work on them.
 
 pub mod alerts;
+mod assignees;
 pub(crate) mod casework;
 pub(crate) mod family_feed;
 pub mod message;

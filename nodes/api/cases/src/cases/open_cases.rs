@@ -110,14 +110,14 @@ pub(crate) fn with_place(state: &State, alert: hearth::Alert) -> Listed {
     let text = |table, key: &str, column| {
         state.rows().text(table, key, column).map(str::to_owned).unwrap_or_default()
     };
-    let home = alert.dwelling_id.as_str();
+    let home = alert.home.clone().unwrap_or_default();
     let community = state.rows().regions().current(&alert.region);
     let place = Place {
         street: text("region", state.homes().street_of(community).unwrap_or_default(), "name"),
         community: text("region", community, "name"),
-        building: text("dwelling", home, "building_id"),
-        unit: text("dwelling", home, "unit_no"),
-        room: text("dwelling", home, "room_no"),
+        building: home.building_id,
+        unit: home.unit,
+        room: home.room,
     };
     let own = alert.resident_key.as_str();
     let others =

@@ -84,7 +84,8 @@ fn find(api: &Api, id: &str) -> Result<Handover, Status> {
 
 pub(super) async fn hand_over(api: &Api, request: HandOverRequest) -> Result<Handover, Status> {
     let (caller, id) = (current(), sent::id("handover_id", &request.handover_id)?);
-    let (to, mut cases) = (request.to.trim().to_owned(), request.alert_ids);
+    let to = super::assignees::resolve(&api.replica.machine().read(), &request.to)?;
+    let mut cases = request.alert_ids;
     cases.sort();
     cases.dedup();
     {

@@ -98,6 +98,15 @@ async fn act_on_alert(State(api): State<Arc<Api>>, permit: Permitted, body: Byte
     };
     let happened_us = take_number::<u64>(&mut asked, "happened_us") as i64;
     let silence_s = take_number(&mut asked, "silence_s");
+    // A safeguard that cannot be read must not be passed over with a warning.
+    let revision =
+        asked.remove("revision").filter(|it| !it.is_empty()).map_or(Ok(0), |it| it.parse());
+    let only_known =
+        asked.remove("only_known").filter(|it| !it.is_empty()).map_or(Ok(false), |it| it.parse());
+    let (Ok(revision), Ok(only_known)) = (revision, only_known) else {
+        let said = "revision is a whole number, and only_known is true or false";
+        return Err(Status::invalid_argument(said).into());
+    };
     let mut field = |name: &str| asked.remove(name).unwrap_or_default();
     let request = ActRequest {
         alert_id: field("alert_id"),
@@ -112,6 +121,8 @@ async fn act_on_alert(State(api): State<Arc<Api>>, permit: Permitted, body: Byte
         happened_us,
         silence_s,
         into: field("into"),
+        revision,
+        only_known,
     };
     let unread = asked.iter().filter(|(_, value)| !value.is_empty()).take(WARNINGS_MAX);
     let unread = unread.map(|(name, _)| {

@@ -86,8 +86,13 @@ async fn step(api: &PeopleApi, request: StepTaskRequest) -> Result<api::Task, St
     let answer = sent::text("note", &note, NOTE_BYTES_MAX)?;
     let step = match (Outcome::parse(&step), step.as_str()) {
         (Some(outcome), _) => TaskStep::Close { outcome, answer },
-        (None, "take" | "release" | "postpone") if !answer.is_empty() => {
-            return Err(Status::invalid_argument("a note goes with an outcome"));
+        (None, "take" | "release") if !answer.is_empty() => {
+            return Err(Status::invalid_argument("a note goes with an outcome or postpone"));
+        }
+        (None, "postpone") if !answer.is_empty() => {
+            let agreed = api.replica.until_level(|it| it >= state::Level::V2).await;
+            agreed.map_err(|error| authorization::status::from_raft(&error))?;
+            TaskStep::PostponeWithNote(answer)
         }
         (None, "take") => TaskStep::Take,
         (None, "release") => TaskStep::Release,

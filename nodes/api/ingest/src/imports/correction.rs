@@ -155,7 +155,7 @@ pub(super) fn row_writes(
     feed_writes("correction", (table, key), values, time_us)
 }
 
-fn feed_writes(
+pub(super) fn feed_writes(
     feed: &str,
     (table, key): (&Table, &str),
     values: Vec<(&str, Cell)>,
@@ -328,10 +328,13 @@ pub async fn correct(api: &IngestApi, request: &CorrectRequest) -> Result<Reside
     }
     catch_up(api).await?;
     let now_us = now(api);
-    let operations = operations(&api.replica.machine().read(), request, now_us)?;
+    // This also checks that the caller may correct the record at all.
+    operations(&api.replica.machine().read(), request, now_us)?;
     if let Some(text) = request.values.get("address.text").filter(|it| !it.trim().is_empty()) {
         super::relocation::check_is_no_move(api, resident, text.trim()).await?;
     }
+    let completed = super::relocation::with_one_door(api, request).await?;
+    let operations = operations(&api.replica.machine().read(), &completed, now_us)?;
     let correction_id = store(api, operations, [resident, reason], now_us).await?;
     let record = record(&api.replica.machine().read(), resident, caller.class);
     Ok(ResidentRecord { correction_id, ..record })

@@ -1,18 +1,20 @@
 //! The register rows of a move within the district.
 
 use super::base::Base;
-use super::correction::{parse, row_writes};
+use super::correction::{feed_writes, parse, row_writes};
 use super::{internal, invalid};
 use crate::IngestApi;
 use authorization::caller::{current, sees};
 use handlers::query::cell;
 use handlers::stored_rows::table;
+use proto::hearth::CorrectRequest;
+use registers::identities::residents_with_contact;
 use registers::imports::Operation;
-use resolution::{AddressChange, NewHome};
+use resolution::{AddressChange, Door, NewHome};
 use schema::table::Cell;
 use schema::{civil, dictionary};
 use state::State;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
 /// Where people move to.
@@ -23,6 +25,13 @@ pub(super) struct Destination {
 }
 
 impl Destination {
+    /// The key of its building, also if the registers do not have the home yet.
+    fn building<'a>(&'a self, state: &'a State) -> Option<&'a str> {
+        let mut values = self.home.rows.iter().flat_map(|(_, values)| values);
+        let new = values.find(|it| it.0 == "building_id").and_then(|it| it.1.as_text());
+        new.or_else(|| state.rows().text("dwelling", &self.home.dwelling, "building_id"))
+    }
+
     /// The rows of a home that the registers lack. They have their own receipt, since they stay when a move is undone.
     pub(super) fn operations(&self, state: &State, now_us: i64) -> Result<Vec<Operation>, Status> {
         let mut operations = Vec::new();
@@ -75,6 +84,28 @@ pub(super) async fn check_is_no_move(
     Ok(())
 }
 
+/// The correction with what follows from it for the address's text, or for the unit and the room.
+pub(super) async fn with_one_door(
+    api: &IngestApi,
+    request: &CorrectRequest,
+) -> Result<CorrectRequest, Status> {
+    const FIELDS: [&str; 3] = ["address.text", "dwelling.unit_no", "dwelling.room_no"];
+    let mut request = request.clone();
+    let [address, unit, room] = FIELDS.map(|it| Some(request.values.get(it)?.trim().to_owned()));
+    let asked = Door { address, unit, room };
+    if asked == Door::default() {
+        return Ok(request);
+    }
+    let base = Base::read(api, true).await?;
+    if let Some(dwelling) = base.registers.homes().dwelling_of_resident(&request.resident_key) {
+        let Door { address, unit, room } =
+            resolution::corrected_door(&base, dwelling, asked).map_err(invalid)?;
+        let values = FIELDS.into_iter().zip([address, unit, room]);
+        request.values.extend(values.filter_map(|(field, it)| Some((field.to_owned(), it?))));
+    }
+    Ok(request)
+}
+
 pub(super) struct Relocation<'a> {
     pub(super) movers: &'a [&'a str],
     /// Those who remain in the old home.
@@ -109,9 +140,56 @@ impl<'a> Relocation<'a> {
         let households = self.households(state);
         let households =
             households.iter().map(|(table, key, values)| (*table, key.as_str(), values.clone()));
-        let mut operations = Vec::new();
+        let mut operations = self.contacts(state, now_us)?;
         for (name, key, values) in changes.into_iter().chain(households) {
             operations.extend(row_writes(state, (table(name)?, key), values, now_us)?);
+        }
+        Ok(operations)
+    }
+
+    /// Between the movers and everybody else, distances are no longer known. Unless they stay in their building, they
+    /// and their neighbours are no longer notified of each other.
+    fn contacts(&self, state: &State, now_us: i64) -> Result<Vec<Operation>, Status> {
+        let (relations, rows, caller) = (table("relation")?, state.rows(), current());
+        let building = |home: &str| rows.text("dwelling", home, "building_id");
+        let mut operations = Vec::new();
+        for mover in self.movers {
+            let old = state.homes().dwelling_of_resident(mover).and_then(building);
+            let stays_near = old.is_some() && old == self.to.building(state);
+            let others = residents_with_contact(rows, mover);
+            let others = others.iter().map(String::as_str).filter(|it| sees(state, &caller, it));
+            let owners: BTreeSet<&str> = others.chain([*mover]).collect();
+            for row in owners.into_iter().flat_map(|it| rows.having(relations, "resident_key", it))
+            {
+                let get = |column| relations.position(column).and_then(|at| row.get(at));
+                let text = |column| get(column).and_then(Cell::as_text).unwrap_or_default();
+                let [owner, other, kind] = ["resident_key", "other_key", "kind"].map(text);
+                let is_parted = ![owner, other].iter().all(|it| self.movers.contains(it));
+                if !is_parted || ![owner, other].contains(mover) {
+                    continue;
+                }
+                let mut values = Values::new();
+                if get("distance_km") != Some(&Cell::Null) {
+                    values.push(("distance_km", Cell::Null));
+                }
+                let code = dictionary::input_code_of("relation", "kind", kind).ok().flatten();
+                if code == Some("neighbour") && !stays_near {
+                    values.push(("consent", Cell::Bool(false)));
+                }
+                if !values.is_empty() {
+                    values.extend([("other_key", Cell::text(other)), ("kind", Cell::text(kind))]);
+                    let time_us = match get("as_of") {
+                        Some(Cell::Time(as_of_us)) => now_us.max(as_of_us + 1),
+                        _ => now_us,
+                    };
+                    operations.extend(feed_writes(
+                        "correction",
+                        (relations, owner),
+                        values,
+                        time_us,
+                    )?);
+                }
+            }
         }
         Ok(operations)
     }

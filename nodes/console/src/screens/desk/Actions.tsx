@@ -2,12 +2,13 @@
 
 import { useEffect, useLayoutEffect, useRef, useState, type MouseEvent, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
+import { ApiError } from "../../api/client";
 import { t } from "../../i18n";
 import { useAction } from "../../ui/actions";
 import { Field, useDraft } from "../../ui/forms";
 import { Problem } from "../../ui/Loaded";
 import { act, type Step } from "./act";
-import { isSilent, type Case } from "./facts";
+import { hasNewAlarm, isSilent, type Case } from "./facts";
 import { actionLabel, TAKING_LAPSES } from "./phrases";
 import { questionOf, StepForm } from "./StepForm";
 
@@ -27,7 +28,8 @@ function useSettled(layout: string): boolean {
 }
 
 export function Actions({ alert, now }: { alert: Case; now: number }): ReactNode {
-  const draft = useDraft(`case.${alert.alert_id}`, { note: "", asking: "" });
+  // `seen` is the revision of the case at which the open form was begun.
+  const draft = useDraft(`case.${alert.alert_id}`, { note: "", asking: "", seen: "" });
   const latest = useRef(draft);
   latest.current = draft;
   const bar = useRef<HTMLDivElement>(null);
@@ -38,7 +40,8 @@ export function Actions({ alert, now }: { alert: Case; now: number }): ReactNode
   const layout = `${alert.possible} ${alert.kind} ${silent}`;
   const isSettled = useSettled(layout);
   const { asking } = draft.values;
-  const isAsking = alert.possible.includes(asking) && questionOf(asking, alert) !== undefined;
+  // A new alarm does not pull a form from under the hands of somebody who is typing.
+  const isAsking = (alert.possible.includes(asking) || hasNewAlarm(alert)) && questionOf(asking, alert) !== undefined;
 
   // When the button with the focus goes, the focus stays here, and a key that is still held presses nothing.
   hadFocus.current = bar.current?.parentElement?.contains(document.activeElement) ?? false;
@@ -46,12 +49,19 @@ export function Actions({ alert, now }: { alert: Case; now: number }): ReactNode
     if (hadFocus.current && document.activeElement === document.body) bar.current?.focus({ preventScroll: true });
   });
 
-  async function send(step: Step, id: string): Promise<void> {
+  async function send(step: Step, id: string, revision = alert.revision): Promise<void> {
     const { note } = latest.current.values;
-    await act(alert.alert_id, { ...step, note: [step.note, note].filter(Boolean).join("; ") }, id);
+    await act({ ...alert, revision }, { ...step, note: [step.note, note].filter(Boolean).join("; ") }, id);
     // What was typed while the answer was on its way is kept for the next step.
     if (latest.current.values.note === note) draft.reset();
     else draft.set("asking", "");
+  }
+  function sendForm(step: Step, id: string): Promise<void> {
+    return send(step, id, Number(draft.values.seen) || alert.revision).catch((error: unknown) => {
+      // The refusal has said what changed, and the page shows it.
+      if (error instanceof ApiError && !error.isTransient) draft.set("seen", String(alert.revision));
+      throw error;
+    });
   }
   function button(action: string, label: string, variant: string, step?: Step): ReactNode {
     function press(event: MouseEvent): void {
@@ -60,8 +70,10 @@ export function Actions({ alert, now }: { alert: Case; now: number }): ReactNode
       const isEarly = event.detail === 1 && !isSettled;
       setIgnored(isEarly);
       if (isEarly) return;
-      if (!step && questionOf(action, alert)) draft.set("asking", action);
-      else void immediate.run((id) => send(step ?? { action }, id), t(`已记录：${label}`, `Recorded: ${label}`));
+      if (!step && questionOf(action, alert)) {
+        draft.set("seen", String(alert.revision));
+        draft.set("asking", action);
+      } else void immediate.run((id) => send(step ?? { action }, id), t(`已记录：${label}`, `Recorded: ${label}`), [label, draft.values.note]);
     }
     return (
       <Button
@@ -81,7 +93,7 @@ export function Actions({ alert, now }: { alert: Case; now: number }): ReactNode
   return (
     <div className="desk-actions">
       <div ref={bar} tabIndex={-1} role="group" aria-label={t("处置", "Steps")} className="actions">
-        {usual.map((action) => button(action, actionLabel(action), action === alert.awaited ? "primary" : "secondary"))}
+        {usual.map((action) => button(action, actionLabel(action), action === (hasNewAlarm(alert) ? "ack" : alert.awaited) ? "primary" : "secondary"))}
         {/* A silence ends by being replaced with one of a second. */}
         {silent && button("silence", endSilence, "secondary", { action: "silence", silence_s: 1, note: endSilence })}
         <span className="actions desk-apart">
@@ -110,7 +122,7 @@ export function Actions({ alert, now }: { alert: Case; now: number }): ReactNode
         </p>
       )}
       {immediate.error !== undefined && <Problem error={immediate.error} />}
-      {isAsking && <StepForm key={asking} alert={alert} action={asking} send={send} onCancel={() => draft.set("asking", "")} />}
+      {isAsking && <StepForm key={asking} alert={alert} action={asking} send={sendForm} onCancel={() => draft.set("asking", "")} />}
     </div>
   );
 }

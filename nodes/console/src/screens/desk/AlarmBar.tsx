@@ -90,7 +90,9 @@ export default function AlarmBar(): ReactNode {
             <strong>
               {gradeLabel(newest)} · {kindLabel(newest.kind)}
             </strong>
-            <span className="alarm-place alarm-private">{joined(peopleText(newest), placeText(newest))}</span>
+            <span className="alarm-place alarm-about alarm-private">
+              <span className="alarm-people">{peopleText(newest)}</span> <span className="desk-door"><bdi>{placeText(newest)}</bdi></span>
+            </span>
             <span className="alarm-wide">
               {t("已等待", "waiting for")} {duration(now - newest.unanswered_since_us)}
             </span>

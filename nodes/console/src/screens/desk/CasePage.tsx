@@ -79,6 +79,8 @@ function News({ alert }: { alert: Case }): ReactNode {
     asking === "family" && t("本人未答复，正在询问家属，无答复将自动报警。", "The family is being asked. Without an answer the case rings."),
     late_answer && t(`迟到的答复：${checkInLabel(late_answer)}。`, `A late answer: ${checkInLabel(late_answer)}.`),
     hasNewAlarm(alert) && t("受理后再次报警，请再次确认受理。", "A new alarm has come since it was taken. Take it again."),
+    alert.is_assignee_unknown &&
+      t(`系统中没有“${alert.assignee}”，通知可能到不了，请自行打电话。`, `Nobody here has the name “${alert.assignee}”, so a notice may not reach them. Call them yourself.`),
   ].filter(Boolean).join(" ");
   return text && <p className={`alert py-2 m-0 alert-${asking ? "info" : "warning"}`}>{text}</p>;
 }
@@ -154,7 +156,7 @@ function Head({ alert, isComplete }: { alert: Case; isComplete: boolean }): Reac
       <News alert={alert} />
       {can("work_on_cases") && <Actions alert={alert} now={now} />}
       {doesCasework() && can("see_people") && hasOutcome && <ChangeAfterCase alert={alert} />}
-      {(isOpen(alert) || alert.life_change !== "") && alert.occupants.map((each) => <OccupantAbsences key={each.resident_key} occupant={each} />)}
+      {(isOpen(alert) || alert.life_change !== "" || alert.outcome === "taken_to_hospital") && alert.occupants.map((each) => <OccupantAbsences key={each.resident_key} occupant={each} />)}
       {isComplete && <CaseFacts alert={alert} now={now} />}
     </section>
   );

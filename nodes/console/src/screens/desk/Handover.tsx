@@ -16,8 +16,9 @@ import { Loaded, More } from "../../ui/Loaded";
 import { joined } from "../people/describe";
 import { useActOnMany } from "./act";
 import { casePath, isOpen, peopleText, placeText, type Case } from "./facts";
-import { byUrgency, isAssignedToMe } from "./order";
+import { byUrgency, isAssignedToMe, isMine } from "./order";
 import { ResultTable } from "./ResultTable";
+import { Outsider } from "./StepForm";
 import { kindLabel, workLabel } from "./words";
 
 type Cases = ReadonlyMap<string, Case>;
@@ -31,7 +32,7 @@ export function awaitsMe({ accepted_us, from, to }: Api["Handover"]): boolean {
 function HandOverForm({ cases }: { cases: Cases }): ReactNode {
   const draft = useDraft("handover", { to: "", which: "mine", note: "" });
   const open = [...cases.values()].filter(isOpen).sort(byUrgency(nowUs()));
-  const mine = open.filter(isAssignedToMe);
+  const mine = open.filter(isMine);
   const list = useId();
   const earlier = useHandovers().data?.flatMap((page) => page.handovers) ?? [];
   const colleagues = new Set(earlier.flatMap(({ from, accepted_by }) => [from, accepted_by]).filter((it) => it && it !== actor()));
@@ -49,12 +50,12 @@ function HandOverForm({ cases }: { cases: Cases }): ReactNode {
       <Field
         name="to"
         list={list}
-        label={t("接班人账号", "Next person's account")}
+        label={t("接班人账号或姓名", "Next person's account or name")}
         help={t("留空则任何同事都可接班。", "If empty, any colleague may accept.")}
       />
       <datalist id={list}>
         {[...colleagues].map((name) => (
-          <option key={name} value={name} />
+          <option key={name} value={name}>{staffName(name)}</option>
         ))}
       </datalist>
       <Field
@@ -62,7 +63,7 @@ function HandOverForm({ cases }: { cases: Cases }): ReactNode {
         label={t("交接的预警", "Cases")}
         help={t("对方接班后，由我承办的预警转给对方。最多 1,000 条。", "Once accepted, your cases pass to them. At most 1,000.")}
         options={[
-          ["mine", t(`由我承办的（${number(mine.length)} 条）`, `Assigned to me (${number(mine.length)})`)],
+          ["mine", t(`由我承办或派人的（${number(mine.length)} 条）`, `Assigned to me, or sent by me (${number(mine.length)})`)],
           ["all", t(`全部未办结的（${number(open.length)} 条）`, `All open ones (${number(open.length)})`)],
         ]}
       />
@@ -73,14 +74,14 @@ function HandOverForm({ cases }: { cases: Cases }): ReactNode {
 
 /** For somebody without an account, such as a grid worker, who cannot accept a handover. */
 function ReassignMine({ cases }: { cases: Cases }): ReactNode {
-  const draft = useDraft("reassign-mine", { assignee: "" });
+  const draft = useDraft("reassign-mine", { assignee: "", outsider: "" });
   const [results, run] = useActOnMany();
   const [sent, setSent] = useState<Case[]>([]);
   const mine = [...cases.values()].filter(isAssignedToMe).sort(byUrgency(nowUs()));
-  async function reassign({ assignee }: typeof draft.values): Promise<void> {
+  async function reassign({ assignee, outsider }: typeof draft.values): Promise<void> {
     if (mine.length === 0) throw new Error(t("没有由您承办的预警。", "No case is assigned to you."));
     setSent([...sent.filter((alert) => !mine.some((each) => each.alert_id === alert.alert_id)), ...mine]);
-    await run(mine, { action: "reassign", assignee: assignee.trim(), note: t("交接班", "shift handover") });
+    await run(mine, { action: "reassign", assignee: assignee.trim(), only_known: !outsider, note: t("交接班", "shift handover") });
   }
   return (
     <div className="stack">
@@ -98,6 +99,7 @@ function ReassignMine({ cases }: { cases: Cases }): ReactNode {
           required
           maxLength={128}
         />
+        <Outsider />
       </Form>
       {sent.length > 0 && <ResultTable cases={sent.map((alert) => cases.get(alert.alert_id) ?? alert)} results={results} />}
     </div>

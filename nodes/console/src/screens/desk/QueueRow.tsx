@@ -49,7 +49,7 @@ export function CaseLines({ alert, now }: { alert: Case; now: number }): ReactNo
         <Deadline alert={alert} now={now} />
       </span>
       <span className="desk-line desk-second">
-        <span className="desk-rest">{shortPlaceText(alert)}</span>
+        <span className="desk-rest desk-door"><bdi>{shortPlaceText(alert)}</bdi></span>
         <span className={isUntaken(alert, now) ? "desk-untaken" : ""}>
           {joined(hasNewAlarm(alert) && t("再次报警", "New alarm"), stateLabel(alert), shortName(alert, alert.assignee))}
         </span>

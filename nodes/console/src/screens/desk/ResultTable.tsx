@@ -7,7 +7,7 @@ import { explain } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
 import { joined } from "../people/describe";
 import type { Results } from "./act";
-import { casePath, occupantsText, shortPlaceText, type Case } from "./facts";
+import { casePath, hasNewAlarm, occupantsText, shortPlaceText, type Case } from "./facts";
 import { roleLabel } from "./phrases";
 import { kindLabel, workLabel } from "./words";
 
@@ -52,7 +52,7 @@ export function ResultTable({ cases, results }: { cases: Case[]; results: Result
           { title: t("地址与居民", "Address and occupants"), cell: (alert) => joined(shortPlaceText(alert), occupantsText(alert)) },
           {
             title: t("状态", "State"),
-            cell: (alert) => <span className="text-nowrap">{joined(workLabel(alert.work), roleLabel(alert.assignee))}</span>,
+            cell: (alert) => <span className="text-nowrap">{hasNewAlarm(alert) && <Tag tone="danger">{t("再次报警", "New alarm")}</Tag>} {joined(workLabel(alert.work), roleLabel(alert.assignee))}</span>,
           },
           results.size > 0 && { title: t("结果", "Result"), cell: outcome },
         ]}

@@ -64,6 +64,11 @@ function Candidates({ alert, onPick }: { alert: Case; onPick: (person: string) =
   );
 }
 
+/** Without it, a name that the node does not know is taken for a slip of the finger. */
+export function Outsider(): ReactNode {
+  return <Field name="outsider" type="checkbox" label={t("外部人员，由我自行打电话通知", "Somebody from outside, whom I call myself")} />;
+}
+
 interface Props {
   alert: Case;
   action: string;
@@ -75,6 +80,7 @@ export function StepForm({ alert, action, send, onCancel }: Props): ReactNode {
   const box = useRef<HTMLDivElement>(null);
   const draft = useDraft(`step.${alert.alert_id}.${action}`, {
     assignee: "",
+    outsider: "",
     outcome: "",
     words: "",
     reference: "",
@@ -94,9 +100,10 @@ export function StepForm({ alert, action, send, onCancel }: Props): ReactNode {
       other.dwelling_id &&
       other.dwelling_id === alert.dwelling_id,
   );
-  function submit({ assignee, outcome, words, reference, seconds, why, into }: typeof draft.values, id: string): Promise<void> {
+  function submit({ assignee, outsider, outcome, words, reference, seconds, why, into }: typeof draft.values, id: string): Promise<void> {
     const step = {
       assignee: assignee.trim(),
+      only_known: !outsider,
       outcome: outcome === OWN_WORDS ? words.trim() : outcome,
       reference,
       into: into.trim(),
@@ -121,6 +128,7 @@ export function StepForm({ alert, action, send, onCancel }: Props): ReactNode {
           <>
             <Field name="assignee" label={t("承办人", "Assignee")} required maxLength={128} />
             <Candidates alert={alert} onPick={(person) => draft.set("assignee", person)} />
+            <Outsider />
           </>
         )}
         {(action === "feedback" || (action === "close" && !alert.outcome)) && (

@@ -9,10 +9,11 @@ import { refuse } from "./sentences";
 
 export type Step = Input<"Alerts/Act">;
 
-/** `id` makes it idempotent. */
-export function act(alertId: string, step: Step, id: string): Promise<Case> {
-  return rpc("Alerts/Act", { ...step, alert_id: alertId, actor: actor(), action_id: `${id}-${step.action}` }).catch((error: unknown) => {
-    const isTaken = error instanceof ApiError && step.action === "ack" && error.message.includes("acknowledged already");
+/** The node refuses it if the case has changed since `seen`. `id` makes it idempotent. */
+export function act(seen: Pick<Case, "alert_id" | "revision">, step: Step, id: string): Promise<Case> {
+  const { alert_id, revision } = seen;
+  return rpc("Alerts/Act", { ...step, alert_id, revision, actor: actor(), action_id: `${id}-${step.action}` }).catch((error: unknown) => {
+    const isTaken = error instanceof ApiError && step.action === "ack" && /acknowledged already|a colleague has acted/.test(error.message);
     if (isTaken) throw new ApiError(error.status, t("同事已先受理了这条预警。", "A colleague has taken this case already."));
     return refuse(error);
   });
@@ -25,32 +26,38 @@ const REDRAW_MS = 500;
 /** By case: true if the step was recorded, or else why not. */
 export type Results = ReadonlyMap<string, true | Error>;
 
-/** The same step for every case, or those that each needs. */
+/** The same step for every case, or those that each needs. The function throws to leave a case out. */
 type Steps = Step | ((alert: Case) => Step[]);
 
-async function actInTurn(alert: Case, steps: Steps, id: string): Promise<void> {
-  for (const step of typeof steps === "function" ? steps(alert) : [steps]) await act(alert.alert_id, step, id);
+/** `ids` has the id of each step whose outcome is unknown, by its content. */
+async function actInTurn(alert: Case, steps: Steps, ids: Map<string, string>): Promise<void> {
+  for (const step of typeof steps === "function" ? steps(alert) : [steps]) {
+    const content = JSON.stringify([alert.alert_id, step]);
+    const id = ids.get(content) ?? newId();
+    ids.delete(content);
+    await act(alert, step, id).catch((error: unknown) => {
+      if (error instanceof ApiError && error.isTransient) ids.set(content, id);
+      throw error;
+    });
+  }
 }
 
-/** Takes steps in many cases. A refusal of one does not stop the others. */
+/** Takes steps in many cases, each as it is given. A refusal of one does not stop the others. The results are the last run's. */
 export function useActOnMany(): [Results, (all: Case[], steps: Steps) => Promise<void>] {
   const [results, setResults] = useState<Results>(new Map());
   const ids = useRef(new Map<string, string>()).current;
   async function run(all: Case[], steps: Steps): Promise<void> {
     const rest = [...all];
-    const known = new Map(results);
+    const known = new Map<string, true | Error>();
+    setResults(new Map());
     const redraw = setInterval(() => setResults(new Map(known)), REDRAW_MS);
     async function work(): Promise<void> {
       for (let alert = rest.shift(); alert !== undefined; alert = rest.shift()) {
-        const alertId = alert.alert_id;
-        const id = ids.get(alertId) ?? newId();
-        ids.set(alertId, id);
-        const result = await actInTurn(alert, steps, id).then(
+        const result = await actInTurn(alert, steps, ids).then(
           () => true as const,
           (error: Error) => error,
         );
-        if (!(result instanceof ApiError && result.isTransient)) ids.delete(alertId);
-        known.set(alertId, result);
+        known.set(alert.alert_id, result);
       }
     }
     await Promise.all(Array.from({ length: AT_ONCE }, work));

@@ -2,7 +2,7 @@
 
 import type { Api } from "../../api/client";
 import { connection, nowUs } from "../../api/live";
-import { t } from "../../i18n";
+import { labels, t } from "../../i18n";
 import { useStore } from "../../store";
 import { addressText, ageText, joined, nameText } from "../people/describe";
 
@@ -71,9 +71,19 @@ export function shortPlaceText(alert: Case): string {
   return placeText({ ...alert, home: alert.home && { ...alert.home, street: alert.home.community ? "" : alert.home.street } });
 }
 
-export const oldestFirst = (alert: Case): Api["Occupant"][] => [...alert.occupants].sort((a, b) => (b.age ?? 0) - (a.age ?? 0));
+/** Those who are at home come first, the oldest of them on top. */
+export const oldestFirst = (alert: Case): Api["Occupant"][] =>
+  alert.occupants.toSorted((a, b) => Number(Boolean(a.whereabouts)) - Number(Boolean(b.whereabouts)) || (b.age ?? 0) - (a.age ?? 0));
 
-const listed = (people: Api["Occupant"][]): string => people.map((each) => `${nameText(each)} ${ageText(each.age)}`.trim()).join(", ");
+const whereaboutsLabel = labels({
+  hospital: t("（住院中）", " (in hospital)"),
+  away: t("（离家中）", " (away)"),
+  moved: t("（已搬走）", " (has moved)"),
+  deceased: t("（已去世）", " (has died)"),
+});
+
+const listed = (people: Api["Occupant"][]): string =>
+  people.map((each) => `${nameText(each)} ${ageText(each.age)}`.trim() + whereaboutsLabel(each.whereabouts ?? "")).join(", ");
 
 /** Whom a case is about: the wearer, or else everybody in the home. */
 export const peopleText = (alert: Case): string => listed(alert.is_personal ? alert.occupants.slice(0, 1) : oldestFirst(alert));

@@ -11,12 +11,15 @@ const FLOOD_US = 600e6;
 
 export const isAssignedToMe = (alert: Case): boolean => isOpen(alert) && alert.assignee === actor();
 
+/** Also a case that one has sent somebody to. */
+export const isMine = (alert: Case): boolean => isAssignedToMe(alert) || (isOpen(alert) && alert.followed_by === actor());
+
 /** They combine, except for `closed`. It and `upkeep` are lists of their own. */
 export const FILTERS: Record<string, [string, (alert: Case, now: number) => boolean]> = {
   untaken: [t("待确认", "Untaken"), isUntaken],
   danger: [t("险情", "Danger"), (alert) => isOpen(alert) && alert.category === "danger"],
   overdue: [t("已超时", "Overdue"), isOverdue],
-  mine: [t("我的", "Mine"), (alert) => isAssignedToMe(alert) || alert.to_act.includes(actor())],
+  mine: [t("我的", "Mine"), (alert) => isMine(alert) || alert.to_act.includes(actor())],
   upkeep: [t("设备维护", "Upkeep"), isUpkeep],
   closed: [t("最近办结", "Closed"), (alert) => !isOpen(alert)],
 };

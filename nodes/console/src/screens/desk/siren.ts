@@ -8,11 +8,12 @@ import { atSessionEnd, hasSessionEnded } from "../../api/client";
 import { cases, connection, nowUs } from "../../api/live";
 import { t } from "../../i18n";
 import { navigate } from "../../shell/location";
+import { isOnWatch } from "../../shell/screens";
 import { titlePrefix } from "../../shell/title";
 import { Store } from "../../store";
 import { joined } from "../people/describe";
 import { casePath, isAlarm, peopleText, placeText, urgent, type Case } from "./facts";
-import { currentTrouble, isOnWatch, TROUBLES, type Trouble } from "./watch";
+import { currentTrouble, TROUBLES, type Trouble } from "./watch";
 import { gradeLabel, kindLabel } from "./words";
 
 const RING_EVERY_MS = 3000;

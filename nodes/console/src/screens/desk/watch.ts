@@ -3,6 +3,7 @@
 import { hasSessionEnded } from "../../api/client";
 import { connection, nowUs } from "../../api/live";
 import { t } from "../../i18n";
+import { isOnWatch } from "../../shell/screens";
 
 /** An election or a move to another node takes less. */
 const GRACE_MS = 10_000;
@@ -17,9 +18,6 @@ export const TROUBLES: Record<Trouble, string> = {
 };
 
 const loadedMs = Date.now();
-
-/** Field work goes on without a network, so losing it there is no emergency. */
-export const isOnWatch = (): boolean => !location.hash.startsWith("#/field");
 
 /** The time that the session has left, once that is short. */
 export function expiresInUs(): number | undefined {

@@ -6,6 +6,7 @@ import { nowUs } from "../../api/live";
 import { can } from "../../api/session";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
+import { ActionButton } from "../../ui/actions";
 import { Field, Form, useDraft } from "../../ui/forms";
 import { Panel } from "../../ui/layout";
 import { fromInput, toInput } from "../admin/time";
@@ -64,7 +65,7 @@ export function Visit({ resident: key }: { resident: string }): ReactNode {
   const isOwn = said !== "" && !(said in FINDINGS);
   const initial = { note, finding: isOwn ? OWN_WORDS : said, words: isOwn ? said : "", when: saidUs ? toInput(saidUs) : "" };
   const draft = useDraft(`visit.${key}.${corrected?.id ?? ""}`, initial);
-  function save({ finding: chosen, words, when, note: needed }: typeof initial): void {
+  function record({ finding: chosen, words, when, note: needed }: typeof initial): void {
     const finding = chosen === OWN_WORDS ? words.trim() : chosen;
     // Offline, the node's refusal would come hours later.
     if (!finding || new Blob([finding]).size > FINDING_BYTES_MAX) {
@@ -73,9 +74,21 @@ export function Visit({ resident: key }: { resident: string }): ReactNode {
     const help = chosen === "needs_help" && { note: checkNote(needed) };
     enqueue(resident.name, { kind: "visit", input: { resident_key: key, finding, tier, happened_us: fromInput(when), ...help } });
     if (corrected) discard(corrected.id);
+  }
+  function save(values: typeof initial): void {
+    record(values);
     navigate(corrected ? "/field/outbox" : "/tasks", { replace: true });
   }
-  const assess = (
+  function saveAndAssess(): void {
+    record(draft.values);
+    draft.reset();
+    navigate(assessPath(key), { replace: true });
+  }
+  const assess = draft.values.finding ? (
+    <ActionButton variant="secondary" run={saveAndAssess} done={SAVED}>
+      {t("保存并做评估", "Save, then assess")}
+    </ActionButton>
+  ) : (
     <Link to={assessPath(key)} className="btn btn-secondary">
       {t("做评估", "Assess")}
     </Link>

@@ -86,9 +86,14 @@ export function useDay(of: Beat) {
   return useKept(nameOf(of), read, { refetchInterval: REFRESH_MS, toKeep });
 }
 
+const keptStops = (): Stop[] => kept<Day>(nameOf(beat().get()))?.value.stops ?? [];
+
+/** A task of the day's list, as the telephone has kept it. */
+export const keptStop = (id: string): Stop | undefined => keptStops().find((stop) => stop.task_id === id);
+
 /** Whom a form is about: from the day's list, or else from the node. Offline, somebody else is known only by their key. */
 export function useResident(key: string): Resident & { tier?: string; tasks: Stop[]; isUnknown: boolean } {
-  const tasks = kept<Day>(nameOf(beat().get()))?.value.stops.filter((stop) => stop.resident?.key === key && stop.action === "visit") ?? [];
+  const tasks = keptStops().filter((stop) => stop.resident?.key === key && stop.action === "visit");
   const listed = tasks[0]?.resident;
   const { data } = useQuery({
     queryKey: ["field resident", key],

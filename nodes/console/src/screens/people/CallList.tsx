@@ -35,7 +35,7 @@ export interface Callee {
 export function callees({ person, contacts }: Api["PersonPortrait"]): Callee[] {
   if (!person) return [];
   const housemates = person.home?.housemates ?? [];
-  const resident = (each: Api["Occupant"], relation: string): Callee => ({
+  const resident = (each: Pick<Api["Occupant"], "resident_key" | "name" | "age">, relation: string): Callee => ({
     key: each.resident_key,
     relation,
     name: nameText(each),

@@ -37,7 +37,7 @@ const effectOf = labels({
   hospital: WHILE_AWAY,
   away: WHILE_AWAY,
   return: t("监测、探访和任务即刻恢复。出院回家的，会生成一次走访。", "Monitoring, visits and tasks resume. After hospital, a visit follows."),
-  move: t("随身佩戴的设备、探访和任务随人转到新住址。", "What they wear, their visits and their tasks follow them to the new address."),
+  move: t("随身佩戴的设备、探访和任务随人转到新住址。原楼栋的邻居不再收到通知。", "What they wear, their visits and their tasks follow them to the new address. Neighbours of the old building are no longer notified."),
   leave: t("探访、任务和本区补贴随之停止。", "Visits, tasks and this district's payments end."),
   death: t("探访、任务和补贴随之停止。", "Visits, tasks and payments end."),
 });
@@ -216,11 +216,8 @@ export function changesOf({ status, restricted, absences }: Api["PersonPortrait"
 
 /** What a case offers once it has an outcome. */
 export function ChangeAfterCase({ alert }: { alert: Api["Alert"] }): ReactNode {
-  const people = alert.occupants.filter((it) => it.resident_key).slice(0, alert.is_personal ? 1 : undefined);
-  const first = people[0]?.resident_key ?? "";
-  const away = useRpc("FieldWork/ListAbsences", { resident_key: first }, { enabled: first !== "" && alert.life_change === "hospital" });
-  const isRecorded = people.length === 1 && away.data?.absences.some((it) => it.reason === "hospital");
-  const urged = isRecorded ? undefined : (["hospital", "death"] as const).find((it) => it === alert.life_change);
+  const people = alert.occupants.slice(0, alert.is_personal ? 1 : undefined).filter((it) => it.resident_key && it.whereabouts !== "deceased");
+  const urged = (["hospital", "death"] as const).find((it) => it === alert.life_change);
   const title = urged && { hospital: t("登记住院", "Record the stay in hospital"), death: t("登记去世", "Record the death") }[urged];
   return (
     <div className="actions">

@@ -76,7 +76,7 @@ function EditRescue({ note }: { note: Note }): ReactNode {
     >
       <Field name="key_holder" label={KEY} maxLength={TEXT_MAX} help={t("电话号码请登记在联系人中。", "Telephone numbers belong with the contacts.")} />
       <Field name="advice" label={ADVICE} maxLength={TEXT_MAX} rows={2} help={t("值班员可见。", "The desk sees this.")} />
-      <Field name="medical" label={MEDICAL} maxLength={TEXT_MAX} rows={2} help={t("仅可查看健康信息的人员可见。", "Only for roles that see health data.")} />
+      <Field name="medical" label={MEDICAL} maxLength={TEXT_MAX} rows={2} help={t("预警未办结时值班员可见；平时仅可查看健康信息的人员可见。", "The desk sees this in an open case. Otherwise it is only for roles that see health data.")} />
       <Field
         name="consent"
         label={CONSENT}

@@ -1,8 +1,8 @@
 /** One task: why, whom to call, and its outcome. */
 
 import type { ReactNode } from "react";
-import { Link } from "wouter";
-import { rpc, type Api } from "../../api/client";
+import { Link, Redirect } from "wouter";
+import { ApiError, rpc, type Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
 import { actor, can, staffName } from "../../api/session";
 import { t } from "../../i18n";
@@ -16,13 +16,14 @@ import { inLanguage } from "../../ui/places";
 import { casePath } from "../desk/facts";
 import { kindLabel } from "../desk/words";
 import { Choice } from "../field/Choice";
+import { keptStop } from "../field/day";
 import { checkNote, visitPath } from "../field/words";
 import { bandLabel, modelLabel } from "../models/words";
 import { titleOf } from "../people/codes";
 import { addressText, floorText, joined, nameText } from "../people/describe";
 import { OrganisationContact, WhomToCall } from "./Contact";
 import { Questions } from "./Questions";
-import { devicePath, isOverdue, organisationPath, outcomeLabel, ownerLabel, reasonsOf, whoText } from "./words";
+import { attemptText, devicePath, isOverdue, organisationPath, outcomeLabel, ownerLabel, reasonsOf, whoText } from "./words";
 
 interface Of {
   task: Api["Task"];
@@ -33,8 +34,10 @@ const step = ({ task_id }: Api["Task"], name: string, note = "") => rpc("Tasks/S
 function Why({ task }: Of): ReactNode {
   const { person, service, signs } = task;
   const [quote, reasons] = [task.note || service?.comment, reasonsOf(task)];
+  const holder = task.assignee !== actor() && staffName(task.assignee);
+  const confirm = holder && t(`这项任务由 ${holder} 认领。退回后对方不再承办，也不会收到通知。`, `${holder} has taken this task. It will no longer be theirs, and they are not notified.`);
   const owner = task.state === "open" && (
-    <ActionButton size="sm" variant="secondary" run={() => step(task, task.assignee ? "release" : "take")}>
+    <ActionButton size="sm" variant="secondary" confirm={confirm} run={() => step(task, task.assignee ? "release" : "take")}>
       {task.assignee ? t("退回", "Release") : t("认领", "Take it")}
     </ActionButton>
   );
@@ -43,6 +46,7 @@ function Why({ task }: Of): ReactNode {
       {person && <p className="text-body-secondary mb-2">{joined(addressText(person.home), floorText(person.home))}</p>}
       <p className="mb-2">{t(task.why_zh, task.why)}</p>
       {quote && <blockquote className="alert alert-info py-2 text-break">{quote}</blockquote>}
+      {attemptText(task) && <p className="alert alert-warning py-2 text-break">{attemptText(task)}</p>}
       {reasons.length > 0 && <ul className="mb-2">{reasons.map((reason) => <li key={reason}>{reason}</li>)}</ul>}
       {task.reasons_hidden && <p className="form-text">{t("涉及健康等敏感信息的原因，按您的权限不予显示。", "Reasons about health and other sensitive data are hidden from your role.")}</p>}
       <Facts
@@ -69,7 +73,7 @@ function Outcome({ task }: Of): ReactNode {
   const outcomes = isJudged ? ["confirmed", "not_confirmed", "declined"] : ["done", ...(task.alert_id ? ["not_confirmed"] : []), "declined"];
   const finish = (name: string, note?: string): Promise<void> => step(task, name, note).then(() => navigate("/tasks"));
   const postpone = (
-    <ActionButton variant="secondary" run={() => finish("postpone")} done={t("明天再列入", "It returns tomorrow")}>
+    <ActionButton variant="secondary" run={() => finish("postpone", checkNote(draft.values.note)).then(draft.reset)} done={t("明天再列入", "It returns tomorrow")}>
       {t("未联系上，明天再试", "Not reached: try tomorrow")}
     </ActionButton>
   );
@@ -111,5 +115,9 @@ function Details({ task }: Of): ReactNode {
 }
 
 export function Task({ id }: { id: string }): ReactNode {
-  return <Loaded query={useRpc("Tasks/Get", { task_id: id })}>{(task) => <Details task={task} />}</Loaded>;
+  const query = useRpc("Tasks/Get", { task_id: id });
+  // The signal may drop between the list and this page. The visit's form needs none.
+  const stop = !query.data && query.failureReason instanceof ApiError && query.failureReason.isTransient ? keptStop(id) : undefined;
+  if (stop?.action === "visit" && stop.resident) return <Redirect to={visitPath(stop.resident.key)} replace />;
+  return <Loaded query={query}>{(task) => <Details task={task} />}</Loaded>;
 }

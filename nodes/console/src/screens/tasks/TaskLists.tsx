@@ -1,6 +1,6 @@
 /** All tasks that are open or closed. */
 
-import type { ReactNode } from "react";
+import { useSyncExternalStore, type ReactNode } from "react";
 import { Link, useSearchParams } from "wouter";
 import type { Api } from "../../api/client";
 import { usePages, useRpc } from "../../api/queries";
@@ -21,6 +21,13 @@ import "../field/field.css";
 
 const placeText = ({ person }: Api["Task"]): string => addressText(person?.home && { ...person.home, street: "" });
 
+const narrow = matchMedia("(width < 48rem)");
+
+function onResize(changed: () => void): () => void {
+  narrow.addEventListener("change", changed);
+  return () => narrow.removeEventListener("change", changed);
+}
+
 function TaskRows({ tasks }: { tasks: Api["Task"][] }): ReactNode {
   return (
     <ul className="field-work-list">
@@ -29,7 +36,7 @@ function TaskRows({ tasks }: { tasks: Api["Task"][] }): ReactNode {
           <Link to={taskPath(task.task_id)} className="field-work-row">
             <span className="heading">
               <strong>{titleOf(task)}</strong>
-              <DueTag due={task.due} />
+              {task.state === "closed" ? <Tag>{outcomeLabel(task.outcome)}</Tag> : <DueTag due={task.due} />}
             </span>
             <span><b>{whoText(task)}</b> {placeText(task)}</span>
             <span className="form-text m-0">{whyText(task)}</span>
@@ -43,6 +50,7 @@ function TaskRows({ tasks }: { tasks: Api["Task"][] }): ReactNode {
 export function AllTasks({ list }: { list: "open" | "closed" }): ReactNode {
   const [chosen, [search]] = [useStore(beat()), useSearchParams()];
   const { region, grid_id } = search.has("region") ? { region: search.get("region") ?? "", grid_id: "" } : chosen;
+  const isNarrow = useSyncExternalStore(onResize, () => narrow.matches);
   const role = search.get("role") ?? "";
   const pages = usePages("Tasks/List", { list, region, grid_id, role, actor: actor() });
   const [isOpen, first] = [list === "open", pages.data?.[0]];
@@ -59,7 +67,7 @@ export function AllTasks({ list }: { list: "open" | "closed" }): ReactNode {
   return (
     <Panel title={first ? `${title} · ${number(first.tasks.length + first.left_out)}` : title} actions={actions}>
       <Loaded query={pages}>
-        {(all) => (
+        {(all) => isNarrow && all[0]?.tasks.length ? <TaskRows tasks={all.flatMap((page) => page.tasks)} /> : (
           <Table
             label={title}
             rows={all.flatMap((page) => page.tasks)}

@@ -3,7 +3,7 @@
 import { useEffect, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { Link, useLocation, useSearchParams } from "wouter";
-import { nowUs } from "../../api/live";
+import { connection, nowUs } from "../../api/live";
 import { can, doesCasework } from "../../api/session";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
@@ -110,13 +110,14 @@ function SomebodyElse(): ReactNode {
 
 export function Today(): ReactNode {
   const query = useDay(useStore(beat()));
+  const isLost = useStore(connection).state === "lost";
   return (
     <div className="field-work stack">
       <div className="heading">
         <BeatButton />
         {doesCasework() && <SomebodyElse />}
       </div>
-      <Loaded query={query}>{(day) => <List day={day} readUs={query.dataUpdatedAt * 1000} isOffline={query.isError} />}</Loaded>
+      <Loaded query={query}>{(day) => <List day={day} readUs={query.dataUpdatedAt * 1000} isOffline={isLost || query.isError} />}</Loaded>
     </div>
   );
 }

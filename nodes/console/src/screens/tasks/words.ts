@@ -37,9 +37,13 @@ export const whoText = ({ person, organisation, entity }: Task): string =>
 
 export const reasonsOf = (task: Task): string[] => (language === "zh" ? task.reasons_zh : task.reasons);
 
+/** What whoever last reached nobody has noted. */
+export const attemptText = ({ state, answer }: Task): string =>
+  state === "closed" || !answer ? "" : t(`上次未联系上：${answer}`, `Not reached last time: ${answer}`);
+
 /** The most telling line of why. */
 export const whyText = (task: Task): string =>
-  task.note ||
+  joined(task.note, attemptText(task)) ||
   task.service?.comment ||
   (task.action === "repair" && kindLabel(task.case_kind)) ||
   // The reasons that are left for such a role, mostly the age, would mislead.

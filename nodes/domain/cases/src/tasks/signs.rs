@@ -51,6 +51,15 @@ impl Signs {
         self.0 = kept.collect();
     }
 
+    /// Withdraws an entity's signs of this day and later ones.
+    pub fn withdraw(&mut self, entity: &str, first_day: i32) {
+        for (kind, all) in &self.0.clone() {
+            let Some(mut peaks) = all.get(entity).cloned() else { continue };
+            peaks.retain(|(day, _)| *day < first_day);
+            self.0.insert(kind.clone(), all.update(entity.to_owned(), peaks));
+        }
+    }
+
     pub fn erase(&mut self, entity: &str) {
         self.0 = self.0.iter().map(|(kind, all)| (kind.clone(), all.without(entity))).collect();
     }

@@ -22,6 +22,8 @@ pub enum TaskStep {
         outcome: Outcome,
         answer: String,
     },
+    /// As `Postpone`, with a note that stays in `answer` until the task is closed. From level 19 on.
+    PostponeWithNote(String),
 }
 
 macro_rules! row {
@@ -152,6 +154,10 @@ impl Task {
             TaskStep::Take => actor.clone_into(&mut self.assignee),
             TaskStep::Release => self.assignee.clear(),
             TaskStep::Postpone => self.postpone(today),
+            TaskStep::PostponeWithNote(note) => {
+                self.answer = note;
+                self.postpone(today);
+            }
         }
         Ok(())
     }

@@ -37,6 +37,8 @@ CATALOGUES = ("/v1/reports", "/v1/measures", "uplicates", "/Search", "/ListMeasu
 POLLED = re.compile("[Aa]lerts|silences|FieldWork|/live")
 # These rights disclose only while a case is open. The marked cases are closed.
 WHILE_OPEN = [RIGHTS["right"][name] for name in ("see_cases", "work_on_cases")]
+# Whoever works on cases reads these for three days more, in the calls that return cases.
+AFTER_CLOSING = {"alert.outcome", "alert_history.reason"}
 
 
 @dataclass(frozen=True)
@@ -202,6 +204,8 @@ class Matrix:
                 rights = [] if cell.sample.call.startswith(FLIGHT) else self.held(cell)
                 lasting = [right for right in rights if right not in WHILE_OPEN]
                 disclosed = {each for right in lasting for each in right.get("discloses", [])}
+                if RIGHTS["right"]["work_on_cases"] in rights and re.search("[Aa]lerts|/live", cell.sample.call):
+                    disclosed |= AFTER_CLOSING
                 if cell.sample.call.endswith("RenderReport"):
                     disclosed |= ROW_LABELS.get(fields(cell.sample.body[0], 1)[0], set())
                 names = {column, column.partition(".")[0] + ".*"}

@@ -147,7 +147,7 @@ def test_an_officer_sees_what_is_hidden_and_enrols_in_the_browser(secure, browse
     for action, fields in (("ack", {}), ("feedback", {"outcome": "false_alarm"}), ("close", {})):
         secure.api("Alerts/Act", alert_id=case.alert_id, action=action, **fields)
     browser.sign_in(secure, "night", f"duty_officer@{EAST}", at=f"/desk/{case.alert_id}")
-    browser.see("结果\n不予显示", css=".desk-head")
+    browser.see("结果\n误报", css=".desk-head")
     browser.go("/people/r01")
     browser.see("救助类别\n不予显示")
     browser.click("night")

@@ -182,6 +182,14 @@ def test_robots_keep_to_their_region_and_rate(site):
     assert len(site.secure.sql("SELECT DISTINCT alert_id FROM notice WHERE notice_id LIKE '%/feishu'")) == 1 + 23
 
 
+def test_a_home_without_an_address_is_named_by_its_building_and_door(site):
+    home = {"dwelling_id": "bare", "building_id": f"b{EAST}", "unit_no": "2", "room_no": "601"}
+    Api(site.secure).load(dwelling=[home], device=[{"device_id": "bare", "dwelling_id": "bare", "kind": "sos"}])
+    site.alarm("bare")
+    door = f"地址：{EAST} 楼栋b{EAST} 2单元601室"
+    until(lambda: any(door in text for text in site.taken["sms"]), "the notice has the door", WITHIN_S)
+
+
 def test_a_notice_names_the_wearer_first_and_the_room(site):
     site.alarm("mat")
     texts = until(lambda: [it["text"] for it in site.taken["webhook"] if "阁楼" in it["text"]], "a notice", WITHIN_S)

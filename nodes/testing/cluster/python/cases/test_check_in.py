@@ -244,7 +244,8 @@ def test_the_case_shows_the_key_holder_and_hides_what_is_above_the_role(site):
     case = site.case("09")
     (whole,), (seen,) = case.rescue, officer("Alerts/List", alert_id=case.alert_id).alerts[0].rescue
     assert (whole.medical, whole.health.hearing, whole.check_in) == ("服用华法林", 3, True)
-    assert (seen.advice, seen.medical, seen.health.hearing, "medical" in seen.hidden) == ("有狗", "", 0, True)
+    assert (seen.advice, seen.medical, seen.health.hearing, "health" in seen.hidden) == ("有狗", "服用华法林", 0, True)
+    assert "medical" in officer("FieldWork/GetRescueNote", resident_key="r09").hidden
     assert re.fullmatch(r"对门张阿姨 \S*\*\S*", seen.key_holder)
 
 

@@ -130,7 +130,7 @@ def test_a_duty_officer_sees_readings_while_the_case_is_open_and_logs_calls(api)
 
     for action in ("ack", "feedback", "close"):
         closed = officer("Alerts/Act", **case, action=action, outcome="false_alarm")
-    assert closed["home"]["street"] == "东门街道" and "calls.note" in closed["hidden"]
+    assert closed["home"]["street"] == "东门街道" and closed["calls"] == [logged]
     assert pulse(officer("Alerts/GetCurves", **case)) == (2, 0)
 
 

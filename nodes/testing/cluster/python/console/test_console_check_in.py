@@ -63,7 +63,7 @@ def test_a_case_is_quiet_while_it_asks_and_shows_the_key_a_late_answer_and_a_new
     browser.see("没有待确认的险情")
 
 
-def test_a_flood_is_closed_together_except_where_somebody_was_sent(api, browser):
+def test_a_flood_is_closed_together_except_what_a_colleague_has_or_somebody_was_sent_to(api, browser):
     api("Events/Append", events=[sos(f"d0{at}") | {"kind": "fall"} for at in range(1, 8)])
     sent, taken, *_ = (it.alert_id for it in api("Alerts/List").alerts if it.kind == "fall")
     for case, action in ((taken, "ack"), (sent, "ack"), (sent, "dispatch")):
@@ -71,10 +71,10 @@ def test_a_flood_is_closed_together_except_where_somebody_was_sent(api, browser)
     browser.go("/desk")
     browser.see("跌倒 × 7")
     browser.one(".desk-flood").send_keys(Keys.ENTER)
-    browser.click("全部办结（6 条）")
+    browser.click("全部办结（5 条）")
     browser.fill("结果", "误报")
     browser.fill("核实情况", "手表固件故障")
     browser.click("确认")
-    browser.see("成功 6 条，失败 0 条")
+    browser.see("成功 5 条，失败 0 条")
     ends = {it.alert_id: it.closed_as for it in api("Alerts/List").alerts if it.kind == "fall"}
-    assert (ends.pop(sent), set(ends.values())) == ("", {"false_alarm"})
+    assert (ends.pop(sent), ends.pop(taken), set(ends.values())) == ("", "", {"false_alarm"})

@@ -44,8 +44,8 @@ class Cases:
 
     def close(self, alert):
         for action, fields in (("ack", {}), ("feedback", {"outcome": "test"}), ("close", {})):
-            if action in self.get(alert).possible:
-                self.act(alert, action, **fields)
+            if action in (seen := self.get(alert)).possible:
+                self.act(alert, action, revision=seen.revision, **fields)
 
 
 @pytest.fixture(scope="module")

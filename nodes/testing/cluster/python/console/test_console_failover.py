@@ -8,6 +8,7 @@ from api_client import Api, load_district
 from browser import raise_alarms, rpc
 from launcher import time_limit, until
 from secure_cluster import secure_cluster
+from selenium.webdriver import Keys
 
 # Five seconds are promised; the rest is for a busy machine.
 RED_WITHIN_S = time_limit(10)
@@ -33,6 +34,12 @@ def test_the_page_goes_on_at_another_node_and_says_when_no_alarm_can_arrive(tmp_
         browser.until(lambda: len(browser.script("document.querySelectorAll('.desk-row[data-alert]')")) == 2,
                       "the case that was raised meanwhile is shown")
         assert browser.script("[window.isSamePage, document.activeElement.value]") == [True, "half a no"]
+
+        browser.click("中文")
+        browser.see("Keep the page open")
+        browser.press(Keys.ESCAPE)
+        browser.see("standby node", css=".connection")
+        assert browser.script("window.isSamePage")
 
         used = browser.text(".connection").split("standby node ")[1].split()[0]
         (other,) = (at for at in living if str(nodes[at]["id"]) != used)

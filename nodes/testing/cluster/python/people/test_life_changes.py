@@ -183,10 +183,12 @@ def test_from_a_fall_through_hospital_and_back_to_a_death(office):
     assert office.today(she) == ["routine_visit"]
     case = office.alarm(she.watch, "taken_to_hospital", kind="fall")
     (closed,) = officer("Alerts/List", alert_id=case.alert_id).alerts
-    assert (closed.outcome, closed.life_change) == ("", "hospital")
+    assert (closed.outcome, closed.life_change) == ("taken_to_hospital", "hospital")
     assert office.today(she) == ["after_fall"]
     api.secure.done("person", "hospital", she.key, login=officer.login)
     assert office.today(she) == []
+    (closed,) = officer("Alerts/List", alert_id=case.alert_id).alerts
+    assert (closed.life_change, closed.occupants[0].whereabouts) == ("", "hospital")
     assert she.key not in [it.person.resident_key for it in api("FieldWork/ListVisits", limit=500).visits]
     api.secure.done("person", "return", she.key, login=officer.login)
     assert office.today(she) == ["after_fall", "after_hospital"]
@@ -203,6 +205,86 @@ def test_from_a_fall_through_hospital_and_back_to_a_death(office):
     assert office.person(she).status == "deceased"
     assert not api("FieldWork/ListAbsences", resident_key=she.key).absences
     assert not api("Tasks/List", list="open", about=she.key).tasks
+    with pytest.raises(grpc.RpcError, match="recorded as dead"):
+        office.visit(api, she, "well")
+    office.visit(api, she, "慰问家属")
+
+
+@pytest.mark.parametrize(("kind", "is_personal"), [("紧急按钮", False), ("智能手表", True)])
+def test_a_closed_case_keeps_the_dead_the_moved_and_the_door(office, kind, is_personal):
+    api, home = office.api, door()
+    he, she = Person(home, "与配偶同住", age=92), Person(home, "与配偶同住")
+    office.roster([he, she])
+    office.vendor([(she.watch, kind, she.name, home)])
+    officer = api.account(f"east{she.watch}", f"duty_officer@{EAST}")
+    case = office.alarm(she.watch, "found_dead")
+
+    def seen():
+        (it,) = officer("Alerts/List", alert_id=case.alert_id).alerts
+        assert (it.address, it.home.room, it.is_personal) == (home, "101", is_personal)
+        assert not is_personal or it.occupants[0].resident_key == she.key
+        return it.life_change, {each.resident_key: each.whereabouts for each in it.occupants}
+
+    assert seen() == ("death", {he.key: "", she.key: ""})
+    office.change("death", she)
+    assert seen() == ("", {he.key: "", she.key: "deceased"})
+    api("People/Correct", resident_key=he.key, values={"dwelling.room_no": "102"}, reason="seen")
+    office.change("move", he, address=door(WEST), rest_stays=True)
+    assert seen() == ("", {he.key: "moved", she.key: "deceased"})
+
+
+def test_a_corrected_door_is_where_help_goes(office):
+    home = door()
+    she = Person(home)
+    office.roster([she])
+    office.vendor([worn_by(she)])
+
+    def correct(values):
+        office.api("People/Correct", resident_key=she.key, values=values, reason="门牌有误")
+        office.roster([she])
+        case = office.alarm(she.watch)
+        return case.address, case.home.unit, case.home.room
+
+    moved = correct({"dwelling.unit_no": "3", "dwelling.room_no": "502"})
+    assert moved == (home.replace("1单元101室", "3单元502室"), "3", "502")
+    text = home.replace("1单元101室", "2单元201室")
+    with pytest.raises(grpc.RpcError, match="another door"):
+        correct({"address.text": text, "dwelling.room_no": "601"})
+    assert correct({"address.text": text}) == (text, "2", "201")
+
+
+def test_a_move_leaves_the_neighbour_and_the_distances_behind(office):
+    api, home = office.api, door()
+    he, she = Person(home, "与配偶同住"), Person(home, "与配偶同住")
+    office.roster([he, she])
+    office.vendor([worn_by(he)])
+    pairs = [(he.key, she.key, "spouse"), (she.key, he.key, "spouse"), (he.key, "next-door", "neighbour")]
+    api.load(relation=[{"resident_key": own, "other_key": other, "kind": kind, "consent": True, "distance_km": 0.0}
+                       for own, other, kind in pairs])
+
+    def contacts(person):
+        listed = api("People/GetPortrait", resident_key=person.key).contacts
+        return {it.kind: (it.consent, it.HasField("distance_km")) for it in listed}
+
+    done = office.change("move", he, address=door(), rest_stays=True)
+    assert contacts(he) == {"spouse": (True, False), "neighbour": (False, False)}
+    assert contacts(she) == {"spouse": (True, False)}
+    assert {it.person for it in office.alarm(he.watch).told if it.level == 1} == {she.key}
+    api("People/UndoCorrection", correction_id=done.correction_id)
+    assert contacts(he) == {"spouse": (True, True), "neighbour": (True, True)}
+
+
+def test_a_move_finds_a_community_with_two_names_and_a_home_without_an_address(office):
+    api, code, he = office.api, "990121002002", Person(door())
+    office.roster([he])
+    api.load(region=[{"code12": code, "parent": code[:9] + "000", "level1_5": 5, "type": "community",
+                      "name": "柳桥社区 (Willow Bridge Community)"}],
+             building=[{"building_id": "b000001", "grid_id": code}],
+             dwelling=[{"dwelling_id": "w1", "building_id": "b000001", "unit_no": "2", "room_no": "601"}])
+    office.change("move", he, address="西岭街道柳桥社区9幢2单元502室")
+    assert (office.person(he).home.region, office.person(he).home.room) == (code, "502")
+    office.change("move", he, address="西岭街道 · 柳桥社区 · 楼栋 b000001 · 2单元601室")
+    assert office.person(he).home.dwelling_id == "w1"
 
 
 def test_a_correction_and_a_refuted_death_outlast_unchanged_lists(office):
