@@ -69,6 +69,28 @@ groups:
           summary: "{{ $labels.group }}: no event has come in for half an hour"
           description: "First see whether gateways and brokers reach the nodes: no alarm does, either. `hearth events dead-letters` lists what came and could not be taken."
 
+      - alert: HearthLogAhead
+        expr: min by (group) (hearth_log_ahead_seconds) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.group }}: the log's time is {{ $value | humanizeDuration }} ahead of the clocks; timers stand still"
+          description: "First set the clocks right, and finish an upgrade that is under way. The leader then sets the log's time back: docs/concepts/event-time.md."
+
+      - alert: HearthLogSetBack
+        expr: time() - max by (group) (hearth_log_set_back_timestamp_seconds > 0) < 3600
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.group }}: the log's time was ahead of the clocks, and was set back"
+          description: "First mend the time service. Then check what happened meanwhile: docs/concepts/event-time.md."
+
+      - alert: HearthWarehouseStuck
+        expr: hearth_warehouse_left_seconds and hearth_warehouse_stuck_seconds > 60
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.group }}: the warehouse of {{ $labels.instance }} is stuck; in {{ $value | humanizeDuration }} the node takes no more alarms"
+          description: "First check its disk (`iostat -x`) and its log, then restart the node. SQL answers with old data meanwhile."
+
   - name: hearth-look
     rules:
       - alert: HearthNodeDown
@@ -124,7 +146,7 @@ groups:
         labels: { severity: look }
         annotations:
           summary: "{{ $labels.group }}: the clock of {{ $labels.instance }} is wrong by more than 2 s"
-          description: "First start the time service of that machine (`timedatectl`)."
+          description: "First start the time service of that machine (`timedatectl`). If all nodes are named, their clocks have stepped together: docs/concepts/event-time.md."
 
       - alert: HearthRefusedEvents
         # A door has no series before its first letter.

@@ -25,6 +25,7 @@ mod feed;
 mod garbage;
 mod golden;
 mod graph;
+mod growth;
 mod integers;
 mod layout;
 mod library;
@@ -60,6 +61,7 @@ pub use error::Error;
 pub use explain::{Explainer, Explanation, Link, Method, Structure};
 pub use golden::Golden;
 pub use graph::ignored_transform;
+pub use growth::Growth;
 pub use layout::Layout;
 pub use linfa::{
     Family, LinfaModel, Measure, Scorecard, Settings, Table, Target, Trees, fit, fit_logistic,

@@ -81,13 +81,13 @@ fn probe(model: &dyn Model, layout: &Layout, footprint: &mut Footprint) -> Resul
     // With steps, the difference of any two columns is large too.
     let steps = PROBES[3..].iter().flat_map(|it| [(0.0, *it), (0.0, -it)]);
     for values in PROBES.map(|it| (it, 0.0)).into_iter().chain(steps) {
-        if let Some(inputs) = made_up(model.inputs(), 1, values) {
+        if let Some(inputs) = made_up(model.inputs(), [1, 1], values) {
             succeeds(model.infer(&inputs, &[]).map(drop))?;
         }
     }
     if layout.tokenizer.is_some() {
         // It runs one row at a time, so its largest run is that of a long text.
-        let mut inputs = made_up(model.inputs(), 1, (1.0, 0.0)).unwrap_or_default();
+        let mut inputs = made_up(model.inputs(), [1, 1], (1.0, 0.0)).unwrap_or_default();
         for input in inputs.iter_mut().filter(|it| it.datatype == Datatype::Bytes) {
             input.data = Data::Bytes(vec!["a ".repeat(features::TEXT_CHARS_MAX).into_bytes()]);
         }
@@ -113,7 +113,7 @@ fn probe(model: &dyn Model, layout: &Layout, footprint: &mut Footprint) -> Resul
             begun = Instant::now();
             model.score_batch(Batch::of(&rows, count)).map(drop)
         } else {
-            let Some(inputs) = made_up(model.inputs(), count, (1.0, 0.0)) else { break };
+            let Some(inputs) = made_up(model.inputs(), [count, 1], (1.0, 0.0)) else { break };
             begun = Instant::now();
             model.infer(&inputs, &[]).map(drop)
         };
@@ -142,13 +142,17 @@ fn succeeds(outcome: Result<(), Error>) -> Result<bool, Error> {
     }
 }
 
-/// The elements of all tensors go from `first` in steps.
-fn made_up(specs: &[TensorSpec], rows: usize, (first, step): (f64, f64)) -> Option<Vec<Tensor>> {
+/// The elements of all tensors go from `first` in steps. Each open axis but the first has `length`.
+pub(crate) fn made_up(
+    specs: &[TensorSpec],
+    [rows, length]: [usize; 2],
+    (first, step): (f64, f64),
+) -> Option<Vec<Tensor>> {
     let mut values = (0_u32..).map(|at| first + step * f64::from(at));
     let tensor = |spec: &TensorSpec| {
         let open = |(at, size): (usize, &i64)| match (*size, at) {
             (..0, 0) => rows as i64,
-            (..0, _) => 1,
+            (..0, _) => length as i64,
             (size, _) => size,
         };
         let shape: Vec<i64> = spec.shape.iter().enumerate().map(open).collect();

@@ -145,7 +145,7 @@ impl Adapter {
                     let opened = batch.open().map_err(|what| {
                         io::Error::new(io::ErrorKind::InvalidData, format!("entry {id}: {what}"))
                     })?;
-                    self.time_us = self.time_us.max(opened.time_us);
+                    self.time_us = opened.log_time_us(self.time_us);
                     Some((self.time_us, opened.commands))
                 }
             };
@@ -161,7 +161,7 @@ impl Adapter {
                     Some((time_us, commands)) => {
                         let at = position(id, time_us);
                         progress.time_us.store(time_us, Ordering::Relaxed);
-                        if progress.since_us.load(Ordering::Relaxed) == 0 {
+                        if !(1..=time_us).contains(&progress.since_us.load(Ordering::Relaxed)) {
                             progress.since_us.store(time_us, Ordering::Relaxed);
                         }
                         progress.clock.entry(time_us);
@@ -302,6 +302,7 @@ impl RaftStateMachine<Types> for Adapter {
         .await?;
         self.progress.snapshot_taken(time_us);
         self.progress.time_us.store(time_us, Ordering::Relaxed);
+        self.progress.clock.entry(time_us);
         self.progress.applied.send_replace(meta.last_log_id.map_or(0, |id| id.index));
         Ok(())
     }

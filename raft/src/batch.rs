@@ -26,6 +26,13 @@ pub(crate) struct Opened {
     pub(crate) commands: Vec<Bytes>,
 }
 
+impl Opened {
+    /// The log's time at this entry. Only an entry without commands can set it back.
+    pub(crate) fn log_time_us(&self, before_us: i64) -> i64 {
+        if self.commands.is_empty() { self.time_us } else { self.time_us.max(before_us) }
+    }
+}
+
 impl Batch {
     pub(crate) fn new<'a>(time_us: i64, commands: impl Iterator<Item = &'a Bytes> + Clone) -> Self {
         let size: usize = commands.clone().map(|c| c.len() + LENGTH_BYTES).sum();

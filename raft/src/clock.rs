@@ -1,7 +1,7 @@
 //! The time that a leader stamps: its own clock, as long as the others agree with it.
 //!
-//! A machine whose clock is an hour off must not carry the log's time away: it never runs back, so
-//! every timer would be wrong for an hour. Each node asks the other voters for their clocks and takes
+//! A machine whose clock is an hour off must not carry the log's time away, because every timer of that hour
+//! would fire. Each node asks the other voters for their steady clocks and takes
 //! the middle. Where most of them do not agree, the time that the log leads to expect has a voice as well.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,10 +11,11 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::config::Config;
+use crate::steady_clock::{Reading, SteadyClock, is_near};
 use crate::wall::Wall;
 
-/// The own clock is used as it is while it is this close to the middle.
-const TOLERANCE_US: i64 = 2_000_000;
+/// 2026-01-01, before the first release. A clock that says an earlier time was never set.
+const SET_SINCE_US: i64 = 1_767_225_600_000_000;
 /// What a peer said about its clock counts for so long.
 const FRESH: Duration = Duration::from_secs(5);
 
@@ -22,6 +23,7 @@ const FRESH: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(crate) struct LogClock {
     wall: Wall,
+    steady: Mutex<SteadyClock>,
     known: Mutex<Known>,
 }
 
@@ -38,12 +40,16 @@ struct Known {
 
 impl LogClock {
     pub(crate) fn new(config: &Config) -> Self {
-        Self { wall: Wall::new(config), known: Mutex::default() }
+        Self { wall: Wall::new(config), steady: Mutex::default(), known: Mutex::default() }
     }
 
-    /// What this machine's clock says.
+    fn read(&self) -> Reading {
+        Reading { wall_us: self.wall.now_us(), uptime_us: self.wall.uptime_us() }
+    }
+
+    /// What this machine's clock says, without a step that is still doubted.
     pub(crate) fn own_us(&self) -> i64 {
-        self.wall.now_us()
+        self.steady.lock().time_us(self.read())
     }
 
     /// An entry of this time was applied now.
@@ -89,11 +95,27 @@ impl LogClock {
 
     /// The group's time, and how far it is ahead of this node's own clock.
     pub(crate) fn now(&self) -> (i64, i64) {
-        self.at(self.own_us(), Instant::now())
+        let mut steady = self.steady.lock();
+        let reading = self.read();
+        let (time_us, _) = self.at(steady.time_us(reading), Instant::now());
+        let is_off = !is_near(time_us, reading.wall_us);
+        if !is_off {
+            // A step that has brought this clock to the group's time needs no doubt.
+            steady.follow(reading);
+        }
+        let off_us = if is_off { time_us - reading.wall_us } else { 0 };
+        if std::mem::replace(&mut self.known.lock().is_off, is_off) != is_off {
+            tracing::warn!(
+                group_ahead_us = off_us,
+                is_off,
+                "this node's clock against the others': check its time service"
+            );
+        }
+        (time_us, off_us)
     }
 
     fn at(&self, own_us: i64, now: Instant) -> (i64, i64) {
-        let mut known = self.known.lock();
+        let known = self.known.lock();
         let goes_on = |(time_us, at): &(i64, Instant)| {
             time_us.saturating_add(now.duration_since(*at).as_micros() as i64)
         };
@@ -102,15 +124,8 @@ impl LogClock {
         let peers: Vec<i64> = fresh.map(goes_on).collect();
         let has_peers = !known.peers.is_empty();
         let time_us = agreed(own_us, &peers, expected.filter(|_| has_peers));
-        let is_off = time_us != own_us;
-        if is_off != known.is_off {
-            known.is_off = is_off;
-            tracing::warn!(
-                group_ahead_us = time_us - own_us,
-                is_off,
-                "this node's clock against the others': check its time service"
-            );
-        }
+        let is_unset = |expected_us: &i64| time_us < SET_SINCE_US && *expected_us >= SET_SINCE_US;
+        let time_us = expected.filter(is_unset).unwrap_or(time_us);
         (time_us, time_us - own_us)
     }
 }
@@ -120,7 +135,6 @@ impl LogClock {
 /// The log has no voice against most of the clocks: after a stop it is behind, and with one clock that is
 /// behind as well it would outvote the right ones for good.
 fn agreed(own_us: i64, peers: &[i64], expected: Option<i64>) -> i64 {
-    let is_near = |a_us: i64, b_us: i64| a_us.abs_diff(b_us) <= TOLERANCE_US.unsigned_abs();
     let mut all: Vec<i64> = peers.iter().copied().chain([own_us]).collect();
     let of_clocks = middle(&mut all);
     let alike = all.iter().filter(|time_us| is_near(**time_us, of_clocks)).count();
@@ -135,7 +149,7 @@ fn agreed(own_us: i64, peers: &[i64], expected: Option<i64>) -> i64 {
     if is_near(own_us, group_us) { own_us } else { group_us }
 }
 
-/// Of two the earlier: the log can catch up, and cannot go back.
+/// Of two the earlier: the log can catch up, but no timer that has fired can be taken back.
 fn middle(times_us: &mut [i64]) -> i64 {
     times_us.sort_unstable();
     times_us[(times_us.len() - 1) / 2]
@@ -202,6 +216,14 @@ mod tests {
         assert_eq!(clock.at(later_us + HOUR_US, Instant::now()), (later_us, -HOUR_US));
         clock.retain(|_| false);
         assert_eq!(clock.at(NOW_US, Instant::now()), (NOW_US, 0));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_log_goes_on_beside_a_clock_that_was_never_set() {
+        let clock = LogClock::default();
+        clock.entry(NOW_US);
+        tokio::time::advance(Duration::from_hours(1)).await;
+        assert_eq!(clock.at(HOUR_US, Instant::now()), (NOW_US + HOUR_US, NOW_US));
     }
 
     #[tokio::test(start_paused = true)]

@@ -14,7 +14,8 @@ use crate::types::Payload;
 /// Consecutive entries of the log.
 #[derive(Debug, Default)]
 pub struct Committed {
-    /// Those that have commands. A time may lie before that of an earlier entry, which then counts.
+    /// Those for the state machine. The time of one with commands may lie before that of an earlier entry, which
+    /// then counts.
     pub entries: Vec<(Position, Vec<Bytes>)>,
     /// The last index that was read, with or without commands.
     pub through: u64,

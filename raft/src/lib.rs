@@ -48,6 +48,7 @@ pub mod sim;
 mod snapshot;
 mod space;
 mod status;
+mod steady_clock;
 #[cfg(test)]
 mod suite;
 mod types;

@@ -12,7 +12,8 @@ pub struct Position {
     /// Term in which the entry was written.
     pub term: u64,
     /// The leader's clock when it made the entry, in microseconds since 1970. Never smaller than
-    /// in any entry before, across leaders, restarts and snapshots.
+    /// in the entry before, across leaders, restarts and snapshots, except in the entry without
+    /// commands that [`crate::Raft::set_time_back`] writes.
     pub time_us: i64,
 }
 

@@ -84,7 +84,7 @@ impl StoppedNode {
                     let opened = batch
                         .open()
                         .map_err(|what| Error::damaged(&self.config.log_dir(), None, what))?;
-                    self.last.time_us = self.last.time_us.max(opened.time_us);
+                    self.last.time_us = opened.log_time_us(self.last.time_us);
                     apply(self.last, &opened.commands)?;
                 }
             }

@@ -10,7 +10,9 @@ use crate::batch::Batch;
 use crate::clock::LogClock;
 use crate::clock_poll::other_voters;
 use crate::config::Config;
+use crate::error::Error;
 use crate::forward::Forward;
+use crate::handle::Raft;
 use crate::log::Pending;
 use crate::peer::CommitNotices;
 use crate::queue::{Entry, Miss, Urgency, Waiting};
@@ -20,6 +22,25 @@ use crate::types::{Core, Types};
 /// Appends that may wait for the disk here. The log itself blocks at 1024.
 const UNFLUSHED_MAX: usize = 256;
 const DISK_POLL: Duration = Duration::from_millis(2);
+
+/// A stamp that is ahead fires timers, so the own clock alone counts only where there is no other voter.
+fn knows_the_time(core: &Core, clock: &LogClock, own: u64) -> bool {
+    clock.has_witness() || other_voters(core, own).is_empty()
+}
+
+impl Raft {
+    /// On the leader: writes an entry without commands, at which the log's time becomes the group's time even if
+    /// that is earlier. The state machines of all members must be able to follow.
+    #[macros::boxed]
+    pub async fn set_time_back(&self) -> Result<(), Error> {
+        let (core, clock) = (&self.parts.core, &self.parts.progress.clock);
+        if !knows_the_time(core, clock, self.id()) {
+            return Err(Error::Refused("no other voter has reported its time".to_owned()));
+        }
+        let written = core.client_write(Batch::new(clock.now().0, std::iter::empty())).await;
+        written.map(drop).map_err(|error| Error::Refused(error.to_string()))
+    }
+}
 
 /// Turns the queue into entries until the queue or the process ends.
 pub(crate) struct Proposer {
@@ -66,11 +87,6 @@ impl Proposer {
         }
     }
 
-    /// A stamp that is ahead stays, so the own clock alone counts only where there is no other voter.
-    fn knows_the_time(&self) -> bool {
-        self.clock.has_witness() || other_voters(&self.core, self.config.node_id).is_empty()
-    }
-
     /// Hands the entry to the core in the order of the queue, and waits for it elsewhere.
     async fn write(&self, mut entry: Entry, permit: OwnedSemaphorePermit) {
         if let Some(disk) = self.space.shortage() {
@@ -83,7 +99,7 @@ impl Proposer {
             }
             entry = urgent;
         }
-        if !self.knows_the_time() {
+        if !knows_the_time(&self.core, &self.clock, self.config.node_id) {
             // The callers try again. Held here, what they give up would fill the queue.
             return entry.fail(&Miss::NoLeader);
         }

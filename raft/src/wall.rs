@@ -19,6 +19,17 @@ impl Wall {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO);
         i64::try_from(since.as_micros()).unwrap_or(i64::MAX)
     }
+
+    /// A clock that nobody can set. On Linux it also counts the time for which the machine was suspended.
+    #[expect(clippy::unused_self, reason = "a simulated host has a clock of its own")]
+    pub(crate) fn uptime_us(&self) -> i64 {
+        use rustix::time::{ClockId, clock_gettime};
+        #[cfg(target_os = "linux")]
+        let now = clock_gettime(ClockId::Boottime);
+        #[cfg(not(target_os = "linux"))]
+        let now = clock_gettime(ClockId::Monotonic);
+        now.tv_sec * 1_000_000 + now.tv_nsec / 1_000
+    }
 }
 
 /// The clock of a simulated host.
@@ -34,5 +45,9 @@ impl Wall {
 
     pub(crate) fn now_us(&self) -> i64 {
         self.0.now_us()
+    }
+
+    pub(crate) fn uptime_us(&self) -> i64 {
+        self.0.now_us() - self.0.skew_us.load(std::sync::atomic::Ordering::Relaxed)
     }
 }

@@ -6,6 +6,27 @@ pub const MINUTE_US: i64 = 60_000_000;
 pub const HOUR_US: i64 = 60 * MINUTE_US;
 pub const DAY_US: i64 = 24 * HOUR_US;
 
+/// The log's time was ahead of the clocks, and goes back to theirs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SetBack {
+    pub from_us: i64,
+    pub to_us: i64,
+}
+
+impl SetBack {
+    /// For a time that the log has stamped: a deadline keeps what is left of it, and a step keeps its age.
+    pub fn shift(self, at_us: &mut i64) {
+        if *at_us > self.to_us && *at_us != i64::MAX {
+            *at_us -= self.from_us - self.to_us;
+        }
+    }
+
+    /// For the time of an event, which may be by a clock that was right: what lies ahead counts as of now.
+    pub fn cap(self, at_us: &mut i64) {
+        *at_us = self.to_us.min(*at_us);
+    }
+}
+
 /// The Gregorian calendar repeats every 400 years. Stored values can lie beyond chrono's range, so chrono is
 /// given the same date in a cycle that it covers.
 const CYCLE_YEARS: i64 = 400;

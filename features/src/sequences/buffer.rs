@@ -15,7 +15,7 @@ use super::packet::{End, Packet, Sample, merge};
 use super::summaries::SampleSummaries;
 use crate::aggregates::summary::Reading;
 use crate::views::view::FeatureView;
-use schema::calendar::MINUTE_US;
+use schema::calendar::{MINUTE_US, SetBack};
 use schema::samples::AXES;
 use schema::{At, EntityKind, Kind, Kinds, Refusal, fixed};
 
@@ -127,6 +127,19 @@ impl SampleBuffer {
         self.expired_before_us = before_us;
         self.remove_received_before(ACCELERATION, before_us);
         Some(before_us)
+    }
+
+    /// Drops all samples if any was received at a time that now lies ahead: it would hide those that come.
+    pub(crate) fn set_back(&mut self, back: SetBack) {
+        if self.packets.values().any(|packet| packet.received_us > back.to_us) {
+            for signal in self.needs.keys().copied().chain([ACCELERATION]).collect::<Vec<_>>() {
+                self.remove_received_before(signal, i64::MAX);
+            }
+        }
+        let kept_from_us = back.to_us - i64::from(self.retention_s()) * SECOND_US;
+        self.expired_before_us = self.expired_before_us.min(kept_from_us);
+        self.now_us = back.to_us;
+        self.summaries.set_back(back);
     }
 
     /// Keeps what these views need.

@@ -5,7 +5,7 @@ use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use super::buffer::{ACCELERATION, SampleBuffer};
-use schema::calendar::MINUTE_US;
+use schema::calendar::{MINUTE_US, SetBack};
 use schema::samples::AXES;
 
 /// A new device is recorded in full for so long, so that whoever installs it can check it.
@@ -54,6 +54,14 @@ pub struct LatePacket {
 impl SampleSummaries {
     pub fn is_enabled(&self) -> bool {
         self.is_enabled
+    }
+
+    pub(super) fn set_back(&mut self, back: SetBack) {
+        for (slot, mut summary) in self.devices.clone() {
+            back.shift(&mut summary.in_full_until_us);
+            back.shift(&mut summary.samples_until_us);
+            self.devices.insert(slot, summary);
+        }
     }
 
     pub fn set_enabled(&mut self, is_enabled: bool) {

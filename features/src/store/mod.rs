@@ -8,6 +8,7 @@ pub mod estimate;
 pub(crate) mod lookahead;
 pub(crate) mod reading;
 pub(crate) mod roster;
+mod set_back;
 
 use std::sync::{Arc, LazyLock};
 

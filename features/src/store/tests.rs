@@ -88,3 +88,36 @@ fn live_windows_are_listed_by_kind() {
     assert_eq!(store.current(EntityKind::Resident, "nobody", NOW_US).count(), 0);
     assert!(store.entities(EntityKind::Resident).eq(["r"]));
 }
+
+#[test]
+fn replicas_agree_after_a_set_back_however_far_each_had_compacted() {
+    let back =
+        schema::calendar::SetBack { from_us: NOW_US + 30 * HOUR_US, to_us: NOW_US + MINUTE_US };
+    let stores = [false, true].map(|has_compacted| {
+        let mut store = Store::new();
+        store.advance(NOW_US);
+        for ago_min in 0..200 {
+            store.record(EntityKind::Device, "d", Kind::Gas, NOW_US - ago_min * MINUTE_US, 1.0);
+        }
+        (store.now_us, store.zones) = (back.from_us, Zones::at(back.from_us));
+        store.record(EntityKind::Device, "d", Kind::Gas, back.from_us, 9.0);
+        if has_compacted {
+            store.renew_all();
+        }
+        store.set_back(back);
+        store.advance(back.to_us + 1);
+        store.record(EntityKind::Device, "d", Kind::Gas, back.to_us + 1, 2.0);
+        store
+    });
+    for store in &stores {
+        assert_eq!(count(store, Window::M5, 0), 1, "the reading from the future is gone");
+        let life = store.summary(EntityKind::Device, "d", None, None, 0).unwrap();
+        assert_eq!(life.last.unwrap().value, 2_000_000);
+    }
+    let [one, other] = stores.map(|store| {
+        let mut bytes = Vec::new();
+        store.freeze().write(&mut bytes);
+        bytes
+    });
+    assert_eq!(one, other);
+}

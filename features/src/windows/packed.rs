@@ -134,6 +134,15 @@ pub(crate) fn inherit<T: TilePart>(
     }
 }
 
+/// Appends the tiles that begin in a minute or before it.
+pub(crate) fn keep_until<T: TilePart>(bytes: &[u8], until_min: i64, out: &mut Vec<u8>) {
+    let mut newer = None;
+    for tile in Tiles::<T>::of(bytes).skip_while(|tile| tile.start_min() > until_min) {
+        tile.put(out, newer);
+        newer = Some(tile.newer());
+    }
+}
+
 /// Whether bytes that were stored are tiles, and nothing else.
 pub(crate) fn are_tiles<T: TilePart>(bytes: &[u8]) -> bool {
     let mut tiles = Tiles::<T>::of(bytes);

@@ -246,6 +246,18 @@ impl Series<'_> {
         });
     }
 
+    /// Without the tiles that begin after a time. Its newest reading counts as of then at the latest.
+    pub(crate) fn until(&self, until_us: i64) -> Series<'static> {
+        let (mut head, mut tiles) = (self.head, Vec::new());
+        head.last.at_us = head.last.at_us.min(until_us);
+        // The one tile of this part would keep each device's later readings out.
+        if head.part != Part::Devices {
+            let until_min = until_us.div_euclid(MINUTE_US);
+            by_part!(head.part, T => packed::keep_until::<T>(&self.tiles, until_min, &mut tiles));
+        }
+        Series { head, tiles: Cow::Owned(tiles) }
+    }
+
     /// The same with every tile in its place: the same bytes for the same readings and log time, whatever
     /// the order.
     pub(crate) fn pruned(&self, zones: &Zones, reach: &Reach) -> Series<'static> {

@@ -21,7 +21,7 @@ const SHOWN_CHARS: usize = 40;
 impl Loaded {
     /// Runs the model's own file. An error about the data names their place.
     pub fn infer(&self, inputs: &[Tensor], wanted: &[String]) -> Result<Vec<Tensor>, ServingError> {
-        self.admit_rows(inputs.first().map_or(0, Tensor::rows))?;
+        let _memory = self.admit_inputs(inputs)?;
         let outcome = self.model().infer(inputs, wanted);
         outcome.map_err(|error| blame(self.model().as_ref(), error, inputs))
     }
@@ -30,7 +30,11 @@ impl Loaded {
     pub fn score_rows(&self, rows: &FeatureRows, count: usize) -> Result<Vec<f32>, ServingError> {
         // Rows with texts or sequences are run in parts of the measured size.
         let most = if self.has_payloads() { self.footprint().batch_rows as usize } else { count };
-        self.admit_rows(count.min(most))?;
+        // The stream's scores must not fail because callers hold the memory.
+        let _memory = match self.admit_rows(count.min(most)) {
+            Err(ServingError::NotReady { .. }) => None,
+            admitted => Some(admitted?),
+        };
         let batch = Batch::of(rows, count);
         self.model().score_batch(batch).map_err(|error| match self.inputs_of(batch) {
             // The message would quote a text of the registers, which the caller may have no right to read.

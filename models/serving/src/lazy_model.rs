@@ -1,7 +1,7 @@
 //! A package whose model is loaded at its first use.
 
 use crate::watch::{self, Counter};
-use models::{Digests, Footprint, Layout, Manifest, Package, Runtime, Signature};
+use models::{Digests, Footprint, Growth, Layout, Manifest, Package, Runtime, Signature};
 use parking_lot::Mutex;
 use std::sync::{Arc, OnceLock};
 use tokio::runtime::{Handle, RuntimeFlavor};
@@ -25,6 +25,8 @@ pub(crate) struct LazyModel {
 pub(crate) struct RunningModel {
     pub(crate) package: models::Loaded,
     pub(crate) watch: Counter,
+    /// Only for a model with inputs of open length.
+    pub(crate) growth: Option<Growth>,
     /// Why the load failed. `package` then answers with this error.
     pub(crate) failure: Option<models::Error>,
 }
@@ -78,12 +80,14 @@ impl LazyModel {
             let load = || models::load_package(runtime, &files);
             let package = crate::memory::admit_load(manifest, &self.footprint, runtime, load)?;
             let watch = counter(watch::of_package(&files, package.model.as_ref()));
+            let growth = crate::validator::growth(runtime, &files, package.model.as_ref());
             tracing::info!(model = name, version, "loaded");
-            Ok(RunningModel { package, watch, failure: None })
+            Ok(RunningModel { package, watch, growth, failure: None })
         });
         loaded.unwrap_or_else(|error| RunningModel {
             package: models::Loaded::unavailable(manifest.clone(), digests.clone(), error.clone()),
             watch: counter(None),
+            growth: None,
             failure: Some(error),
         })
     }

@@ -239,13 +239,13 @@ fn compare(serving: &Serving, answered: &Answered) -> Compared {
 /// The scores of the version in shadow for what the active one was asked.
 fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError> {
     let Answered { shadow, active, asked, scores, .. } = answered;
-    shadow.admit_rows(scores.len())?;
+    drop(shadow.admit_rows(scores.len())?);
     let (values, entities, sent) = match asked {
         Asked::Inputs(inputs) => {
             let wanted = ["score".to_owned()];
-            let tensors = shadow
-                .model()
-                .infer(&shadow.binding().assemble(shadow.signature(), inputs)?, &wanted)?;
+            let inputs = shadow.binding().assemble(shadow.signature(), inputs)?;
+            let _memory = shadow.admit_inputs(&inputs)?;
+            let tensors = shadow.model().infer(&inputs, &wanted)?;
             let score = tensors.into_iter().next().map(|tensor| tensor.data);
             return match score {
                 Some(models::Data::Fp32(scores)) => Ok(scores),

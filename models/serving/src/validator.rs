@@ -3,13 +3,13 @@
 use crate::native::NO_TELEMETRY;
 use bytes::Bytes;
 use config::ValidatorLimits;
-use models::{Error, Footprint, Outcome, Package, Runtime, Verdict};
+use models::{Error, Footprint, Growth, Outcome, Package, Runtime, Verdict};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 use tokio::sync::Semaphore;
 
-/// Validations at once on one node. Each may take half of its spare memory.
+/// Validations at once on one node. They share the spare memory with all other children.
 const AT_ONCE: usize = 2;
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -54,6 +54,43 @@ impl jobs::Job for ValidateModel {
             Err(error) => Finding::Refused(error.to_string()),
         }
     }
+}
+
+/// Measures how the memory of a model grows with the length of its inputs.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct MeasureGrowth {
+    library: PathBuf,
+}
+
+impl jobs::Job for MeasureGrowth {
+    const NAME: &'static str = "measure-growth";
+    const ENVIRONMENT: &'static [(&'static str, &'static str)] =
+        <ValidateModel as jobs::Job>::ENVIRONMENT;
+    type Output = Option<Growth>;
+
+    fn run(self, mut files: Vec<Vec<u8>>) -> Option<Growth> {
+        let runtime = Runtime::load(&self.library).ok()?.with_one_session();
+        let package = Package::from_bytes(&files.pop()?).ok()?;
+        Growth::measure(models::load_package(&runtime, &package).ok()?.model.as_ref())
+    }
+}
+
+/// Nothing for a model whose shapes are fixed but for the rows. Otherwise it waits for a child process.
+pub(crate) fn growth(
+    runtime: &Runtime,
+    package: &Package,
+    model: &dyn models::Model,
+) -> Option<Growth> {
+    const LIMITS: jobs::Limits = jobs::Limits { address_space_mib: 16 << 10, seconds: 60 };
+    if !Growth::applies_to(model.inputs()) {
+        return None;
+    }
+    let job = MeasureGrowth { library: runtime.path().to_owned() };
+    let measured = jobs::run(&job, &[&package.to_bytes()], LIMITS).unwrap_or_else(|error| {
+        tracing::warn!(model = package.manifest().name, %error, "long inputs were not measured");
+        None
+    });
+    measured.or_else(|| Growth::assumed(model.inputs()))
 }
 
 /// What this node found out about a package.

@@ -81,6 +81,10 @@ impl Node {
                 break;
             };
             let Some(time_us) = read.entries.last().map(|(at, _)| at.time_us) else { break };
+            // A restore to a time stops at the first later entry, so it cannot pass a time that was set back.
+            if read.entries.iter().any(|(_, commands)| commands.is_empty()) {
+                self.needs_backup.store(true, Ordering::Relaxed);
+            }
             let name = SegmentName { first: archived.index + 1, last: read.through, time_us };
             let entries = read.entries.into_iter().map(|(at, commands)| Entry {
                 index: at.index,

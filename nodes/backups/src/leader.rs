@@ -243,7 +243,9 @@ impl Node {
     fn keep_backing_up(&self, mut newest: Newest) {
         let Schedule { every_seconds, verify_every_seconds, .. } = self.schedule;
         let is_due = |last_us: Option<i64>, seconds: u64| {
+            // What lies ahead is from before the log's time was set back, and says nothing.
             let age_us = last_us.map(|last_us| self.replica.raft().now_us() - last_us);
+            let age_us = age_us.filter(|age_us| *age_us > -replica::clock::AHEAD_MAX_US);
             age_us.is_none_or(|age_us| age_us / 1_000_000 >= seconds.try_into().unwrap_or(i64::MAX))
         };
         let (mut failed_us, mut tried_us) = (None, None);

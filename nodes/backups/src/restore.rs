@@ -141,11 +141,11 @@ impl Restore {
         let entries = segment.entries.iter().filter(|entry| entry.index > applied);
         for entry in entries.take_while(|entry| entry.time_us <= until_us) {
             let (index, term) = (entry.index, entry.term);
-            let time_us = entry.time_us.max(self.at.time_us);
+            let time_us = entry.time_us;
             let replies = self.state.apply(At { index, term, time_us }, &entry.commands);
             replies.map_err(|error| BackupError::Refused(error.to_string()))?;
             rows.add(index, self.state.take_changes())?;
-            self.at = Position { index, term, time_us };
+            self.at = Position { index, term, time_us: self.state.clock_us() };
         }
         rows.flush()?;
         if self.at.index == name.last && segment.hash.is_some_and(|it| it != self.state.hash()) {

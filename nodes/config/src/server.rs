@@ -107,7 +107,8 @@ pub struct Limits {
     pub events_per_request: usize,
     /// The unpacked size of a gRPC request or HTTP body. More gives RESOURCE_EXHAUSTED or 413.
     pub request_bytes: usize,
-    /// HTTP bodies being processed (except small ones to `/v2`), or being read if over 64 KiB. More give 503.
+    /// HTTP bodies over 64 KiB of events, rows and model inputs that are being read or processed. More give 503.
+    /// Other calls have a quarter as many places of their own.
     pub bodies_at_once: usize,
     /// Events and rows from all endpoints that wait for the log; an eighth is for requests up to 64 KiB. Larger gRPC
     /// requests being read get the same budget again, once for ingestion and once for scoring and features.

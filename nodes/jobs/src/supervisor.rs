@@ -1,6 +1,6 @@
 //! The node's side: starts a child, feeds it, watches it, and says why it gave no result.
 
-use crate::{COMMAND, Error, Header, Job, Limits, frames, is_out_of_memory};
+use crate::{COMMAND, Error, Header, Job, Limits, MEMORY_BYTES_MIN, frames, is_out_of_memory};
 use metrics::process;
 use rustix::process::Signal;
 use std::io::{self, Read};
@@ -79,7 +79,7 @@ fn command<J: Job>() -> io::Result<Command> {
 /// Returns an error while the child still runs.
 fn watch(child: &mut Child, limits: Limits, memory_bytes: u64) -> Result<ExitStatus, Error> {
     let (begun, seconds) = (Instant::now(), limits.seconds * CLOCK_BY_CPU);
-    let (mut ticks, mut progressed) = (0, begun);
+    let (mut ticks, mut progressed, mut share) = (0, begun, process::Share::of_job());
     loop {
         if let Some(status) = child.try_wait()? {
             return Ok(status);
@@ -87,6 +87,13 @@ fn watch(child: &mut Child, limits: Limits, memory_bytes: u64) -> Result<ExitSta
         if let Some(now) = process::of_child(child.id()) {
             if now.anonymous_bytes > memory_bytes {
                 return Err(out_of_memory(limits, memory_bytes));
+            }
+            // Other children may have grown since it began. Like SQL, it may take as much as it leaves spare.
+            if share.set(now.anonymous_bytes) > MEMORY_BYTES_MIN
+                && now.anonymous_bytes > process::SMALL_BYTES
+                && now.anonymous_bytes > process::spare_memory()
+            {
+                return Err(Error::NodeMemory { mib: now.anonymous_bytes >> 20 });
             }
             if std::mem::replace(&mut ticks, now.processor_ticks) != ticks {
                 progressed = Instant::now();

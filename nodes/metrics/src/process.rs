@@ -7,6 +7,59 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// What the warehouse's process takes, as its supervisor last measured. It shares the node's limit.
 pub static WAREHOUSE_BYTES: AtomicU64 = AtomicU64::new(0);
 
+/// What the running jobs take, as their supervisors last measured. They share the node's limit too.
+static JOB_BYTES: AtomicU64 = AtomicU64::new(0);
+/// What work that has been admitted in this process is expected to take.
+static RESERVED_BYTES: AtomicU64 = AtomicU64::new(0);
+
+/// Memory that is not spare for as long as this is held.
+#[derive(Debug)]
+pub struct Share {
+    total: &'static AtomicU64,
+    bytes: u64,
+}
+
+impl Share {
+    pub fn of_job() -> Self {
+        Self { total: &JOB_BYTES, bytes: 0 }
+    }
+
+    /// Returns the total of all shares of its kind.
+    pub fn set(&mut self, bytes: u64) -> u64 {
+        // The difference wraps around if it is negative, and so does the sum.
+        let change = bytes.wrapping_sub(std::mem::replace(&mut self.bytes, bytes));
+        self.total.fetch_add(change, Ordering::Relaxed).wrapping_add(change)
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        self.set(0);
+    }
+}
+
+/// Why memory was not reserved.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shortage {
+    /// It is more than one call may take.
+    OverBudget { budget_bytes: u64 },
+    /// Other calls hold it now.
+    Busy,
+}
+
+/// Reserves memory for a call. All calls together get half of what would be spare without them.
+pub fn reserve(bytes: u64) -> Result<Share, Shortage> {
+    let mut share = Share { total: &RESERVED_BYTES, bytes: 0 };
+    if bytes <= UNRESERVED_BYTES {
+        return Ok(share);
+    }
+    let budget_bytes = (unused_memory() / 2).max(SMALL_BYTES);
+    if bytes > budget_bytes {
+        return Err(Shortage::OverBudget { budget_bytes });
+    }
+    if share.set(bytes) > budget_bytes { Err(Shortage::Busy) } else { Ok(share) }
+}
+
 #[derive(Clone, Copy, Debug)]
 pub struct Usage {
     pub used: u64,
@@ -18,12 +71,13 @@ fn number(text: &str, label: &str) -> Option<u64> {
     text.lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
 }
 
-/// Resident bytes with the warehouse's, and what they can grow to: by what the machine has left, within the control
+/// Resident bytes with those of all children, and what they can grow to: by what the machine has left, within the control
 /// group's limit and those of `ulimit`.
 pub fn memory() -> Option<Usage> {
     let (status, limits) =
         (read_to_string("/proc/self/status").ok()?, read_to_string("/proc/self/limits").ok()?);
-    let used = (number(&status, "VmRSS:")? << 10) + WAREHOUSE_BYTES.load(Ordering::Relaxed);
+    let children = WAREHOUSE_BYTES.load(Ordering::Relaxed) + JOB_BYTES.load(Ordering::Relaxed);
+    let used = (number(&status, "VmRSS:")? << 10) + children;
     let size = |label| number(&status, label).map(|kib| kib << 10);
     let left = [
         ("Max resident set", Some(used)),
@@ -39,10 +93,17 @@ pub fn memory() -> Option<Usage> {
 /// Work that takes no more than this is never refused, so that a full node still loads a model or takes a correction.
 pub const SMALL_BYTES: u64 = 64 << 20;
 
-/// What this process may still take, leaving a tenth of its limit for the stream. Unlimited where it is unknown.
+/// A call that takes no more than this is not counted.
+const UNRESERVED_BYTES: u64 = 16 << 20;
+
+/// Leaves a tenth of the limit for the stream. Unlimited where it is unknown.
+fn unused_memory() -> u64 {
+    memory().map_or(u64::MAX, |Usage { used, limit }| (limit - limit / 10).saturating_sub(used))
+}
+
+/// What this process and its children may still take.
 pub fn spare_memory() -> u64 {
-    let spare = |Usage { used, limit }| (limit - limit / 10).saturating_sub(used);
-    memory().map_or(u64::MAX, spare).max(SMALL_BYTES)
+    unused_memory().saturating_sub(RESERVED_BYTES.load(Ordering::Relaxed)).max(SMALL_BYTES)
 }
 
 /// What a child, a view or a call may take: half of the spare memory, since others run beside it.
@@ -111,4 +172,29 @@ fn cgroup_limit() -> Option<u64> {
 pub fn descriptors() -> Option<Usage> {
     let limit = number(&read_to_string("/proc/self/limits").ok()?, "Max open files")?;
     Some(Usage { used: std::fs::read_dir("/proc/self/fd").ok()?.count() as u64, limit })
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn jobs_count_as_used_and_calls_share_one_budget() {
+        let (mut one, mut other) = (Share::of_job(), Share::of_job());
+        assert_eq!(
+            [one.set(5 << 40), other.set(2 << 40), one.set(1 << 40)],
+            [5 << 40, 7 << 40, 3 << 40]
+        );
+        assert!(memory().unwrap().used > 3 << 40);
+        drop((one, other));
+        assert!(memory().unwrap().used < 1 << 40);
+
+        let Err(Shortage::OverBudget { budget_bytes }) = reserve(1 << 50) else { panic!() };
+        let most = budget_bytes / 4 * 3;
+        let first = reserve(most).unwrap();
+        assert_eq!(reserve(most).unwrap_err(), Shortage::Busy);
+        assert!(reserve(1 << 20).is_ok());
+        drop(first);
+        assert!(reserve(most).is_ok());
+    }
 }

@@ -35,6 +35,19 @@ struct Limits {
 pub(crate) const MEMORY_BYTES: usize = 256 << 20;
 const LIMITS: Limits = Limits { memory: MEMORY_BYTES, disk: 4 << 30, file: 64 << 20 };
 
+/// A warehouse that takes nothing for so long while rows wait is stuck.
+const STUCK_AFTER: Duration = Duration::from_secs(30);
+
+/// A warehouse that takes nothing.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Stuck {
+    pub since: Duration,
+    /// How fast the backlog has grown meanwhile.
+    pub bytes_per_s: f64,
+    /// What the backlog may still grow by before apply waits.
+    pub room_bytes: u64,
+}
+
 /// What the recorder has to write.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Recorded {
@@ -95,7 +108,11 @@ struct Held {
     /// The oldest of what waits. What came later is in the overflow.
     entries: VecDeque<Waiting>,
     overflow: Overflow,
-    bytes_max: usize,
+    limits: Limits,
+    /// When the recorder last made progress or had nothing to do, and the size of the backlog then.
+    progressed: (Instant, u64),
+    /// Apply waits for room.
+    is_full: bool,
     /// Of the entries here, and of those that were taken and are not written yet.
     bytes: usize,
     /// The newest entry that was handed on.
@@ -108,6 +125,14 @@ struct Held {
 }
 
 impl Held {
+    fn total_bytes(&self) -> u64 {
+        self.bytes as u64 + self.overflow.bytes()
+    }
+
+    fn note_progress(&mut self) {
+        self.progressed = (Instant::now(), self.total_bytes());
+    }
+
     /// Whether somebody waits for an entry that is here and not recorded yet, or room is short.
     fn is_urgent(&self, recorded: u64) -> bool {
         let is_awaited =
@@ -118,7 +143,7 @@ impl Held {
 
     /// Takes an entry in. One larger than all room in memory goes in alone.
     fn admit(&mut self, waiting: Waiting) -> Result<(), Full> {
-        let has_room = self.bytes == 0 || self.bytes + waiting.bytes <= self.bytes_max;
+        let has_room = self.bytes == 0 || self.bytes + waiting.bytes <= self.limits.memory;
         if self.overflow.is_empty() && has_room {
             self.bytes += waiting.bytes;
             self.entries.push_back(waiting);
@@ -150,7 +175,9 @@ impl Backlog {
         let held = Held {
             entries: VecDeque::new(),
             overflow: Overflow::new(dir, limits.disk, limits.file),
-            bytes_max: limits.memory,
+            limits,
+            progressed: (Instant::now(), 0),
+            is_full: false,
             bytes: 0,
             newest: 0,
             wanted: BTreeSet::new(),
@@ -167,16 +194,20 @@ impl Backlog {
         let mut waiting = Waiting::from(recorded);
         let mut is_told = false;
         let mut held = self.held.lock();
+        if held.total_bytes() == 0 {
+            held.note_progress();
+        }
         while !held.closed
             && let Err(full) = held.admit(waiting)
         {
             if !is_told {
                 tracing::warn!(index, why = %full.why, "the warehouse is far behind, the log waits for it");
             }
-            is_told = true;
+            (is_told, held.is_full) = (true, true);
             waiting = full.waiting;
             self.changed.wait(&mut held);
         }
+        held.is_full = false;
         let before = std::mem::replace(&mut held.newest, index);
         // The recorder looks when it has gathered; sooner where somebody waits.
         if held.entries.len() <= 1 || held.is_urgent(before) {
@@ -209,13 +240,31 @@ impl Backlog {
 
     /// What waits in memory and on the disk, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
+        self.held.lock().total_bytes()
+    }
+
+    /// The warehouse has taken something, perhaps history from a peer.
+    pub(crate) fn note_progress(&self) {
+        self.held.lock().note_progress();
+    }
+
+    pub(crate) fn stuck(&self, now: Instant) -> Option<Stuck> {
         let held = self.held.lock();
-        held.bytes as u64 + held.overflow.bytes()
+        let ((progressed, bytes_then), bytes) = (held.progressed, held.total_bytes());
+        let since = now.saturating_duration_since(progressed);
+        let room_bytes = (held.limits.memory as u64 + held.limits.disk).saturating_sub(bytes);
+        (bytes > 0 && since > STUCK_AFTER).then(|| Stuck {
+            since,
+            bytes_per_s: bytes.saturating_sub(bytes_then) as f64 / since.as_secs_f64(),
+            room_bytes: if held.is_full { 0 } else { room_bytes },
+        })
     }
 
     /// Counts out what has been written.
     pub(crate) fn release(&self, bytes: usize) {
-        self.held.lock().bytes -= bytes;
+        let mut held = self.held.lock();
+        held.bytes -= bytes;
+        held.note_progress();
         self.changed.notify_all();
     }
 

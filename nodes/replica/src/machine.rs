@@ -1,7 +1,7 @@
 //! The seam between raft and the state: entries in, replies out, changes on to the recorder.
 
 use crate::RecentScores;
-use crate::backlog::{Backlog, Recorded};
+use crate::backlog::{Backlog, Recorded, Stuck};
 use crate::clock;
 use crate::error::{End, Fatal};
 use crate::event_check::EventCheck;
@@ -11,6 +11,7 @@ use metrics::{Origin, Pipeline, Stage};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use raft::{Frozen, Position, StateMachine};
 use rules::Plan;
+use schema::calendar::SetBack;
 use schema::table::Mode;
 use schema::{At, Change, EventRef, Quality, effective_time_us};
 use serving_host::InputFeed;
@@ -62,6 +63,7 @@ pub struct Machine {
     event_check: RwLock<EventCheck>,
     /// Entries from before are read again, not late.
     started_us: i64,
+    last_set_back: Mutex<Option<SetBack>>,
     end: End,
 }
 
@@ -93,6 +95,7 @@ impl Machine {
             freshness,
             pipeline: Pipeline::default(),
             started_us: clock::now_us(),
+            last_set_back: Mutex::default(),
             end,
         }
     }
@@ -100,6 +103,11 @@ impl Machine {
     /// How long events take until they can be read here.
     pub fn freshness(&self) -> &Freshness {
         &self.freshness
+    }
+
+    /// The last time that an entry which this process applied has set the log's time back.
+    pub fn last_set_back(&self) -> Option<SetBack> {
+        *self.last_set_back.lock()
     }
 
     pub fn pipeline(&self) -> &Pipeline {
@@ -264,6 +272,11 @@ impl Machine {
     pub fn backlog_bytes(&self) -> u64 {
         self.backlog.bytes()
     }
+
+    /// Nothing while the warehouse takes what waits for it.
+    pub fn stuck_warehouse(&self) -> Option<Stuck> {
+        self.backlog.stuck(std::time::Instant::now())
+    }
 }
 
 /// The recorder ends with its machine.
@@ -277,9 +290,15 @@ impl StateMachine for Machine {
     fn apply(&self, at: Position, commands: &[Bytes]) -> Vec<Bytes> {
         let (replies, changes, check_due) = {
             let mut state = self.state.write();
+            let from_us = state.clock_us();
             match state.apply(At { index: at.index, term: at.term, time_us: at.time_us }, commands)
             {
                 Ok(replies) => {
+                    if state.clock_us() < from_us {
+                        let ahead_s = (from_us - at.time_us) / 1_000_000;
+                        tracing::warn!(index = at.index, ahead_s, "the log's time is set back");
+                        *self.last_set_back.lock() = Some(SetBack { from_us, to_us: at.time_us });
+                    }
                     self.follow_rules(&state);
                     let changes = state.take_changes();
                     let origin = Origin { index: at.index, time_us: at.time_us };

@@ -142,6 +142,7 @@ impl Recorder {
             std::thread::sleep(RETRY);
         }
         self.durable.store(through, Ordering::Release);
+        self.backlog.note_progress();
         self.show(through);
         self.fold(rows_in(recording));
     }

@@ -1,11 +1,12 @@
-//! What the leader does for time: it lets the clock of an idle log move, so that timers fire, and puts the
-//! rules of its configuration into force.
+//! What the leader does for time: it lets the clock of an idle log move, so that timers fire, sets back one
+//! that is ahead of the clocks, and puts the rules of its configuration into force.
 
+use crate::clock::AHEAD_MAX_US;
 use crate::replica::Replica;
 use rules::{RulePush, Rules};
-use state::Command;
+use state::{Command, Level};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How often the leader lets the log's clock move when nothing else does.
 const TICK: Duration = Duration::from_millis(500);
@@ -13,6 +14,9 @@ const TICK: Duration = Duration::from_millis(500);
 const TIMER_LOOK: Duration = Duration::from_millis(100);
 /// Between ticks that each do a part of some district-wide work.
 const WORK_PAUSE: Duration = Duration::from_millis(1);
+
+/// How long the log must be ahead before it is set back, so that all voters have reported their clocks.
+const AHEAD_FOR: Duration = Duration::from_secs(3);
 
 /// The rules of the configuration, where the log has not said better ones yet: a cluster that has
 /// none but the built-in ones takes them, and a later version always counts more.
@@ -24,6 +28,12 @@ fn wanted_rules<'a>(configured: Option<&'a Rules>, known: &Rules) -> Option<&'a 
 }
 
 impl Replica {
+    /// How far the log's time is ahead of the cluster's clocks, if that is more than they catch up by themselves.
+    pub fn log_ahead_us(&self) -> Option<i64> {
+        let clock_us = self.machine().read().clock_us();
+        Some(clock_us - self.raft().now_us()).filter(|ahead_us| *ahead_us > AHEAD_MAX_US)
+    }
+
     /// Whether the rules of this node's configuration are about to replace those in force.
     pub fn has_newer_rules(&self) -> bool {
         let configured = self.settings().rules.as_ref();
@@ -33,7 +43,7 @@ impl Replica {
 
 pub(crate) async fn tick(replica: Arc<Replica>) {
     while let Some(tenure) = replica.lead().await {
-        let mut pause = TIMER_LOOK;
+        let (mut pause, mut ahead_since) = (TIMER_LOOK, None);
         while tenure.tick(std::mem::replace(&mut pause, TIMER_LOOK)).await {
             let configured = replica.settings().rules.as_ref();
             let rules =
@@ -48,6 +58,13 @@ pub(crate) async fn tick(replica: Arc<Replica>) {
                     Err(error) => tracing::debug!(%error, "the rules were not committed"),
                 }
                 continue;
+            }
+            ahead_since = replica.log_ahead_us().and(ahead_since.or_else(|| Some(Instant::now())));
+            if ahead_since.is_some_and(|since| since.elapsed() >= AHEAD_FOR)
+                && replica.machine().read().level() >= Level::V2
+                && let Err(error) = replica.raft().set_time_back().await
+            {
+                tracing::debug!(%error, "the log's time was not set back");
             }
             let now_us = replica.raft().now_us();
             let (clock_us, timer_us) = {

@@ -23,7 +23,7 @@ use scores::Scoring;
 #[derive(Debug)]
 pub struct State {
     pub(crate) applied: u64,
-    /// The log's clock in microseconds: the leader's, never running back.
+    /// The log's clock in microseconds: the leader's. Only an entry without commands sets it back.
     pub(crate) clock_us: i64,
     /// What every node understands.
     pub(crate) level: Level,
@@ -106,6 +106,9 @@ impl State {
         let mut only_events = true;
         self.changes.begin_entry();
         self.touches.clear();
+        if commands.is_empty() && at.time_us < self.clock_us && self.level >= Level::V2 {
+            crate::set_back::apply(self, at);
+        }
         self.clock_us = self.clock_us.max(at.time_us);
         // In the rooms the entry's time is the log's clock.
         let at = At { time_us: self.clock_us, ..at };

@@ -52,6 +52,7 @@ mod rooms;
 mod samples;
 mod scored;
 mod scoring_state;
+mod set_back;
 mod sha256;
 mod snapshot;
 mod subsidies;

@@ -26,7 +26,7 @@ pub struct Retention {
     /// Together they delete all that was ever deleted. The oldest first.
     pub sweeps: Vec<Sweep>,
     /// When the leader runs next: a day after the last run or change of a period, which leaves time to correct a mistake.
-    due_us: i64,
+    pub(crate) due_us: i64,
     /// The files that have left the lake, by their first time and entry.
     pub(crate) removed_files: BTreeSet<(i64, u64)>,
 }

@@ -20,6 +20,8 @@ pub(super) struct Worker {
     /// `None` while the model has no active version that can be scored.
     job: Option<Job>,
     planned_for: Option<Circumstances>,
+    /// The log's time at the last step.
+    clock_us: i64,
 }
 
 /// All that decides which versions answer and what they read.
@@ -36,7 +38,14 @@ struct Circumstances {
 impl Worker {
     pub(super) fn new(serving: Arc<Serving>, model: &str, feed: Arc<InputFeed>) -> Self {
         let progress = serving.scorers.register(model, feed);
-        Self { serving, model: model.to_owned(), progress, job: None, planned_for: None }
+        Self {
+            serving,
+            model: model.to_owned(),
+            progress,
+            job: None,
+            planned_for: None,
+            clock_us: 0,
+        }
     }
 
     /// Runs until the feed is closed or the model is unloaded.
@@ -76,6 +85,10 @@ impl Worker {
     }
 
     fn plan(&mut self, state: &dyn ScoringState) {
+        if state.clock_us() < std::mem::replace(&mut self.clock_us, state.clock_us()) {
+            // The log's time was set back, so the job's timers and intervals lie ahead.
+            (self.job, self.planned_for) = (None, None);
+        }
         let (models, registry) = (&self.serving.models, &state.scoring().registry);
         let route = registry.route(&self.model).ok();
         let now = Circumstances {

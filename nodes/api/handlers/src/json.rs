@@ -4,6 +4,7 @@ use crate::message_head::HEAD_BYTES;
 use bytes::Bytes;
 use http::HeaderMap;
 use http::header::CONTENT_TYPE;
+use metrics::process::{Share, Shortage, reserve};
 use prost::Message;
 use prost_reflect::{
     DescriptorPool, DynamicMessage, MessageDescriptor, MethodDescriptor, SerializeOptions,
@@ -36,10 +37,29 @@ pub fn require_type(headers: &HeaderMap, wanted: &str) -> Result<(), Status> {
 
 /// Unknown fields are refused.
 pub fn parse(kind: MessageDescriptor, text: &[u8]) -> Result<DynamicMessage, Status> {
+    let _memory = reserve_for(text)?;
     let mut json = serde_json::Deserializer::from_slice(text);
     DynamicMessage::deserialize(kind, &mut json)
         .and_then(|message| json.end().map(|()| message))
         .map_err(|error| Status::invalid_argument(error.to_string()))
+}
+
+/// Reserves the memory of a JSON text as a tree of values, which for a list of small ones is a hundred times its size.
+pub fn reserve_for(text: &[u8]) -> Result<Share, Status> {
+    let bytes_of = |sign: &u8| match sign {
+        b'{' => 640,
+        b',' | b'[' => 128,
+        _ => 1,
+    };
+    let needed: u64 = text.iter().map(bytes_of).sum();
+    reserve(needed).map_err(|shortage| match shortage {
+        Shortage::Busy => Status::unavailable("too many requests are being read: send it again in a second"),
+        Shortage::OverBudget { budget_bytes } => proto::error_code::over_size_limit(&format!(
+            "this body would take about {} MiB of memory, and a call may take {} MiB: send it in parts",
+            needed >> 20,
+            budget_bytes >> 20
+        )),
+    })
 }
 
 /// A message as gRPC sends it.

@@ -13,12 +13,14 @@ use futures::stream;
 use futures::stream::{StreamExt as _, TryStreamExt as _};
 use handlers::http::{Refused, error_json, filtered_elsewhere};
 use handlers::json::to_json;
+use handlers::limits::subscriptions::Slot;
 use operations_api::OperationsApi;
 use proto::Permit;
 use proto::hearth::{Alert, LiveCases, LiveStatus};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep, timeout_at};
 use tonic::Status;
 
@@ -29,6 +31,9 @@ const CASES_PER_EVENT: usize = 500;
 /// A new client also gets the cases that were closed last.
 const CLOSED_MAX: usize = 50;
 
+/// Clients that get all open cases take turns, so that a crowd of them occupies one thread and alarms get the others.
+static OPENINGS: Semaphore = Semaphore::const_new(1);
+
 struct Subscription {
     api: Arc<OperationsApi>,
     caller: Arc<Caller>,
@@ -37,6 +42,7 @@ struct Subscription {
     /// The client has every change up to this log index. Nothing until it has any cases.
     sent: Option<u64>,
     status_due: Instant,
+    _slot: Slot,
 }
 
 pub async fn stream(
@@ -44,13 +50,21 @@ pub async fn stream(
     Extension(permit): Extension<Permit>,
     headers: HeaderMap,
 ) -> Result<Response, Refused> {
+    let slot = api.capacity.case_streams.open(&current().name)?;
     let history = api.replica.raft().restores().history();
     // After a restore log indexes are reused, so an id of another history starts afresh.
     let last_id = headers.get("last-event-id").and_then(|id| id.to_str().ok());
     let sent = last_id.and_then(|id| id.strip_suffix(&format!("@{history}"))?.parse().ok());
     filtered_elsewhere(&permit).await?;
-    let subscription =
-        Subscription { api, caller: current(), permit, history, sent, status_due: Instant::now() };
+    let subscription = Subscription {
+        api,
+        caller: current(),
+        permit,
+        history,
+        sent,
+        status_due: Instant::now(),
+        _slot: slot,
+    };
     let events = stream::try_unfold(subscription, |mut subscription| async move {
         let events = subscription.next().await?;
         Ok::<_, Status>(Some((stream::iter(events).map(Ok::<_, Status>), subscription)))
@@ -61,6 +75,16 @@ pub async fn stream(
     });
     // The header keeps nginx from buffering the stream.
     Ok(([("x-accel-buffering", "no")], Sse::new(events)).into_response())
+}
+
+/// A turn is never held while waiting for the log, where an opening is audited.
+async fn take_turn(is_opening: bool) -> Option<SemaphorePermit<'static>> {
+    if !is_opening {
+        return None;
+    }
+    let turn = OPENINGS.acquire().await.ok();
+    tokio::task::yield_now().await;
+    turn
 }
 
 impl Subscription {
@@ -84,10 +108,15 @@ impl Subscription {
 
     async fn next(&mut self) -> Result<Vec<Event>, Status> {
         self.wait().await;
-        let (mut alerts, mut status) = self.read();
+        let is_opening = self.sent.is_none() && self.sees_cases();
+        let (mut alerts, mut status) = {
+            let _turn = take_turn(is_opening).await;
+            self.read()
+        };
         let mut events = Vec::new();
         if status.sees_cases && (self.sent.is_none() || !alerts.is_empty()) {
             self.permit.release_all(&mut alerts).await?;
+            let _turn = take_turn(is_opening).await;
             let count = alerts.len().div_ceil(CASES_PER_EVENT).max(1);
             let mut rest = alerts.into_iter();
             for number in 1..=count {

@@ -2,7 +2,7 @@
 
 use ingest_api::imports::ReadTables;
 use jobs::Job;
-use serving::validator::ValidateModel;
+use serving::validator::{MeasureGrowth, ValidateModel};
 use subsidies_api::{ReadBankReply, ReadRecipients};
 
 /// Returns the exit status if this process was started for a job.
@@ -12,6 +12,7 @@ pub fn serve(make_engine: warehouse::engine::MakeEngine) -> Option<i32> {
     let outcome = match arguments.next()?.to_str()? {
         warehouse::CHILD_NAME => warehouse::serve_as_child(make_engine),
         ValidateModel::NAME => jobs::serve::<ValidateModel>(),
+        MeasureGrowth::NAME => jobs::serve::<MeasureGrowth>(),
         ReadTables::NAME => jobs::serve::<ReadTables>(),
         ReadRecipients::NAME => jobs::serve::<ReadRecipients>(),
         ReadBankReply::NAME => jobs::serve::<ReadBankReply>(),

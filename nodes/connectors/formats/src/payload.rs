@@ -10,6 +10,11 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
+/// Refusals of one message that are reported one by one, whatever they are about.
+const REFUSALS_MAX: usize = 100;
+/// How much the refusals of one message quote of it, together.
+const QUOTED_BYTES_MAX: usize = 256 << 10;
+
 /// A message as a broker hands it on.
 #[derive(Clone, Copy, Debug)]
 pub struct Message<'a> {
@@ -62,8 +67,13 @@ impl Reader {
         };
         if let Some(mapping) = &self.mapping {
             let outcomes = mapping.message(message.topic, text, receipt)?;
-            let letter = |refusal: Refusal| (refusal.reason.clone(), unread(&refusal, text));
-            return Ok(outcomes.into_iter().map(|outcome| outcome.map_err(letter)).collect());
+            // A list of many wrong elements must not copy the whole message for each.
+            let mut quoted =
+                std::iter::repeat_n(text, (QUOTED_BYTES_MAX / text.len().max(1)).max(4));
+            let mut letter = |refusal: Refusal| {
+                (refusal.reason.clone(), unread(&refusal, quoted.next().unwrap_or("null")))
+            };
+            return Ok(outcomes.into_iter().map(|outcome| outcome.map_err(&mut letter)).collect());
         }
         if !message.attributes.is_empty() {
             let attribute = |name: &str| {
@@ -113,11 +123,31 @@ impl Reader {
         if !is_plain || !lines().any(is_one) {
             return None;
         }
-        let read = lines().map(|line| match std::str::from_utf8(line) {
-            Ok(line) => self.one(message.topic, line.trim()),
-            Err(_) => Err((NOT_UTF8.to_owned(), String::from_utf8_lossy(line).into_owned())),
-        });
-        Some(read.collect())
+        Some(self.each(message.topic, lines().map(<[u8]>::trim_ascii)))
+    }
+
+    /// Reads the parts of a message. After [`REFUSALS_MAX`] refusals, those that cannot be events are only counted, so
+    /// that a file in the wrong layout costs little and an event in it still counts.
+    fn each<'a>(&self, topic: &str, parts: impl Iterator<Item = &'a [u8]>) -> Vec<Read> {
+        let (mut all, mut refused, mut skipped) = (Vec::new(), 0, 0);
+        for part in parts {
+            let text = std::str::from_utf8(part);
+            if refused >= REFUSALS_MAX && !text.is_ok_and(may_be_event) {
+                skipped += 1;
+                continue;
+            }
+            let read = match text {
+                Ok(text) => self.one(topic, text),
+                Err(_) => Err((NOT_UTF8.to_owned(), String::from_utf8_lossy(part).into_owned())),
+            };
+            refused += usize::from(read.is_err());
+            all.push(read);
+        }
+        if skipped > 0 {
+            let reason = format!("{skipped} more parts of the message are no events");
+            all.push(Err((reason, String::new())));
+        }
+        all
     }
 
     fn auto(
@@ -148,14 +178,14 @@ impl Reader {
                 };
                 return Ok(parts.iter().filter_map(one).collect());
             }
-            return Ok(parts.iter().map(|part| self.one(topic, part.get())).collect());
+            return Ok(self.each(topic, parts.iter().map(|part| part.get().as_bytes())));
         }
         let lines = || text.lines().map(str::trim).filter(|line| !line.is_empty());
         // An event may itself be written over several lines.
         if is_object(begins) || !lines().any(is_object) {
             return Ok(vec![self.one(topic, text.trim())]);
         }
-        Ok(lines().map(|line| self.one(topic, line)).collect())
+        Ok(self.each(topic, lines().map(str::as_bytes)))
     }
 
     /// An event or a `CloudEvent`. One that does not say its own source or id gets them here.
@@ -226,9 +256,14 @@ fn is_event(text: &str) -> bool {
     serde_json::from_str::<Marks<'_>>(text).is_ok_and(is_one)
 }
 
+/// An alarm counts even without a device.
+fn may_be_event(text: &str) -> bool {
+    text.starts_with('{') && (text.contains("\"kind\"") || is_event(text))
+}
+
 fn is_senml(text: &str) -> bool {
     let is_record = |marks: Marks<'_>| marks.bn.is_some() || marks.n.is_some() || marks.v.is_some();
-    serde_json::from_str::<Marks<'_>>(text).is_ok_and(is_record)
+    text.starts_with(['{', '[']) && serde_json::from_str::<Marks<'_>>(text).is_ok_and(is_record)
 }
 
 #[cfg(test)]

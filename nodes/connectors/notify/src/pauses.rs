@@ -36,6 +36,8 @@ pub(super) struct Pauses {
     /// The outbox when everything that was ready was on its way, and when that was.
     idle: Option<(Figures, Instant)>,
     rate: Option<RateLimit>,
+    /// The time at the last look.
+    looked_us: i64,
 }
 
 /// Differs whenever a notice came, went or was put off.
@@ -66,6 +68,13 @@ impl Pauses {
         let now_us = notifier.replica.raft().now_us();
         let restored = notifier.hold.restored().unwrap_or_default();
         let state = notifier.replica.machine().read();
+        // Notices carry the log's time, also while that is ahead of the clocks.
+        let now_us = now_us.max(state.clock_us());
+        if now_us < std::mem::replace(&mut self.looked_us, now_us) - replica::clock::AHEAD_MAX_US {
+            // The time was set back, and no pause may last until it has returned.
+            self.by_notice.clear();
+            self.throttled_until_us = 0;
+        }
         let release = (restored.released_us, restored.only_new);
         self.choose(&state, now_us, release, is_wanted, room)
     }

@@ -20,6 +20,7 @@ impl RateLimit {
 
     /// Counts an attempt if there is room for it. A quarter of each minute's room is kept for urgent ones.
     pub(crate) fn admit(&mut self, now_us: i64, is_urgent: bool) -> bool {
+        self.sent_us.retain(|at_us| *at_us <= now_us + SECOND_US);
         let expired = self.sent_us.partition_point(|at_us| *at_us <= now_us - MINUTE_US);
         self.sent_us.drain(..expired);
         let older = self.sent_us.partition_point(|at_us| *at_us <= now_us - SECOND_US);

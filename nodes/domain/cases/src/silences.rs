@@ -183,6 +183,22 @@ impl PlaceSilences {
         Some(due)
     }
 
+    pub(super) fn set_back(&mut self, back: schema::calendar::SetBack) {
+        for (id, mut silence) in self.by_id.clone() {
+            let it = Arc::make_mut(&mut silence);
+            let hazards = [&mut it.hazards_since_us, &mut it.hazards_until_us];
+            for at_us in [&mut it.from_us, &mut it.until_us].into_iter().chain(hazards) {
+                back.shift(at_us);
+            }
+            self.by_id.insert(id, silence);
+        }
+        for (mut due_us, id) in std::mem::take(&mut self.due) {
+            back.shift(&mut due_us);
+            self.due.insert((due_us, id));
+        }
+        self.past = self.past.clone().into_iter().filter(|(key, _)| key.0 <= back.to_us).collect();
+    }
+
     pub(super) fn blank_reasons(&mut self, is_erased: impl Fn(&SilenceWanted) -> bool) {
         let blank = |mut silence: Arc<PlaceSilence>| {
             if is_erased(&silence.wanted) {

@@ -37,6 +37,12 @@ pub struct Tasks {
     review: review::Review,
 }
 
+impl Tasks {
+    pub(crate) fn review_anew(&mut self) {
+        self.review = review::Review::default();
+    }
+}
+
 /// Whether a task is open and about somebody who is still here. The daily review lets the others lapse.
 pub fn is_pending(state: &State, task: &Task) -> bool {
     let resident = task.resident_key.as_str();

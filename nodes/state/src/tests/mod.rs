@@ -8,4 +8,5 @@ mod outcomes;
 mod people;
 mod returns;
 mod samples;
+mod set_back;
 mod stored_scores;

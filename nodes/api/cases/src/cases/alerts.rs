@@ -114,6 +114,7 @@ impl Alerts for AlertsService {
         request: Request<WatchAlertsRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         reach(&self.0.replica, request.metadata(), ReadLevel::Local).await?;
+        let slot = self.0.capacity.case_streams.open(&current().name)?;
         let is_bare = history(request.metadata()).is_none();
         let mut request = request.into_inner();
         check_resumed(&self.0.replica, request.from_log_index.saturating_sub(1)).await?;
@@ -127,7 +128,11 @@ impl Alerts for AlertsService {
         let mut response = Response::new(alerts);
         response.metadata_mut().insert("hearth-from-log-index", request.from_log_index.into());
         response.metadata_mut().insert(warehouse::HISTORY_HEADER, restores.history().into());
-        tokio::spawn(within(current(), watch(Arc::clone(&self.0), request, to)));
+        let watching = within(current(), watch(Arc::clone(&self.0), request, to));
+        tokio::spawn(async move {
+            watching.await;
+            drop(slot);
+        });
         Ok(response)
     }
 

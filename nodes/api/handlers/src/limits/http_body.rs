@@ -29,36 +29,54 @@ const TURNED_AWAY_WITHIN: Duration = Duration::from_secs(5);
 /// So many times the limit is read of a body that is too large.
 const THROWN_AWAY: usize = 4;
 
-/// A whole body. It keeps its place among those that are read at once until it is worked off.
+/// Paths of bulk senders. Their large bodies have other places than those of all other calls.
+const UPLOADS: [&str; 6] =
+    ["/v1/events", "/v1/feeds/", "/v1/sources/", "/v1/rpc/Events/", "/v1/rpc/Feeds/", "/v2/"];
+
+/// A whole body. A large one keeps its place among those that are read at once until it is worked off. A small one
+/// needs none, so that no upload can keep an SOS or a step on a case out.
 #[derive(Debug)]
 pub struct HttpBody {
     pub headers: HeaderMap,
     pub body: Bytes,
-    _place: OwnedSemaphorePermit,
+    _place: Option<OwnedSemaphorePermit>,
 }
 
 impl<S: Sync> FromRequest<S> for HttpBody {
     type Rejection = Response;
 
     async fn from_request(request: Request, _: &S) -> Result<Self, Response> {
+        Self::read(request, None).await
+    }
+}
+
+impl HttpBody {
+    /// A body of a sender who is not authenticated yet must not take one of the node's places: give it `own_places`.
+    pub async fn read(
+        request: Request,
+        own_places: Option<&Arc<Semaphore>>,
+    ) -> Result<Self, Response> {
         let (parts, body) = request.into_parts();
         let limits = parts.extensions.get::<Arc<Limits>>();
         let limits = limits.ok_or_else(|| refuse(&Status::internal("the route has no limits")))?;
-        let (body, place) = whole(limits, &parts.headers, body).await?;
+        let is_upload = UPLOADS.iter().any(|path| parts.uri.path().starts_with(path));
+        let places =
+            own_places.unwrap_or(if is_upload { &limits.bodies } else { &limits.call_bodies });
+        let (body, place) = whole(limits.request_bytes, places, &parts.headers, body).await?;
         let body = body.slice_ref(without_mark(&body));
         Ok(Self { headers: parts.headers, body, _place: place })
     }
 }
 
-/// The whole body, unpacked, and its place; an answer where there is none.
+/// The whole body of at most so many bytes, unpacked, and its place; an answer where there is none.
 async fn whole(
-    limits: &Limits,
+    most: usize,
+    places: &Arc<Semaphore>,
     headers: &HeaderMap,
     body: Body,
-) -> Result<(Bytes, OwnedSemaphorePermit), Response> {
-    let most = limits.request_bytes;
+) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Response> {
     let over = || too_large(&format!("a body may have {most} bytes, unpacked: send it in parts"));
-    let read = read(body, most, &limits.bodies);
+    let read = read(body, most, places);
     let (body, place) = match timeout(BODY_WITHIN, read).await {
         Ok(Ok(Came::Whole(body, place))) => (body, place),
         Ok(Ok(Came::TooLarge)) => return Err(over()),
@@ -86,6 +104,10 @@ async fn whole(
             };
             match unpacked {
                 Ok(_) if plain.len() > most => Err(over()),
+                Ok(_) if place.is_none() && plain.len() > SMALL_BYTES => {
+                    let place = Arc::clone(places).try_acquire_owned().map_err(|_| busy())?;
+                    Ok((plain.into(), Some(place)))
+                }
                 Ok(_) => Ok((plain.into(), place)),
                 Err(error) => Err(refuse(&Status::invalid_argument(format!(
                     "the body is not {name}: {error}"
@@ -102,7 +124,7 @@ async fn whole(
 
 /// What became of a body on its way.
 enum Came {
-    Whole(Bytes, OwnedSemaphorePermit),
+    Whole(Bytes, Option<OwnedSemaphorePermit>),
     TooLarge,
     /// As many bodies as may be are in memory: the sender keeps this one.
     NoPlace,
@@ -110,8 +132,8 @@ enum Came {
     Slowly,
 }
 
-/// A body of at most so many bytes. It needs a place once it is whole, or is no small one any more: those come in any
-/// number, as small messages do, and a slow one keeps nobody out.
+/// A body of at most so many bytes. It needs a place once it is no small one any more: those come in any number, as
+/// small messages do, and a slow one keeps nobody out.
 async fn read(body: Body, most: usize, places: &Arc<Semaphore>) -> Result<Came, axum::Error> {
     let mut parts = body.into_data_stream();
     let (mut whole, mut size) = (BytesMut::new(), 0);
@@ -131,7 +153,7 @@ async fn read(body: Body, most: usize, places: &Arc<Semaphore>) -> Result<Came, 
         }
         whole.extend_from_slice(&part);
         piece += part.len();
-        if place.is_none() && (is_whole || size > SMALL_BYTES) {
+        if place.is_none() && size > SMALL_BYTES {
             let Ok(taken) = Arc::clone(places).try_acquire_owned() else {
                 drop(timeout(TURNED_AWAY_WITHIN, throw_away(parts, most)).await);
                 return Ok(Came::NoPlace);
@@ -141,7 +163,7 @@ async fn read(body: Body, most: usize, places: &Arc<Semaphore>) -> Result<Came, 
         if piece >= PIECE_BYTES {
             (piece, until) = (0, Instant::now() + PIECE_WITHIN);
         }
-        if is_whole && let Some(place) = place {
+        if is_whole {
             return Ok(Came::Whole(whole.freeze(), place));
         }
     }
@@ -201,6 +223,8 @@ mod tests {
         let held = came(body(large.clone(), true), &places).await;
         assert!(matches!(&held, Ok(Came::Whole(body, _)) if body.len() == 3 * PIECE_BYTES));
         assert!(matches!(came(body(large, true), &places).await, Ok(Came::NoPlace)));
+        let small = came(body(vec![vec![0; SMALL_BYTES]], true), &places).await;
+        assert!(matches!(small, Ok(Came::Whole(_, None))), "it needs no place");
         drop(held);
         let larger = body(vec![vec![0; PIECE_BYTES]; 9], true);
         assert!(matches!(came(larger, &places).await, Ok(Came::TooLarge)));

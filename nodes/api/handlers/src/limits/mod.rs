@@ -5,17 +5,20 @@
 //! | events and rows on their way into the log | bytes | [`byte_budget`] |
 //! | large gRPC messages that are read or worked on | bytes | the server's `body_budget` |
 //! | one gRPC message | bytes, more for those that bring files | the server's `size_limit` |
-//! | bodies of HTTP requests that are read or worked on | bodies, and bytes and seconds of each | [`http_body`] |
+//! | large bodies of HTTP requests that are read or worked on | bodies, and bytes and seconds of each | [`http_body`] |
+//! | subscriptions | streams of each kind, and of each account | [`subscriptions`] |
 //! | connections | connections of each port | [`connections`] |
 //! | connections that say nothing | seconds | [`tls::Heard`] |
 
 pub mod byte_budget;
 pub mod connections;
 pub mod http_body;
+pub mod subscriptions;
 
 use byte_budget::ByteBudget;
 use connections::Ports;
 use std::sync::Arc;
+use subscriptions::Subscriptions;
 use tokio::sync::Semaphore;
 
 #[derive(Debug)]
@@ -27,8 +30,14 @@ pub struct Limits {
     pub writes: Arc<ByteBudget>,
     /// The same for questions to models and features: bulk senders leave them their room.
     pub reads: Arc<ByteBudget>,
-    /// Bodies that are being read and worked on.
+    /// Large bodies of events, rows and model inputs that are being read and worked on.
     pub(crate) bodies: Arc<Semaphore>,
+    /// The same for all other calls, such as the desk's: uploads leave them their places.
+    pub(crate) call_bodies: Arc<Semaphore>,
+    /// Subscriptions to scores.
+    pub score_streams: Subscriptions,
+    /// Subscriptions to cases. Opening one costs time for each open case.
+    pub case_streams: Subscriptions,
     /// Places for connections.
     pub ports: Ports,
     /// One backup at a time is taken from a node.
@@ -49,6 +58,9 @@ impl Limits {
             writes: Arc::new(ByteBudget::new(config.intake_mib)),
             reads: Arc::new(ByteBudget::new(config.intake_mib)),
             bodies: Arc::new(Semaphore::new(config.bodies_at_once)),
+            call_bodies: Arc::new(Semaphore::new(config.bodies_at_once.div_ceil(4))),
+            score_streams: Subscriptions::new(256, 128),
+            case_streams: Subscriptions::new(1_024, 64),
             ports: Ports::new(config.connections_per_port),
             backups: Arc::new(Semaphore::new(1)),
             lake: Arc::new(Semaphore::new(1)),

@@ -51,6 +51,7 @@ impl Posted {
         if self.body.is_empty() {
             return Ok(Map::new());
         }
+        let _memory = handlers::json::reserve_for(&self.body)?;
         let read = serde_json::from_slice(&self.body);
         read.map_err(|_| Status::invalid_argument("the body must be a JSON object"))
     }

@@ -21,11 +21,10 @@ use scores::ScoreBatch;
 use state::Level;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::sync::{Semaphore, broadcast, mpsc};
+use tokio::sync::{broadcast, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-const SUBSCRIPTIONS_MAX: usize = 256;
 /// Pages that wait for one reader. A page holds the scores of one log entry, or `PAGE_ROWS` from the warehouse.
 const PAGES_QUEUED: usize = 4;
 const PAGE_ROWS: usize = 4_096;
@@ -34,8 +33,6 @@ const STALLED_AFTER: Duration = Duration::from_secs(10);
 /// The leader writes twice a second, so a node that applies nothing for so long has lost the cluster.
 const ISOLATED_AFTER: Duration = Duration::from_secs(15);
 const CHECK_EVERY: Duration = Duration::from_secs(1);
-
-static SLOTS: Semaphore = Semaphore::const_new(SUBSCRIPTIONS_MAX);
 
 /// Pages of scores in log order. The last item says why the subscription has ended.
 pub type Pages = BoxStream<'static, Result<Vec<ScoreUpdate>, Status>>;
@@ -47,11 +44,7 @@ pub async fn subscribe(
     request: WatchScoresRequest,
 ) -> Result<(u64, Pages), Status> {
     check_rights(&current())?;
-    let slot = SLOTS.try_acquire().map_err(|_| {
-        ErrorCode::Overloaded.status(format!(
-            "this node serves {SUBSCRIPTIONS_MAX} subscriptions already: use another node"
-        ))
-    })?;
+    let slot = inference.capacity.score_streams.open(&current().name)?;
     let replica = &inference.replica;
     let next = match (request.from_log_index, request.from_seq) {
         (0, 0) => (replica.machine().applied() + 1, 0),

@@ -17,12 +17,12 @@ pub(crate) async fn post_rows(
     Path(feed): Path<String>,
     posted: HttpBody,
 ) -> Response {
-    let lines: Vec<&[u8]> = numbered(&posted.body).map(|(_, line)| line).collect();
-    let most = api.limits.events_per_request;
-    if lines.len() > most {
-        let said = format!("a request may hold {most} rows, this one has {}", lines.len());
+    let (most, count) = (api.limits.events_per_request, numbered(&posted.body).count());
+    if count > most {
+        let said = format!("a request may hold {most} rows, this one has {count}");
         return too_large(&format!("{said}: send it in parts"));
     }
+    let lines: Vec<&[u8]> = numbered(&posted.body).map(|(_, line)| line).collect();
     match answer_lines(&api, &feed, &lines).await {
         Ok(answer) => axum::Json(message(&answer)).into_response(),
         Err(status) => refuse(&status),

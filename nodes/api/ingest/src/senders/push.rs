@@ -3,8 +3,9 @@
 use super::{Opened, Running, current};
 use crate::IngestApi;
 use crate::events::mqtt::{Intake, Sorted};
+use axum::body::Bytes;
 use axum::extract::{Path, RawQuery, State};
-use axum::http::{Method, StatusCode};
+use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use formats::signature::{Request, Signature};
 use handlers::http::refuse;
@@ -23,11 +24,14 @@ use tonic::Status;
 
 /// Longer than any platform waits. The message is still committed later, if the node lives that long.
 const ANSWER_WITHIN: Duration = Duration::from_mins(1);
-/// Of one source's messages that wait for their commit, and as much again for its alarms.
+/// Of one source's messages that wait for their commit, in each lane.
 const WAITING_BYTES: usize = 16 << 20;
 /// What a waiting request takes beside its body.
 const REQUEST_BYTES: usize = 2 << 10;
 const MESSAGE_BYTES_MAX: usize = 4 << 20;
+/// A longer message with an alarm in it is a backlog.
+const SINGLE_ALARM_BYTES: usize = 8 << 10;
+const UNVERIFIED_BODIES: usize = 4;
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(default)]
@@ -47,8 +51,11 @@ pub(super) struct Endpoint {
     signature: Signature,
     secret: String,
     limits: Limits,
-    /// For ordinary messages and for alarms, so that a flood of the former costs none of the latter.
-    lanes: [Lane; 2],
+    /// For ordinary messages, for backlogs with an alarm, and for single alarms, so that a flood of one kind costs
+    /// none of the next.
+    lanes: [Lane; 3],
+    /// Places for large bodies that have to be read before their signature can be checked.
+    unverified: Arc<Semaphore>,
 }
 
 struct Lane {
@@ -81,7 +88,13 @@ impl Endpoint {
             second: Mutex::new((Instant::now(), 0)),
             waiting: Semaphore::new(WAITING_BYTES).into(),
         };
-        Ok(Self { signature, secret, limits, lanes: [(); 2].map(lane) })
+        Ok(Self {
+            signature,
+            secret,
+            limits,
+            lanes: [(); 3].map(lane),
+            unverified: Semaphore::new(UNVERIFIED_BODIES).into(),
+        })
     }
 
     /// Where a platform sends to. The secret itself is not in it.
@@ -90,6 +103,29 @@ impl Endpoint {
             "/v1/sources/{name}{}",
             if self.signature == Signature::Token { "?token=SECRET" } else { "" }
         )
+    }
+
+    /// The answer to a handshake, and the body of a POST. The body's place among those being read is given up here,
+    /// so that an election does not use them all.
+    async fn authenticate(
+        &self,
+        request: axum::extract::Request,
+        query: &str,
+    ) -> Result<(String, Option<Bytes>), Response> {
+        let wrong = || refuse(&Status::unauthenticated("the signature or token is wrong"));
+        let verify = |headers: &HeaderMap, body: Option<&[u8]>| {
+            let header = |name: &str| headers.get(name)?.to_str().ok();
+            self.signature.verify(&self.secret, &Request { query, header: &header, body })
+        };
+        let is_post = request.method() == Method::POST;
+        if is_post && self.signature == Signature::OneNet {
+            let read = HttpBody::read(request, Some(&self.unverified)).await?;
+            let handshake = verify(&read.headers, Some(&read.body)).ok_or_else(wrong)?;
+            return Ok((handshake, Some(read.body)));
+        }
+        let handshake = verify(request.headers(), None).ok_or_else(wrong)?;
+        let body = if is_post { Some(HttpBody::read(request, None).await?.body) } else { None };
+        Ok((handshake, body))
     }
 
     async fn take(&self, intake: &Intake, message: Message) -> Response {
@@ -108,7 +144,11 @@ impl Endpoint {
             plan.kinds.find(&it.kind).is_some_and(|kind| plan.is_alarm(kind, it.value))
                 && !it.attributes.contains_key(marks::SELF_TEST)
         };
-        let lane = &self.lanes[usize::from(events.iter().any(is_alarm))];
+        let lane = match (events.iter().any(is_alarm), bytes <= SINGLE_ALARM_BYTES) {
+            (false, _) => &self.lanes[0],
+            (true, false) => &self.lanes[1],
+            (true, true) => &self.lanes[2],
+        };
         if !lane.admits(rate_per_s) {
             return refuse(&Status::resource_exhausted(format!(
                 "this source may send {rate_per_s} messages a second"
@@ -151,7 +191,6 @@ impl Lane {
 pub(crate) async fn receive(
     State(api): State<Arc<IngestApi>>,
     Path(name): Path<String>,
-    method: Method,
     RawQuery(query): RawQuery,
     request: axum::extract::Request,
 ) -> Response {
@@ -169,30 +208,11 @@ pub(crate) async fn receive(
             ));
         }
     };
-    // The body's place among those being read is given up here, so that an election does not use them all.
-    let read = <HttpBody as axum::extract::FromRequest<()>>::from_request(request, &())
-        .await
-        .map(|it| (it.headers, it.body));
-    let answer = match read {
+    let answer = match endpoint.authenticate(request, &query.unwrap_or_default()).await {
         Err(refusal) => refusal,
-        Ok((headers, payload)) => {
-            let handshake = {
-                let header = |name: &str| headers.get(name)?.to_str().ok();
-                let body = (method == Method::POST).then_some(&*payload);
-                endpoint.signature.verify(
-                    &endpoint.secret,
-                    &Request { query: &query.unwrap_or_default(), header: &header, body },
-                )
-            };
-            match handshake {
-                None => refuse(&Status::unauthenticated("the signature or token is wrong")),
-                Some(text) if method != Method::POST => text.into_response(),
-                Some(_) => {
-                    endpoint
-                        .take(intake, Message { topic: name, payload, ..Message::default() })
-                        .await
-                }
-            }
+        Ok((handshake, None)) => handshake.into_response(),
+        Ok((_, Some(payload))) => {
+            endpoint.take(intake, Message { topic: name, payload, ..Message::default() }).await
         }
     };
     let none = SourceProgress::default();

@@ -4,8 +4,8 @@ use crate::OperationsApi;
 use metrics::process::Usage;
 use metrics::{Scrape, process};
 use raft::{Disk, LogFigures};
-use replica::BackupStatus;
-use schema::calendar::DAY_US;
+use replica::{BackupStatus, Stuck};
+use schema::calendar::{DAY_US, SetBack};
 
 pub(super) const SECOND_US: i64 = 1_000_000;
 /// A token that has expired and was not revoked is reported for so long.
@@ -20,6 +20,9 @@ pub(crate) struct Facts {
     pub(super) now_us: i64,
     pub(super) is_leader: bool,
     pub(super) clock_off_us: i64,
+    /// Nothing for a log that is not ahead of the clocks.
+    pub(super) log_ahead_us: Option<i64>,
+    pub(super) set_back: Option<SetBack>,
     pub(super) disk: Option<Disk>,
     /// Bytes a day.
     pub(super) disk_growth: Option<f64>,
@@ -29,6 +32,7 @@ pub(crate) struct Facts {
     pub(super) memory: Option<Usage>,
     pub(super) descriptors: Option<Usage>,
     sql_restarts: u64,
+    pub(super) stuck_warehouse: Option<Stuck>,
     /// The kind of each certificate, and when it expires.
     pub(super) certificates: Vec<(&'static str, i64)>,
     /// When each service token expires, and its id; the first to expire comes first.
@@ -44,6 +48,8 @@ impl Facts {
             now_us,
             is_leader: status.leader_id == Some(status.node_id),
             clock_off_us: status.clock_off_us,
+            log_ahead_us: api.replica.log_ahead_us(),
+            set_back: api.replica.machine().last_set_back(),
             disk: status.disk,
             disk_growth: *api.monitor.disk_growth.lock(),
             log: status.log,
@@ -51,6 +57,7 @@ impl Facts {
             memory: process::memory(),
             descriptors: process::descriptors(),
             sql_restarts: api.replica.warehouse().restarts().count,
+            stuck_warehouse: api.replica.machine().stuck_warehouse(),
             certificates: certificates.map(|(kind, at_s)| (kind, at_s * SECOND_US)).collect(),
             tokens: tokens(api, now_us),
             backups: api.replica.metrics().backups.lock().clone(),
@@ -64,9 +71,20 @@ impl Facts {
         (days < FORECAST_DAYS_MAX).then(|| self.now_us + (days * DAY_US as f64) as i64)
     }
 
+    /// Seconds until the backlog of a stuck warehouse, or the disk, is full. The log cannot be trimmed meanwhile, and
+    /// grows about as fast as the backlog.
+    pub(super) fn warehouse_left_s(&self) -> Option<f64> {
+        let Stuck { bytes_per_s, room_bytes, .. } = self.stuck_warehouse?;
+        let on_disk = self.disk.map_or(u64::MAX, |it| it.free.saturating_sub(it.reserve) / 2);
+        Some((room_bytes.min(on_disk) as f64 / bytes_per_s.max(1.0)).floor())
+    }
+
     pub(crate) fn expose(&self, scrape: &mut Scrape) {
         let seconds = |us: i64| (us / SECOND_US) as f64;
         scrape.integer("hearth_clock_off_microseconds", &[], self.clock_off_us.unsigned_abs());
+        scrape.float("hearth_log_ahead_seconds", &[], seconds(self.log_ahead_us.unwrap_or(0)));
+        let set_back_s = self.set_back.map(|it| seconds(it.to_us));
+        scrape.float("hearth_log_set_back_timestamp_seconds", &[], set_back_s.unwrap_or(0.0));
         if let Some(disk) = self.disk {
             scrape.integer("hearth_disk_free_bytes", &[], disk.free);
             scrape.integer("hearth_disk_size_bytes", &[], disk.size);
@@ -79,6 +97,9 @@ impl Facts {
         scrape.float("hearth_log_flush_pending_seconds", &[], flush_pending_ms as f64 / 1e3);
         scrape.integer("hearth_log_bytes", &[], bytes);
         scrape.integer("hearth_sql_restarts_total", &[], self.sql_restarts);
+        let stuck_s = self.stuck_warehouse.map_or(0, |it| it.since.as_secs());
+        scrape.integer("hearth_warehouse_stuck_seconds", &[], stuck_s);
+        scrape.float("hearth_warehouse_left_seconds", &[], self.warehouse_left_s());
         for (usage, used, limit) in [
             (self.memory, "hearth_memory_resident_bytes", "hearth_memory_limit_bytes"),
             (self.descriptors, "hearth_descriptors_open", "hearth_descriptors_limit"),

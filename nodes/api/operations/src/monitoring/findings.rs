@@ -26,7 +26,7 @@ const CONNECT_WITHIN: Duration = Duration::from_secs(2);
 /// Checks of the replicated state are left to the leader, so that each is reported once.
 pub(super) fn of_node(api: &OperationsApi, facts: &Facts) -> Vec<Finding> {
     let zone = api.zone();
-    let mut all = vec![clock(facts), disk(facts, &zone), flush(facts)];
+    let mut all = vec![super::clocks::of_node(facts), disk(facts, &zone), flush(facts)];
     let mut memory = usage("memory", facts.memory, (20, " MiB"), MEMORY_ADVICE);
     memory.summary = format!("{} ({})", memory.summary, super::memory::by_owner(api, facts.memory));
     all.push(memory);
@@ -39,10 +39,12 @@ pub(super) fn of_node(api: &OperationsApi, facts: &Facts) -> Vec<Finding> {
     all.extend(storage_and_models(api));
     all.extend(crashes());
     all.extend(sql_restarts(api));
+    all.extend(stuck_warehouse(facts));
     for finding in &mut all {
         finding.node_id = api.replica.id();
     }
     if facts.is_leader {
+        all.extend(super::clocks::of_log(facts, &zone));
         all.extend(tokens(facts, &zone));
         all.extend(waiting_notices(api, facts));
         all.extend(super::scoring::findings(api));
@@ -81,6 +83,20 @@ fn sql_restarts(api: &OperationsApi) -> Option<Finding> {
     Some(Finding::warning("sql", summary, ADVICE).with_detail(&why))
 }
 
+fn stuck_warehouse(facts: &Facts) -> Option<Finding> {
+    const ADVICE: &str = "Check the disk (iostat -x) and the node's log, then restart the node. SQL answers with old data meanwhile.";
+    let left = match facts.warehouse_left_s()? as u64 / 60 {
+        minutes @ ..120 => format!("{minutes} minutes"),
+        minutes @ 120..2_880 => format!("{} hours", minutes / 60),
+        minutes => format!("{} days", minutes / 1_440),
+    };
+    let summary = format!(
+        "the warehouse is stuck: it has taken no rows for {} s; {left} are left at the present rate until this node takes no more alarms",
+        facts.stuck_warehouse?.since.as_secs()
+    );
+    Some(Finding::problem("warehouse", summary, ADVICE))
+}
+
 fn security(api: &OperationsApi) -> Vec<Finding> {
     let plain = "the warehouse and the lake are not encrypted: they need an encrypted disk, which hearth cannot check";
     let mut findings = vec![Finding::ok("encryption", plain)];
@@ -106,16 +122,6 @@ fn held_payouts(api: &OperationsApi) -> Option<Finding> {
         Finding::warning("payouts", "payouts are held since the restore", advice)
             .with_detail(&hold.explain()),
     )
-}
-
-fn clock(facts: &Facts) -> Finding {
-    if facts.clock_off_us == 0 {
-        return Finding::ok("clock", "agrees with the cluster's time");
-    }
-    let way = if facts.clock_off_us > 0 { "behind" } else { "ahead of" };
-    let seconds = facts.clock_off_us.abs() / SECOND_US;
-    let summary = format!("the clock is {seconds} s {way} the cluster's time");
-    Finding::warning("clock", summary, "Start the machine's time service (timedatectl).")
 }
 
 fn disk(facts: &Facts, zone: &Zone) -> Finding {

@@ -2,6 +2,7 @@
 
 pub mod calls;
 pub(crate) mod city;
+mod clocks;
 mod facts;
 mod files;
 mod findings;

@@ -110,6 +110,22 @@ impl CheckIns {
         }
     }
 
+    pub(crate) fn set_back(&mut self, back: schema::calendar::SetBack) {
+        self.timers.clear();
+        for (id, mut it) in self.by_case.clone() {
+            let stage = [&mut it.stage_until_us, &mut it.taken_by_us, &mut it.again_us];
+            for at_us in [&mut it.asked_us, &mut it.until_us].into_iter().chain(stage) {
+                back.shift(at_us);
+            }
+            self.timers.insert((it.asked_us + REMEMBERED_US, id.clone()));
+            self.timers.extend((it.again_us > back.to_us).then(|| (it.again_us, id.clone())));
+            self.by_case.insert(id, it);
+        }
+        for (at_us, _) in self.calls.iter_mut() {
+            back.cap(at_us);
+        }
+    }
+
     /// Drops what names an erased person. A case that is still open then rings at its deadline.
     pub(crate) fn erase(&mut self, key: &str, is_theirs: impl Fn(&str) -> bool) {
         for (id, mut check_in) in self.by_case.clone() {

@@ -35,6 +35,14 @@ pub struct Charge {
 }
 
 impl Charge {
+    /// Forgets a reading that now lies ahead.
+    pub(super) fn set_back(&mut self, back: schema::calendar::SetBack) {
+        let now_h = (back.to_us.div_euclid(HOUR_US) & 0xffff) as u16;
+        if (now_h.wrapping_sub(self.last_h) as i16) < 0 {
+            *self = Self::default();
+        }
+    }
+
     /// Takes a reading; false for one that is older than the newest.
     fn see(&mut self, percent: i64, at_us: i64) -> bool {
         // A whole turn apart is the same hour: no battery is asked so late.

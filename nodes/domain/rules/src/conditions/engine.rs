@@ -331,7 +331,7 @@ impl Conditions {
     }
 
     /// No change for so long: the device is sound, or not worth remembering.
-    fn look_at_flap(&mut self, device: u32, kind: u8, out: &mut Vec<Verdict>) {
+    pub(super) fn look_at_flap(&mut self, device: u32, kind: u8, out: &mut Vec<Verdict>) {
         let Some(flap) = self.kept.flaps.remove((device, kind)) else { return };
         if flap.is_faulty && !self.kept.flaps.of(device).any(|(_, other)| other.is_faulty) {
             let alert = Arc::clone(&self.plan.words.fault);

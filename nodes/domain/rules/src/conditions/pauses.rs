@@ -5,13 +5,14 @@ use super::engine::Conditions;
 use super::home::IDLE_BITS;
 use super::hours::HOUR_US;
 use super::outings;
+use super::set_back::{cap_ticks, change_each, shifted_tick};
 use super::sight::{PlaceId, Sight};
 use super::silent_homes::{self, Census};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
 use imbl::{OrdMap, OrdSet, Vector};
 use registers::Directory;
-use schema::calendar::MINUTE_US;
+use schema::calendar::{MINUTE_US, SetBack};
 use schema::{EntityKind, Kind, Paged};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -102,6 +103,20 @@ impl Pauses {
         let (due_us, _) = self.absences.entry(Arc::clone(&id)).or_default();
         self.checks.remove(&(std::mem::take(due_us), Arc::clone(&id)));
         self.checks.insert((0, id));
+    }
+
+    pub(super) fn set_back(&mut self, back: SetBack) {
+        change_each(&mut self.contacts, |it| {
+            cap_ticks(back, [&mut it.heard, &mut it.began, &mut it.ended]);
+        });
+        cap_ticks(back, [&mut self.census.next]);
+        for id in self.absences.clone().keys() {
+            self.check_at_once(id);
+        }
+        for ((due, home), (mut made, finding)) in std::mem::take(&mut self.held) {
+            cap_ticks(back, [&mut made]);
+            self.held.insert((shifted_tick(back, due), home), (made, finding));
+        }
     }
 
     pub(super) fn erase(&mut self, home: u32) {

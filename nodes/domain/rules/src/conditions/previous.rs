@@ -1,8 +1,10 @@
 //! What each device reported before, to tell a new reading from state that a bridge sends again.
 
+use super::set_back::{cap_ticks, change_each};
 use super::sight::Sight;
 use super::tick;
 use imbl::OrdMap;
+use schema::calendar::SetBack;
 use schema::event::REPLAY;
 use schema::fixed::MICROS;
 use schema::{EventRef, Kind, Paged, fixed, marks};
@@ -178,6 +180,13 @@ impl Previous {
     pub fn doubt(&self, devices: &[u32], evidence: &[String]) -> Option<&str> {
         let mut doubts = devices.iter().filter_map(|device| self.doubts.get(device));
         doubts.find(|(id, _)| evidence.contains(id)).map(|(_, reason)| reason.as_str())
+    }
+
+    pub(super) fn set_back(&mut self, back: SetBack) {
+        change_each(&mut self.switches, |it| cap_ticks(back, [&mut it.changed]));
+        for (key, (at_us, value)) in self.values.clone() {
+            self.values.insert(key, (at_us.min(back.to_us), value));
+        }
     }
 
     pub(super) fn erase(&mut self, device: u32) {

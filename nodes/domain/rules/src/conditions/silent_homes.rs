@@ -35,7 +35,7 @@ pub(super) struct Outage {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Census {
     /// The tick from which homes are counted again.
-    next: u32,
+    pub(super) next: u32,
     /// Groups that are silent, but not yet for unusually long, with the time of their last event.
     suspects: OrdMap<Arc<str>, i64>,
     pub outages: OrdMap<u32, Outage>,

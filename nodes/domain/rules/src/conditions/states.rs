@@ -155,6 +155,17 @@ impl DeviceStates {
         self.deferred.remove(&key)
     }
 
+    pub(super) fn set_back(&mut self, back: schema::calendar::SetBack) {
+        for (key, mut test) in self.tests.clone() {
+            back.shift(&mut test.until_us);
+            self.tests.insert(key, test);
+        }
+        for (key, mut alarm) in self.deferred.clone() {
+            back.shift(&mut alarm.event_time_us);
+            self.deferred.insert(key, alarm);
+        }
+    }
+
     pub(super) fn erase(&mut self, device: u32) {
         if let Some(message) = self.last_messages.get_mut(device as usize) {
             *message = (0, 0);

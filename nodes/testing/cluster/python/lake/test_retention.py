@@ -213,7 +213,11 @@ def test_the_leader_deletes_daily_and_absent_or_restored_nodes_end_with_the_same
             run("retention", "set", period["kind"], period["minimum"], "--actor", "li")
         cluster.each[2].stop()
 
+        # A running node would not believe this step.
+        running = Nodes(cluster.each[:2])
+        running.stop()
         set_ahead(32 * 366)
+        running.start()
         until(lambda: any(period["deleted_before"] for period in periods()), "the leader has run", WITHIN_S)
         until(lambda: column("SELECT count(*) FROM sensor_event") == {3}, "files are read", WITHIN_S)
         paths = sorted(column("SELECT path FROM lake_file WHERE bytes > 0"))
@@ -278,7 +282,7 @@ def test_the_leader_deletes_daily_and_absent_or_restored_nodes_end_with_the_same
 
 def test_old_scores_and_dead_letters_go_and_an_open_recovery_keeps_its_file(tmp_path, monkeypatch):
     set_ahead = shifted_clock(tmp_path, monkeypatch)
-    dev = Dev(tmp_path / "nodes", nodes=1)
+    dev, cluster = Dev(tmp_path / "nodes", nodes=1), Nodes([])
     try:
         cluster = Nodes([Node(Path(node["config"])) for node in dev.ready().nodes])
 
@@ -310,13 +314,16 @@ def test_old_scores_and_dead_letters_go_and_an_open_recovery_keeps_its_file(tmp_
         for period in ("payments 31y", "scores 1d", "dead-letters 1d"):
             run(f"retention set {period} --actor li")
 
+        dev.stop()
         set_ahead(32 * 366)
+        cluster.start()
         until(lambda: not cluster.rows("FROM dead_letter"), "the leader ran", WITHIN_S)
         for table in ("payout", "benefit_claim", "recovery"):
             assert cluster.rows(f"SELECT DISTINCT resident_key FROM {table}") == [("r00",)]
         assert cluster.rows(scores)[0] > first
     finally:
         dev.stop()
+        cluster.stop()
 
 
 def test_who_saw_says_when_retention_has_deleted_entries(tmp_path, monkeypatch):

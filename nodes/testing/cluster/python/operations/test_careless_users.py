@@ -280,3 +280,27 @@ def test_a_version_in_whose_load_a_node_died_waits_until_it_is_revived(site, tmp
     send(site, [event("d00", "sos", now_us())])
     site.done("model", "revive", "large")
     until(lambda: infer(site, "large", 1)[0] == 200)
+
+
+def test_a_long_sequence_is_refused_with_the_length_that_fits_unless_it_costs_little(capped, tmp_path):
+    head = '<ir_version: 8, opset_import: ["": 17]> m (float[N, T, 3] x) => (float[N, 3] y) '
+    mean = "y = ReduceMean <axes = [1], keepdims = 0>"
+    attention = "t = Transpose <perm = [0, 2, 1]> (x) s = MatMul(x, t) w = Softmax(s) v = MatMul(w, x)"
+    for model, body in (("attention", f"{attention} {mean} (v)"), ("average", f"{mean} (x)")):
+        onnx.save(onnx.parser.parse_model(f"{head} {{ {body} }}"), tmp_path / "model.onnx")
+        activate(capped, tmp_path / "model.onnx", model)
+
+    def run(model, rows, length):
+        tensor = {"name": "x", "datatype": "FP32", "shape": [rows, length, 3], "data": [1] * (rows * length * 3)}
+        return capped.get(f"/v2/models/{model}/infer", token_of(capped.owner), {"inputs": [tensor]})
+
+    until(lambda: run("attention", 1, 2_000)[0] == run("average", 1, 100_000)[0] == 200, "both answer")
+    status, said = run("attention", 1, 18_000)
+    assert status == 400 and 2_000 < int(re.search(r"the longest that fits is (\d+)", said)[1]) < 10_000
+    status, said = run("attention", 100, 2_000)
+    assert status == 400 and "send at most" in said
+
+
+def test_a_call_of_countless_small_values_is_refused_before_it_is_parsed(capped):
+    body = b'{"events": [' + b"{}," * 2_000_000 + b"{}]}"
+    assert "send it in parts" in capped.get("/v1/rpc/Events/Append", token_of(capped.owner), body)[1]

@@ -85,10 +85,11 @@ def settings(folder, port):
                     f'traces_url = "http://127.0.0.1:{port}/v1/traces"\ntraces_ratio = 1.0\n')
 
 
-def start(node):
+def start(node, ahead_us=0):
     """With a disk and a clock that `turn` controls."""
     control = node.config.with_name("control")
     control.write_bytes(bytes(8 * WORDS))
+    turn(node, CLOCK_US, ahead_us)
     shim = {"LD_PRELOAD": str(LIBRARY), "HEARTH_SHIM_CONTROL": str(control),
             "HEARTH_SHIM_PREFIX": str(node.config.parent)}
     with mock.patch.dict(os.environ, shim):
@@ -494,6 +495,13 @@ def test_a_node_near_its_limit_of_descriptors_is_found(site):
 def test_a_silent_feed_is_stale_and_clocks_that_agree_can_all_be_wrong(site):
     for node in site.nodes:
         turn(node, CLOCK_US, 2 * 3_600 * 10**6)
+    assert len(finds(site, "clock", r"7\d\d\d s ahead of the cluster's time")) == 3
+    for node in site.nodes:
+        node.stop()
+    for node in site.nodes:
+        start(node, 2 * 3_600 * 10**6)
+    until(lambda: all(site.secure.get("/readyz", node=at)[0] == 200 for at in range(3)), "all are ready", WITHIN_S,
+          ignoring=OSError)
     finds(site, "feeds", "feed homes is stale")
     assert len(finds(site, "clock", r"differs by 7\d\d\d s from that of this machine")) == 3
 

@@ -51,6 +51,12 @@ SIGNS: dict[str, list[tuple[str, str, str]]] = {
     "HearthWarehouseBehind": [(f"hearth_backlog_bytes{{{NODE}}}", "300000000x90", "3000000x90")],
     "HearthElections": [(f"hearth_term{{{NODE}}}", "4x60 8x30", "4x60 5x30")],
     "HearthClockOff": [(f"hearth_clock_off_microseconds{{{NODE}}}", "3000000x90", "0x90")],
+    "HearthLogAhead": [(f"hearth_log_ahead_seconds{{{NODE}}}", f"{DAY}x90", "0x90")],
+    "HearthLogSetBack": [(f"hearth_log_set_back_timestamp_seconds{{{NODE}}}", "0x80 4800x10", "0x10 600x80")],
+    "HearthWarehouseStuck": [
+        (f"hearth_warehouse_stuck_seconds{{{NODE}}}", "0x80 60+60x10", "0x89 45"),
+        (f"hearth_warehouse_left_seconds{{{NODE}}}", f"_x80 {DAY}x10", f"_x90 {DAY}"),
+    ],
     "HearthRefusedEvents": [(f'hearth_dead_letters_total{{{NODE},door="mqtt"}}', "_x85 1x5", "9x90")],
     "HearthFeedStale": [(f'hearth_feed_stale{{{NODE},feed="f"}}', "1x90", "0x90")],
     # The leader alone is connected.
