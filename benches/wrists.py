@@ -181,7 +181,7 @@ def main(program: str, *flags: str) -> None:
         connection.cursor() as cursor,
     ):
         if flags:
-            words = [program, "cluster", "take-shipped", *flags, "--addr", node["grpc"]]
+            words = [program, "cluster", "take-shipped", *flags, "--yes", "--addr", node["grpc"]]
             subprocess.run(words, stdout=sys.stderr, check=True)
         measure(Site(node["http"], cursor))
 

@@ -31,7 +31,7 @@ pub(super) async fn measure(
         let roster = format!("{files}/老年人花名册.xlsx");
         clerk(&["import", &roster, "--rejected", &format!("{files}/rejected.xlsx")])?;
         let imports = first_column(&clerk(&["import", "list", "--format", "raw-csv"])?);
-        clerk(&["import", "undo", imports.first().context("no import is listed")?])
+        clerk(&["import", "undo", imports.first().context("no import is listed")?, "--yes"])
     });
     let run = district.median_of_runs(load).await;
     is_over.store(true, Ordering::Relaxed);

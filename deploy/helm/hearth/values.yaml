@@ -10,7 +10,7 @@ replicas: 3
 clusterId: hearth
 # The district, which labels every metric.
 group: main
-# Pods whose volumes are all empty found a new cluster. Turn it off once the cluster runs.
+# Pods whose volumes are all empty found a new cluster, unless there are backups of this clusterId. Turn it off once the cluster runs.
 bootstrap: true
 
 # cluster.pem, made by `hearth keys create`.

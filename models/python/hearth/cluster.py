@@ -184,9 +184,9 @@ class Cluster:
 
     def change(self, name: str, version: str, action: str, actor: str, accept_not_compared: bool = False,
                **more: Any) -> Any:
-        step: dict[str, Any] = {"name": name, "version": version, "action": action, "actor": actor, **more}
-        if accept_not_compared:  # Older nodes have no such field.
-            step["accept_not_compared"] = True
+        step: dict[str, Any] = {"name": name, "version": version, "action": action, "actor": actor}
+        # A node refuses a field that it does not know, so defaults are left out.
+        step |= {key: it for key, it in (more | {"accept_not_compared": accept_not_compared}).items() if it}
         if action in ("activate", "canary", "shadow"):
             self.wait_for_backfill(name, version)
         return self.call("hearth.v1.Models/Change", [step])

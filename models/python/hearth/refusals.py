@@ -86,6 +86,10 @@ class ModelStepRefusedError(Refused, code="model_step_refused"):
     """The version's state, a gate or the four-eyes rule forbids this step."""
 
 
+class WouldUncoverError(Refused, code="would_uncover"):
+    """The change would leave a danger uncovered. `accept_uncovered=True` makes it all the same."""
+
+
 class ModelNotApplicableError(Refused, code="model_not_applicable"):
     """By its manifest, the model is not meant for this entity."""
 

@@ -39,6 +39,7 @@ mod scorer;
 mod sent;
 mod serving;
 mod shadow;
+pub mod shipped;
 pub mod validator;
 mod view_columns;
 pub mod watch;

@@ -81,6 +81,14 @@ impl Destination {
         }
     }
 
+    /// Whether a cluster of this name has a backup here. A folder that is not there has none.
+    pub fn has_backups_of(&self, cluster_id: &str) -> Result<bool> {
+        if matches!(&self.store, Store::Folder(dir) if !dir.is_dir()) {
+            return Ok(false);
+        }
+        Ok(!self.repository(cluster_id).backups()?.is_empty())
+    }
+
     /// The number of the key that encrypts now; 0 for none.
     pub(crate) fn key(&self) -> u32 {
         self.keys.as_ref().and_then(Keyring::current).unwrap_or(0)

@@ -26,10 +26,14 @@ pub struct Node {
 pub struct Cluster {
     /// The initial members, as peers and clients reach them. Later changes go through `hearth cluster`.
     pub members: Vec<Member>,
-    /// Founds the cluster once all members have answered; ignored on a node that joins later. `hearth new` and `hearth
-    /// join` write false.
+    /// Founds the cluster once all members have answered, unless `[backup]` has backups of that name; ignored on a
+    /// node that joins later. `hearth new` and `hearth join` write false.
     #[serde(default = "default_true")]
     pub bootstrap: bool,
+    /// A new cluster starts with `fall_detect` and `home_hazard`. `hearth dev` writes false, because it pushes the
+    /// shipped models itself. Default: `true`.
+    #[serde(default = "default_true", skip_serializing_if = "is_true")]
+    pub safety_models: bool,
 }
 
 /// Addresses that the other nodes and clients reach this member by, `host:port`.
@@ -104,6 +108,11 @@ impl Default for Raft {
 
 fn default_group() -> String {
     "main".to_owned()
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_true(value: &bool) -> bool {
+    *value
 }
 
 fn default_true() -> bool {

@@ -14,6 +14,8 @@ pub const FIRST_PASSWORD: &str = "first-password";
 pub const JOINING: &str = "joining";
 /// In the data folder from `hearth new` until the cluster is founded.
 pub const FOUNDING: &str = "founding";
+/// Left by a node that has refused to found a cluster, until its next start: a restore may take the folder.
+pub const UNFOUNDED: &str = "unfounded";
 /// The log without personal data. When it is full, `.before` is appended to its name and a new one begins.
 pub const SUPPORT_LOG: &str = "support.log";
 pub const SUPPORT_LOG_BYTES: u64 = 500_000;

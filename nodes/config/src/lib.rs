@@ -60,7 +60,7 @@ pub struct Config {
     #[serde(default)]
     pub limits: Limits,
     /// TLS, authentication and encryption at rest.
-    #[serde(default, skip_serializing_if = "is_open")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub security: Security,
     /// Timing of replication, snapshots and the disk reserve.
     #[serde(default)]
@@ -98,7 +98,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// A founding member that listens on its own addresses and has every default.
+    /// A founding member that listens on its own addresses, starts without models and has every other default.
     pub fn founding(
         member: &Member,
         members: &[Member],
@@ -114,7 +114,7 @@ impl Config {
                 raft: member.raft.parse()?,
                 http: member.http.parse()?,
             },
-            cluster: Cluster { members: members.to_vec(), bootstrap: true },
+            cluster: Cluster { members: members.to_vec(), bootstrap: true, safety_models: false },
             native: Native::default(),
             limits: Limits::default(),
             security: Security::default(),
@@ -184,8 +184,14 @@ impl Config {
 }
 
 /// Older programs refuse a section that they do not know.
-fn is_open(security: &Security) -> bool {
-    security.tls == Mode::Off && !security.sign_in && !security.seal
+fn is_unset(security: &Security) -> bool {
+    let Security { tls, sign_in, seal, cluster_file, site, names, oidc } = security;
+    *tls == Mode::Off
+        && !(*sign_in || *seal)
+        && cluster_file.is_none()
+        && site.is_none()
+        && names.is_empty()
+        && oidc.is_none()
 }
 
 fn from_toml(text: &str) -> Result<Config, String> {
@@ -245,6 +251,13 @@ mod tests {
         assert_eq!(config.raft.dial["node2:7003"], "10.0.0.2:9");
         let said = Config::parse(&dial("10.0.0.2")).unwrap_err();
         assert!(said.contains("raft.dial") && said.contains("host:port"), "{said}");
+    }
+
+    #[test]
+    fn a_key_file_is_written_back_without_tls() {
+        let config = Config::parse(&format!("{GOOD}\n[security]\ncluster_file = \"k.pem\"\n"));
+        let written = Config::parse(&toml::to_string(&config.unwrap()).unwrap()).unwrap();
+        assert_eq!(written.security.cluster_file, Some("k.pem".into()));
     }
 
     #[test]

@@ -160,8 +160,8 @@ pub struct SmsSettings {
     pub aliyun: Option<AliyunSms>,
     /// Calls by Aliyun's `IvrCall`, with `url`, `secret_file` and `body` as for `aliyun`.
     pub aliyun_ivr: Option<AliyunIvr>,
-    /// Each variable for Aliyun is cut to this many characters, and so are `${address}` and `${residents}` of other
-    /// gateways if it is set. Default: 35.
+    /// Each variable for Aliyun but a link's is cut to this many characters, and so are `${address}` and `${residents}`
+    /// of other gateways if it is set. Default: 35.
     pub variable_characters: Option<usize>,
     /// Takes the provider's reports at `POST /v1/channels/NAME?token=TOKEN`.
     pub callback: Option<CallbackSettings>,

@@ -7,12 +7,15 @@
 //!
 //! A configuration that names no peer proves nothing: machines may have joined since. Such a node waits for
 //! their calls, and one that `hearth new` has set up founds at its first start only.
+//!
+//! Backups under the cluster's name show that it has lost all its disks. It is then restored, not founded.
 
 use crate::known_peers::{self, PEERS_MAX};
 use crate::node::{Node, NodeError};
+use backups::Destination;
 use client::login::Login;
 use client::{Client, ClientError};
-use config::data_dir::{FOUNDING, JOINING};
+use config::data_dir::{FOUNDING, JOINING, UNFOUNDED};
 use config::{Config, Member};
 use proto::hearth::StatusResponse;
 use raft::{Raft, Role};
@@ -31,8 +34,8 @@ const SAY_EVERY: Duration = Duration::from_secs(5);
 /// Running peers call a silent member within this time.
 const LISTEN_FOR: Duration = Duration::from_secs(2);
 
-fn end_founding(dir: &Path) -> Result<(), NodeError> {
-    let marker = dir.join(FOUNDING);
+fn remove_marker(dir: &Path, name: &str) -> Result<(), NodeError> {
+    let marker = dir.join(name);
     match std::fs::remove_file(&marker) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
             Err(NodeError::Start(format!("{}: {error}", marker.display())))
@@ -64,6 +67,8 @@ pub(crate) struct Newcomer {
     /// Peers that the configuration does not name, by address.
     discovered: BTreeMap<String, Client>,
     begun: Instant,
+    /// Where its backups go, until that is known to have none of this cluster.
+    destination: Option<Destination>,
 }
 
 /// Goes into the cluster as far as the peers' answers allow now. Where they do not say enough, the newcomer
@@ -72,12 +77,14 @@ pub(crate) async fn enter(
     config: &Config,
     way: &Way,
     raft: &Raft,
+    destination: Option<Destination>,
 ) -> Result<Option<Newcomer>, NodeError> {
+    remove_marker(&config.node.dir, UNFOUNDED)?;
     if !raft.status().members.is_empty() {
-        return end_founding(&config.node.dir).map(|()| None);
+        return remove_marker(&config.node.dir, FOUNDING).map(|()| None);
     }
-    let mut newcomer =
-        Newcomer::new(config, way).map_err(|error| NodeError::Start(error.to_string()))?;
+    let mut newcomer = Newcomer::new(config, way, destination)
+        .map_err(|error| NodeError::Start(error.to_string()))?;
     newcomer.discover(known_peers::read(&config.node.dir));
     loop {
         let is_listening = newcomer.peers.is_empty() && newcomer.begun.elapsed() < LISTEN_FOR;
@@ -90,13 +97,17 @@ pub(crate) async fn enter(
 }
 
 impl Newcomer {
-    fn new(config: &Config, way: &Way) -> Result<Self, ClientError> {
+    fn new(
+        config: &Config,
+        way: &Way,
+        destination: Option<Destination>,
+    ) -> Result<Self, ClientError> {
         let login = Login::of_way(way.clone());
         let peers = config.cluster.members.iter().filter(|member| member.id != config.node.id);
         let peers =
             peers.map(|member| Client::by(&login, &member.grpc)).collect::<Result<_, _>>()?;
         let (discovered, begun) = (BTreeMap::new(), Instant::now());
-        Ok(Self { config: config.clone(), login, peers, discovered, begun })
+        Ok(Self { config: config.clone(), login, peers, discovered, begun, destination })
     }
 
     /// Adds peers to ask, and saves them for a rebuild. True if any of them is new.
@@ -163,7 +174,14 @@ impl Newcomer {
             if self.discover(addresses_in(&answers)) {
                 continue;
             }
-            match self.advice(raft, &answers) {
+            let advice = self.advice(raft, &answers);
+            let is_founder = matches!(advice, Advice::Enter | Advice::Found)
+                && !self.config.cluster.members.is_empty()
+                && !answers.iter().flatten().any(is_group);
+            if is_founder && let Some(why) = self.refuse_beside_backups().await? {
+                return Ok(Some(why));
+            }
+            match advice {
                 Advice::Wait(why) => return Ok(Some(why)),
                 Advice::Enter => raft.admit().await.map_err(replica::Error::from)?,
                 Advice::Found => {
@@ -173,7 +191,7 @@ impl Newcomer {
                     )
                     .await
                     .map_err(replica::Error::from)?;
-                    return end_founding(&self.config.node.dir).map(|()| None);
+                    return remove_marker(&self.config.node.dir, FOUNDING).map(|()| None);
                 }
                 Advice::Join => {
                     return Err(NodeError::Lost(
@@ -189,6 +207,38 @@ impl Newcomer {
                          it gets them from its peers, under a new id, by: hearth serve --config FILE --rebuild"
                     )));
                 }
+            }
+        }
+    }
+
+    /// Gives what has to be waited for, while the destination does not answer.
+    async fn refuse_beside_backups(&mut self) -> Result<Option<String>, NodeError> {
+        let (dir, name) = (&self.config.node.dir, &self.config.node.cluster_id);
+        let Some(destination) = self.destination.clone().filter(|_| !dir.join(FOUNDING).exists())
+        else {
+            return Ok(None);
+        };
+        let asked = name.clone();
+        let found = tokio::task::spawn_blocking(move || destination.has_backups_of(&asked)).await;
+        match found.map_err(|error| NodeError::Start(error.to_string()))? {
+            Ok(false) => {
+                self.destination = None;
+                Ok(None)
+            }
+            Ok(true) => {
+                // Without the marker, a restore asks for an empty folder.
+                drop(std::fs::write(dir.join(UNFOUNDED), ""));
+                Err(NodeError::Start(format!(
+                    "{} is empty, but [backup] has backups of the cluster {name}: restore them with hearth backup \
+                     restore; for an empty cluster, choose another node.cluster_id",
+                    dir.display()
+                )))
+            }
+            Err(error) => {
+                tokio::time::sleep(SAY_EVERY).await;
+                Ok(Some(format!(
+                    "[backup] may have backups of this cluster, and cannot be read: {error}"
+                )))
             }
         }
     }

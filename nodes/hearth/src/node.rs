@@ -71,7 +71,8 @@ impl Node {
         close(&dir);
         let way = settings.way.clone();
         let replica = start_replica(settings).await?;
-        let newcomer = match Box::pin(newcomer::enter(&config, &way, replica.raft())).await {
+        let entering = newcomer::enter(&config, &way, replica.raft(), destination.clone());
+        let newcomer = match Box::pin(entering).await {
             Ok(newcomer) => newcomer,
             Err(error) => {
                 replica.give_up().await;

@@ -25,6 +25,8 @@ pub enum CheckInStep {
     ReserveCall { number: String },
     /// Changes the fields of a resident's row of `rescue_note` that are given.
     SetRescueNote { resident: String, texts: [Option<String>; 3], check_in: Option<bool> },
+    /// Takes back a [`Self::ReserveCall`]. It is proposed from [`Level::V2`] on.
+    ReleaseCall { number: String },
 }
 
 pub(crate) fn apply(state: &mut State, at: At, step: CheckInStep) -> Result<(), Refusal> {
@@ -41,6 +43,10 @@ pub(crate) fn apply(state: &mut State, at: At, step: CheckInStep) -> Result<(), 
         }),
         CheckInStep::ReserveCall { number } => {
             state.write_cases(|it| check_in::reserve_call(it, number))
+        }
+        CheckInStep::ReleaseCall { number } => {
+            state.write_cases(|it| check_in::release_call(it, &number));
+            Ok(())
         }
         CheckInStep::SetRescueNote { resident, texts, check_in } => {
             set_rescue_note(state, at, &resident, texts, check_in)

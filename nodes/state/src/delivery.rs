@@ -48,7 +48,10 @@ pub(crate) fn identify(
     } else {
         is_change(state, event, kind, device as u32, delivery).then_some(state.events_total)?
     };
-    if state.level >= Level::V2 && rules::is_undated(event) && !state.monitor.conditions.plan().may_be_alarm(kind, event.value) {
+    if state.level >= Level::V2
+        && rules::is_undated(event)
+        && !state.monitor.conditions.plan().may_be_alarm(kind, event.value)
+    {
         rules::doubt_alarm(&mut state.monitor.conditions, device as u32, kind, event);
         return None;
     }

@@ -32,6 +32,9 @@ pub struct Desk {
     pub covers: crate::protection::Remembered,
     #[serde(skip)]
     pub(crate) alarms: crate::alarms::AlarmCounters,
+    /// When the cluster was founded, if that was by a program whose clusters start with the safety models.
+    #[serde(skip)]
+    pub founded_us: Option<i64>,
 }
 
 /// A copy of the state that a node has sent to its end.

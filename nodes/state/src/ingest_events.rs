@@ -209,6 +209,9 @@ impl State {
             signal = Signal::RulesOnly;
         }
         let slot = from.map(|it| it.device);
+        if let Some(slot) = slot.filter(|_| is_live && event.samples.is_some()) {
+            super::samples::check_reader(self, event, slot);
+        }
         let recorded = super::samples::recorded_of(self, at, (event, kind), (slot, at_us, is_live));
         match (recorded.value, slot) {
             _ if signal != Signal::Measured => {}

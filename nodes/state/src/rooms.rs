@@ -124,6 +124,11 @@ impl State {
             self.monitor.initialize(self.features.kinds());
             self.features.samples_mut().summaries.set_enabled(true);
         }
+        if level >= Level::V2 && is_new {
+            self.desk.founded_us = Some(at.time_us);
+        } else if level >= Level::V2 && level > self.level {
+            self.monitor.follow_program(at, self.features.kinds());
+        }
         self.level = self.level.max(level);
         self.monitor.conditions.states_mut().is_enabled = self.level >= Level::DEVICES;
         super::samples::advance(self, at);

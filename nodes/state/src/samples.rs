@@ -10,6 +10,33 @@ use scores::ScoreBatch;
 /// A device's score in a band of this name has the samples around it recorded.
 const SUSPECTED_BAND: &str = "suspected";
 
+/// Its manifest limits the shipped detector to devices of the kind [`WATCH`].
+pub(crate) const FALL_DETECTOR: &str = "fall_detect";
+const WATCH: &str = "wear";
+
+/// A device whose live samples no model reads has a fault, until one does.
+pub(crate) fn check_reader(state: &mut State, event: &EventRef<'_>, device: u32) {
+    if state.level < Level::V2 {
+        return;
+    }
+    let scoring = &state.scoring;
+    let reads_samples = |name: &str| {
+        let active = scoring.registry.active(name).filter(|_| !scoring.registry.is_killed(name));
+        let view = active.and_then(|it| {
+            scoring.views.of_model(&scoring.model(name, &it.version)?.view, name, &it.version)
+        });
+        view.is_some_and(|view| {
+            view.features()
+                .iter()
+                .any(|it| it.source.kind().is_some_and(|it| it.as_str() == event.kind))
+        })
+    };
+    let is_watch = state.rows().text("device", event.device_id, "kind") == Some(WATCH);
+    let is_read = (is_watch && reads_samples(FALL_DETECTOR))
+        || scoring.registry.names().any(|name| name != FALL_DETECTOR && reads_samples(name));
+    rules::check_reader(&mut state.monitor.conditions, device, event.event_id, is_read);
+}
+
 /// Lets samples age; called before each entry's commands.
 pub(crate) fn advance(state: &mut State, at: At) {
     if state.level >= Level::STREAM_SCORING

@@ -4,6 +4,7 @@
 //! nodes agree on the level that has them.
 
 use flate2::read::GzDecoder;
+use rules::{RulePush, Rules};
 use schema::At;
 use state::{Command, Level, Reply, State};
 use std::io::Read as _;
@@ -66,6 +67,26 @@ fn what_is_new_is_written_from_the_entry_on_by_which_all_agree() {
     apply(&mut state, &Command::AgreeOn(Level(0)));
     assert_eq!((again.level(), again.hash()), (Level::NEWEST, state.hash()));
     assert!(again.to_bytes().unwrap() == state.to_bytes().unwrap());
+}
+
+#[test]
+fn rules_that_nobody_has_edited_follow_the_program() {
+    let upgraded = |pushed: Option<&Rules>| {
+        let mut state = State::new();
+        apply(&mut state, &Command::AgreeOn(Level::ATTRIBUTION));
+        if let Some(rules) = pushed {
+            let push = Command::PushRules(Box::new(RulePush::new(rules, "li", "")));
+            assert_eq!(apply(&mut state, &push), Reply::Done);
+        }
+        apply(&mut state, &Command::AgreeOn(Level::DEVICES));
+        assert_eq!(&state.monitor().rules, pushed.unwrap_or(&Rules::default()));
+        apply(&mut state, &Command::AgreeOn(Level::V2));
+        assert_eq!(state.desk().founded_us, None);
+        state.monitor().rules.clone()
+    };
+    assert_eq!(upgraded(None), Rules::initial());
+    let own = Rules { bed_word_s: 7_200, ..Rules::default() };
+    assert_eq!(upgraded(Some(&own)), own);
 }
 
 fn set_reading(feed: &str, reading: &str) -> Command {

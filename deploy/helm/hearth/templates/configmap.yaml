@@ -17,8 +17,8 @@ data:
   start.sh: |
     set -eu
     umask 077
-    # The volume is empty, or a restore into it was cut off.
-    if [ ! -d /var/lib/hearth/raft ] || [ -e /var/lib/hearth/restoring ]; then
+    # The volume is empty, a restore into it was cut off, or the node has refused to found a cluster beside backups.
+    if [ ! -d /var/lib/hearth/raft ] || [ -e /var/lib/hearth/restoring ] || [ -e /var/lib/hearth/unfounded ]; then
     {{- if .Values.restore.from }}
       # Once a restored cluster serves, a pod with a new volume copies from its peers instead.
       if [ "$POD_NAME" = {{ $name }}-0 ] &&

@@ -83,19 +83,20 @@ class Model:
         """Scores this percentage of the active version's requests too, for `comparison()`. 0 ends that."""
         return self._beside("shadow", share)
 
-    def canary(self, share: int) -> Model:
+    def canary(self, share: int, *, accept_uncovered: bool = False) -> Model:
         """Answers for this percentage of the entities. 0 ends that."""
-        return self._beside("canary", share)
+        return self._beside("canary", share, accept_uncovered)
 
-    def activate(self, *, force: bool = False, reason: str = "") -> Model:
+    def activate(self, *, force: bool = False, reason: str = "", accept_uncovered: bool = False) -> Model:
         """Approves the version if necessary, and lets it score everything. `force` with a `reason` overrides gates."""
         if self.approve().state != "active":
-            self._session.changed_at = self._change("activate", force=force, reason=reason).log_index
+            changed = self._change("activate", force=force, reason=reason, accept_uncovered=accept_uncovered)
+            self._session.changed_at = changed.log_index
         return self
 
-    def retire(self) -> Model:
+    def retire(self, *, accept_uncovered: bool = False) -> Model:
         if self.state != "retired":
-            self._change("retire")
+            self._change("retire", accept_uncovered=accept_uncovered)
         return self
 
     def comparison(self) -> dict[str, Any]:
@@ -266,10 +267,10 @@ class Model:
     def _change(self, action: str, **more: Any) -> Any:
         return self._session.cluster.change(self.name, self.version, action, self._session.user, **more)
 
-    def _beside(self, action: str, share: int) -> Model:
+    def _beside(self, action: str, share: int, accept_uncovered: bool = False) -> Model:
         record = self._record()
         if (record.share if record.state == action else 0) != share:
-            self.approve()._change(action, share=share)
+            self.approve()._change(action, share=share, accept_uncovered=accept_uncovered)
         return self
 
     def _request(self, record: Any) -> dict[str, Any]:

@@ -2,11 +2,17 @@
 
 use crate::Api;
 use crate::write_scope::commit_reviewed;
+use proto::ErrorCode;
 use proto::hearth::Uncovered;
 use state::protection::{Cover, Means, Remembered};
 use state::{Command, Reply};
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
+
+/// Stands for `accept_uncovered` in the protocols whose messages have no such field.
+pub const ACCEPT_HEADER: &str = "hearth-accept-uncovered";
+/// The losses that a refusal names.
+const NAMED_MAX: usize = 16;
 
 /// It needs the models, the sources and the channels, so the server provides it.
 pub trait Reviewer: Send + Sync {
@@ -14,18 +20,44 @@ pub trait Reviewer: Send + Sync {
     fn lost_by(&self, command: &Command) -> Vec<Cover>;
 }
 
+/// What a request says about the dangers that its change uncovers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Consent {
+    /// Such a change is refused.
+    Missing,
+    /// It is not made, and the response names the dangers.
+    AskFirst,
+    Given,
+}
+
+impl Consent {
+    pub fn new(ask_first: bool, accept_uncovered: bool) -> Self {
+        match (ask_first, accept_uncovered) {
+            (true, _) => Self::AskFirst,
+            (false, true) => Self::Given,
+            (false, false) => Self::Missing,
+        }
+    }
+}
+
 /// A command, and what it uncovers. The node must have caught up with the log before.
 #[derive(Debug)]
 pub struct Reviewed {
     command: Command,
     lost: Vec<Cover>,
+    consent: Consent,
 }
 
 impl Reviewed {
-    pub fn new(api: &Api, command: Command) -> Result<Self, Status> {
+    /// Refuses a command that uncovers a danger, unless the caller accepts that or only asks.
+    pub fn new(api: &Api, command: Command, consent: Consent) -> Result<Self, Status> {
         let reviewer = api.reviewer.get().and_then(std::sync::Weak::upgrade);
         let reviewer = reviewer.ok_or_else(|| Status::unavailable("this node stops"))?;
-        Ok(Self { lost: reviewer.lost_by(&command), command })
+        let change = Self { lost: reviewer.lost_by(&command), command, consent };
+        if consent == Consent::Missing {
+            change.require_consent()?;
+        }
+        Ok(change)
     }
 
     pub fn uncovered(&self) -> Vec<Uncovered> {
@@ -33,12 +65,27 @@ impl Reviewed {
     }
 
     /// Whether the call ends here, so that its caller can ask a person.
-    pub fn must_ask(&self, ask_first: bool) -> bool {
-        ask_first && !self.lost.is_empty()
+    pub fn must_ask(&self) -> bool {
+        self.consent != Consent::Given && !self.lost.is_empty()
+    }
+
+    fn require_consent(&self) -> Result<(), Status> {
+        if !self.must_ask() {
+            return Ok(());
+        }
+        let all = self.uncovered();
+        let mut named: Vec<String> =
+            all.iter().take(NAMED_MAX).map(|it| format!("{:.120}", it.summary)).collect();
+        named.extend((all.len() > NAMED_MAX).then(|| format!("{} more", all.len() - NAMED_MAX)));
+        Err(ErrorCode::WouldUncover.status(format!(
+            "nothing was changed, because this would leave dangers uncovered ({}): to accept that, set accept_uncovered, or for a load or unload send the header {ACCEPT_HEADER}: true",
+            named.join("; ")
+        )))
     }
 
     /// Returns when this node has applied the command.
     pub async fn commit(&self, api: &Api) -> Result<(u64, Reply), Status> {
+        self.require_consent()?;
         // The leader may not have noted a cover that is a moment old. A failure must not keep a model from stopping.
         let note = state::protection::note(&api.replica.machine().read(), self.lost.clone());
         if let Some(note) = note
@@ -70,6 +117,9 @@ pub fn describe(missing: &Remembered) -> Vec<Uncovered> {
             Means::Rule => format!("{danger}: no rule opens a case from {list}"),
             Means::Model => format!("{danger}: no model opens a case in place of {list}"),
             Means::Source => format!("{danger}: nothing of it arrives from source {list}"),
+            Means::Device => {
+                format!("{danger}: {list} of its devices are removed or lose their place")
+            }
             Means::Channel if lost.is_empty() => format!("{danger}: no channel reaches everybody"),
             Means::Channel => format!("{danger}: no channel reaches {list}"),
         };

@@ -2,7 +2,7 @@
 
 use authorization::Api;
 use authorization::caller::acting;
-use authorization::protection::Reviewed;
+use authorization::protection::{Consent, Reviewed};
 use authorization::reading::reach;
 use handlers::backtest::{HANDLED_S, WARM_UP_US};
 use handlers::paging;
@@ -77,9 +77,10 @@ impl Rules for RulesService {
         let kinds = self.0.replica.machine().event_check().kinds;
         rules.check_kinds(&kinds).map_err(Status::invalid_argument)?;
         let push = RulePush::new(&rules, &request.actor, &request.note);
-        let change = Reviewed::new(&self.0, Command::PushRules(Box::new(push)))?;
+        let consent = Consent::new(request.ask_first, request.accept_uncovered);
+        let change = Reviewed::new(&self.0, Command::PushRules(Box::new(push)), consent)?;
         let uncovered = change.uncovered();
-        if change.must_ask(request.ask_first) {
+        if change.must_ask() {
             return Ok(Response::new(RuleSet { uncovered, ..self.in_force() }));
         }
         let (index, reply) = change.commit(&self.0).await?;

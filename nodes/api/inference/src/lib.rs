@@ -29,7 +29,7 @@ use serving::Serving;
 use std::sync::Arc;
 
 pub use models::service::ModelsService;
-pub use models::watched;
+pub use models::{safety, watched};
 pub use predict::predictor;
 pub use protocol::scores::ScoresService;
 pub use protocol::{InferenceService, MlServerRepository, describe};

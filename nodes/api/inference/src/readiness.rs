@@ -39,6 +39,9 @@ impl Inference {
     fn has_loaded_models(&self) -> Result<(), String> {
         self.serving.models.runtime().map_err(|error| error.to_string())?;
         let state = self.replica.machine().read();
+        if crate::safety::are_awaited(self, &state) {
+            return Err("this new cluster is still activating its safety models".to_owned());
+        }
         let active = state
             .scoring()
             .registry

@@ -5,7 +5,7 @@ use authorization::api::carry_out;
 use authorization::protection::{Reviewer, describe};
 use proto::hearth::{AcknowledgeUncoveredRequest, Finding, Protection, Uncovered};
 use state::Command;
-use state::protection::{Cover, Coverage, note, rules_after, serving_after};
+use state::protection::{Cover, Coverage, Undo, note, rules_after, serving_after};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,6 +39,12 @@ fn coverage(api: &OperationsApi, change: Option<&Command>) -> Coverage {
 
 impl Reviewer for OperationsApi {
     fn lost_by(&self, command: &Command) -> Vec<Cover> {
+        if let Command::StepImport(step) = command
+            && let Some(import) = step.undoes()
+        {
+            let undo = Undo::new(&self.replica.machine().read());
+            return undo.lost_by(import);
+        }
         let after = coverage(self, Some(command));
         coverage(self, None).covered().into_iter().filter(|it| !after.has(it)).collect()
     }

@@ -103,7 +103,7 @@ actions! {
         "replace" => [replaces],
         "add_learner" "promote" "demote" "remove" => [],
     }
-    ChangeModelRequest [name actor reason force ask_first] [version share accept_not_compared purpose] {
+    ChangeModelRequest [name actor reason force ask_first accept_uncovered] [version share accept_not_compared purpose] {
         "shadow" "canary" => [version share],
         "approve" => [version accept_not_compared],
         "activate" "retire" => [version] refuses [purpose],

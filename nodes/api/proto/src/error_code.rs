@@ -54,6 +54,7 @@ error_codes! {
     RequestTooLarge = "request_too_large", InvalidArgument, retry: false;
     SubscriberTooSlow = "subscriber_too_slow", ResourceExhausted, retry: true;
     Overloaded = "overloaded", ResourceExhausted, retry: true;
+    WouldUncover = "would_uncover", FailedPrecondition, retry: false;
     StorageFull = "storage_full", ResourceExhausted, retry: false;
 }
 

@@ -4,10 +4,10 @@ use axum::Router;
 use axum::body::Bytes;
 use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{get, post};
 use handlers::http::refuse;
-use notify::{Answer, Notifier};
+use notify::{Answer, Notifier, Target};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,8 +43,11 @@ async fn callback(
 
 /// It changes nothing, because messengers open links to preview them.
 async fn ask(State(notifier): Shared, Path(token): Path<String>) -> Response {
-    let Some(asked) = notify::asked(&notifier, &token) else {
-        return page(StatusCode::NOT_FOUND, EXPIRED);
+    let asked = match notify::target(&notifier, &token) {
+        Some(Target::Page(asked)) => asked,
+        Some(Target::Console(url)) => return Redirect::to(&url).into_response(),
+        Some(Target::Test) => return page(StatusCode::OK, "<p>这是测试通知的链接，无需处置。</p>"),
+        None => return page(StatusCode::NOT_FOUND, EXPIRED),
     };
     let state = match (asked.is_checking_in, asked.is_open) {
         (true, _) => "请确认老人是否平安。",

@@ -79,7 +79,7 @@ impl Doors {
             brokers: config.mqtt.clone(),
             mqtt: config.mqtt.iter().map(|broker| Arc::new(Figure::new(&broker.name))).collect(),
             configured: config.sources.clone(),
-            senders: ingest_api::senders::Senders::new(move || restored.is_held()),
+            senders: ingest_api::senders::Senders::new(move || restored.is_drill()),
             sources: config.source_names().map(|it| sources::Counters::new(&it).into()).collect(),
         });
         let doors = Arc::new(Self {
@@ -132,6 +132,8 @@ impl Doors {
         tasks.push(tokio::spawn(served::run(Arc::clone(&self.inference))));
         tasks.push(tokio::spawn(monitoring::report_peers(Arc::clone(operations))));
         tasks.push(tokio::spawn(monitoring::sample(Arc::clone(operations))));
+        let install = inference::safety::install(Arc::clone(&self.inference));
+        tasks.push(tokio::spawn(within(anybody(), install)));
         let remember = operations_api::protection::remember(Arc::clone(operations));
         tasks.push(tokio::spawn(within(anybody(), remember)));
         if let Some(exporter) = config.traces.clone() {

@@ -3,7 +3,7 @@
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::harmless::on_a_line;
-use crate::terminal::output::{print_rows, time_text};
+use crate::terminal::output::{Failure, print_rows, time_text};
 use crate::terminal::question::{confirm, is_interactive};
 use clap::{Args, Subcommand};
 use client::{ClientError, rpc};
@@ -53,35 +53,39 @@ pub(crate) async fn run(command: ProtectionCommand, remote: &Remote) -> anyhow::
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct Confirmation {
-    /// Does not ask at a terminal if the change leaves a danger uncovered
+    /// Accepts that the change leaves a danger uncovered
     #[arg(long)]
     pub(crate) yes: bool,
 }
 
 impl Confirmation {
-    /// Makes a change and names what it uncovers. `send` is given the request's `ask_first`.
+    /// Makes a change and names what it uncovers. `send` is given the request's `accept_uncovered`, and sets
+    /// `ask_first` to the opposite.
     pub(crate) async fn change<R, F: Future<Output = Result<R, ClientError>>>(
         self,
         send: impl Fn(bool) -> F,
         uncovered: fn(&R) -> &[Uncovered],
     ) -> anyhow::Result<R> {
-        let ask_first = !self.yes && is_interactive();
-        let mut answer = send(ask_first).await?;
-        if ask_first && !uncovered(&answer).is_empty() {
+        let mut answer = send(self.yes).await?;
+        if !self.yes && !uncovered(&answer).is_empty() {
             eprintln!("This change leaves dangers uncovered:");
             for it in uncovered(&answer) {
                 eprintln!("  {}", on_a_line(&it.summary));
             }
+            if uncovered(&answer).iter().any(|it| it.means == "rule") {
+                eprintln!("A rule with too high a threshold, count or delay covers nothing.");
+            }
+            if !is_interactive() {
+                let message = "nothing was changed, because it would leave dangers uncovered: accept that with --yes";
+                return Err(Failure::refused(message).into());
+            }
             confirm()?;
-            answer = send(false).await?;
+            answer = send(true).await?;
         }
         for it in uncovered(&answer) {
             eprintln!("hearth: warning: uncovered: {}", on_a_line(&it.summary));
         }
-        if uncovered(&answer).iter().any(|it| it.means == "rule") {
-            eprintln!("A rule with too high a threshold, count or delay covers nothing.");
-        }
-        if !uncovered(&answer).is_empty() {
+        if uncovered(&answer).iter().any(|it| it.means != "device") {
             eprintln!("Undo the change, or accept each danger with hearth protection acknowledge.");
         }
         Ok(answer)

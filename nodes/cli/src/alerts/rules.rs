@@ -60,7 +60,7 @@ pub(crate) async fn run(command: RulesCommand, remote: &Remote) -> anyhow::Resul
         }
         RulesCommand::Push { file, actor, note, confirmation } => {
             let text = read(&file)?.to_text();
-            let request = PushRulesRequest { text, actor, note, ask_first: false };
+            let request = PushRulesRequest { text, actor, note, ..PushRulesRequest::default() };
             let set = push(&remote.client()?, &request, confirmation).await?;
             println!("version {} is in force from log index {} on", set.version, set.log_index);
             Ok(())
@@ -104,8 +104,9 @@ pub(crate) async fn push(
     request: &PushRulesRequest,
     confirmation: Confirmation,
 ) -> anyhow::Result<RuleSet> {
-    let send = |ask_first| async move {
-        let request = PushRulesRequest { ask_first, ..request.clone() };
+    let send = |accept_uncovered: bool| async move {
+        let request =
+            PushRulesRequest { ask_first: !accept_uncovered, accept_uncovered, ..request.clone() };
         rpc!(client, rules_client.push(request)).await
     };
     confirmation.change(send, |it| &it.uncovered).await

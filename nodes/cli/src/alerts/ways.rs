@@ -28,9 +28,9 @@ fn warning(notices_go: &str) -> Option<&'static str> {
         "nowhere" => {
             Some("notices go nowhere, nobody is reached: set outbox.webhook or outbox.channels")
         }
-        "held" => Some(
-            "notices are held since the restore, nobody is reached: hearth cluster release-notices",
-        ),
+        "held" => {
+            Some("notices are held since the restore: hearth cluster release-notices sends them")
+        }
         _ => None,
     }
 }

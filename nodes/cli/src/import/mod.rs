@@ -7,6 +7,7 @@ mod upload;
 
 pub(crate) use upload::preview_load;
 
+use crate::alerts::protection::Confirmation;
 use crate::args::Remote;
 use crate::terminal::output::{Failure, Format};
 use crate::terminal::paging::{collect, say_left_out};
@@ -48,7 +49,11 @@ enum ImportCommand {
     /// Shows the receipt of an import
     Show { id: u64 },
     /// Reverts an import, a feed load, a review decision or a merge
-    Undo { id: u64 },
+    Undo {
+        id: u64,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
     /// Lists the plans kept from earlier imports, or shows one
     Plans { name: Option<String> },
     /// Writes an empty workbook for an office to fill in
@@ -75,6 +80,8 @@ enum ImportCommand {
     Unmerge {
         /// The id on the merge's receipt
         id: u64,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
 }
 
@@ -91,12 +98,14 @@ pub(crate) async fn run(args: ImportArgs) -> anyhow::Result<()> {
             say_left_out(left_out);
         }
         ImportCommand::Show { id } => print::receipt(&receipt(&client, id).await?, format),
-        ImportCommand::Undo { id } => print::receipt(&undo(&client, id).await?, format),
-        ImportCommand::Unmerge { id } => {
+        ImportCommand::Undo { id, confirmation } => {
+            print::receipt(&undo(&client, id, confirmation).await?, format);
+        }
+        ImportCommand::Unmerge { id, confirmation } => {
             if receipt(&client, id).await?.kind != "merge" {
                 return Err(Failure::refused(format!("import {id} is no merge")).into());
             }
-            print::receipt(&undo(&client, id).await?, format);
+            print::receipt(&undo(&client, id, confirmation).await?, format);
         }
         ImportCommand::Plans { name } => plans(&client, name, format).await?,
         ImportCommand::Template { kind, out } => template(&client, &kind, out).await?,
@@ -130,11 +139,18 @@ async fn receipt(client: &Client, id: u64) -> anyhow::Result<ImportReceipt> {
     found.with_context(|| format!("there is no import {id}"))
 }
 
-async fn undo(client: &Client, id: u64) -> anyhow::Result<ImportReceipt> {
-    let undone = client.call_within(DEADLINE, |channel| async move {
-        imports_client(channel).undo(UndoImportRequest { id }).await
-    });
-    Ok(undone.await?.into_inner())
+async fn undo(
+    client: &Client,
+    id: u64,
+    confirmation: Confirmation,
+) -> anyhow::Result<ImportReceipt> {
+    let send = |accept_uncovered: bool| {
+        let request = UndoImportRequest { id, ask_first: !accept_uncovered, accept_uncovered };
+        client.call_within(DEADLINE, move |channel| async move {
+            Ok(imports_client(channel).undo(request).await?.into_inner())
+        })
+    };
+    confirmation.change(send, |it| &it.uncovered).await
 }
 
 async fn plans(client: &Client, name: Option<String>, format: Format) -> anyhow::Result<()> {

@@ -115,8 +115,12 @@ pub(crate) async fn run(command: SourceCommand, remote: &Remote) -> anyhow::Resu
         SourceCommand::Update(connection) => set(connection, true, remote).await?,
         SourceCommand::Remove { name, confirmation } => {
             let (client, name) = (&client, &name);
-            let send = |ask_first| async move {
-                let request = RemoveSourceRequest { name: name.clone(), ask_first };
+            let send = |accept_uncovered: bool| async move {
+                let request = RemoveSourceRequest {
+                    name: name.clone(),
+                    ask_first: !accept_uncovered,
+                    accept_uncovered,
+                };
                 rpc!(client, sources_client.remove(request)).await
             };
             print_sources(&confirmation.change(send, |it| &it.uncovered).await?.sources, format);
@@ -169,9 +173,11 @@ async fn set(connection: Connection, update: bool, remote: &Remote) -> anyhow::R
     let settings =
         Some(SourceSettings { transport, address, topics, options, ca, ..reading.settings()? });
     let (client, secret) = (&remote.client()?, secret.unwrap_or_default());
-    let request = &SetSourceRequest { name, settings, secret, update, ask_first: false };
-    let send = |ask_first| async move {
-        let request = SetSourceRequest { ask_first, ..request.clone() };
+    let request =
+        &SetSourceRequest { name, settings, secret, update, ..SetSourceRequest::default() };
+    let send = |accept_uncovered: bool| async move {
+        let request =
+            SetSourceRequest { ask_first: !accept_uncovered, accept_uncovered, ..request.clone() };
         rpc!(client, sources_client.set(request)).await
     };
     let set = confirmation.change(send, |it| &it.uncovered).await?;

@@ -147,7 +147,7 @@ fn request(
         action: action.to_owned(),
         actor,
         reason,
-        ask_first: !confirmation.yes,
+        accept_uncovered: confirmation.yes,
         ..Default::default()
     }
 }
@@ -272,17 +272,21 @@ async fn ask(
     Ok(answer.models)
 }
 
-/// The request's `ask_first` holds only at a terminal.
+/// Without the request's `accept_uncovered`, a terminal asks and a script is refused.
 pub(crate) async fn change(
     client: &Client,
     request: &ChangeModelRequest,
 ) -> anyhow::Result<ModelVersion> {
     crate::views::backfill::wait_before(client, request).await;
-    let send = |ask_first| async move {
-        let request = ChangeModelRequest { ask_first, ..request.clone() };
+    let send = |accept_uncovered: bool| async move {
+        let request = ChangeModelRequest {
+            ask_first: !accept_uncovered,
+            accept_uncovered,
+            ..request.clone()
+        };
         rpc!(client, models_client.change(request)).await
     };
-    Confirmation { yes: !request.ask_first }.change(send, |it| &it.uncovered).await
+    Confirmation { yes: request.accept_uncovered }.change(send, |it| &it.uncovered).await
 }
 
 fn print_models(models: &[ModelVersion], remote: &Remote) {

@@ -7,8 +7,8 @@ use proto::hearth::{
     ChangeModelRequest, ListModelsRequest, ModelChange, ModelVersion, PushRequest,
 };
 use serving::SHIPPED_AUTHOR as AUTHOR;
+use serving::shipped::{CHALLENGER, FOR_CHECK_IN, Files, MODELS, packed};
 use sha2::{Digest as _, Sha256};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Bytes of a package in one message.
@@ -17,39 +17,6 @@ const CHUNK_BYTES: usize = 1 << 20;
 const PUSHED_WITHIN: Duration = Duration::from_mins(2);
 const READY_WITHIN: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(50);
-
-macro_rules! package {
-    ($model:literal) => {
-        package!($model, "model.onnx")
-    };
-    ($model:literal, $file:literal) => {
-        package!($model: "manifest.toml", "view.toml", $file, "golden.csv", "background.csv", "card.md")
-    };
-    ($model:literal: $($file:literal),+) => {
-        &[$(($file, include_bytes!(concat!("../../../../models/zoo/", $model, "/", $file)))),+]
-    };
-}
-
-type Files = &'static [(&'static str, &'static [u8])];
-
-/// The versions of each model, the oldest first.
-const MODELS: &[&[Files]] = &[
-    &[package!("fall_risk_2"), package!("fall_risk"), package!("fall_risk_4")],
-    &[package!("fall_detect"), package!("fall_detect_2")],
-    &[package!("home_hazard", "model.linfa"), package!("home_hazard_2", "model.linfa")],
-    &[package!("subsidy_triage"), package!("subsidy_triage_3"), package!("subsidy_triage_4")],
-    &[package!("subsidy_approval", "model.linfa"), package!("subsidy_approval_2", "model.linfa")],
-    &[package!("activity", "model.linfa"), package!("activity_2", "model.linfa")],
-    &[package!("satisfaction"), package!("satisfaction_2")],
-];
-
-/// Newer versions that are tuned for asking the resident first. Where nobody is asked they would flood the desk, so
-/// a site has to choose them.
-const FOR_CHECK_IN: &[Files] =
-    &[package!("fall_detect_3"), package!("home_hazard_3", "model.linfa")];
-
-/// A points scorecard of the same name as the trees.
-const CHALLENGER: Files = package!("fall_risk_card": "manifest.toml", "model.linfa", "golden.csv", "background.csv", "card.md");
 
 /// Has the scorecard run beside the version that answers, unseen, and gives it.
 pub(crate) async fn challenge(client: &Client) -> anyhow::Result<ModelVersion> {
@@ -63,7 +30,8 @@ pub(crate) async fn challenge(client: &Client) -> anyhow::Result<ModelVersion> {
 
 /// The packages of each model, the oldest first.
 pub(crate) fn packages() -> anyhow::Result<Vec<Vec<Package>>> {
-    MODELS.iter().map(|versions| versions.iter().copied().map(packed).collect()).collect()
+    let all = MODELS.iter().map(|versions| versions.iter().copied().map(packed).collect());
+    Ok(all.collect::<Result<_, _>>()?)
 }
 
 /// The current version of the shipped model with this name, for which there is no file.
@@ -86,14 +54,8 @@ pub(crate) fn superseded_by(package: &Package) -> anyhow::Result<Option<String>>
 
 /// The model's version for a site that asks its residents first.
 pub(crate) fn for_check_in(name: &str) -> anyhow::Result<Option<Package>> {
-    let packages: anyhow::Result<Vec<_>> = FOR_CHECK_IN.iter().copied().map(packed).collect();
+    let packages: Result<Vec<_>, _> = FOR_CHECK_IN.iter().copied().map(packed).collect();
     Ok(packages?.into_iter().find(|it| it.manifest().name == name))
-}
-
-fn packed(files: Files) -> anyhow::Result<Package> {
-    let files: BTreeMap<String, Vec<u8>> =
-        files.iter().map(|(name, bytes)| ((*name).to_owned(), bytes.to_vec())).collect();
-    Ok(Package::from_files(files)?)
 }
 
 /// Pushes and approves every model that comes along, and activates it where nobody has decided what is to

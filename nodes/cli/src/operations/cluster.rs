@@ -1,6 +1,6 @@
 //! `hearth cluster`.
 
-use super::backup_files::NewNode;
+use super::backup_files::{NewNode, RestoreArgs};
 use super::status::print_status;
 use super::{backup, recover};
 use crate::alerts::ways;
@@ -83,12 +83,8 @@ pub(crate) enum ClusterCommand {
         /// The configuration of the new node
         #[arg(long)]
         config: PathBuf,
-        /// Rewrites the configuration: this node is the only member of a cluster of this name
-        #[arg(long, value_name = "NAME")]
-        new_cluster_id: Option<String>,
-        /// The file from `hearth person erasures --out`: these people are not restored. Give every node the same
-        #[arg(long, value_name = "FILE")]
-        erasures: Option<PathBuf>,
+        #[command(flatten)]
+        options: RestoreArgs,
     },
     /// Turns a stopped node into a new cluster after permanent loss of the majority, and reports what may be missing
     Recover {
@@ -125,9 +121,8 @@ pub(crate) async fn run(command: ClusterCommand, remote: &Remote) -> anyhow::Res
         ClusterCommand::Verify { dir: None, config, .. } => {
             backup::verify_node(&config.unwrap_or_default(), remote.format)
         }
-        ClusterCommand::Restore { dir, keys, config, new_cluster_id, erasures } => {
-            let (keys, new_id) = (keys.as_deref(), new_cluster_id.as_deref());
-            let node = NewNode::prepare(&config, keys, new_id, erasures.as_deref())?;
+        ClusterCommand::Restore { dir, keys, config, options } => {
+            let node = NewNode::prepare(&config, keys.as_deref(), &options)?;
             Box::pin(backup::restore(&dir, node, remote.format)).await
         }
         ClusterCommand::ReleaseNotices(args) => ways::release(args, remote).await,

@@ -161,7 +161,7 @@ impl Place {
                 insecure: false,
             },
             listen: self.listen(),
-            cluster: Cluster { members, bootstrap: false },
+            cluster: Cluster { members, bootstrap: false, safety_models: true },
             native: Native {
                 onnxruntime: serving::native::onnxruntime(None).parent().map(Into::into),
                 ..Native::default()

@@ -1,6 +1,6 @@
 //! `hearth backup`: reads the destination of the scheduled backups. It needs no running node and no sign-in.
 
-use super::backup_files::NewNode;
+use super::backup_files::{NewNode, RestoreArgs};
 use super::standby;
 use crate::terminal::output::{Failure, Format, print_rows, print_table};
 use backups::{BackupName, Destination, Reached, Repository, Request, Restore, reachable_until_us};
@@ -92,12 +92,8 @@ struct Reading {
 struct NodeArgs {
     #[command(flatten)]
     origin: Origin,
-    /// Rewrites the configuration: this node is the only member of a cluster of this name
-    #[arg(long, value_name = "NAME")]
-    new_cluster_id: Option<String>,
-    /// The file from `hearth person erasures --out`: these people are not restored. Give every node the same
-    #[arg(long, value_name = "FILE")]
-    erasures: Option<PathBuf>,
+    #[command(flatten)]
+    options: RestoreArgs,
 }
 
 fn parse_time(text: &str) -> Result<i64, &'static str> {
@@ -259,9 +255,8 @@ async fn make_node(
     format: Format,
     fill: impl FnOnce(&Origin, &NewNode) -> anyhow::Result<(Repository, Claimed, Restore)> + Send,
 ) -> anyhow::Result<()> {
-    let NodeArgs { origin, new_cluster_id, erasures } = args;
-    let (keys, new_id) = (origin.keys.as_deref(), new_cluster_id.as_deref());
-    let node = NewNode::prepare(&origin.config, keys, new_id, erasures.as_deref())?;
+    let NodeArgs { origin, options } = args;
+    let node = NewNode::prepare(&origin.config, origin.keys.as_deref(), options)?;
     let (repository, filled) =
         blocking(|| -> anyhow::Result<(Repository, (Claimed, Contents))> {
             let (repository, claimed, mut restore) = fill(origin, &node)?;

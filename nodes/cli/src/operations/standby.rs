@@ -131,6 +131,6 @@ pub(super) fn promote(file: &Path) -> anyhow::Result<()> {
     refuse_unfinished(&dir).map_err(Failure::refused)?;
     println!("{}\n{}", answer?, super::recover::next_steps(&Config::read(file)?.node, file));
     eprint!("{}", std::fs::read_to_string(dir.join(replica::backup::STATEMENT_FILE))?);
-    println!("notices to people are held until hearth cluster release-notices");
+    println!("restored notices are held until hearth cluster release-notices");
     Ok(())
 }

@@ -119,7 +119,7 @@ async fn take(
                 text: rules.to_text(),
                 actor: actor.clone(),
                 note: "the suggested set".to_owned(),
-                ask_first: false,
+                ..PushRulesRequest::default()
             };
             crate::alerts::rules::push(client, &request, *confirmation).await.map(drop)
         }
@@ -135,7 +135,7 @@ async fn take(
                 shipped::change(client, &version, "approve", actor).await?;
             }
             let activate = shipped::step(&version, "activate", actor);
-            let request = ChangeModelRequest { ask_first: !confirmation.yes, ..activate };
+            let request = ChangeModelRequest { accept_uncovered: confirmation.yes, ..activate };
             crate::models::model::change(client, &request).await.map(drop)
         }
     }

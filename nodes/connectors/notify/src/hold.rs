@@ -1,11 +1,12 @@
-//! A cluster that was restored from a backup sends no notice until somebody says so: it may be a drill, and
-//! what waits may have been sent long ago.
+//! A cluster that was restored from a backup holds the notices that waited in it until somebody releases them, since
+//! they may have been sent long ago. After a drill's restore it holds new ones too.
 //!
 //! Each restored node has the word in a small file beside its data. The nodes learn it from each other
 //! ([`super::peers`]), so it holds whoever leads, and its end reaches who was away.
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Error, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
@@ -24,11 +25,20 @@ pub(crate) struct Restored {
     pub(crate) released_by: String,
     /// What waited at the release is not sent.
     pub(crate) only_new: bool,
+    /// Notices from after the restore go out at once: it is no drill.
+    pub(crate) sends_new: bool,
+    /// The last restored entry of the log.
+    pub(crate) restored_index: u64,
 }
 
 impl Restored {
     pub(crate) fn is_held(&self) -> bool {
         self.released_us == 0
+    }
+
+    /// Whether the restore has no say in a notice of this time.
+    pub(crate) fn exempts(&self, at_us: i64) -> bool {
+        self.sends_new && at_us >= self.restored_us
     }
 }
 
@@ -39,11 +49,26 @@ pub struct Hold {
     known: RwLock<Option<Restored>>,
     /// The others were asked: a node that joined a restored cluster has no file of its own.
     is_settled: AtomicBool,
+    /// The restored cases whose alarm has come again, so that their notices are held no longer.
+    pub(crate) renewed: Mutex<BTreeSet<String>>,
+}
+
+/// The restore of a node.
+#[derive(Clone, Copy, Debug)]
+pub struct Restore {
+    pub now_us: i64,
+    /// The last restored entry of the log.
+    pub index: u64,
+    pub is_drill: bool,
 }
 
 /// Holds the notices of a node that is being restored.
-pub fn begin(dir: &Path, now_us: i64) -> std::io::Result<()> {
-    write(dir, &Restored { restored_us: now_us, ..Restored::default() })
+pub fn begin(dir: &Path, restore: Restore) -> std::io::Result<()> {
+    let Restore { now_us: restored_us, index: restored_index, is_drill } = restore;
+    write(
+        dir,
+        &Restored { restored_us, restored_index, sends_new: !is_drill, ..Restored::default() },
+    )
 }
 
 impl Hold {
@@ -55,7 +80,12 @@ impl Hold {
             Err(error) => return Err(error),
         };
         let is_settled = AtomicBool::new(false);
-        Ok(Self { dir: dir.to_owned(), known: RwLock::new(known), is_settled })
+        Ok(Self {
+            dir: dir.to_owned(),
+            known: RwLock::new(known),
+            is_settled,
+            renewed: Mutex::default(),
+        })
     }
 
     pub(crate) fn restored(&self) -> Option<Restored> {
@@ -66,22 +96,29 @@ impl Hold {
         self.known.read().as_ref().is_some_and(Restored::is_held)
     }
 
-    /// Whether notices may go out: nothing holds them, and whoever might know better was asked.
+    /// Whether new notices are held too.
+    pub(crate) fn is_drill(&self) -> bool {
+        self.known.read().as_ref().is_some_and(|it| it.is_held() && !it.sends_new)
+    }
+
+    /// Whether any notice may go out: this is no drill, and whoever might know better was asked.
     pub(super) fn lets_go(&self) -> bool {
-        self.is_settled.load(Ordering::Acquire) && !self.is_held()
+        self.is_settled.load(Ordering::Acquire) && !self.is_drill()
     }
 
     pub(super) fn settle(&self) {
         self.is_settled.store(true, Ordering::Release);
     }
 
-    /// Takes a word that is newer than what is known here: a hold where none was known, or its end. Gives
-    /// whether it was.
+    /// Takes a word that is newer than what is known here: a hold where none was known, a drill that any node was
+    /// restored for, or the release. Gives whether it was.
     pub(super) fn learn(&self, word: &Restored) -> std::io::Result<bool> {
         let mut known = self.known.write();
         let is_news = match known.as_ref() {
             None => true,
-            Some(known) => known.is_held() && !word.is_held(),
+            Some(known) => {
+                known.is_held() && (!word.is_held() || (known.sends_new && !word.sends_new))
+            }
         };
         if is_news {
             write(&self.dir, word)?;
@@ -115,7 +152,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let open = || Hold::open(dir.path()).unwrap();
         assert_eq!(open().restored(), None);
-        begin(dir.path(), 1).unwrap();
+        begin(dir.path(), Restore { now_us: 1, index: 0, is_drill: true }).unwrap();
         let hold = open();
         hold.settle();
         assert!(hold.is_held() && !hold.lets_go());

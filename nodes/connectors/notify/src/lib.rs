@@ -6,6 +6,7 @@
 
 mod aliyun;
 mod callback;
+mod calls;
 mod channel;
 mod channels;
 mod device;
@@ -36,8 +37,8 @@ pub use cases::Answer;
 pub use channels::{Channels, audiences, seal_channel};
 pub use edition::Edition;
 pub use expose::expose;
-pub use hold::{Hold, begin as hold_from_now_on};
-pub use links::{Asked, answer_link, asked};
+pub use hold::{Hold, Restore, begin as hold_from_now_on};
+pub use links::{Asked, Target, answer_link, target};
 pub use overview::{list_channels, test_channel};
 pub use peers::{call_member, counted, learn, release, word};
 pub use retry::retry_after_s;
@@ -49,7 +50,7 @@ use config::outbox::WEBHOOK;
 use pauses::{Attempt, LOOK, Pauses};
 use replica::Replica;
 use schema::identity::Identity;
-use state::{CheckInStep, Command, Reply};
+use state::Command;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
@@ -76,24 +77,41 @@ pub struct Notifier {
     routed: watch::Sender<()>,
     /// A copy of [`routing::is_active`] for callers that hold the lock on the state.
     is_routing: AtomicBool,
+    /// Notices from before the restore wait. It is a copy for the same callers.
+    has_restored: AtomicBool,
     last_loss_us: AtomicI64,
 }
 
 impl Notifier {
-    /// Whether the cluster was restored, and nobody has released its notices yet.
-    pub fn is_held(&self) -> bool {
-        self.hold.is_held()
+    /// Whether the cluster was restored for a drill, and nobody has released its notices yet.
+    pub fn is_drill(&self) -> bool {
+        self.hold.is_drill()
+    }
+
+    /// Whether any notice waits for a release.
+    fn is_held(&self) -> bool {
+        self.is_drill() || (self.hold.is_held() && self.has_restored.load(Ordering::Relaxed))
+    }
+
+    fn look_for_held(&self) {
+        let Some(restored) = self.hold.restored() else { return };
+        let oldest_us = self.replica.machine().read().cases().casework.outbox.oldest_us();
+        self.has_restored
+            .store(oldest_us.is_some_and(|it| !restored.exempts(it)), Ordering::Relaxed);
     }
 
     pub fn new(replica: Arc<Replica>, channels: Channels, hold: Hold) -> Self {
-        Self {
+        let notifier = Self {
             replica,
             channels,
             hold,
             routed: watch::Sender::new(()),
             is_routing: AtomicBool::new(false),
+            has_restored: AtomicBool::new(false),
             last_loss_us: AtomicI64::new(0),
-        }
+        };
+        notifier.look_for_held();
+        notifier
     }
 
     /// Starts the tasks that route, deliver and monitor notices, and that ask the other members about a hold.
@@ -131,38 +149,19 @@ impl Notifier {
             .map(Option::unwrap_or_default)
     }
 
-    /// Counts a call against the limits of its number before it is placed, so that a new leader knows of it.
-    async fn reserve_call(&self, notice: &Notice) -> Result<(), Failure> {
-        let phone = self.recipient(notice).and_then(|it| it.phones.into_iter().next());
-        let vault = replica::identities::unlock(&self.replica, &self.replica.machine().read());
-        let (vault, phone) = vault.ok().flatten().zip(phone).ok_or_else(sms::no_number)?;
-        let step =
-            CheckInStep::ReserveCall { number: vault.pseudonym("", &format!("call {phone}")) };
-        let command = self.replica.encode(&Command::StepCheckIn(Box::new(step)));
-        match self.replica.propose_urgent(command).await {
-            Ok((_, Reply::Refused(refusal))) => Err(Failure::new(refusal.to_string())),
-            Ok(_) => Ok(()),
-            Err(error) => Err(Failure::new(error.to_string())),
-        }
-    }
-
     /// One blocking attempt.
     fn send(
         &self,
         channel: &Channel,
         notice: &Notice,
+        recipient: &Identity,
         revealed: &[reveal::Revealed],
     ) -> Result<String, Failure> {
         let link = links::Link::of(self, notice);
         let content = Content::of(&self.replica.machine().read(), notice, revealed, link);
-        let recipient = self.recipient(notice).unwrap_or_default();
         let now_us = self.replica.raft().now_us();
-        let sent = channel.transport.send(&Outgoing {
-            notice,
-            content: &content,
-            recipient: &recipient,
-            now_us,
-        });
+        let sent =
+            channel.transport.send(&Outgoing { notice, content: &content, recipient, now_us });
         let counter = if sent.is_ok() { &channel.sent } else { &channel.failed };
         counter.fetch_add(1, Ordering::Relaxed);
         sent
@@ -172,7 +171,7 @@ impl Notifier {
 /// `out` to the webhook or a channel, `nowhere` without one, `held` after a restore until they are released.
 pub fn notices_go(notifier: &Notifier) -> &'static str {
     let [out, nowhere, held] = WAYS;
-    if notifier.hold.is_held() {
+    if notifier.is_held() {
         held
     } else if notifier.channels.named(WEBHOOK).is_some()
         || notifier.is_routing.load(Ordering::Relaxed)
@@ -184,7 +183,7 @@ pub fn notices_go(notifier: &Notifier) -> &'static str {
 }
 
 async fn monitor(notifier: Arc<Notifier>) {
-    if notifier.hold.is_held() {
+    if notifier.is_held() {
         tracing::warn!("{HELD}");
     } else if notifier.channels.all().is_empty()
         && notifier.replica.machine().read().desk().channels.is_empty()
@@ -282,17 +281,25 @@ async fn deliver(
     } else {
         Vec::new()
     };
-    let (sender, by, what) = (Arc::clone(&notifier), Arc::clone(&channel), Arc::clone(&notice));
-    let sent = async {
-        if channel.kind == channel::CALL {
-            notifier.reserve_call(&notice).await?;
+    let revealed = Arc::new(revealed);
+    let send = |recipient: Identity| {
+        let (sender, by, what) = (Arc::clone(&notifier), Arc::clone(&channel), Arc::clone(&notice));
+        let revealed = Arc::clone(&revealed);
+        async move {
+            let attempt = move || sender.send(&by, &what, &recipient, &revealed);
+            let sent = tokio::task::spawn_blocking(attempt).await;
+            sent.unwrap_or_else(|error| Err(Failure::new(error.to_string())))
         }
-        let sent = tokio::task::spawn_blocking(move || sender.send(&by, &what, &revealed)).await;
-        sent.unwrap_or_else(|error| Err(Failure::new(error.to_string())))
     };
-    // A prompt has one attempt, because the case waits for it.
-    let sent = sent.await.map_err(|failure| Failure {
-        is_permanent: failure.is_permanent || notice.is_prompt(),
+    let recipient = notifier.recipient(&notice).unwrap_or_default();
+    let sent = if channel.kind == channel::CALL {
+        calls::place(&notifier, channel.transport.numbers(&recipient), send).await
+    } else {
+        send(recipient).await
+    };
+    // The case waits for a prompt, so that is tried again only while its provider is busy.
+    let sent = sent.map_err(|failure| Failure {
+        is_permanent: failure.is_permanent || (notice.is_prompt() && !failure.is_busy),
         ..failure
     });
     let ended_us = notifier.replica.raft().now_us();
@@ -393,7 +400,7 @@ impl Watcher {
         if waiting == 0 || !is_time {
             return;
         }
-        if notifier.hold.is_held() {
+        if notifier.is_held() {
             self.complained = Some(Instant::now());
             tracing::warn!(waiting, "{HELD}");
         } else if notices_go(notifier) == "nowhere" {

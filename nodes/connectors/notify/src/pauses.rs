@@ -3,7 +3,7 @@
 //!
 //! An heir knows nothing of it and tries each notice once; the receiver tells it the same.
 
-use super::release::still_goes;
+use super::release::goes;
 use crate::Notifier;
 use crate::rate::RateLimit;
 use cases::{Notice, Outbox, Triage};
@@ -66,7 +66,7 @@ impl Pauses {
         room: usize,
     ) -> Vec<Arc<Notice>> {
         let now_us = notifier.replica.raft().now_us();
-        let restored = notifier.hold.restored().unwrap_or_default();
+        let restored = notifier.hold.restored();
         let state = notifier.replica.machine().read();
         // Notices carry the log's time, also while that is ahead of the clocks.
         let now_us = now_us.max(state.clock_us());
@@ -75,15 +75,17 @@ impl Pauses {
             self.by_notice.clear();
             self.throttled_until_us = 0;
         }
-        let release = (restored.released_us, restored.only_new);
-        self.choose(&state, now_us, release, is_wanted, room)
+        let may_go = |notice: &Notice| {
+            is_wanted(notice)
+                && restored.as_ref().is_none_or(|it| goes(&state, notice, it, &notifier.hold))
+        };
+        self.choose(&state, now_us, may_go, room)
     }
 
     fn choose(
         &mut self,
         state: &State,
         now_us: i64,
-        (released_us, only_new): (i64, bool),
         is_wanted: impl Fn(&Notice) -> bool,
         room: usize,
     ) -> Vec<Arc<Notice>> {
@@ -109,10 +111,6 @@ impl Pauses {
             let is_early =
                 now_us < until_us || (now_us < self.throttled_until_us && !is_first_word);
             if is_early {
-                continue;
-            }
-            if !still_goes(state, notice, released_us, only_new) {
-                self.by_notice.insert(notice.notice_id.clone(), (i64::MAX, 0));
                 continue;
             }
             if self.rate.as_mut().is_some_and(|rate| !rate.admit(now_us, is_first_word)) {

@@ -46,6 +46,7 @@ pub(crate) async fn follow(notifier: Arc<Notifier>) {
             notifier.hold.settle();
             return;
         }
+        notifier.look_for_held();
         if notifier.replica.raft().status().members.is_empty() {
             tokio::time::sleep(LOOK_AGAIN).await;
             continue;
@@ -99,10 +100,14 @@ pub fn learn(notifier: &Notifier, word: &NoticesHold) {
         released_us: word.released_us,
         released_by: word.released_by.clone(),
         only_new: word.only_new,
+        sends_new: word.sends_new,
+        restored_index: word.restored_index,
     };
     match notifier.hold.learn(&restored) {
         Ok(true) if restored.is_held() => {
-            tracing::warn!("this cluster was restored: notices are held until they are released");
+            tracing::warn!(
+                "this cluster was restored: its old notices are held until they are released"
+            );
         }
         Ok(true) => tracing::info!(by = restored.released_by, "notices are released"),
         Ok(false) => {}
@@ -155,6 +160,8 @@ pub fn word(notifier: &Notifier) -> NoticesHold {
         released_us: restored.released_us,
         released_by: restored.released_by,
         only_new: restored.only_new,
+        sends_new: restored.sends_new,
+        restored_index: restored.restored_index,
         ..NoticesHold::default()
     }
 }

@@ -4,7 +4,9 @@
 //! over. So nobody hears of what is over, each hears of a case once, by the newest word, and relatives and
 //! neighbours only of what is fresh. Whose work it is hears of every case that is still open here.
 
-use cases::{Notice, hears_the_minimum};
+use crate::hold::{Hold, Restored};
+use cases::{Alert, Notice, hears_the_minimum};
+use schema::Condition;
 use state::State;
 use std::collections::BTreeSet;
 
@@ -24,8 +26,7 @@ pub(super) fn going(state: &State, released_us: i64, only_new: bool) -> Going {
     let outbox = &state.cases().casework.outbox;
     let (mut people, mut cases) = (BTreeSet::new(), BTreeSet::new());
     let mut sending = 0;
-    let goes = |notice: &&std::sync::Arc<Notice>| still_goes(state, notice, released_us, only_new);
-    for notice in outbox.ready(i64::MAX).filter(goes) {
+    for notice in outbox.ready(i64::MAX).filter(|it| still_goes(state, it, released_us, only_new)) {
         sending += 1;
         people.insert(notice.person.as_str());
         cases.insert(notice.alert_id.as_str());
@@ -38,8 +39,36 @@ pub(super) fn going(state: &State, released_us: i64, only_new: bool) -> Going {
     }
 }
 
+/// Whether a notice may be sent now, in a cluster that comes from this restore.
+pub(super) fn goes(state: &State, notice: &Notice, restored: &Restored, hold: &Hold) -> bool {
+    if restored.exempts(notice.at_us) {
+        return true;
+    }
+    if !restored.is_held() {
+        return still_goes(state, notice, restored.released_us, restored.only_new);
+    }
+    let Some(alert) = state.cases().alerts.get(&notice.alert_id).filter(|_| restored.sends_new)
+    else {
+        return false;
+    };
+    let mut renewed = hold.renewed.lock();
+    if is_renewed(alert, restored) {
+        renewed.insert(alert.alert_id.clone());
+    }
+    renewed.contains(&alert.alert_id) && still_goes(state, notice, restored.restored_us, false)
+}
+
+/// An alarm that joins an unanswered case makes no notice and no line of its history, because people are taken to
+/// know of the case. Here nobody has been reached since the restore.
+fn is_renewed(alert: &Alert, restored: &Restored) -> bool {
+    let last_line = alert.history.last().map_or(0, |it| it.log_index);
+    alert.condition == Condition::Firing
+        && alert.log_index > last_line.max(restored.restored_index)
+        && alert.told.iter().all(|it| it.reached_us < restored.restored_us)
+}
+
 /// Whether a notice is still worth sending after a release at this time.
-pub(super) fn still_goes(state: &State, notice: &Notice, released_us: i64, only_new: bool) -> bool {
+fn still_goes(state: &State, notice: &Notice, released_us: i64, only_new: bool) -> bool {
     if notice.at_us >= released_us {
         return true;
     }

@@ -2,6 +2,7 @@
 
 use crate::aliyun::Order;
 use crate::channel::Secrets;
+use crate::links::{CODE_CHARACTERS, Link};
 use crate::message::webhook_id;
 use crate::text::Content;
 use crate::transport::{
@@ -19,6 +20,14 @@ use ureq::http::Request;
 
 /// What Aliyun takes in a variable of a template.
 const ALIYUN_CHARACTERS: usize = 35;
+/// The same where the variable has the attribute `address`.
+const ALIYUN_ADDRESS_CHARACTERS: usize = 30;
+/// How Aliyun's result codes begin where the fault is its own and passes, as when all lines are busy.
+const ALIYUN_BUSY: [&str; 4] =
+    ["isp.SYSTEM_ERROR", "Throttling", "ServiceUnavailable", "InternalError"];
+
+/// A telephone number of so few digits lacks its area code.
+const LOCAL_DIGITS_MAX: usize = 8;
 
 pub(crate) type Values = BTreeMap<&'static str, String>;
 
@@ -67,6 +76,9 @@ impl Sms {
             {
                 return Err("aliyun needs a JSON body and code, and no sign or headers".to_owned());
             }
+            if sms.has(&["${link}"]) {
+                return Err("Aliyun takes no link in a variable: end its template with the address, and send ${token}".to_owned());
+            }
         } else if !sms.has(&["${phone}"]) {
             return Err("no template contains ${phone}".to_owned());
         } else if settings.callback.is_some() && !sms.has(&["${reference}"]) {
@@ -91,7 +103,8 @@ impl Sms {
         }
         // A mistake in a template must show at the start, not at the first alarm.
         let notice = crate::overview::test_notice("trial".to_owned(), 0);
-        let trial = sms.request("1", &notice, &Content::default(), 0)?;
+        let link = Link { code: "X".repeat(CODE_CHARACTERS), ..Link::default() };
+        let trial = sms.request("1", &notice, &Content { link, ..Content::default() }, 0)?;
         check_secret_url(&trial.uri().to_string(), insecure)?;
         Ok(sms)
     }
@@ -105,11 +118,6 @@ impl Sms {
         let SmsSettings { url, body, headers, .. } = &self.settings;
         let mut templates = body.iter().chain([url]).chain(headers.values());
         templates.any(|template| placeholders.iter().any(|it| template.contains(it)))
-    }
-
-    /// An SMS needs a mobile telephone.
-    fn number<'a>(&self, recipient: &'a Identity) -> Option<&'a str> {
-        if self.is_call { recipient.phones.first().map(String::as_str) } else { recipient.mobile() }
     }
 
     /// What a notice says. An approved template may lack the step and the place, which then go into other variables.
@@ -128,27 +136,45 @@ impl Sms {
             before.extend(content.address.as_ref().map(|it| tail(it, most - most / 3)));
         }
         before.push(content.residents.join("、"));
-        let characters =
-            self.settings.characters.min(if self.is_aliyun() { most } else { usize::MAX });
+        let (characters, link) = (self.settings.characters, &content.link);
+        let (text, address_most) = if self.is_aliyun() {
+            let text = content.lines.chars().take(characters.min(most)).collect();
+            (text, most.min(ALIYUN_ADDRESS_CHARACTERS))
+        } else {
+            (content.text_within(characters, |_| 1), most)
+        };
+        // The id of a case has more characters than Aliyun takes at the end of a link.
+        let token = link.case.as_ref().filter(|_| !self.is_aliyun()).unwrap_or(&link.code);
         Values::from([
-            ("text", content.text_within(characters, |_| 1)),
+            ("text", text),
             ("kind", kind),
             ("step", content.step.clone()),
-            ("address", tail(content.address.as_deref().unwrap_or_default(), most)),
+            ("address", tail(content.address.as_deref().unwrap_or_default(), address_most)),
             ("residents", head(before.join(" ").trim_end(), most)),
-            ("link", content.link.url.clone()),
-            ("token", content.link.token.clone()),
+            ("link", link.url.clone()),
+            ("token", token.clone()),
         ])
     }
 
-    /// Aliyun refuses a variable that is empty or too long, however it was put together.
+    /// Aliyun refuses a variable that is empty or too long, however it was put together. A link is never cut.
     fn fit_variables(&self, body: &str) -> Result<String, String> {
         let most = self.settings.variable_characters.unwrap_or(ALIYUN_CHARACTERS);
         let mut variables: serde_json::Map<String, Value> =
             serde_json::from_str(body).map_err(|error| format!("body is not JSON: {error}"))?;
-        for value in variables.values_mut() {
-            if let Value::String(text) = value {
+        let templates: Value =
+            serde_json::from_str(self.settings.body.as_deref().unwrap_or_default())
+                .unwrap_or_default();
+        for (name, value) in &mut variables {
+            let Value::String(text) = value else { continue };
+            let Some(template) = templates[name].as_str().filter(|it| it.contains("${token}"))
+            else {
                 *text = if text.trim().is_empty() { "无".to_owned() } else { head(text, most) };
+                continue;
+            };
+            if template.matches("${").count() > 1 || text.chars().count() > most {
+                return Err(format!(
+                    "{name}: ${{token}} has {CODE_CHARACTERS} characters, and needs a variable of its own within variable_characters"
+                ));
             }
         }
         Ok(Value::Object(variables).to_string())
@@ -243,7 +269,20 @@ impl Transport for Sms {
     }
 
     fn reaches(&self, _: &Notice, recipient: Option<&Identity>) -> bool {
-        recipient.is_none_or(|recipient| self.number(recipient).is_some())
+        recipient.is_none_or(|recipient| !self.numbers(recipient).is_empty())
+    }
+
+    /// An SMS needs a mobile telephone. A fixed number without its area code is left to a gateway that may be local.
+    fn numbers(&self, recipient: &Identity) -> Vec<String> {
+        if !self.is_call {
+            return recipient.mobile().map(str::to_owned).into_iter().collect();
+        }
+        let (mut whole, local): (Vec<_>, Vec<_>) =
+            recipient.phones.iter().cloned().partition(|it| it.len() > LOCAL_DIGITS_MAX);
+        if !self.is_aliyun() {
+            whole.extend(local);
+        }
+        whole
     }
 
     fn carries_links(&self) -> bool {
@@ -256,8 +295,8 @@ impl Transport for Sms {
 
     fn send(&self, outgoing: &Outgoing<'_>) -> Result<String, Failure> {
         let Outgoing { notice, content, recipient, now_us } = *outgoing;
-        let phone = self.number(recipient).ok_or_else(no_number)?;
-        let request = self.request(phone, notice, content, now_us).map_err(Failure::new)?;
+        let phone = self.numbers(recipient).into_iter().next().ok_or_else(no_number)?;
+        let request = self.request(&phone, notice, content, now_us).map_err(Failure::new)?;
         let sent = if self.settings.body.is_some() {
             self.agent.run(request)
         } else {
@@ -268,14 +307,17 @@ impl Transport for Sms {
         let shown = if self.is_printable(&code) { &code } else { "no readable code" };
         let reason = format!("the gateway answered {shown}");
         if self.settings.permanent.contains(&code) {
-            return Err(Failure::permanent(reason));
+            return Err(Failure { is_refused: true, ..Failure::permanent(reason) });
+        }
+        if self.is_aliyun() && ALIYUN_BUSY.iter().any(|it| code.starts_with(it)) {
+            return Err(Failure { is_busy: true, ..Failure::new(reason) });
         }
         response.check_status("the gateway")?;
         let success = &self.settings.success;
         if success.is_empty() || success.contains(&code) {
             Ok(String::new())
         } else {
-            Err(Failure::new(reason))
+            Err(Failure { is_refused: !code.is_empty(), ..Failure::new(reason) })
         }
     }
 }
@@ -328,6 +370,30 @@ mod tests {
             serde_json::from_slice::<Value>(&body).unwrap()["mac"],
             "7997ddb079db2155b517b21b2a812370"
         );
+    }
+
+    fn aliyun(more: &str) -> Result<Sms, String> {
+        let settings = format!(
+            r#"url = "http://127.0.0.1:1"
+            aliyun = {{ access_key_id = "dummy", sign_name = "s", template_code = "t" }}
+            secret_file = "secret"
+            code = "/Code"
+            success = ["OK"]
+            {more}"#
+        );
+        let (settings, agent) = (toml::from_str(&settings).unwrap(), Agent::new_with_defaults());
+        Sms::open(&settings, false, agent, false, &|_| Ok("dummy".to_owned()))
+    }
+
+    #[test]
+    fn a_template_that_could_cut_its_link_is_refused() {
+        let with = |body: &str| aliyun(&format!("variable_characters = 8\nbody = '{body}'")).err();
+        assert_eq!(with(r#"{"code": "${token}", "name": "${residents}"}"#), None);
+        for cut in ["c/${token}", "${kind}${token}"] {
+            let refusal = with(&format!(r#"{{"code": "{cut}"}}"#)).unwrap();
+            assert!(refusal.contains("variable_characters"), "{refusal}");
+        }
+        assert!(with(r#"{"url": "${link}"}"#).unwrap().contains("no link in a variable"));
     }
 
     #[test]

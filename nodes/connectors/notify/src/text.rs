@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn a_long_text_is_cut_before_its_link() {
-        let link = Link { url: "https://h/#/desk/a1".to_owned(), token: String::new() };
+        let link = Link { url: "https://h/#/desk/a1".to_owned(), ..Link::default() };
         let content = Content { lines: "警".repeat(100), link, ..Content::default() };
         assert_eq!(content.text_within(50, |_| 1), "警".repeat(30) + "\nhttps://h/#/desk/a1");
         assert_eq!(

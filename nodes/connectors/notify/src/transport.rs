@@ -30,6 +30,11 @@ pub(crate) trait Transport: Send + Sync {
         true
     }
 
+    /// The recipient's telephones that it can reach, the best first.
+    fn numbers(&self, _: &Identity) -> Vec<String> {
+        Vec::new()
+    }
+
     /// The `host:port` that it connects to; `None` if that depends on the notice.
     fn address(&self) -> Option<String>;
 
@@ -44,6 +49,7 @@ pub(crate) trait Transport: Send + Sync {
 
 /// Why a notice was not taken, and what the receiver asks for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a separate fact about the answer")]
 pub(crate) struct Failure {
     /// It is logged and stored, so it never quotes the provider, who may echo a number or a key.
     pub(crate) said: String,
@@ -51,6 +57,8 @@ pub(crate) struct Failure {
     pub(crate) is_busy: bool,
     /// It wants less of everything (429).
     pub(crate) is_throttled: bool,
+    /// A gateway has said that it did not take the order.
+    pub(crate) is_refused: bool,
     /// The same notice would be refused again.
     pub(crate) is_permanent: bool,
     /// No attempt before that many seconds.
@@ -104,6 +112,7 @@ impl HttpResponse {
         Err(Failure {
             is_busy: is_throttled || self.status == StatusCode::SERVICE_UNAVAILABLE,
             is_throttled,
+            is_refused: self.status.is_client_error(),
             wait_s: self.retry_after_s,
             ..Failure::new(format!("{receiver} answered {}", self.status))
         })

@@ -4,7 +4,8 @@ import { t } from "../i18n";
 import { Store } from "../store";
 import { rpc, type Api, type Input, type Output } from "./client";
 
-type Change = "Rules/Push" | "Models/Change" | "Sources/Set" | "Sources/Remove" | "Cluster/SetChannel";
+type Change = "Rules/Push" | "Models/Change" | "Sources/Set" | "Sources/Remove" | "Cluster/SetChannel" | "Imports/Undo"
+  | "People/UndoCorrection";
 
 /** The change that waits for an answer. */
 export const question = new Store<{ uncovered: Api["Uncovered"][]; answer: (isAccepted: boolean) => void } | undefined>(undefined);
@@ -17,5 +18,5 @@ export async function askFirst<C extends Change>(call: C, input: Input<C>): Prom
   const isAccepted = await new Promise<boolean>((answer) => question.set({ uncovered, answer }));
   question.set(undefined);
   if (!isAccepted) throw new Error(t("已取消，没有做任何修改。", "You cancelled, and nothing was changed."));
-  return rpc(call, input);
+  return rpc(call, { ...(input as object), accept_uncovered: true } as Input<C>);
 }

@@ -79,7 +79,7 @@ pub use notices::{Delivery, Routing};
 pub use outbox::{Notice, NoticeState, Outbox, WAITING_MAX};
 pub use outcomes::outcome_code;
 pub use raise::{Actor, EVERYBODY, Hazard, MACHINE, RULES, Raise};
-pub use receipts::{Receipt, ReceiptStatus, Report, record_report};
+pub use receipts::{Receipt, ReceiptStatus, Report, record_report, reference_of, short_number};
 pub use restore::carry_over;
 pub use retries::reused_id;
 pub use revision::check_revision;

@@ -65,16 +65,20 @@ fn short_hash(person: &str) -> String {
 }
 
 /// The low bits of a case's running number, which leaps after a restore.
-fn short_number(alert_id: &str) -> Option<u64> {
+pub fn short_number(alert_id: &str) -> Option<u64> {
     Some(alert_id.rsplit('-').next()?.parse::<u64>().ok()? & 0xff_ffff)
 }
 
 impl Notice {
     /// Names the case, the step and the person within the 15 bytes that Aliyun's calls carry.
     pub fn reference(&self) -> String {
-        let number = short_number(&self.alert_id);
-        format!("{:x}-{:x}-{}", number.unwrap_or(0), self.step & 0xfff, short_hash(&self.person))
+        reference_of(&self.alert_id, self.step, &self.person)
     }
+}
+
+/// The [`Notice::reference`] of a step of a case and one of its recipients.
+pub fn reference_of(alert_id: &str, step: u32, person: &str) -> String {
+    format!("{:x}-{:x}-{}", short_number(alert_id).unwrap_or(0), step & 0xfff, short_hash(person))
 }
 
 impl crate::Alerts {

@@ -306,7 +306,7 @@ impl Claimed {
         let mark = dir.join(MARK);
         let was_cut_off = mark.exists();
         let found = data_in(dir, &config).map_err(trouble())?;
-        if !found.is_empty() && !was_cut_off {
+        if !found.is_empty() && !was_cut_off && !dir.join(config::data_dir::UNFOUNDED).exists() {
             return Err(BackupError::Refused(format!(
                 "{} is not empty; a node is restored into a new folder: move it away or set another node.dir",
                 dir.display()

@@ -51,6 +51,12 @@ impl Coverage {
         for cover in ESSENTIAL.iter().filter(|it| !state.desk.covers.contains_key(*it)) {
             expected.insert(cover.clone(), None);
         }
+        if rules::has_unread_samples(&state.monitor.conditions) {
+            let detector = cover("fall", Means::Model, [crate::samples::FALL_DETECTOR]);
+            if !expected.keys().any(|it| it.includes(&detector)) {
+                expected.insert(detector, None);
+            }
+        }
         // A source goes on delivering the signs of a danger whose rule is gone.
         let mut watched = [of_rules(&BUILT_IN), of_rules(&state.monitor.rules)].concat();
         watched.extend(expected.keys().filter(|it| it.means == Means::Rule).cloned());
@@ -89,6 +95,19 @@ impl Coverage {
                 self.in_force.extend(signs.map(|(_, danger)| cover(danger, Means::Source, [name])));
             }
         }
+    }
+
+    /// The dangers that a device of this kind in the register shows.
+    pub(super) fn dangers_of_device(&self, kind: &str) -> BTreeSet<&str> {
+        let known = schema::dictionary::column("device", "kind").and_then(|it| it.code(kind));
+        let event_kind = match known.map_or(kind, |it| it.value.as_str()) {
+            "wear" => Kind::Acceleration.as_str(),
+            "resp" => Kind::Respiration.as_str(),
+            other => other,
+        };
+        let signs = self.signs.iter().filter(|it| it.0 == event_kind);
+        let dangers: BTreeSet<&str> = signs.map(|it| it.1.as_str()).collect();
+        if dangers.is_empty() && known.is_none() { [ANY_ALARM].into() } else { dangers }
     }
 
     /// An empty list stands for all.
@@ -130,7 +149,11 @@ impl Coverage {
     }
 }
 
-fn cover<'a>(danger: &str, means: Means, limits: impl IntoIterator<Item = &'a str>) -> Cover {
+pub(super) fn cover<'a>(
+    danger: &str,
+    means: Means,
+    limits: impl IntoIterator<Item = &'a str>,
+) -> Cover {
     let limits = limits.into_iter().map(str::to_owned).collect();
     Cover { danger: danger.to_owned(), means, limits }
 }

@@ -1,8 +1,10 @@
 //! What has protected residents against which danger, so that its loss is noticed whatever has caused it.
 
 mod coverage;
+mod undo;
 
 pub use coverage::{Coverage, Delivered, rules_after, serving_after};
+pub use undo::Undo;
 
 use crate::{Command, DeskStep, State};
 use imbl::OrdMap;
@@ -15,7 +17,7 @@ const REMEMBERED_MAX: usize = 4_096;
 /// In the place of a danger, for a source that may deliver any kind of event.
 const ANY_ALARM: &str = "any_alarm";
 
-words! { Means { Rule "rule", Model "model", Source "source", Channel "channel" } }
+words! { Means { Rule "rule", Model "model", Source "source", Channel "channel", Device "device" } }
 
 /// One way in which a danger is noticed or reported.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -23,6 +25,7 @@ pub struct Cover {
     pub danger: String,
     pub means: Means,
     /// What it is limited to: a rule's event kinds and time, a model's or a source's name, a channel's role and region.
+    /// For devices it is their number.
     pub limits: Vec<String>,
 }
 
@@ -55,6 +58,7 @@ pub fn can_uncover(command: &Command) -> bool {
     match command {
         Command::Once { command, .. } => can_uncover(command),
         Command::StepDesk(step) => matches!(**step, DeskStep::SetChannel { .. }),
+        Command::StepImport(step) => step.undoes().is_some(),
         Command::PushRules(_) | Command::StepModel(_) | Command::SetSender { .. } => true,
         _ => false,
     }
@@ -64,7 +68,9 @@ pub fn can_uncover(command: &Command) -> bool {
 pub fn note(state: &State, covers: impl IntoIterator<Item = Cover>) -> Option<Command> {
     let known = &state.desk.covers;
     let space = REMEMBERED_MAX.saturating_sub(known.values().filter(|it| it.is_none()).count());
-    let new = covers.into_iter().filter(|it| known.get(it) != Some(&None));
+    // The registers have the history of devices.
+    let new =
+        covers.into_iter().filter(|it| it.means != Means::Device && known.get(it) != Some(&None));
     let new: Vec<Cover> = new.take(space).collect();
     (state.level >= crate::Level::DEVICES && !new.is_empty()).then_some(Command::NoteCovered(new))
 }

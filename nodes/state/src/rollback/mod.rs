@@ -4,6 +4,7 @@
 mod ids;
 mod monitored;
 mod protection;
+mod site;
 mod treatment;
 
 pub use ids::skip_ids;
@@ -157,6 +158,7 @@ impl Rollback {
         let mut lines = vec![format!("the archive was read up to {}", utc::text(until_us))];
         lines.append(&mut self.lines);
         lines.extend(carried.iter().map(|it| format!("carried over: {it}")));
+        lines.extend(site::carry_over(restored, &self.later, self.moment));
         lines.extend(self.left_to_people(restored));
         lines.extend(monitored::undone_settings(restored, &self.later));
         let counts_start = lines.len();
@@ -248,17 +250,16 @@ fn upsert(table: &str, row: &[Cell]) -> Result<Command, Refusal> {
 fn apply_all(restored: &mut State, moment: At, commands: Vec<Command>) -> Result<(), Refusal> {
     // These commands passed the holds of their own time.
     let holds = std::mem::take(&mut restored.retention.holds);
-    for command in commands {
+    let applied = commands.into_iter().try_for_each(|command| {
         let reply =
             restored.apply(moment, &[command.encode()]).and_then(|it| Reply::decode(&it.concat()));
-        if let Reply::Refused(refusal) =
-            reply.map_err(|error| Refusal::Invalid(error.to_string()))?
-        {
-            return Err(refusal);
+        match reply.map_err(|error| Refusal::Invalid(error.to_string()))? {
+            Reply::Refused(refusal) => Err(refusal),
+            _ => Ok(()),
         }
-    }
+    });
     restored.retention.holds = holds;
-    Ok(())
+    applied
 }
 
 /// The later rows of the relations that had consent and have lost it.

@@ -47,7 +47,7 @@ fn uncovered(restored: &State, later: &State) -> BTreeSet<String> {
     let is_lost = |cover: &&Cover| match cover.means {
         Means::Rule => new.0.has(cover) && !old.0.has(cover),
         Means::Model => cover.limits.iter().any(|it| new.1.contains(it) && !old.1.contains(it)),
-        Means::Source | Means::Channel => false,
+        Means::Source | Means::Channel | Means::Device => false,
     };
     let covers = new.0.covered();
     let lost = covers.iter().chain(later.desk.covers.keys()).filter(is_lost);

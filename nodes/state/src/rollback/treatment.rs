@@ -88,7 +88,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         C::StepCheckIn(step) => match **step {
             CheckInStep::SetLinkage { .. } => RULES,
             CheckInStep::Report(_) => CASES,
-            CheckInStep::ReserveCall { .. } => Upkeep,
+            CheckInStep::ReserveCall { .. } | CheckInStep::ReleaseCall { .. } => Upkeep,
             CheckInStep::SetRescueNote { .. } => ROWS,
         },
         C::StepClaim(step) => of_claim(step),

@@ -162,6 +162,8 @@ const TABLE: &[Entry] = &[
     section!("last_packets" V2 Positional |from| Some(&from.samples.last_packets),
         |to, it| to.features.samples_mut().last_packets = it),
     section!("case_subjects" V2 Tagged parts.alerts.subjects),
+    section!("founding" V2 Tagged desk.founded_us),
+    section!("unread_samples" V2 Tagged parts.conditions.states.faults.unread),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

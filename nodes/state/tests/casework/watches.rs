@@ -3,6 +3,7 @@
 use super::street::{Street, device, street, street_at};
 use schema::{EntityKind, Event, Kinds};
 use scores::{EntityScore, ScoreBatch};
+use state::protection::Coverage;
 use state::{Command, Level, Reply};
 
 /// Sends a packet each second, whose largest magnitude is `peak`.
@@ -138,6 +139,25 @@ fn history_between_live_packets_loses_no_sample_before_a_suspicion() {
     score(&mut street, "suspected");
     let numbers = street.written("sample_packet", "seq");
     assert_eq!(numbers, (600..626).map(|it| it.to_string()).collect::<Vec<_>>());
+}
+
+#[test]
+fn live_samples_that_no_model_reads_are_one_fault_from_their_level_on() {
+    let faults = |street: &Street| {
+        street.state.cases().alerts.iter().filter(|it| it.kind == "device_fault").count()
+    };
+    let uncovered = |street: &Street| {
+        let missing = Coverage::new(&street.state, &street.state.monitor().rules).missing();
+        missing.keys().any(|it| it.danger == "fall")
+    };
+    let mut street = street_at(Level::DEVICES);
+    wear(&mut street, 2, 9.8, None);
+    street.done(&Command::AgreeOn(Level::V2));
+    wear(&mut street, 2, 9.8, Some("replay"));
+    assert_eq!((faults(&street), uncovered(&street)), (0, false));
+    wear(&mut street, 2, 9.8, None);
+    street.restart();
+    assert_eq!((faults(&street), uncovered(&street)), (1, true));
 }
 
 #[test]

@@ -121,7 +121,8 @@ impl<'a> Scope<'a> {
                 CheckInStep::SetRescueNote { resident, .. } => Self::Resident(resident),
                 CheckInStep::SetLinkage { .. }
                 | CheckInStep::Report(_)
-                | CheckInStep::ReserveCall { .. } => Self::District,
+                | CheckInStep::ReserveCall { .. }
+                | CheckInStep::ReleaseCall { .. } => Self::District,
             },
             Command::StepCasework(steps) => Self::Casework(steps),
             Command::StepClaim(step) => Self::of_claim(state, step),

@@ -3,6 +3,7 @@
 mod backtest;
 pub(crate) mod message;
 mod outcomes;
+pub mod safety;
 pub(crate) mod service;
 mod upload;
 pub mod watched;

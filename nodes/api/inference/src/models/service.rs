@@ -6,7 +6,7 @@ use crate::Inference;
 use crate::errors::{check_exists, from_push, from_serving};
 use crate::views::{backfill, exact_rows::push_command};
 use authorization::caller::acting;
-use authorization::protection::Reviewed;
+use authorization::protection::{Consent, Reviewed};
 use authorization::reading::reach;
 use authorization::status::from_raft;
 use bytes::Bytes;
@@ -336,8 +336,10 @@ pub(crate) async fn change(
     version: &str,
     action: ModelAction,
     actor: &str,
+    accept_uncovered: bool,
 ) -> Result<Vec<Uncovered>, Status> {
     let request = ChangeModelRequest {
+        accept_uncovered,
         name: name.to_owned(),
         version: version.to_owned(),
         actor: actor.to_owned(),
@@ -428,8 +430,9 @@ async fn step(
         four_eyes: config.four_eyes,
         gates: config.gates,
     };
-    let change = Reviewed::new(inference, Command::StepModel(Box::new(step)))?;
-    if !change.must_ask(request.ask_first) {
+    let consent = Consent::new(request.ask_first, request.accept_uncovered);
+    let change = Reviewed::new(inference, Command::StepModel(Box::new(step)), consent)?;
+    if !change.must_ask() {
         change.commit(inference).await.map_err(|it| ErrorCode::ModelStepRefused.by_default(it))?;
     }
     Ok(change.uncovered())

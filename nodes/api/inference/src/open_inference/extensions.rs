@@ -78,18 +78,24 @@ async fn parameters(
     posted.object().and_then(told::parameters).map_err(|status| refuse(&status))
 }
 
+fn with_headers<T>(message: T, headers: HeaderMap) -> tonic::Request<T> {
+    let metadata = tonic::metadata::MetadataMap::from_headers(headers);
+    tonic::Request::from_parts(metadata, tonic::Extensions::default(), message)
+}
+
 async fn load(
     State(api): State<Arc<Inference>>,
     Extension(service): Service,
     Path(of): Path<Model>,
     request: Request,
 ) -> Result<HeaderMap, Response> {
+    let headers = request.headers().clone();
     let request = RepositoryModelLoadRequest {
         repository_name: String::new(),
         model_name: of.model,
         parameters: parameters(request, &api).await?,
     };
-    let answer = service.repository_model_load(tonic::Request::new(request)).await;
+    let answer = service.repository_model_load(with_headers(request, headers)).await;
     answer.map(|it| it.into_parts().0.into_headers()).map_err(|status| refuse(&status))
 }
 
@@ -99,11 +105,12 @@ async fn unload(
     Path(of): Path<Model>,
     request: Request,
 ) -> Result<HeaderMap, Response> {
+    let headers = request.headers().clone();
     let request = RepositoryModelUnloadRequest {
         repository_name: String::new(),
         model_name: of.model,
         parameters: parameters(request, &api).await?,
     };
-    let answer = service.repository_model_unload(tonic::Request::new(request)).await;
+    let answer = service.repository_model_unload(with_headers(request, headers)).await;
     answer.map(|it| it.into_parts().0.into_headers()).map_err(|status| refuse(&status))
 }

@@ -44,9 +44,11 @@ impl ModelRepositoryService for MlServerRepository {
         &self,
         request: Request<RepositoryModelLoadRequest>,
     ) -> Result<Response<RepositoryModelLoadResponse>, Status> {
-        let RepositoryModelLoadRequest { repository_name, model_name } = request.into_inner();
-        let parameters = HashMap::new();
-        let load = triton::RepositoryModelLoadRequest { repository_name, model_name, parameters };
+        let load = request.map(|it| triton::RepositoryModelLoadRequest {
+            repository_name: it.repository_name,
+            model_name: it.model_name,
+            parameters: HashMap::new(),
+        });
         Ok(repository::load(&self.inference, load).await?.map(|_| RepositoryModelLoadResponse {}))
     }
 
@@ -54,10 +56,11 @@ impl ModelRepositoryService for MlServerRepository {
         &self,
         request: Request<RepositoryModelUnloadRequest>,
     ) -> Result<Response<RepositoryModelUnloadResponse>, Status> {
-        let RepositoryModelUnloadRequest { repository_name, model_name } = request.into_inner();
-        let parameters = HashMap::new();
-        let unload =
-            triton::RepositoryModelUnloadRequest { repository_name, model_name, parameters };
+        let unload = request.map(|it| triton::RepositoryModelUnloadRequest {
+            repository_name: it.repository_name,
+            model_name: it.model_name,
+            parameters: HashMap::new(),
+        });
         Ok(repository::unload(&self.inference, unload)
             .await?
             .map(|_| RepositoryModelUnloadResponse {}))

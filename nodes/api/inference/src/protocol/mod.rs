@@ -241,14 +241,14 @@ impl GrpcInferenceService for InferenceService {
         &self,
         request: Request<RepositoryModelLoadRequest>,
     ) -> Result<Response<RepositoryModelLoadResponse>, Status> {
-        repository::load(&self.inference, request.into_inner()).await
+        repository::load(&self.inference, request).await
     }
 
     async fn repository_model_unload(
         &self,
         request: Request<RepositoryModelUnloadRequest>,
     ) -> Result<Response<RepositoryModelUnloadResponse>, Status> {
-        repository::unload(&self.inference, request.into_inner()).await
+        repository::unload(&self.inference, request).await
     }
 
     async fn system_shared_memory_status(

@@ -3,6 +3,7 @@
 use super::describe::rows_max;
 use crate::Inference;
 use crate::models::service::{change, register};
+use authorization::protection::ACCEPT_HEADER;
 use formats::model_config;
 use models::{Format, Package, Status as Stage};
 use proto::ErrorCode;
@@ -18,7 +19,8 @@ use scores::ModelAction;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tonic::{Response, Status};
+use tonic::metadata::MetadataMap;
+use tonic::{Request, Response, Status};
 
 /// Who acts where the protocol names nobody.
 const ACTOR: &str = "repository";
@@ -67,8 +69,9 @@ fn name_of(repository_name: String, model_name: String) -> Result<String, Status
 /// Pushes the file that comes with the call, or takes the newest version up again; then activates it.
 pub(super) async fn load(
     inference: &Arc<Inference>,
-    request: RepositoryModelLoadRequest,
+    request: Request<RepositoryModelLoadRequest>,
 ) -> Result<Response<RepositoryModelLoadResponse>, Status> {
+    let (accepts, request) = (accepts_uncovered(request.metadata())?, request.into_inner());
     let name = name_of(request.repository_name, request.model_name)?;
     let parameters: BTreeMap<_, _> = request.parameters.into_iter().collect();
     let chosen = chosen(&name, parameters.get("config"), rows_max(inference))?;
@@ -98,9 +101,15 @@ pub(super) async fn load(
         Some(version) => version,
         None => newest(inference, &name)?,
     };
-    let uncovered = take_up(inference, &name, &version).await?;
+    let uncovered = take_up(inference, &name, &version, accepts).await?;
     wait_loaded(inference, &name, &version).await?;
     Ok(warned(RepositoryModelLoadResponse { model_name: name, is_loaded: true }, &uncovered))
+}
+
+fn accepts_uncovered(headers: &MetadataMap) -> Result<bool, Status> {
+    let Some(value) = headers.get(ACCEPT_HEADER) else { return Ok(false) };
+    let accepts = value.to_str().ok().and_then(|it| it.parse().ok());
+    accepts.ok_or_else(|| Status::invalid_argument(format!("{ACCEPT_HEADER} is true or false")))
 }
 
 /// The protocol's messages have no field for what a change uncovers.
@@ -184,6 +193,7 @@ async fn take_up(
     inference: &Inference,
     name: &str,
     version: &str,
+    accepts: bool,
 ) -> Result<Vec<Uncovered>, Status> {
     let (stage, killed) = {
         let state = inference.replica.machine().read();
@@ -195,12 +205,12 @@ async fn take_up(
         (known.status, state.scoring().registry.is_killed(name))
     };
     if stage == Stage::Validated {
-        change(inference, name, version, ModelAction::Approve, ACTOR).await?;
+        change(inference, name, version, ModelAction::Approve, ACTOR, accepts).await?;
     }
     if killed {
-        change(inference, name, version, ModelAction::Revive, ACTOR).await?;
+        change(inference, name, version, ModelAction::Revive, ACTOR, accepts).await?;
     }
-    change(inference, name, version, ModelAction::Activate, ACTOR).await
+    change(inference, name, version, ModelAction::Activate, ACTOR, accepts).await
 }
 
 async fn wait_loaded(inference: &Inference, name: &str, version: &str) -> Result<(), Status> {
@@ -220,8 +230,9 @@ async fn wait_loaded(inference: &Inference, name: &str, version: &str) -> Result
 /// Switches the model off everywhere, in one log entry; a load takes it up again.
 pub(super) async fn unload(
     inference: &Arc<Inference>,
-    request: RepositoryModelUnloadRequest,
+    request: Request<RepositoryModelUnloadRequest>,
 ) -> Result<Response<RepositoryModelUnloadResponse>, Status> {
+    let (accepts, request) = (accepts_uncovered(request.metadata())?, request.into_inner());
     let name = name_of(request.repository_name, request.model_name)?;
     for (key, parameter) in request.parameters.into_iter().collect::<BTreeMap<_, _>>() {
         // No model is made of others here, so none depends on this one.
@@ -233,6 +244,6 @@ pub(super) async fn unload(
             return Err(Status::invalid_argument(said));
         }
     }
-    let uncovered = change(inference, &name, "", ModelAction::Kill, ACTOR).await?;
+    let uncovered = change(inference, &name, "", ModelAction::Kill, ACTOR, accepts).await?;
     Ok(warned(RepositoryModelUnloadResponse { model_name: name, is_unloaded: true }, &uncovered))
 }

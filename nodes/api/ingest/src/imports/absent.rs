@@ -47,6 +47,8 @@ pub(super) struct Absent {
     rows: Vec<(Vec<Cell>, Version)>,
     records: Vec<(String, String)>,
     listed: usize,
+    /// They are devices, of which even one may be somebody's only alarm.
+    are_devices: bool,
     /// Absent from places that the list does not cover.
     pub(super) elsewhere: usize,
 }
@@ -185,6 +187,7 @@ impl Snapshot {
             }
         }
         let mut absent = covered(places, &|code| rows.regions().street(code));
+        absent.are_devices = table.name == "device";
         let keys = absent.rows.iter().filter_map(|it| it.0[0].as_text());
         absent.records = keys.map(|key| (key.to_owned(), names(rows, key))).collect();
         if REGISTERS.contains(&table.name) {
@@ -333,7 +336,8 @@ impl Absent {
         let are_many =
             count > MANY || rows > self.listed || (count > FEW && rows * 20 > rows + self.listed);
         list.absent = count as u64;
-        list.needs_confirmation = count > 0 && (are_many || has_unread) && !confirm;
+        list.needs_confirmation =
+            count > 0 && (are_many || has_unread || self.are_devices) && !confirm;
         for (key, name_mask) in
             self.records.iter().take(SHOWN_MAX.saturating_sub(shown.len())).cloned()
         {

@@ -5,6 +5,7 @@ use super::draft::Draft;
 use super::{Imported, internal, receipt};
 use crate::IngestApi;
 use authorization::caller::current;
+use authorization::protection::{Consent, Reviewed};
 use authorization::status::from_raft;
 use futures::StreamExt as _;
 use futures::stream::FuturesOrdered;
@@ -13,6 +14,7 @@ use raft::ReadLevel;
 use registers::imports::{Operation, Outcome, Step};
 use replica::reading::reach_level;
 use state::{Command, Level, Reply};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, timeout_at};
@@ -184,15 +186,27 @@ pub(super) async fn write(
 
 /// An interrupted undo continues when it is asked for again.
 #[macros::boxed]
-pub(super) async fn undo(api: &IngestApi, id: u64) -> Result<ImportReceipt, Status> {
-    receipt::read(api, id).await?;
+pub(super) async fn undo(
+    api: &IngestApi,
+    id: u64,
+    consent: Consent,
+) -> Result<ImportReceipt, Status> {
+    let before = receipt::read(api, id).await?;
+    let (shared, command) =
+        (Arc::clone(&api.api), Command::StepImport(Box::new(Step::Undo { id })));
+    let review = tokio::task::spawn_blocking(move || Reviewed::new(&shared, command, consent));
+    let step = review.await.map_err(internal)??;
+    let uncovered = step.uncovered();
+    if step.must_ask() {
+        return Ok(ImportReceipt { uncovered, ..before });
+    }
     audit(api, "undo_import", id).await?;
     let deadline = Instant::now() + TURN_WITHIN;
     loop {
-        match propose(api, Step::Undo { id }).await? {
-            Outcome::Unfinished => {}
-            Outcome::Conflict => await_turn(api, deadline).await?,
-            _ => return receipt::read(api, id).await,
+        match step.commit(api).await?.1 {
+            Reply::Import(Outcome::Unfinished) => {}
+            Reply::Import(Outcome::Conflict) => await_turn(api, deadline).await?,
+            _ => return Ok(ImportReceipt { uncovered, ..receipt::read(api, id).await? }),
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::feeds::code_titles;
 use authorization::api::now;
 use authorization::caller::{check_does_casework, check_sees, current, region_of};
 use authorization::enforcement::require_column;
+use authorization::protection::Consent;
 use authorization::residents::open;
 use handlers::query::cell;
 use proto::hearth::{CorrectRequest, ImportReceipt, RecordField, ResidentRecord};
@@ -340,9 +341,9 @@ pub async fn correct(api: &IngestApi, request: &CorrectRequest) -> Result<Reside
     Ok(ResidentRecord { correction_id, ..record })
 }
 
-pub async fn undo(api: &IngestApi, id: u64) -> Result<ImportReceipt, Status> {
+pub async fn undo(api: &IngestApi, id: u64, consent: Consent) -> Result<ImportReceipt, Status> {
     if receipt::read(api, id).await?.kind != "correction" {
         return Err(invalid(format!("import {id} is no correction")));
     }
-    commit::undo(api, id).await
+    commit::undo(api, id, consent).await
 }

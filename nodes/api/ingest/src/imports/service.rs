@@ -5,6 +5,7 @@ use super::files::{Input, import_asking, plan_message};
 use super::{Imported, UPLOAD_BYTES_MAX, commit, internal, invalid, load, receipt, review};
 use crate::IngestApi;
 use authorization::caller::{check_sees, current, within};
+use authorization::protection::Consent;
 use authorization::status::over_limit;
 use axum::extract::{Path, State};
 use axum::response::IntoResponse as _;
@@ -158,8 +159,9 @@ impl Imports for ImportsService {
     }
 
     async fn undo(&self, request: Request<UndoImportRequest>) -> Answer<ImportReceipt> {
-        let (api, id) = (Arc::clone(&self.0), request.into_inner().id);
-        detached(async move { commit::undo(&api, id).await }).await
+        let UndoImportRequest { id, ask_first, accept_uncovered } = request.into_inner();
+        let (api, consent) = (Arc::clone(&self.0), Consent::new(ask_first, accept_uncovered));
+        detached(async move { commit::undo(&api, id, consent).await }).await
     }
 
     async fn list_plans(

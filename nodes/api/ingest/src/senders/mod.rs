@@ -135,7 +135,8 @@ fn open(
             let sink: Arc<mqtt::OpenSink> = Arc::new(move |_| {
                 if (sink.api.senders.is_held)() {
                     return Err(
-                        "after a restore it waits for `hearth cluster release-notices`".to_owned()
+                        "after a drill's restore it waits for `hearth cluster release-notices`"
+                            .to_owned(),
                     );
                 }
                 Ok(Box::new(sink.clone()))

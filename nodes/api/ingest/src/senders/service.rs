@@ -3,7 +3,7 @@
 use super::settings::{Settings, Transport};
 use super::{follow, preview, status};
 use crate::IngestApi;
-use authorization::protection::Reviewed;
+use authorization::protection::{Consent, Reviewed};
 use authorization::status::from_raft;
 use proto::hearth::sources_server::Sources;
 use proto::hearth::{
@@ -38,7 +38,7 @@ impl Sources for SourcesService {
     handlers::forward! {
         sources(api, request);
         set after Linearizable => set(api, request).await,
-        remove after Linearizable => commit(api, request.name, None, request.ask_first)
+        remove after Linearizable => commit(api, request.name, None, Consent::new(request.ask_first, request.accept_uncovered))
             .await
             .map(|uncovered| SourceList { uncovered, ..list(api) }),
         list after Linearizable => Ok(list(api)),
@@ -48,7 +48,8 @@ impl Sources for SourcesService {
 }
 
 async fn set(api: &Arc<IngestApi>, request: SetSourceRequest) -> Result<SetSourceResponse, Status> {
-    let SetSourceRequest { name, settings: given, secret, update, ask_first } = request;
+    let SetSourceRequest { name, settings: given, secret, update, ask_first, accept_uncovered } =
+        request;
     if api.replica.warehouse().city().is_some() {
         return Err(Status::failed_precondition(schema::EventError::AtCity.to_string()));
     }
@@ -78,7 +79,8 @@ async fn set(api: &Arc<IngestApi>, request: SetSourceRequest) -> Result<SetSourc
     }
     let vault = unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
     let sealed = settings.seal(&vault).map_err(Status::internal)?;
-    response.uncovered = commit(api, name, Some(sealed), ask_first).await?;
+    response.uncovered =
+        commit(api, name, Some(sealed), Consent::new(ask_first, accept_uncovered)).await?;
     Ok(response)
 }
 
@@ -86,12 +88,12 @@ async fn commit(
     api: &Arc<IngestApi>,
     name: String,
     sealed: Option<Vec<u8>>,
-    ask_first: bool,
+    consent: Consent,
 ) -> Result<Vec<Uncovered>, Status> {
     outgoing::check_name(&name).map_err(Status::invalid_argument)?;
     let action = if sealed.is_some() { "set_source" } else { "remove_source" };
-    let change = Reviewed::new(api, Command::SetSender { name: name.clone(), sealed })?;
-    if !change.must_ask(ask_first) {
+    let change = Reviewed::new(api, Command::SetSender { name: name.clone(), sealed }, consent)?;
+    if !change.must_ask() {
         api.audit.record_people((action, &name), Vec::new()).await?;
         change.commit(api).await?;
         follow(api);

@@ -1,7 +1,7 @@
 //! Sets up a notice channel for all nodes.
 
 use crate::OperationsApi;
-use authorization::protection::Reviewed;
+use authorization::protection::{Consent, Reviewed};
 use authorization::status::from_raft;
 use proto::hearth::{ListChannelsResponse, SetChannelRequest};
 use replica::identities::unlock_or_create;
@@ -12,7 +12,8 @@ pub(super) async fn set(
     api: &OperationsApi,
     request: SetChannelRequest,
 ) -> Result<ListChannelsResponse, Status> {
-    let (name, ask_first) = (request.name.clone(), request.ask_first);
+    let name = request.name.clone();
+    let consent = Consent::new(request.ask_first, request.accept_uncovered);
     let sealed = if request.settings.is_empty() {
         if !api.replica.machine().read().desk().channels.contains_key(&name) {
             return Err(Status::not_found("no channel of this name was set up here"));
@@ -26,8 +27,8 @@ pub(super) async fn set(
         )
     };
     let step = DeskStep::SetChannel { name: name.clone(), sealed };
-    let change = Reviewed::new(api, Command::StepDesk(Box::new(step)))?;
-    if !change.must_ask(ask_first) {
+    let change = Reviewed::new(api, Command::StepDesk(Box::new(step)), consent)?;
+    if !change.must_ask() {
         api.audit.record_people(("set_channel", &name), Vec::new()).await?;
         change.commit(api).await?;
     }

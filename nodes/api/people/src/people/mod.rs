@@ -10,6 +10,7 @@ use crate::identities::residents_known_by;
 use crate::{PeopleApi, identities};
 use authorization::api::carry_out;
 use authorization::caller::current;
+use authorization::protection::Consent;
 use authorization::residents;
 use authorization::residents::{nobody, open};
 use authorization::status::from_vault;
@@ -88,8 +89,10 @@ impl People for PeopleService {
         &self,
         request: Request<UndoCorrectionRequest>,
     ) -> Result<Response<ImportReceipt>, Status> {
-        let (api, id) = (Arc::clone(&self.0), request.into_inner().correction_id);
-        detached(async move { correction::undo(&api.ingest, id).await }).await
+        let UndoCorrectionRequest { correction_id, ask_first, accept_uncovered } =
+            request.into_inner();
+        let (api, consent) = (Arc::clone(&self.0), Consent::new(ask_first, accept_uncovered));
+        detached(async move { correction::undo(&api.ingest, correction_id, consent).await }).await
     }
 
     async fn forget(

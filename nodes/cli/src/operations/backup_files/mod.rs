@@ -6,5 +6,5 @@ mod new_node;
 mod take;
 
 pub(crate) use new_config::NewConfig;
-pub(crate) use new_node::NewNode;
+pub(crate) use new_node::{NewNode, RestoreArgs};
 pub(crate) use take::{TakeError, take, take_stopped};

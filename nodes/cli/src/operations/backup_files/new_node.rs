@@ -6,7 +6,7 @@ use crate::operations::recover::next_steps;
 use crate::terminal::output::Format;
 use config::Config;
 use encryption::Keyring;
-use notify::hold_from_now_on;
+use notify::{Restore, hold_from_now_on};
 use replica::backup::{Claimed, Contents, STATEMENT_FILE, Target};
 use replica::clock::now_us;
 use schema::personal::Erasure;
@@ -15,6 +15,20 @@ use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 use tls::Authority;
 
+/// The options of every restore.
+#[derive(Debug, clap::Args)]
+pub(crate) struct RestoreArgs {
+    /// Rewrites the configuration: this node is the only member of a cluster of this name
+    #[arg(long, value_name = "NAME")]
+    new_cluster_id: Option<String>,
+    /// The file from `hearth person erasures --out`: these people are not restored. Give every node the same
+    #[arg(long, value_name = "FILE")]
+    erasures: Option<PathBuf>,
+    /// The restored cluster notifies nobody, not even of new alarms, until hearth cluster release-notices
+    #[arg(long)]
+    drill: bool,
+}
+
 pub(crate) struct NewNode {
     pub(crate) config: Config,
     /// The keys that open the backup.
@@ -22,6 +36,7 @@ pub(crate) struct NewNode {
     settings: replica::Settings,
     file: PathBuf,
     erasures: Vec<Erasure>,
+    is_drill: bool,
     new_config: Option<NewConfig>,
     /// The `cluster.pem` of a machine that has none, and its place.
     new_keys: Option<(NamedTempFile, PathBuf)>,
@@ -31,15 +46,17 @@ impl NewNode {
     pub(crate) fn prepare(
         file: &Path,
         keys: Option<&Path>,
-        new_id: Option<&str>,
-        erasures: Option<&Path>,
+        args: &RestoreArgs,
     ) -> anyhow::Result<Self> {
+        let (new_id, erasures) = (args.new_cluster_id.as_deref(), args.erasures.as_deref());
         let erasures = erasures.map(crate::residents::person::read_erasures).transpose()?;
         let given = keys.map(config::keys::keyring).transpose()?;
         let old = Config::read(file)?;
         let new_config = new_id.map(|id| NewConfig::prepare(&old, file, id)).transpose()?;
         let mut config = new_config.as_ref().map_or(old, |new| new.config.clone());
-        let needs_keys = config.security.seal || config.security.tls != tls::Mode::Off;
+        let encrypts_backups = !config.backup.is_default() && !config.backup.unencrypted;
+        let needs_keys =
+            config.security.seal || config.security.tls != tls::Mode::Off || encrypts_backups;
         let own_keys = config.security.cluster_file(&config.node.dir);
         let missing = own_keys.filter(|own| needs_keys && !own.exists());
         let new_keys = missing.map(|to| draft_keys(keys, to, &config)).transpose()?;
@@ -49,7 +66,16 @@ impl NewNode {
         let settings = replica::Settings::stopped(&config)?;
         let keyring = given.or_else(|| settings.data_keys.clone());
         let (file, erasures) = (file.to_owned(), erasures.unwrap_or_default());
-        Ok(Self { config, keyring, settings, file, erasures, new_config, new_keys })
+        Ok(Self {
+            config,
+            keyring,
+            settings,
+            file,
+            erasures,
+            is_drill: args.drill,
+            new_config,
+            new_keys,
+        })
     }
 
     pub(crate) fn target(&self) -> Target<'_> {
@@ -65,11 +91,12 @@ impl NewNode {
         announce: impl FnOnce(),
     ) -> anyhow::Result<()> {
         let (new_keys, new_config) = (self.new_keys.take(), self.new_config.take());
+        let (index, is_drill) = (contents.at.index, self.is_drill);
         let hold = |dir: &Path| {
             if let Some((draft, to)) = &new_keys {
                 std::fs::hard_link(draft.path(), to)?;
             }
-            hold_from_now_on(dir, now_us())?;
+            hold_from_now_on(dir, Restore { now_us: now_us(), index, is_drill })?;
             new_config.map_or(Ok(()), NewConfig::keep)
         };
         let (notices, statement) = Box::pin(self.target().finish(claimed, contents, hold)).await?;
@@ -98,9 +125,13 @@ impl NewNode {
                 node.dir.display()
             );
         }
-        println!(
-            "notices to people are held ({notices} wait): nobody is called until hearth cluster release-notices"
-        );
+        if is_drill {
+            println!("this is a drill: nobody is called until hearth cluster release-notices");
+        } else {
+            println!(
+                "new alarms notify at once; restored notices are held ({notices} wait) until hearth cluster release-notices"
+            );
+        }
         Ok(())
     }
 }

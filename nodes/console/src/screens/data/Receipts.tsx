@@ -2,7 +2,8 @@
 
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { rpc, type Api } from "../../api/client";
+import type { Api } from "../../api/client";
+import { askFirst } from "../../api/protection";
 import { usePages, useRpc } from "../../api/queries";
 import { staffName } from "../../api/session";
 import { labels, t } from "../../i18n";
@@ -53,7 +54,7 @@ function sourcesOf({ lists }: ImportReceipt): string {
 export function Undo({ receipt, size }: { receipt: ImportReceipt; size?: "sm" }): ReactNode {
   const { id } = receipt;
   async function undo(): Promise<void> {
-    await rpc("Imports/Undo", { id }).catch(refuse);
+    await askFirst("Imports/Undo", { id }).catch(refuse);
     if (job.get().outcome?.receipt.id === id) startOver();
   }
   const confirm = (

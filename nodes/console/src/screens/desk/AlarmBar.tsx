@@ -23,8 +23,8 @@ const NOTICES: Record<string, string> = {
     "Notices go nowhere: no channel is set up. Use the telephone.",
   ),
   held: t(
-    "数据已恢复：通知暂停发送，待运维人员放行。请自行打电话。",
-    "Notices are held since a restore, until the operator releases them. Use the telephone.",
+    "数据已恢复：恢复前的通知（演练时为全部通知）暂停发送，待运维人员放行。请自行打电话。",
+    "Restored notices, and in a drill all, are held until the operator releases them. Use the telephone.",
   ),
 };
 const DISK_FULL = t(

@@ -2,6 +2,7 @@
 
 import { useState, type ReactNode } from "react";
 import { rpc, type Api } from "../../api/client";
+import { askFirst } from "../../api/protection";
 import { useRpc } from "../../api/queries";
 import { can } from "../../api/session";
 import { t } from "../../i18n";
@@ -55,7 +56,7 @@ function RecordForm({ record }: { record: Api["ResidentRecord"] }): ReactNode {
     setDone({ id: correction_id, text: changes });
   }
   async function undo(): Promise<void> {
-    await rpc("People/UndoCorrection", { correction_id: done?.id });
+    await askFirst("People/UndoCorrection", { correction_id: done?.id });
     setDone(undefined);
   }
   return (

@@ -4,6 +4,7 @@ import { useState, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { Link } from "wouter";
 import { rpc, type Api, type Input } from "../../api/client";
+import { askFirst } from "../../api/protection";
 import { nowUs } from "../../api/live";
 import { useRpc } from "../../api/queries";
 import { actor } from "../../api/session";
@@ -165,7 +166,7 @@ function ChangeForm({ people, changes, onDone, onClose }: Offer & { onDone: (don
 function Result({ done, onClose }: { done: Api["LifeChange"]; onClose: () => void }): ReactNode {
   const deviceText = useDeviceText();
   const [moved, unused] = ["moves", "unused"].map((fate) => done.devices.filter((it) => it.fate === fate));
-  const undo = (): Promise<void> => rpc("People/UndoCorrection", { correction_id: done.correction_id }).then(onClose);
+  const undo = (): Promise<void> => askFirst("People/UndoCorrection", { correction_id: done.correction_id }).then(onClose);
   return (
     <div className="stack">
       <p className="alert alert-success m-0">{done.address ? t(`已搬到：${done.address}`, `The new home is ${done.address}`) : t("已登记。", "It is recorded.")}</p>

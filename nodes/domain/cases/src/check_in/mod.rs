@@ -174,6 +174,14 @@ pub fn reserve_call(cases: &mut Writer<'_>, number: String) -> Result<(), Refusa
     Ok(())
 }
 
+/// Takes back the newest count of a number, whose call the provider has refused to place.
+pub fn release_call(cases: &mut Writer<'_>, number: &str) {
+    let calls = &mut cases.casework.check_ins.calls;
+    if let Some(from_end) = calls.iter().rev().position(|it| it.1 == number) {
+        calls.remove(calls.len() - 1 - from_end);
+    }
+}
+
 /// Forgets old check-ins and calls. Returns the findings of homes that have stayed still since "I am well": a
 /// model reports a silence only once.
 pub fn expire_check_ins(cases: &mut Writer<'_>, now_us: i64) -> Vec<Raise> {

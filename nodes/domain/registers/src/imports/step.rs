@@ -25,6 +25,13 @@ pub enum Step {
     },
 }
 
+impl Step {
+    /// The import that it reverts a part of.
+    pub fn undoes(&self) -> Option<u64> {
+        if let Self::Undo { id } = self { Some(*id) } else { None }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
     Declare(FeedSpec),

@@ -3,7 +3,7 @@
 use super::engine::Conditions;
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
-use imbl::OrdMap;
+use imbl::{OrdMap, OrdSet};
 use schema::samples::{SampleFault, Samples};
 use schema::{EventRef, Kind, Paged};
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,9 @@ pub struct DataFaults {
     samples: OrdMap<u32, (SampleFault, i64)>,
     /// By device slot, for breathing and pulse.
     vital_signs: Paged<[EqualReadings; 2]>,
+    /// The slots of the devices whose newest samples no model has read. It is stored in a section of its own.
+    #[serde(skip)]
+    pub unread: OrdSet<u32>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -78,7 +81,7 @@ impl DataFaults {
 
     /// Returns whether the device had a fault.
     pub(super) fn erase(&mut self, device: u32) -> bool {
-        let had = self.has(device);
+        let had = self.unread.remove(&device).is_some() || self.has(device);
         self.samples.remove(&device);
         if let Some(both) = self.vital_signs.get_mut(device as usize) {
             *both = Default::default();
@@ -113,7 +116,7 @@ pub fn check_data(
             );
         }
     }
-    if faults.has(device) != had {
+    if faults.has(device) != had && !(had && faults.unread.contains(&device)) {
         let reason = match faults.of_samples(device) {
             Some(fault) => format!("its samples {fault}, so it detects no fall"),
             None => format!("its {kind} is stuck at one value"),
@@ -121,6 +124,29 @@ pub fn check_data(
         report_fault(conditions, device, event.event_id, (!had).then_some(reason));
     }
     is_stuck
+}
+
+/// Opens or clears a device's fault by whether a model reads the samples of its live event.
+pub fn check_reader(conditions: &mut Conditions, device: u32, event_id: &str, is_read: bool) {
+    let faults = &mut conditions.kept.states.faults;
+    if faults.unread.contains(&device) != is_read {
+        return;
+    }
+    if is_read {
+        faults.unread.remove(&device);
+        if !faults.has(device) {
+            report_fault(conditions, device, event_id, None);
+        }
+    } else {
+        faults.unread.insert(device);
+        let reason = "no model reads its samples, so it detects no fall".to_owned();
+        report_fault(conditions, device, event_id, Some(reason));
+    }
+}
+
+/// Whether any device sends samples that no model reads.
+pub fn has_unread_samples(conditions: &Conditions) -> bool {
+    !conditions.kept.states.faults.unread.is_empty()
 }
 
 /// Without a reason, the fault is over.

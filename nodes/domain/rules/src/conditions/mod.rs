@@ -57,7 +57,7 @@ mod withdrawn;
 pub use alarms::Alarm;
 pub use body_sensors::{Signal, WearerChange};
 pub use clock::is_replay;
-pub use data_faults::check_data;
+pub use data_faults::{check_data, check_reader, has_unread_samples};
 pub use detectors::{check_own_kind, report_unread};
 pub use engine::Conditions;
 pub use erasure::erase_home;

@@ -98,6 +98,18 @@ impl Monitor {
         }
     }
 
+    /// Replaces a set that came with an earlier program, unless somebody has edited it.
+    pub fn follow_program(&mut self, at: At, kinds: &Kinds) {
+        if self.rules.is_built_in() {
+            self.initialize(kinds);
+        } else if self.rules.was_suggested() {
+            let rules =
+                Rules { version: self.rules.version.saturating_add(1), ..Rules::suggested() };
+            // Refused only after the highest version.
+            drop(self.push(at, RulePush::new(&rules, "hearth", "the suggested set"), kinds));
+        }
+    }
+
     /// Puts a set into force.
     pub fn push(&mut self, at: At, push: RulePush, kinds: &Kinds) -> Result<(), Refusal> {
         let rules = Rules::parse(&push.text).map_err(Refusal::Invalid)?;

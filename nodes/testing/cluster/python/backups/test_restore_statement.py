@@ -168,10 +168,11 @@ def test_nobody_is_left_without_help_and_no_id_is_used_twice(tmp_path):
             secrets={"url": f"http://127.0.0.1:{office.site.port(1) + 3}/"})
         rules = json.loads(api("Rules/Get").text)
         no_gas = [it for it in rules["alerts"] if it["kind"] != "gas"]
-        api("Rules/Push", text=json.dumps(rules | {"version": rules["version"] + 1, "alerts": no_gas}))
+        api("Rules/Push", text=json.dumps(rules | {"version": rules["version"] + 1, "alerts": no_gas}),
+            accept_uncovered=True)
         moment = archived(office.config)
         api("Rules/Push", text=json.dumps(rules | {"version": rules["version"] + 2}))
-        api("Cluster/SetChannel", name="wrong")
+        api("Cluster/SetChannel", name="wrong", accept_uncovered=True)
         api("Events/Append", events=[sos("d02")])
         (case,) = api("Alerts/List").alerts
         waiting, asked = needs_help("r03"), needs_help("r04")
@@ -193,6 +194,18 @@ def test_nobody_is_left_without_help_and_no_id_is_used_twice(tmp_path):
         api("Alerts/Act", alert_id=case.alert_id, action="ack")
         assert needs_help("r07").task_id > asked.task_id and correct().correction_id > lost
         assert not cli.sql("FROM access_log WHERE action = 'restore' AND contains(detail, 'r03')")
+
+
+def test_a_class_that_was_raised_stays_raised(tmp_path):
+    with running(tmp_path) as office:
+        declare = ("site", "column", "resident.psychosis", "--title", "精神障碍", "--type", "boolean", "--class")
+        office.cli.done(*declare, "personal")
+        moment = archived(office.config)
+        office.cli.done(*declare, "sensitive")
+        archived(office.config)
+        statement = office.restore("backup", "restore", "--at", moment)
+        assert "carried over: the class sensitive of resident.psychosis" in statement
+        assert "sensitive" in office.cli.done("site", "list", "--format", "json")
 
 
 def given_ids(office, held):

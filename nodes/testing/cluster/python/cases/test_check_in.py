@@ -121,7 +121,7 @@ def site(tmp_path_factory):
             api("People/SetIdentity", key=key, phones=[phone])
     with ExitStack() as stack:
         gateways = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Gateways))
-        gateways.sent = []
+        gateways.sent, gateways.refusals = [], {}
         threading.Thread(target=gateways.serve_forever, daemon=True).start()
         stack.callback(gateways.shutdown)
         broker, url = stack.enter_context(mosquitto(folder)), f"http://127.0.0.1:{gateways.server_port}"
@@ -172,6 +172,17 @@ def test_a_number_over_its_limit_is_not_called(site):
     assert len([it for it in site.gateways.sent if it.get("CalledNumber") == own("01")]) == 1
 
 
+def test_the_first_number_that_can_be_dialled_is_called_although_the_lines_are_busy(site):
+    site.policy(more="call_limits = [{ calls = 1, within_s = 86400 }]")
+    site.api("People/SetIdentity", key="r02", phones=["55550001", "057155550002", own("02")])
+    refusals = {"057155550002": ["isv.MOBILE_NUMBER_ILLEGAL"] * 3, own("02"): ["isp.SYSTEM_ERROR"] * 2}
+    site.gateways.refusals.update(refusals)
+    site.send("d02", "inactivity.alarm")
+    site.sent(CalledNumber=own("02"))
+    assert not any(refusals.values()) and "55550001" not in [it.get("CalledNumber") for it in site.gateways.sent]
+    assert site.case("02").check_in.asking == "resident"
+
+
 def test_a_watch_is_asked_by_mqtt_and_answers_with_an_event(site):
     site.policy()
     command = f"mosquitto_sub -h 127.0.0.1 -p {site.broker.port} -q 1 -t watch/watch03/ask".split()
@@ -218,8 +229,13 @@ def test_where_nobody_can_be_asked_the_staff_hear_without_waiting(site, home):
 
 def test_an_sms_fits_says_step_and_place_and_has_its_receipt_on_the_case(site):
     site.send("d08", "sos")
-    message = site.sent(PhoneNumbers=STAFF, code=site.case("08").alert_id)
-    assert message["kind"] == "紧急呼叫" and "3栋101室 王**" in message["name"]
+    message = site.sent(PhoneNumbers=STAFF, kind="紧急呼叫")
+    assert "3栋101室 王**" in message["name"]
+    headers = site.api.http(f"GET /check-in/{message['code']}", status=303)[1]
+    assert headers["location"] == f"https://desk.example/#/desk/{site.case('08').alert_id}"
+    assert site.post(f"/check-in/{message['code']}", b"answer=well")[0] == 404
+    status, page = site.post(f"/check-in/{site.sent(PhoneNumbers=son('08'))['code']}", None)
+    assert status == 200 and "已转值班人员处理" in page
     site.report("sms", [{"out_id": message["OutId"], "success": True, "err_code": "DELIVERED"}])
     site.report("sms", [{"out_id": site.sent(PhoneNumbers=son("08"))["OutId"], "success": False}])
     case = site.case("08", lambda it: it.turn > 1 and all(told.reached_us for told in it.told))

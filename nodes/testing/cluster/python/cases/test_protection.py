@@ -7,7 +7,7 @@ import subprocess
 
 import grpc
 import pytest
-from api_client import EAST, WEST, Api
+from api_client import EAST, WEST, Api, load_district
 from conftest import COMMAND_WITHIN_S, HEARTH, Dev, hearth
 from launcher import until
 from node import Node
@@ -78,10 +78,17 @@ def test_a_new_cluster_warns_of_nothing(site, api):
     assert not findings(site) and len(findings(site, "passed")) == 1
 
 
-def test_a_script_that_pushes_one_rule_is_told_what_it_has_switched_off(site, api, rules, tmp_path):
+def test_a_script_that_pushes_one_rule_is_refused_until_it_says_yes(site, api, rules, tmp_path):
     file = tmp_path / "cold.json"
     file.write_text(following(api, rules | {"alerts": [COLD], "together": [], "inactivity": []}))
-    pushed = site.run("rules", "push", file)
+    version, refused = api("Rules/Get").version, site.run("rules", "push", file)
+    assert refused.returncode == 3 and "sos: no rule" in refused.stderr and "--yes" in refused.stderr
+    with pytest.raises(grpc.RpcError, match="would leave dangers uncovered .*gas_leak"):
+        api("Rules/Push", text=file.read_text())
+    status, text = site.get("/v1/rpc/Rules/Push", token_of(site.owner), {"text": file.read_text()})
+    assert status >= 400 and json.loads(text)["code"] == "would_uncover"
+    assert api("Rules/Get").version == version and not warned_of(site)
+    pushed = site.run("rules", "push", file, "--yes")
     assert pushed.returncode == 0 and "is in force" in pushed.stdout
     assert "gas_leak: no rule opens a case from gas\n" in pushed.stderr
     assert {"gas_leak", "carbon_monoxide", "smoke", "sos", "fall", "inactivity", "heart_low"} <= warned_of(site)
@@ -142,7 +149,7 @@ def test_what_counts_as_a_loss_of_a_rule(api, rules):
 
 def test_an_acknowledgement_names_its_danger_and_lapses(site, api, rules):
     manager, officer = api.account("li", "duty_manager"), api.account("wu", "duty_officer")
-    api("Rules/Push", text=following(api, without(rules, "gas", "help")))
+    api("Rules/Push", text=following(api, without(rules, "gas", "help")), accept_uncovered=True)
     assert officer.secure.run("protection", "acknowledge", "gas_leak", login=officer.login).returncode == 3
     for dangers in ([], ["smoke"], ["gas_leak", "gas"]):
         with pytest.raises(grpc.RpcError, match="is not an uncovered danger"):
@@ -157,10 +164,10 @@ def test_an_acknowledgement_names_its_danger_and_lapses(site, api, rules):
     entries = api("Access/ReadAccessLog", name="li").entries
     assert [it.object for it in entries if it.action == "acknowledge_uncovered"] == ["sos"]
 
-    api("Rules/Push", text=following(api, without(rules, "help", "sos")))
+    api("Rules/Push", text=following(api, without(rules, "help", "sos")), accept_uncovered=True)
     assert [it["summary"] for it in findings(site)] == ["sos: no rule opens a case from sos"]
     api("Rules/Push", text=following(api, rules))
-    api("Rules/Push", text=following(api, without(rules, "help")))
+    api("Rules/Push", text=following(api, without(rules, "help")), accept_uncovered=True)
     assert warned_of(site) == {"sos"}
 
 
@@ -169,11 +176,17 @@ def test_a_safety_model_is_not_stopped_in_silence(site, api):
     active = next(it for it in api("Models/List", name="fall_detect").models if it.state == "active")
     for step in ({"action": "kill"}, {"action": "retire", "version": active.version}):
         assert lost(api("Models/Change", name="fall_detect", ask_first=True, **step)) == falls
-    assert not warned_of(site)
+    unload = "POST /v2/repository/models/{model}/unload"
+    assert "fall: no model" in str(api.http(unload, {}, status=400, model="fall_detect")[0])
+    for service in ("GRPCInferenceService", "ModelRepositoryService"):
+        with pytest.raises(grpc.RpcError, match="hearth-accept-uncovered"):
+            api(f"{service}/RepositoryModelUnload", model_name="fall_detect")
+    assert site.run("model", "kill", "fall_detect").returncode == 3 and not warned_of(site)
     assert not api("Models/Change", name="fall_risk", action="kill").uncovered, "its case is minor"
-    assert "fall: no model" in site.run("model", "kill", "fall_detect").stderr and warned_of(site) == {"fall"}
+    assert "fall: no model" in site.run("model", "kill", "fall_detect", "--yes").stderr
+    assert warned_of(site) == {"fall"}
     assert not api("Models/Change", name="fall_detect", action="revive").uncovered and not warned_of(site)
-    _, headers = api.http("POST /v2/repository/models/{model}/unload", {}, model="fall_detect")
+    _, headers = api.http(unload, {}, {"hearth-accept-uncovered": "true"}, model="fall_detect")
     assert "fall: no model" in headers["hearth-warning"] and warned_of(site) == {"fall"}
     api("Models/Change", name="fall_detect", action="revive")
     assert not api("Models/Change", name="fall_detect", action="rollback").uncovered, "the older one alerts too"
@@ -183,10 +196,12 @@ def test_a_source_takes_the_dangers_of_its_mapping_with_it(site, api):
     add = ("source", "add", "telecom", "--profile", "ctwing", "--property", "g=gas.alarm", "--property", "s=smoke")
     site.done(*add)
     site.done("source", "add", "other", *add[3:])
-    narrowed = site.run("source", "update", "telecom", "--property", "s=[]")
+    narrowed = site.run("source", "update", "telecom", "--property", "s=[]", "--yes")
     assert "smoke: nothing of it arrives from source telecom" in narrowed.stderr and "gas" not in narrowed.stderr
     assert lost(api("Sources/Remove", name="telecom", ask_first=True)) == {("gas_leak", "source"): ["telecom"]}
-    assert "gas_leak" in site.run("source", "remove", "telecom").stderr and warned_of(site) == {"gas_leak", "smoke"}
+    assert site.run("source", "remove", "telecom").returncode == 3 and warned_of(site) == {"smoke"}
+    assert "gas_leak" in site.run("source", "remove", "telecom", "--yes").stderr
+    assert warned_of(site) == {"gas_leak", "smoke"}
     site.done(*add)
     assert not warned_of(site)
 
@@ -201,9 +216,39 @@ def test_a_channel_is_lost_only_for_those_whom_no_other_reaches(site, api):
     assert not api("Cluster/SetChannel", name="spare").uncovered
     centre = {("notices", "channel"): ["centre"]}
     assert set_up("duty", ask_first=True, roles=["centre"], regions=[EAST]) == centre and not warned_of(site)
-    assert lost(api("Cluster/SetChannel", name="duty")) == centre and warned_of(site) == {"notices"}
+    with pytest.raises(grpc.RpcError, match="no channel reaches centre"):
+        api("Cluster/SetChannel", name="duty")
+    assert lost(api("Cluster/SetChannel", name="duty", accept_uncovered=True)) == centre
+    assert warned_of(site) == {"notices"}
     assert not set_up("all")
     until(lambda: not warned_of(site), "another channel has taken over", 30)
+
+
+def test_an_undo_that_takes_alarm_devices_away_needs_a_yes(site, api, tmp_path):
+    def loaded(table, *lines):
+        (tmp_path / "rows.csv").write_text("\n".join(lines))
+        (tmp_path / "feed.toml").write_text(f'feed = "{table}s"\nversion = 1\ndepartment = "x"\ntable = "{table}"')
+        if f"{table}s" not in site.done("feed", "list"):
+            site.done("feed", "push", tmp_path / "feed.toml")
+        site.done("feed", "load", f"{table}s", tmp_path / "rows.csv")
+        return api("Imports/List").imports[0].id
+
+    load_district(api, 1, 0)
+    building = site.sql("SELECT building_id FROM building LIMIT 1")[0]["building_id"]
+    homes = loaded("dwelling", "dwelling_id,building_id", f"flat,{building}")
+    devices = loaded("device", "device_id,dwelling_id,kind", "g1,flat,gas", "g2,flat,gas", "b1,flat,sos")
+    thermometers = loaded("device", "device_id,dwelling_id,kind", "t1,flat,humidity")
+    assert api("Imports/Undo", id=thermometers).state == "undone"
+    both = {("gas_leak", "device"): ["2"], ("sos", "device"): ["1"]}
+    for each in (homes, devices):
+        asked = api("Imports/Undo", id=each, ask_first=True)
+        assert (lost(asked), asked.state) == (both, "done")
+        with pytest.raises(grpc.RpcError, match="gas_leak: 2 of its devices"):
+            api("Imports/Undo", id=each)
+        assert site.run("import", "undo", each).returncode == 3
+    assert len(site.sql("FROM device WHERE dwelling_id = 'flat'")) == 3
+    assert "is undone" in site.done("import", "undo", devices, "--yes")
+    assert api("Imports/Undo", id=homes).state == "undone" and not site.sql("FROM device WHERE dwelling_id = 'flat'")
 
 
 def test_a_webhook_that_leaves_the_configuration_is_missed_after_a_restart(tmp_path):

@@ -230,7 +230,7 @@ def test_a_channel_is_set_up_in_the_browser_and_a_drill_goes_through_it(api, bro
         browser.click("确认")
         browser.see("演练，由王丽发起")
         until(lambda: "演练预警" in str(robot.taken), "the robot has the drill", 30)
-        assert not api("Cluster/SetChannel", name="duty").channels
+        assert not api("Cluster/SetChannel", name="duty", accept_uncovered=True).channels
         robot.shutdown()
     api("Events/Append", events=[sos("d03")])
     cases = {it.kind: it.alert_id for it in api("Alerts/List").alerts}

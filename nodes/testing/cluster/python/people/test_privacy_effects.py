@@ -99,7 +99,7 @@ def test_a_legal_hold_stops_every_way_of_destroying(office):
     contact = office.sql(f"SELECT other_key FROM relation WHERE resident_key = '{held}'")[0]["other_key"]
     [hold] = api("Privacy/PlaceHold", resident_key=held, reason="order 7").holds
     refused("legal hold", api, "Subsidies/StepClaim", action="detach", claim_id=held, **paper)
-    refused("legal hold", api, "Imports/Undo", id=api("Imports/List").imports[0].id)
+    refused("legal hold", api, "Imports/Undo", id=api("Imports/List").imports[0].id, accept_uncovered=True)
     refused("legal hold", api, "People/Forget", keys=[held], reason="request")
     refused("legal hold", api, "People/SetIdentity", key=held, name="", document="")
     refused("legal hold", api, "Privacy/Erase", resident_key=contact, reason="request")

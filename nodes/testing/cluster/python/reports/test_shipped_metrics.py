@@ -138,7 +138,7 @@ def work_a_day(api):
     api.secure.done("payout", "answer", "b1", answer)
     until(lambda: api.secure.sql("FROM risk_score LIMIT 1"), "a score is stored", 60)
     for model in {each.name for each in api("Models/List").models}:
-        api("Models/Change", name=model, action="kill", reason="figures must hold still")
+        api("Models/Change", name=model, action="kill", reason="figures must hold still", accept_uncovered=True)
     for alert in api("Alerts/List").alerts:
         api("Alerts/Act", alert_id=alert.alert_id, action="ack")
         api("Alerts/Act", alert_id=alert.alert_id, action="feedback", outcome="false_alarm")

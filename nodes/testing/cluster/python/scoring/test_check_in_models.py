@@ -53,7 +53,7 @@ def test_a_site_chooses_them_and_its_inactivity_rules_stay_while_the_model_is_no
         assert take(site, *MODELS) == dict.fromkeys(MODELS, ("2", "taken"))
         assert take(site, *MODELS, "--check-in", login=sam) == dict.fromkeys(MODELS, ("3", "waiting"))
         assert take(site, "rules", "--check-in")["rules"][1] == "taken" and inactivity_rules(site) == 3
-        taken = take(site, "--check-in")
+        taken = take(site, "--check-in", "--yes")
         assert [taken[it][1] for it in (*MODELS, "rules")] == ["taken"] * 3 and inactivity_rules(site) == 0
         assert [take(site)[it][1] for it in (*MODELS, "rules")] == ["current"] * 3
         site.done("model", "rollback", "home_hazard")

@@ -147,7 +147,7 @@ def test_stillness_opens_a_case_by_timer_but_not_after_a_replay_or_for_the_dead(
     send(secure, (6, 1), kind="light", age_s=7 * 3600)
     send(secure, (0, 1), (4, 1), kind="light")
     reaching(scores, 4)
-    secure.done("model", "kill", "still")
+    secure.done("model", "kill", "still", "--yes")
     assert cases(secure, "too_still") == [("w4", NORTH)]
 
 

@@ -46,7 +46,7 @@ def events_and_feeds(api, _):
     assert api("Sources/Preview", name="hall", message="rubbish").problems
     assert api("Sources/Get", name="hall").settings.transport == "http" and api("Sources/List").profiles
     api("Sources/Set", name="spare")
-    assert [source.name for source in api("Sources/Remove", name="spare").sources] == ["hall"]
+    assert [source.name for source in api("Sources/Remove", name="spare", accept_uncovered=True).sources] == ["hall"]
     assert [it.danger for it in api("Cluster/GetProtection").uncovered] == ["any_alarm"]
     assert api("Cluster/AcknowledgeUncovered", dangers=["any_alarm"]).uncovered[0].acknowledged_by == "owner"
     api("Kinds/Declare", name="noise", unit="dB", min=0, max=140)
@@ -339,7 +339,8 @@ def imports(api, _):
     assert api("Imports/Merge", duplicate=duplicate, survivor=survivor).tables[0].removed == 1
     assert api("Imports/FinishLoad", id=api("Imports/BeginLoad", feed="health").id).state == "done"
     assert api("Imports/ListPlans").plans[0].name == first.lists[0].plan
-    assert all(api("Imports/Undo", id=each.id).state == "undone" for each in api("Imports/List").imports)
+    for each in api("Imports/List").imports:
+        assert api("Imports/Undo", id=each.id, accept_uncovered=True).state == "undone"
     assert api.http("GET /v1/imports/templates/{list}", list="roster")[0].startswith("PK")
 
 

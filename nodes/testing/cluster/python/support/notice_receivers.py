@@ -4,6 +4,7 @@ import base64
 import hmac
 import json
 import queue
+import re
 import threading
 import time
 from contextlib import contextmanager
@@ -30,17 +31,22 @@ def check_aliyun_signature(request, query):
 
 
 class Gateways(BaseHTTPRequestHandler):
-    """Aliyun's SMS and calls, a robot with a keyword, and any other gateway. `sent` has what they have accepted."""
+    """Aliyun's SMS and calls, a robot with a keyword, and any other gateway. `sent` has what they have accepted,
+    and `refusals` the codes for the next calls to a number."""
 
     def do_POST(self):
         url = urlsplit(self.path)
         self.raw = self.rfile.read(int(self.headers.get("content-length", 0)))
         query, fields = dict(parse_qsl(url.query)), json.loads(self.raw or "{}")
+        refusal = "isv.PARAM_LENGTH_LIMIT"
         if url.path == "/":
             check_aliyun_signature(self, query)
             variables = json.loads(query.get("TemplateParam") or query.get("StartTtsParams") or "{}")
             is_taken = all(1 <= len(it) <= 35 for it in variables.values())
+            is_taken &= re.fullmatch("[A-Za-z0-9]{1,8}", variables.get("code", "0")) is not None
             fields = {"action": self.headers["x-acs-action"], **query, **variables}
+            if refusals := self.server.refusals.get(query.get("CalledNumber")):
+                is_taken, refusal = False, refusals.pop(0)
         elif url.path == "/robot":
             text = fields["text"]["content"]
             is_taken, fields = "预警" in text, {"link": text.splitlines()[-1]}
@@ -50,7 +56,7 @@ class Gateways(BaseHTTPRequestHandler):
             self.server.sent.append(fields)
         self.send_response(200)
         self.end_headers()
-        answer = {"Code": "OK", "errcode": 0} if is_taken else {"Code": "isv.PARAM_LENGTH_LIMIT", "errcode": 310000}
+        answer = {"Code": "OK", "errcode": 0} if is_taken else {"Code": refusal, "errcode": 310000}
         self.wfile.write(json.dumps(answer).encode())
 
     def log_message(self, *_):

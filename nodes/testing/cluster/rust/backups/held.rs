@@ -1,4 +1,4 @@
-//! A restored cluster calls nobody until it is told to.
+//! A cluster that is restored for a drill calls nobody until it is told to.
 
 use crate::support::gather::reading;
 use crate::support::local::{Cluster, Shape, eventually, hearth, lay_out};
@@ -56,7 +56,7 @@ async fn a_restored_cluster_calls_nobody_until_it_is_released() {
     let shape = Shape { outbox: receiver.settings(), ..Shape::default() };
     cluster.nodes = lay_out(&dir.path().join("new"), &shape);
     for node in &cluster.nodes {
-        let words = ["cluster", "restore", backup.to_str().unwrap(), "--config"];
+        let words = ["cluster", "restore", backup.to_str().unwrap(), "--drill", "--config"];
         let said =
             said(&[&words[..], &[node.config.to_str().unwrap()]].concat(), "127.0.0.1:1").await;
         let (output, _statement) = said.split_once("the data is that of").unwrap();

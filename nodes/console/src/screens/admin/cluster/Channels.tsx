@@ -92,10 +92,9 @@ function Held(): ReactNode {
     <div className="alert alert-danger">
       <p>
         <strong>
-          {t(
-            "集群是从备份恢复的，通知暂停发送，没有人会收到预警。",
-            "Since its restore, the cluster holds notices back: nobody is told of an alarm.",
-          )}
+          {hold.data?.sends_new
+            ? t("集群是从备份恢复的，恢复前的通知暂停发送。新的预警照常通知。", "The restored notices are held back. New alarms notify as usual.")
+            : t("集群是从备份恢复的，通知暂停发送，没有人会收到预警。", "Since its restore, the cluster holds notices back: nobody is told of an alarm.")}
         </strong>
       </p>
       {!can("operate") ? (

@@ -41,7 +41,7 @@ function fieldsOf(kind: string): ReactNode {
       <Field name="user" label="AccessKey ID" required />
       {secret("AccessKey Secret")}
       <Field name="sign_name" label={t("短信签名", "Signature")} required />
-      <Field name="template_code" label={t("模板编号", "Template code")} help={t("模板的变量为 kind、step、name 和 place。", "Its variables are kind, step, name and place.")} required />
+      <Field name="template_code" label={t("模板编号", "Template code")} help={t("模板的变量为 kind、step、name（属性均选“其他”）和 place（属性选“地址”）。", "Its variables are kind, step and name with the attribute “others”, and place with “address”.")} required />
     </>
   ) : (
     <>
