@@ -13,7 +13,7 @@ use futures::stream;
 use futures::stream::{StreamExt as _, TryStreamExt as _};
 use handlers::http::{Refused, error_json, filtered_elsewhere};
 use handlers::json::to_json;
-use handlers::limits::subscriptions::Slot;
+use handlers::limits::subscriptions::{CASES, Slot};
 use operations_api::OperationsApi;
 use proto::Permit;
 use proto::hearth::{Alert, LiveCases, LiveStatus};
@@ -50,7 +50,7 @@ pub async fn stream(
     Extension(permit): Extension<Permit>,
     headers: HeaderMap,
 ) -> Result<Response, Refused> {
-    let slot = api.capacity.case_streams.open(&current().name)?;
+    let slot = CASES.open(&current().name)?;
     let history = api.replica.raft().restores().history();
     // After a restore log indexes are reused, so an id of another history starts afresh.
     let last_id = headers.get("last-event-id").and_then(|id| id.to_str().ok());

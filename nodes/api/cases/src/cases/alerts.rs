@@ -114,7 +114,7 @@ impl Alerts for AlertsService {
         request: Request<WatchAlertsRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         reach(&self.0.replica, request.metadata(), ReadLevel::Local).await?;
-        let slot = self.0.capacity.case_streams.open(&current().name)?;
+        let slot = handlers::limits::subscriptions::CASES.open(&current().name)?;
         let is_bare = history(request.metadata()).is_none();
         let mut request = request.into_inner();
         check_resumed(&self.0.replica, request.from_log_index.saturating_sub(1)).await?;

@@ -18,7 +18,6 @@ pub mod subscriptions;
 use byte_budget::ByteBudget;
 use connections::Ports;
 use std::sync::Arc;
-use subscriptions::Subscriptions;
 use tokio::sync::Semaphore;
 
 #[derive(Debug)]
@@ -34,10 +33,6 @@ pub struct Limits {
     pub(crate) bodies: Arc<Semaphore>,
     /// The same for all other calls, such as the desk's: uploads leave them their places.
     pub(crate) call_bodies: Arc<Semaphore>,
-    /// Subscriptions to scores.
-    pub score_streams: Subscriptions,
-    /// Subscriptions to cases. Opening one costs time for each open case.
-    pub case_streams: Subscriptions,
     /// Places for connections.
     pub ports: Ports,
     /// One backup at a time is taken from a node.
@@ -59,8 +54,6 @@ impl Limits {
             reads: Arc::new(ByteBudget::new(config.intake_mib)),
             bodies: Arc::new(Semaphore::new(config.bodies_at_once)),
             call_bodies: Arc::new(Semaphore::new(config.bodies_at_once.div_ceil(4))),
-            score_streams: Subscriptions::new(256, 128),
-            case_streams: Subscriptions::new(1_024, 64),
             ports: Ports::new(config.connections_per_port),
             backups: Arc::new(Semaphore::new(1)),
             lake: Arc::new(Semaphore::new(1)),

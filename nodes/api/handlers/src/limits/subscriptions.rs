@@ -1,12 +1,16 @@
 //! How many streams of one kind a node serves, shared so that no account keeps another out.
 
 use proto::ErrorCode;
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 use tonic::Status;
 
+pub static SCORES: Subscriptions = Subscriptions::new(256, 128);
+/// Opening one costs time for each open case, so an account gets fewer.
+pub static CASES: Subscriptions = Subscriptions::new(1_024, 64);
+
 /// How many each account holds.
-type Counts = Arc<Mutex<HashMap<String, usize>>>;
+type Counts = Mutex<BTreeMap<String, usize>>;
 
 #[derive(Debug)]
 pub struct Subscriptions {
@@ -19,16 +23,16 @@ pub struct Subscriptions {
 #[derive(Debug)]
 pub struct Slot {
     account: String,
-    counts: Counts,
+    counts: &'static Counts,
 }
 
 impl Subscriptions {
-    pub(super) fn new(total_max: usize, account_max: usize) -> Self {
-        Self { total_max, account_max, counts: Counts::default() }
+    const fn new(total_max: usize, account_max: usize) -> Self {
+        Self { total_max, account_max, counts: Mutex::new(BTreeMap::new()) }
     }
 
     /// An account gets another slot only while more are free than it holds.
-    pub fn open(&self, account: &str) -> Result<Slot, Status> {
+    pub fn open(&'static self, account: &str) -> Result<Slot, Status> {
         let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
         let total: usize = counts.values().sum();
         let own = counts.get(account).copied().unwrap_or(0);
@@ -42,7 +46,7 @@ impl Subscriptions {
             )));
         }
         counts.insert(account.to_owned(), own + 1);
-        Ok(Slot { account: account.to_owned(), counts: Arc::clone(&self.counts) })
+        Ok(Slot { account: account.to_owned(), counts: &self.counts })
     }
 }
 
@@ -61,7 +65,8 @@ mod tests {
 
     #[test]
     fn each_greedy_account_leaves_half_and_closed_slots_return() {
-        let streams = Subscriptions::new(256, 100);
+        static STREAMS: Subscriptions = Subscriptions::new(256, 100);
+        let streams = &STREAMS;
         let all_of = |name| std::iter::from_fn(|| streams.open(name).ok()).collect::<Vec<_>>();
         let held = ["a", "b", "c"].map(all_of);
         assert_eq!(held.each_ref().map(Vec::len), [100, 78, 39]);

@@ -44,7 +44,7 @@ pub async fn subscribe(
     request: WatchScoresRequest,
 ) -> Result<(u64, Pages), Status> {
     check_rights(&current())?;
-    let slot = inference.capacity.score_streams.open(&current().name)?;
+    let slot = handlers::limits::subscriptions::SCORES.open(&current().name)?;
     let replica = &inference.replica;
     let next = match (request.from_log_index, request.from_seq) {
         (0, 0) => (replica.machine().applied() + 1, 0),

@@ -83,7 +83,7 @@ def test_a_script_that_pushes_one_rule_is_refused_until_it_says_yes(site, api, r
     file.write_text(following(api, rules | {"alerts": [COLD], "together": [], "inactivity": []}))
     version, refused = api("Rules/Get").version, site.run("rules", "push", file)
     assert refused.returncode == 3 and "sos: no rule" in refused.stderr and "--yes" in refused.stderr
-    with pytest.raises(grpc.RpcError, match="would leave dangers uncovered .*gas_leak"):
+    with pytest.raises(grpc.RpcError, match=r"would leave dangers uncovered .*gas_leak"):
         api("Rules/Push", text=file.read_text())
     status, text = site.get("/v1/rpc/Rules/Push", token_of(site.owner), {"text": file.read_text()})
     assert status >= 400 and json.loads(text)["code"] == "would_uncover"

@@ -3,7 +3,7 @@
 import http.client
 import json
 import ssl
-from contextlib import ExitStack, closing
+from contextlib import ExitStack
 
 import pytest
 from api_client import Api
@@ -25,7 +25,8 @@ def site(tmp_path_factory):
 def request(site, stack, method, path, token, length=0):
     """Sends the head of a request on a connection that stays open."""
     context = ssl.create_default_context(cadata=site.authority)
-    connection = stack.enter_context(closing(http.client.HTTPSConnection(site.cluster.http[0], context=context, timeout=20)))
+    connection = http.client.HTTPSConnection(site.cluster.http[0], context=context, timeout=20)
+    stack.callback(connection.close)
     connection.putrequest(method, path)
     connection.putheader("authorization", f"Bearer {token}")
     connection.putheader("content-length", length)

@@ -156,7 +156,8 @@ def test_an_old_position_follows_the_home_with_its_age(api):
 
 def test_an_alarm_without_its_device_opens_a_doubtful_case(api):
     source(api, "add", "nameless", "--profile", "ctwing", "--property", "fire=smoke", "--secret", TOKEN)
-    assert api.secure.get("/v1/sources/nameless", TOKEN, {"messageType": "dataReport", "payload": {"fire": 1}})[0] == 200
+    alarm = {"messageType": "dataReport", "payload": {"fire": 1}}
+    assert api.secure.get("/v1/sources/nameless", TOKEN, alarm)[0] == 200
     assert [(case.kind, "device_id" in case.doubt) for case in cases(api, "unknown@nameless")] == [("smoke", True)]
 
 
