@@ -10,7 +10,7 @@ impl Writer<'_> {
     /// the work on it done, here the rules learn of it.
     pub fn keep_alert(&mut self, mut alert: Alert) {
         crate::check_in::settle_check_in(self, &mut alert);
-        self.record_subjects(&alert);
+        crate::subjects::record_subjects(self, &alert);
         let old = self.alerts.get(&alert.alert_id);
         let written = old.map_or(0, |old| old.transitions);
         let is_closed_now = old.is_some_and(Alert::is_open) && !alert.is_open();

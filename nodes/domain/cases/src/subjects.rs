@@ -90,30 +90,28 @@ pub struct Subjects {
     pub place: Place,
 }
 
-impl Writer<'_> {
-    /// Brings the record of a case up to date. `alert` is about to replace the stored one.
-    pub(crate) fn record_subjects(&mut self, alert: &Alert) {
-        let old = self.alerts.get(&alert.alert_id);
-        let stays_closed = !alert.is_open() && old.is_some_and(|it| !it.is_open());
-        if stays_closed || !self.watchers.guards_steps() {
-            return;
-        }
-        let mut people = People::of(self.rows, alert);
-        let known = self.alerts.subjects.get(&alert.alert_id);
-        // A case that staff reopen is still about the same people. One that fires again is about those of today.
-        let fires_again = old.is_some_and(|old| {
-            let opening = alert.history.iter().rfind(|it| it.from != it.to && it.to == "new");
-            old.reopened != alert.reopened
-                && opening.is_some_and(|it| it.actor_role == crate::MACHINE.role)
-        });
-        if let Some(known) = known.filter(|_| !fires_again) {
-            let today = std::mem::replace(&mut people, known.people.clone());
-            people.add(today.keys);
-        }
-        let subjects = Subjects { people, place: Place::of(self.rows, alert) };
-        if known.is_none_or(|it| **it != subjects) {
-            self.alerts.subjects.insert(alert.alert_id.clone(), Arc::new(subjects));
-        }
+/// Brings the record of a case up to date. `alert` is about to replace the stored one.
+pub(crate) fn record_subjects(cases: &mut Writer<'_>, alert: &Alert) {
+    let old = cases.alerts.get(&alert.alert_id);
+    let stays_closed = !alert.is_open() && old.is_some_and(|it| !it.is_open());
+    if stays_closed || !cases.watchers.guards_steps() {
+        return;
+    }
+    let mut people = People::of(cases.rows, alert);
+    let known = cases.alerts.subjects.get(&alert.alert_id);
+    // A case that staff reopen is still about the same people. One that fires again is about those of today.
+    let fires_again = old.is_some_and(|old| {
+        let opening = alert.history.iter().rfind(|it| it.from != it.to && it.to == "new");
+        old.reopened != alert.reopened
+            && opening.is_some_and(|it| it.actor_role == crate::MACHINE.role)
+    });
+    if let Some(known) = known.filter(|_| !fires_again) {
+        let today = std::mem::replace(&mut people, known.people.clone());
+        people.add(today.keys);
+    }
+    let subjects = Subjects { people, place: Place::of(cases.rows, alert) };
+    if known.is_none_or(|it| **it != subjects) {
+        cases.alerts.subjects.insert(alert.alert_id.clone(), Arc::new(subjects));
     }
 }
 
