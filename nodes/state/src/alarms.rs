@@ -40,7 +40,7 @@ pub struct UnreadableMessage {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct AlarmCounters {
+pub(crate) struct AlarmCounters {
     /// The rows of `alarm_result` so far.
     results: u64,
     /// By source, and whether the alarms are vague.

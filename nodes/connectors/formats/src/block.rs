@@ -189,9 +189,9 @@ impl Block {
                 return Err(MappingError::Kind { path: keys.path("kind"), error });
             }
         }
+        let no_alarm = keys.texts("no_alarm")?.unwrap_or_default();
         let test =
             list(keys.take("test")).into_iter().map(|it| Field::parse(keys.path("test"), it));
-        let no_alarm = keys.texts("no_alarm")?.unwrap_or_default();
         let block = Self {
             path: path.to_owned(),
             by_register,

@@ -99,8 +99,8 @@ impl Coverage {
 
     /// The dangers that a device of this kind in the register shows.
     pub(super) fn dangers_of_device(&self, kind: &str) -> BTreeSet<&str> {
-        let known = schema::dictionary::column("device", "kind").and_then(|it| it.code(kind));
-        let event_kind = match known.map_or(kind, |it| it.value.as_str()) {
+        let known = schema::dictionary::code_of("device", "kind", kind).ok().flatten();
+        let event_kind = match known.unwrap_or(kind) {
             "wear" => Kind::Acceleration.as_str(),
             "resp" => Kind::Respiration.as_str(),
             other => other,

@@ -16,7 +16,6 @@ use handlers::limits::http_body::{HttpBody, too_large};
 use proto::ErrorCode;
 use proto::hearth::{AppendResponse, Rejection};
 use registers::DeadLetter;
-use schema::Event;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;

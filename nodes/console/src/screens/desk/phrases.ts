@@ -127,6 +127,7 @@ const REASONS: Phrases = [
     /^check-in: (late answer )?(\w+)(?:, from (.*) by (\S+))?$/g,
     (_, late, result, who, way) => `平安确认：${late ? "迟到的答复，" : ""}${checkInLabel(result)}${who ? `（${who}，经${WAYS[way] ?? way}）` : ""}`,
   ],
+  [/no model reads its samples, so it detects no fall/g, () => "没有模型读取它的加速度数据，无法发现跌倒"],
   [/^closed by the check-in/g, () => "经平安确认办结"],
   [/^receipt: (.*) by (\S+): (\w+)$/g, (_, who, channel, status) => `回执：${who}，${channel}，${receiptLabel(status)}`],
   [/^new alarm: (\w+)/g, (_, kind) => `再次报警：${eventKindLabel(kindLabel(kind))}`],

@@ -109,7 +109,7 @@ def site(tmp_path_factory):
         site = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Providers))
         site.socket.listen(128)
         site.taken, site.broken, site.secure = defaultdict(list), True, secure
-        site.alarm = lambda device: gateway.http("POST /v1/events", sos(device))
+        site.alarm = lambda device, **more: gateway.http("POST /v1/events", sos(device) | more)
         threading.Thread(target=site.serve_forever, daemon=True).start()
         stack.callback(site.shutdown)
         smtp = Controller(Mailbox(site.taken["mail"]), "127.0.0.1", free_port(), ready_timeout=WITHIN_S,
@@ -195,6 +195,14 @@ def test_a_notice_names_the_wearer_first_and_the_room(site):
     texts = until(lambda: [it["text"] for it in site.taken["webhook"] if "阁楼" in it["text"]], "a notice", WITHIN_S)
     person, _, room, others = texts[0].splitlines()[1:5]
     assert (person, room) == ("当事人：李**", "房间：阁楼") and others.startswith("同住：王**")
+
+
+def test_an_old_position_is_given_with_its_age_and_is_not_the_address(site):
+    fixed_us = int((datetime.now(UTC) - timedelta(days=7, hours=1)).timestamp() * 1e6)
+    position = {"latitude": "30.5", "longitude": "120.5", "position_time_us": str(fixed_us)}
+    site.alarm("mat", kind="gas.alarm", attributes=position)
+    texts = until(lambda: [it["text"] for it in site.taken["webhook"] if "30.5" in it["text"]], "a notice", WITHIN_S)
+    assert f"地址：{ADDRESS}\n7天前的定位 30.50000,120.50000" in texts[0]
 
 
 @pytest.mark.parametrize(("right", "wrong", "refusal"), [
