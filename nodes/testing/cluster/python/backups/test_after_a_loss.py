@@ -53,7 +53,7 @@ def node(tmp_path, receiver):
     ports = [f'{name} = "127.0.0.1:{base + at}"' for at, name in enumerate(("grpc", "flight", "raft", "http"))]
     (tmp_path / "backups").mkdir()
     (tmp_path / "hook.key").write_text("whsec_" + "a" * 32)
-    done(hearth("keys", "create", "--out", tmp_path / "keys.pem"))
+    done(hearth("keys", "create", "--cluster-id", "first", "--out", tmp_path / "keys.pem"))
     text = CONFIG.format(folder=tmp_path, listen="\n".join(ports), member=", ".join(ports), hook=receiver.server_port)
     (tmp_path / "node.toml").write_text(text)
     node = Node(tmp_path / "node.toml")

@@ -86,7 +86,7 @@ def test_a_script_that_pushes_one_rule_is_refused_until_it_says_yes(site, api, r
     with pytest.raises(grpc.RpcError, match=r"would leave dangers uncovered .*gas_leak"):
         api("Rules/Push", text=file.read_text())
     status, text = site.get("/v1/rpc/Rules/Push", token_of(site.owner), {"text": file.read_text()})
-    assert status >= 400 and json.loads(text)["code"] == "would_uncover"
+    assert status == 409 and "would_uncover" in text
     assert api("Rules/Get").version == version and not warned_of(site)
     pushed = site.run("rules", "push", file, "--yes")
     assert pushed.returncode == 0 and "is in force" in pushed.stdout
@@ -177,7 +177,7 @@ def test_a_safety_model_is_not_stopped_in_silence(site, api):
     for step in ({"action": "kill"}, {"action": "retire", "version": active.version}):
         assert lost(api("Models/Change", name="fall_detect", ask_first=True, **step)) == falls
     unload = "POST /v2/repository/models/{model}/unload"
-    assert "fall: no model" in str(api.http(unload, {}, status=400, model="fall_detect")[0])
+    assert "fall: no model" in str(api.http(unload, {}, status=409, model="fall_detect")[0])
     for service in ("GRPCInferenceService", "ModelRepositoryService"):
         with pytest.raises(grpc.RpcError, match="hearth-accept-uncovered"):
             api(f"{service}/RepositoryModelUnload", model_name="fall_detect")
@@ -230,7 +230,7 @@ def test_an_undo_that_takes_alarm_devices_away_needs_a_yes(site, api, tmp_path):
         (tmp_path / "feed.toml").write_text(f'feed = "{table}s"\nversion = 1\ndepartment = "x"\ntable = "{table}"')
         if f"{table}s" not in site.done("feed", "list"):
             site.done("feed", "push", tmp_path / "feed.toml")
-        site.done("feed", "load", f"{table}s", tmp_path / "rows.csv")
+        site.done("feed", "load", f"{table}s", tmp_path / "rows.csv", "--day", "2026-01-01")
         return api("Imports/List").imports[0].id
 
     load_district(api, 1, 0)
