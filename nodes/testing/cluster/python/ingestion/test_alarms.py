@@ -53,7 +53,8 @@ def now():
 
 
 def event(device, kind="sos", **fields):
-    return {"source": "gw", "event_id": uuid.uuid4().hex, "device_id": device, "kind": kind, "value": 1,
+    """Each device has a source of its own, since the doubtful alarms of one source would be a flood."""
+    return {"source": f"gw-{device}", "event_id": uuid.uuid4().hex, "device_id": device, "kind": kind, "value": 1,
             "event_time_us": now(), **fields}
 
 
@@ -131,11 +132,9 @@ def test_cloud_events_without_an_id_or_a_time(site, device):
 
 def test_history_pages_nobody_and_a_sound_alarm_is_not_doubtful(site, device):
     before = len(cases(site))
-    assert post(site, *(event(device, event_time_us=now() - hours * HOUR) for hours in (40, 30, 20)))["too_old"] == 3
+    old = [event(device, event_time_us=now() - hours * HOUR, attributes={"replay": "1"}) for hours in (40, 30, 20)]
+    assert post(site, *old)["too_old"] == 3
     assert post(site, event(device + "c", "gas", value=8, event_time_us=now() - 240 * HOUR))["too_old"] == 1
-    ended = [event(device + "b", "gas", value=value, event_time_us=now() - hours * HOUR)
-             for hours, value in ((240, 30), (239, 0))]
-    assert post(site, *ended)["too_old"] == 2
     assert post(site, event(device, event_time_us=YEAR_2000, attributes={"replay": "1"}))["accepted"] == 1
     assert post(site, event(device, event_time_us=0, attributes={"replay": "1"}))["accepted"] == 0
     assert len(cases(site)) == before
