@@ -204,7 +204,8 @@ class Matrix:
                 rights = [] if cell.sample.call.startswith(FLIGHT) else self.held(cell)
                 lasting = [right for right in rights if right not in WHILE_OPEN]
                 disclosed = {each for right in lasting for each in right.get("discloses", [])}
-                if RIGHTS["right"]["work_on_cases"] in rights and re.search("[Aa]lerts|/live", cell.sample.call):
+                works_on_cases = "work_on_cases" in ROLES[cell.caller.role]["rights"]
+                if works_on_cases and re.search("[Aa]lerts|/live", cell.sample.call):
                     disclosed |= AFTER_CLOSING
                 if cell.sample.call.endswith("RenderReport"):
                     disclosed |= ROW_LABELS.get(fields(cell.sample.body[0], 1)[0], set())

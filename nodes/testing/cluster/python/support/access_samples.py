@@ -74,7 +74,7 @@ def plant_casework(api, markers, region, home):
     assert api("Events/Append", events=[sos(f"d{home}"), sos(f"d{neighbour}"), reading]).accepted == 3
     case = next(case for case in api("Alerts/List").alerts if case.dwelling_id == f"w{neighbour}")
     if "ack" in case.possible:
-        act("ack")
+        act("ack", revision=case.revision)
     act("dispatch", assignee=text("alert.assignee"))
     act("arrive", note=text("alert_history.reason"))
     act("feedback", outcome=text("alert.outcome"), reference=text("alert.reference"))
