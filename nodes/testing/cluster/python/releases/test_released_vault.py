@@ -17,10 +17,12 @@ from shim import DAY_S, shifted_clock
 
 pytestmark = pytest.mark.always
 
-KIT = REPOSITORY / "nodes/testing/released/e0ef926e/secure"
-ANSWERS = json.loads((KIT / "answers.json").read_text("utf-8"))
-START_S = START["e0ef926e"].timestamp()
+RELEASED = sorted(REPOSITORY.glob("nodes/testing/released/*/secure"))
 IDENTITY_FIELDS = ("name", "document", "birth", "phones", "bank_account", "bank")
+
+
+def start_s(kit):
+    return START[kit.parent.name].timestamp()
 
 
 def sign_in(site, name):
@@ -31,23 +33,28 @@ def sign_in(site, name):
     return login if done.returncode == 0 else None
 
 
-@pytest.fixture(scope="module")
-def day_of_release(tmp_path_factory):
-    """A day later its homes have been still for long, and get tasks."""
+@pytest.fixture(scope="module", params=RELEASED, ids=lambda it: it.parent.name)
+def kit(request, tmp_path_factory):
+    """The release's files, on its own day. A day later its homes have been still for long, and get tasks."""
     with pytest.MonkeyPatch.context() as patch:
-        shifted_clock(tmp_path_factory.mktemp("clock"), patch)((START_S - time.time()) / DAY_S)
-        yield
+        shifted_clock(tmp_path_factory.mktemp("clock"), patch)((start_s(request.param) - time.time()) / DAY_S)
+        yield request.param
+
+
+@pytest.fixture
+def answers(kit):
+    return json.loads((kit / "answers.json").read_text("utf-8"))
 
 
 @pytest.fixture(scope="module", params=["folder", "backup"])
-def site(request, tmp_path_factory, day_of_release):
+def site(request, tmp_path_factory, kit):
     folder = tmp_path_factory.mktemp("vault")
     for name in ("etc", "backups"):
-        unpacked(KIT / f"{name}.tar.zst", folder)
+        unpacked(kit / f"{name}.tar.zst", folder)
     config = folder / "etc/node.toml"
     text, moves = moved(config.read_text("utf-8"), folder, free_base_port(1))
     if request.param == "folder":
-        unpacked(KIT / "node.tar.zst", folder)
+        unpacked(kit / "node.tar.zst", folder)
         # The log holds the member's old addresses, so only the listeners move.
         own, members = text.split("[cluster]")
         config.write_text(f"{with_addresses(own, moves)}[cluster]{members}", "utf-8")
@@ -87,46 +94,46 @@ def sha256(data):
     return hashlib.sha256(data).hexdigest()
 
 
-def test_every_table_has_its_rows(site):
-    for name, expected in ANSWERS["tables"].items():
+def test_every_table_has_its_rows(site, answers):
+    for name, expected in answers["tables"].items():
         columns = expected["columns"]
         listed = ", ".join(f'"{column}"' for column in columns)
-        where = f"WHERE log_index <= {ANSWERS['log_index']}" if "log_index" in columns else ""
+        where = f"WHERE log_index <= {answers['log_index']}" if "log_index" in columns else ""
         rows = sorted(json.dumps([row.get(column) for column in columns], ensure_ascii=False)
                       for row in sql(site, f"SELECT {listed} FROM {name} {where}"))
         assert (len(rows), sha256("\n".join(rows).encode())) == (expected["rows"], expected["sha256"]), name
 
 
-def test_accounts_and_the_gateway_token_are_kept(site):
-    assert {name: bool(sign_in(site, name)) for name in ANSWERS["signs_in"]} == ANSWERS["signs_in"]
+def test_accounts_and_the_gateway_token_are_kept(site, kit, answers):
+    assert {name: bool(sign_in(site, name)) for name in answers["signs_in"]} == answers["signs_in"]
     event = {"event_id": "t", "source": "kit", "device_id": "none", "kind": "heartbeat",
-             "event_time_us": int(START_S * 1e6)}
+             "event_time_us": int(start_s(kit) * 1e6)}
     status, text = site.get("/v1/events", (site.folder / "etc/gateway.token").read_text().strip(), event)
     assert status == 200, text
 
 
-def test_the_vault_reveals_and_finds_the_same_people(site):
-    assert {key: reveal(site, key) for key in ANSWERS["keys"]} == ANSWERS["revealed"]
+def test_the_vault_reveals_and_finds_the_same_people(site, answers):
+    assert {key: reveal(site, key) for key in answers["keys"]} == answers["revealed"]
     sample = [row["resident_key"] for row in sql(site, "SELECT resident_key FROM resident ORDER BY 1")][::20]
-    assert sha256(json.dumps([reveal(site, key) for key in sample], sort_keys=True).encode()) == ANSWERS["vault_sample"]
+    assert sha256(json.dumps([reveal(site, key) for key in sample], sort_keys=True).encode()) == answers["vault_sample"]
     street = sign_in(site, "street")
-    assert [key for key in sample if reveal(site, key, street)] == ANSWERS["street_reveals"]
-    for words, keys in ANSWERS["found_by"].items():
+    assert [key for key in sample if reveal(site, key, street)] == answers["street_reveals"]
+    for words, keys in answers["found_by"].items():
         assert sorted(person["resident_key"] for person in people(site, "Find", words=words)) == keys
 
 
-def test_the_bank_file_and_the_documents_are_unchanged(site, tmp_path):
+def test_the_bank_file_and_the_documents_are_unchanged(site, answers, tmp_path):
     # The bank's file is not in UTF-8.
     command = [HEARTH, "payout", "file", "b-1", "--addr", site.cluster.grpc[0]]
     written = subprocess.check_output(command, env=os.environ | {"HEARTH_LOGIN": str(site.owner)})
-    assert sha256(written) == ANSWERS["bank_file"]
-    for name, digest in ANSWERS["documents"].items():
+    assert sha256(written) == answers["bank_file"]
+    for name, digest in answers["documents"].items():
         site.done("claim", "document", "a-1", name, "--out", tmp_path / name)
         assert sha256((tmp_path / name).read_bytes()) == digest
 
 
-def test_decisions_replay_and_both_chains_continue(site):
-    for decision in ANSWERS["decisions"]:
+def test_decisions_replay_and_both_chains_continue(site, answers):
+    for decision in answers["decisions"]:
         assert json.loads(site.done("audit", "replay", decision))["identical"]
-    site.done("audit", "verify", "--only", "--head", ANSWERS["ledger_head"])
+    site.done("audit", "verify", "--only", "--head", answers["ledger_head"])
     assert sql(site, "SELECT seq FROM access_log QUALIFY previous_hash <> lag(hash) OVER (ORDER BY seq)") == []
