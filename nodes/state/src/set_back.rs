@@ -14,6 +14,7 @@ pub(crate) fn apply(state: &mut State, at: At) {
     rules::set_back(&mut state.monitor.conditions, back, &mut verdicts);
     state.take_findings(at, verdicts);
     state.saved.reschedule(at);
+    state.desk.alarms.end_floods();
     state.desk.tasks.review_anew();
     back.shift(&mut state.retention.due_us);
 }

@@ -93,9 +93,11 @@ impl Lake {
         let (mut kept, mut kept_at, mut sealed_at) = (0, Instant::now(), None::<Instant>);
         let every = Duration::from_secs(self.config.seal_every_seconds);
         let mut rewriting = rewrite::Progress::default();
-        let (started_us, mut expiry_failed) = (crate::clock::now_us(), None);
+        let (mut started_us, mut expiry_failed) = (crate::clock::now_us(), None);
         loop {
             tokio::time::sleep(LOOK).await;
+            // The clock may have been ahead at the start.
+            started_us = started_us.min(self.replica.raft().now_us());
             self.expire_if_due(started_us, &mut expiry_failed).await;
             self.follow_erasures(&mut rewriting).await;
             let files = self.replica.machine().read().seals().files();

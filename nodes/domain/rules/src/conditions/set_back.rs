@@ -73,6 +73,7 @@ pub fn set_back(conditions: &mut Conditions, back: SetBack, out: &mut Vec<Verdic
     kept.previous.set_back(back);
     kept.states.set_back(back);
     kept.pauses.set_back(back);
+    kept.signs.set_back(back);
     set_timers_back(conditions, back, out);
     conditions.not_before.clear();
     conditions.arm_all();

@@ -29,8 +29,11 @@ async fn a_certificate_is_renewed_long_before_its_end() {
     assert!(Arc::ptr_eq(&first, &configs.config_at(after(29))));
     let second = configs.config_at(after(31));
     assert_ne!(first.cert[0], second.cert[0]);
-    // The clock was a month ahead, and is right again: the newest certificate is not in force yet.
-    assert_ne!(second.cert[0], configs.config().cert[0]);
+    // The clock was a month ahead, and is right again: the certificate is in force all the same.
+    assert_eq!(second.cert[0], configs.config().cert[0]);
+    // One that was made three years ahead is not.
+    let third = configs.config_at(after(3 * 365));
+    assert_ne!(third.cert[0], configs.config().cert[0]);
 }
 
 #[tokio::test]

@@ -136,6 +136,18 @@ def three_nodes(folder, settings):
         cluster.stop()
 
 
+def let_years_pass(nodes, set_ahead):
+    """A node believes so long a step only at its start, and deletes nothing on its first day. So that day is put
+    two days back, from where a clock may return at once."""
+    nodes.stop()
+    set_ahead(32 * 366)
+    nodes.start()
+    set_ahead(32 * 366 - 2)
+    logs = [node.config.with_suffix(".log") for node in nodes.each]
+    until(lambda: all("time is set back" in it.read_text() for it in logs), "the log is set back", WITHIN_S)
+    set_ahead(32 * 366)
+
+
 def test_the_leader_deletes_daily_and_absent_or_restored_nodes_end_with_the_same_rows(tmp_path, monkeypatch):
     set_ahead = shifted_clock(tmp_path, monkeypatch)
     backups = f'[backup]\ndir = "{tmp_path / "backups"}"\nunencrypted = true\nevery_seconds = 3\nlog_seconds = 1'
@@ -213,11 +225,7 @@ def test_the_leader_deletes_daily_and_absent_or_restored_nodes_end_with_the_same
             run("retention", "set", period["kind"], period["minimum"], "--actor", "li")
         cluster.each[2].stop()
 
-        # A running node would not believe this step.
-        running = Nodes(cluster.each[:2])
-        running.stop()
-        set_ahead(32 * 366)
-        running.start()
+        let_years_pass(Nodes(cluster.each[:2]), set_ahead)
         until(lambda: any(period["deleted_before"] for period in periods()), "the leader has run", WITHIN_S)
         until(lambda: column("SELECT count(*) FROM sensor_event") == {3}, "files are read", WITHIN_S)
         paths = sorted(column("SELECT path FROM lake_file WHERE bytes > 0"))
@@ -315,8 +323,7 @@ def test_old_scores_and_dead_letters_go_and_an_open_recovery_keeps_its_file(tmp_
             run(f"retention set {period} --actor li")
 
         dev.stop()
-        set_ahead(32 * 366)
-        cluster.start()
+        let_years_pass(cluster, set_ahead)
         until(lambda: not cluster.rows("FROM dead_letter"), "the leader ran", WITHIN_S)
         for table in ("payout", "benefit_claim", "recovery"):
             assert cluster.rows(f"SELECT DISTINCT resident_key FROM {table}") == [("r00",)]

@@ -13,7 +13,7 @@ from cities import Member
 from launcher import until
 from node import Node
 from notice_receivers import Receiver
-from secure_cluster import secure_cluster, token_of
+from secure_cluster import PASSWORD, authority_file, secure_cluster, token_of
 from sensor_events import SECOND, WITHIN_S, event, now_us, send, wait_scored
 from shim import DAY_S, shifted_clock
 from stream_models import TEMPERATURE, deploy
@@ -90,16 +90,21 @@ def test_a_step_is_doubted_and_a_log_that_followed_one_is_set_back(tmp_path, mon
         all_goes_on(site, 21)
         assert not findings(site, "clock")
 
+        (tmp_path / "own").write_text(PASSWORD)
+        own = "--password-file", tmp_path / "own"
+        site.done("account", "password", *own)
+
         # After a start, a step cannot be told from a long stop.
         site.stop()
-        set_ahead(0.25)
+        set_ahead(365)
         site.start()
-        ahead_us = now_us() + DAY_S // 4 * SECOND
+        site.done("login", site.cluster.grpc[0], "--ca", authority_file(site), "--name", "owner", *own)
+        ahead_us = now_us() + 365 * DAY_S * SECOND
         send(site, [event("button", "sos", ahead_us, value=1), event("room", "temperature", ahead_us, value=30)])
         wait_scored(site, "warmth", "room", "score = 30")
         set_ahead(0)
         until(lambda: metric(site, "hearth_log_set_back_timestamp_seconds"), "the log is set back", WITHIN_S)
-        assert re.search(r"was 21\d\d\d s ahead of the clocks", findings(site, "clock"))
+        assert re.search(r"was 3153\d{4} s ahead of the clocks", findings(site, "clock"))
         assert metric(site, "hearth_log_ahead_seconds") == 0
         earlier = case_of(site, "button")
         assert earlier.raised_us <= now_us() + SECOND and earlier.due_us < now_us() + 3_600 * SECOND
@@ -112,6 +117,7 @@ def test_a_step_is_doubted_and_a_log_that_followed_one_is_set_back(tmp_path, mon
 
 def test_a_stuck_warehouse_is_a_problem_with_the_time_that_is_left(tmp_path, monkeypatch):
     shifted_clock(tmp_path, monkeypatch)
+    monkeypatch.setenv("HEARTH_SHIM_PREFIX", str(tmp_path / "nodes/node1"))
 
     def turn(word, value):
         with (tmp_path / "control").open("r+b") as control:
